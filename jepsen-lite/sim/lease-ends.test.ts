@@ -11,8 +11,9 @@ import { SimCluster } from './cluster.js';
 const PARTITIONS = 4;
 const CALL_MS = 10_000;
 
+/** Leaders are spread, so that what they tell each other can be held up. */
 async function started(partitions: number): Promise<SimCluster> {
-  const cluster = new SimCluster(5, 3, { partitions });
+  const cluster = new SimCluster(5, 3, { partitions, gatherLeaders: false });
   await cluster.startAll();
   return cluster;
 }
