@@ -27,7 +27,7 @@ it('a few changes wait for more, and many do not wait as long as the few before 
     await writes.end();
     waits.push([...waiting]);
   }
-  expect(waits).toEqual([[600], [600], [100], [100]]);
+  expect(waits).toEqual([[4_000], [4_000], [100], [100]]);
 });
 
 /** Its writes end when the test says so. */

@@ -63,8 +63,9 @@ export class SharedView implements StateSnapshot {
 /** Changed records that are collected before they are written, unless `afterMs` have passed since they became many. */
 const FLUSH_RECORDS = 2_000;
 const MANY_RECORDS = 200;
+const MANY_BYTES = 256 * 1024;
 /** Fewer wait so many times as long. A node has many groups, each of which writes for itself. */
-const FEW_WAIT_TIMES = 6;
+const FEW_WAIT_TIMES = 40;
 /** What may come together while a write is under way, which LevelDB can hold up for long. */
 const BACKLOG_RECORDS = 10_000;
 const BACKLOG_BYTES = 32 * 1024 * 1024;
@@ -132,9 +133,10 @@ export class WriteBehind {
 
   /** Begins to write where somebody waits for it, or much has come together. A configuration is written when it resolves. */
   async end(): Promise<void> {
-    const { unwrittenRecords, registry } = this.#memory;
+    const { unwrittenRecords, unwrittenBytes, registry } = this.#memory;
+    const areFew = unwrittenRecords < MANY_RECORDS && unwrittenBytes < MANY_BYTES;
     if (this.#timers === undefined || registry.confChanged) await this.settle();
-    else if (unwrittenRecords < FLUSH_RECORDS) this.#flushLater(this.#timers, unwrittenRecords < MANY_RECORDS);
+    else if (unwrittenRecords < FLUSH_RECORDS) this.#flushLater(this.#timers, areFew);
     this.#applying = false;
     this.#flushDue();
   }
