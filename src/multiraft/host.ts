@@ -17,6 +17,7 @@ import type { Peer } from './transport/peer.js';
 import { type PeerAddress, Transport } from './transport/transport.js';
 import type { GroupMessage } from './transport/wire.js';
 import { PeerMethod } from './types.js';
+import { WriteRounds } from './write-rounds.js';
 
 const NOBODY: readonly Group[] = [];
 
@@ -41,6 +42,7 @@ export class MultiRaft {
   readonly runtime: Runtime;
   readonly transport: Transport;
   readonly seen = new SeenRevision();
+  readonly rounds: WriteRounds;
   /** Election timeout. */
   readonly electionTicks: number;
   readonly #tickMs: number;
@@ -71,6 +73,7 @@ export class MultiRaft {
     this.self = options.self;
     this.runtime = options.runtime;
     this.#options = options;
+    this.rounds = new WriteRounds(options.runtime);
     this.electionTicks = electionTicks(options.config);
     this.#tickMs = options.config.heartbeatMs / TICKS_PER_HEARTBEAT;
     this.transport = new Transport(
@@ -230,6 +233,7 @@ export class MultiRaft {
     this.#failed = true;
     this.#closed = true;
     this.#timer?.cancel();
+    this.rounds.close();
     this.#options.onFailure(error instanceof Error ? error : new Error(String(error)));
   }
 
@@ -237,6 +241,7 @@ export class MultiRaft {
     this.#timer?.cancel();
     if (!this.#failed) this.#turn();
     this.#closed = true;
+    this.rounds.close();
     await this.transport.close();
     await Promise.all([...this.#groups.values()].map((group) => group.close()));
   }

@@ -39,6 +39,17 @@ export const isNumbered = (kind: CommandKind): boolean => WRITES.has(kind) && ki
 /** Whether an encoded command has a place in the order of writes, and so takes a revision. */
 export const takesRevision = (data: Uint8Array): boolean => WRITES.has(data[0] as number);
 
+const BULK: ReadonlySet<number> = new Set([
+  CommandKind.put,
+  CommandKind.deleteRange,
+  CommandKind.txn,
+  CommandKind.once,
+]);
+
+/** Whether an encoded command is what clients write: leases, and what keeps the cluster running, go before. */
+export const isBulk = (data: Uint8Array): boolean => isBulkKind(data[0] as number);
+export const isBulkKind = (kind: number): boolean => BULK.has(kind);
+
 /** A copy of an encoded command that carries its revision. */
 export function stamp(data: Uint8Array, revision: number): Buffer {
   const out = Buffer.allocUnsafe(data.length + 8);

@@ -100,12 +100,13 @@ export class Group implements GroupHandle {
       host.needsTicks(this, true);
       host.schedule(this);
     });
-    this.proposals = new Proposals(host.self, host.runtime.random, () => this.#now());
+    const { askRevisions } = parts;
+    const { rounds } = host;
+    this.proposals = new Proposals(host.self, host.runtime.random, () => this.#now(), askRevisions && rounds);
     this.#leader = new LeaderClient(parts.id, parts.raft, host, () => this.firstElection.touch());
     this.callLeader = this.#leader.call;
     this.setLeaderHandler = this.#leader.setHandler;
     this.reader = new ReplicaReader(this, host.seen);
-    const { askRevisions } = parts;
     if (askRevisions !== undefined) {
       const { self, seen, runtime } = host;
       new ReadServer({ group: this, self, seen, runtime, groups: () => host.groups });
@@ -119,7 +120,8 @@ export class Group implements GroupHandle {
     };
     const after = host.runtime.timers.after.bind(host.runtime.timers);
     this.assigner =
-      askRevisions && new RevisionAssigner({ ask: askRevisions, append, after, applied: () => parts.store.revision });
+      askRevisions &&
+      new RevisionAssigner({ ask: askRevisions, append, after, rounds, applied: () => parts.store.revision });
     const replica = {
       group: parts.id,
       raft: parts.raft,
@@ -131,7 +133,7 @@ export class Group implements GroupHandle {
       schedule: () => host.schedule(this),
       retryLater: () => this.#retryLater(),
     };
-    this.#proposer = new Proposer({ ...replica, proposals: this.proposals, append, isHere: () => this.#here });
+    this.#proposer = new Proposer({ ...replica, proposals: this.proposals, rounds, append, isHere: () => this.#here });
     this.reads = new GroupReads({ ...replica, openWork: () => this.#openWork });
     this.closed = this.reads.closed;
     this.#applier = new Applier(parts.raft, parts.store, {

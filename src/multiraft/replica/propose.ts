@@ -12,9 +12,9 @@
 import type { PeerCall } from '../../../proto/gen/peer.js';
 import { Code, errors, RpcError } from '../../errors.js';
 import { limits } from '../../limits.js';
-import { decodeCommand, encodeCommand, stamp, takesRevision } from '../../mvcc/command.js';
+import { decodeCommand, encodeCommand, isBulk, isBulkKind, stamp, takesRevision } from '../../mvcc/command.js';
 import type { MvccStore } from '../../mvcc/store.js';
-import { type ApplyResult, CommandKind } from '../../mvcc/types.js';
+import type { ApplyResult, CommandKind } from '../../mvcc/types.js';
 import type { NodeId, ProposeResult, RaftCore } from '../../raft/types.js';
 import type { Random } from '../../runtime/ports.js';
 import { outcomesOf, submitted } from '../remote/submit.js';
@@ -22,6 +22,7 @@ import type { LeaderClient } from '../transport/leader-client.js';
 import type { Peer, ReplyFn } from '../transport/peer.js';
 import { PeerFeature, packMany, unpackMany } from '../transport/wire.js';
 import { type EntryOptions, PeerMethod } from '../types.js';
+import type { WriteRounds } from '../write-rounds.js';
 import { Pace } from './pace.js';
 import type { Placement, RevisionAssigner } from './revision-assigner.js';
 import { PlacementWindow } from './window.js';
@@ -48,9 +49,6 @@ const ELSEWHERE = Number.MAX_SAFE_INTEGER;
 /** Forwarded commands of one call. */
 const FORWARD_BYTES_MAX = 1024 * 1024;
 
-/** What clients write: leases, and what keeps the cluster running, go before. */
-const BULK: readonly CommandKind[] = [CommandKind.put, CommandKind.deleteRange, CommandKind.txn, CommandKind.once];
-
 export class Proposals {
   readonly #self: NodeId;
   readonly #pending = new Map<number, Pending>();
@@ -64,10 +62,12 @@ export class Proposals {
 
   readonly #pace: Pace;
   readonly #window: PlacementWindow;
+  readonly #rounds: Pick<WriteRounds, 'took'> | undefined;
 
-  /** `now`: monotonic ms. */
-  constructor(self: NodeId, random: Random, now: () => number) {
+  /** `now`: monotonic ms. `rounds`: told now and then what a command has taken. */
+  constructor(self: NodeId, random: Random, now: () => number, rounds?: Pick<WriteRounds, 'took'>) {
     this.#self = self;
+    this.#rounds = rounds;
     this.#pace = new Pace(now);
     this.#window = new PlacementWindow(now);
     // Numbers of an earlier life of this process may still be in the log: start far away from them.
@@ -88,8 +88,8 @@ export class Proposals {
   ): Promise<ApplyResult> {
     const { size } = this;
     if (size >= limits.proposalsPendingMax) return Promise.reject(errors.tooManyRequests());
-    const isBulk = BULK.includes(kind);
-    if (isBulk && size >= limits.proposalsQueueMin) {
+    const mayWait = isBulkKind(kind);
+    if (mayWait && size >= limits.proposalsQueueMin) {
       const afterMs = this.#pace.refuses(size, deadlineMs);
       if (afterMs !== undefined) return Promise.reject(errors.overloaded(afterMs));
     }
@@ -99,7 +99,7 @@ export class Proposals {
       const plain = encodeCommand(kind, this.#self, request, payload);
       const data = revision > 0 ? stamp(plain, revision) : plain;
       const pending: Pending = { request, data, deadlineMs, term: 0, onlyInTerm, onAppended, resolve, reject };
-      const isHeld = isBulk && (this.#held.length > 0 || this.#room <= 0);
+      const isHeld = mayWait && (this.#held.length > 0 || this.#room <= 0);
       this.#pending.set(request, pending);
       (isHeld ? this.#held : this.#unplaced).push(pending);
     });
@@ -108,6 +108,11 @@ export class Proposals {
   /** That may be placed now. */
   get hasUnplaced(): boolean {
     return this.#unplaced.length > 0 || (this.#held.length > 0 && this.#room > 0);
+  }
+
+  /** All that is to be placed are writes of clients. */
+  get mayWait(): boolean {
+    return this.#unplaced.every(({ data }) => isBulk(data));
   }
 
   /** How many more of clients' writes may be placed. */
@@ -180,7 +185,8 @@ export class Proposals {
     if (errors.unnumbered.is(result.error)) return this.refused([pending], pending.term);
     this.#pending.delete(request);
     this.#pace.answered(this.size);
-    this.#window.answered(request);
+    const tookMs = this.#window.answered(request);
+    if (tookMs !== undefined) this.#rounds?.took(tookMs);
     pending.resolve(result);
   }
 
@@ -237,6 +243,7 @@ export interface ProposerHost {
   readonly assigner: RevisionAssigner | undefined;
   /** It may do so for the time being. */
   readonly store: Pick<MvccStore, 'routing'>;
+  readonly rounds: Pick<WriteRounds, 'admits'>;
   /** This node holds a replica that takes part. */
   isHere(): boolean;
   /** Monotonic ms. */
@@ -257,6 +264,7 @@ export class Proposer {
   place(): void {
     const { raft, proposals, leader } = this.#host;
     if (raft.role === 'leader') return this.#placeHere(raft.term);
+    if (this.#waitsForRound()) return;
     if (!this.#host.isHere()) {
       const batch = proposals.takeUnplaced(0);
       proposals.placed(batch, ELSEWHERE);
@@ -268,6 +276,13 @@ export class Proposer {
     for (const part of this.#sorted(proposals.takeUnplaced(0))) {
       for (const batch of splitBySize(part)) this.#forward(peer, batch);
     }
+  }
+
+  /** Where one partition numbers its writes itself they pass few messages, and come together without that. */
+  #waitsForRound(): boolean {
+    const { proposals, rounds, leader, schedule } = this.#host;
+    if (this.#assigner === undefined || !proposals.mayWait) return false;
+    return !rounds.admits(schedule, leader.peer?.liveness.busy);
   }
 
   #placeHere(term: number): void {

@@ -2,9 +2,10 @@
 // sequencer, and they are appended in the order of their revisions (rules B1 to B3 of docs/design/rules.md).
 
 import { limits } from '../../limits.js';
-import { stamp } from '../../mvcc/command.js';
+import { isBulk, stamp } from '../../mvcc/command.js';
 import type { ProposeResult } from '../../raft/types.js';
 import type { Timer } from '../../runtime/ports.js';
+import type { WriteRounds } from '../write-rounds.js';
 
 /** Resolves to the first of `count` consecutive revisions, which nobody else gets. May reject, or never settle. */
 export type AskRevisions = (count: number) => Promise<number>;
@@ -19,6 +20,8 @@ export interface RevisionAssignerHost {
   after(ms: number, fn: () => void): Timer;
   /** The revision of the newest write that is applied here: until lately the group may have numbered them itself. */
   applied?(): number;
+  /** Undefined: what comes is asked for at once. */
+  readonly rounds?: Pick<WriteRounds, 'admits'>;
 }
 
 interface Item {
@@ -43,6 +46,8 @@ export class RevisionAssigner {
   #highest = 0;
   #queue: Item[] = [];
   #queuedBytes = 0;
+  /** The queue waits for no round: not all in it are writes of clients, or some have had theirs. */
+  #isUrgent = false;
   #ask: Ask | undefined;
   /** While true nothing is asked for, and what comes is queued (E2, E4). */
   #held = false;
@@ -111,7 +116,7 @@ export class RevisionAssigner {
     const quiet = this.#quiet;
     this.#quiet = undefined;
     if (quiet !== undefined) quiet();
-    else this.#pump();
+    else this.#pumpInRound();
   }
 
   /** All of `commands` go into the log of this leadership together, or none of them. */
@@ -120,7 +125,8 @@ export class RevisionAssigner {
     if (this.#queuedBytes > limits.uncommittedBytesMax) return done('full');
     this.#queue.push({ commands, done });
     for (const command of commands) this.#queuedBytes += command.length;
-    this.#pump();
+    this.#isUrgent ||= !commands.every(isBulk);
+    this.#pumpInRound();
   }
 
   /**
@@ -134,11 +140,21 @@ export class RevisionAssigner {
   }
 
   /** B1: only for writes that wait already. B2: one ask at a time. */
+  get #mayAsk(): boolean {
+    return this.#open && !this.#held && this.#ask === undefined && this.#queue.length > 0;
+  }
+
+  /** Not after a transaction: the next one would take the partition first, and so would each one after it. */
+  readonly #pumpInRound = (): void => {
+    if (this.#mayAsk && (this.#isUrgent || this.#host.rounds?.admits(this.#pumpInRound) !== false)) this.#pump();
+  };
+
   #pump(): void {
-    if (!this.#open || this.#held || this.#ask !== undefined || this.#queue.length === 0) return;
+    if (!this.#mayAsk) return;
     const items = this.#queue;
     this.#queue = [];
     this.#queuedBytes = 0;
+    this.#isUrgent = false;
     const timer = this.#host.after(limits.revisionAskTimeoutMs, () => this.#askAgain(ask));
     const ask: Ask = { items, timer, settled: [] };
     this.#ask = ask;
@@ -153,6 +169,7 @@ export class RevisionAssigner {
   #askAgain(ask: Ask): void {
     if (this.#ask !== ask) return;
     this.#putBack(this.#voidAsk());
+    this.#isUrgent = true;
     this.#pumpOrPause();
   }
 

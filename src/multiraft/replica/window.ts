@@ -20,11 +20,13 @@ export class PlacementWindow {
       this.#measured = { request, sinceMs: this.#now() };
   }
 
-  answered(request: number): void {
-    if (this.#measured?.request !== request) return;
+  /** How long it has taken, if it is the one that is measured. */
+  answered(request: number): number | undefined {
+    if (this.#measured?.request !== request) return undefined;
     const ms = this.#now() - this.#measured.sinceMs;
     this.#measured = undefined;
     this.#leastMs = this.#leastMs === 0 ? ms : Math.min(this.#leastMs, ms);
+    return ms;
   }
 
   /** Another leader has another distance. */

@@ -1,0 +1,76 @@
+// Where a leader has little time to spare, writes of clients go in rounds: those of all partitions of a node together, to their
+// leaders and to the sequencer. A write over several partitions passes up to eight messages, and each member that is quick enough
+// to hand on what comes at once makes them many and small. Waiting here takes the place of waiting for a leader that reads those.
+
+import { limits } from '../limits.js';
+import type { Runtime, Timer } from '../runtime/ports.js';
+
+/** Up to the first nothing waits. From the second on rounds are as long as they get. */
+const [BUSY_MIN, BUSY_FULL] = [0.5, 0.8];
+/** A round lasts so much of what a write takes, at most: there are always two under way, so that nobody runs out of work. */
+const ROUND_OF_WRITE = 0.6;
+/** Timers are not more exact. */
+const ROUND_MS_MIN = 1;
+/** Of each new measurement in the mean. */
+const WEIGHT = 1 / 8;
+
+export class WriteRounds {
+  readonly #runtime: Pick<Runtime, 'clock' | 'timers' | 'workload'>;
+  /** From being sent to the answer, lately. */
+  #writeMs = 0;
+  #beganMs = Number.NEGATIVE_INFINITY;
+  /** A round has begun in this turn of the event loop. */
+  #isOpen = false;
+  /** Invariant: while there are any, the timer runs, and for no longer than limits.writeRoundMsMax. */
+  #waiting = new Set<() => void>();
+  #timer: Timer | undefined;
+
+  constructor(runtime: Pick<Runtime, 'clock' | 'timers' | 'workload'>) {
+    this.#runtime = runtime;
+  }
+
+  /** What a write has taken. One that waited for an election says no more than any slow one. */
+  took(ms: number): void {
+    this.#writeMs += WEIGHT * (Math.min(ms, limits.writeRoundMsMax / ROUND_OF_WRITE) - this.#writeMs);
+  }
+
+  /**
+   * Whether writes may go now. If not, `wake` is called when they may: in that turn of the event loop, and in what it defers.
+   * `leaderBusy`: the share of time for which their leader works, if that is another node.
+   */
+  admits(wake: () => void, leaderBusy = 0): boolean {
+    if (this.#isOpen) return true;
+    const { clock, timers, workload } = this.#runtime;
+    const pressure = Math.min(1, (Math.max(leaderBusy, workload.busy) - BUSY_MIN) / (BUSY_FULL - BUSY_MIN));
+    const roundMs = pressure * ROUND_OF_WRITE * this.#writeMs;
+    if (roundMs < ROUND_MS_MIN) return true;
+    const leftMs = this.#beganMs + roundMs - clock.monotonicMs();
+    if (leftMs < ROUND_MS_MIN) {
+      this.#begin();
+      return true;
+    }
+    this.#waiting.add(wake);
+    this.#timer ??= timers.after(Math.floor(leftMs), () => this.#begin());
+    return false;
+  }
+
+  close(): void {
+    this.#timer?.cancel();
+    this.#waiting.clear();
+  }
+
+  #begin(): void {
+    const { clock, timers } = this.#runtime;
+    this.#timer?.cancel();
+    this.#timer = undefined;
+    this.#beganMs = clock.monotonicMs();
+    this.#isOpen = true;
+    const waiting = this.#waiting;
+    this.#waiting = new Set();
+    for (const wake of waiting) wake();
+    // Behind what those have deferred.
+    timers.defer(() => {
+      this.#isOpen = false;
+    });
+  }
+}
