@@ -39,6 +39,8 @@ export const limits = {
   proposalsQueueMin: 256,
   /** Writes of clients that one node has in the log of a partition and not answered; more wait until they are, unless the other members are far. */
   proposalsPlacedMax: 1_000,
+  /** With several partitions and a busy leader: the longest that a client's write waits for others, before each of two steps. */
+  writeRoundMsMax: 100,
   /** Requests of one node that wait for consensus; more are refused with `too many requests`. */
   proposalsPendingMax: 20_000,
   readsPendingMax: 100_000,
@@ -176,6 +178,8 @@ export const limits = {
   reroutePauseMs: 100,
   /** Keys, and bytes of them, that go to other partitions at a time, and keys that are looked at for it: writers wait meanwhile. */
   movePageKeys: 100,
+  /** Where members are close a page has fewer keys, so many at least: there the work on them is what writers wait for. */
+  movePageKeysMin: 32,
   movePageBytes: 256 * 1024,
   movePageLooked: 1_000,
   /** Partitions that get keys are made to accept their leases first; what takes longer is left for the next page. */

@@ -848,6 +848,7 @@ export interface TxnMove {
   name: TxnName | undefined;
   answersAfter: number;
   bytesMax: number;
+  keysMax: number;
 }
 
 /** TxnMove as callers write it: whatever is left out is zero. */
@@ -855,18 +856,20 @@ export interface TxnMoveInit {
   name?: TxnNameInit | undefined;
   answersAfter?: number | undefined;
   bytesMax?: number | undefined;
+  keysMax?: number | undefined;
 }
 
 export const TxnMove: Codec<TxnMove, TxnMoveInit> = {
   name: 'hexkeep.txn.v1.TxnMove',
-  fields: { name: () => TxnName, answersAfter: 'number', bytesMax: 'number' },
+  fields: { name: () => TxnName, answersAfter: 'number', bytesMax: 'number', keysMax: 'number' },
   empty(): TxnMove {
-    return { name: undefined, answersAfter: 0, bytesMax: 0 };
+    return { name: undefined, answersAfter: 0, bytesMax: 0, keysMax: 0 };
   },
   encodeTo(m: TxnMoveInit, w: Writer): Writer {
     if (m.name !== undefined) TxnName.encodeTo(m.name, w.uint32(10).fork()).ldelim();
     if (m.answersAfter !== undefined && m.answersAfter !== 0) writeNumber(w.uint32(16), m.answersAfter);
     if (m.bytesMax !== undefined && m.bytesMax !== 0) writeNumber(w.uint32(24), m.bytesMax);
+    if (m.keysMax !== undefined && m.keysMax !== 0) w.uint32(32).uint32(m.keysMax);
     return w;
   },
   encode(m: TxnMoveInit): Uint8Array {
@@ -890,8 +893,11 @@ export const TxnMove: Codec<TxnMove, TxnMoveInit> = {
         case 24:
           m.bytesMax = readUint64(r);
           break;
+        case 32:
+          m.keysMax = r.uint32();
+          break;
         default:
-          skipField(r, tag, [1,2,3]);
+          skipField(r, tag, [1,2,3,4]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.txn.v1.TxnMove');

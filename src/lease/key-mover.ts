@@ -15,10 +15,10 @@ const done = async () => ({ error: undefined });
 export const createKeyMover = ({ transactions, lessor, isPossible, tellsHolders }: KeyMoverParts): KeyMover => ({
   isPossible,
   tellsHolders,
-  movePage: async () => {
-    const ahead = await transactions.leasesToMove();
+  movePage: async (keysMax) => {
+    const ahead = await transactions.leasesToMove(keysMax);
     // Of a lease that is ending nobody can tell: its keys go soon, and the page ends before them.
     if (ahead.length > 0) await lessor.attempt(ahead, limits.moveLeasesMs, done).catch(() => {});
-    await transactions.movePage();
+    await transactions.movePage(keysMax);
   },
 });

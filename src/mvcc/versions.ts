@@ -271,7 +271,11 @@ export class Versions {
 
   /** What `writeUnwritten` put into a batch is on disk. */
   written(): void {
-    for (const [name, current] of this.#beingWritten ?? []) this.#cache.set(name, current);
+    for (const [name, current] of this.#beingWritten ?? []) {
+      // Nobody has asked for a key that has moved, and all of a partition would push out what is in use. What is gone the index tells.
+      if (current === null ? this.#index.isWhole : current.came !== undefined) this.#cache.delete(name);
+      else this.#cache.set(name, current);
+    }
     this.#beingWritten = undefined;
   }
 

@@ -57,7 +57,7 @@ export interface KeyMover {
   /** H8: whether all members understand a table that says who may hold keys. */
   tellsHolders(): boolean;
   /** The next keys that a pending change moves, or, behind the last ones, puts it in force. Rejects where it has to be tried again. */
-  movePage(): Promise<unknown>;
+  movePage(keysMax?: number): Promise<unknown>;
 }
 
 /** What the partitions say together. */
@@ -206,7 +206,7 @@ export class RuleChanges {
       const beganMs = clock.monotonicMs();
       let pauseMs: number = limits.moveRetryMs;
       try {
-        await mover?.movePage();
+        await mover?.movePage(pace.keysMax);
         if (table !== system.store.routing.table) pauseMs = pace.pauseMs(clock.monotonicMs() - beganMs);
       } catch (error) {
         logger.warn({ error: String(error) }, 'keys could not be moved: they will be');

@@ -77,13 +77,13 @@ export class Transactions {
   }
 
   /** Of a pending change of routing, at the leader that decides on it. As KeyMover.movePage. */
-  movePage(): Promise<void> {
-    return this.#leading.get().moves.page();
+  movePage(keysMax?: number): Promise<void> {
+    return this.#leading.get().moves.page(keysMax);
   }
 
   /** Leases that the partitions which the next keys go to have to know before. */
-  leasesToMove(): Promise<readonly LeasesAhead[]> {
-    return this.#leading.get().moves.leases();
+  leasesToMove(keysMax?: number): Promise<readonly LeasesAhead[]> {
+    return this.#leading.get().moves.leases(keysMax);
   }
 
   /**

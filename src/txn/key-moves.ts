@@ -68,24 +68,24 @@ export class KeyMoves {
     return new RoutingView(this.#parts.groups.length, this.#parts.system.store.routing.table);
   }
 
-  /** Resolves when the next keys have moved, or nothing could: then it is to be tried again. */
-  async page(): Promise<void> {
+  /** Resolves when the next keys have moved, `keysMax` of each partition at most, or nothing could: then it is to be tried again. */
+  async page(keysMax = 0): Promise<void> {
     const { table, slots, next } = this.#view;
     if (!table.moving) return;
     if (table.version !== this.#version) this.#answersTold = new Map();
     this.#version = table.version;
     const groups = partitionsOfMove(table, slots, next);
     this.#answersNext = this.#answersTold;
-    await this.#carryOut(groups, (name, revision) => this.#move(groups, name, revision));
+    await this.#carryOut(groups, (name, revision) => this.#move(groups, keysMax, name, revision));
     this.#answersTold = this.#answersNext;
     this.#pages++;
   }
 
-  async leases(): Promise<readonly LeasesAhead[]> {
+  async leases(keysMax = 0): Promise<readonly LeasesAhead[]> {
     const { table, slots, next } = this.#view;
     if (!table.moving) return [];
     const found = new Map<number, Set<bigint>>();
-    const look = { name: undefined, answersAfter: 0, bytesMax: 0 };
+    const look = { name: undefined, answersAfter: 0, bytesMax: 0, keysMax };
     const answers = await Promise.all(givers(table, slots, next).map((id) => this.#ask(id, look)));
     for (const { kv, to } of answers.flatMap(({ keys }) => keys)) {
       if (kv !== undefined) found.set(to, (found.get(to) ?? new Set()).add(kv.lease));
@@ -101,7 +101,12 @@ export class KeyMoves {
   }
 
   /** I1: nothing changes in these partitions meanwhile. */
-  async #move(groups: readonly number[], name: TxnName, asked: Promise<number>): Promise<Decided | undefined> {
+  async #move(
+    groups: readonly number[],
+    keysMax: number,
+    name: TxnName,
+    asked: Promise<number>,
+  ): Promise<Decided | undefined> {
     // E3: no other decision comes in between, so this is the newest table.
     const { table, slots, next } = this.#view;
     if (!table.moving) return undefined;
@@ -109,7 +114,8 @@ export class KeyMoves {
     // All together stay below what one page may be.
     const pageBytes = Math.min(limits.movePageBytes, BYTES_AT_FIRST * (this.#pages + 1));
     const bytesMax = Math.ceil(pageBytes / givers(table, slots, next).length);
-    const ask = (id: number, most: number) => this.#ask(id, { name, answersAfter: told.get(id) ?? 0, bytesMax: most });
+    const ask = (id: number, most: number) =>
+      this.#ask(id, { name, answersAfter: told.get(id) ?? 0, bytesMax: most, keysMax });
     const [revision, ...answers] = await Promise.all([asked, ...groups.map((id) => ask(id, bytesMax))]);
     const larger = largerAtEnd(answers);
     // Its turn has come: the page holds this key, and what fits beside it.

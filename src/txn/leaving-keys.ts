@@ -60,15 +60,15 @@ export class LeavingKeys {
     const { table } = this.#group.store.routing;
     if (!table.moving) throw errors.txnOver();
     const view = new RoutingView(this.#partitions, table);
-    return asked.name === undefined ? this.#lookAhead(view) : this.#prepared(view, asked);
+    return asked.name === undefined ? this.#lookAhead(view, asked) : this.#prepared(view, asked);
   }
 
-  async #lookAhead(view: RoutingView): Promise<TxnMovingInit> {
+  async #lookAhead(view: RoutingView, asked: TxnMove): Promise<TxnMovingInit> {
     const { store } = this.#group;
     const changed = new Set<string>();
     this.#ahead = undefined;
     this.#changed = changed;
-    const found = await this.#read(view);
+    const found = await this.#read(view, asked);
     if (this.#changed === changed) this.#ahead = { ...found, table: view.table, changed };
     const keys = found.kvs.flatMap(({ key, lease }) =>
       lease !== 0n && store.hasLeaseKey(lease, key) ? [{ kv: { lease }, to: view.next.partitionOf(key) }] : [],
@@ -85,22 +85,23 @@ export class LeavingKeys {
       view.table.version,
       limits.movePageAnswersBytes / this.#partitions,
     );
-    const found = this.#ahead?.table === view.table ? this.#current(view, this.#ahead) : await this.#read(view);
+    const found = this.#ahead?.table === view.table ? this.#current(view, this.#ahead) : await this.#read(view, asked);
     // The outcome may have come while this read.
     if (!isPrepared()) throw errors.txnOver();
-    const page = this.#page(view, found, asked.bytesMax);
+    const page = this.#page(view, found, asked);
     return { ...page, revision: store.revision, answers, answersIndex: index, moreAnswers: !isWhole };
   }
 
-  async #read({ table, slots, next }: RoutingView): Promise<Found> {
+  async #read({ table, slots, next }: RoutingView, asked: TxnMove): Promise<Found> {
     const { id, store } = this.#group;
     const kvs: KeyValue[] = [];
     if (!givers(table, slots, next).includes(id)) return { kvs, end: undefined };
     let [looked, bytes] = [0, 0];
     for (const range of rangesToMove(table)) {
-      for await (const batch of store.keys(range.key, range.end, limits.movePageKeys)) {
+      // Of a split every other key stays.
+      for await (const batch of store.keys(range.key, range.end, 2 * keysMaxOf(asked))) {
         for (const kv of batch) {
-          if (isFull(kvs.length, bytes) || looked >= limits.movePageLooked) return { kvs, end: kv.key };
+          if (isFull(asked, kvs.length, bytes) || looked >= limits.movePageLooked) return { kvs, end: kv.key };
           looked++;
           if (next.partitionOf(kv.key) === id) continue;
           kvs.push(kv);
@@ -128,13 +129,14 @@ export class LeavingKeys {
     return { kvs: all.sort((a, b) => Buffer.compare(a.key, b.key)), end };
   }
 
-  #page({ next }: RoutingView, { kvs, end }: Found, bytesMax: number): TxnMovingInit {
+  #page({ next }: RoutingView, { kvs, end }: Found, asked: TxnMove): TxnMovingInit {
     const { store } = this.#group;
+    const { bytesMax } = asked;
     const keys: TxnLeavingInit[] = [];
     let bytes = 0;
     for (const kv of kvs) {
       const size = sizeOf(kv);
-      if (isFull(keys.length, bytes)) return { keys, end: kv.key };
+      if (isFull(asked, keys.length, bytes)) return { keys, end: kv.key };
       if (bytesMax > 0 && bytes + size > bytesMax) return { keys, end: kv.key, isLarger: keys.length === 0 };
       const { key, lease } = kv;
       keys.push({ kv, to: next.partitionOf(key), isLoose: lease !== 0n && !store.hasLeaseKey(lease, key) });
@@ -150,4 +152,8 @@ const isWithin = ({ table, end }: Ahead, key: Uint8Array): boolean =>
 
 const sizeOf = ({ key, value }: KeyValue): number => key.length + value.length;
 
-const isFull = (keys: number, bytes: number): boolean => keys >= limits.movePageKeys || bytes >= limits.movePageBytes;
+/** Coordinators of earlier releases do not tell. */
+const keysMaxOf = ({ keysMax }: TxnMove): number => Math.min(keysMax || limits.movePageKeys, limits.movePageKeys);
+
+const isFull = (asked: TxnMove, keys: number, bytes: number): boolean =>
+  keys >= keysMaxOf(asked) || bytes >= limits.movePageBytes;
