@@ -6,9 +6,10 @@ import { PartitionsService, RoutingService } from '../proto/gen/hexkeep.js';
 import { KVService } from '../proto/gen/rpc.js';
 import { SlotMap } from '../proto/slots.js';
 import { Cluster } from '../test/harness/cluster.js';
-import { CallError, type Caller } from '../test/harness/rpc.js';
+import type { Caller } from '../test/harness/rpc.js';
 import { sleep } from '../test/harness/wait.js';
 import { residentBytes } from './cpu.js';
+import { UnaryClient } from './unary-client.js';
 
 const PARTITIONS = 3;
 const VALUE = Buffer.alloc(256, 'v');
@@ -67,28 +68,36 @@ async function fill(callers: readonly Caller[], keys: Keys, count: number): Prom
   await Promise.all(Array.from({ length: LOADERS }, (_, i) => worker(callers[i % callers.length] as Caller)));
 }
 
-/** Puts without any repetition of its own, so that each failure shows. */
+/**
+ * Puts without any repetition of its own, so that each failure shows. Not by grpc-js: that takes as much of the processor as a member,
+ * and its garbage collection would be measured as the servers' pauses.
+ */
 class Writers {
   readonly #everyMs: number;
+  readonly #clients: readonly UnaryClient[];
   #latencies: number[] = [];
   readonly #failures = new Map<string, number>();
   #stopped = false;
   readonly #all: Promise<void>[];
 
   /** `rate`: puts a second, of all together. */
-  constructor(callers: readonly Caller[], keys: Keys, rate: number) {
+  constructor(endpoints: readonly string[], keys: Keys, rate: number) {
     this.#everyMs = (1_000 * WRITERS) / rate;
-    this.#all = Array.from({ length: WRITERS }, (_, i) => this.#write(callers[i % callers.length] as Caller, keys, i));
+    this.#clients = Array.from(
+      { length: WRITERS },
+      (_, i) => new UnaryClient(endpoints[i % endpoints.length] as string),
+    );
+    this.#all = this.#clients.map((client, i) => this.#write(client, keys, i));
   }
 
-  async #write(caller: Caller, keys: Keys, writer: number): Promise<void> {
+  async #write(client: UnaryClient, keys: Keys, writer: number): Promise<void> {
     for (let n = writer; !this.#stopped; n += 7_919) {
       const beganMs = performance.now();
       try {
-        await caller.unary(KVService.put, { key: keys.at(n), value: VALUE }, 10_000);
+        await client.unary(KVService.put, { key: keys.at(n), value: VALUE });
         this.#latencies.push(performance.now() - beganMs);
       } catch (error) {
-        const what = error instanceof CallError ? error.message : String(error);
+        const what = (error as Error).message;
         this.#failures.set(what, (this.#failures.get(what) ?? 0) + 1);
         await sleep(20);
       }
@@ -111,6 +120,7 @@ class Writers {
   async stop(): Promise<void> {
     this.#stopped = true;
     await Promise.all(this.#all);
+    for (const client of this.#clients) client.close();
   }
 }
 
@@ -141,7 +151,7 @@ async function main(): Promise<void> {
     // The new partition is empty.
     await caller.unary(PartitionsService.merge, { from: 3, into: 2 }, 60_000);
     other.take(OTHER_KEYS);
-    writers.push(new Writers(callers, split, rate), new Writers(callers, other, rate));
+    writers.push(new Writers(cluster.endpoints, split, rate), new Writers(cluster.endpoints, other, rate));
     const tell = (when: string): void => {
       for (const [i, name] of ['the partition', 'another one'].entries()) {
         rows.push(`| ${when} | ${name} | ${writers[i]?.take().join(' | ')} |`);
