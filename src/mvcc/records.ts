@@ -222,36 +222,43 @@ export const changeRange = (from: number, to: number): { gte: Buffer; lt: Buffer
 const CURRENT_HEAD_BYTES = 36;
 const CAME_BYTES = 8;
 
-/** That of a version that came from another partition has its create revision negative, and says behind the value since when. */
-export function encodeCurrent({ kv, sub, came }: Current): Buffer {
-  const size = CURRENT_HEAD_BYTES + kv.value.length;
-  const out = Buffer.allocUnsafe(came === undefined ? size : size + CAME_BYTES);
-  if (came !== undefined) out.writeDoubleLE(came, size);
-  out.writeDoubleLE(came === undefined ? kv.createRevision : -kv.createRevision, 0);
-  out.writeDoubleLE(kv.modRevision, 8);
-  out.writeUInt32LE(sub, 16);
-  out.writeDoubleLE(kv.version, 20);
-  out.writeBigInt64LE(kv.lease, 28);
-  out.set(kv.value, CURRENT_HEAD_BYTES);
+/** Of the version as it is encoded. */
+export const currentBytes = ({ kv, came }: Current): number =>
+  CURRENT_HEAD_BYTES + kv.value.length + (came === undefined ? 0 : CAME_BYTES);
+
+export function encodeCurrent(current: Current): Buffer {
+  const out = Buffer.allocUnsafe(currentBytes(current));
+  writeCurrent(out, 0, current);
   return out;
 }
 
-/** `key` is the bare key; value shares memory with `record`. */
-export function decodeCurrent(key: Uint8Array, record: Uint8Array): Current {
+/** That of a version that came from another partition has its create revision negative, and says behind the value since when. */
+export function writeCurrent(out: Buffer, at: number, { kv, sub, came }: Current): void {
+  if (came !== undefined) out.writeDoubleLE(came, at + CURRENT_HEAD_BYTES + kv.value.length);
+  out.writeDoubleLE(came === undefined ? kv.createRevision : -kv.createRevision, at);
+  out.writeDoubleLE(kv.modRevision, at + 8);
+  out.writeUInt32LE(sub, at + 16);
+  out.writeDoubleLE(kv.version, at + 20);
+  out.writeBigInt64LE(kv.lease, at + 28);
+  out.set(kv.value, at + CURRENT_HEAD_BYTES);
+}
+
+/** `key` is the bare key; value shares memory with `record`, of which [at, end) counts. */
+export function decodeCurrent(key: Uint8Array, record: Uint8Array, at = 0, end = record.length): Current {
   const bytes = asBuffer(record);
-  const created = bytes.readDoubleLE(0);
+  const created = bytes.readDoubleLE(at);
   const hasCome = created < 0;
-  const end = hasCome ? bytes.length - CAME_BYTES : bytes.length;
+  const valueEnd = hasCome ? end - CAME_BYTES : end;
   const kv: KeyValue = {
     key,
     createRevision: hasCome ? -created : created,
-    modRevision: bytes.readDoubleLE(8),
-    version: bytes.readDoubleLE(20),
-    value: end > CURRENT_HEAD_BYTES ? bytes.subarray(CURRENT_HEAD_BYTES, end) : EMPTY,
-    lease: bytes.readBigInt64LE(28),
+    modRevision: bytes.readDoubleLE(at + 8),
+    version: bytes.readDoubleLE(at + 20),
+    value: valueEnd > at + CURRENT_HEAD_BYTES ? bytes.subarray(at + CURRENT_HEAD_BYTES, valueEnd) : EMPTY,
+    lease: bytes.readBigInt64LE(at + 28),
   };
-  const sub = bytes.readUInt32LE(16);
-  return hasCome ? { kv, sub, came: bytes.readDoubleLE(end) } : { kv, sub };
+  const sub = bytes.readUInt32LE(at + 16);
+  return hasCome ? { kv, sub, came: bytes.readDoubleLE(valueEnd) } : { kv, sub };
 }
 
 export interface Change {
