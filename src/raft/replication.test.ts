@@ -30,3 +30,15 @@ it('an answer is followed by a turn of the leader only when there is something t
     [3n, 7],
   ]);
 });
+
+it('tells up to where nobody lacks anything', () => {
+  const log = new RaftLog(new MemoryLog({ index: 5, term: 1, confState: THREE, id: 0 }));
+  const replication = new Replication(CONFIG as RaftConfig, log, 1, THREE, () => {});
+  for (const index of [6, 7]) log.append({ term: 1, index, type: EntryType.normal, data: Buffer.from('x') });
+  const answer = (from: bigint, index: number): number => {
+    replication.appendResponse(message(MessageType.appendResponse, 1n, 1, { from, index }));
+    return replication.deliveredTo;
+  };
+  // Here neither is on the disk yet.
+  expect([answer(2n, 7), answer(3n, 4), answer(3n, 7)]).toEqual([0, 4, 5]);
+});

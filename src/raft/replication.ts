@@ -75,6 +75,13 @@ export class Replication {
     return needed;
   }
 
+  /** Every member is known to have the log up to here on disk. */
+  get deliveredTo(): number {
+    let to = this.#log.durable;
+    for (const { match } of this.followers.values()) to = Math.min(to, match);
+    return to;
+  }
+
   /** Every member is known to have the whole log on disk. */
   get isComplete(): boolean {
     for (const follower of this.followers.values()) {

@@ -211,6 +211,8 @@ export interface RaftCore {
   readonly commit: number;
   /** Of the whole log, what is not stored yet included. */
   readonly lastIndex: number;
+  /** Of a leader: every member is known to have the log up to here on disk. Else infinite. */
+  readonly deliveredTo: number;
   /** Of a leader: entries behind this index are still to be sent to somebody who follows. Else infinite. */
   readonly neededBehind: number;
   /** A leader that has applied the no-op of its own term, i.e. may answer reads (thesis 6.4). */

@@ -202,6 +202,10 @@ export class StoredGroupLog implements GroupLog {
     if (hardState !== undefined) this.#places.putHardState(batch, writer.hardState(this.group, hardState));
   }
 
+  release(index: number): void {
+    this.#recent.dropUpTo(index);
+  }
+
   truncatePrefix(meta: LogPoint): void {
     if (meta.index <= this.#snapshot.index) return;
     invariant(meta.index <= this.#lastIndex, `the log can not be cut at ${meta.index}, it ends at ${this.#lastIndex}`);

@@ -124,6 +124,17 @@ describe('a log', () => {
     expect(m.texts()).toEqual(now);
   });
 
+  it('shows what has been released from memory, on its way to the disk and from there', async () => {
+    const m = await new Machine().open();
+    await m.append(entries(1, 3, 1));
+    m.log.submit(write(entries(4, 6, 1)), true, () => {});
+    m.log.release(5);
+    expect(m.log.entries(1, 7, 1e9)).toEqual(entries(1, 6, 1));
+    await m.append(entries(7, 7, 1));
+    m.log.release(6);
+    expect(m.log.entries(1, 8, 1e9)).toEqual(entries(1, 7, 1));
+  });
+
   it('shows what comes behind a snapshot also when nothing may be kept in memory', async () => {
     const m = await new Machine(1, 0).open();
     m.log.submit(write(entries(1, 12, 1)), true, () => {});

@@ -30,6 +30,8 @@ export interface GroupLog extends LogReader {
   snapshot(): LogPoint;
   /** Queues a write; `done` runs after it, and everything submitted before, is on disk. */
   submit(write: LogWrite, sync: boolean, done: () => void): void;
+  /** Entries up to here are hardly needed any more: they leave memory. */
+  release(index: number): void;
   /**
    * Drops entries up to and including meta.index, whose effect is durable in the applied state,
    * and remembers meta as the newest snapshot point. Runs in the background.

@@ -97,6 +97,8 @@ export class Appender {
   /** The applied state has moved on. The log up to some way behind it is not needed once its effect is on disk. */
   cut(): void {
     const { log, raft, state, store, catchUpEntries, truncateEveryEntries } = this.#parts;
+    // What lives for long costs the collector of garbage time, again and again.
+    log.release(Math.min(store.appliedIndex, raft.deliveredTo));
     const keptMax = catchUpEntries + truncateEveryEntries;
     if (this.#isCutting || store.appliedIndex - this.#cutAt < keptMax) return;
     const { appliedIndex } = state;
