@@ -13,11 +13,14 @@ const ROUND_OF_WRITE = 0.6;
 const ROUND_MS_MIN = 1;
 /** Of each new measurement in the mean. */
 const WEIGHT = 1 / 8;
+/** A leader measures nothing of what its followers hand on: a slow time long ago must not hold those up for good. */
+const MEASURED_FOR_MS = 1_000;
 
 export class WriteRounds {
   readonly #runtime: Pick<Runtime, 'clock' | 'timers' | 'workload'>;
   /** From being sent to the answer, lately. */
   #writeMs = 0;
+  #measuredMs = Number.NEGATIVE_INFINITY;
   #beganMs = Number.NEGATIVE_INFINITY;
   /** A round has begun in this turn of the event loop. */
   #isOpen = false;
@@ -31,7 +34,14 @@ export class WriteRounds {
 
   /** What a write has taken. One that waited for an election says no more than any slow one. */
   took(ms: number): void {
-    this.#writeMs += WEIGHT * (Math.min(ms, limits.writeRoundMsMax / ROUND_OF_WRITE) - this.#writeMs);
+    const nowMs = this.#runtime.clock.monotonicMs();
+    const meanMs = this.#writeMsAt(nowMs);
+    this.#writeMs = meanMs + WEIGHT * (Math.min(ms, limits.writeRoundMsMax / ROUND_OF_WRITE) - meanMs);
+    this.#measuredMs = nowMs;
+  }
+
+  #writeMsAt(nowMs: number): number {
+    return nowMs - this.#measuredMs > MEASURED_FOR_MS ? 0 : this.#writeMs;
   }
 
   /**
@@ -42,9 +52,10 @@ export class WriteRounds {
     if (this.#isOpen) return true;
     const { clock, timers, workload } = this.#runtime;
     const pressure = Math.min(1, (Math.max(leaderBusy, workload.busy) - BUSY_MIN) / (BUSY_FULL - BUSY_MIN));
-    const roundMs = pressure * ROUND_OF_WRITE * this.#writeMs;
+    const nowMs = clock.monotonicMs();
+    const roundMs = pressure * ROUND_OF_WRITE * this.#writeMsAt(nowMs);
     if (roundMs < ROUND_MS_MIN) return true;
-    const leftMs = this.#beganMs + roundMs - clock.monotonicMs();
+    const leftMs = this.#beganMs + roundMs - nowMs;
     if (leftMs < ROUND_MS_MIN) {
       this.#begin();
       return true;

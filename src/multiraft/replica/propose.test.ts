@@ -264,3 +264,36 @@ it.each([
   expect(turns).toBe(1);
   expect(proposals.takeUnplaced(0)).toHaveLength(5);
 });
+
+it.each([
+  ['writes of clients wait for a round', [CommandKind.put, CommandKind.txn], false, 0],
+  ['not where one partition numbers them', [CommandKind.put], true, 1],
+  ['the end of a lease does not, and takes them along', [CommandKind.put, CommandKind.leaseRevoke], false, 1],
+])('on their way to a busy leader %s', (_, kinds, numbersItself, sentAtOnce) => {
+  const { proposals, add } = setup();
+  for (const kind of kinds) add(1_000, 0, kind);
+  let calls = 0;
+  let isOpen = false;
+  const peer = { has: () => true, call: () => calls++, liveness: { busy: 0.9 } };
+  const schedule = (): void => {};
+  const admits = (wake: () => void, busy: number): boolean => {
+    expect([wake, busy]).toEqual([schedule, 0.9]);
+    return isOpen;
+  };
+  const host = {
+    raft: { role: 'follower', term: 2 },
+    proposals,
+    leader: { followed: peer, peer },
+    assigner: {},
+    store: { routing: { numbersItself } },
+    rounds: { admits },
+    isHere: () => true,
+    schedule,
+  };
+  const proposer = new Proposer(host as unknown as ProposerHost);
+  proposer.place();
+  expect(calls).toBe(sentAtOnce);
+  isOpen = true;
+  proposer.place();
+  expect([calls, proposals.hasUnplaced]).toEqual([1, false]);
+});

@@ -2,13 +2,13 @@ import { describe, expect, it } from 'vitest';
 import { limits } from '../../limits.js';
 import { decodeCommand, encodeCommand } from '../../mvcc/command.js';
 import { CommandKind } from '../../mvcc/types.js';
-import { type Placement, RevisionAssigner } from './revision-assigner.js';
+import { type Placement, RevisionAssigner, type RevisionAssignerHost } from './revision-assigner.js';
 
 const command = (name: string): Buffer => encodeCommand(CommandKind.put, 1n, 7, Buffer.from(name));
 const settled = () => new Promise<void>((resolve) => setImmediate(resolve));
 
 /** A leader's side of one group, with a sequencer that answers when the test says so. */
-function setup() {
+function setup(more: Partial<RevisionAssignerHost> = {}) {
   const asks: { count: number; answer: (first: number) => Promise<void>; fail: () => Promise<void> }[] = [];
   const log: string[] = [];
   const timers: (() => void)[] = [];
@@ -40,6 +40,7 @@ function setup() {
       timers.push(fn);
       return { cancel: () => void timers.splice(timers.indexOf(fn), 1) };
     },
+    ...more,
   });
   const add = (...names: string[]): void =>
     assigner.add(names.map(command), (placement: Placement) => void placements.push(`${names} ${placement}`));
@@ -56,8 +57,8 @@ function setup() {
   };
 }
 
-function leading() {
-  const s = setup();
+function leading(more?: Partial<RevisionAssignerHost>) {
+  const s = setup(more);
   s.assigner.lead(3);
   s.assigner.open(3, 10);
   return s;
@@ -173,5 +174,69 @@ describe('assigner', () => {
     expect(assigner.whenSettled(tell)).toBe(true);
     assigner.lead(0);
     expect(told).toEqual([2, 0, 0]);
+  });
+});
+
+describe('in rounds', () => {
+  function busy() {
+    const waiting = new Set<() => void>();
+    let isOpen = false;
+    const admits = (wake: () => void): boolean => {
+      if (!isOpen) waiting.add(wake);
+      return isOpen;
+    };
+    const round = (): void => {
+      isOpen = true;
+      for (const wake of waiting) wake();
+      waiting.clear();
+      isOpen = false;
+    };
+    const s = leading({ rounds: { admits } });
+    return { ...s, round, counts: () => s.asks.map(({ count }) => count) };
+  }
+
+  it('writes of clients are asked for together, and so are those that came meanwhile', async () => {
+    const { asks, log, add, round, counts } = busy();
+    add('a');
+    add('b');
+    expect(counts()).toEqual([]);
+    round();
+    add('c');
+    await asks[0]!.answer(11);
+    expect(counts()).toEqual([2]);
+    round();
+    await asks[1]!.answer(20);
+    expect(log).toEqual(['a@11', 'b@12', 'c@20']);
+  });
+
+  it('the end of a lease waits for none, and takes along what does', async () => {
+    const { assigner, asks, add, counts } = busy();
+    const expire = () => assigner.add([encodeCommand(CommandKind.leaseExpire, 1n, 8, Buffer.alloc(8))], () => {});
+    add('a');
+    expire();
+    expire();
+    add('b');
+    await asks[0]!.answer(11);
+    add('c');
+    await asks[1]!.answer(20);
+    expect(counts()).toEqual([2, 2]);
+  });
+
+  it('writes go between two transactions, whenever rounds begin', () => {
+    const { assigner, add, round, counts } = busy();
+    add('a');
+    assigner.hold(3, () => {});
+    round();
+    expect(counts()).toEqual([]);
+    assigner.release(3, 11);
+    expect(counts()).toEqual([1]);
+  });
+
+  it('what has had no answer is asked for again at once', () => {
+    const { add, round, counts, passAskTimeout } = busy();
+    add('a');
+    round();
+    passAskTimeout();
+    expect(counts()).toEqual([1, 1]);
   });
 });
