@@ -89,6 +89,23 @@ it('a partition that does not answer is no caller without time', async () => {
   );
 });
 
+it('neither is one that answers nothing to a caller who waits for a moment only', async () => {
+  let asked = 0;
+  const groups = groupsOf((read) => {
+    if (read > 0 && ++asked === 1) throw errors.timeout();
+  });
+  await expect(countKeysInTheWay(groups, TABLE, () => 1_000, timers)).rejects.toThrow(errors.rulesUnanswered().message);
+});
+
+it('a page that is given up a moment before the caller goes is not asked for again and again', async () => {
+  let asked = 0;
+  const groups = groupsOf((read) => {
+    if (read > 0 && ++asked > 1 && asked < 100) throw errors.timeout();
+  });
+  const { isPart } = await countKeysInTheWay(groups, TABLE, () => 15, timers);
+  expect([isPart, asked]).toEqual([true, 2]);
+});
+
 it('H2: a partition looks no longer than it takes to know that there are many', async () => {
   let read = 0;
   const keys = (from: Uint8Array, end: Uint8Array) =>

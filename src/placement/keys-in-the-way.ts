@@ -96,10 +96,14 @@ async function countIn(
       const page = RoutingFollowed.decode(await within(call, timeoutMs, timers));
       if (keys === 0) example = page.example;
       keys += page.keys;
-      if (page.moreFrom.length === 0) return { keys, example, isPart: false };
+      // An earlier release knows no pages, and stops counting.
+      if (page.moreFrom.length === 0) return { keys, example, isPart: page.keys >= limits.routingKeysCountedMax };
       moved = page.moreFrom;
     } catch (error) {
-      if (timeoutMs === limits.routingAnswersTimeoutMs || !errors.timeout.is(error)) throw errors.rulesUnanswered();
+      const hasAnswered = moved !== table.moved;
+      const isCallerGone = timeoutMs < limits.routingAnswersTimeoutMs && errors.timeout.is(error);
+      if (!hasAnswered || !isCallerGone) throw errors.rulesUnanswered();
+      return { keys, example, isPart: true };
     }
   }
 }

@@ -43,6 +43,34 @@ it.each([
   expect(errors.keysMoving().retryable).toBe(false);
 });
 
+describe('near the deadline', () => {
+  /** The leader answers with `refusal`. */
+  async function asked(request: RoutingEditInit, deadlineMs: number, refusal: Error) {
+    const scheduler = new Scheduler();
+    const timeoutsMs: number[] = [];
+    const callLeader = (_method: number, _body: Uint8Array, timeoutMs: number): Promise<never> => {
+      timeoutsMs.push(timeoutMs);
+      return Promise.reject(refusal);
+    };
+    const system = { callLeader, store: { routing: { onChange: () => {} } } };
+    const services = { router: { system }, runtime: scheduler.host().runtime } as unknown as NodeServices;
+    const outcome = track(new RoutingEdits(services).ask(request, false, contextOf(deadlineMs)));
+    await scheduler.advance(deadlineMs);
+    return { error: outcome.error, leastMs: Math.min(...timeoutsMs) };
+  }
+
+  it.each([150, 1_020])('of %i ms the leader is asked only with time for its answer', async (deadlineMs) => {
+    const { error, leastMs } = await asked(SPLIT, deadlineMs, errors.keysMoving());
+    expect(error).toBe(errors.keysMoving().message);
+    expect(leastMs).toBeGreaterThanOrEqual(limits.moveRetryMs);
+  });
+
+  it('who only counts is not told that keys may move', async () => {
+    const { error } = await asked({ add: parseRule('k/ +1'), countsOnly: true }, 1_000, errors.timeout());
+    expect(error).toBe(errors.timeout().message);
+  });
+});
+
 describe('whoever asks for a change learns what becomes of it', () => {
   let cluster: MovingCluster;
   let edits: RoutingEdits;

@@ -52,10 +52,12 @@ export class RoutingEdits {
       try {
         return RoutingEdited.decode(await system.callLeader(PeerMethod.routingChange, body, timeoutMs, once));
       } catch (error) {
-        if (OPEN.some((kind) => kind.is(error))) throw errors.routingOpen();
-        if (!errors.keysMoving.is(error) || noWait || leftMs() <= 0) throw error;
+        if (request.countsOnly !== true && OPEN.some((kind) => kind.is(error))) throw errors.routingOpen();
+        if (!errors.keysMoving.is(error) || noWait) throw error;
+        await this.#pause();
+        // Without time for its answer another attempt would leave open what is certain now.
+        if (leftMs() < limits.moveRetryMs) throw error;
       }
-      await this.#pause();
     }
   }
 
@@ -112,7 +114,8 @@ export class RoutingEdits {
   /** How long the caller still waits. It ends a little before the deadline: somebody listens then. */
   #patience(context: CallContext): () => number {
     const { clock } = this.#services.runtime;
-    const endMs = clock.monotonicMs() + (context.deadlineMs ?? Number.POSITIVE_INFINITY) - 2 * limits.moveRetryMs;
+    const { deadlineMs = Number.POSITIVE_INFINITY } = context;
+    const endMs = clock.monotonicMs() + deadlineMs - Math.min(2 * limits.moveRetryMs, deadlineMs / 4);
     const caller = callSignal(context);
     return () => (caller.aborted ? 0 : endMs - clock.monotonicMs());
   }
