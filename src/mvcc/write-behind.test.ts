@@ -10,7 +10,11 @@ import { type MvccStore, openMvcc } from './store.js';
 import { CommandKind } from './types.js';
 import { WriteBehind } from './write-behind.js';
 
-it('a few changes wait for more, and many do not wait as long as the few before them', async () => {
+it.each([
+  ['many', { unwrittenRecords: 300 }],
+  ['large ones', { unwrittenBytes: 1024 * 1024 }],
+  ['those that begin a move of keys', { registry: { routing: { table: { moving: true, step: 0 } } } }],
+])('a few changes wait for more, and %s do not wait as long as the few before them', async (_, more) => {
   const waiting = new Set<number>();
   const timers: Pick<Timers, 'after'> = {
     after: (ms) => {
@@ -18,11 +22,11 @@ it('a few changes wait for more, and many do not wait as long as the few before 
       return { cancel: () => void waiting.delete(ms) };
     },
   };
-  const memory = { unwrittenRecords: 0, unwrittenBytes: 0, unwrittenEntries: 0, registry: { confChanged: false } };
+  const memory = { unwrittenRecords: 0, unwrittenBytes: 0, unwrittenEntries: 0, registry: { routing: { table: {} } } };
   const writes = new WriteBehind(memory as unknown as Memory, {} as GroupState, timers as Timers, 100);
   const waits: number[][] = [];
-  for (const records of [1, 50, 300, 1_000]) {
-    memory.unwrittenRecords = records;
+  for (const changed of [{ unwrittenRecords: 1 }, { unwrittenRecords: 50 }, more, { unwrittenRecords: 1_000 }]) {
+    Object.assign(memory, changed);
     writes.begin();
     await writes.end();
     waits.push([...waiting]);

@@ -134,9 +134,11 @@ export class WriteBehind {
   /** Begins to write where somebody waits for it, or much has come together. A configuration is written when it resolves. */
   async end(): Promise<void> {
     const { unwrittenRecords, unwrittenBytes, registry } = this.#memory;
-    const areFew = unwrittenRecords < MANY_RECORDS && unwrittenBytes < MANY_BYTES;
+    const { moving, step } = registry.routing.table;
+    // That keys begin to move is looked for in the state, before data is given to an earlier release (earlier-format.ts).
+    const mayWait = unwrittenRecords < MANY_RECORDS && unwrittenBytes < MANY_BYTES && !(moving && step === 0);
     if (this.#timers === undefined || registry.confChanged) await this.settle();
-    else if (unwrittenRecords < FLUSH_RECORDS) this.#flushLater(this.#timers, areFew);
+    else if (unwrittenRecords < FLUSH_RECORDS) this.#flushLater(this.#timers, mayWait);
     this.#applying = false;
     this.#flushDue();
   }
