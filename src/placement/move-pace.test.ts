@@ -40,3 +40,19 @@ describe('the pause between two pages', () => {
     expect(pace.pauseMs(20)).toBeGreaterThan(1.9 * 20 * movePauseOfPage);
   });
 });
+
+describe('the keys of a page', () => {
+  it('are few at first, and where members are close', () => {
+    expect([new MovePace().keysMax, used(10, 3).keysMax]).toEqual([limits.movePageKeysMin, limits.movePageKeysMin]);
+  });
+
+  it('are more where every page takes long, up to a bound', () => {
+    expect([used(10, 15).keysMax, used(10, 400).keysMax]).toEqual([60, limits.movePageKeys]);
+  });
+
+  it('are not more because members have become busy', () => {
+    const pace = used(10, 3);
+    for (let i = 0; i < 1_000; i++) pace.pauseMs(100);
+    expect(pace.keysMax).toBe(limits.movePageKeysMin);
+  });
+});

@@ -59,6 +59,16 @@ describe('a split', () => {
     expect(cluster.partition(3).store.current(moved[0] as string)?.kv).toMatchObject({ version: 2 });
   });
 
+  it('goes in small pages between members that are close', async () => {
+    await start(1_200);
+    const moved: number[] = [];
+    const { routing } = cluster.system.store;
+    routing.onChange(() => void moved.push(routing.table.keysMoved));
+    cluster.edit({ slots: { from: 1, to: 3, all: true } });
+    await cluster.scheduler.advance(LONG_MS);
+    expect(Math.max(...moved.map((keys, i) => keys - (moved[i - 1] ?? 0)))).toBe(limits.movePageKeysMin);
+  });
+
   it('I2: a key is written at its old place until it has moved, and at its new one from then on', async () => {
     const keys = await start(1_200);
     cluster.edit({ slots: { from: 1, to: 3, all: true } });

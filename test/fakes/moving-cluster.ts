@@ -60,9 +60,9 @@ export class MovingCluster {
     const mover = {
       isPossible: () => this.canMove,
       tellsHolders: () => true,
-      movePage: async () => {
-        await this.transactions.leasesToMove();
-        await this.transactions.movePage();
+      movePage: async (keysMax) => {
+        await this.transactions.leasesToMove(keysMax);
+        await this.transactions.movePage(keysMax);
       },
     };
     this.changes = new RuleChanges({ groups, system, runtime, mover });
