@@ -9,10 +9,9 @@ import { CpuShares } from './cgroup.js';
 import { LimitedCluster, type Load, note, type Result, type Setup } from './limited-cluster.js';
 import { counts, positive, serverIn } from './options.js';
 import { summarizeProfiles } from './profile.js';
-import { PEER } from './table.js';
+import { OTHER_BUILD, PEER } from './table.js';
 
-/** Of each partition. */
-const VOTERS = 3;
+const OURS = 'hexkeep';
 
 interface Options extends Load {
   readonly members: readonly number[];
@@ -45,10 +44,23 @@ function table(results: readonly Result[]): string {
   return lines.join('\n');
 }
 
+/** The largest of our clusters against each of three members. */
+function comparison(results: readonly Result[]): string[] {
+  const [largest] = results.filter(({ name }) => name === OURS).sort((a, b) => b.members - a.members);
+  if (largest === undefined || largest.members <= 3) return [];
+  return results
+    .filter(({ members }) => members === 3)
+    .map(({ name, partitions, perSecond, cpuUs }) => {
+      const other = partitions === 0 ? name : `${name}, ${partitions} partition${partitions === 1 ? '' : 's'}`;
+      const [puts, cpu] = [largest.perSecond / perSecond, largest.cpuUs / cpuUs].map((times) => times.toFixed(2));
+      return `${largest.members} members against 3 (${other}): ${puts} times the puts, ${cpu} times the CPU for each`;
+    });
+}
+
 const options = new Command('bench:scale')
   .description('Puts over many partitions, on clusters whose members each have the same share of one core.')
   .option('--members <counts>', 'sizes of the cluster, each in turn', counts, [3, 6, 9])
-  .option('--partitions <n>', 'partitions of all of them; also measured: one for each three members', positive, 24)
+  .option('--partitions <n>', 'partitions of all of them', positive, 24)
   .option('--share <percent>', 'of one core, for each member', positive, 12)
   .option('--callers <n>', 'callers at each member', positive, 64)
   .option('--rate <n>', 'puts a second that each member is asked for; without it as many as it answers', positive)
@@ -56,7 +68,7 @@ const options = new Command('bench:scale')
   .option('--settle <seconds>', 'time with the limit before the first turn', positive, 45)
   .option('--seconds <n>', 'length of a turn', positive, 5)
   .option('--turns <n>', 'of each cluster, one after the other', positive, 16)
-  .option('--no-peer', 'leave out etcd, and clusters with fewer partitions')
+  .option('--no-peer', 'leave out etcd, and three members with one partition')
   .option('--against <folder>', 'measure the build in this folder, too, in turn with this one', serverIn)
   .option('--profile', 'record CPU profiles of our servers and tell where the time goes', false)
   .parse()
@@ -72,24 +84,14 @@ try {
 const base: Setup[] = options.peer
   ? [
       { name: PEER, members: 3, partitions: 0 },
-      { name: 'hexkeep', members: 3, partitions: 1 },
+      { name: OURS, members: 3, partitions: 1 },
     ]
   : [];
-/** One for each set of members that share their partitions: fewer would leave some without any, and more share the same members. */
-const sets = (members: number): number => Math.ceil(members / VOTERS);
-const ours = options.members.flatMap((members): Setup[] =>
-  [...new Set([...(options.peer && members > VOTERS ? [sets(members)] : []), options.partitions])].map(
-    (partitions) => ({
-      name: 'hexkeep',
-      members,
-      partitions,
-    }),
-  ),
-);
+const ours = options.members.map((members): Setup => ({ name: OURS, members, partitions: options.partitions }));
 const setups = [...base, ...ours].flatMap((setup): Setup[] => {
   const { against } = options;
   if (against === undefined || setup.partitions === 0) return [setup];
-  return [setup, { ...setup, name: 'the other build', kvd: against }];
+  return [setup, { ...setup, name: OTHER_BUILD, kvd: against }];
 });
 const profiles = options.profile ? temporaryFolder('profiles') : undefined;
 const clusters: { readonly cluster: LimitedCluster; readonly profiles?: string }[] = [];
@@ -114,7 +116,8 @@ try {
     await cluster.stop();
     note(summarizeProfiles(into, cluster.span));
   }
-  process.stdout.write(`${table(clusters.map(({ cluster }) => cluster.result))}\n`);
+  const results = clusters.map(({ cluster }) => cluster.result);
+  process.stdout.write(`${[table(results), '', ...comparison(results)].join('\n')}\n`);
 } finally {
   for (const { cluster } of clusters) await cluster.close();
   if (profiles !== undefined) removeFolder(profiles);
