@@ -1,7 +1,13 @@
 // A put without a lease takes effect without a transaction of its own. Nobody can tell.
 
 import { expect, it } from 'vitest';
-import { LeaseGrantRequest, PutRequest, type PutRequestInit, TxnRequest } from '../../proto/gen/rpc.js';
+import {
+  DeleteRangeRequest,
+  LeaseGrantRequest,
+  PutRequest,
+  type PutRequestInit,
+  TxnRequest,
+} from '../../proto/gen/rpc.js';
 import { Replica } from '../../test/fakes/replica.js';
 import { CommandKind } from './types.js';
 
@@ -33,4 +39,22 @@ it('a put does what it does in a transaction', async () => {
     const [kept, expected] = [alone, within].map(({ store }) => [store.current('k'), store.leaseKeys(LEASE)]);
     expect(kept, `put ${i}`).toEqual(expected);
   }
+});
+
+it('an event keeps nothing alive of the version before, unless it shows that', async () => {
+  const replica = await Replica.on();
+  const large = Buffer.alloc(1024 * 1024);
+  const held: number[] = [];
+  replica.store.onEvents(({ events }) => {
+    for (const { kv } of events) held.push(kv.key.buffer.byteLength);
+  });
+  for (const [kind, payload] of [
+    [CommandKind.put, PutRequest.encode({ key, value })],
+    [CommandKind.deleteRange, DeleteRangeRequest.encode({ key })],
+  ] as const) {
+    await replica.run(CommandKind.put, PutRequest.encode({ key, value: large }));
+    await (await replica.store.frozen()).close();
+    await replica.run(kind, payload);
+  }
+  expect(held.map((bytes) => bytes < large.length)).toEqual([true, true, true, true]);
 });

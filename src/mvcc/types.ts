@@ -88,7 +88,8 @@ export function nextVersion(
   { key, value, lease }: Pick<KeyValue, 'key' | 'value' | 'lease'>,
 ): KeyValue {
   return {
-    key: before === undefined ? own(key) : before.key,
+    // Not that of the version before: it may share memory with that one's value, and an event in a queue would keep both.
+    key: own(key),
     createRevision: before === undefined ? revision : before.createRevision,
     modRevision: revision,
     version: before === undefined ? 1 : before.version + 1,

@@ -175,7 +175,7 @@ export class WriteTxn implements TxnSource<Scan, KeyValue[]> {
     const before = this.get(name);
     if (before === undefined) return;
     const kv: KeyValue = {
-      key: before.key,
+      key: own(before.key),
       createRevision: 0,
       modRevision: this.revision,
       version: 0,
