@@ -62,6 +62,11 @@ export class RaftLog {
     return stored.concat(cut(this.#tail, 0, hi - this.handed - 1, rest));
   }
 
+  /** The entry would have to be read from the disk. */
+  mustRead(index: number): boolean {
+    return index <= this.handed && this.#stored.mustRead?.(index) === true;
+  }
+
   /** Of the data of entries [from, to]. */
   bytes(from: number, to: number): number {
     return this.entries(from, to + 1, Number.POSITIVE_INFINITY).reduce((sum, { data }) => sum + data.length, 0);

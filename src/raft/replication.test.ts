@@ -42,3 +42,25 @@ it('tells up to where nobody lacks anything', () => {
   // Here neither is on the disk yet.
   expect([answer(2n, 7), answer(3n, 4), answer(3n, 7)]).toEqual([0, 4, 5]);
 });
+
+it('reads little from the disk in one turn for a follower that is behind, and more with each answer', () => {
+  const stored = new MemoryLog({ index: 5, term: 1, confState: THREE, id: 0 });
+  const log = new RaftLog(stored);
+  const sent: number[] = [];
+  const config = { ...CONFIG, inflightAppendsMax: 100 } as RaftConfig;
+  const replication = new Replication(config, log, 1, THREE, ({ to, entries }) => {
+    if (to === 2n) sent.push(...entries.map(({ index }) => index));
+  });
+  for (let index = 6; index <= 14; index++) log.append({ term: 1, index, type: EntryType.normal, data: Buffer.of(1) });
+  log.mustRead = (index) => index <= 11;
+  const answer = (index: number): number[] => {
+    replication.appendResponse(message(MessageType.appendResponse, 1n, 1, { from: 2n, index }));
+    if (replication.due) replication.flush(5);
+    return sent.splice(0);
+  };
+  expect([answer(5), answer(6), answer(7)]).toEqual([
+    [6, 7],
+    [8, 9],
+    [10, 11, 12, 13, 14],
+  ]);
+});

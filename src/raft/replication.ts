@@ -21,6 +21,12 @@ export const COMMIT_ONLY = 1;
 /** `context` of a rejected append: the replica has no configuration yet, and so can use a whole state only. */
 export const NEEDS_STATE = 1;
 
+/**
+ * Appends to one follower whose entries are read from the disk in one turn: a new leader may have many groups with a follower that is
+ * behind. More than one, so that what is under way grows with each answer.
+ */
+const READ_APPENDS_MAX = 2;
+
 export class Replication {
   readonly #config: RaftConfig;
   readonly #log: RaftLog;
@@ -146,7 +152,8 @@ export class Replication {
       return;
     }
     if (to.state === 'snapshot') return;
-    while (to.next <= this.#log.lastIndex && !this.#windowFull(to)) {
+    for (let read = 0; to.next <= this.#log.lastIndex && !this.#windowFull(to); ) {
+      if (this.#log.mustRead(to.next) && ++read > READ_APPENDS_MAX) break;
       if (!this.#append(to, commit, false)) return;
     }
     const tell = Math.min(commit, to.next - 1);

@@ -142,8 +142,10 @@ export interface LogReader {
   readonly lastIndex: number;
   /** Term of an entry in [firstIndex - 1, lastIndex]; undefined outside. */
   term(index: number): number | undefined;
-  /** Entries [lo, hi), cut after `bytesMax` bytes but never to none. */
+  /** Entries [lo, hi), cut after `bytesMax` bytes but never to none. With a finite bound also where more would take long to read. */
   entries(lo: number, hi: number, bytesMax: number): readonly Entry[];
+  /** The entry would have to be read from the disk. Absent: none would. */
+  mustRead?(index: number): boolean;
   /** Metadata of the newest snapshot point: what a follower too far behind must be sent. */
   snapshot(): SnapshotMeta;
 }

@@ -18,6 +18,9 @@ const NO_SNAPSHOT: LogPoint = {
   confState: { voters: [], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false },
 };
 
+/** For one call with a bound: the event loop stands still meanwhile, and a batch may have one entry of the group only. */
+const BATCHES_READ_MAX = 64;
+
 /** What the records of a group come to. */
 export interface StoredGroup {
   readonly places: LogPlaces;
@@ -111,9 +114,11 @@ export class StoredGroupLog implements GroupLog {
     let bytes = 0;
     let stored: readonly Entry[] = [];
     let storedFrom = 0;
+    let batches = 0;
     for (let index = lo; index < hi; index++) {
       let entry = this.#recent.get(index) ?? stored[index - storedFrom];
       if (entry === undefined) {
+        if (++batches > BATCHES_READ_MAX && Number.isFinite(bytesMax)) break;
         stored = this.#read(index, hi - 1);
         storedFrom = index;
         entry = stored[0] as Entry;
@@ -123,6 +128,10 @@ export class StoredGroupLog implements GroupLog {
       out.push(entry);
     }
     return out;
+  }
+
+  mustRead(index: number): boolean {
+    return this.#recent.get(index) === undefined;
   }
 
   /** Entries from `index` on that stand together, up to `to`; one at least. */

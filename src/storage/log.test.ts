@@ -135,6 +135,15 @@ describe('a log', () => {
     expect(m.log.entries(1, 8, 1e9)).toEqual(entries(1, 7, 1));
   });
 
+  it('reads a bounded number of batches for who takes a part', async () => {
+    const m = await new Machine().open();
+    for (let index = 1; index <= 100; index++) await m.append(entries(index, index, 1));
+    m.log.release(99);
+    expect([m.log.mustRead?.(99), m.log.mustRead?.(100)]).toEqual([true, false]);
+    expect(m.log.entries(1, 101, 1e9)).toEqual(entries(1, 64, 1));
+    expect(m.log.entries(1, 101, Number.POSITIVE_INFINITY)).toEqual(entries(1, 100, 1));
+  });
+
   it('shows what comes behind a snapshot also when nothing may be kept in memory', async () => {
     const m = await new Machine(1, 0).open();
     m.log.submit(write(entries(1, 12, 1)), true, () => {});
