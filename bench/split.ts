@@ -19,8 +19,10 @@ const LOADERS = 8;
 const WRITERS = 8;
 /** Of the partition that is not split. */
 const OTHER_KEYS = 10_000;
-/** Filling leaves the disk with work for half a minute. */
-const QUIET_MS = 50_000;
+/** Filling leaves the disk with work. */
+const SETTLE_MS = 10_000;
+/** LevelDB merges tables about once a minute under this load: what is usual has to have some of that. */
+const USUAL_MS = 120_000;
 const LONG_MS = 100;
 
 const slots = new SlotMap(PARTITIONS);
@@ -157,9 +159,9 @@ async function main(): Promise<void> {
         rows.push(`| ${when} | ${name} | ${writers[i]?.take().join(' | ')} |`);
       }
     };
-    await sleep(2_000);
+    await sleep(SETTLE_MS);
     for (const one of writers) one.take();
-    await sleep(QUIET_MS);
+    await sleep(USUAL_MS);
     tell('before');
     const beganMs = performance.now();
     let mostMemory = memory();
