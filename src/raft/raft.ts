@@ -448,12 +448,8 @@ export class Raft implements RaftCore {
     this.#out.confirmed(this.#reads.confirmed(this.#conf));
   }
 
-  get deliveredTo(): number {
-    return this.#replication?.deliveredTo ?? Number.POSITIVE_INFINITY;
-  }
-
-  get neededBehind(): number {
-    return this.#replication?.neededBehind ?? Number.POSITIVE_INFINITY;
+  get needs(): RaftCore['needs'] {
+    return this.#replication;
   }
 
   status(): RaftStatus {

@@ -201,6 +201,14 @@ export interface RaftStatus {
   readonly progress: ReadonlyMap<NodeId, Progress>;
 }
 
+/** What of its log a leader still has to send. */
+export interface FollowerNeeds {
+  /** Every member is known to have the log up to here on disk. */
+  readonly deliveredTo: number;
+  /** Entries behind this index are still to be sent to somebody who follows. Infinite: nobody does. */
+  readonly neededBehind: number;
+}
+
 /**
  * One replica of one group. No I/O, no clock, no promise: inputs below, then `ready()`.
  * Implemented by raft/raft.ts.
@@ -213,10 +221,8 @@ export interface RaftCore {
   readonly commit: number;
   /** Of the whole log, what is not stored yet included. */
   readonly lastIndex: number;
-  /** Of a leader: every member is known to have the log up to here on disk. Else infinite. */
-  readonly deliveredTo: number;
-  /** Of a leader: entries behind this index are still to be sent to somebody who follows. Else infinite. */
-  readonly neededBehind: number;
+  /** Undefined: this node does not lead. */
+  readonly needs: FollowerNeeds | undefined;
   /** A leader that has applied the no-op of its own term, i.e. may answer reads (thesis 6.4). */
   readonly leaderReady: boolean;
   /**

@@ -98,11 +98,12 @@ export class Appender {
   cut(): void {
     const { log, raft, state, store, catchUpEntries, truncateEveryEntries } = this.#parts;
     // What lives for long costs the collector of garbage time, again and again.
-    log.release(Math.min(store.appliedIndex, raft.deliveredTo));
+    log.release(Math.min(store.appliedIndex, raft.needs?.deliveredTo ?? Number.POSITIVE_INFINITY));
     const keptMax = catchUpEntries + truncateEveryEntries;
     if (this.#isCutting || store.appliedIndex - this.#cutAt < keptMax) return;
     const { appliedIndex } = state;
-    const needed = Math.max(raft.neededBehind, appliedIndex - limits.logHeldTimes * keptMax);
+    const neededBehind = raft.needs?.neededBehind ?? Number.POSITIVE_INFINITY;
+    const needed = Math.max(neededBehind, appliedIndex - limits.logHeldTimes * keptMax);
     // What the state machine has not written yet is replayed from the log after a crash.
     const index = Math.min(appliedIndex - catchUpEntries, needed);
     const term = log.term(index);
