@@ -60,7 +60,7 @@ export class MovingCluster {
     const mover = {
       isPossible: () => this.canMove,
       tellsHolders: () => true,
-      movePage: async (keysMax) => {
+      movePage: async (keysMax?: number) => {
         await this.transactions.leasesToMove(keysMax);
         await this.transactions.movePage(keysMax);
       },

@@ -227,8 +227,8 @@ export const partitionsMutants: readonly Mutant[] = [
     patches: [
       {
         file: 'src/multiraft/replica/revision-assigner.ts',
-        find: 'if (!this.#open || this.#held || this.#ask',
-        replace: 'if (!this.#open || this.#ask',
+        find: 'return this.#open && !this.#held && this.#ask',
+        replace: 'return this.#open && this.#ask',
       },
     ],
     hint: { workloads: ['bank', 'append'], faults: ['delay'], partitions: 3 },
