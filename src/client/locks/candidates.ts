@@ -92,6 +92,11 @@ export class Candidates {
         const places = [...(this.#places.get(session)?.values() ?? [])];
         return places.some((place) => nameOf(place.key) === nameOf(key));
       },
+      read: async (key, { signal }) => {
+        const read = () => connection.unary(KVService.range, { key }, 'read', { signal });
+        const { kvs, header } = await answerOf(this.environment, true, signal, read);
+        return { kv: kvs[0], revision: header?.revision ?? 0 };
+      },
       remove: (late, session) => this.#persist(session, () => this.#remove(late, {})),
     });
   }

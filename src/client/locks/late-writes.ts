@@ -9,6 +9,7 @@ import type { KeyValue } from '../../../proto/gen/kv.js';
 import { nameOf } from '../bytes.js';
 import type { Session } from '../lease/session.js';
 import type { Watches } from '../watch/watch.js';
+import { WatchCompactedError } from '../watch/watcher.js';
 
 export interface Candidate {
   readonly key: Uint8Array;
@@ -19,6 +20,8 @@ export interface Candidate {
 interface LateWriteOwner {
   /** The session is a candidate by this key again: it is no late write. */
   isClaimed(session: Session, key: Uint8Array): boolean;
+  /** What is at the key, and at which revision; tried for as long as the session lives. */
+  read(key: Uint8Array, session: Session): Promise<{ readonly kv: KeyValue | undefined; readonly revision: number }>;
   /** Removes exactly this candidate, however often that has to be tried while the session lives. */
   remove(late: Candidate, session: Session): Promise<void>;
 }
@@ -52,7 +55,7 @@ export class LateWrites {
     if (this.#expected.has(id) || !session.alive) return;
     this.#expected.set(id, new Set());
     this.#lookOut(session, key, fromRevision)
-      // The client is closed, or the history compacted: as without this.
+      // The client is closed, or the session over.
       .catch(() => {})
       .finally(() => {
         this.#expected.delete(id);
@@ -68,16 +71,29 @@ export class LateWrites {
     seen.clear();
   }
 
-  async #lookOut(session: Session, key: Uint8Array, startRevision: number): Promise<void> {
+  async #lookOut(session: Session, key: Uint8Array, fromRevision: number): Promise<void> {
     const { signal } = session;
-    for await (const { events } of this.#watches.key(key, { startRevision, ignoreDeletes: true, signal })) {
-      for (const { kv } of events) {
-        if (kv === undefined) continue;
-        const token = kv.createRevision;
-        if (this.#owner.isClaimed(session, key)) this.#expected.get(nameOf(key))?.add(token);
-        else await this.#remove({ key, token }, session);
+    for (let startRevision = fromRevision; ; ) {
+      try {
+        for await (const { events } of this.#watches.key(key, { startRevision, ignoreDeletes: true, signal })) {
+          for (const { kv } of events) await this.#appeared(session, key, kv);
+        }
+        return;
+      } catch (error) {
+        if (!(error instanceof WatchCompactedError)) throw error;
       }
+      // The late write may be in what was compacted, or still to come.
+      const { kv, revision } = await this.#owner.read(key, session);
+      await this.#appeared(session, key, kv);
+      startRevision = revision + 1;
     }
+  }
+
+  async #appeared(session: Session, key: Uint8Array, kv: KeyValue | undefined): Promise<void> {
+    if (kv === undefined) return;
+    const token = kv.createRevision;
+    if (this.#owner.isClaimed(session, key)) this.#expected.get(nameOf(key))?.add(token);
+    else await this.#remove({ key, token }, session);
   }
 
   /** From the call on nobody takes the place as its own. */
