@@ -46,6 +46,14 @@ it.each([1, 2, 3])(
   },
 );
 
+it('knows nothing when it is cleared, of what has just been read neither', () => {
+  const cache = new CurrentCache(256 * KiB);
+  cache.set('a', version('a', 3, 1));
+  expect(cache.get('a')).toBe(cache.get('a'));
+  cache.clear();
+  expect(cache.get('a')).toBeUndefined();
+});
+
 it('keeps no more memory alive than it may, whatever the values were parts of', () => {
   const bytesMax = 1024 * KiB;
   const cache = new CurrentCache(bytesMax);

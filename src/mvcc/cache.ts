@@ -11,6 +11,8 @@ const CHUNKS_OF_HALF = 512;
 const CHUNK_BYTES_MIN = 512;
 /** [bytes of the key u32][bytes of the record u32][key][record] */
 const HEAD_BYTES = 8;
+/** Versions that are kept as objects, too: to make those anew costs a fifteenth of a read. So few die young. */
+const DECODED_MAX = 256;
 /** The place of a key that is known not to exist. */
 const NOWHERE = -1;
 
@@ -88,6 +90,8 @@ export class CurrentCache {
   readonly #halfBytesMax: number;
   #young: Half;
   #old: Half;
+  /** Invariant: as the young half has them. */
+  readonly #decoded = new Map<string, Current | null>();
 
   constructor(bytesMax: number) {
     this.#halfBytesMax = bytesMax / 2;
@@ -96,8 +100,14 @@ export class CurrentCache {
   }
 
   get(name: string): Current | null | undefined {
+    const decoded = this.#decoded.get(name);
+    if (decoded !== undefined) return decoded;
     const young = this.#young.get(name);
-    if (young !== undefined) return young;
+    if (young !== undefined) {
+      if (this.#decoded.size === DECODED_MAX) this.#decoded.clear();
+      this.#decoded.set(name, young);
+      return young;
+    }
     const old = this.#old.get(name);
     if (old !== undefined) this.set(name, old);
     return old;
@@ -105,18 +115,22 @@ export class CurrentCache {
 
   /** Keeps a copy. */
   set(name: string, current: Current | null): void {
+    this.#decoded.delete(name);
     this.#young.set(name, current);
     if (this.#young.bytes <= this.#halfBytesMax) return;
+    this.#decoded.clear();
     this.#old = this.#young;
     this.#young = new Half(this.#halfBytesMax);
   }
 
   delete(name: string): void {
+    this.#decoded.delete(name);
     this.#young.delete(name);
     this.#old.delete(name);
   }
 
   clear(): void {
+    this.#decoded.clear();
     this.#young = new Half(this.#halfBytesMax);
     this.#old = new Half(this.#halfBytesMax);
   }
