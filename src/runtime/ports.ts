@@ -97,7 +97,6 @@ export interface OrderedStore {
 
 export interface StoreOptions {
   readonly cacheBytes?: number;
-  /** At most. */
   readonly writeBufferBytes?: number;
   /** Default true. Not worth it for data that is removed again soon. */
   readonly compression?: boolean;

@@ -9,7 +9,7 @@ import type { KeyRange, OrderedStore, Runtime, StoreBatch, StoreIterator, StoreS
 import type { GroupState, StateBatch, StateReplacement, StateSnapshot } from './types.js';
 
 const STATE_CACHE_BYTES = 64 * 1024 * 1024;
-const STATE_WRITE_BUFFER_BYTES = 20 * 1024 * 1024;
+const STATE_WRITE_BUFFER_BYTES = 16 * 1024 * 1024;
 
 /** Rejects with CorruptionError or ConfigError when the folder can not be trusted or used. */
 export async function openStateStore(runtime: Pick<Runtime, 'disk'>, path: string): Promise<StateStore> {

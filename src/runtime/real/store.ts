@@ -19,23 +19,17 @@ const DEFAULT_CACHE_BYTES = 32 * 1024 * 1024;
 /** Bytes after which nextMany returns early. LevelDB's binding would stop at 16 KiB. */
 const READ_AHEAD_BYTES = 128 * 1024;
 const DEFAULT_WRITE_BUFFER_BYTES = 16 * 1024 * 1024;
-/**
- * Members write the same, so with the same buffer all of them would merge tables at the same moments, and no quorum would be free of
- * that. Each takes up to so much less.
- */
-const WRITE_BUFFER_SPREAD = 0.3;
 /** Of tables that are compacted at a time. */
 const SLICE_BYTES = 32 * 1024 * 1024;
 
 /** Opens or creates a LevelDB. Rejects with ConfigError or CorruptionError. */
 export async function openLevel(path: string, options: StoreOptions = {}, sync = true): Promise<OrderedStore> {
-  const writeBufferBytes = options.writeBufferBytes ?? DEFAULT_WRITE_BUFFER_BYTES;
   const db: Db = new ClassicLevel(path, {
     keyEncoding: 'buffer',
     valueEncoding: 'buffer',
     cacheSize: options.cacheBytes ?? DEFAULT_CACHE_BYTES,
     compression: options.compression ?? true,
-    writeBufferSize: Math.round(writeBufferBytes * (1 - WRITE_BUFFER_SPREAD * Math.random())),
+    writeBufferSize: options.writeBufferBytes ?? DEFAULT_WRITE_BUFFER_BYTES,
   });
   try {
     await db.open();
