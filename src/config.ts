@@ -115,7 +115,7 @@ export interface NodeConfig {
   readonly strictReconfigCheck?: boolean;
   /** How many members may be learners at a time (etcd's flag). Default limits.learnersMax. */
   readonly learnersMax?: number;
-  /** Whether the sequencer relies on clocks instead of asking a quorum each time (A3). Default false. */
+  /** Whether the sequencer relies on clocks instead of asking a quorum each time (A3). Default true. */
   readonly sequencerLease?: boolean;
   /** Whether partitions on the same members may have one leader while it has time to spare (S6). Default true. */
   readonly gatherLeaders?: boolean;
@@ -148,7 +148,7 @@ export const TICKS_PER_HEARTBEAT = 4;
 export const electionTicks = ({ electionMs, heartbeatMs }: NodeConfig): number =>
   Math.ceil((electionMs * TICKS_PER_HEARTBEAT) / heartbeatMs);
 
-export const hasLeases = ({ sequencerLease }: NodeConfig): boolean => sequencerLease ?? false;
+export const hasLeases = ({ sequencerLease }: NodeConfig): boolean => sequencerLease ?? true;
 
 /** etcd's bound: a lease must outlive an election. */
 export function minTtlSeconds({ electionMs, heartbeatMs }: NodeConfig): number {

@@ -38,7 +38,7 @@ describe('toNodeConfig', () => {
       zone: '',
       replaceAfterMs: 300_000,
       strictReconfigCheck: true,
-      sequencerLease: false,
+      sequencerLease: true,
       gatherLeaders: true,
       learnersMax: 1,
       maxTxnOps: 128,

@@ -166,8 +166,8 @@ export const FLAGS: readonly Flag[] = [
     [
       'sequencer-lease',
       'bool',
-      'false',
-      'With several partitions: rely on clocks whose rates differ by less than 2 %, instead of a round of messages to all members for each batch of revisions.',
+      'true',
+      'With several partitions: rely on clocks whose rates differ by less than 2 %, and that go on while a machine stands still. With false, at all members, each batch of revisions takes a round of messages to a majority instead.',
     ],
     [
       'routing-rules',
