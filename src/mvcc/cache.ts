@@ -91,7 +91,7 @@ export class CurrentCache {
   #young: Half;
   #old: Half;
   /** Invariant: as the young half has them. */
-  readonly #decoded = new Map<string, Current | null>();
+  #decoded = new Map<string, Current | null>();
 
   constructor(bytesMax: number) {
     this.#halfBytesMax = bytesMax / 2;
@@ -99,12 +99,15 @@ export class CurrentCache {
     this.#old = new Half(this.#halfBytesMax);
   }
 
-  get(name: string): Current | null | undefined {
+  /** `isLast`: it is about to be replaced. */
+  get(name: string, isLast = false): Current | null | undefined {
     const decoded = this.#decoded.get(name);
     if (decoded !== undefined) return decoded;
     const young = this.#young.get(name);
     if (young !== undefined) {
-      if (this.#decoded.size === DECODED_MAX) this.#decoded.clear();
+      if (isLast) return young;
+      // Not cleared: see passing-map.ts.
+      if (this.#decoded.size === DECODED_MAX) this.#decoded = new Map();
       this.#decoded.set(name, young);
       return young;
     }

@@ -54,8 +54,9 @@ export class Memory implements BaseState {
     return this.counters.compactRevision;
   }
 
+  /** For a command. */
   current(name: string): Current | null {
-    return this.versions.current(name);
+    return this.versions.current(name, true);
   }
 
   acceptsLease(id: bigint): boolean {

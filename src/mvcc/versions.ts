@@ -93,9 +93,9 @@ export class Versions {
     this.#disk = disk;
   }
 
-  /** The newest version of a key; null when there is none. */
-  current(name: string): Current | null {
-    const found = this.#inMemory(name);
+  /** The newest version of a key; null when there is none. `isLast`: it is about to be replaced. */
+  current(name: string, isLast = false): Current | null {
+    const found = this.#inMemory(name, isLast);
     if (found !== undefined) return found;
     if (this.#index.lacks(name)) return null;
     const key = fromName(name);
@@ -115,23 +115,21 @@ export class Versions {
     const wanted = new Set(names);
     const sorted = [...names].sort();
     const range = currentRange(fromName(sorted[0] as string), fromName(`${sorted.at(-1)}\0`));
-    let looked = 0;
-    for await (const entries of batches(this.#disk.iterate(range), limits.movePageLooked)) {
+    // A look at what comes behind the range would pass all that was deleted there.
+    const limit = names.length === 1 ? 1 : limits.movePageLooked;
+    for await (const entries of batches(this.#disk.iterate({ ...range, limit }), limit)) {
       for (const [k, record] of entries) {
         const name = toName(keyOfCurrent(k));
         if (wanted.has(name)) this.#cache.set(name, decodeCurrent(fromName(name), record));
       }
-      looked += entries.length;
-      // Others lie between them.
-      if (looked >= limits.movePageLooked) return;
     }
   }
 
-  #inMemory(name: string): Current | null | undefined {
+  #inMemory(name: string, isLast = false): Current | null | undefined {
     const unwritten = this.#unwritten.get(name);
     if (unwritten !== undefined) return unwritten;
     const beingWritten = this.#beingWritten?.get(name);
-    return beingWritten === undefined ? this.#cache.get(name) : beingWritten;
+    return beingWritten === undefined ? this.#cache.get(name, isLast) : beingWritten;
   }
 
   /**

@@ -15,6 +15,7 @@ import { limits } from '../../limits.js';
 import { decodeCommand, encodeCommand, isBulk, isBulkKind, stamp, takesRevision } from '../../mvcc/command.js';
 import type { MvccStore } from '../../mvcc/store.js';
 import type { ApplyResult, CommandKind } from '../../mvcc/types.js';
+import { PassingMap } from '../../passing-map.js';
 import type { NodeId, ProposeResult, RaftCore } from '../../raft/types.js';
 import type { Random } from '../../runtime/ports.js';
 import { outcomesOf, submitted } from '../remote/submit.js';
@@ -51,7 +52,7 @@ const FORWARD_BYTES_MAX = 1024 * 1024;
 
 export class Proposals {
   readonly #self: NodeId;
-  readonly #pending = new Map<number, Pending>();
+  readonly #pending = new PassingMap<number, Pending>();
   #unplaced: Pending[] = [];
   /** Writes of clients that wait until others are answered, in order. */
   #held: Pending[] = [];
@@ -207,7 +208,7 @@ export class Proposals {
    */
   superseded(error: () => RpcError): void {
     this.#fail(
-      [...this.#pending.values()].filter((p) => p.term !== 0 && p.term !== ELSEWHERE),
+      this.#pending.values().filter((p) => p.term !== 0 && p.term !== ELSEWHERE),
       error,
     );
   }
@@ -228,7 +229,7 @@ export class Proposals {
   }
 
   close(): void {
-    this.#fail([...this.#pending.values()], errors.stopped);
+    this.#fail(this.#pending.values(), errors.stopped);
     this.#unplaced = [];
     this.#held = [];
   }

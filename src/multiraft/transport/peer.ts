@@ -11,6 +11,7 @@ import {
 } from '../../../proto/gen/peer.js';
 import { decodeError, errors, type RpcError, toldOf } from '../../errors.js';
 import { limits } from '../../limits.js';
+import { PassingMap } from '../../passing-map.js';
 import { type Message, MessageType, type NodeId } from '../../raft/types.js';
 import type { Link } from '../../runtime/ports.js';
 import { Liveness } from '../quiescence/liveness.js';
@@ -63,7 +64,7 @@ export class Peer {
   #isUrgent = false;
   /** For which something patient has been queued. */
   #patientTicks = 0;
-  #pending = new Map<number, AnswerFn>();
+  #pending = new PassingMap<number, AnswerFn>();
   #nextCall = 1;
   /** When the present stream began, by the monotonic clock; means something while `up`. */
   upSinceMs = 0;
@@ -125,7 +126,7 @@ export class Peer {
     this.#patientTicks = 0;
     this.liveness.lost();
     const lost = this.#pending;
-    this.#pending = new Map();
+    this.#pending = new PassingMap();
     for (const answer of lost.values()) answer(errors.connectionLost(), NOTHING);
   }
 

@@ -5,6 +5,7 @@
 import type { Socket } from 'node:net';
 import { Code, errors } from '../../errors.js';
 import { limits } from '../../limits.js';
+import { PassingMap } from '../../passing-map.js';
 import { type FrameHandler, FrameReader } from '../../runtime/http2/frame-reader.js';
 import {
   ConnectionError,
@@ -56,7 +57,7 @@ export class Connection implements FrameHandler {
   readonly #reader = new FrameReader(this);
   readonly #heads: HeadReader;
   /** Not over yet. */
-  readonly #streams = new Map<number, Stream>();
+  readonly #streams = new PassingMap<number, Stream>();
   /** Those with bytes to send and a window of their own, in the order of their turns. */
   readonly #sending = new Set<Stream>();
   readonly #endedEarly = new EndedEarly();
@@ -87,7 +88,7 @@ export class Connection implements FrameHandler {
     socket.on('error', () => socket.destroy());
     socket.on('close', () => {
       this.isClosed = true;
-      for (const stream of [...this.#streams.values()]) this.#cancel(stream);
+      for (const stream of this.#streams.values()) this.#cancel(stream);
       shared.turns.delete(this);
       onClose();
     });
@@ -455,7 +456,7 @@ export class Connection implements FrameHandler {
   expire(): void {
     if (this.#deadlines === 0) return;
     const now = this.now();
-    for (const stream of [...this.#streams.values()]) {
+    for (const stream of this.#streams.values()) {
       if (stream.deadlineAt !== undefined && stream.deadlineAt <= now)
         stream.refuse(Code.deadlineExceeded, 'context deadline exceeded');
     }
@@ -485,12 +486,12 @@ export class Connection implements FrameHandler {
     this.#goingAway = true;
     this.#sendGoaway(H2Code.noError, '');
     if (this.#streams.size === 0) this.#hangUp();
-    for (const stream of [...this.#streams.values()]) stream.stop();
+    for (const stream of this.#streams.values()) stream.stop();
   }
 
   /** Ends every call and closes the connection. */
   cut(): void {
-    for (const stream of [...this.#streams.values()]) stream.refuse(Code.unavailable, errors.stopped().message);
+    for (const stream of this.#streams.values()) stream.refuse(Code.unavailable, errors.stopped().message);
     if (this.isClosed) return;
     this.output.flush();
     this.#socket.destroySoon();
