@@ -19,9 +19,10 @@ import type { Logger } from '../runtime/ports.js';
 import { once } from './answers.js';
 import { decodeGrant, isNumbered } from './command.js';
 import { evaluateTxn, finish } from './evaluate.js';
+import { isSingle } from './key-range.js';
 import { endLeases, type LeaseState, runLeaseCommand } from './lease-commands.js';
 import type { Memory } from './memory.js';
-import { hasPut } from './requests.js';
+import { hasPut, type Span, spansOf } from './requests.js';
 import { nameIn } from './txn-table.js';
 import {
   type ApplyResult,
@@ -46,6 +47,11 @@ export interface Outcome {
 const NONE: Response = { kind: 'none' };
 /** Fewer keys are read as they are needed. */
 const READ_TOGETHER_MIN = 8;
+
+/** Of the single keys among them, each once. */
+const namesOf = (spans: readonly Pick<Span, 'key' | 'rangeEnd'>[]): string[] => [
+  ...new Set(spans.filter(({ rangeEnd }) => isSingle(rangeEnd)).map(({ key }) => toName(key))),
+];
 
 /**
  * Thrown by a command that has to wait for the disk. Nothing of it has taken effect: it is executed anew when what it must
@@ -81,9 +87,11 @@ export class Executor {
   readonly #leaseState: LeaseState;
   /** Writes whose revision was not above the one before: 0 unless a leader is broken. */
   revisionsRefused = 0;
+  /** Few commands wait behind the one that is executed. */
+  hasTime = false;
   /** Makes the changes of the command that is executed anew. */
   #evaluated: (() => Response) | undefined;
-  /** Log index of the command that has read the keys which it takes away. */
+  /** Log index of the command that has read its keys before. */
   #readFor = 0;
 
   constructor(host: ExecutorHost) {
@@ -209,6 +217,8 @@ export class Executor {
     this.#refuseWithoutSpace();
     const memory = this.#memory;
     const request = memory.registry.routing.admitPut(PutRequest.decode(payload));
+    const name = toName(request.key);
+    if (this.#readsAside) this.#readCold([name]);
     if (request.lease !== 0n || request.ignoreValue || request.ignoreLease) {
       const txn = new WriteTxn(memory, stamped);
       const put = txn.put(request);
@@ -216,7 +226,6 @@ export class Executor {
       return { kind: 'put', put };
     }
     const revision = stamped > 0 ? stamped : memory.revision + 1;
-    const name = toName(request.key);
     const old = memory.current(name);
     const prev = old?.kv;
     const change = { type: 'put' as const, name, sub: 0, kv: nextVersion(prev, revision, request), old, prev };
@@ -224,14 +233,37 @@ export class Executor {
     return { kind: 'put', put: { header: undefined, prevKv: request.prevKv ? prev : undefined } };
   }
 
+  /**
+   * LevelDB counts single reads that look into several tables, and merges those after a hundred: of a large state, all current
+   * versions again and again, for a few puts a second. An iterator is not counted, and waits beside the event loop; it takes longer.
+   */
+  get #readsAside(): boolean {
+    return this.hasTime && this.#memory.counters.liveBytes > limits.mvccCacheBytesMax && this.#readFor !== this.#index;
+  }
+
+  #readCold(names: readonly string[]): void {
+    const cold = this.#memory.versions.unread(names);
+    if (cold.length > 0 && cold.length < READ_TOGETHER_MIN) this.#readFirst(cold.map((name) => [name]));
+  }
+
+  /** `runs`: each of keys that lie close together. */
+  #readFirst(runs: readonly (readonly string[])[]): never {
+    throw new Unread(async () => {
+      for (const names of runs) await this.#memory.versions.read(names);
+      this.#readFor = this.#index;
+    });
+  }
+
   *#delete(txn: WriteTxn, payload: Uint8Array): Evaluation<Response> {
     const request = this.#memory.registry.routing.admitDelete(DeleteRangeRequest.decode(payload));
+    if (this.#readsAside) this.#readCold(namesOf([request]));
     return { kind: 'deleteRange', deleteRange: yield* txn.delete(request) };
   }
 
   *#txn(txn: WriteTxn, payload: Uint8Array): Evaluation<Response> {
     const request = this.#memory.registry.routing.admitTxn(TxnRequest.decode(payload));
     if (hasPut(request)) this.#refuseWithoutSpace();
+    if (this.#readsAside) this.#readCold(namesOf(spansOf(request)));
     return { kind: 'txn', txn: yield* evaluateTxn(txn, request) };
   }
 
@@ -331,11 +363,7 @@ export class Executor {
     if (this.#readFor === this.#index) return;
     const { versions } = this.#memory;
     const names = versions.unread(changes.filter(({ went }) => went).map(({ key }) => toName(key)));
-    if (names.length < READ_TOGETHER_MIN) return;
-    throw new Unread(async () => {
-      await versions.read(names);
-      this.#readFor = this.#index;
-    });
+    if (names.length >= READ_TOGETHER_MIN) this.#readFirst([names]);
   }
 
   /** Of transactions that were decided together, in the order of their revisions. `last`: that of the last one. */

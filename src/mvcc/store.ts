@@ -32,6 +32,9 @@ import { getConf } from './records.js';
 import { decodeChunk, exportChunks } from './snapshot.js';
 import type { ApplyResult, Command, ExportedSnapshot, RevisionEvents } from './types.js';
 
+/** That are applied together: with more of them, callers come faster than they are answered. */
+const FEW_ENTRIES = 8;
+
 /** Reads a group's state into a store. Throws CorruptionError when a record is damaged. */
 export async function openMvcc(options: MvccOptions): Promise<MvccStore> {
   const store = new MvccStore(options);
@@ -126,6 +129,7 @@ export class MvccStore extends MvccReads {
     try {
       const writing = this.writes.begin();
       if (writing !== undefined) await writing;
+      this.#executor.hasTime = entries.length <= FEW_ENTRIES;
       for (const entry of entries) {
         invariant(
           entry.index === memory.appliedIndex + 1,

@@ -1,0 +1,79 @@
+// Writes to keys of a large state that are not in memory: what they replace is read by an iterator, while there is time for that.
+
+import { expect, it, vi } from 'vitest';
+import { DeleteRangeRequest, PutRequest, TxnRequest } from '../../proto/gen/rpc.js';
+import { SlowState } from '../../test/fakes/memory-state.js';
+import { Replica } from '../../test/fakes/replica.js';
+import { limits } from '../limits.js';
+import { EntryType } from '../raft/types.js';
+import { encodeCommand } from './command.js';
+import { CommandKind } from './types.js';
+
+(limits as { mvccCacheBytesMax: number }).mvccCacheBytesMax = 64 * 1024;
+
+const LARGE = 100;
+const OLD = Buffer.alloc(1024, 'o');
+const value = Buffer.from('new');
+const keyOf = (i: number): Buffer => Buffer.from(`k${i}`);
+const key = keyOf(1);
+
+/** Restarted with so many keys. `reads`: how many were read one by one since. */
+async function restarted(keys: number): Promise<{ readonly replica: Replica; readonly reads: () => number }> {
+  const first = await Replica.on(new SlowState());
+  for (let i = 0; i < keys; i++) await first.run(CommandKind.put, PutRequest.encode({ key: keyOf(i), value: OLD }));
+  const replica = await Replica.on(first.state);
+  const getSync = vi.spyOn(replica.state, 'getSync');
+  return { replica, reads: () => getSync.mock.calls.length };
+}
+
+const putOf = (i: number) => ({ requestPut: { key: keyOf(i), value, prevKv: true } });
+const was = { key, value: OLD, createRevision: 3, modRevision: 3, version: 1 };
+
+it.each([
+  ['a put', CommandKind.put, PutRequest.encode({ key, value, prevKv: true }), { put: { prevKv: was } }],
+  [
+    'a delete',
+    CommandKind.deleteRange,
+    DeleteRangeRequest.encode({ key, prevKv: true }),
+    { deleteRange: { deleted: 1, prevKvs: [was] } },
+  ],
+  [
+    'a transaction',
+    CommandKind.txn,
+    TxnRequest.encode({ compare: [{ key: keyOf(7), version: 1 }], success: [putOf(1), putOf(50)] }),
+    {
+      txn: {
+        succeeded: true,
+        responses: [{ responsePut: { prevKv: was } }, { responsePut: { prevKv: { version: 1 } } }],
+      },
+    },
+  ],
+])('%s takes effect once, without a single read', async (_, kind, payload, response) => {
+  const { replica, reads } = await restarted(LARGE);
+  expect(await replica.run(kind, payload)).toMatchObject({ error: undefined, revision: LARGE + 2, response });
+  expect(reads()).toBe(0);
+});
+
+it('a put of a key that is not there makes it, also before it is known which keys there are', async () => {
+  const { replica } = await restarted(LARGE);
+  await replica.run(CommandKind.put, PutRequest.encode({ key: Buffer.from('k1x'), value }));
+  expect(replica.store.current('k1x')?.kv).toMatchObject({ version: 1, createRevision: LARGE + 2 });
+});
+
+it('a small state is read at once', async () => {
+  const { replica, reads } = await restarted(10);
+  await replica.run(CommandKind.put, PutRequest.encode({ key, value }));
+  expect(reads()).toBe(1);
+});
+
+it('so is a large one when many commands wait', async () => {
+  const { replica, reads } = await restarted(LARGE);
+  const entries = Array.from({ length: 20 }, (_, i) => ({
+    index: LARGE + 1 + i,
+    term: 1,
+    type: EntryType.normal,
+    data: encodeCommand(CommandKind.put, 2n, i, PutRequest.encode({ key: keyOf(i), value })),
+  }));
+  await replica.store.apply(entries);
+  expect(reads()).toBe(20);
+});
