@@ -135,16 +135,18 @@ interface Held {
   readonly store: Pick<MvccStore, 'quotaBytes' | 'sizeBytes'>;
 }
 
-/** Whether a write of `bytes` would fill a member, of which these are the groups, beyond its quota. */
-export function exceedsQuota(groups: Iterable<Held>, bytes: number): boolean {
-  let used = bytes + KEY_OVERHEAD_BYTES;
+/** A write of so many bytes, or more, would fill a member, of which these are the groups, beyond its quota. */
+export function roomIn(groups: Iterable<Held>): number {
+  let used = KEY_OVERHEAD_BYTES;
   let quota = 0;
   for (const { isHere, store } of groups) {
     if (isHere) used += store.sizeBytes;
     quota = store.quotaBytes;
   }
-  return quota > 0 && used >= quota;
+  return quota > 0 ? quota - used : Number.POSITIVE_INFINITY;
 }
+
+export const exceedsQuota = (groups: Iterable<Held>, bytes: number): boolean => bytes >= roomIn(groups);
 
 /** Keys that a transaction touches: those of its compares and of both branches, taken or not. */
 export interface Span {

@@ -11,38 +11,42 @@ import {
   SubmittedMany,
 } from '../../../proto/gen/remote.js';
 import { Code, decodeError, errors, RpcError, toldOf } from '../../errors.js';
-import { exceedsQuota } from '../../mvcc/requests.js';
+import { roomIn } from '../../mvcc/requests.js';
 import { type ApplyResult, CommandKind } from '../../mvcc/types.js';
 import { type GroupHandle, PeerMethod } from '../types.js';
 
 /** At the leader; the other side is in replica/propose.ts. */
 export function serveSubmitted(group: GroupHandle, all: () => Iterable<GroupHandle>): void {
-  const propose = async ({ kind, payload, waitMs }: Submit): Promise<ApplyResult> => {
+  const propose = ({ kind, payload, waitMs }: Submit, roomBytes: number): Promise<ApplyResult> => {
     const { store } = group;
     // Who serves the client does not know how full those are that hold the partition.
-    if (GROWS.has(kind) && exceedsQuota(all(), payload.length)) {
+    if (GROWS.has(kind) && payload.length >= roomBytes) {
       const { appliedIndex: index, appliedTerm: term, revision } = store;
-      return { index, term, revision, error: errors.noSpace(), response: { kind: 'none' } };
+      return Promise.resolve({ index, term, revision, error: errors.noSpace(), response: { kind: 'none' } });
     }
-    const write = kind === CommandKind.once ? OnceWrite.decode(payload).id : undefined;
-    if (write !== undefined) store.answers.checkRoomFor(write);
+    try {
+      const write = kind === CommandKind.once ? OnceWrite.decode(payload).id : undefined;
+      if (write !== undefined) store.answers.checkRoomFor(write);
+    } catch (error) {
+      return Promise.reject(error);
+    }
     return group.propose(kind as CommandKind, payload, waitMs);
   };
   group.setLeaderHandler(PeerMethod.submit, async (body) =>
-    Submitted.encode(toWire(await propose(Submit.decode(body)))),
+    Submitted.encode(toWire(await propose(Submit.decode(body), roomIn(all())))),
   );
   group.setLeaderHandler(PeerMethod.submitMany, async (body) => {
-    const outcomes = SubmitMany.decode(body).commands.map((command) => propose(command).then(appliedOf, refusalOf));
-    return SubmittedMany.encode({ outcomes: await Promise.all(outcomes) });
+    const roomBytes = roomIn(all());
+    const settled = await Promise.allSettled(SubmitMany.decode(body).commands.map((one) => propose(one, roomBytes)));
+    return SubmittedMany.encode({ outcomes: settled.map(outcomeOf) });
   });
 }
 
-const appliedOf = (result: ApplyResult): SubmitOutcomeInit => ({ applied: toWire(result) });
-
-const refusalOf = (reason: unknown): SubmitOutcomeInit => {
-  const { code, message } = toldOf(reason);
+function outcomeOf(settled: PromiseSettledResult<ApplyResult>): SubmitOutcomeInit {
+  if (settled.status === 'fulfilled') return { applied: toWire(settled.value) };
+  const { code, message } = toldOf(settled.reason);
   return { code, error: message };
-};
+}
 
 /** The call about commands that wait together, each with its answer. */
 export function submitted(commands: readonly SubmitInit[]): readonly [method: PeerMethod, body: Uint8Array] {
@@ -70,6 +74,8 @@ const GROWS: ReadonlySet<number> = new Set([
 ]);
 
 function toWire({ index, term, revision, error, response }: ApplyResult): SubmittedInit {
+  // Most are this, and spreading costs more than the rest.
+  if (error === undefined && response.kind === 'put') return { index, term, revision, put: response.put };
   const refusal = error === undefined ? {} : { code: error.code, error: error.message };
   return { index, term, revision, ...refusal, ...wireOf(response) };
 }
