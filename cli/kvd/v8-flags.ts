@@ -11,6 +11,17 @@ import { processorShare } from '../../src/runtime/real/processor-share.js';
 const earlyCompilation = (v8: string): string =>
   Number.parseInt(v8, 10) < 12 ? '--interrupt-budget=16896' : '--invocation-count-for-turbofan=750';
 
+/** V8's own figures. */
+export const usualCompilation = (v8: string): string =>
+  Number.parseInt(v8, 10) < 12 ? '--interrupt-budget=67584' : '--invocation-count-for-turbofan=3000';
+
+/**
+ * Processor time after which what runs often is compiled. The rest would follow for many minutes, and where the processor is limited,
+ * take a tenth of what the event loop is to have.
+ */
+const WARM_AFTER_US = 8_000_000;
+const WARM_LOOK_MS = 5_000;
+
 /**
  * How much the heap grows until all of it is collected. Where the processor is limited, V8 lets it grow by a tenth only; each time
  * takes up to 0.3 s of processor time, which is seconds at an eighth of a core, and others elect new leaders meanwhile.
@@ -39,5 +50,12 @@ export const flagsFor = (v8: string, share: number): readonly string[] => [
 
 /** Of this process. */
 export function setV8Flags(): void {
-  for (const flag of flagsFor(process.versions.v8, processorShare())) setFlagsFromString(flag);
+  const share = processorShare();
+  for (const flag of flagsFor(process.versions.v8, share)) setFlagsFromString(flag);
+  if (share === 1) return;
+  const look = setInterval(() => {
+    if (process.cpuUsage().user < WARM_AFTER_US) return;
+    clearInterval(look);
+    setFlagsFromString(usualCompilation(process.versions.v8));
+  }, WARM_LOOK_MS).unref();
 }
