@@ -182,10 +182,12 @@ export class LimitedCluster {
   /** One turn. Others rest meanwhile. */
   async measure(seconds: number): Promise<void> {
     const { endpoints, pids } = this.#cluster;
+    // Before and after the load: to tell its metrics keeps a member from its work.
+    const traffic = await measureTraffic(endpoints, pids);
     const callers = new Callers(endpoints, this.#load.callers, this.#load.rate);
     await sleep(TURN_SETTLE_MS);
+    const before = callers.latenciesMs.length;
     callers.failures = [];
-    const traffic = await measureTraffic(endpoints, pids);
     callers.latenciesMs = [];
     const fromUs = nowUs();
     const stop = measureCpu(pids);
@@ -194,9 +196,10 @@ export class LimitedCluster {
     this.span = { fromUs, toUs: nowUs() };
     this.lastPerSecond = callers.latenciesMs.length / cpu.seconds;
     for (const ms of callers.latenciesMs) this.#latenciesMs.push(ms);
+    await callers.stop();
     const { frames, bytes, wakeUps } = await traffic();
     const sums = this.#sums;
-    sums.counted += callers.latenciesMs.length;
+    sums.counted += before + callers.latenciesMs.length;
     sums.seconds += cpu.seconds;
     sums.serversUs += cpu.serversUs;
     sums.otherSeconds += cpu.otherCores * cpu.seconds;
@@ -205,7 +208,6 @@ export class LimitedCluster {
     sums.wakeUps += wakeUps;
     const { failures } = callers;
     if (failures.length > 0) note(`${this.setup.name}: ${failures.length} puts failed: ${failures[0]}`);
-    await callers.stop();
   }
 
   /** Of all turns. */
