@@ -54,6 +54,20 @@ it.each([
   expect(reads()).toBe(0);
 });
 
+it.each([
+  ['the past', { requestRange: { key: keyOf(2), revision: 5 } }, { responseRange: { count: 1 } }],
+  [
+    'a range',
+    { requestDeleteRange: { key: keyOf(2), rangeEnd: Buffer.from('l') } },
+    { responseDeleteRange: { deleted: 88 } },
+  ],
+])('a transaction waits for its keys, and then for %s', async (_, op, answer) => {
+  const { replica } = await restarted(LARGE);
+  const { response } = await replica.run(CommandKind.txn, TxnRequest.encode({ success: [putOf(1), op] }));
+  expect(response).toMatchObject({ txn: { responses: [{ responsePut: { prevKv: was } }, answer] } });
+  expect(replica.store.current('k1')?.kv).toMatchObject({ value, version: 2 });
+});
+
 it('a put of a key that is not there makes it, also before it is known which keys there are', async () => {
   const { replica } = await restarted(LARGE);
   await replica.run(CommandKind.put, PutRequest.encode({ key: Buffer.from('k1x'), value }));

@@ -149,6 +149,8 @@ describe('replicas that crash, lag and are sent snapshots hold what the others h
       for (let seed = 1; seed <= SEEDS; seed++) {
         // In half of them every range is read from the disk.
         (limits as { rangeAtOnceKeys: number }).rangeAtOnceKeys = seed % 2 === 0 ? 0 : 1_000;
+        // Keys are not cached, and commands wait for them.
+        (limits as { mvccCacheBytesMax: number }).mvccCacheBytesMax = seed % 3 === 0 ? 1_000_000 : 1;
         await run(seed, sequenced).catch((error: Error) => {
           throw new Error(`seed ${seed}: ${error.message}`, { cause: error });
         });

@@ -138,10 +138,8 @@ export class MvccStore extends MvccReads {
         if (entry.type === EntryType.normal && entry.data.length > 0) {
           const command = decodeCommand(entry.data);
           // Awaited only when the disk must be read: the usual command is answered in the same turn.
-          const unread = this.#run(entry, command);
-          if (unread !== undefined) {
+          for (let unread = this.#run(entry, command); unread !== undefined; unread = this.#run(entry, command)) {
             await unread.read();
-            this.#run(entry, command);
           }
         }
         memory.appliedIndex = entry.index;
