@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { LeasedRaft } from './leased.js';
 import { message } from './message.js';
 import { firstOfThree } from './testing/three.js';
-import { type Message, MessageType } from './types.js';
+import { EntryType, type Message, MessageType } from './types.js';
 
 const HELD_MS = 100;
 const PROMISED_MS = 110;
@@ -61,6 +61,39 @@ describe('a voter that has answered a round (A3)', () => {
     expect(types(pump())).toEqual([MessageType.preVote, MessageType.preVote]);
   });
 
+  it('stands as late as those that have answered a later one', () => {
+    const { raft, time, pump, step, types } = setup();
+    time.nowMs = 1_000;
+    step(MessageType.heartbeat, 2n, 1, { context: 7 });
+    time.nowMs += 150;
+    raft.peerLost(2n, 1);
+    time.nowMs += PROMISED_MS - 1;
+    raft.tick();
+    expect(pump()).toEqual([]);
+    time.nowMs++;
+    raft.tick();
+    expect(types(pump())).toEqual([MessageType.preVote, MessageType.preVote]);
+  });
+
+  it('stands at once when the last round was long ago', () => {
+    const { raft, time, pump, step, types } = setup();
+    step(MessageType.heartbeat, 2n, 1, { context: 7 });
+    time.nowMs = 1_000;
+    raft.peerLost(2n, 1);
+    raft.tick();
+    expect(types(pump())).toEqual([MessageType.preVote, MessageType.preVote]);
+  });
+
+  it('forgets that it was to stand when it hears of a leader', () => {
+    const { raft, time, pump, step } = setup();
+    raft.campaign();
+    step(MessageType.heartbeat, 2n, 1);
+    time.nowMs = 1_000;
+    step(MessageType.vote, 3n, 2, { force: true });
+    raft.tick();
+    expect(pump()).toEqual([]);
+  });
+
   it('votes at once when the leader hands over', () => {
     const { time, step, types } = setup();
     time.nowMs = 1_000;
@@ -73,6 +106,28 @@ describe('a voter that has answered a round (A3)', () => {
     expect(step(MessageType.vote, 3n, 2)).toEqual([]);
     time.nowMs = PROMISED_MS;
     expect(types(step(MessageType.vote, 2n, 2))).toEqual([MessageType.voteResponse]);
+  });
+});
+
+describe('the only voter', () => {
+  it.each([
+    ['stands at once after a restart', EntryType.normal, false],
+    ['keeps still if others may have come', EntryType.confChange, true],
+  ])('%s', (_, type, isStill) => {
+    const { log, config } = firstOfThree();
+    log.append([{ index: 1, term: 1, type, data: new Uint8Array() }]);
+    log.flush();
+    const alone = { confState: { ...config.confState, voters: [1n] }, hardState: { term: 1, vote: 1n, commit: 0 } };
+    const lease = {
+      nowMs: () => 0,
+      heldMs: HELD_MS,
+      promisedMs: PROMISED_MS,
+      rateErrorMax: 0.02,
+      isKeptBy: () => true,
+    };
+    const raft = new LeasedRaft({ ...config, ...alone }, lease);
+    raft.campaign();
+    expect(raft.role === 'follower').toBe(isStill);
   });
 });
 

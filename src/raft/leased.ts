@@ -8,6 +8,7 @@ import { Raft } from './raft.js';
 import {
   type ConfState,
   type Entry,
+  EntryType,
   type Message,
   MessageType,
   NO_NODE,
@@ -29,8 +30,18 @@ export interface LeaseConfig {
   readonly isKeptBy: (node: NodeId) => boolean;
 }
 
+/** Lengths of a promise within which each voter is asked, while rounds go on. */
+const ASKED_LATELY = 3;
+
 const isVoteAsked = ({ type, force }: Message): boolean =>
   (type === MessageType.vote || type === MessageType.preVote) && !force;
+
+/** Nobody else can lead: it is the only voter, whatever of its log is committed. */
+function isAlone({ id, confState, log, applied }: RaftConfig): boolean {
+  if ([...confState.voters, ...confState.votersOutgoing].join() !== String(id)) return false;
+  const rest = log.entries(applied + 1, log.lastIndex + 1, Number.POSITIVE_INFINITY);
+  return rest.every(({ type }) => type !== EntryType.confChange);
+}
 
 export class LeasedRaft extends Raft {
   readonly #lease: LeaseConfig;
@@ -54,7 +65,7 @@ export class LeasedRaft extends Raft {
     invariant(heldMs / (1 - rateErrorMax) <= promisedMs / (1 + rateErrorMax), 'leases last longer than promises');
     this.#lease = lease;
     // What it promised before it was restarted, it does not know.
-    this.#promise();
+    if (!isAlone(config)) this.#promise();
   }
 
   // ---- a voter ----
@@ -71,9 +82,18 @@ export class LeasedRaft extends Raft {
   override step(m: Message): void {
     if (isVoteAsked(m) && this.#isBound) return void this.#asked.set(m.from, m);
     super.step(m);
+    // Somebody else leads, or is about to.
+    if (this.leader !== NO_NODE || m.type === MessageType.vote) this.#isToStand = false;
     if (m.term !== this.term) return;
     if (m.type === MessageType.heartbeat && m.context !== 0) this.#promise();
     else if (m.type === MessageType.heartbeatResponse && m.context !== 0) this.#answer(m);
+  }
+
+  /** Rounds ask some voters only, so promises end at different times: that would upset the order in which they stand. */
+  override peerLost(node: NodeId, delayTicks?: number): void {
+    const wasAsked = this.#lease.nowMs() < this.#promisedUntilMs + ASKED_LATELY * this.#lease.promisedMs;
+    if (node === this.leader && wasAsked) this.#promisedUntilMs = this.#lease.nowMs() + this.#lease.promisedMs;
+    super.peerLost(node, delayTicks);
   }
 
   /** A voter's election clock stands still while it is bound: who stands first afterwards is decided as ever. */

@@ -114,7 +114,7 @@ export const partitionsMutants: readonly Mutant[] = [
     patches: [
       {
         file: 'src/raft/leased.ts',
-        find: 'it does not know.\n    this.#promise();',
+        find: 'it does not know.\n    if (!isAlone(config)) this.#promise();',
         replace: 'it does not know.',
       },
     ],
