@@ -40,7 +40,7 @@ export const limits = {
   /** Writes of clients that one node has in the log of a partition and not answered; more wait until they are, unless the other members are far. */
   proposalsPlacedMax: 1_000,
   /** With several partitions and a busy leader: the longest that a client's write waits for others, before each of two steps. */
-  writeRoundMsMax: 100,
+  writeRoundMsMax: 200,
   /** Requests of one node that wait for consensus; more are refused with `too many requests`. */
   proposalsPendingMax: 20_000,
   readsPendingMax: 100_000,

@@ -12,7 +12,7 @@ function setup(busy: number, writeMs: number) {
   node.workload.busy = busy;
   const runtime = node.runtime();
   const rounds = new WriteRounds(runtime);
-  for (let i = 0; i < 200; i++) rounds.took(writeMs);
+  for (let i = 0; i < 400; i++) rounds.took(writeMs);
   /** How long a write waits that comes a ms after a round has begun. */
   const waitMs = async (leaderBusy?: number): Promise<number> => {
     expect(rounds.admits(() => {}, leaderBusy)).toBe(true);
@@ -31,12 +31,12 @@ function setup(busy: number, writeMs: number) {
 
 describe('a write waits for the next round', () => {
   it.each([
-    ['not where all have time', 0.5, 0.5, 50, 0, 0],
+    ['not where all have time', 0.35, 0.35, 50, 0, 0],
     ['not where writes take no time', 1, 1, 1, 0, 0],
-    ['a little where time gets short', 0.65, 0, 50, 13, 14],
-    ['for a part of what writes take where this node is busy', 0.8, 0, 50, 28, 29],
-    ['no longer where it is busier still', 1, 0, 50, 28, 29],
-    ['as long where only the leader is', 0, 0.9, 50, 28, 29],
+    ['a little where time gets short', 0.45, 0, 50, 17, 18],
+    ['for a part of what writes take where this node is busy', 0.55, 0, 50, 36, 37],
+    ['no longer where it is busier still', 1, 0, 50, 36, 37],
+    ['as long where only the leader is', 0, 0.9, 50, 36, 37],
     ['for a bounded time where writes are slow', 1, 1, 60_000, limits.writeRoundMsMax - 2, limits.writeRoundMsMax],
   ])('%s', async (_, busy, leaderBusy, writeMs, least, most) => {
     const ms = await setup(busy, writeMs).waitMs(leaderBusy);

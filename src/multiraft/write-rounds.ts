@@ -6,13 +6,13 @@ import { limits } from '../limits.js';
 import type { Runtime, Timer } from '../runtime/ports.js';
 
 /** Up to the first nothing waits. From the second on rounds are as long as they get. */
-const [BUSY_MIN, BUSY_FULL] = [0.5, 0.8];
-/** A round lasts so much of what a write takes, at most: there are always two under way, so that nobody runs out of work. */
-const ROUND_OF_WRITE = 0.6;
+const [BUSY_MIN, BUSY_FULL] = [0.35, 0.55];
+/** A round lasts so much of what a write takes, at most: the next one begins before it has ended, so that nobody runs out of work. */
+const ROUND_OF_WRITE = 0.75;
 /** Timers are not more exact. */
 const ROUND_MS_MIN = 1;
-/** Of each new measurement in the mean. */
-const WEIGHT = 1 / 8;
+/** Of each new measurement in the mean. Those of one round are alike, and there are as many as groups. */
+const WEIGHT = 1 / 32;
 /** A leader measures nothing of what its followers hand on: a slow time long ago must not hold those up for good. */
 const MEASURED_FOR_MS = 1_000;
 
