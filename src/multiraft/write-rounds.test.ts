@@ -31,10 +31,10 @@ function setup(busy: number, writeMs: number) {
 
 describe('a write waits for the next round', () => {
   it.each([
-    ['not where all have time', 0.35, 0.35, 50, 0, 0],
+    ['not where all have time', 0.5, 0.5, 50, 0, 0],
     ['not where writes take no time', 1, 1, 1, 0, 0],
-    ['a little where time gets short', 0.45, 0, 50, 17, 18],
-    ['for a part of what writes take where this node is busy', 0.55, 0, 50, 36, 37],
+    ['a little where time gets short', 0.65, 0, 50, 17, 18],
+    ['for a part of what writes take where this node is busy', 0.8, 0, 50, 36, 37],
     ['no longer where it is busier still', 1, 0, 50, 36, 37],
     ['as long where only the leader is', 0, 0.9, 50, 36, 37],
     ['for a bounded time where writes are slow', 1, 1, 60_000, limits.writeRoundMsMax - 2, limits.writeRoundMsMax],
@@ -42,6 +42,17 @@ describe('a write waits for the next round', () => {
     const ms = await setup(busy, writeMs).waitMs(leaderBusy);
     expect(ms).toBeGreaterThanOrEqual(least);
     expect(ms).toBeLessThanOrEqual(most);
+  });
+
+  it.each([
+    ['for a while after somebody had no time', 9_000, 36],
+    ['not for good', 10_000, 0],
+  ])('%s', async (_, agoMs, ms) => {
+    const { world, rounds, waitMs } = setup(0.5, 50);
+    rounds.admits(() => {}, 0.9);
+    await world.advance(agoMs);
+    for (let i = 0; i < 400; i++) rounds.took(60);
+    expect(Math.abs((await waitMs()) - ms)).toBeLessThanOrEqual(1);
   });
 
   it('hardly longer after one that has waited for an election', async () => {

@@ -6,7 +6,12 @@ import { limits } from '../limits.js';
 import type { Runtime, Timer } from '../runtime/ports.js';
 
 /** Up to the first nothing waits. From the second on rounds are as long as they get. */
-const [BUSY_MIN, BUSY_FULL] = [0.35, 0.55];
+const [BUSY_MIN, BUSY_FULL] = [0.5, 0.8];
+/**
+ * Rounds save time, and while one leader stands still the others have some: that is no reason to make messages small again. So for a
+ * while after the second was reached, everybody counts as so much busier.
+ */
+const BUSIER = { by: 0.25, forMs: 10_000 };
 /** A round lasts so much of what a write takes, at most: the next one begins before it has ended, so that nobody runs out of work. */
 const ROUND_OF_WRITE = 0.75;
 /** Timers are not more exact. */
@@ -22,6 +27,8 @@ export class WriteRounds {
   #writeMs = 0;
   #measuredMs = Number.NEGATIVE_INFINITY;
   #beganMs = Number.NEGATIVE_INFINITY;
+  /** When somebody last had no time to spare. */
+  #fullMs = Number.NEGATIVE_INFINITY;
   /** A round has begun in this turn of the event loop. */
   #isOpen = false;
   /** Invariant: while there are any, the timer runs, and for no longer than limits.writeRoundMsMax. */
@@ -51,8 +58,8 @@ export class WriteRounds {
   admits(wake: () => void, leaderBusy = 0): boolean {
     if (this.#isOpen) return true;
     const { clock, timers, workload } = this.#runtime;
-    const pressure = Math.min(1, (Math.max(leaderBusy, workload.busy) - BUSY_MIN) / (BUSY_FULL - BUSY_MIN));
     const nowMs = clock.monotonicMs();
+    const pressure = this.#pressureAt(nowMs, Math.max(leaderBusy, workload.busy));
     const roundMs = pressure * ROUND_OF_WRITE * this.#writeMsAt(nowMs);
     if (roundMs < ROUND_MS_MIN) return true;
     const leftMs = this.#beganMs + roundMs - nowMs;
@@ -63,6 +70,13 @@ export class WriteRounds {
     this.#waiting.add(wake);
     this.#timer ??= timers.after(Math.floor(leftMs), () => this.#begin());
     return false;
+  }
+
+  /** At most 1. */
+  #pressureAt(nowMs: number, busy: number): number {
+    if (busy >= BUSY_FULL) this.#fullMs = nowMs;
+    const counted = nowMs - this.#fullMs < BUSIER.forMs ? busy + BUSIER.by : busy;
+    return Math.min(1, (counted - BUSY_MIN) / (BUSY_FULL - BUSY_MIN));
   }
 
   close(): void {
