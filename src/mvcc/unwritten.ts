@@ -36,6 +36,9 @@ interface Changed {
   past: number[];
 }
 
+/** Of puts that are overwritten. */
+const HOT_SHARE = 0.04;
+
 const NO_PLACES: number[] = [];
 
 export class Unwritten {
@@ -54,6 +57,11 @@ export class Unwritten {
   /** Changes and keys: about as many records as the next write has. */
   get length(): number {
     return this.#puts.length + this.#keys.size;
+  }
+
+  /** The same keys are put again and again: the later they are written, the fewer records a put takes. */
+  get isHot(): boolean {
+    return this.#keys.size < (1 - HOT_SHARE) * this.#puts.length;
   }
 
   has(name: string): boolean {

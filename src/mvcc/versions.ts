@@ -88,6 +88,10 @@ export class Versions {
     return this.#unwritten.bytes;
   }
 
+  get areUnwrittenHot(): boolean {
+    return this.#unwritten.isHot;
+  }
+
   /** From here on the same records are found there. */
   readFrom(disk: View): void {
     this.#disk = disk;

@@ -3,6 +3,7 @@ import { PutRequest, RangeRequest } from '../../proto/gen/rpc.js';
 import { MemoryState } from '../../test/fakes/memory-state.js';
 import { EntryType } from '../raft/types.js';
 import type { Timers } from '../runtime/ports.js';
+import { SimRandom } from '../runtime/sim/random.js';
 import type { GroupState } from '../storage/types.js';
 import { encodeCommand } from './command.js';
 import type { Memory } from './memory.js';
@@ -22,7 +23,13 @@ it.each([
       return { cancel: () => void waiting.delete(ms) };
     },
   };
-  const memory = { unwrittenRecords: 0, unwrittenBytes: 0, unwrittenEntries: 0, registry: { routing: { table: {} } } };
+  const memory = {
+    unwrittenRecords: 0,
+    unwrittenBytes: 0,
+    unwrittenEntries: 0,
+    versions: {},
+    registry: { routing: { table: {} } },
+  };
   const writes = new WriteBehind(memory as unknown as Memory, {} as GroupState, timers as Timers, 100);
   const waits: number[][] = [];
   for (const changed of [{ unwrittenRecords: 1 }, { unwrittenRecords: 50 }, more, { unwrittenRecords: 1_000 }]) {
@@ -31,7 +38,22 @@ it.each([
     await writes.end();
     waits.push([...waiting]);
   }
-  expect(waits).toEqual([[4_000], [4_000], [100], [100]]);
+  expect(waits).toEqual([[10_000], [10_000], [100], [100]]);
+});
+
+it.each([
+  [300, 5_000],
+  [100_000, 50],
+])('puts to %i keys are written after %i ms', async (keys, ms) => {
+  const waits: number[] = [];
+  const after: Timers['after'] = (afterMs) => {
+    waits.push(afterMs);
+    return never;
+  };
+  const store = await openMvcc({ self: 1n, state: new MemoryState(), quotaBytes: 0, timers: { ...NEVER, after } });
+  const random = new SimRandom(1);
+  for (let i = 0; i < 400; i++) await put(store, 'v', Buffer.from(`k${random.below(keys)}`));
+  expect(waits.at(-1)).toBe(ms);
 });
 
 /** Its writes end when the test says so. */
@@ -57,9 +79,9 @@ const never = { cancel: () => {} };
 const NEVER: Timers = { after: () => never, every: () => never, defer: (fn) => void setImmediate(fn) };
 const turn = (): Promise<void> => new Promise(setImmediate);
 
-async function put(store: MvccStore, value: Buffer | string): Promise<void> {
+async function put(store: MvccStore, value: Buffer | string, key = KEY): Promise<void> {
   const index = store.appliedIndex + 1;
-  const data = encodeCommand(CommandKind.put, 9n, index, PutRequest.encode({ key: KEY, value: Buffer.from(value) }));
+  const data = encodeCommand(CommandKind.put, 9n, index, PutRequest.encode({ key, value: Buffer.from(value) }));
   await store.apply([{ term: 1, index, type: EntryType.normal, data }]);
 }
 

@@ -64,8 +64,8 @@ export class SharedView implements StateSnapshot {
 const FLUSH_RECORDS = 2_000;
 const MANY_RECORDS = 200;
 const MANY_BYTES = 256 * 1024;
-/** Fewer wait so many times as long. A node has many groups, each of which writes for itself. */
-const FEW_WAIT_TIMES = 40;
+/** Fewer wait so many times as long, and so do those of a few keys. A node has many groups, each of which writes for itself. */
+const FEW_WAIT_TIMES = 100;
 /** What may come together while a write is under way, which LevelDB can hold up for long. */
 const BACKLOG_RECORDS = 10_000;
 const BACKLOG_BYTES = 32 * 1024 * 1024;
@@ -133,10 +133,11 @@ export class WriteBehind {
 
   /** Begins to write where somebody waits for it, or much has come together. A configuration is written when it resolves. */
   async end(): Promise<void> {
-    const { unwrittenRecords, unwrittenBytes, registry } = this.#memory;
+    const { unwrittenRecords, unwrittenBytes, registry, versions } = this.#memory;
+    const areFew = (unwrittenRecords < MANY_RECORDS || versions.areUnwrittenHot) && unwrittenBytes < MANY_BYTES;
     const { moving, step } = registry.routing.table;
     // That keys begin to move is looked for in the state, before data is given to an earlier release (earlier-format.ts).
-    const mayWait = unwrittenRecords < MANY_RECORDS && unwrittenBytes < MANY_BYTES && !(moving && step === 0);
+    const mayWait = areFew && !(moving && step === 0);
     if (this.#timers === undefined || registry.confChanged) await this.settle();
     else if (unwrittenRecords < FLUSH_RECORDS) this.#flushLater(this.#timers, mayWait);
     this.#applying = false;
