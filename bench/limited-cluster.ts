@@ -20,8 +20,8 @@ const WARM_UP_MS_MAX = 240_000;
 const PLACED_MS = 40_000;
 const FAILED_PAUSE_MS = 100;
 const START_MS = 120_000;
-/** Of each turn, before it is measured: queues fill up. */
-const TURN_SETTLE_MS = 2_000;
+/** Of each turn, before it is measured: queues fill up, V8 gets back the memory that it gave away, and states begin to be written. */
+const TURN_SETTLE_MS = 7_000;
 /**
  * With a few per cent of a core a member stands still for seconds when it collects garbage or merges tables. The default of one
  * second would make that an election, and the measurement one of elections. etcd has the same.
@@ -127,6 +127,8 @@ export class LimitedCluster {
   span: Span = { fromUs: 0, toUs: 0 };
   /** In the last turn. */
   lastPerSecond = 0;
+  /** Before that, after its rest. */
+  wakingPerSecond = 0;
   readonly #load: Load;
   readonly #shares: CpuShares;
   readonly #cluster: Cluster;
@@ -187,6 +189,7 @@ export class LimitedCluster {
     const callers = new Callers(endpoints, this.#load.callers, this.#load.rate);
     await sleep(TURN_SETTLE_MS);
     const before = callers.latenciesMs.length;
+    this.wakingPerSecond = (1_000 * before) / TURN_SETTLE_MS;
     callers.failures = [];
     callers.latenciesMs = [];
     const fromUs = nowUs();

@@ -66,8 +66,8 @@ const options = new Command('bench:scale')
   .option('--rate <n>', 'puts a second that each member is asked for; without it as many as it answers', positive)
   .option('--warm-up <n>', 'puts that each member answers before the limit begins', positive, 25_000)
   .option('--settle <seconds>', 'time with the limit before the first turn', positive, 45)
-  .option('--seconds <n>', 'length of a turn', positive, 5)
-  .option('--turns <n>', 'of each cluster, one after the other', positive, 16)
+  .option('--seconds <n>', 'length of a turn', positive, 12)
+  .option('--turns <n>', 'of each cluster, one after the other', positive, 6)
   .option('--no-peer', 'leave out etcd, and three members with one partition')
   .option('--against <folder>', 'measure the build in this folder, too, in turn with this one', serverIn)
   .option('--profile', 'record CPU profiles of our servers and tell where the time goes', false)
@@ -107,9 +107,10 @@ try {
   // The machine's own speed changes within minutes: all of them meet the same.
   for (let turn = 0; turn < options.turns; turn++) {
     for (const { cluster } of clusters) await cluster.measure(options.seconds);
-    note(
-      `${turn + 1} of ${options.turns}: ${clusters.map(({ cluster }) => cluster.lastPerSecond.toFixed(0)).join(' ')} puts/s`,
+    const rates = clusters.map(
+      ({ cluster }) => `${cluster.lastPerSecond.toFixed(0)} (${cluster.wakingPerSecond.toFixed(0)})`,
     );
+    note(`${turn + 1} of ${options.turns}: ${rates.join(' ')} puts/s (in the seconds before)`);
   }
   for (const { cluster, profiles: into } of clusters) {
     if (into === undefined) continue;
