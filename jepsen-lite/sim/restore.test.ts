@@ -166,8 +166,12 @@ describe('a cluster that begins with a snapshot', () => {
         KEYS.filter((key) => key !== 'k3' && key !== 'k7').sort(),
       ]);
       expect((await scene.wait(kv.put('new', ''))).revision).toBeGreaterThan(revision);
+      // Leaders find their places first, and each new one counts a full TTL.
+      await scene.cluster.world.advance(15_000);
+      const { ttlSeconds } = await scene.wait(lease.timeToLive(11n));
+      expect(ttlSeconds).toBeGreaterThan(0);
       // It ends with its keys, wherever they are; the others go on.
-      await scene.cluster.world.advance(25_000);
+      await scene.cluster.world.advance(1_000 * (ttlSeconds + 2));
       const left = (await scene.wait(kv.prefix(''))).kvs.map(({ key }) => String(key));
       expect(left).toEqual(['end', 'k7', 'new', 'single']);
       expect(await scene.wait(lease.keepAliveOnce(13n))).toBe(700);
