@@ -38,11 +38,7 @@ export class PassingMap<K, V> {
 
   /** Invariant: what is copied is a fraction of what is set. */
   #renew(): void {
-    const map = new Map<K, V>();
-    this.#map.forEach((value, key) => {
-      map.set(key, value);
-    });
-    this.#map = map;
-    this.#setsLeft = Math.max(SETS_MIN, 4 * map.size);
+    this.#map = new Map(this.#map);
+    this.#setsLeft = Math.max(SETS_MIN, 4 * this.#map.size);
   }
 }

@@ -1,10 +1,10 @@
 import { spawnSync } from 'node:child_process';
 import { expect, it } from 'vitest';
-import { flagsFor, usualCompilation } from './v8-flags.js';
+import { compilation, flagsFor } from './v8-flags.js';
 
 it('V8 knows all flags', () => {
   const { v8 } = process.versions;
-  const { status, stderr } = spawnSync(process.execPath, [...flagsFor(v8, 0.5), usualCompilation(v8), '-e', ''], {
+  const { status, stderr } = spawnSync(process.execPath, [...flagsFor(v8, 0.5), compilation(v8), '-e', ''], {
     encoding: 'utf8',
   });
   expect({ status, stderr }).toEqual({ status: 0, stderr: '' });

@@ -8,12 +8,13 @@ import { processorShare } from '../../src/runtime/real/processor-share.js';
  * which costs up to four times as much until then. A quarter of V8's own figures; with less, functions are compiled before it is
  * known what they are called with. V8 12 counts calls of a function, and not how much of it has run.
  */
-const earlyCompilation = (v8: string): string =>
-  Number.parseInt(v8, 10) < 12 ? '--interrupt-budget=16896' : '--invocation-count-for-turbofan=750';
+const EARLY = 1 / 4;
 
-/** V8's own figures. */
-export const usualCompilation = (v8: string): string =>
-  Number.parseInt(v8, 10) < 12 ? '--interrupt-budget=67584' : '--invocation-count-for-turbofan=3000';
+/** `part`: of V8's own figures. */
+export const compilation = (v8: string, part = 1): string =>
+  Number.parseInt(v8, 10) < 12
+    ? `--interrupt-budget=${67_584 * part}`
+    : `--invocation-count-for-turbofan=${3_000 * part}`;
 
 /**
  * Processor time after which what runs often is compiled. The rest would follow for many minutes, and where the processor is limited,
@@ -43,7 +44,7 @@ const NO_HELPERS = [
 
 /** `share`: of a processor, for the whole process. */
 export const flagsFor = (v8: string, share: number): readonly string[] => [
-  earlyCompilation(v8),
+  compilation(v8, EARLY),
   HEAP_GROWTH,
   ...(share < 1 ? NO_HELPERS : []),
 ];
@@ -56,6 +57,6 @@ export function setV8Flags(): void {
   const look = setInterval(() => {
     if (process.cpuUsage().user < WARM_AFTER_US) return;
     clearInterval(look);
-    setFlagsFromString(usualCompilation(process.versions.v8));
+    setFlagsFromString(compilation(process.versions.v8));
   }, WARM_LOOK_MS).unref();
 }

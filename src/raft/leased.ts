@@ -3,12 +3,12 @@
 // for a shorter while. The one part of consensus that goes by clocks: it relies on how far apart their rates are.
 
 import { invariant } from '../errors.js';
+import { RaftLog } from './log.js';
 import { jointCommittedIndex } from './quorum.js';
 import { Raft } from './raft.js';
 import {
   type ConfState,
   type Entry,
-  EntryType,
   type Message,
   MessageType,
   NO_NODE,
@@ -39,8 +39,7 @@ const isVoteAsked = ({ type, force }: Message): boolean =>
 /** Nobody else can lead: it is the only voter, whatever of its log is committed. */
 function isAlone({ id, confState, log, applied }: RaftConfig): boolean {
   if ([...confState.voters, ...confState.votersOutgoing].join() !== String(id)) return false;
-  const rest = log.entries(applied + 1, log.lastIndex + 1, Number.POSITIVE_INFINITY);
-  return rest.every(({ type }) => type !== EntryType.confChange);
+  return !new RaftLog(log).hasConfChange(applied + 1, log.lastIndex);
 }
 
 export class LeasedRaft extends Raft {

@@ -74,8 +74,6 @@ const GROWS: ReadonlySet<number> = new Set([
 ]);
 
 function toWire({ index, term, revision, error, response }: ApplyResult): SubmittedInit {
-  // Most are this, and spreading costs more than the rest.
-  if (error === undefined && response.kind === 'put') return { index, term, revision, put: response.put };
   const refusal = error === undefined ? {} : { code: error.code, error: error.message };
   return { index, term, revision, ...refusal, ...wireOf(response) };
 }
