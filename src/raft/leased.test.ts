@@ -21,6 +21,7 @@ function setup({ isKeptBy = () => true }: { isKeptBy?: () => boolean } = {}) {
       log.append(rd.entries);
       log.flush();
       if (rd.entries.length > 0 || rd.hardState !== undefined) raft.persisted(raft.term, log.lastIndex);
+      for (const entry of rd.committed) if (entry.type === EntryType.confChange) raft.applyConfChange(entry);
       if (rd.committed.length > 0) raft.applied(rd.committed.at(-1)?.index ?? 0);
     }
     return sent;
@@ -165,6 +166,28 @@ describe('a leader (A3)', () => {
     const { raft, step, begin } = leading({ isKeptBy: () => false });
     step(MessageType.heartbeatResponse, 3n, 1, { context: begin() });
     expect(raft.leaseLeftMs).toBe(0);
+  });
+
+  it.each([
+    ['has none while the configuration changes, and one again afterwards', 3n, HELD_MS],
+    ['has none from the moment at which it proposes to be removed', 1n, 0],
+  ])('%s', (_, node, afterwardsMs) => {
+    const { raft, step, begin, pump } = leading();
+    const answerRound = (): void => {
+      const context = begin();
+      for (const from of [2n, 3n]) step(MessageType.heartbeatResponse, from, 1, { context });
+    };
+    answerRound();
+    expect(raft.proposeConfChange([{ type: 'remove', node }]).ok).toBe(true);
+    expect(raft.leaseLeftMs).toBe(0);
+    answerRound();
+    expect(raft.leaseLeftMs).toBe(0);
+    for (let index = 2; index <= raft.status().lastIndex; index++) {
+      for (const from of [2n, 3n]) step(MessageType.appendResponse, from, 1, { index });
+      pump();
+    }
+    answerRound();
+    expect(raft.leaseLeftMs).toBe(afterwardsMs);
   });
 
   it('has none any more in a term in which it was to hand over', () => {

@@ -7,12 +7,12 @@ import { RaftLog } from './log.js';
 import { jointCommittedIndex } from './quorum.js';
 import { Raft } from './raft.js';
 import {
-  type ConfState,
-  type Entry,
+  type ConfChange,
   type Message,
   MessageType,
   NO_NODE,
   type NodeId,
+  type ProposeResult,
   type RaftConfig,
   type Ready,
 } from './types.js';
@@ -139,20 +139,20 @@ export class LeasedRaft extends Raft {
     const beganMs = this.#begun.get(context);
     if (beganMs === undefined || !this.#lease.isKeptBy(from)) return;
     this.#answered.set(from, Math.max(beganMs, this.#answered.get(from) ?? beganMs));
-    this.#extend(this.status().conf);
+    this.#extend();
   }
 
-  /**
-   * The quorum is one of the present configuration: who is elected by another one has applied at most one change more, and quorums
-   * of neighbouring configurations share a voter.
-   */
-  override applyConfChange(entry: Entry): ConfState {
-    const conf = super.applyConfChange(entry);
-    this.#extend(conf);
-    return conf;
+  override proposeConfChange(changes: readonly ConfChange[]): ProposeResult {
+    const result = super.proposeConfChange(changes);
+    this.#extend();
+    return result;
   }
 
-  #extend(conf: ConfState): void {
+  /** None while the configuration changes, or is to be without the leader: the only voter that is left keeps no promise over a restart. */
+  #extend(): void {
+    const { conf, confPending } = this.status();
+    this.#leasedUntilMs = Number.NEGATIVE_INFINITY;
+    if (confPending || !conf.voters.includes(this.id)) return;
     const since = (id: NodeId): number => this.#answered.get(id) ?? Number.NEGATIVE_INFINITY;
     const quorumMs = jointCommittedIndex(conf, (id) => (id === this.id ? Number.POSITIVE_INFINITY : since(id)));
     this.#leasedUntilMs = quorumMs + this.#lease.heldMs;
