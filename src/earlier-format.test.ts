@@ -2,7 +2,10 @@ import { expect, it } from 'vitest';
 import { RoutingTable } from '../proto/gen/routing.js';
 import { writeEarlierFormat } from './earlier-format.js';
 import { identityFileIn, writeFormat } from './identity.js';
+import { encodeCommand } from './mvcc/command.js';
 import { putFirstTable } from './mvcc/routing-record.js';
+import { CommandKind } from './mvcc/types.js';
+import { EntryType } from './raft/types.js';
 import type { Runtime } from './runtime/ports.js';
 import { SimDisk } from './runtime/sim/disk.js';
 import { SimWorld } from './runtime/sim/world.js';
@@ -10,7 +13,7 @@ import { openStores } from './storage/stores.js';
 
 const FILE = identityFileIn('/a');
 
-it('a member of a cluster in which keys have moved can not go back: earlier releases would misread them', async () => {
+it.each(['state', 'log'])('a member whose %s tells that keys have moved can not go back', async (which) => {
   const world = new SimWorld(1);
   const clock = { monotonicMs: () => world.nowMs, wallMs: () => 0 };
   const runtime = { disk: new SimDisk(world), clock, timers: world } as unknown as Runtime;
@@ -19,10 +22,14 @@ it('a member of a cluster in which keys have moved can not go back: earlier rele
     const { log, state } = await openStores('/a/member', runtime);
     const hardState = { term: 1, vote: 0n, commit: 0 };
     const group = await log.openGroup(1);
-    await new Promise<void>((resolve) => group.submit({ entries: [], hardState, snapshot: undefined }, true, resolve));
+    const table = (where: string): RoutingTable => ({ ...RoutingTable.empty(), version: 3, hasMoved: where === which });
+    const entries = [new Uint8Array(), encodeCommand(CommandKind.route, 1n, 1, RoutingTable.encode(table('log')))].map(
+      (data, i) => ({ index: i + 1, term: 1, type: EntryType.normal, data }),
+    );
+    await new Promise<void>((resolve) => group.submit({ entries, hardState, snapshot: undefined }, true, resolve));
     const stored = await state.openGroup(1);
     const batch = stored.batch();
-    putFirstTable(batch, { ...RoutingTable.empty(), version: 3, hasMoved: true });
+    putFirstTable(batch, table('state'));
     await stored.write(batch);
     await log.close();
     await state.close();

@@ -14,7 +14,6 @@ import { WriteBehind } from './write-behind.js';
 it.each([
   ['many', { unwrittenRecords: 300 }],
   ['large ones', { unwrittenBytes: 1024 * 1024 }],
-  ['those that begin a move of keys', { registry: { routing: { table: { moving: true, step: 0 } } } }],
 ])('a few changes wait for more, and %s do not wait as long as the few before them', async (_, more) => {
   const waiting = new Set<number>();
   const timers: Pick<Timers, 'after'> = {
@@ -28,7 +27,7 @@ it.each([
     unwrittenBytes: 0,
     unwrittenEntries: 0,
     versions: {},
-    registry: { routing: { table: {} } },
+    registry: {},
   };
   const writes = new WriteBehind(memory as unknown as Memory, {} as GroupState, timers as Timers, 100);
   const waits: number[][] = [];

@@ -135,11 +135,8 @@ export class WriteBehind {
   async end(): Promise<void> {
     const { unwrittenRecords, unwrittenBytes, registry, versions } = this.#memory;
     const areFew = (unwrittenRecords < MANY_RECORDS || versions.areUnwrittenHot) && unwrittenBytes < MANY_BYTES;
-    const { moving, step } = registry.routing.table;
-    // That keys begin to move is looked for in the state, before data is given to an earlier release (earlier-format.ts).
-    const mayWait = areFew && !(moving && step === 0);
     if (this.#timers === undefined || registry.confChanged) await this.settle();
-    else if (unwrittenRecords < FLUSH_RECORDS) this.#flushLater(this.#timers, mayWait);
+    else if (unwrittenRecords < FLUSH_RECORDS) this.#flushLater(this.#timers, areFew);
     this.#applying = false;
     this.#flushDue();
   }

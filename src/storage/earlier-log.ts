@@ -107,11 +107,14 @@ function copyRecord(
   }
 }
 
-/** Writes the log as earlier releases have it, for one of them to go on from. The log must not be written to any more. */
-export async function giveBack(disk: Disk, path: string, log: LogStore): Promise<void> {
+/**
+ * Writes the log as earlier releases have it, for one of them to go on from. The log must not be written to any more. `opened`: its
+ * groups, if they are open already.
+ */
+export async function giveBack(disk: Disk, path: string, log: LogStore, opened?: readonly GroupLog[]): Promise<void> {
   const store = await disk.openStore(path);
   try {
-    for (const group of log.groups) await copyBack(store, await log.openGroup(group));
+    for (const group of opened ?? (await log.openAll())) await copyBack(store, group);
     // Synced, with all that was written before.
     await store.batch().write({ sync: true });
   } finally {

@@ -85,6 +85,10 @@ export class LogStore {
     return new StoredGroupLog(group, this, this.#groups.take(group), this.#cache);
   }
 
+  openAll(): Promise<GroupLog[]> {
+    return Promise.all(this.groups.map((group) => this.openGroup(group)));
+  }
+
   /** A write failed: the node must stop. */
   onFailure(fn: (error: Error) => void): void {
     this.#onFailure = fn;
