@@ -16,6 +16,10 @@ const DECODED_MAX = 256;
 /** The place of a key that is known not to exist. */
 const NOWHERE = -1;
 
+/** About what a cache takes for all of so many keys, whose names and values have `liveBytes`. */
+export const cachedBytes = ({ keyCount, liveBytes }: { keyCount: number; liveBytes: number }): number =>
+  liveBytes + keyCount * (ENTRY_OVERHEAD_BYTES + HEAD_BYTES);
+
 /** Invariant: what is in a chunk is never changed, for those who have read it share its memory. */
 class Half {
   /** A version that is larger than a quarter of it has a chunk of its own. */

@@ -7,6 +7,7 @@ import { Replica } from '../../test/fakes/replica.js';
 import { limits } from '../limits.js';
 import { EntryType } from '../raft/types.js';
 import { encodeCommand } from './command.js';
+import { KeyIndex } from './key-index.js';
 import { CommandKind } from './types.js';
 
 (limits as { mvccCacheBytesMax: number }).mvccCacheBytesMax = 64 * 1024;
@@ -18,9 +19,12 @@ const keyOf = (i: number): Buffer => Buffer.from(`k${i}`);
 const key = keyOf(1);
 
 /** Restarted with so many keys. `reads`: how many were read one by one since. */
-async function restarted(keys: number): Promise<{ readonly replica: Replica; readonly reads: () => number }> {
+async function restarted(
+  keys: number,
+  old = OLD,
+): Promise<{ readonly replica: Replica; readonly reads: () => number }> {
   const first = await Replica.on(new SlowState());
-  for (let i = 0; i < keys; i++) await first.run(CommandKind.put, PutRequest.encode({ key: keyOf(i), value: OLD }));
+  for (let i = 0; i < keys; i++) await first.run(CommandKind.put, PutRequest.encode({ key: keyOf(i), value: old }));
   const replica = await Replica.on(first.state);
   const getSync = vi.spyOn(replica.state, 'getSync');
   return { replica, reads: () => getSync.mock.calls.length };
@@ -69,9 +73,18 @@ it.each([
 });
 
 it('a put of a key that is not there makes it, also before it is known which keys there are', async () => {
-  const { replica } = await restarted(LARGE);
+  const { replica, reads } = await restarted(LARGE);
+  const lacks = vi.spyOn(KeyIndex.prototype, 'lacks').mockReturnValue(false);
   await replica.run(CommandKind.put, PutRequest.encode({ key: Buffer.from('k1x'), value }));
+  lacks.mockRestore();
+  expect(reads()).toBe(0);
   expect(replica.store.current('k1x')?.kv).toMatchObject({ version: 1, createRevision: LARGE + 2 });
+});
+
+it('many small keys are a large state, too', async () => {
+  const { replica, reads } = await restarted(1_000, value);
+  await replica.run(CommandKind.put, PutRequest.encode({ key, value }));
+  expect(reads()).toBe(0);
 });
 
 it('a small state is read at once', async () => {

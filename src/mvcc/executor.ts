@@ -17,6 +17,7 @@ import { limits } from '../limits.js';
 import type { NodeId } from '../raft/types.js';
 import type { Logger } from '../runtime/ports.js';
 import { once } from './answers.js';
+import { cachedBytes } from './cache.js';
 import { decodeGrant, isNumbered } from './command.js';
 import { evaluateTxn, finish } from './evaluate.js';
 import { isSingle } from './key-range.js';
@@ -238,7 +239,9 @@ export class Executor {
    * versions again and again, for a few puts a second. An iterator is not counted, and waits beside the event loop; it takes longer.
    */
   get #readsAside(): boolean {
-    return this.hasTime && this.#memory.counters.liveBytes > limits.mvccCacheBytesMax && this.#readFor !== this.#index;
+    return (
+      this.hasTime && cachedBytes(this.#memory.counters) > limits.mvccCacheBytesMax && this.#readFor !== this.#index
+    );
   }
 
   #readCold(names: readonly string[]): void {

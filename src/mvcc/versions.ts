@@ -124,9 +124,11 @@ export class Versions {
     for await (const entries of batches(this.#disk.iterate({ ...range, limit }), limit)) {
       for (const [k, record] of entries) {
         const name = toName(keyOfCurrent(k));
-        if (wanted.has(name)) this.#cache.set(name, decodeCurrent(fromName(name), record));
+        if (wanted.delete(name)) this.#cache.set(name, decodeCurrent(fromName(name), record));
       }
     }
+    // Of several, the limit may have left some unseen.
+    if (names.length === 1) for (const name of wanted) this.#cache.set(name, null);
   }
 
   #inMemory(name: string, isLast = false): Current | null | undefined {
