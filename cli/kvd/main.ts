@@ -6,6 +6,7 @@ import { ConfigError } from '../../src/errors.js';
 import { identityFileIn } from '../../src/identity.js';
 import { limits } from '../../src/limits.js';
 import { type Node, startNode } from '../../src/node.js';
+import { lowerMergingThread } from '../../src/runtime/real/merging-thread.js';
 import { RotatingFile } from '../../src/runtime/real/record-file.js';
 import { createRealRuntime } from '../../src/runtime/real/runtime.js';
 import { TlsIdentity } from '../../src/runtime/real/tls/identity.js';
@@ -72,6 +73,7 @@ async function serve(settings: Settings, warnings: readonly string[]): Promise<v
   const audit = toAuditSettings(settings);
   const signalled = untilSignal();
   await checkClientTls(config);
+  await lowerMergingThread();
   const runtime = createRealRuntime({
     isProxied: process.env['grpc_proxy'] !== undefined,
     logLevel: log.level,
