@@ -162,6 +162,17 @@ describe('a leader (A3)', () => {
     expect(raft.leaseLeftMs).toBe(0);
   });
 
+  it('counts from the first heartbeat of a round, also when later ones repeat its number', () => {
+    const { raft, time, pump, step, begin } = leading();
+    const context = begin();
+    time.nowMs += 30;
+    for (let i = 0; i < 4; i++) raft.tick();
+    expect(pump()).toContainEqual(expect.objectContaining({ type: MessageType.heartbeat, context }));
+    // It may answer the first one, and its promise ends accordingly.
+    step(MessageType.heartbeatResponse, 3n, 1, { context });
+    expect(raft.leaseLeftMs).toBe(HELD_MS - 30);
+  });
+
   it('has none by the answers of members that promise nothing', () => {
     const { raft, step, begin } = leading({ isKeptBy: () => false });
     step(MessageType.heartbeatResponse, 3n, 1, { context: begin() });
