@@ -19,6 +19,7 @@ const applied = (index: number): ApplyResult => ({
 function leader(
   propose: (payload: string) => Promise<ApplyResult>,
   answers = new AnswerTable(),
+  held: readonly unknown[] = [],
 ): (call: ReturnType<typeof submitted>) => unknown {
   const handlers = new Map<PeerMethod, LeaderHandler>();
   const group = {
@@ -26,7 +27,7 @@ function leader(
     propose: (_: CommandKind, payload: Uint8Array) => propose(Buffer.from(payload).toString()),
     setLeaderHandler: (method: PeerMethod, handler: LeaderHandler) => void handlers.set(method, handler),
   };
-  serveSubmitted(group as unknown as GroupHandle, () => []);
+  serveSubmitted(group as unknown as GroupHandle, () => held as GroupHandle[]);
   return ([method, body]) => handlers.get(method)?.(body);
 }
 
@@ -64,6 +65,26 @@ describe('commands for a partition without a replica here', () => {
     };
     await expect(write('bob')).rejects.toThrow('stands for another write');
     expect(outcomesOf((await write('anna')) as Uint8Array, 1)).toEqual([applied(7)]);
+  });
+
+  it.each([
+    ['put', true],
+    ['txn', true],
+    ['once', true],
+    ['leaseGrant', true],
+    ['leaseGrantExact', true],
+    ['deleteRange', false],
+    ['leaseRevoke', false],
+    ['compact', false],
+  ] as const)('are refused by a leader that is full if they take room: %s, %s', async (name, isRefused) => {
+    const full = { isHere: true, store: { quotaBytes: 1_000, sizeBytes: 1_000 } };
+    const call = leader(() => Promise.resolve(applied(7)), new AnswerTable(), [full]);
+    const payload = OnceWrite.encode({ id: { name: 'a', number: 1 }, kind: CommandKind.put });
+    for (const count of [1, 2]) {
+      const commands = Array.from({ length: count }, () => ({ kind: CommandKind[name], payload, waitMs: 100 }));
+      const outcomes = outcomesOf((await call(submitted(commands))) as Uint8Array, count) as ApplyResult[];
+      expect(outcomes.map(({ error }) => errors.noSpace.is(error))).toEqual(commands.map(() => isRefused));
+    }
   });
 
   it('are not taken for done when outcomes are missing', async () => {
