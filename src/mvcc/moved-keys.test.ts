@@ -7,6 +7,7 @@ import { CompactionRequest, DeleteRangeRequest, PutRequest, RangeRequest } from 
 import type { SnapshotBlock } from '../../proto/gen/snapshot.js';
 import { type TxnChangeInit, TxnName, TxnOutcome, TxnState } from '../../proto/gen/txn.js';
 import { MemoryState } from '../../test/fakes/memory-state.js';
+import { limits } from '../limits.js';
 import { EntryType } from '../raft/types.js';
 import type { Timers } from '../runtime/ports.js';
 import { SimRandom } from '../runtime/sim/random.js';
@@ -266,4 +267,25 @@ it('keys that go and are not in memory are read together: one by one they would 
   expect(read).toBe(0);
   expect(home.store.keyCount).toBe(5);
   expect(await home.shows(49)).toHaveLength(30);
+});
+
+it('keys that are not in memory leave, also where more lie between them than are read together', async () => {
+  const part = new Partition();
+  await part.open();
+  const leaving = Array.from({ length: 10 }, (_, i) => [`a${i}`, `c${i}`]).flat();
+  const staying = Array.from({ length: limits.movePageLooked }, (_, i) => `b${i}`);
+  await part.outcome(
+    1,
+    2,
+    [...leaving, ...staying].map((key) => ({ key: latin1(key), value: latin1('v') })),
+  );
+  await part.store.close();
+  await part.open();
+  await part.outcome(
+    2,
+    3,
+    leaving.map((key) => ({ key: latin1(key), went: true })),
+  );
+  expect((await part.shows(3)).filter((kv) => !kv.startsWith('b'))).toEqual([]);
+  expect(part.store.keyCount).toBe(staying.length);
 });
