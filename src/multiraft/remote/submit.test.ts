@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { OnceWrite } from '../../../proto/gen/answers.js';
+import { TxnRequest } from '../../../proto/gen/rpc.js';
 import { errors, RpcError } from '../../errors.js';
 import { AnswerTable } from '../../mvcc/answers.js';
 import { type ApplyResult, CommandKind } from '../../mvcc/types.js';
@@ -67,21 +68,30 @@ describe('commands for a partition without a replica here', () => {
     expect(outcomesOf((await write('anna')) as Uint8Array, 1)).toEqual([applied(7)]);
   });
 
+  const key = Buffer.from('k');
+  const deleting = TxnRequest.encode({ success: [{ requestDeleteRange: { key } }] });
+  const putting = TxnRequest.encode({ failure: [{ requestPut: { key } }] });
+  const once = (kind: CommandKind, request: Uint8Array = key): Uint8Array =>
+    OnceWrite.encode({ id: { name: 'a', number: 1 }, kind, request });
+
   it.each([
-    ['put', true],
-    ['txn', true],
-    ['once', true],
-    ['leaseGrant', true],
-    ['leaseGrantExact', true],
-    ['deleteRange', false],
-    ['leaseRevoke', false],
-    ['compact', false],
-  ] as const)('are refused by a leader that is full if they take room: %s, %s', async (name, isRefused) => {
+    ['a put', true, CommandKind.put, key],
+    ['a transaction that puts', true, CommandKind.txn, putting],
+    ['a repeatable put', true, CommandKind.once, once(CommandKind.put)],
+    ['a repeatable transaction that puts', true, CommandKind.once, once(CommandKind.txn, putting)],
+    ['a grant', true, CommandKind.leaseGrant, key],
+    ['a grant below a second', true, CommandKind.leaseGrantExact, key],
+    ['a deletion', false, CommandKind.deleteRange, key],
+    ['a transaction that deletes', false, CommandKind.txn, deleting],
+    ['a repeatable deletion', false, CommandKind.once, once(CommandKind.deleteRange)],
+    ['a repeatable transaction that deletes', false, CommandKind.once, once(CommandKind.txn, deleting)],
+    ['a revocation', false, CommandKind.leaseRevoke, key],
+    ['a compaction', false, CommandKind.compact, key],
+  ])('are refused by a leader that is full if they take room: %s, %s', async (_, isRefused, kind, payload) => {
     const full = { isHere: true, store: { quotaBytes: 1_000, sizeBytes: 1_000 } };
     const call = leader(() => Promise.resolve(applied(7)), new AnswerTable(), [full]);
-    const payload = OnceWrite.encode({ id: { name: 'a', number: 1 }, kind: CommandKind.put });
     for (const count of [1, 2]) {
-      const commands = Array.from({ length: count }, () => ({ kind: CommandKind[name], payload, waitMs: 100 }));
+      const commands = Array.from({ length: count }, () => ({ kind, payload, waitMs: 100 }));
       const outcomes = outcomesOf((await call(submitted(commands))) as Uint8Array, count) as ApplyResult[];
       expect(outcomes.map(({ error }) => errors.noSpace.is(error))).toEqual(commands.map(() => isRefused));
     }

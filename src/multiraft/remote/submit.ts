@@ -10,8 +10,9 @@ import {
   type SubmittedInit,
   SubmittedMany,
 } from '../../../proto/gen/remote.js';
+import { TxnRequest } from '../../../proto/gen/rpc.js';
 import { Code, decodeError, errors, RpcError, toldOf } from '../../errors.js';
-import { roomIn } from '../../mvcc/requests.js';
+import { hasPut, roomIn } from '../../mvcc/requests.js';
 import { type ApplyResult, CommandKind } from '../../mvcc/types.js';
 import { type GroupHandle, PeerMethod } from '../types.js';
 
@@ -19,12 +20,12 @@ import { type GroupHandle, PeerMethod } from '../types.js';
 export function serveSubmitted(group: GroupHandle, all: () => Iterable<GroupHandle>): void {
   const propose = ({ kind, payload, waitMs }: Submit, roomBytes: number): Promise<ApplyResult> => {
     const { store } = group;
-    // Who serves the client does not know how full those are that hold the partition.
-    if (GROWS.has(kind) && payload.length >= roomBytes) {
-      const { appliedIndex: index, appliedTerm: term, revision } = store;
-      return Promise.resolve({ index, term, revision, error: errors.noSpace(), response: { kind: 'none' } });
-    }
     try {
+      // Who serves the client does not know how full those are that hold the partition.
+      if (payload.length >= roomBytes && grows(kind, payload)) {
+        const { appliedIndex: index, appliedTerm: term, revision } = store;
+        return Promise.resolve({ index, term, revision, error: errors.noSpace(), response: { kind: 'none' } });
+      }
       const write = kind === CommandKind.once ? OnceWrite.decode(payload).id : undefined;
       if (write !== undefined) store.answers.checkRoomFor(write);
     } catch (error) {
@@ -65,13 +66,15 @@ export function outcomesOf(body: Uint8Array, count: number): readonly (ApplyResu
   );
 }
 
-const GROWS: ReadonlySet<number> = new Set([
-  CommandKind.put,
-  CommandKind.txn,
-  CommandKind.once,
-  CommandKind.leaseGrant,
-  CommandKind.leaseGrantExact,
-]);
+/** Deletions must work on a full member, also repeatable ones and those in transactions. */
+function grows(kind: number, payload: Uint8Array): boolean {
+  if (kind === CommandKind.txn) return hasPut(TxnRequest.decode(payload));
+  if (kind === CommandKind.once) {
+    const write = OnceWrite.decode(payload);
+    return grows(write.kind, write.request);
+  }
+  return kind === CommandKind.put || kind === CommandKind.leaseGrant || kind === CommandKind.leaseGrantExact;
+}
 
 function toWire({ index, term, revision, error, response }: ApplyResult): SubmittedInit {
   const refusal = error === undefined ? {} : { code: error.code, error: error.message };
