@@ -28,7 +28,7 @@ function start() {
         zones: new Map(),
         version: 1,
       },
-      routing: { numbersItself: false },
+      routing: { numbersItself: false, table: { pending: false } },
     },
     propose: async (_: CommandKind, payload: Uint8Array) => {
       written.push(...Placement.decode(payload).partitions.map((partition) => partition.voters.join(' ')));

@@ -16,6 +16,8 @@ export interface DriverOptions {
   /** Of the partitions. */
   readonly groups: readonly GroupHandle[];
   readonly system: GroupHandle;
+  /** Those of them that own keys. Undefined: all. */
+  readonly owners?: () => readonly number[];
   readonly self: NodeId;
   readonly runtime: Pick<Runtime, 'clock' | 'logger'>;
   /** For a cluster that has decided on none yet. */
@@ -53,7 +55,7 @@ export class PlacementDriver {
 
   /** What it goes by now. */
   view(): PlannerView {
-    const { groups, system, replicationFactor } = this.#options;
+    const { groups, system, replicationFactor, owners } = this.#options;
     const { members, leaving, zones } = system.store.memberTable;
     const now = this.#now();
     return {
@@ -66,6 +68,8 @@ export class PlacementDriver {
       partitions: groups
         .map((group) => ({ number: group.id, conf: this.#conf(group) }))
         .filter((partition) => !this.#isLeftAlone(partition)),
+      // Keys move first, and then replicas for their sake.
+      owners: system.store.routing.table.pending ? undefined : owners?.(),
       replicationFactor,
       ...(this.#quarantine.size + this.#downSince.size === 0 ? {} : { avoid: this.#avoid(now) }),
     };
@@ -202,7 +206,8 @@ function seenIn(view: PlannerView, placement: number, members: number): unknown[
   const { avoid } = view;
   const avoided =
     avoid === undefined ? [] : view.partitions.flatMap(({ number }) => view.places.map((p) => avoid(number, p.id)));
-  return [placement, members, ...down, ...view.present, ...avoided, ...view.partitions.map((p) => p.conf)];
+  const confs = view.partitions.map((p) => p.conf);
+  return [placement, members, view.owners?.join(), ...down, ...view.present, ...avoided, ...confs];
 }
 
 const sameItems = (a: readonly unknown[], b: readonly unknown[]): boolean =>

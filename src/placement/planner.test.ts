@@ -53,6 +53,30 @@ describe('the planner', () => {
     }
   });
 
+  it.each([
+    [[1], [0, 0, 1, 1, 1]],
+    [
+      [1, 2, 4],
+      [1, 2, 2, 2, 2],
+    ],
+    [
+      [1, 2, 3, 4, 5],
+      [3, 3, 3, 3, 3],
+    ],
+  ])('spreads the partitions that own keys, %j, and then the reserve', (owners, expected) => {
+    const table = Object.fromEntries(Array.from({ length: 10 }, (_, i) => [i + 1, [1, 2, 3]]));
+    for (let looks = 0; ; looks++) {
+      const change = nextPlacement({ ...settled(table, places(5)), owners });
+      if (change === undefined) break;
+      expect(looks).toBeLessThan(10);
+      for (const p of change.partitions ?? []) table[p.partition ?? 0] = (p.voters ?? []).map(Number);
+    }
+    const held = (numbers: readonly number[]): number[] =>
+      [1, 2, 3, 4, 5].map((id) => numbers.filter((number) => table[number]?.includes(id)).length).sort();
+    expect(held(owners)).toEqual(expected);
+    expect(held(Object.keys(table).map(Number))).toEqual([6, 6, 6, 6, 6]);
+  });
+
   it('begins no more moves than are allowed at a time, those under way included', () => {
     const table = Object.fromEntries(Array.from({ length: 40 }, (_, i) => [i + 1, [1, 2, 3]]));
     const view = settled(table, places(6));

@@ -26,6 +26,8 @@ export interface PlannerView {
   /** Members that vote where they are to, those that leave included: all but those that are gone. */
   readonly present: ReadonlySet<NodeId>;
   readonly partitions: readonly PartitionState[];
+  /** Partitions that own keys: the others are no work. Undefined: all count alike. */
+  readonly owners?: readonly number[] | undefined;
   /** For a table that has none yet. */
   readonly replicationFactor: number;
   readonly avoid?: (partition: number, member: NodeId) => boolean;
@@ -44,15 +46,21 @@ export function eligible(places: readonly PlaceState[], replicationFactor: numbe
 }
 
 export function targetsOf(view: PlannerView, replicationFactor: number): Map<number, NodeId[]> {
-  const { places, partitions, table, avoid } = view;
-  return targetOf({
+  const { places, partitions, table, avoid, owners } = view;
+  const all: TargetOptions = {
     places: eligible(places, replicationFactor),
     partitions: partitions.map((p) => p.number),
     replicationFactor,
     pinned: table.pinned,
     current: new Map(partitions.map(({ number, conf }) => [number, table.voters.get(number) ?? conf.voters])),
     ...(avoid === undefined ? {} : { avoid }),
-  });
+  };
+  const owning = all.partitions.filter((number) => owners?.includes(number) !== false);
+  const first = targetOf({ ...all, partitions: owning });
+  if (owning.length === partitions.length) return first;
+  // The reserve makes up for what is uneven then.
+  const current = new Map([...all.current, ...first]);
+  return targetOf({ ...all, current, pinned: new Set([...table.pinned, ...owning]) });
 }
 
 /** The next change of the table; undefined: nothing is to be done now. */
