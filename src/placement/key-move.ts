@@ -61,9 +61,9 @@ function movedRuns(now: SlotMap, then: SlotMap): { first: number; last: number }
 export function movedSlots(now: SlotMap, { from, to, all }: SlotMove): SlotRun[] {
   const known = (partition: number): boolean => partition >= 1 && partition <= now.partitions;
   if (!known(from) || !known(to)) throw errors.noSuchPartition();
-  if (from === to) throw errors.movesToItself();
   const total = now.slotsOf(from);
   if (total === 0) throw errors.partitionEmpty();
+  if (from === to) throw errors.movesToItself();
   if (!all && total < 2) throw errors.noSlots();
   let stay = all ? 0 : Math.ceil(total / 2);
   const runs: SlotRun[] = [];

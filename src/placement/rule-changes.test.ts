@@ -316,6 +316,7 @@ describe('where the first partition has everything and numbers it', () => {
 
   it.each<[string, SlotMoveInit, () => Error]>([
     ['to a partition that does not exist', { from: 1, to: P + 1 }, errors.noSuchPartition],
+    ['from one that has nothing, to itself', { from: 2, to: 2, all: false }, errors.partitionEmpty],
     ['from one that has nothing', { from: 2, to: 1, all: true }, errors.partitionEmpty],
   ])('I11: it goes on to do so after a move was asked for %s', async (_, slots, why) => {
     const { scheduler } = await grown();

@@ -40,7 +40,7 @@ import { inForce, movedSlots, pastOf } from './key-move.js';
 import { keysInTheWay } from './keys-in-the-way.js';
 import { MovePace } from './move-pace.js';
 import { RoutingView } from './routing-view.js';
-import { editedRules, sameRules } from './rules.js';
+import { editedRules, formatRules, sameRules } from './rules.js';
 
 export interface RuleChangesOptions {
   /** Of the partitions. */
@@ -162,6 +162,9 @@ export class RuleChanges {
     const holdersKnown = table.holdersKnown || mover?.tellsHolders() === true;
     const begun = { ...pending, past, holdersKnown, step: 0, moved: EMPTY, keysMoved: 0, hasMoved: true };
     await this.#write(begun, term);
+    const { from, to, all } = slots ?? {};
+    const what = slots === undefined ? { rules: formatRules(next) } : { from, to, slots: all ? 'all' : 'half' };
+    this.#options.runtime.logger.info(what, 'moving keys between partitions');
     await this.#follow(begun, term);
     return { table: begun };
   }
@@ -213,6 +216,7 @@ export class RuleChanges {
       }
       if (system.store.routing.table.moving) await sleep(timers, pauseMs);
     }
+    logger.info({}, 'all keys have moved');
     this.#spread(system.store.routing.table, term);
   }
 
