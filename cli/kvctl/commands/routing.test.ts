@@ -1,6 +1,6 @@
 import { afterEach, expect, it, vi } from 'vitest';
 import type { Context } from '../context.js';
-import { check, list } from './routing.js';
+import { add, check, list } from './routing.js';
 
 afterEach(() => vi.restoreAllMocks());
 
@@ -26,4 +26,16 @@ it.each([
   await check({ ask, printer: async () => ({ report }) } as unknown as Context, ['a/ +1']);
   expect(report.mock.calls[0]?.[0].picture.show()).toContain(counted);
   expect(written.join('')).toBe(told);
+});
+
+it.each([add, check])('several rules with commas are not taken for one', async (run) => {
+  await expect(run({} as Context, ['a/ +1,b/ +1'])).rejects.toThrow('one rule at a time');
+  await expect(run({} as Context, ['a/', '+1,', 'b/', '+2'])).rejects.toThrow('one rule at a time');
+});
+
+it('"routing check" says so when it takes a mistyped rule for a key', async () => {
+  const written = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
+  const ask = async () => ({ extent: Buffer.alloc(0), routingPart: Buffer.alloc(0) });
+  await check({ ask, printer: async () => ({ report: vi.fn() }) } as unknown as Context, ['cells/+1']);
+  expect(String(written.mock.calls[0]?.[0])).toContain('taken for a key');
 });

@@ -48,8 +48,14 @@ export const list: Run = async (context, args) => {
   if (response.pending) tellMoving(response.keysMoved);
 };
 
+/** Not several with commas, as `--routing-rules` takes them: they would pass for one with a long prefix. */
+function oneRuleOf(command: string, args: readonly string[]): RoutingRule {
+  if (/\/ \+\d+\s*,/.test(args.join(' '))) refuse(`${command} command takes one rule at a time, and these are several`);
+  return ruleOf(command, args);
+}
+
 export const add: Run = async (context, args) => {
-  const rule = ruleOf('routing add', args);
+  const rule = oneRuleOf('routing add', args);
   await changed(context, await context.ask(RoutingService.add, { rule, noWait: true }, 'write'));
 };
 
@@ -70,9 +76,12 @@ export const remove: Run = async (context, args) => {
 export const check: Run = async (context, args) => {
   const written = args.join(' ');
   if (written === '') refuse('routing check command needs one argument: a key, or a rule as in "cells/ +1"');
-  if (isRule(written)) await checkRule(context, ruleOf('routing check', args));
+  if (isRule(written)) await checkRule(context, oneRuleOf('routing check', args));
   else if (args.length > 1) refuse('routing check command needs one argument: put quotes around a key with blanks');
-  else await checkKey(context, toBytes(written));
+  else {
+    if (/\+\d+$/.test(written)) writeError('This is taken for a key: a rule is written as in "cells/ +1"\n');
+    await checkKey(context, toBytes(written));
+  }
 };
 
 async function checkKey(context: Context, key: Buffer): Promise<void> {
