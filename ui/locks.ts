@@ -39,7 +39,11 @@ async function show(place: HTMLElement, signal: AbortSignal): Promise<void> {
     const partly = among === undefined ? '' : `, among ${among}: ask for a longer prefix`;
     redraw(
       found,
-      h('p', {}, `${whole(queues.length)} locks and elections${partly}`),
+      h(
+        'p',
+        {},
+        `${whole(queues.length)} ${queues.length === 1 ? 'lock or election' : 'locks and elections'}${partly}`,
+      ),
       table(
         'Locks and elections',
         [

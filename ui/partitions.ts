@@ -79,7 +79,7 @@ async function show(place: HTMLElement, signal: AbortSignal): Promise<void> {
       ...(routing.pending === true
         ? [h('p', {}, `Keys are moving between partitions: ${whole(routing.keys_moved)} so far.`)]
         : []),
-      ...(others > 0 ? [h('p', {}, `${others} more own no keys.`)] : []),
+      ...(others > 0 ? [h('p', {}, `${others} more ${others === 1 ? 'owns' : 'own'} no keys.`)] : []),
     );
     await pause(EVERY_MS, signal);
   }

@@ -23,6 +23,12 @@ function wholeNumber(text: string): number {
   return value;
 }
 
+/** Of a command that is suggested. */
+const dirOf = ({ dir }: DirOption): string => {
+  if (dir === DEFAULT_FOLDER) return '';
+  return ` --dir ${/^[\w./-]+$/.test(dir) ? dir : `'${dir.replaceAll("'", "'\\''")}'`}`;
+};
+
 const withDir = (command: Command): Command =>
   command.option('--dir <folder>', 'folder of the cluster', DEFAULT_FOLDER);
 
@@ -41,7 +47,7 @@ export function registerCluster(program: Command): void {
       const ignored = ignoredFlags(running, options, (name) => command.getOptionValueSource(name) === 'cli');
       if (ignored.length > 0) {
         process.stderr.write(
-          `\nWarning: ${ignored.join(' and ')} is ignored: the cluster in ${options.dir} exists, with ${count(running.members.length)}. "kvctl cluster add" starts one more. For a new cluster name another folder with --dir, or remove this one with "kvctl cluster down --remove"\n`,
+          `\nWarning: ${ignored.join(' and ')} is ignored: the cluster in ${options.dir} exists, with ${count(running.members.length)}. "kvctl cluster add${dirOf(options)}" starts one more. For a new cluster name another folder with --dir, or remove this one with "kvctl cluster down --remove${dirOf(options)}"\n`,
         );
       }
       printEndpoints(running);
@@ -60,7 +66,7 @@ export function registerCluster(program: Command): void {
     .action(async (options: DirOption & { remove: boolean }) => {
       await LocalCluster.open(resolve(options.dir)).down(options.remove);
       process.stdout.write(
-        options.remove ? 'stopped and removed\n' : 'stopped; start it again with "kvctl cluster up"\n',
+        options.remove ? 'stopped and removed\n' : `stopped; start it again with "kvctl cluster up${dirOf(options)}"\n`,
       );
     });
   withDir(cluster.command('status'))
@@ -85,7 +91,7 @@ export function registerCluster(program: Command): void {
       const member = running.member(name);
       running.kill(member);
       await running.ended(member);
-      process.stdout.write(`killed ${name}; start it again with "kvctl cluster restart ${name}"\n`);
+      process.stdout.write(`killed ${name}; start it again with "kvctl cluster restart ${name}${dirOf(options)}"\n`);
     });
   withDir(cluster.command('restart'))
     .description('stops a member if it runs, and starts it again')

@@ -26,10 +26,12 @@ export function ringPicture(ring: PartitionRingResponse): string {
   const joined = Array.from({ length: lines }, (_, i) =>
     circle.length === 0 ? (beside[i] ?? '') : `${(circle[i] ?? '').padEnd(WIDTH + 3)}${beside[i] ?? ''}`.trimEnd(),
   );
-  const factor = ring.replicationFactor === 0 ? 'every member votes' : `${ring.replicationFactor} vote`;
+  const voters = Math.min(ring.replicationFactor, ring.members.length);
+  const factor = voters === 0 ? 'every member votes' : `${voters} ${voters === 1 ? 'votes' : 'vote'}`;
+  const members = ring.members.length === 1 ? '1 member' : `${ring.members.length} members`;
   const count = partitions.length === 1 ? '1 partition, in which' : `${partitions.length} partitions, in each of which`;
-  const rest = empty === 0 ? '' : `; ${empty} more own no keys`;
-  const heading = `${count} ${factor}, on ${ring.members.length} members${rest}`;
+  const rest = empty === 0 ? '' : `; ${empty} more ${empty === 1 ? 'owns' : 'own'} no keys`;
+  const heading = `${count} ${factor}, on ${members}${rest}`;
   const legend = `${LEADS} leads  ${VOTES} votes  ${COMES} is to vote  ${GOES} is to go  ${NOT} holds nothing of it`;
   return `${heading}\n\n${joined.join('\n')}\n\n${legend}\n`;
 }

@@ -25,14 +25,14 @@ export interface Options {
 }
 
 const between =
-  (min: number, max: number) =>
+  (min: number, max: number, or = '') =>
   (text: string): number => {
     const value = Number(text);
     if (Number.isInteger(value) && value >= min && value <= max) return value;
-    throw new InvalidArgumentError(`write a whole number from ${min} to ${max}`);
+    throw new InvalidArgumentError(`write a whole number from ${min} to ${max}${or}`);
   };
 
-const partitions = (text: string): number | 'auto' => (text === 'auto' ? text : between(1, 64)(text));
+const partitions = (text: string): number | 'auto' => (text === 'auto' ? text : between(1, 64, ', or auto')(text));
 
 /** Makes `command` the demo's: its action gets `Options`. */
 export function withOptions(command: Command): Command {

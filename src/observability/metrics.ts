@@ -159,7 +159,7 @@ function addGroups(sources: Sources, { router }: NodeServices): void {
     sources.gauges(name, help, 'group', () => owners().map((group) => [String(group.id), value(group)]));
   sources.gauge(
     'hexkeep_partitions_in_reserve',
-    'Partitions that own no keys. Metrics of groups leave them out.',
+    'Partitions that own no keys. Metrics that name a group leave them out.',
     () => router.groups.length - owners().length,
   );
   perGroup('hexkeep_group_term', 'Raft term of a group.', (group) => group.status().term);

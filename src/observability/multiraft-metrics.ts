@@ -38,7 +38,7 @@ export function addGroupCounters(sources: Sources, groups: readonly GroupCounter
   );
   sources.gauge(
     'hexkeep_groups',
-    'Groups that have a replica on this node, the system group included.',
+    'Groups that this node serves, with or without a replica: the system group and the reserve included.',
     () => groups.length,
   );
   sources.gauge('hexkeep_groups_quiescent', quiescentHelp, quiescent);

@@ -23,7 +23,8 @@ export const list: Run = async (context) => {
   const partitions = response.partitions.filter((partition) => all === true || isInUse(partition));
   new TablePrinter().partitionList({ ...response, partitions });
   const spare = response.partitions.length - partitions.length;
-  if (spare > 0) write(`${spare} more own no keys: --all shows them\n`);
+  if (spare > 0)
+    write(spare === 1 ? '1 more owns no keys: --all shows it\n' : `${spare} more own no keys: --all shows them\n`);
 };
 
 export const where: Run = async (context, positionals) => {
