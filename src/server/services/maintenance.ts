@@ -9,6 +9,7 @@ import {
   DowngradeAction,
   MaintenanceService,
 } from '../../../proto/gen/rpc.js';
+import { FIRST_PARTITION } from '../../../proto/slots.js';
 import { errors } from '../../errors.js';
 import type { NodeServices } from '../../kv/services.js';
 import { SnapshotService } from '../../kv/snapshot/serve.js';
@@ -32,13 +33,17 @@ async function hashKv(services: NodeServices, asked: number): Promise<HashResult
   const hashRevision = asked > 0 ? asked : now;
   const parts = await overHolders(services, async (groups) => {
     await Promise.all(groups.map((group) => group.reader.closedRevision()));
-    return Promise.all(groups.map((group) => group.reader.hashKv(hashRevision)));
+    return Promise.all(groups.map(async ({ id, reader }) => ({ id, ...(await reader.hashKv(hashRevision)) })));
   });
-  const bytes = Buffer.alloc(4 * parts.length);
-  parts.forEach(({ hash }, i) => {
-    bytes.writeUInt32LE(hash, 4 * i);
-  });
-  return { hash: crc32(bytes), compactRevision: Math.max(...parts.map((p) => p.compactRevision)), hashRevision };
+  return { hash: hashOfAll(parts), compactRevision: Math.max(...parts.map((p) => p.compactRevision)), hashRevision };
+}
+
+/** Members may differ in which of the partitions that hold nothing they ask: their hash is 0, and changes nothing. */
+export function hashOfAll(parts: readonly { readonly id: number; readonly hash: number }[]): number {
+  const filled = parts.filter(({ hash }) => hash !== 0);
+  const bytes = Buffer.alloc(4 * Math.max(1, ...filled.map(({ id }) => id)));
+  for (const { id, hash } of filled) bytes.writeUInt32LE(hash, 4 * (id - FIRST_PARTITION));
+  return crc32(bytes);
 }
 
 const RELEASE = /^\d+\.\d+(\.\d+)?$/;
