@@ -145,7 +145,7 @@ class PlacementWorld {
         memberTable,
         placement,
         // Of a cluster that has as many partitions from the start.
-        routing: { numbersItself: false },
+        routing: { numbersItself: false, table: { pending: false } },
         appliedIndex: 1,
         get members() {
           return memberTable.members;
