@@ -1,24 +1,33 @@
-import { readdirSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
 import { getPriority } from 'node:os';
+import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { removeFolder, temporaryFolder } from '../../../test/harness/cleanup.js';
-import { until } from '../../../test/harness/wait.js';
-import { lowerMergingThread } from './merging-thread.js';
-import { openLevel } from './store.js';
+import { ROOT } from '../../../test/harness/paths.js';
 
-const priorities = (): number[] => readdirSync('/proc/self/task').map((thread) => getPriority(Number(thread)));
-
-it.runIf(process.platform === 'linux' && getPriority() < 19)('one thread steps back: that of LevelDB', async () => {
-  const usual = getPriority();
-  const folder = temporaryFolder('merging');
+/** In a process of its own: LevelDB's thread begins once. Prints the priorities that are not the usual one. */
+const PROGRAM = `
+  import { readdirSync } from 'node:fs';
+  import { getPriority } from 'node:os';
+  import { setTimeout } from 'node:timers/promises';
+  import { lowerMergingThread } from './merging-thread.js';
+  import { openLevel } from './store.js';
   await lowerMergingThread(10);
-  const store = await openLevel(folder, {}, false);
+  const store = await openLevel(process.argv[1], {}, false);
+  await store.compactRange(Buffer.from('a'), Buffer.from('b'));
+  const others = () => readdirSync('/proc/self/task').map(Number).map(getPriority).filter((nice) => nice !== getPriority());
+  while (others().length === 0) await setTimeout(10);
+  console.log(others().join());
+  await store.close();
+`;
+
+it.runIf(process.platform === 'linux' && getPriority() < 19)('one thread steps back: that of LevelDB', () => {
+  const folder = temporaryFolder('merging');
+  const options = { cwd: join(ROOT, 'dist', 'src', 'runtime', 'real'), encoding: 'utf8', timeout: 20_000 } as const;
   try {
-    await store.compactRange(Buffer.from('a'), Buffer.from('b'));
-    await until('a thread to step back', () => priorities().some((nice) => nice > usual) || undefined, 5_000);
-    expect(priorities().filter((nice) => nice !== usual)).toEqual([Math.min(19, usual + 10)]);
+    const printed = execFileSync(process.execPath, ['--input-type=module', '--eval', PROGRAM, folder], options);
+    expect(printed).toBe(`${Math.min(19, getPriority() + 10)}\n`);
   } finally {
-    await store.close();
     removeFolder(folder);
   }
 });
