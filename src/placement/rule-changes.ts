@@ -162,9 +162,8 @@ export class RuleChanges {
     const holdersKnown = table.holdersKnown || mover?.tellsHolders() === true;
     const begun = { ...pending, past, holdersKnown, step: 0, moved: EMPTY, keysMoved: 0, hasMoved: true };
     await this.#write(begun, term);
-    const { from, to, all } = slots ?? {};
-    const what = slots === undefined ? { rules: formatRules(next) } : { from, to, slots: all ? 'all' : 'half' };
-    this.#options.runtime.logger.info(what, 'moving keys between partitions');
+    const what = slots && { from: slots.from, to: slots.to, slots: slots.all ? 'all' : 'half' };
+    this.#options.runtime.logger.info(what ?? { rules: formatRules(next) }, 'moving keys between partitions');
     await this.#follow(begun, term);
     return { table: begun };
   }

@@ -148,7 +148,11 @@ export class LeasedRaft extends Raft {
     return result;
   }
 
-  /** None while the configuration changes, or is to be without the leader: the only voter that is left keeps no promise over a restart. */
+  /**
+   * The quorum is one of the present configuration: who is elected by another one has applied at most one change more, and quorums
+   * of neighbouring configurations share a voter. There is no lease while the configuration changes, or is to be without the leader:
+   * the only voter that is left keeps no promise over a restart.
+   */
   #extend(): void {
     const { conf, confPending } = this.status();
     this.#leasedUntilMs = Number.NEGATIVE_INFINITY;
