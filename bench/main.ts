@@ -7,7 +7,7 @@ import { removeFolder, temporaryFolder } from '../test/harness/cleanup.js';
 import { Cluster, type ClusterOptions } from '../test/harness/cluster.js';
 import type { Kind } from '../test/harness/member.js';
 import { auditFlags, guard } from './guard.js';
-import { measure } from './measure.js';
+import { measure, warmUp } from './measure.js';
 import { type BenchOptions, parseOptions } from './options.js';
 import { profilingOptions, summarizeProfiles } from './profile.js';
 import type { Row } from './row.js';
@@ -77,30 +77,50 @@ function certificates(): Pick<ClusterOptions, 'scheme' | 'ca'> & { readonly flag
   };
 }
 
-/** A fresh cluster for every measurement: history left by one row must not weigh on the next. */
-async function measureOnce(
-  row: Row,
-  { name, kind, flags, kvd, isEncrypted = false, isGuarded = false }: Server,
-  options: BenchOptions,
-  profiles: string | undefined,
-): Promise<Measurement> {
-  const nodeOptions = profiles === undefined ? [] : profilingOptions(profiles);
+/** A cluster that is warm for a row. */
+interface Subject {
+  readonly server: Server;
+  measure(): Promise<Measurement>;
+  close(): Promise<void>;
+}
+
+/** Fresh for every row: history left by one must not weigh on the next. */
+async function start(row: Row, server: Server, seconds: number, profiles: string | undefined): Promise<Subject> {
+  const { name, kind, flags, kvd, isEncrypted = false, isGuarded = false } = server;
+  const into = kind === 'hexkeep' && profiles !== undefined ? join(profiles, row.name) : undefined;
+  if (into !== undefined) mkdirSync(into, { recursive: true });
+  const nodeOptions = into === undefined ? [] : profilingOptions(into);
   const tls = isEncrypted ? certificates() : { flags: [] };
   const common = { kind, nodeOptions, ...(kvd !== undefined && { kvd }) };
   const audit = isGuarded ? temporaryFolder('audit') : undefined;
   const more = audit === undefined ? [] : auditFlags(audit);
   const cluster = await Cluster.start({ ...common, ...tls, flags: [...flags, ...tls.flags, ...more] });
-  try {
-    if (isGuarded) await guard(cluster);
-    return await measure(row, cluster, options.seconds);
-  } catch (error) {
-    throw new Error(`${row.name} on ${name}: ${(error as Error).message}\n${cluster.logs(1_500)}`, { cause: error });
-  } finally {
-    if (profiles !== undefined) await Promise.all(cluster.members.map((m) => m.stop()));
+  const close = async (): Promise<void> => {
+    if (into !== undefined) await Promise.all(cluster.members.map((m) => m.stop()));
     await cluster.close();
     if (audit !== undefined) removeFolder(audit);
+  };
+  const explained = (error: unknown): Error =>
+    new Error(`${row.name} on ${name}: ${(error as Error).message}\n${cluster.logs(1_500)}`, { cause: error });
+  try {
+    if (isGuarded) await guard(cluster);
+    await warmUp(row, cluster, seconds);
+  } catch (error) {
+    const told = explained(error);
+    await close();
+    throw told;
   }
+  return { server, close, measure: () => measure(row, cluster, seconds).catch((e) => Promise.reject(explained(e))) };
 }
+
+/** The machine's own speed changes within seconds: clusters that take short turns meet the same machine. */
+async function inTurn(subjects: readonly Subject[], turns: number, found: Found): Promise<void> {
+  for (let turn = 0; turn < turns; turn++)
+    for (const subject of turn % 2 === 0 ? subjects : subjects.toReversed())
+      found(subject.server, await subject.measure());
+}
+
+type Found = (server: Server, measurement: Measurement) => void;
 
 async function main(): Promise<void> {
   const options = parseOptions(process.argv.slice(2));
@@ -110,23 +130,29 @@ async function main(): Promise<void> {
   for (const row of options.rows) {
     const results = new Map(serversFor(row, options).map((server) => [server, [] as Measurement[]]));
     const repeat = row.disruptive === true ? 1 : options.repeat;
-    // Else who is measured first would wait for a load generator that is not compiled yet. What fails here fails again below.
-    const [first] = results.keys();
-    if (row.isDrivenHere === true && first !== undefined)
-      await measureOnce(row, first, options, undefined).catch(() => undefined);
-    for (let i = 0; i < repeat; i++)
-      for (const [server, found] of results) {
-        const into = server.kind === 'hexkeep' && profiles !== undefined ? join(profiles, row.name) : undefined;
-        if (into !== undefined) mkdirSync(into, { recursive: true });
-        try {
-          const m = await measureOnce(row, server, options, into);
-          found.push(m);
-          note(`${row.name} ${server.name}: ${describe(m)}`);
-        } catch (error) {
-          failed++;
-          note(`FAILED: ${(error as Error).message}`);
-        }
+    const turns = row.disruptive === true ? 1 : options.turns;
+    const measureTogether = async (some: readonly Server[], found: Found, into?: string): Promise<void> => {
+      const subjects: Subject[] = [];
+      try {
+        for (const server of some) subjects.push(await start(row, server, options.seconds, into));
+        await inTurn(subjects, turns, found);
+      } finally {
+        for (const subject of subjects) await subject.close();
       }
+    };
+    const keep: Found = (server, measurement) => {
+      results.get(server)?.push(measurement);
+      note(`${row.name} ${server.name}: ${describe(measurement)}`);
+    };
+    const all = [...results.keys()];
+    // Else who is measured first would wait for a load generator that is not compiled yet. What fails here fails again below.
+    if (row.isDrivenHere === true && turns === 1) await measureTogether(all.slice(0, 1), () => {}).catch(() => {});
+    for (let i = 0; i < repeat; i++)
+      for (const some of turns > 1 ? [all] : all.map((server) => [server]))
+        await measureTogether(some, keep, profiles).catch((error: Error) => {
+          failed++;
+          note(`FAILED: ${error.message}`);
+        });
     table.push({ title: row.title, results: new Map([...results].map(([{ name }, found]) => [name, found])) });
     if (profiles !== undefined) note(`\n== ${row.name}\n${summarizeProfiles(join(profiles, row.name))}`);
   }

@@ -46,10 +46,14 @@ async function attempt(row: Row, cluster: Cluster, seconds: number): Promise<Mea
   }
 }
 
-/** The least disturbed of a few attempts; `otherCores` tells when none was undisturbed. */
-export async function measure(row: Row, cluster: Cluster, seconds: number): Promise<Measurement> {
+/** Once for a cluster, before it is measured. */
+export async function warmUp(row: Row, cluster: Cluster, seconds: number): Promise<void> {
   if (row.prepare !== undefined) await row.prepare(await context(cluster, seconds));
   if (row.disruptive !== true) await attempt(row, cluster, WARM_UP_SECONDS);
+}
+
+/** The least disturbed of a few attempts; `otherCores` tells when none was undisturbed. */
+export async function measure(row: Row, cluster: Cluster, seconds: number): Promise<Measurement> {
   let best: Measurement | undefined;
   for (let i = 0; i < ATTEMPTS; i++) {
     await sleep(SETTLE_MS);

@@ -12,14 +12,15 @@ export interface BenchOptions {
   readonly seconds: number;
   /** Measurements of each row; the median counts. */
   readonly repeat: number;
+  /** More than one: the clusters of a row run side by side, and each is measured so often. */
+  readonly turns: number;
   readonly peer: 'etcd' | 'none';
   /** Only the peer: for looking at it alone. */
   readonly peerOnly: boolean;
   /** Markdown goes there too. */
   readonly out: string | undefined;
   readonly profile: boolean;
-  /** Ours is measured with each of these, as `kvd` takes them. */
-  /** None: as many as the server has by default. */
+  /** Ours is measured with each of these, as `kvd` takes them. None: as many as the server has by default. */
   readonly partitions: readonly string[];
   /** Puts and gets are measured with encrypted connections, too. */
   readonly tls: boolean;
@@ -72,6 +73,7 @@ export function parseOptions(argv: readonly string[]): BenchOptions {
     .option('--rows <names>', 'rows to measure, separated by commas (all)', rowsNamed)
     .option('--seconds <n>', 'length of a measurement', positive, 5)
     .option('--repeat <n>', 'measurements of a row; the median counts', positive, 3)
+    .option('--turns <n>', 'keep the clusters of a row side by side, and measure each so often, in turn', positive, 1)
     .option('--partitions <counts>', 'of ours, each in turn; else what the server does by itself', partitionings, [])
     .option('--against <folder>', 'measure the build in this folder, too, in turn with this one', serverIn)
     .option('--tls', 'measure puts and gets with TLS on all connections, too', false)
