@@ -39,6 +39,7 @@ class SegmentLog implements DiskLog {
   readonly #life: number;
   /** Segments that hold nothing that is needed. */
   readonly #free: SegmentFile[];
+  #isShrinking = false;
   /** Released, but a power failure could still bring the log back to where it needed them. */
   #released: Segment[] = [];
   /** The segment behind the present one, from when that is half full. */
@@ -116,7 +117,14 @@ class SegmentLog implements DiskLog {
     this.#free.push(...this.#released.filter(isFree).map(({ file }) => file));
     this.#released = this.#released.filter((segment) => !isFree(segment));
     this.#free.sort((a, b) => b.length - a.length);
-    for (const file of this.#free.splice(FREE_MAX)) file.remove().catch(this.#fail(() => {}));
+    if (!this.#isShrinking) this.#shrink().catch(this.#fail(() => {}));
+  }
+
+  /** One at a time: a disk that is to give up hundreds of MiB at once takes no write meanwhile. Until its turn each may be used again. */
+  async #shrink(): Promise<void> {
+    this.#isShrinking = true;
+    while (this.#free.length > FREE_MAX) await this.#free.pop()?.remove();
+    this.#isShrinking = false;
   }
 
   /** What is written to a segment proves that all before it is on stable storage. */
@@ -175,6 +183,7 @@ class SegmentLog implements DiskLog {
   async close(): Promise<void> {
     const spare = await this.#spare?.catch(() => undefined);
     const files = [...this.segments, ...this.#released].map(({ file }) => file);
-    await Promise.all([...files, ...this.#free, ...(spare === undefined ? [] : [spare])].map((file) => file.close()));
+    const free = [...this.#free.splice(0), ...(spare === undefined ? [] : [spare])];
+    await Promise.all([...files, ...free].map((file) => file.close()));
   }
 }

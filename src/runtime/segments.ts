@@ -8,6 +8,7 @@ export interface SegmentFile {
   /** With `sync` everything written to this file so far is on stable storage when `done` is called without an error. */
   write(at: number, data: Uint8Array, sync: boolean, done: (error: Error | undefined) => void): void;
   sync(): Promise<void>;
+  /** Resolves when the disk is ready for the next one. */
   remove(): Promise<void>;
   close(): Promise<void>;
 }

@@ -16,6 +16,7 @@ import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import type { DiskLog } from '../ports.js';
+import type { Segment } from '../segments.js';
 import { RealDisk } from './disk.js';
 import { RealSegmentFolder } from './segments.js';
 
@@ -160,6 +161,29 @@ describe('a log in files', () => {
     expect(readdirSync(folder).length).toBeLessThan(6);
     const { log: again, found } = await open();
     expect([found.includes(39), found.at(-1), again.next]).toEqual([true, 40, 41]);
+    await again.close();
+  });
+
+  it('removes segments that are left over one at a time, and none after it was closed', async () => {
+    const { log } = await open();
+    while (log.segments.length < 7) await append(log, Buffer.alloc(3 * BATCH));
+    const removals: (() => void)[] = [];
+    for (const { file } of (log as unknown as { segments: Segment[] }).segments) {
+      const remove = file.remove.bind(file);
+      vi.spyOn(file, 'remove').mockImplementation(() => remove().then(() => new Promise((go) => removals.push(go))));
+    }
+    const files = (): number => readdirSync(folder).filter((name) => name.endsWith('.segment')).length;
+    const before = files();
+    log.release(log.next);
+    await append(log, Buffer.from('more'));
+    for (const count of [1, 2]) {
+      await vi.waitFor(() => expect(removals).toHaveLength(count), 5_000);
+      expect(files()).toBe(before - count);
+      if (count === 2) await log.close();
+      removals.at(-1)?.();
+    }
+    const { log: again } = await open();
+    expect([files(), again.next]).toEqual([before - 2, log.next]);
     await again.close();
   });
 

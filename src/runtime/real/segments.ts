@@ -2,7 +2,8 @@
 
 import { closeSync, constants, fdatasync, openSync, readSync, write, writeSync } from 'node:fs';
 import { open, readdir, rename, stat, unlink } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
+import { startTimer } from '../../timer.js';
 import type { Workload } from '../ports.js';
 import type { SegmentFile, SegmentFolder } from '../segments.js';
 import { LoopWrites } from './loop-writes.js';
@@ -11,6 +12,8 @@ import { syncFolder } from './sync.js';
 const MiB = 1024 * 1024;
 const NAME = /^(\d+)\.segment$/;
 const UNFINISHED = '.new';
+/** A disk takes some ms to discard a segment's blocks. With this a log shrinks by 160 MiB a second. */
+const REST_AFTER_REMOVAL_MS = 50;
 
 type Done = (error: Error | undefined) => void;
 
@@ -154,6 +157,9 @@ class RealSegment implements SegmentFile {
   async remove(): Promise<void> {
     await this.close();
     await unlink(this.path);
+    // Else the file system collects what is removed, and tells the disk of all at once. Nothing depends on it.
+    if (this.#sync) await syncFolder(dirname(this.path)).catch(() => {});
+    await new Promise<void>((resolve) => startTimer(REST_AFTER_REMOVAL_MS, resolve).unref());
   }
 
   close(): Promise<void> {
