@@ -10,6 +10,12 @@ it('V8 knows all flags', () => {
   expect({ status, stderr }).toEqual({ status: 0, stderr: '' });
 });
 
+it('members compile at different moments, by whole numbers', () => {
+  const first = (v8: string): unknown[] => [0, 0.123, 1].map((chance) => flagsFor(v8, 1, chance)[0]?.split('=')[1]);
+  expect(first('11.3')).toEqual(['14080', '14773', '19712']);
+  expect(first('12.4')).toEqual(['625', '656', '875']);
+});
+
 it('threads help to collect garbage unless the processor is limited', () => {
   const areOff = (share: number): boolean => flagsFor(process.versions.v8, share).includes('--no-parallel-scavenge');
   expect([areOff(0.5), areOff(1)]).toEqual([true, false]);

@@ -10,11 +10,17 @@ import { processorShare } from '../../src/runtime/real/processor-share.js';
  */
 const EARLY = 1 / 4;
 
+/**
+ * Members run the same code equally often, so all would compile a function in the same moment, and a write would wait for each of
+ * them. Their figures lie up to this share apart, by chance.
+ */
+const APART = 1 / 3;
+
 /** `part`: of V8's own figures. */
 export const compilation = (v8: string, part = 1): string =>
   Number.parseInt(v8, 10) < 12
-    ? `--interrupt-budget=${67_584 * part}`
-    : `--invocation-count-for-turbofan=${3_000 * part}`;
+    ? `--interrupt-budget=${Math.round(67_584 * part)}`
+    : `--invocation-count-for-turbofan=${Math.round(3_000 * part)}`;
 
 /**
  * Processor time after which what runs often is compiled. The rest would follow for many minutes, and where the processor is limited,
@@ -42,9 +48,9 @@ const NO_HELPERS = [
   '--no-concurrent-array-buffer-sweeping',
 ];
 
-/** `share`: of a processor, for the whole process. */
-export const flagsFor = (v8: string, share: number): readonly string[] => [
-  compilation(v8, EARLY),
+/** `share`: of a processor, for the whole process. `chance`: from 0 to 1. */
+export const flagsFor = (v8: string, share: number, chance = 0.5): readonly string[] => [
+  compilation(v8, EARLY * (1 + APART * (chance - 0.5))),
   HEAP_GROWTH,
   ...(share < 1 ? NO_HELPERS : []),
 ];
@@ -52,7 +58,7 @@ export const flagsFor = (v8: string, share: number): readonly string[] => [
 /** Of this process. */
 export function setV8Flags(): void {
   const share = processorShare();
-  for (const flag of flagsFor(process.versions.v8, share)) setFlagsFromString(flag);
+  for (const flag of flagsFor(process.versions.v8, share, Math.random())) setFlagsFromString(flag);
   if (share === 1) return;
   const look = setInterval(() => {
     if (process.cpuUsage().user < WARM_AFTER_US) return;

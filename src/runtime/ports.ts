@@ -102,6 +102,8 @@ export interface StoreOptions {
   readonly compression?: boolean;
   /** No caller waits for its writes: while the disk is busy they may wait for those of other such stores. Default false. */
   readonly patient?: boolean;
+  /** Others get the same writes: its buffer is smaller by chance, so that they do not all merge tables at one moment. Default false. */
+  readonly staggered?: boolean;
 }
 
 /**

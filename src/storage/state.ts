@@ -17,6 +17,7 @@ export async function openStateStore(runtime: Pick<Runtime, 'disk'>, path: strin
     cacheBytes: STATE_CACHE_BYTES,
     writeBufferBytes: STATE_WRITE_BUFFER_BYTES,
     patient: true,
+    staggered: true,
   });
   return new StateStore(store);
 }

@@ -22,6 +22,14 @@ const DEFAULT_WRITE_BUFFER_BYTES = 16 * 1024 * 1024;
 /** Of tables that are compacted at a time. */
 const SLICE_BYTES = 32 * 1024 * 1024;
 
+/** Of a staggered store's write buffer: so much may be left out. */
+const STAGGER = 1 / 4;
+
+/** In bytes. `chance`: from 0 to 1. */
+export function writeBufferOf({ writeBufferBytes, staggered }: StoreOptions, chance: number): number {
+  return Math.round((writeBufferBytes ?? DEFAULT_WRITE_BUFFER_BYTES) * (staggered === true ? 1 - STAGGER * chance : 1));
+}
+
 /** Opens or creates a LevelDB. Rejects with ConfigError or CorruptionError. */
 export async function openLevel(path: string, options: StoreOptions = {}, sync = true): Promise<OrderedStore> {
   const db: Db = new ClassicLevel(path, {
@@ -29,7 +37,7 @@ export async function openLevel(path: string, options: StoreOptions = {}, sync =
     valueEncoding: 'buffer',
     cacheSize: options.cacheBytes ?? DEFAULT_CACHE_BYTES,
     compression: options.compression ?? true,
-    writeBufferSize: options.writeBufferBytes ?? DEFAULT_WRITE_BUFFER_BYTES,
+    writeBufferSize: writeBufferOf(options, Math.random()),
   });
   try {
     await db.open();
