@@ -24,10 +24,15 @@ function ownCpuUs(): number {
   return [11, 12, 13, 14].reduce((sum, i) => sum + Number(fields[i]), 0) * TICK_US;
 }
 
+const machineTicks = (): number[] =>
+  readFileSync('/proc/stat', 'latin1').split('\n', 1)[0]?.trim().split(/\s+/).slice(1).map(Number) ?? [];
+
+/** For how long processors of a virtual machine had work, and its host did not run them, µs. */
+export const stolenUs = (): number => (machineTicks()[7] ?? 0) * TICK_US;
+
 /** What the machine's processes used, and what other guests took from it, µs. */
 function machineCpuUs(): number {
-  const fields = readFileSync('/proc/stat', 'latin1').split('\n', 1)[0]?.trim().split(/\s+/).slice(1).map(Number) ?? [];
-  const [user = 0, nice = 0, system = 0, , , irq = 0, softirq = 0, steal = 0] = fields;
+  const [user = 0, nice = 0, system = 0, , , irq = 0, softirq = 0, steal = 0] = machineTicks();
   // Interrupts: work done for the processes that are being measured is charged to those as well.
   return (user + nice + system + irq + softirq + steal) * TICK_US;
 }

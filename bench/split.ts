@@ -8,7 +8,7 @@ import { SlotMap } from '../proto/slots.js';
 import { Cluster } from '../test/harness/cluster.js';
 import type { Caller } from '../test/harness/rpc.js';
 import { sleep } from '../test/harness/wait.js';
-import { residentBytes } from './cpu.js';
+import { residentBytes, stolenUs } from './cpu.js';
 import { UnaryClient } from './unary-client.js';
 
 const PARTITIONS = 3;
@@ -126,6 +126,29 @@ class Writers {
   }
 }
 
+/** What the host of a virtual machine takes away from it holds up every put, whatever the servers do. */
+class Host {
+  #lastUs = stolenUs();
+  /** In each second. */
+  readonly #cores: number[] = [];
+  readonly #timer = setInterval(() => {
+    const us = stolenUs();
+    this.#cores.push((us - this.#lastUs) / 1e6);
+    this.#lastUs = us;
+  }, 1_000).unref();
+
+  /** Since the last call. */
+  take(): string {
+    const cores = this.#cores.splice(0);
+    const mean = cores.reduce((sum, one) => sum + one, 0) / Math.max(1, cores.length);
+    return `${mean.toFixed(2)} cores (${Math.max(0, ...cores).toFixed(2)} in its worst second)`;
+  }
+
+  stop(): void {
+    clearInterval(this.#timer);
+  }
+}
+
 async function main(): Promise<void> {
   const command = new Command()
     .option('--keys <number>', 'in the partition', '1000000')
@@ -161,8 +184,10 @@ async function main(): Promise<void> {
     };
     await sleep(SETTLE_MS);
     for (const one of writers) one.take();
+    const host = new Host();
     await sleep(USUAL_MS);
     tell('before');
+    const stolenBefore = host.take();
     const beganMs = performance.now();
     let mostMemory = memory();
     const before = mostMemory;
@@ -181,6 +206,8 @@ async function main(): Promise<void> {
     process.stdout.write(
       `${count} keys; at least ${moved} moved in ${seconds.toFixed(1)} s; memory of a member: ${before.toFixed(0)} MiB before, at most ${mostMemory.toFixed(0)} MiB\n`,
     );
+    process.stdout.write(`the machine's host took ${stolenBefore} before, ${host.take()} during the split\n`);
+    host.stop();
   } finally {
     for (const one of writers) await one.stop();
     await cluster.close();
