@@ -137,7 +137,7 @@ async function main(): Promise<void> {
         for (const server of some) subjects.push(await start(row, server, options.seconds, into));
         await inTurn(subjects, turns, found);
       } finally {
-        for (const subject of subjects) await subject.close();
+        await Promise.all(subjects.map((subject) => subject.close()));
       }
     };
     const keep: Found = (server, measurement) => {

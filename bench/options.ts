@@ -38,6 +38,11 @@ export function positive(text: string): number {
   return value;
 }
 
+function whole(text: string): number {
+  if (!/^[1-9]\d*$/.test(text)) throw new InvalidArgumentError('must be a whole number above 0');
+  return Number(text);
+}
+
 export function counts(text: string): number[] {
   const numbers = text.split(',').map(Number);
   if (!numbers.every((n) => Number.isInteger(n) && n > 0))
@@ -73,7 +78,7 @@ export function parseOptions(argv: readonly string[]): BenchOptions {
     .option('--rows <names>', 'rows to measure, separated by commas (all)', rowsNamed)
     .option('--seconds <n>', 'length of a measurement', positive, 5)
     .option('--repeat <n>', 'measurements of a row; the median counts', positive, 3)
-    .option('--turns <n>', 'keep the clusters of a row side by side, and measure each so often, in turn', positive, 1)
+    .option('--turns <n>', 'keep the clusters of a row side by side, and measure each so often, in turn', whole, 1)
     .option('--partitions <counts>', 'of ours, each in turn; else what the server does by itself', partitionings, [])
     .option('--against <folder>', 'measure the build in this folder, too, in turn with this one', serverIn)
     .option('--tls', 'measure puts and gets with TLS on all connections, too', false)

@@ -68,7 +68,7 @@ export class PlacementDriver {
       partitions: groups
         .map((group) => ({ number: group.id, conf: this.#conf(group) }))
         .filter((partition) => !this.#isLeftAlone(partition)),
-      // Keys move first, and then replicas for their sake.
+      // While keys move all partitions count alike: replicas move for the sake of those keys afterwards.
       owners: system.store.routing.table.pending ? undefined : owners?.(),
       replicationFactor,
       ...(this.#quarantine.size + this.#downSince.size === 0 ? {} : { avoid: this.#avoid(now) }),

@@ -111,13 +111,17 @@ class SegmentLog implements DiskLog {
 
   #isDurable(batch: number, needed: number): void {
     this.#durable = batch;
-    if (needed === this.#durablyNeeded) return;
+    if (needed !== this.#durablyNeeded) this.#setFree(needed);
+    // Also what the last process had no time for.
+    if (this.#free.length > FREE_MAX && !this.#isShrinking) this.#shrink().catch(this.#fail(() => {}));
+  }
+
+  #setFree(needed: number): void {
     this.#durablyNeeded = needed;
     const isFree = ({ first, offsets }: Segment): boolean => first + offsets.length <= needed;
     this.#free.push(...this.#released.filter(isFree).map(({ file }) => file));
     this.#released = this.#released.filter((segment) => !isFree(segment));
     this.#free.sort((a, b) => b.length - a.length);
-    if (!this.#isShrinking) this.#shrink().catch(this.#fail(() => {}));
   }
 
   /** One at a time: a disk that is to give up hundreds of MiB at once takes no write meanwhile. Until its turn each may be used again. */

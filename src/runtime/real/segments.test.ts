@@ -164,7 +164,7 @@ describe('a log in files', () => {
     await again.close();
   });
 
-  it('removes segments that are left over one at a time, and none after it was closed', async () => {
+  it('removes segments that are left over one at a time, none after it was closed, and the rest after the next start', async () => {
     const { log } = await open();
     while (log.segments.length < 7) await append(log, Buffer.alloc(3 * BATCH));
     const removals: (() => void)[] = [];
@@ -184,6 +184,9 @@ describe('a log in files', () => {
     }
     const { log: again } = await open();
     expect([files(), again.next]).toEqual([before - 2, log.next]);
+    await append(again, Buffer.from('more'));
+    // The one that is written, and two for later.
+    await vi.waitFor(() => expect(files()).toBe(3), 5_000);
     await again.close();
   });
 
