@@ -245,6 +245,8 @@ async function outcome(endpoint: string, { call, key, text }: Case): Promise<unk
   const leaving = new AbortController();
   const timer = setTimeout(() => leaving.abort(), 20_000);
   try {
+    // etcd drops a change of members, without an answer, until its Raft counts the one before as applied: behind a write it does.
+    if (call.path.startsWith('cluster/')) await (await post('kv/put', JSON.stringify({ key }), leaving.signal)).text();
     const response = await post(call.path, text, leaving.signal);
     if (response.status !== 200) {
       const { code } = (await response.json()) as { code: number };
