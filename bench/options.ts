@@ -38,8 +38,10 @@ export function positive(text: string): number {
   return value;
 }
 
+const isWhole = (text: string): boolean => /^[1-9]\d*$/.test(text);
+
 function whole(text: string): number {
-  if (!/^[1-9]\d*$/.test(text)) throw new InvalidArgumentError('must be a whole number above 0');
+  if (!isWhole(text)) throw new InvalidArgumentError('must be a whole number above 0');
   return Number(text);
 }
 
@@ -52,7 +54,7 @@ export function counts(text: string): number[] {
 
 function partitionings(text: string): string[] {
   const found = text.split(',');
-  if (!found.every((one) => one === 'auto' || /^[1-9]\d*$/.test(one)))
+  if (!found.every((one) => one === 'auto' || isWhole(one)))
     throw new InvalidArgumentError("must be whole numbers or auto, as in 'auto,8'");
   return found;
 }

@@ -187,6 +187,7 @@ class SegmentLog implements DiskLog {
   async close(): Promise<void> {
     const spare = await this.#spare?.catch(() => undefined);
     const files = [...this.segments, ...this.#released].map(({ file }) => file);
+    // Taken out, so that no more of them are removed.
     const free = [...this.#free.splice(0), ...(spare === undefined ? [] : [spare])];
     await Promise.all([...files, ...free].map((file) => file.close()));
   }
