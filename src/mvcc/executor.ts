@@ -56,14 +56,13 @@ const namesOf = (spans: readonly Pick<Span, 'key' | 'rangeEnd'>[]): string[] => 
 
 /**
  * Thrown by a command that has to wait for the disk. Nothing of it has taken effect: it is executed anew when what it must
- * read is here.
+ * read is here. It is no Error: in a large state most puts throw one, and noting the stack would take as long as the put.
  */
-export class Unread extends Error {
+export class Unread {
   /** Nothing may be applied meanwhile, so that what is read is the state that the changes will be made to. */
   readonly read: () => Promise<void>;
 
   constructor(read: () => Promise<void>) {
-    super('a command waits for the disk');
     this.read = read;
   }
 }
