@@ -58,14 +58,18 @@ export class RealSegmentFolder implements SegmentFolder {
     return new RealSegment(path, length, this.#sync, this.#loop);
   }
 
-  /** Zeros, not only room: else a write would also have to say which blocks hold something by now. */
+  /**
+   * Zeros, not only room: else a write would also have to say which blocks hold something by now. They go to the disk piece by
+   * piece, since the log's writes wait behind all that it has been given.
+   */
   async #fill(path: string, length: number): Promise<void> {
     const file = await open(path, 'w', 0o600);
     try {
       const zeros = Buffer.alloc(Math.min(length, MiB));
-      for (let at = 0; at < length; )
+      for (let at = 0; at < length; ) {
         at += (await file.write(zeros, 0, Math.min(zeros.length, length - at), at)).bytesWritten;
-      if (this.#sync) await file.sync();
+        if (this.#sync) await file.sync();
+      }
     } finally {
       await file.close();
     }
