@@ -70,6 +70,29 @@ async function fill(callers: readonly Caller[], keys: Keys, count: number): Prom
   await Promise.all(Array.from({ length: LOADERS }, (_, i) => worker(callers[i % callers.length] as Caller)));
 }
 
+/** Of some writers, in one part of the run. */
+class Puts {
+  readonly #ms: number[] = [];
+  readonly #failures = new Map<string, number>();
+
+  took(ms: number): void {
+    this.#ms.push(ms);
+  }
+
+  failed(why: string): void {
+    this.#failures.set(why, (this.#failures.get(why) ?? 0) + 1);
+  }
+
+  /** Puts, failures, how long they took, in ms, and how many took long. Not while others are measured: sorting would hold them up. */
+  cells(): readonly string[] {
+    const sorted = this.#ms.toSorted((a, b) => a - b);
+    const failed = [...this.#failures].map(([text, n]) => `${n} × ${text}`).join('; ') || '0';
+    const at = (share: number): string => (sorted[Math.floor(sorted.length * share)] ?? 0).toFixed(1);
+    const long = sorted.filter((ms) => ms >= LONG_MS).length;
+    return [String(sorted.length), failed, at(0.5), at(0.99), (sorted.at(-1) ?? 0).toFixed(0), String(long)];
+  }
+}
+
 /**
  * Puts without any repetition of its own, so that each failure shows. Not by grpc-js: that takes as much of the processor as a member,
  * and its garbage collection would be measured as the servers' pauses.
@@ -77,8 +100,7 @@ async function fill(callers: readonly Caller[], keys: Keys, count: number): Prom
 class Writers {
   readonly #everyMs: number;
   readonly #clients: readonly UnaryClient[];
-  #latencies: number[] = [];
-  readonly #failures = new Map<string, number>();
+  #puts = new Puts();
   #stopped = false;
   readonly #all: Promise<void>[];
 
@@ -97,10 +119,9 @@ class Writers {
       const beganMs = performance.now();
       try {
         await client.unary(KVService.put, { key: keys.at(n), value: VALUE });
-        this.#latencies.push(performance.now() - beganMs);
+        this.#puts.took(performance.now() - beganMs);
       } catch (error) {
-        const what = (error as Error).message;
-        this.#failures.set(what, (this.#failures.get(what) ?? 0) + 1);
+        this.#puts.failed((error as Error).message);
         await sleep(20);
       }
       const restMs = this.#everyMs - (performance.now() - beganMs);
@@ -108,15 +129,11 @@ class Writers {
     }
   }
 
-  /** Since the last call: puts, failures, how long they took, in ms, and how many took long. */
-  take(): readonly string[] {
-    const sorted = this.#latencies.sort((a, b) => a - b);
-    this.#latencies = [];
-    const failed = [...this.#failures].map(([text, n]) => `${n} × ${text}`).join('; ') || '0';
-    this.#failures.clear();
-    const at = (share: number): string => (sorted[Math.floor(sorted.length * share)] ?? 0).toFixed(1);
-    const long = sorted.filter((ms) => ms >= LONG_MS).length;
-    return [String(sorted.length), failed, at(0.5), at(0.99), (sorted.at(-1) ?? 0).toFixed(0), String(long)];
+  /** Since the last call. */
+  take(): Puts {
+    const puts = this.#puts;
+    this.#puts = new Puts();
+    return puts;
   }
 
   async stop(): Promise<void> {
@@ -131,11 +148,14 @@ class Host {
   #lastUs = stolenUs();
   /** In each second. */
   readonly #cores: number[] = [];
-  readonly #timer = setInterval(() => {
-    const us = stolenUs();
-    this.#cores.push((us - this.#lastUs) / 1e6);
-    this.#lastUs = us;
-  }, 1_000).unref();
+
+  constructor() {
+    setInterval(() => {
+      const us = stolenUs();
+      this.#cores.push((us - this.#lastUs) / 1e6);
+      this.#lastUs = us;
+    }, 1_000).unref();
+  }
 
   /** Since the last call. */
   take(): string {
@@ -143,10 +163,18 @@ class Host {
     const mean = cores.reduce((sum, one) => sum + one, 0) / Math.max(1, cores.length);
     return `${mean.toFixed(2)} cores (${Math.max(0, ...cores).toFixed(2)} in its worst second)`;
   }
+}
 
-  stop(): void {
-    clearInterval(this.#timer);
-  }
+/** `parts`: of the run, by their names; in each the puts to the partition that is split, then those to the other. */
+function tableOf(parts: Readonly<Record<string, readonly Puts[]>>): string {
+  const rows = Object.entries(parts).flatMap(([when, both]) =>
+    both.map((puts, i) => `| ${[when, i === 0 ? 'the partition' : 'another one', ...puts.cells()].join(' | ')} |`),
+  );
+  return [
+    `| when | puts to | puts | failed | p50 ms | p99 ms | longest ms | ${LONG_MS} ms and more |`,
+    '| --- | --- | ---: | --- | ---: | ---: | ---: | ---: |',
+    ...rows,
+  ].join('\n');
 }
 
 async function main(): Promise<void> {
@@ -166,10 +194,6 @@ async function main(): Promise<void> {
   // LevelDB's tables are pages of files.
   const ownBytes = (pid: number): number => residentBytes(pid) - residentBytes(pid, 'RssFile');
   const memory = (): number => Math.max(...cluster.members.map(({ pid }) => ownBytes(pid ?? 0))) / 2 ** 20;
-  const rows = [
-    `| when | puts to | puts | failed | p50 ms | p99 ms | longest ms | ${LONG_MS} ms and more |`,
-    '| --- | --- | ---: | --- | ---: | ---: | ---: | ---: |',
-  ];
   const writers: Writers[] = [];
   try {
     await fill(callers, split, count);
@@ -177,16 +201,12 @@ async function main(): Promise<void> {
     await caller.unary(PartitionsService.merge, { from: 3, into: 2 }, 60_000);
     other.take(OTHER_KEYS);
     writers.push(new Writers(cluster.endpoints, split, rate), new Writers(cluster.endpoints, other, rate));
-    const tell = (when: string): void => {
-      for (const [i, name] of ['the partition', 'another one'].entries()) {
-        rows.push(`| ${when} | ${name} | ${writers[i]?.take().join(' | ')} |`);
-      }
-    };
+    const take = (): Puts[] => writers.map((one) => one.take());
     await sleep(SETTLE_MS);
-    for (const one of writers) one.take();
+    take();
     const host = new Host();
     await sleep(USUAL_MS);
-    tell('before');
+    const usual = take();
     const stolenBefore = host.take();
     const beganMs = performance.now();
     let mostMemory = memory();
@@ -201,13 +221,11 @@ async function main(): Promise<void> {
       await sleep(200);
     }
     const seconds = (performance.now() - beganMs) / 1_000;
-    tell('during the split');
-    process.stdout.write(`${rows.join('\n')}\n\n`);
+    process.stdout.write(`${tableOf({ before: usual, 'during the split': take() })}\n\n`);
     process.stdout.write(
       `${count} keys; at least ${moved} moved in ${seconds.toFixed(1)} s; memory of a member: ${before.toFixed(0)} MiB before, at most ${mostMemory.toFixed(0)} MiB\n`,
     );
     process.stdout.write(`the machine's host took ${stolenBefore} before, ${host.take()} during the split\n`);
-    host.stop();
   } finally {
     for (const one of writers) await one.stop();
     await cluster.close();
