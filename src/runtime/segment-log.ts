@@ -44,6 +44,8 @@ class SegmentLog implements DiskLog {
   #released: Segment[] = [];
   /** The segment behind the present one, from when that is half full. */
   #spare: Promise<SegmentFile> | undefined;
+  /** A batch waits for its segment. */
+  #isSwitching = false;
   #last: number;
   #checksum: number;
   #needed: number;
@@ -133,6 +135,7 @@ class SegmentLog implements DiskLog {
 
   /** What is written to a segment proves that all before it is on stable storage. */
   async #switch(bytes: number): Promise<Segment> {
+    this.#isSwitching = true;
     const before = this.segments.at(-1);
     if (before !== undefined && this.#durable < this.#last) {
       await before.file.sync();
@@ -148,6 +151,7 @@ class SegmentLog implements DiskLog {
     }
     const segment = { file, first: this.next, offsets: [], bytes: 0 };
     this.segments.push(segment);
+    this.#isSwitching = false;
     return segment;
   }
 
@@ -162,7 +166,7 @@ class SegmentLog implements DiskLog {
     const used = this.segments.reduce((sum, { file }) => sum + file.length, 0);
     const length = Math.max(bytes, Math.min(lengthMax, Math.max(lengthMin, used)));
     const at = this.#free.findIndex((file) => file.length >= Math.max(bytes, length / 2));
-    return at < 0 ? this.#folder.create(length) : (this.#free.splice(at, 1)[0] as SegmentFile);
+    return at < 0 ? this.#folder.create(length, () => this.#isSwitching) : (this.#free.splice(at, 1)[0] as SegmentFile);
   }
 
   read(batch: number): Uint8Array {

@@ -20,8 +20,8 @@ export interface SegmentFolder {
   readonly lengthMax: number;
   /** Opens all that are there. */
   open(): Promise<SegmentFile[]>;
-  /** A new one, full of zeros; it is on stable storage. */
-  create(length: number): Promise<SegmentFile>;
+  /** A new one, full of zeros; it is on stable storage. `isAwaited`: no batch is written until it is there. Default: always. */
+  create(length: number, isAwaited?: () => boolean): Promise<SegmentFile>;
 }
 
 /** A segment that holds batches of the log. */

@@ -10,6 +10,7 @@ import fs, {
   truncateSync,
   writeSync,
 } from 'node:fs';
+import { type FileHandle, open as openFile } from 'node:fs/promises';
 import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -188,6 +189,24 @@ describe('a log in files', () => {
     // The one that is written, and two for later.
     await vi.waitFor(() => expect(files()).toBe(3), 5_000);
     await again.close();
+  });
+
+  it('syncs a new segment at once for a batch that waits, and piece by piece beside those that do not', async () => {
+    const { log } = await open();
+    const any = await openFile(folder, 'r');
+    const handles: FileHandle = Object.getPrototypeOf(any);
+    await any.close();
+    const { sync } = handles;
+    const syncedMiB: number[] = [];
+    vi.spyOn(handles, 'sync').mockImplementation(async function (this: FileHandle) {
+      const stats = await this.stat();
+      if (stats.isFile()) syncedMiB.push(Math.floor(stats.size / MiB));
+      return sync.call(this);
+    });
+    // It fills its segment, so the next one is made ahead, as large.
+    await append(log, Buffer.alloc(3 * MiB));
+    await log.close();
+    expect(syncedMiB).toEqual([3, 1, 2, 3, 3]);
   });
 
   it('leaves nothing of a segment that can not be made', async () => {

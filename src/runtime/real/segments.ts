@@ -44,10 +44,10 @@ export class RealSegmentFolder implements SegmentFolder {
     return files;
   }
 
-  async create(length: number): Promise<SegmentFile> {
+  async create(length: number, isAwaited: () => boolean = () => true): Promise<SegmentFile> {
     const path = join(this.path, `${String(++this.#last).padStart(6, '0')}.segment`);
     try {
-      await this.#fill(path + UNFINISHED, length);
+      await this.#fill(path + UNFINISHED, length, isAwaited);
       await rename(path + UNFINISHED, path);
     } catch (error) {
       // On a full disk it would take the room that the next attempt needs.
@@ -59,16 +59,16 @@ export class RealSegmentFolder implements SegmentFolder {
   }
 
   /**
-   * Zeros, not only room: else a write would also have to say which blocks hold something by now. They go to the disk piece by
-   * piece, since the log's writes wait behind all that it has been given.
+   * Zeros, not only room: else a write would also have to say which blocks hold something by now. While the log is written they
+   * go to the disk piece by piece, since its writes wait behind all that the disk has been given.
    */
-  async #fill(path: string, length: number): Promise<void> {
+  async #fill(path: string, length: number, isAwaited: () => boolean): Promise<void> {
     const file = await open(path, 'w', 0o600);
     try {
       const zeros = Buffer.alloc(Math.min(length, MiB));
       for (let at = 0; at < length; ) {
         at += (await file.write(zeros, 0, Math.min(zeros.length, length - at), at)).bytesWritten;
-        if (this.#sync) await file.sync();
+        if (this.#sync && (at === length || !isAwaited())) await file.sync();
       }
     } finally {
       await file.close();
