@@ -1,5 +1,5 @@
 // A partition with a million keys is split under load: how long it takes, and what writers see of it.
-// `npm run bench:split -- [--keys N] [--rate PUTS] [--seconds S]`
+// `npm run bench:split -- [--keys N] [--rate PUTS] [--seconds S] [--first]`
 
 import { Command } from 'commander';
 import { PartitionsService, RoutingService } from '../proto/gen/hexkeep.js';
@@ -24,20 +24,22 @@ const SETTLE_MS = 10_000;
 /** LevelDB merges tables about once a minute under this load: what is usual has to have some of that. */
 const USUAL_MS = 120_000;
 const LONG_MS = 100;
-
-const slots = new SlotMap(PARTITIONS);
+/** What has no answer so long after the end has failed. */
+const LAST_ANSWERS_MS = 10_000;
 
 const keyOf = (number: number): Buffer => Buffer.from(`split-${number}/value`);
 
 /** The keys of a partition, in an order that is no order of keys. */
 class Keys {
+  readonly #slots: SlotMap;
   readonly #partition: number;
   #next = 0;
   /** Only their numbers: a million buffers would make the garbage collector of the writers the longest pause. */
   readonly #numbers: Uint32Array;
   count = 0;
 
-  constructor(partition: number, countMax: number) {
+  constructor(slots: SlotMap, partition: number, countMax: number) {
+    this.#slots = slots;
     this.#partition = partition;
     this.#numbers = new Uint32Array(countMax);
   }
@@ -50,7 +52,7 @@ class Keys {
     const taken: Buffer[] = [];
     while (taken.length < count) {
       const key = keyOf(this.#next++);
-      if (slots.partitionOf(key) !== this.#partition) continue;
+      if (this.#slots.partitionOf(key) !== this.#partition) continue;
       this.#numbers[this.count++] = this.#next - 1;
       taken.push(key);
     }
@@ -138,8 +140,13 @@ class Writers {
 
   async stop(): Promise<void> {
     this.#stopped = true;
+    const close = (): void => {
+      for (const client of this.#clients) client.close();
+    };
+    const givesUp = setTimeout(close, LAST_ANSWERS_MS);
     await Promise.all(this.#all);
-    for (const client of this.#clients) client.close();
+    clearTimeout(givesUp);
+    close();
   }
 }
 
@@ -182,25 +189,30 @@ async function main(): Promise<void> {
     .option('--keys <number>', 'in the partition', '1000000')
     .option('--rate <number>', 'puts a second to each of the two partitions', '200')
     .option('--seconds <number>', 'of the split that are measured; default: all of it', 'Infinity')
+    .option('--first', 'the first split of a cluster with default settings, which has no other partition', false)
     .parse();
-  const options = command.opts<{ keys: string; rate: string; seconds: string }>();
+  const options = command.opts<{ keys: string; rate: string; seconds: string; first: boolean }>();
+  const { first } = options;
   const count = Number(options.keys);
   const rate = Number(options.rate);
   const secondsMax = Number(options.seconds);
-  const cluster = await Cluster.start({ kind: 'hexkeep', size: 3, flags: [`--partitions=${PARTITIONS}`] });
+  const cluster = await Cluster.start({ kind: 'hexkeep', size: 3, flags: first ? [] : [`--partitions=${PARTITIONS}`] });
   const callers = cluster.members.map((member) => cluster.caller(member));
   const [caller] = callers as [Caller];
-  const [split, other] = [new Keys(1, count), new Keys(2, OTHER_KEYS)];
+  const slots = new SlotMap(first ? 1 : PARTITIONS);
+  const [split, other] = [new Keys(slots, 1, count), new Keys(slots, 2, OTHER_KEYS)];
   // LevelDB's tables are pages of files.
   const ownBytes = (pid: number): number => residentBytes(pid) - residentBytes(pid, 'RssFile');
   const memory = (): number => Math.max(...cluster.members.map(({ pid }) => ownBytes(pid ?? 0))) / 2 ** 20;
   const writers: Writers[] = [];
   try {
     await fill(callers, split, count);
-    // The new partition is empty.
-    await caller.unary(PartitionsService.merge, { from: 3, into: 2 }, 60_000);
-    other.take(OTHER_KEYS);
-    writers.push(new Writers(cluster.endpoints, split, rate), new Writers(cluster.endpoints, other, rate));
+    if (!first) {
+      // The new partition is empty.
+      await caller.unary(PartitionsService.merge, { from: 3, into: 2 }, 60_000);
+      other.take(OTHER_KEYS);
+    }
+    for (const keys of first ? [split] : [split, other]) writers.push(new Writers(cluster.endpoints, keys, rate));
     const take = (): Puts[] => writers.map((one) => one.take());
     await sleep(SETTLE_MS);
     take();
@@ -212,18 +224,21 @@ async function main(): Promise<void> {
     let mostMemory = memory();
     const before = mostMemory;
     await caller.unary(PartitionsService.split, { from: 1, to: 3, noWait: true }, 60_000);
-    let moved = 0;
+    let [moved, isOver] = [0, false];
     while (performance.now() - beganMs < 1_000 * secondsMax) {
       const { pending, keysMoved } = await caller.unary(RoutingService.list, {}, 10_000);
       mostMemory = Math.max(mostMemory, memory());
-      if (!pending) break;
+      isOver = !pending;
+      if (isOver) break;
       moved = keysMoved;
       await sleep(200);
     }
     const seconds = (performance.now() - beganMs) / 1_000;
+    // Puts that wait for the last page count.
+    await Promise.all(writers.map((one) => one.stop()));
     process.stdout.write(`${tableOf({ before: usual, 'during the split': take() })}\n\n`);
     process.stdout.write(
-      `${count} keys; at least ${moved} moved in ${seconds.toFixed(1)} s; memory of a member: ${before.toFixed(0)} MiB before, at most ${mostMemory.toFixed(0)} MiB\n`,
+      `${count} keys; at least ${moved} moved in ${seconds.toFixed(1)} s${isOver ? '' : ', and the split was not over'}; memory of a member: ${before.toFixed(0)} MiB before, at most ${mostMemory.toFixed(0)} MiB\n`,
     );
     process.stdout.write(`the machine's host took ${stolenBefore} before, ${host.take()} during the split\n`);
   } finally {
