@@ -25,6 +25,7 @@ export const PARTITION_COMMANDS: readonly CommandSpec[] = [
       'Elsewhere, when --write-out is set to simple, it prints out comma-separated lists, of all of them.',
       'The items in the lists are number, leader, raft term, applied index, revision, keys, size, slots, voters.',
       'Number 0 is the system group: members, alarms and the sequencer.',
+      'While a partition is split or merged, it says so on the standard error, and how many keys have moved.',
     ].join('\n'),
     flags: [switchFlag('all', 'in the table also those that own no keys')],
     load: async () => (await import('./commands/partition.js')).list,

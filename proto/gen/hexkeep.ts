@@ -56,23 +56,26 @@ export const PartitionListRequest: Codec<PartitionListRequest, PartitionListRequ
 export interface PartitionListResponse {
   header: ResponseHeader | undefined;
   partitions: Partition[];
+  keyMove: KeyMove | undefined;
 }
 
 /** PartitionListResponse as callers write it: whatever is left out is zero. */
 export interface PartitionListResponseInit {
   header?: ResponseHeaderInit | undefined;
   partitions?: readonly PartitionInit[] | undefined;
+  keyMove?: KeyMoveInit | undefined;
 }
 
 export const PartitionListResponse: Codec<PartitionListResponse, PartitionListResponseInit> = {
   name: 'hexkeep.v1.PartitionListResponse',
-  fields: { header: () => ResponseHeader, partitions: [() => Partition] },
+  fields: { header: () => ResponseHeader, partitions: [() => Partition], keyMove: () => KeyMove },
   empty(): PartitionListResponse {
-    return { header: undefined, partitions: [] };
+    return { header: undefined, partitions: [], keyMove: undefined };
   },
   encodeTo(m: PartitionListResponseInit, w: Writer): Writer {
     if (m.header !== undefined) ResponseHeader.encodeTo(m.header, w.uint32(10).fork()).ldelim();
     if (m.partitions !== undefined) for (const v of m.partitions) Partition.encodeTo(v, w.uint32(18).fork()).ldelim();
+    if (m.keyMove !== undefined) KeyMove.encodeTo(m.keyMove, w.uint32(26).fork()).ldelim();
     return w;
   },
   encode(m: PartitionListResponseInit): Uint8Array {
@@ -93,11 +96,75 @@ export const PartitionListResponse: Codec<PartitionListResponse, PartitionListRe
         case 18:
           m.partitions.push(Partition.decodeFrom(r, r.uint32() + r.pos));
           break;
+        case 26:
+          m.keyMove = KeyMove.decodeFrom(r, r.uint32() + r.pos);
+          break;
         default:
-          skipField(r, tag, [1,2]);
+          skipField(r, tag, [1,2,3]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.v1.PartitionListResponse');
+    return m;
+  },
+};
+
+export interface KeyMove {
+  from: number;
+  to: number;
+  all: boolean;
+  keysMoved: number;
+}
+
+/** KeyMove as callers write it: whatever is left out is zero. */
+export interface KeyMoveInit {
+  from?: number | undefined;
+  to?: number | undefined;
+  all?: boolean | undefined;
+  keysMoved?: number | undefined;
+}
+
+export const KeyMove: Codec<KeyMove, KeyMoveInit> = {
+  name: 'hexkeep.v1.KeyMove',
+  fields: { from: 'number', to: 'number', all: 'bool', keysMoved: 'number' },
+  empty(): KeyMove {
+    return { from: 0, to: 0, all: false, keysMoved: 0 };
+  },
+  encodeTo(m: KeyMoveInit, w: Writer): Writer {
+    if (m.from !== undefined && m.from !== 0) w.uint32(8).uint32(m.from);
+    if (m.to !== undefined && m.to !== 0) w.uint32(16).uint32(m.to);
+    if (m.all === true) w.uint32(24).bool(m.all);
+    if (m.keysMoved !== undefined && m.keysMoved !== 0) writeNumber(w.uint32(32), m.keysMoved);
+    return w;
+  },
+  encode(m: KeyMoveInit): Uint8Array {
+    return encodeMessage(m, KeyMove.encodeTo);
+  },
+  decode(bytes: Uint8Array): KeyMove {
+    return KeyMove.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): KeyMove {
+    if (end > r.len) throw new RangeError('truncated hexkeep.v1.KeyMove');
+    const m = KeyMove.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8:
+          m.from = r.uint32();
+          break;
+        case 16:
+          m.to = r.uint32();
+          break;
+        case 24:
+          m.all = r.bool();
+          break;
+        case 32:
+          m.keysMoved = readUint64(r);
+          break;
+        default:
+          skipField(r, tag, [1,2,3,4]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.v1.KeyMove');
     return m;
   },
 };
@@ -570,6 +637,7 @@ export interface PartitionRingResponse {
   replicationFactor: number;
   members: RingMember[];
   partitions: RingPartition[];
+  keyMove: KeyMove | undefined;
 }
 
 /** PartitionRingResponse as callers write it: whatever is left out is zero. */
@@ -578,19 +646,21 @@ export interface PartitionRingResponseInit {
   replicationFactor?: number | undefined;
   members?: readonly RingMemberInit[] | undefined;
   partitions?: readonly RingPartitionInit[] | undefined;
+  keyMove?: KeyMoveInit | undefined;
 }
 
 export const PartitionRingResponse: Codec<PartitionRingResponse, PartitionRingResponseInit> = {
   name: 'hexkeep.v1.PartitionRingResponse',
-  fields: { header: () => ResponseHeader, replicationFactor: 'number', members: [() => RingMember], partitions: [() => RingPartition] },
+  fields: { header: () => ResponseHeader, replicationFactor: 'number', members: [() => RingMember], partitions: [() => RingPartition], keyMove: () => KeyMove },
   empty(): PartitionRingResponse {
-    return { header: undefined, replicationFactor: 0, members: [], partitions: [] };
+    return { header: undefined, replicationFactor: 0, members: [], partitions: [], keyMove: undefined };
   },
   encodeTo(m: PartitionRingResponseInit, w: Writer): Writer {
     if (m.header !== undefined) ResponseHeader.encodeTo(m.header, w.uint32(10).fork()).ldelim();
     if (m.replicationFactor !== undefined && m.replicationFactor !== 0) w.uint32(16).uint32(m.replicationFactor);
     if (m.members !== undefined) for (const v of m.members) RingMember.encodeTo(v, w.uint32(26).fork()).ldelim();
     if (m.partitions !== undefined) for (const v of m.partitions) RingPartition.encodeTo(v, w.uint32(34).fork()).ldelim();
+    if (m.keyMove !== undefined) KeyMove.encodeTo(m.keyMove, w.uint32(42).fork()).ldelim();
     return w;
   },
   encode(m: PartitionRingResponseInit): Uint8Array {
@@ -617,8 +687,11 @@ export const PartitionRingResponse: Codec<PartitionRingResponse, PartitionRingRe
         case 34:
           m.partitions.push(RingPartition.decodeFrom(r, r.uint32() + r.pos));
           break;
+        case 42:
+          m.keyMove = KeyMove.decodeFrom(r, r.uint32() + r.pos);
+          break;
         default:
-          skipField(r, tag, [1,2,3,4]);
+          skipField(r, tag, [1,2,3,4,5]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.v1.PartitionRingResponse');

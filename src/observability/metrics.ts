@@ -2,7 +2,6 @@
 // can be read at any time is read when the metrics are; nothing is done for it on the way of a request.
 
 import { Histogram, Registry } from 'prom-client';
-import { FIRST_PARTITION } from '../../proto/slots.js';
 import type { NodeServices } from '../kv/services.js';
 import { isSettled } from '../placement/planner.js';
 import type { KeysInUse } from '../runtime/encryption/open.js';
@@ -11,6 +10,7 @@ import type { CallObserver } from '../runtime/rpc.js';
 import { minorOf, reportedBy, VERSION } from '../version.js';
 import { CallMetrics } from './call-metrics.js';
 import { addGroupCounters, addPeerCounters, type GroupCounters, type TransportCounters } from './multiraft-metrics.js';
+import { addPartitionMetrics } from './partition-metrics.js';
 import { addProcessMetrics, addTickDelay, type TickTimes } from './process-metrics.js';
 import { Sources } from './sources.js';
 
@@ -153,23 +153,6 @@ function addWatchAndLease(sources: Sources, services: NodeServices): void {
   });
 }
 
-function addGroups(sources: Sources, { router }: NodeServices): void {
-  const owners = () => router.groups.filter((_, i) => router.routes.view.owners.includes(i + FIRST_PARTITION));
-  const perGroup = (name: string, help: string, value: (group: NodeServices['router']['system']) => number): void =>
-    sources.gauges(name, help, 'group', () => owners().map((group) => [String(group.id), value(group)]));
-  sources.gauge(
-    'hexkeep_partitions_in_reserve',
-    'Partitions that own no keys. Metrics that name a group leave them out.',
-    () => router.groups.length - owners().length,
-  );
-  perGroup('hexkeep_group_term', 'Raft term of a group.', (group) => group.status().term);
-  perGroup('hexkeep_group_commit_index', 'Raft commit index of a group.', (group) => group.status().commit);
-  perGroup('hexkeep_group_applied_index', 'Applied index of a group.', (group) => group.store.appliedIndex);
-  perGroup('hexkeep_group_is_leader', 'Whether this node leads a group.', (group) =>
-    group.leadership.isLeader ? 1 : 0,
-  );
-}
-
 /** One registry a node. */
 export function createMetrics(services: NodeServices, options: MetricsOptions = {}): Metrics {
   const registry = new Registry();
@@ -179,7 +162,7 @@ export function createMetrics(services: NodeServices, options: MetricsOptions = 
   addServer(sources, services);
   addMvcc(sources, services);
   addWatchAndLease(sources, services);
-  addGroups(sources, services);
+  addPartitionMetrics(sources, services.router);
   sources.counter('etcd_server_health_success', 'The total number of successful health checks', () => healthy);
   sources.counter('etcd_server_health_failures', 'The total number of failed health checks', () => unhealthy);
   sources.gauge('hexkeep_data_dir_bytes', 'Bytes that the data directory occupies on disk.', () =>

@@ -31,6 +31,7 @@ export class Sources {
       labelNames: [label],
       registers: [this.registry],
       collect() {
+        this.reset();
         for (const [at, value] of values()) this.set({ [label]: at }, value);
       },
     });

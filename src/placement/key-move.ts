@@ -1,6 +1,6 @@
 // What a pending change of routing moves: which keys, between which partitions, and the tables that follow each other meanwhile.
 
-import type { SlotRun } from '../../proto/gen/hexkeep.js';
+import type { KeyMove, SlotRun } from '../../proto/gen/hexkeep.js';
 import type { RoutingPast, RoutingTable, SlotMove } from '../../proto/gen/routing.js';
 import { prefixEnd, SLOTS, type SlotMap } from '../../proto/slots.js';
 import { EMPTY } from '../../proto/wire.js';
@@ -55,6 +55,16 @@ function movedRuns(now: SlotMap, then: SlotMap): { first: number; last: number }
     if (now.partitionOfSlot(first) === then.partitionOfSlot(first)) return [];
     return [{ first, last: (firsts[i + 1] ?? SLOTS) - 1 }];
   });
+}
+
+/** For those who look on. Undefined: no keys are moving. */
+export function moveUnderWay(table: RoutingTable, now: SlotMap, then: SlotMap): KeyMove | undefined {
+  if (!table.moving) return undefined;
+  const { keysMoved } = table;
+  const [run] = movedRuns(now, then);
+  if (run === undefined) return { from: 0, to: 0, all: false, keysMoved };
+  const from = now.partitionOfSlot(run.first);
+  return { from, to: then.partitionOfSlot(run.first), all: then.slotsOf(from) === 0, keysMoved };
 }
 
 /** A slot table in which slots of one partition are another one's. */

@@ -3,7 +3,7 @@ import type { RoutingView } from './routing-view.js';
 
 /** Where keys lie by one table of routing rules. */
 export interface Routes {
-  readonly view: Pick<RoutingView, 'rank' | 'slots' | 'table' | 'pastUntil' | 'owners' | 'heldUntil'>;
+  readonly view: Pick<RoutingView, 'rank' | 'slots' | 'next' | 'table' | 'pastUntil' | 'owners' | 'heldUntil'>;
   /** The group that owns `key`, by what this node knows: while keys move, readers ask more than that one. */
   forKey(key: Uint8Array): GroupHandle;
   /** The same, for putting it there. Throws misrouted while it belongs nowhere, until a pending change is decided. */

@@ -1,7 +1,8 @@
-import { afterEach, expect, it, vi } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import { RoutingService } from '../../../proto/gen/hexkeep.js';
 import type { Context } from '../context.js';
 import { untilMoved } from './moving-keys.js';
+import { list, ring } from './partition.js';
 
 afterEach(() => {
   vi.useRealTimers();
@@ -32,4 +33,25 @@ it.each([
   await vi.advanceTimersByTimeAsync(5_000);
   await moved;
   expect(written).toBe(told);
+});
+
+describe.each([
+  ['list', list],
+  ['ring', ring],
+])('"partition %s"', (_, run) => {
+  it.each([
+    [undefined, ''],
+    [
+      { from: 1, to: 3, all: false },
+      'Partition 1 is being split, half of it goes to partition 3; keys moved so far: 7\n',
+    ],
+    [{ from: 2, to: 1, all: true }, 'Partition 2 is being merged into partition 1; keys moved so far: 7\n'],
+    [{ from: 0, to: 0, all: false }, 'Keys are moving between partitions: 7 so far\n'],
+  ])('tells of the move %j', async (move, told) => {
+    const written = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
+    const ask = async () => ({ members: [], partitions: [], keyMove: move && { ...move, keysMoved: 7 } });
+    const printer = async () => ({ partitionList: vi.fn(), report: vi.fn() });
+    await run({ ask, printer, global: { writeOut: 'json' } } as unknown as Context, []);
+    expect(written.mock.calls.map(([text]) => text).join('')).toBe(told);
+  });
 });

@@ -1,6 +1,6 @@
 // Commands that move keys between partitions wait until that is done, and say how far it is.
 
-import { PartitionsService, RoutingService } from '../../../proto/gen/hexkeep.js';
+import { type KeyMove, PartitionsService, RoutingService } from '../../../proto/gen/hexkeep.js';
 import { pause } from '../../../src/timer.js';
 import type { Context } from '../context.js';
 import { writeError } from '../text.js';
@@ -11,6 +11,15 @@ const TELL_EVERY = 10;
 /** For whoever did not wait: scripts read the output itself. */
 export const tellMoving = (keysMoved: number): void =>
   writeError(`Keys are moving between partitions: ${keysMoved} so far\n`);
+
+/** The same, with what is done. Undefined: nothing. */
+export function tellMove(move: KeyMove | undefined): void {
+  if (move === undefined) return;
+  const { from, to, all, keysMoved } = move;
+  if (from === 0) return tellMoving(keysMoved);
+  const what = all ? `is being merged into partition ${to}` : `is being split, half of it goes to partition ${to}`;
+  writeError(`Partition ${from} ${what}; keys moved so far: ${keysMoved}\n`);
+}
 
 const GO_ON = { text: (reason: string) => `${reason}; the keys go on moving, as "kvctl routing list" tells` };
 

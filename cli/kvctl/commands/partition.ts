@@ -6,7 +6,7 @@ import { refuse } from '../exit.js';
 import { parseUint64 } from '../go-format.js';
 import { ringPicture } from '../ring-picture.js';
 import { toBytes, write } from '../text.js';
-import { untilMoved } from './moving-keys.js';
+import { tellMove, untilMoved } from './moving-keys.js';
 
 /** A partition that is getting its first keys has some before it owns slots. */
 export const isInUse = ({ number, slots, keys }: Pick<Partition, 'number' | 'slots' | 'keys'>): boolean =>
@@ -14,6 +14,7 @@ export const isInUse = ({ number, slots, keys }: Pick<Partition, 'number' | 'slo
 
 export const list: Run = async (context) => {
   const response = await context.ask(PartitionsService.list, {}, 'read');
+  tellMove(response.keyMove);
   const { writeOut } = context.global;
   const isTable = writeOut === 'table' || (writeOut === 'simple' && process.stdout.isTTY);
   // Scripts read the others, whose order is promised.
@@ -79,6 +80,7 @@ export const show: Run = async (context, args) => {
 export const ring: Run = async (context, args) => {
   noMore('partition ring', args);
   const response = await context.ask(PartitionsService.ring, {}, 'read');
+  tellMove(response.keyMove);
   const records = response.partitions.map(
     (p) =>
       [

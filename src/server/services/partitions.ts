@@ -5,6 +5,7 @@ import type { SlotMoveInit } from '../../../proto/gen/routing.js';
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { GroupHandle } from '../../multiraft/types.js';
+import { moveUnderWay } from '../../placement/key-move.js';
 import { askStanding, confOf } from '../../placement/standings.js';
 import type { CallContext, RpcMethod } from '../../runtime/rpc.js';
 import type { Api } from '../api.js';
@@ -56,9 +57,9 @@ export function createPartitionMethods(api: Api): RpcMethod[] {
     })),
     interceptor.unary(PartitionsService.ring, async () => {
       const ring = await placement.ring();
-      const { slots } = router.routes.view;
+      const { table, slots, next } = router.routes.view;
       const partitions = (ring.partitions ?? []).map((one) => ({ ...one, slots: slots.slotsOf(one.number ?? 0) }));
-      return { ...ring, partitions, header: answers.headerNow() };
+      return { ...ring, partitions, keyMove: moveUnderWay(table, slots, next), header: answers.headerNow() };
     }),
     interceptor.unary(PartitionsService.move, async (request) => ({
       ...(await placement.move(request)),
@@ -70,7 +71,9 @@ export function createPartitionMethods(api: Api): RpcMethod[] {
     })),
     interceptor.unary(PartitionsService.list, async () => {
       const all = router.groups.includes(system) ? router.groups : [system, ...router.groups];
-      return { header: answers.headerNow(), partitions: await Promise.all(all.map(describe)) };
+      const { table, slots, next } = router.routes.view;
+      const keyMove = moveUnderWay(table, slots, next);
+      return { header: answers.headerNow(), partitions: await Promise.all(all.map(describe)), keyMove };
     }),
     interceptor.unary(PartitionsService.locate, async ({ key }) => {
       if (key.length === 0) throw errors.emptyKey();

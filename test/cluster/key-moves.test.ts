@@ -1,0 +1,70 @@
+// What operators see of keys that move between partitions, in real processes.
+
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { type KeyMove, PartitionsService, RoutingService } from '../../proto/gen/hexkeep.js';
+import { KVService } from '../../proto/gen/rpc.js';
+import { Cluster } from '../harness/cluster.js';
+import type { Member } from '../harness/member.js';
+import type { Caller } from '../harness/rpc.js';
+import { until } from '../harness/wait.js';
+
+/** They take dozens of pages, with pauses between them. */
+const KEYS = 2_000;
+const PUTS_PER_TXN = 100;
+const WAIT_MS = 30_000;
+
+let cluster: Cluster;
+let caller: Caller;
+
+beforeAll(async () => {
+  cluster = await Cluster.start({ kind: 'hexkeep', size: 1 });
+  caller = cluster.caller(cluster.members[0] as Member);
+  for (let first = 0; first < KEYS; first += PUTS_PER_TXN) {
+    const keys = Array.from({ length: PUTS_PER_TXN }, (_, i) => Buffer.from(`k${first + i}/at`));
+    await caller.unary(KVService.txn, { success: keys.map((key) => ({ requestPut: { key } })) }, WAIT_MS);
+  }
+}, 60_000);
+
+afterAll(() => cluster.close());
+
+/** Those of partitions and moves that are not 0, without their prefix. */
+async function metrics(): Promise<Record<string, number>> {
+  const text = await (await fetch(`http://${cluster.endpoints[0]}/metrics`)).text();
+  const lines = [...text.matchAll(/^hexkeep_((?:key_move|group_slots)\S*) ([1-9]\d*)$/gm)];
+  return Object.fromEntries(lines.map(([, name, value]) => [name, Number(value)]));
+}
+
+const listed = async (): Promise<KeyMove | undefined> => (await caller.unary(PartitionsService.list, {})).keyMove;
+
+async function follow(kind: string, move: Omit<KeyMove, 'keysMoved'>): Promise<void> {
+  await until('the first keys', async () => ((await listed())?.keysMoved ?? 0) > 0, WAIT_MS, 5);
+  const [list, ring, figures] = await Promise.all([listed(), caller.unary(PartitionsService.ring, {}), metrics()]);
+  expect([list, ring.keyMove]).toMatchObject([move, move]);
+  expect(Object.keys(figures).filter((name) => name.startsWith('key_move_'))).toEqual([
+    `key_move_under_way{kind="${kind}"}`,
+    'key_move_keys',
+  ]);
+  await until('the last keys', async () => (await listed()) === undefined, WAIT_MS);
+}
+
+it('splits, merges and changes of rules show in the list, the ring and the metrics', { timeout: 120_000 }, async () => {
+  expect([await listed(), await metrics()]).toEqual([undefined, { 'group_slots{group="1"}': 16_384 }]);
+
+  await caller.unary(PartitionsService.split, { from: 1, to: 2, noWait: true }, WAIT_MS);
+  await follow('split', { from: 1, to: 2, all: false });
+  expect(await metrics()).toEqual({
+    'group_slots{group="1"}': 8_192,
+    'group_slots{group="2"}': 8_192,
+    'key_moves_seen_total{kind="split"}': 1,
+  });
+
+  await caller.unary(RoutingService.add, { rule: { prefix: Buffer.from('cells/'), segments: 1 } }, WAIT_MS);
+  await caller.unary(PartitionsService.merge, { from: 2, into: 1, noWait: true }, WAIT_MS);
+  await follow('merge', { from: 2, to: 1, all: true });
+  expect(await metrics()).toEqual({
+    'group_slots{group="1"}': 16_384,
+    'key_moves_seen_total{kind="split"}': 1,
+    'key_moves_seen_total{kind="merge"}': 1,
+    'key_moves_seen_total{kind="rule"}': 1,
+  });
+});
