@@ -1,0 +1,224 @@
+// The state of a cluster in which the keys a and b move from one partition to another, and what must be true of it.
+// Each group is one state machine: a step applies one entry of its log.
+#pragma once
+#include "runs.h"
+
+enum Group : Byte { SOURCE, TARGET, ELSEWHERE };
+enum Key : Byte { A, B, NO_KEY };
+constexpr Group PARTITIONS[] = {SOURCE, TARGET};
+constexpr Key KEYS[] = {A, B};
+constexpr const char* GROUP_NAMES[] = {"the source", "the target", "a third partition"};
+constexpr const char* KEY_NAMES[] = {"a", "b", "no key"};
+
+// ---- what a run is about ----
+
+struct Rules {
+  bool readsWhenPrepared = true;      // I1
+  bool hasOneRevision = true;         // I1
+  bool checksCursor = true;           // I2
+  bool needsLeaseAccepted = true;     // I3
+  bool asksLeaseWhenPrepared = true;  // I3
+  bool keepsLooseKeysLoose = true;    // I3
+  bool copiesSourceAnswers = true;    // I4
+  bool copiesSystemAnswers = true;    // I4
+  bool looksAtParticipants = true;    // I4
+  bool sendsBackWhatIsInOne = true;   // I4
+  bool sendsBackBeforePages = true;   // I4
+  bool waitsForPartitions = true;     // I5
+  bool dropsOnlyBeforePages = true;   // I5
+  bool routesReadsAgain = true;       // H5
+};
+
+// The one write that a client repeats, as often as it likes.
+enum Repeated : Byte { NO_REPEATED, PUT_A, PUT_BOTH, DELETE_RANGE };
+
+struct Scenario {
+  int writes = 0;
+  // Changes of the coordinator's leader, and transactions that are aborted after they have got a revision.
+  int failures = 2;
+  bool hasReads = false;
+  Repeated repeated = NO_REPEATED;
+  // Then a hangs on a lease, and b has the ID of that lease from an earlier one.
+  bool hasLease = false;
+  Group home = SOURCE;
+};
+
+inline Rules rules;
+inline Scenario scenario;
+
+// ---- the state ----
+
+enum Phase : Byte { OLD, PENDING, IN_FORCE, DROPPED };
+constexpr const char* PHASE_NAMES[] = {"old", "pending", "new", "dropped"};
+
+inline int rankOf(Phase phase) { return phase == DROPPED ? IN_FORCE : phase; }
+
+struct Table {
+  Phase phase;
+  Byte step;
+  // Keys before it have moved.
+  Key cursor;
+
+  Group ownerOf(Key key) const { return phase == IN_FORCE || (phase == PENDING && key < cursor) ? TARGET : SOURCE; }
+
+  // One that comes late changes nothing.
+  void follow(Table other) {
+    if (rankOf(other.phase) > rankOf(phase) || (other.phase == phase && other.step > step)) *this = other;
+  }
+};
+
+constexpr int REVISIONS = 14;
+constexpr Byte ABSENT = 0;
+
+// A key's value at each revision. The value is the revision of the put, which a move keeps.
+struct History {
+  Byte at[REVISIONS];
+
+  Byte now() const { return at[REVISIONS - 1]; }
+  void set(int revision, Byte value) { memset(at + revision, value, REVISIONS - revision); }
+};
+
+// LOOSE: the key names the lease's ID, and does not hang on it.
+enum Hold : Byte { NO_LEASE, ATTACHED, LOOSE };
+// COPIED: it came with a page, and is not passed on.
+enum Answer : Byte { NO_ANSWER, OWN, COPIED };
+enum Work : Byte { NO_WORK, PAGE, REPEATED_WRITE, END_OF_LEASE };
+
+// What a transaction does: in the coordinator's memory first, then in its decision.
+struct Decision {
+  Work work;
+  Byte revision;
+  // The rest is of a page, which has one key at most.
+  Key key;
+  Byte value;
+  Hold hold;
+  bool copiesAnswer;
+  Table table;
+};
+
+// FOR_BATCH: for what the coordinator is doing. Else the outcome is certain, and not applied here yet.
+enum Prepared : Byte { FREE, FOR_BATCH, ABORTED, DECIDED };
+
+struct Partition {
+  Table table;
+  History keys[2];
+  Hold holds[2];
+  // Of its last change of a key.
+  Byte revision;
+  Answer answer;
+  bool hasStub;
+  // The home has registered it, and the stub may still be logged.
+  bool expectsStub;
+  Prepared prepared;
+  Decision decided;
+};
+
+enum Stage : Byte { PREPARING, HAS_READ, HAS_CHECKED, HAS_REVISION };
+
+// All of this is lost when the system group's leader changes.
+struct Coordinator {
+  bool partitionsKnow;
+  bool hasCopiedAnswer;
+  Stage stage;
+  Decision batch;
+};
+
+enum LeaseState : Byte { FORGOTTEN, ALIVE, REVOKING };
+
+// At its home.
+struct Lease {
+  LeaseState state;
+  bool isRegistered[2];
+  bool isCut[2];
+  bool mayHaveKeys;
+};
+
+// A linearizable read of both keys.
+struct Read {
+  // What the sequencer has told. 0: no read is under way.
+  Byte revision;
+  Phase routedBy;
+  bool isClosed[2];
+};
+
+// What a store without partitions would hold. No rule looks at it.
+struct Truth {
+  History keys[2];
+  bool isLeased[2];
+  Byte effectsOfRepeated;
+  bool wasMisread;
+};
+
+struct Cluster {
+  // Of the system group.
+  Table table;
+  bool hasAnswer;
+  Byte newestRevision;
+
+  Coordinator coordinator;
+  Partition partitions[2];
+  Lease lease;
+  Read read;
+  Truth truth;
+  Byte writes, failures;
+
+  Byte takeRevision() {
+    if (++newestRevision < REVISIONS) return newestRevision;
+    fprintf(stderr, "these bounds need more REVISIONS\n");
+    exit(2);
+  }
+
+  void store(Group group, Key key, Byte revision, Byte value, Hold hold) {
+    Partition& partition = partitions[group];
+    partition.keys[key].set(revision, value);
+    partition.holds[key] = hold;
+    partition.revision = revision;
+  }
+
+  void takeEffect(Key key, Byte revision, Byte value, bool isLeased) {
+    truth.keys[key].set(revision, value);
+    truth.isLeased[key] = isLeased;
+  }
+
+  // E4, H3: else writes and steps of a change wait, and so do reads that begin (B4).
+  bool isFree(Group group) const { return group == ELSEWHERE || partitions[group].prepared == FREE; }
+};
+
+using Steps = StepsOf<Cluster>;
+
+inline Cluster firstCluster() {
+  Cluster cluster{};
+  const Byte revision = cluster.takeRevision();
+  for (Key key : KEYS) {
+    const Hold hold = !scenario.hasLease ? NO_LEASE : key == A ? ATTACHED : LOOSE;
+    cluster.store(SOURCE, key, revision, revision, hold);
+    cluster.takeEffect(key, revision, revision, hold == ATTACHED);
+  }
+  if (scenario.hasLease) {
+    cluster.lease.state = ALIVE;
+    cluster.lease.isRegistered[SOURCE] = cluster.partitions[SOURCE].hasStub = scenario.home != SOURCE;
+  }
+  return cluster;
+}
+
+// ---- what must be true ----
+
+inline const char* violationIn(const Cluster& cluster) {
+  const Truth& truth = cluster.truth;
+  if (truth.effectsOfRepeated > 1) return "a repeated write has taken effect twice";
+  if (truth.wasMisread) return "a linearizable read has a wrong answer";
+  // Nobody reads at the revision of a transaction before its outcome is applied.
+  if (!cluster.isFree(SOURCE) || !cluster.isFree(TARGET)) return nullptr;
+  for (Key key : KEYS) {
+    for (int revision = 1; revision <= cluster.newestRevision; revision++) {
+      const Byte old = cluster.partitions[SOURCE].keys[key].at[revision];
+      const Byte moved = cluster.partitions[TARGET].keys[key].at[revision];
+      if (old != ABSENT && moved != ABSENT) return "two partitions show a key at one revision";
+      const Byte shown = old != ABSENT ? old : moved;
+      if (shown == truth.keys[key].at[revision]) continue;
+      return shown == ABSENT ? "no partition shows a key that exists" : "a write is lost";
+    }
+    if (truth.isLeased[key] && cluster.lease.state == FORGOTTEN) return "a key has outlived its lease";
+  }
+  return nullptr;
+}

@@ -1,0 +1,111 @@
+// A small model checker. It visits all states breadth first, so the trace to a violation is a shortest one.
+// A state is compared and hashed by its bytes: it must be trivially copyable and have no padding.
+#pragma once
+#include <cstdarg>
+#include <cstdint>
+#include <cstdio>
+#include <cstdlib>
+#include <cstring>
+#include <functional>
+#include <string>
+#include <vector>
+
+template <class S> class MC {
+ public:
+  // Takes a successor, what the step is called, and what it violates, or null.
+  using Emit = std::function<void(const S&, const std::string&, const char*)>;
+  // Emits all successors of a state. Steps need their names only where the last argument is true.
+  std::function<void(const S&, const Emit&, bool)> next;
+  size_t maxStates = 60000000;
+
+  // Prints the result. 0: all states were visited without a violation. 1: there is one. 2: too many states.
+  int run(const S& first, const char* name) {
+    add(first, NONE);
+    const char* violation = nullptr;
+    uint32_t at = 0;
+    for (; at < states.size() && states.size() <= maxStates; at++) {
+      const S state = states[at];
+      next(state, [&](const S& successor, const std::string&, const char* violated) {
+        if (violation == nullptr) violation = violated;
+        if (violation == nullptr) add(successor, at);
+      }, false);
+      if (violation != nullptr) break;
+    }
+    const int result = violation != nullptr ? 1 : at < states.size() ? 2 : 0;
+    const char* words[] = {"holds", "VIOLATED", "TOO MANY STATES"};
+    printf("%-72s %s, %zu states\n", name, words[result], states.size());
+    if (violation != nullptr) printTrace(at, violation);
+    fflush(stdout);
+    return result;
+  }
+
+ private:
+  static constexpr uint32_t NONE = 0xffffffff;
+  std::vector<S> states;
+  std::vector<uint32_t> parents;
+  // Indexes of states by their hashes, with open addressing.
+  std::vector<uint32_t> table;
+
+  static bool isSame(const S& a, const S& b) { return memcmp(&a, &b, sizeof(S)) == 0; }
+
+  static uint64_t hash(const S& state) {
+    const auto* bytes = reinterpret_cast<const unsigned char*>(&state);
+    uint64_t sum = 0x9E3779B97F4A7C15ull;
+    for (size_t i = 0; i < sizeof(S); i += 8) {
+      uint64_t word = 0;
+      memcpy(&word, bytes + i, i + 8 <= sizeof(S) ? 8 : sizeof(S) % 8);
+      sum = (sum ^ word) * 0xff51afd7ed558ccdull;
+      sum ^= sum >> 32;
+    }
+    return sum;
+  }
+
+  // Where the state is in the table, or belongs.
+  uint32_t& placeOf(const S& state) {
+    const size_t mask = table.size() - 1;
+    size_t i = hash(state) & mask;
+    while (table[i] != NONE && !isSame(states[table[i]], state)) i = (i + 1) & mask;
+    return table[i];
+  }
+
+  void add(const S& state, uint32_t parent) {
+    if (states.size() * 2 >= table.size()) {
+      table.assign(table.empty() ? 1 << 16 : table.size() * 2, NONE);
+      for (uint32_t i = 0; i < states.size(); i++) placeOf(states[i]) = i;
+    }
+    uint32_t& place = placeOf(state);
+    if (place != NONE) return;
+    place = states.size();
+    states.push_back(state);
+    parents.push_back(parent);
+  }
+
+  // The name of the first step from `from` that leads to `to`; without `to`, of the first that violates something.
+  std::string stepBetween(const S& from, const S* to) {
+    std::string found;
+    next(from, [&](const S& successor, const std::string& name, const char* violated) {
+      const bool isIt = to == nullptr ? violated != nullptr : violated == nullptr && isSame(successor, *to);
+      if (isIt && found.empty()) found = name;
+    }, true);
+    return found;
+  }
+
+  void printTrace(uint32_t last, const char* violation) {
+    std::vector<std::string> steps{stepBetween(states[last], nullptr)};
+    for (uint32_t i = last; parents[i] != NONE; i = parents[i]) {
+      steps.push_back(stepBetween(states[parents[i]], &states[i]));
+    }
+    for (size_t i = 1; i <= steps.size(); i++) printf("   %2zu. %s\n", i, steps[steps.size() - i].c_str());
+    printf("   => %s\n", violation);
+  }
+};
+
+// As printf, into a string.
+inline std::string F(const char* format, ...) {
+  char text[256];
+  va_list arguments;
+  va_start(arguments, format);
+  vsnprintf(text, sizeof text, format, arguments);
+  va_end(arguments);
+  return text;
+}
