@@ -242,6 +242,15 @@ it('a page is no larger than one page of a single partition, and one value, howe
 });
 
 describe('leases', () => {
+  it('I3: a page ends before the first of several keys whose lease is not known', async () => {
+    const keys = await start(3);
+    await cluster.partition(1).propose(CommandKind.leaseGrant, LeaseGrantRequest.encode({ ID: 9n, TTL: 60 }));
+    for (const key of keys.slice(1)) await cluster.put(1, key, 'leased', 9n);
+    cluster.edit({ slots: { from: 1, to: 3, all: true } });
+    await cluster.scheduler.advance(5_000);
+    expect(keys.map((key) => cluster.placesOf(key))).toEqual([[3], [1], [1]]);
+  });
+
   it('I3: a key stays until its new partition knows its lease', async () => {
     const [key = ''] = await start(1);
     const ID = 9n;
@@ -320,6 +329,26 @@ describe('keys are read before writers have to wait', () => {
     const placed = (key: string): string => `${next.store.current(key)?.kv.value}`;
     expect([changed, last, ...come].map(placed)).toEqual(['new', 'new', ...come.map(() => 'new')]);
     expect(whilePrepared).toBe(0);
+  });
+
+  it('and one that stays is left alone when it changes', async () => {
+    const keys = await start(100);
+    afterLook(async () => {
+      for (const key of keys) await cluster.put(1, key, 'new');
+    });
+    cluster.edit({ slots: { from: 1, to: 3 } });
+    await cluster.scheduler.settle();
+    expect(cluster.system.store.routing.table.keysMoved).toBe(cluster.partition(3).store.keyCount);
+  });
+
+  it('and the one at the cursor moves as it is then, too', async () => {
+    await start(40);
+    cluster.edit({ slots: { from: 1, to: 3, all: true } });
+    await cluster.scheduler.settle();
+    const key = `${Buffer.from(cluster.system.store.routing.table.moved)}`;
+    afterLook(() => cluster.put(1, key, 'new'));
+    await cluster.scheduler.advance(LONG_MS);
+    expect(`${cluster.partition(3).store.current(key)?.kv.value}`).toBe('new');
   });
 
   it('and not again where much has changed that is not among them', async () => {
