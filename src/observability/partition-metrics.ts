@@ -52,7 +52,7 @@ function addKeyMoves(sources: Sources, router: Router): void {
   router.onChange(count);
   sources.counters(
     'hexkeep_key_moves_seen_total',
-    'Splits, merges and changes of routing rules that this member has seen begin.',
+    'Splits, merges and changes of routing rules that this member has seen since it started.',
     'kind',
     () => Object.entries(seen),
   );

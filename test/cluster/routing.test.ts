@@ -72,6 +72,9 @@ describe('routing rules', () => {
       return (JSON.parse(stdout) as { partitions: { slots?: number }[] }).partitions.map(({ slots = 0 }) => slots);
     };
     expect(await slotsOf()).toEqual([0, 4096, 4096, 4096, 4096]);
+    // What could not be printed is not done.
+    expect(await kvctl('partition', 'merge', '1', '--into=2', '-w', 'protobuf')).toMatchObject({ code: 4 });
+    expect(await slotsOf()).toEqual([0, 4096, 4096, 4096, 4096]);
     expect(await kvctl('partition', 'merge', '1', '--into=2')).toMatchObject({ code: 0, stderr: '' });
     expect(await slotsOf()).toEqual([0, 0, 8192, 4096, 4096]);
     expect(await kvctl('partition', 'split', '2')).toMatchObject({ code: 0, stderr: '' });

@@ -1,6 +1,7 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { RoutingService } from '../../../proto/gen/hexkeep.js';
 import type { Context } from '../context.js';
+import { createPrinter } from '../printers/printer.js';
 import { untilMoved } from './moving-keys.js';
 import { list, ring } from './partition.js';
 
@@ -54,4 +55,13 @@ describe.each([
     await run({ ask, printer, global: { writeOut: 'json' } } as unknown as Context, []);
     expect(written.mock.calls.map(([text]) => text).join('')).toBe(told);
   });
+});
+
+it('"partition list" tells scripts of a move as JSON', async () => {
+  vi.spyOn(process.stderr, 'write').mockReturnValue(true);
+  const written = vi.spyOn(process.stdout, 'write').mockReturnValue(true);
+  const ask = async () => ({ partitions: [], keyMove: { from: 2, to: 1, all: true, keysMoved: 7 } });
+  const printer = async () => createPrinter('json', false);
+  await list({ ask, printer, global: { writeOut: 'json' } } as unknown as Context, []);
+  expect(JSON.parse(String(written.mock.calls[0]?.[0])).key_move).toEqual({ from: 2, to: 1, all: true, keys_moved: 7 });
 });

@@ -1,4 +1,4 @@
-import { type Partition, PartitionsService } from '../../../proto/gen/hexkeep.js';
+import { type Partition, type PartitionListResponse, PartitionsService } from '../../../proto/gen/hexkeep.js';
 import { SYSTEM_GROUP } from '../../../proto/slots.js';
 import type { Run } from '../commands.js';
 import type { Context } from '../context.js';
@@ -14,7 +14,11 @@ export const isInUse = ({ number, slots, keys }: Pick<Partition, 'number' | 'slo
 
 export const list: Run = async (context) => {
   const response = await context.ask(PartitionsService.list, {}, 'read');
+  await printList(context, response);
   tellMove(response.keyMove);
+};
+
+async function printList(context: Context, response: PartitionListResponse): Promise<void> {
   const { writeOut } = context.global;
   const isTable = writeOut === 'table' || (writeOut === 'simple' && process.stdout.isTTY);
   // Scripts read the others, whose order is promised.
@@ -26,7 +30,7 @@ export const list: Run = async (context) => {
   const spare = response.partitions.length - partitions.length;
   if (spare > 0)
     write(spare === 1 ? '1 more owns no keys: --all shows it\n' : `${spare} more own no keys: --all shows them\n`);
-};
+}
 
 export const where: Run = async (context, positionals) => {
   const [key, ...others] = positionals;
@@ -80,7 +84,6 @@ export const show: Run = async (context, args) => {
 export const ring: Run = async (context, args) => {
   noMore('partition ring', args);
   const response = await context.ask(PartitionsService.ring, {}, 'read');
-  tellMove(response.keyMove);
   const records = response.partitions.map(
     (p) =>
       [
@@ -94,6 +97,7 @@ export const ring: Run = async (context, args) => {
   );
   const picture = ringPicture(response);
   (await context.printer()).report({ header: response.header, title: 'partitions', records, picture });
+  tellMove(response.keyMove);
 };
 
 export const move: Run = async (context, args) => {
@@ -102,6 +106,7 @@ export const move: Run = async (context, args) => {
   const fromMember = memberIdOf('from', options.from);
   const toMember = memberIdOf('to', options.to);
   const request = { partition, fromMember, toMember };
+  context.refuseProtobuf();
   const response = await context.ask(PartitionsService.move, request, 'write');
   const records = [
     [
@@ -132,6 +137,7 @@ export const split: Run = async (context, args) => {
   const from = numberOf('partition split', args);
   const { to: given } = context.options<{ readonly to: string }>();
   const to = given === '' ? await emptyOne(context) : otherOf('partition split', 'to', given);
+  context.refuseProtobuf();
   await context.ask(PartitionsService.split, { from, to, noWait: true }, 'write');
   await untilMoved(context);
   await list(context, []);
@@ -140,6 +146,7 @@ export const split: Run = async (context, args) => {
 export const merge: Run = async (context, args) => {
   const from = numberOf('partition merge', args);
   const into = otherOf('partition merge', 'into', context.options<{ readonly into: string }>().into);
+  context.refuseProtobuf();
   await context.ask(PartitionsService.merge, { from, into, noWait: true }, 'write');
   await untilMoved(context, from);
   await list(context, []);
@@ -151,6 +158,7 @@ export const balance: Run = async (context, args) => {
   const factor = Number(replicationFactor);
   if (factor < 0) refuse('--replication-factor must be at least 1');
   const request = { replicationFactor: factor };
+  context.refuseProtobuf();
   const response = await context.ask(PartitionsService.balance, request, 'write');
   const records = [
     [

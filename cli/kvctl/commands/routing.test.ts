@@ -28,6 +28,15 @@ it.each([
   expect(written.join('')).toBe(told);
 });
 
+it.each([true, false])('"routing add --wait=false" says so if the rule does not count yet: %s', async (pending) => {
+  const written = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
+  const ask = async () => ({ header: undefined, rules: [], pending });
+  const printer = async () => ({ report: vi.fn() });
+  const context = { ask, printer, options: () => ({ wait: false }), refuseProtobuf: vi.fn() };
+  await add(context as unknown as Context, ['a/ +1']);
+  expect(written.mock.calls.join('')).toMatch(pending ? /^The change has begun/ : /^$/);
+});
+
 it.each([add, check])('several rules with commas are not taken for one', async (run) => {
   await expect(run({} as Context, ['a/ +1,b/ +1'])).rejects.toThrow('one rule at a time');
   await expect(run({} as Context, ['a/', '+1,', 'b/', '+2'])).rejects.toThrow('one rule at a time');

@@ -198,7 +198,7 @@ export class JsonPrinter implements Printer {
     print(object(header(h), ['member', added], ['members', list(members.map(memberOf))]));
   }
 
-  partitionList({ header: h, partitions }: PartitionListResponse): void {
+  partitionList({ header: h, partitions, keyMove }: PartitionListResponse): void {
     const items = partitions.map((p) =>
       object(
         ['number', number(p.number)],
@@ -213,7 +213,15 @@ export class JsonPrinter implements Printer {
         ['slots', number(p.slots)],
       ),
     );
-    print(object(header(h), ['partitions', list(items)]));
+    const move =
+      keyMove &&
+      object(
+        ['from', number(keyMove.from)],
+        ['to', number(keyMove.to)],
+        ['all', flag(keyMove.all)],
+        ['keys_moved', number(keyMove.keysMoved)],
+      );
+    print(object(header(h), ['partitions', list(items)], ['key_move', move]));
   }
 
   partitionWhere(_key: string, response: LocateResponse): void {
