@@ -156,6 +156,7 @@ describe('searching', () => {
     expect(words).toBe(`sim --first 3 --seeds 7 --stop --json --jobs 1 ${rest}`);
     expect(argumentsOf({ first: 1, seeds: 2, hint: { world: 'core' } }).slice(-2)).toEqual(['--world', 'core']);
     expect(argumentsOf({ first: 1, seeds: 2, hint: { partitions: 4 } }).join(' ')).toMatch(/ --partitions 4$/);
+    expect(argumentsOf({ first: 1, seeds: 2, hint: { partitions: 2, grows: true } }).at(-1)).toBe('--grows');
   });
 
   it('refuses a name that there is not', () => {

@@ -142,13 +142,14 @@ export function argumentsOf({
   seeds: number;
   hint?: Hint | undefined;
 }): string[] {
-  const { world, workloads, faults, partitions = 1 } = hint;
+  const { world, workloads, faults, partitions = 1, grows = false } = hint;
   const words = ['sim', '--first', String(first), '--seeds', String(seeds), '--stop', '--json', '--jobs', '1'];
   if (world !== undefined) return [...words, '--world', world];
   if (workloads !== undefined) words.push('--workloads', workloads.join(','));
   if (faults !== undefined) words.push('--faults', faults.join(','));
   // Most mistakes are of one group, and one group is simulated fastest.
   words.push('--partitions', String(partitions));
+  if (grows) words.push('--grows');
   return words;
 }
 

@@ -40,6 +40,8 @@ export interface Hint {
   readonly world?: SmallWorld;
   /** Of the cluster; default 1. */
   readonly partitions?: number;
+  /** The cluster begins with one partition, and goes over to that many. */
+  readonly grows?: boolean;
 }
 
 export interface Mutant {

@@ -108,6 +108,32 @@ export const partitionsMutants: readonly Mutant[] = [
     hint: { workloads: ['register', 'set'], faults: ['moveSlots'], partitions: 4 },
   },
   {
+    name: 'move-dropped-half-way',
+    layer: 'placement',
+    what: 'A new leader drops the move that it finds, although keys have gone already (I5): they lie where nobody looks for them.',
+    patches: [
+      {
+        file: 'src/placement/rule-changes.ts',
+        find: 'this.#inTurn(turns, () => this.#follow(table, term))',
+        replace: 'this.#inTurn(turns, () => this.#drop(table, term))',
+      },
+    ],
+    hint: { workloads: ['register', 'set'], faults: ['moveSlots', 'crashLeader', 'moveLeader'], partitions: 4 },
+  },
+  {
+    name: 'sequencer-begins-too-early',
+    layer: 'sequencer',
+    what: 'The first partition of a cluster that grows tells its highest revision before it has logged that it numbers no more (I11): it and the sequencer give the same ones.',
+    patches: [
+      {
+        file: 'src/placement/rule-changes.ts',
+        find: 'this.#ask({ table }, this.#options.groups.slice(0, 1))',
+        replace: 'this.#ask({ table, countsOnly: true }, this.#options.groups.slice(0, 1))',
+      },
+    ],
+    hint: { workloads: ['revision', 'register'], faults: ['delay'], partitions: 2, grows: true },
+  },
+  {
     name: 'promise-forgotten',
     layer: 'raft',
     what: 'A voter that was restarted votes at once (A3), though it may have promised not to: there is another leader while the first one has a lease.',
@@ -188,6 +214,19 @@ export const partitionsMutants: readonly Mutant[] = [
       },
     ],
     hint: { workloads: ['snapshot'], faults: ['delay'], partitions: 4 },
+  },
+  {
+    name: 'moved-keys-seen-as-deleted',
+    layer: 'txn',
+    what: 'A key leaves its old partition with an event (I1): watches are told of a deletion that nobody made.',
+    patches: [
+      {
+        file: 'src/txn/key-moves.ts',
+        find: 'add(from, { key, went: true });',
+        replace: 'add(from, { key, deleted: true });',
+      },
+    ],
+    hint: { workloads: ['watch'], faults: ['moveSlots'], partitions: 4 },
   },
   {
     name: 'moved-keys-without-their-lease',
