@@ -1,12 +1,8 @@
-// What takes several writes, and a member that ends just before or just after each of them.
+// What takes several writes, and a member that ends just before or just after each of them. Keys that move: move-crash-points.test.ts.
 
 import { describe, expect, it } from 'vitest';
-import { RoutingEdit } from '../../proto/gen/routing.js';
-import { SlotMap } from '../../proto/slots.js';
 import { op } from '../../src/client/index.js';
-import { PeerMethod } from '../../src/multiraft/types.js';
 import { CrashBench, type CrashPoint } from './crash-points.js';
-import { withLimits } from './tight-limits.js';
 
 const CRASHES = 20;
 const WAIT_MS = 20_000;
@@ -20,7 +16,7 @@ interface Step {
 }
 
 /** Brings the cluster to the moment before an operation. Each turn writes something else. */
-type Prepare = (bench: CrashBench, turn: string, whose: 'leader' | 'follower', point: CrashPoint) => Promise<Step>;
+type Prepare = (bench: CrashBench, turn: string, whose: 'leader' | 'follower') => Promise<Step>;
 
 /** A replica of partition 1 goes from one member to the one that has none. */
 function move(bench: CrashBench, from: string) {
@@ -45,48 +41,7 @@ function move(bench: CrashBench, from: string) {
   return { to, begin };
 }
 
-/** All keys go from the partition that has them to the other one, a few at a time. `groupOf`: whose leader ends. */
-const moveKeys =
-  (groupOf: (from: number, to: number, point: CrashPoint) => number): Prepare =>
-  async (bench, turn, _, point) => {
-    const { cluster, world } = bench;
-    const keys = ['k0/', 'k1/', 'k2/'];
-    const table = () => bench.group(bench.leaderOf(0) || (cluster.names[0] as string), 0).store.routing.table;
-    const ownerNow = (): number => new SlotMap(2, [], table().slots).partitionOf(Buffer.from('k0/'));
-    await world.wait(bench.put(keys, turn), WAIT_MS);
-    const from = ownerNow();
-    const to = 3 - from;
-    const { version } = table();
-    const isOver = (): boolean => bench.leaderOf(0) !== '' && !table().pending;
-    const victim = bench.leaderOf(groupOf(from, to, point));
-    const body = RoutingEdit.encode({ slots: { from, to, all: true } });
-    const work = async (): Promise<void> => {
-      // Who ends answers nobody.
-      const asked = cluster.node(cluster.names.find((name) => name !== victim) ?? '')?.services.router.system;
-      await asked?.callLeader(PeerMethod.routingChange, body, undefined, true).catch(() => {});
-      for (let i = 0; i < 200 && !isOver(); i++) await new Promise<void>((resolve) => world.after(50, resolve));
-    };
-    const check = async (): Promise<void> => {
-      await world.until('the move is over', WAIT_MS, isOver);
-      // It went on or back, and the table says which.
-      const owner = ownerNow();
-      if (table().version === version) expect(owner).toBe(from);
-      for (const id of [1, 2]) {
-        const { store } = bench.group(bench.leaderOf(id), id);
-        expect(keys.filter((key) => store.current(key) !== null)).toEqual(id === owner ? keys : []);
-      }
-    };
-    return { victim, work, check };
-  };
-
 const OPERATIONS: Record<string, Prepare> = {
-  // Each of them, at every write: by one of the tests before it, by the other one after it.
-  'moving keys, where they come from or go to': moveKeys((from, to, { when, powerFails }) =>
-    (when === 'before') === powerFails ? from : to,
-  ),
-
-  'moving keys, at the coordinator': moveKeys(() => 0),
-
   'cutting the log': async (bench, turn, whose) => ({
     victim: bench.holder(1, whose),
     work: () => bench.put(bench.keys(1, 30), turn),
@@ -159,33 +114,31 @@ describe.each(Object.entries(OPERATIONS))('%s', (_, prepare) => {
   it.each([
     ['its process ends', false],
     ['its power fails', true],
-  ])('is finished or undone when a member ends at any write: %s', { timeout: 240_000 }, (_, powerFails) =>
-    withLimits({ movePageKeys: 2 }, async () => {
-      const bench = await CrashBench.start(1, 4, 2);
-      const crashAt = async (point: CrashPoint, turn: string, whose: 'leader' | 'follower'): Promise<boolean> => {
-        const { victim, work, check } = await prepare(bench, turn, whose, point);
-        const came = await bench.crash(victim, point, work);
-        await bench.agree();
-        await check?.();
-        return came;
-      };
-      let crashes = 0;
-      // Until the operation is over before the next write comes; then again, with another member.
-      for (let round = 0; crashes < CRASHES; round++) {
-        const whose = round % 2 === 0 ? 'leader' : 'follower';
-        for (let write = 1, came = true; came; write++) {
-          came = false;
-          for (const when of ['before', 'after'] as const) {
-            if (!(await crashAt({ write, when, powerFails }, `${round}.${write}${when}`, whose))) continue;
-            came = true;
-            crashes++;
-          }
-          if (round > 0 && crashes >= CRASHES) break;
+  ])('is finished or undone when a member ends at any write: %s', { timeout: 240_000 }, async (_, powerFails) => {
+    const bench = await CrashBench.start(1, 4, 2);
+    const crashAt = async (point: CrashPoint, turn: string, whose: 'leader' | 'follower'): Promise<boolean> => {
+      const { victim, work, check } = await prepare(bench, turn, whose);
+      const came = await bench.crash(victim, point, work);
+      await bench.agree();
+      await check?.();
+      return came;
+    };
+    let crashes = 0;
+    // Until the operation is over before the next write comes; then again, with another member.
+    for (let round = 0; crashes < CRASHES; round++) {
+      const whose = round % 2 === 0 ? 'leader' : 'follower';
+      for (let write = 1, came = true; came; write++) {
+        came = false;
+        for (const when of ['before', 'after'] as const) {
+          if (!(await crashAt({ write, when, powerFails }, `${round}.${write}${when}`, whose))) continue;
+          came = true;
+          crashes++;
         }
+        if (round > 0 && crashes >= CRASHES) break;
       }
-      bench.cluster.closeClients();
-    }),
-  );
+    }
+    bench.cluster.closeClients();
+  });
 });
 
 describe('a log that is cut under load', () => {

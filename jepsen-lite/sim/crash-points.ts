@@ -30,12 +30,34 @@ export class CrashBench {
     this.client = cluster.client('client', { callTimeoutMs: 3_000 });
   }
 
-  static async start(seed: number, size: number, partitions: number, events?: ClusterEvents): Promise<CrashBench> {
-    const config = { partitions, replicationFactor: 3, snapshotCount: 20, catchUpEntries: 5 };
+  /** `partitions`: as the flag of that name. */
+  static async start(
+    seed: number,
+    size: number,
+    partitions: number | 'auto',
+    events?: ClusterEvents,
+  ): Promise<CrashBench> {
+    const shape = partitions === 'auto' ? { partitions: 0, grows: true } : { partitions };
+    const config = { ...shape, replicationFactor: 3, snapshotCount: 20, catchUpEntries: 5 };
     const cluster = new SimCluster(seed, size, config, events);
     await cluster.startAll();
-    await cluster.world.until('replicas are placed', AGREE_MS, () => cluster.isPlaced, 50);
-    return new CrashBench(cluster);
+    const bench = new CrashBench(cluster);
+    await cluster.world.until('replicas are placed', AGREE_MS, () => bench.#isPlaced, 50);
+    return bench;
+  }
+
+  /** One partition holds everything, and numbers its writes itself: those in reserve have no leader yet. */
+  get #isOfOne(): boolean {
+    return this.cluster.names.every((name) => this.group(name, 0)?.store.routing.numbersItself);
+  }
+
+  get #isPlaced(): boolean {
+    return this.#isOfOne ? this.leaderOf(0) !== '' && this.leaderOf(1) !== '' : this.cluster.isPlaced;
+  }
+
+  /** The system group, and the partitions that have begun to work. */
+  get groupIds(): number[] {
+    return Array.from({ length: 1 + (this.#isOfOne ? 1 : this.cluster.partitions) }, (_, id) => id);
   }
 
   get world() {
@@ -121,18 +143,18 @@ export class CrashBench {
     await world.until('every group is what the tables say, and nothing is left over', AGREE_MS, () => {
       if (cluster.failures.length > 0) throw new Error(cluster.failures.join('; '));
       const { names } = cluster;
-      return cluster.isPlaced && names.every((name) => cluster.serves(name) && leftOver(cluster, name) === undefined);
+      return this.#isPlaced && names.every((name) => cluster.serves(name) && leftOver(cluster, name) === undefined);
     });
   }
 
   /** Throws with what does not hold: all replicas are the same, and hold what was acknowledged. */
   async agree(): Promise<void> {
-    const { cluster, world } = this;
+    const { world } = this;
     for (const [key, value] of this.#written) {
       const found = (await world.wait(this.client.kv.get(key), AGREE_MS))?.value;
       if (`${found}` !== value) throw new Error(`${key} is ${found}, and ${value} was acknowledged`);
     }
-    for (let id = 0; id <= cluster.partitions; id++) await this.#sameState(id);
+    for (const id of this.groupIds) await this.#sameState(id);
   }
 
   async #sameState(id: number): Promise<void> {

@@ -1,0 +1,245 @@
+// Keys move to another partition, and a member ends just before or just after each of its writes: the move goes on or goes
+// back, and says which (section I of docs/design/rules.md).
+
+import { describe, expect, it } from 'vitest';
+import { PartitionsService } from '../../proto/gen/hexkeep.js';
+import type { RoutingTable } from '../../proto/gen/routing.js';
+import { SlotMap, SYSTEM_GROUP } from '../../proto/slots.js';
+import type { Client } from '../../src/client/index.js';
+import { errors } from '../../src/errors.js';
+import { Numbering } from '../../src/mvcc/routing-record.js';
+import { sleep } from '../../src/runtime/sleep.js';
+import { CrashBench, type CrashPoint } from './crash-points.js';
+import { withLimits } from './tight-limits.js';
+
+const WAIT_MS = 20_000;
+const PARTITIONS = 2;
+/** Two pages: one after which there is no way back, and the one that puts the change in force. */
+const LIMITS = { movePageKeys: 2, partitionsGrownMax: PARTITIONS };
+const SLOTS = new SlotMap(PARTITIONS, [], []);
+const keysOf = (partition: number, count: number): string[] =>
+  Array.from({ length: 40 }, (_, i) => `k${i}/`)
+    .filter((key) => SLOTS.partitionOf(Buffer.from(key)) === partition)
+    .slice(0, count);
+/** A split leaves the first one where it is. */
+const KEYS = [...keysOf(1, 1), ...keysOf(2, 3)];
+
+type Outcome = 'went on' | 'went back';
+
+interface Move {
+  readonly kind: 'split' | 'merge';
+  readonly from: number;
+  readonly to: number;
+}
+
+/** A cluster with some keys, and what has been acknowledged of them. */
+class Moves {
+  readonly bench: CrashBench;
+  readonly #writer: Client;
+  /** Through each member. */
+  readonly #operators: ReadonlyMap<string, Client>;
+  readonly #written = new Map<string, { value: string; modRevision: number; version: number }>();
+  #revision = 0;
+
+  private constructor(bench: CrashBench) {
+    const { cluster } = bench;
+    this.bench = bench;
+    // As applications have it: each write takes effect once, and is acknowledged.
+    this.#writer = cluster.client('writer', { retryWrites: true, callTimeoutMs: WAIT_MS });
+    const through = (name: string) =>
+      cluster.client('operator', { endpoints: [`${name}:2379`], callTimeoutMs: WAIT_MS });
+    this.#operators = new Map(cluster.names.map((name) => [name, through(name)]));
+  }
+
+  static async start(size: number, partitions: number | 'auto'): Promise<Moves> {
+    const moves = new Moves(await CrashBench.start(1, size, partitions));
+    await moves.bench.world.wait(moves.#put(KEYS), WAIT_MS);
+    return moves;
+  }
+
+  get table(): RoutingTable {
+    return this.bench.group(this.bench.leaderOf(SYSTEM_GROUP), SYSTEM_GROUP).store.routing.table;
+  }
+
+  ownerOf(key: string): number {
+    return new SlotMap(PARTITIONS, [], this.table.slots).partitionOf(Buffer.from(key));
+  }
+
+  /** One after another, so each has a higher revision than all before it. */
+  async #put(keys: readonly string[]): Promise<void> {
+    for (const key of keys) {
+      const value = `after ${this.#revision}`;
+      const { revision } = await this.#writer.kv.put(key, value);
+      expect(revision, `the revision of ${key}`).toBeGreaterThan(this.#revision);
+      this.#revision = revision;
+      this.#written.set(key, { value, modRevision: revision, version: (this.#written.get(key)?.version ?? 0) + 1 });
+    }
+  }
+
+  /** What an operator is told. Undefined: that it is open. */
+  #ask(through: string, { kind, from, to }: Move): Promise<Outcome | undefined> {
+    const operator = this.#operators.get(through) as Client;
+    const call =
+      kind === 'split'
+        ? operator.call(PartitionsService.split, { from, to }, 'write')
+        : operator.call(PartitionsService.merge, { from, into: to }, 'write');
+    return call.then(
+      () => 'went on',
+      (error: Error) => {
+        if (error.message.includes(errors.rulesUnanswered().message)) return 'went back';
+        if (error.message.includes(errors.routingOpen().message)) return undefined;
+        throw error;
+      },
+    );
+  }
+
+  /** Every group has a leader, and no replica knows of a change that is pending. */
+  get #isOver(): boolean {
+    const { bench } = this;
+    return bench.groupIds.every(
+      (id) =>
+        bench.leaderOf(id) !== '' &&
+        bench.votersOf(id).every((name) => bench.group(name, id)?.store.routing.table.pending === false),
+    );
+  }
+
+  /** Keys move while some are written, and `victim` ends at `point`. Undefined: all was over before that write. */
+  async crash(move: Move, victim: string, point: CrashPoint): Promise<Outcome | undefined> {
+    const { bench } = this;
+    const { cluster, world } = bench;
+    const before = KEYS.map((key) => this.ownerOf(key));
+    const after = before.map((id, i) => (move.kind === 'split' && i === 0 ? id : move.to));
+    let told: Outcome | undefined;
+    const came = await bench.crash(victim, point, async () => {
+      // Who ends answers nobody.
+      const through = cluster.names.find((name) => name !== victim) as string;
+      // The second write meets the sequencer as it takes over.
+      const written = KEYS.slice(this.table.numbering === Numbering.first ? -2 : -1);
+      [told] = await Promise.all([this.#ask(through, move), this.#put(written)]);
+      while (!this.#isOver) await sleep(world, 5);
+    });
+    await world.until('the move is over', WAIT_MS, () => this.#isOver);
+    const owners = KEYS.map((key) => this.ownerOf(key));
+    const outcome = `${owners}` === `${before}` ? 'went back' : 'went on';
+    expect(owners).toEqual(outcome === 'went on' ? after : before);
+    if (told !== undefined || !came) expect(told, 'what the operator was told').toBe(outcome);
+    // I11: the sequencer has taken over, or has not begun to. Keys move only behind that.
+    expect(outcome === 'went on' ? [Numbering.settled] : [Numbering.first, Numbering.settled]).toContain(
+      this.table.numbering,
+    );
+    await this.#check();
+    return came ? outcome : undefined;
+  }
+
+  async #check(): Promise<void> {
+    const { bench } = this;
+    const { kvs } = await bench.world.wait(this.#writer.kv.prefix('k'), WAIT_MS);
+    const found = kvs.map(({ key, value, modRevision, version }) => [
+      `${Buffer.from(key)}`,
+      { value: `${Buffer.from(value)}`, modRevision, version },
+    ]);
+    expect(found).toEqual([...this.#written].sort(([a], [b]) => (a < b ? -1 : 1)));
+    // Revisions go on above all that were given, in each partition that has keys.
+    const oneOfEach = new Map(KEYS.map((key) => [this.ownerOf(key), key]));
+    await bench.world.wait(this.#put([...oneOfEach.values()]), WAIT_MS);
+    await bench.agree();
+    for (const id of [1, 2]) {
+      for (const name of bench.votersOf(id)) {
+        const here = KEYS.filter((key) => bench.group(name, id).store.current(key) !== null);
+        expect(here, `partition ${id} at ${name}`).toEqual(KEYS.filter((key) => this.ownerOf(key) === id));
+      }
+    }
+    expect(bench.cluster.failures).toEqual([]);
+  }
+}
+
+/** Until the move is over before the next write comes. */
+async function atEveryWrite(
+  powerFails: boolean,
+  crash: (point: CrashPoint) => Promise<Outcome | undefined>,
+): Promise<Outcome[]> {
+  const outcomes: Outcome[] = [];
+  for (let write = 1, came = true; came; write++) {
+    came = false;
+    for (const when of ['before', 'after'] as const) {
+      const outcome = await crash({ write, when, powerFails }).catch((cause: Error) => {
+        throw new Error(`${when} write ${write}: ${cause.message}`, { cause });
+      });
+      if (outcome === undefined) continue;
+      came = true;
+      outcomes.push(outcome);
+    }
+  }
+  return outcomes;
+}
+
+const ENDS = [
+  ['its process ends', false],
+  ['its power fails', true],
+] as const;
+
+/** A follower of partition `id` that has no vote in `other`, and follows the system group, too. */
+function followerOf(bench: CrashBench, id: number, other: number): string {
+  const leaders = [id, SYSTEM_GROUP].map((group) => bench.leaderOf(group));
+  const followers = bench.votersOf(id).filter((name) => !leaders.includes(name));
+  return followers.find((name) => !bench.votersOf(other).includes(name)) ?? (followers[0] as string);
+}
+
+/** Leaders gather at one member. This one is to end while the system group's leader goes on. */
+async function leaderApart(bench: CrashBench, id: number, other: number): Promise<string> {
+  const leader = bench.leaderOf(id);
+  if (leader !== bench.leaderOf(SYSTEM_GROUP)) return leader;
+  const next = followerOf(bench, id, other);
+  const memberId = bench.cluster.node(next)?.services.memberId ?? 0n;
+  await bench.world.wait(bench.group(leader, id).transferLeadership(memberId), WAIT_MS);
+  await bench.world.until('another member leads', WAIT_MS, () => bench.leaderOf(id) === next);
+  return next;
+}
+
+const VICTIMS: Record<string, (bench: CrashBench, move: Move, point: CrashPoint) => string | Promise<string>> = {
+  // Each of them, at every write: by one of the tests before it, by the other one after it.
+  'the leader of the source or the target': (bench, { from, to }, { when, powerFails }) =>
+    (when === 'before') === powerFails ? leaderApart(bench, from, to) : leaderApart(bench, to, from),
+  'the leader of the system group': (bench) => bench.leaderOf(SYSTEM_GROUP),
+  'a follower of the source and the system group': (bench, { from, to }) => followerOf(bench, from, to),
+  'a follower of the target and the system group': (bench, { from, to }) => followerOf(bench, to, from),
+};
+
+describe.each(Object.entries(VICTIMS))('a merge, and %s', (_, victimOf) => {
+  it.each(ENDS)('goes on or back at any write: %s', { timeout: 120_000 }, (_, powerFails) =>
+    withLimits(LIMITS, async () => {
+      const moves = await Moves.start(4, PARTITIONS);
+      const outcomes = await atEveryWrite(powerFails, async (point) => {
+        const from = moves.ownerOf(KEYS[1] as string);
+        const move: Move = { kind: 'merge', from, to: 3 - from };
+        return moves.crash(move, await victimOf(moves.bench, move, point), point);
+      });
+      moves.bench.cluster.closeClients();
+      expect(outcomes).toContain('went on');
+    }),
+  );
+});
+
+// The sequencer takes over (I11), and a partition from the reserve elects its first leader and gets keys. That happens once, so each
+// crash has a cluster of its own. All three members vote everywhere: two of them have every part that there is.
+describe.each([
+  ['leads the source and the system group, and follows the target', [SYSTEM_GROUP, 1], ['went back', 'went on']],
+  ['leads the target, and follows the source and the system group', [2], ['went on']],
+] as const)('the first split of a cluster that grows, and the member that %s', (_, leads, expected) => {
+  const split: Move = { kind: 'split', from: 1, to: 2 };
+  it.each(ENDS)('goes on or back at any write: %s', { timeout: 120_000 }, (_, powerFails) =>
+    withLimits(LIMITS, async () => {
+      const run = async (victim: string, point: CrashPoint) => {
+        const moves = await Moves.start(3, 'auto');
+        const outcome = await moves.crash(split, victim, point);
+        moves.bench.cluster.closeClients();
+        return { outcome, bench: moves.bench };
+      };
+      const { bench } = await run('n1', { write: Number.POSITIVE_INFINITY, when: 'before', powerFails });
+      const victim = bench.leaderOf(leads[0]);
+      expect(bench.groupIds.filter((id) => bench.leaderOf(id) === victim)).toEqual(leads);
+      const outcomes = await atEveryWrite(powerFails, async (point) => (await run(victim, point)).outcome);
+      expect(outcomes).toEqual(expect.arrayContaining([...expected]));
+    }),
+  );
+});
