@@ -190,7 +190,7 @@ export const limits = {
    * Between two pages: so many times as long as the page took, but no longer than writes that have waited take to be done; and so
    * many times longer, at most, while pages take longer than usual.
    */
-  movePauseOfPage: 4,
+  movePauseOfPage: 6,
   movePauseMsMax: 80,
   movePauseStretchMax: 8,
   /** Before a page is tried again that could not move. */
