@@ -8,7 +8,8 @@ import { SlotMap } from '../proto/slots.js';
 import { Cluster } from '../test/harness/cluster.js';
 import type { Caller } from '../test/harness/rpc.js';
 import { sleep } from '../test/harness/wait.js';
-import { residentBytes, stolenUs } from './cpu.js';
+import { residentBytes } from './cpu.js';
+import { Disk, Host } from './machine.js';
 import { UnaryClient } from './unary-client.js';
 
 const PARTITIONS = 3;
@@ -150,28 +151,6 @@ class Writers {
   }
 }
 
-/** What the host of a virtual machine takes away from it holds up every put, whatever the servers do. */
-class Host {
-  #lastUs = stolenUs();
-  /** In each second. */
-  readonly #cores: number[] = [];
-
-  constructor() {
-    setInterval(() => {
-      const us = stolenUs();
-      this.#cores.push((us - this.#lastUs) / 1e6);
-      this.#lastUs = us;
-    }, 1_000).unref();
-  }
-
-  /** Since the last call. */
-  take(): string {
-    const cores = this.#cores.splice(0);
-    const mean = cores.reduce((sum, one) => sum + one, 0) / Math.max(1, cores.length);
-    return `${mean.toFixed(2)} cores (${Math.max(0, ...cores).toFixed(2)} in its worst second)`;
-  }
-}
-
 /** `parts`: of the run, by their names; in each the puts to the partition that is split, then those to the other. */
 function tableOf(parts: Readonly<Record<string, readonly Puts[]>>): string {
   const rows = Object.entries(parts).flatMap(([when, both]) =>
@@ -214,6 +193,8 @@ async function main(): Promise<void> {
     }
     for (const keys of first ? [split] : [split, other]) writers.push(new Writers(cluster.endpoints, keys, rate));
     const take = (): Puts[] => writers.map((one) => one.take());
+    const disk = new Disk(cluster.endpoints);
+    await disk.take();
     await sleep(SETTLE_MS);
     take();
     const host = new Host();
@@ -241,6 +222,7 @@ async function main(): Promise<void> {
       `${count} keys; at least ${moved} moved in ${seconds.toFixed(1)} s${isOver ? '' : ', and the split was not over'}; memory of a member: ${before.toFixed(0)} MiB before, at most ${mostMemory.toFixed(0)} MiB\n`,
     );
     process.stdout.write(`the machine's host took ${stolenBefore} before, ${host.take()} during the split\n`);
+    process.stdout.write(`writes of the members' logs that took more than 128 ms: ${await disk.take()}\n`);
   } finally {
     for (const one of writers) await one.stop();
     await cluster.close();
