@@ -22,22 +22,22 @@ describe('the pause between two pages', () => {
   });
 
   it('is longer while pages take longer than they did', () => {
-    const pace = used(100, 10);
-    expect(pace.pauseMs(20)).toBeGreaterThan(1.9 * 20 * movePauseOfPage);
+    const pace = used(100, 5);
+    expect(pace.pauseMs(10)).toBeGreaterThan(1.9 * 10 * movePauseOfPage);
     expect(pace.pauseMs(10_000)).toBe(movePauseMsMax * movePauseStretchMax);
-    expect(pace.pauseMs(10)).toBe(10 * movePauseOfPage);
+    expect(pace.pauseMs(5)).toBe(5 * movePauseOfPage);
   });
 
   it('comes back to its share when pages take longer for good', () => {
-    const pace = used(100, 5);
-    for (let i = 0; i < 100; i++) pace.pauseMs(15);
-    expect(pace.pauseMs(15)).toBe(15 * movePauseOfPage);
+    const pace = used(100, 4);
+    for (let i = 0; i < 100; i++) pace.pauseMs(12);
+    expect(pace.pauseMs(12)).toBe(12 * movePauseOfPage);
   });
 
   it('does not take the first pages of a process, which are slow, for the usual ones', () => {
-    const pace = used(1, 200);
-    for (let i = 0; i < 80; i++) pace.pauseMs(10);
-    expect(pace.pauseMs(20)).toBeGreaterThan(1.9 * 20 * movePauseOfPage);
+    const pace = used(1, 100);
+    for (let i = 0; i < 80; i++) pace.pauseMs(5);
+    expect(pace.pauseMs(10)).toBeGreaterThan(1.9 * 10 * movePauseOfPage);
   });
 });
 
