@@ -1,6 +1,7 @@
 // What holds up every put, whatever the servers do: a host that takes processors away, and a disk that stands still.
 
 import { stolenUs } from './cpu.js';
+import { metricsOf, sum } from './metrics.js';
 
 /** Of a virtual machine. */
 export class Host {
@@ -19,38 +20,18 @@ export class Host {
   /** Since the last call. */
   take(): string {
     const cores = this.#cores.splice(0);
-    const mean = cores.reduce((sum, one) => sum + one, 0) / Math.max(1, cores.length);
+    const mean = cores.reduce((total, one) => total + one, 0) / Math.max(1, cores.length);
     return `${mean.toFixed(2)} cores (${Math.max(0, ...cores).toFixed(2)} in its worst second)`;
   }
 }
 
-/** A bound of the members' histogram. */
-const SLOW_SECONDS = 0.128;
+const WRITES = /^etcd_disk_wal_fsync_duration_seconds_bucket\{le="\+Inf"\} (\S+)$/gm;
+const QUICK_WRITES = /^etcd_disk_wal_fsync_duration_seconds_bucket\{le="0\.128"\} (\S+)$/gm;
 
-/** As the members' logs find it. */
-export class Disk {
-  readonly #endpoints: readonly string[];
-  #slow = 0;
-
-  constructor(endpoints: readonly string[]) {
-    this.#endpoints = endpoints;
-  }
-
-  /** Writes of all members that took more than 128 ms, since the last call. */
-  async take(): Promise<number> {
-    const before = this.#slow;
-    this.#slow = 0;
-    for (const endpoint of this.#endpoints) {
-      const text = await (await fetch(`http://${endpoint}/metrics`)).text();
-      this.#slow += writesUpTo(text, '+Inf') - writesUpTo(text, String(SLOW_SECONDS));
-    }
-    return this.#slow - before;
-  }
-}
-
-function writesUpTo(metrics: string, seconds: string): number {
-  const name = `etcd_disk_wal_fsync_duration_seconds_bucket{le="${seconds}"} `;
-  const line = metrics.split('\n').find((one) => one.startsWith(name));
-  if (line === undefined) throw new Error(`the metrics have no ${name}`);
-  return Number(line.slice(name.length));
+/** Writes of all members' logs that took more than 128 ms, since they started. */
+export async function slowWrites(endpoints: readonly string[]): Promise<number> {
+  const all = await metricsOf(endpoints);
+  const slow = sum(all, WRITES) - sum(all, QUICK_WRITES);
+  if (Number.isNaN(slow)) throw new Error('the metrics do not tell how long writes of the log took');
+  return slow;
 }

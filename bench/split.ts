@@ -9,7 +9,7 @@ import { Cluster } from '../test/harness/cluster.js';
 import type { Caller } from '../test/harness/rpc.js';
 import { sleep } from '../test/harness/wait.js';
 import { residentBytes } from './cpu.js';
-import { Disk, Host } from './machine.js';
+import { Host, slowWrites } from './machine.js';
 import { UnaryClient } from './unary-client.js';
 
 const PARTITIONS = 3;
@@ -193,8 +193,7 @@ async function main(): Promise<void> {
     }
     for (const keys of first ? [split] : [split, other]) writers.push(new Writers(cluster.endpoints, keys, rate));
     const take = (): Puts[] => writers.map((one) => one.take());
-    const disk = new Disk(cluster.endpoints);
-    await disk.take();
+    const slowAtFirst = await slowWrites(cluster.endpoints);
     await sleep(SETTLE_MS);
     take();
     const host = new Host();
@@ -222,7 +221,8 @@ async function main(): Promise<void> {
       `${count} keys; at least ${moved} moved in ${seconds.toFixed(1)} s${isOver ? '' : ', and the split was not over'}; memory of a member: ${before.toFixed(0)} MiB before, at most ${mostMemory.toFixed(0)} MiB\n`,
     );
     process.stdout.write(`the machine's host took ${stolenBefore} before, ${host.take()} during the split\n`);
-    process.stdout.write(`writes of the members' logs that took more than 128 ms: ${await disk.take()}\n`);
+    const slow = (await slowWrites(cluster.endpoints)) - slowAtFirst;
+    process.stdout.write(`writes of the members' logs that took more than 128 ms: ${slow}\n`);
   } finally {
     for (const one of writers) await one.stop();
     await cluster.close();

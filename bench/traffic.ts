@@ -1,6 +1,7 @@
 // What members send each other, and how often they wake: from their metrics and from /proc.
 
 import { readFileSync } from 'node:fs';
+import { metricsOf, sum } from './metrics.js';
 
 export interface Traffic {
   /** NaN where the server does not count them. */
@@ -12,11 +13,6 @@ export interface Traffic {
 const FRAMES = /^hexkeep_peer_sent_frames_total\{.*\} (\S+)$/gm;
 const BYTES = /^etcd_network_peer_sent_bytes_total\{.*\} (\S+)$/gm;
 
-const sum = (text: string, counter: RegExp): number => {
-  const found = Array.from(text.matchAll(counter), ([, value]) => Number(value));
-  return found.length === 0 ? Number.NaN : found.reduce((total, value) => total + value, 0);
-};
-
 /** Of the thread that runs the event loop: how often it had nothing to do, and went on later. */
 function wakeUpsOf(pid: number): number {
   const status = readFileSync(`/proc/${pid}/status`, 'latin1');
@@ -24,8 +20,7 @@ function wakeUpsOf(pid: number): number {
 }
 
 async function total(endpoints: readonly string[], pids: readonly number[]): Promise<Traffic> {
-  const texts = await Promise.all(endpoints.map(async (at) => (await fetch(`http://${at}/metrics`)).text()));
-  const all = texts.join('\n');
+  const all = await metricsOf(endpoints);
   return {
     frames: sum(all, FRAMES),
     bytes: sum(all, BYTES),
