@@ -35,10 +35,7 @@ function addGroups(sources: Sources, router: Router): void {
 const kindOf = ({ from, all }: KeyMove): 'split' | 'merge' | 'rule' => (from === 0 ? 'rule' : all ? 'merge' : 'split');
 
 function addKeyMoves(sources: Sources, router: Router): void {
-  const current = (): KeyMove | undefined => {
-    const { table, slots, next } = router.routes.view;
-    return moveUnderWay(table, slots, next);
-  };
+  const current = (): KeyMove | undefined => moveUnderWay(router.routes.view);
   const seen = { split: 0, merge: 0, rule: 0 };
   let countedVersion = 0;
   const count = (): void => {

@@ -5,6 +5,7 @@ import type { RoutingPast, RoutingTable, SlotMove } from '../../proto/gen/routin
 import { prefixEnd, SLOTS, type SlotMap } from '../../proto/slots.js';
 import { EMPTY } from '../../proto/wire.js';
 import { errors } from '../errors.js';
+import type { RoutingView } from './routing-view.js';
 import { differing, isUndecided, outermost, sameRules } from './rules.js';
 
 export interface KeyRange {
@@ -58,7 +59,8 @@ function movedRuns(now: SlotMap, then: SlotMap): { first: number; last: number }
 }
 
 /** For those who look on. Undefined: no keys are moving. */
-export function moveUnderWay(table: RoutingTable, now: SlotMap, then: SlotMap): KeyMove | undefined {
+export function moveUnderWay(view: Pick<RoutingView, 'table' | 'slots' | 'next'>): KeyMove | undefined {
+  const { table, slots: now, next: then } = view;
   if (!table.moving) return undefined;
   const { keysMoved } = table;
   const [run] = movedRuns(now, then);

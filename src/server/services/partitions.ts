@@ -57,9 +57,9 @@ export function createPartitionMethods(api: Api): RpcMethod[] {
     })),
     interceptor.unary(PartitionsService.ring, async () => {
       const ring = await placement.ring();
-      const { table, slots, next } = router.routes.view;
-      const partitions = (ring.partitions ?? []).map((one) => ({ ...one, slots: slots.slotsOf(one.number ?? 0) }));
-      return { ...ring, partitions, keyMove: moveUnderWay(table, slots, next), header: answers.headerNow() };
+      const { view } = router.routes;
+      const partitions = (ring.partitions ?? []).map((one) => ({ ...one, slots: view.slots.slotsOf(one.number ?? 0) }));
+      return { ...ring, partitions, keyMove: moveUnderWay(view), header: answers.headerNow() };
     }),
     interceptor.unary(PartitionsService.move, async (request) => ({
       ...(await placement.move(request)),
@@ -71,8 +71,7 @@ export function createPartitionMethods(api: Api): RpcMethod[] {
     })),
     interceptor.unary(PartitionsService.list, async () => {
       const all = router.groups.includes(system) ? router.groups : [system, ...router.groups];
-      const { table, slots, next } = router.routes.view;
-      const keyMove = moveUnderWay(table, slots, next);
+      const keyMove = moveUnderWay(router.routes.view);
       return { header: answers.headerNow(), partitions: await Promise.all(all.map(describe)), keyMove };
     }),
     interceptor.unary(PartitionsService.locate, async ({ key }) => {
