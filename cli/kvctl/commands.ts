@@ -17,6 +17,8 @@ export interface CommandSpec {
   readonly summary: string;
   readonly description?: string;
   readonly flags: readonly Flag[];
+  /** It makes a change whose result has no message of etcd's: `-w protobuf` is refused before that, and not when it is printed. */
+  readonly refusesProtobuf?: boolean;
   readonly load: () => Promise<Run>;
 }
 

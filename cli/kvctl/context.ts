@@ -79,12 +79,6 @@ export class Context {
     return this.#printer;
   }
 
-  /** Before a change whose result has no message of etcd's: to fail when it is printed would hide that it was made. */
-  refuseProtobuf(): void {
-    if (this.global.writeOut === 'protobuf')
-      throw new ExitError(Exit.badFeature, 'protobuf not supported as output format');
-  }
-
   /** For unary calls: of these endpoints, by default those of `--endpoints`. Throws ExitError. */
   async connection(endpoints: readonly string[] = this.global.endpoints): Promise<Connection> {
     await this.#check();

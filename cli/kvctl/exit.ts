@@ -41,6 +41,10 @@ export function refuse(message: string): never {
   throw new ExitError(Exit.badArguments, message);
 }
 
+export function refuseFormat(format: string): never {
+  throw new ExitError(Exit.badFeature, `${format} not supported as output format`);
+}
+
 /** The one argument that a command takes. Throws ExitError with `missing` unless there is exactly one. */
 export function onlyArgument(args: readonly string[], missing: string): string {
   const [argument] = args;

@@ -5,7 +5,7 @@ import { canonical, type ParsedFlags, parseFlags, takesNext, UsageError } from '
 import { COMMANDS, type CommandSpec, GROUPS, type GroupSpec, REFUSED } from './commands.js';
 import { Context } from './context.js';
 import { EnvironmentConflict, withEnvironment } from './environment.js';
-import { Exit, ExitError, refuse, SilentExit } from './exit.js';
+import { Exit, ExitError, refuse, refuseFormat, SilentExit } from './exit.js';
 import { GLOBAL_FLAGS } from './flag.js';
 import { commandHelp, groupHelp, rootHelp } from './help.js';
 import { createProgram, flagsOf, groupOf } from './program.js';
@@ -98,6 +98,7 @@ async function run(found: Found, env: NodeJS.ProcessEnv): Promise<void> {
     const before = parsed.beforeDash ?? positionals.length;
     context = new Context(options, env, { before, seen: parsed.beforeDash !== undefined });
     if (context.global.debug) writeError(settings(complete));
+    if (spec.refusesProtobuf === true && context.global.writeOut === 'protobuf') refuseFormat('protobuf');
     const command = await spec.load();
     await command(context, positionals);
   });

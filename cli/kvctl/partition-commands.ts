@@ -14,6 +14,7 @@ export const PARTITION_COMMANDS: readonly CommandSpec[] = [
     description:
       'The cluster keeps replicas even by itself. This frees those that "partition move" has moved, tries again what\nwas given up for a while, and changes how many members vote in each partition.',
     flags: [new Flag('replication-factor', 'int', '0', 'members that vote in each partition; 0 leaves it as it is')],
+    refusesProtobuf: true,
     load: async () => (await import('./commands/partition.js')).balance,
   },
   {
@@ -37,6 +38,7 @@ export const PARTITION_COMMANDS: readonly CommandSpec[] = [
     description:
       'Clients go on reading and writing them meanwhile. The partition is empty then, until it gets keys by a split.',
     flags: [new Flag('into', 'string', '', 'number of the partition that gets the keys'), WAIT],
+    refusesProtobuf: true,
     load: async () => (await import('./commands/partition.js')).merge,
   },
   {
@@ -49,6 +51,7 @@ export const PARTITION_COMMANDS: readonly CommandSpec[] = [
       new Flag('from', 'string', '', 'ID of the member that is to vote no more'),
       new Flag('to', 'string', '', 'ID of the member that is to vote instead'),
     ],
+    refusesProtobuf: true,
     load: async () => (await import('./commands/partition.js')).move,
   },
   {
@@ -79,6 +82,7 @@ export const PARTITION_COMMANDS: readonly CommandSpec[] = [
       new Flag('to', 'string', '', 'number of the partition that gets the keys; by default one that owns none'),
       WAIT,
     ],
+    refusesProtobuf: true,
     load: async () => (await import('./commands/partition.js')).split,
   },
   {
@@ -103,6 +107,7 @@ export const ROUTING_COMMANDS: readonly CommandSpec[] = [
       'check" tells how many. Prints the rules that there are then.',
     ].join('\n'),
     flags: [WAIT],
+    refusesProtobuf: true,
     load: async () => (await import('./commands/routing.js')).add,
   },
   {
@@ -133,6 +138,7 @@ export const ROUTING_COMMANDS: readonly CommandSpec[] = [
     summary: 'Removes the routing rule for a prefix',
     description: 'Moves the keys that belong elsewhere without it. Prints the rules that are left.',
     flags: [WAIT],
+    refusesProtobuf: true,
     load: async () => (await import('./commands/routing.js')).remove,
   },
 ];

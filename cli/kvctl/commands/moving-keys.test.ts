@@ -13,11 +13,16 @@ afterEach(() => {
 it.each([
   [
     'of how many where a partition is emptied',
-    2,
+    { partition: 2, share: 1 },
     '100 of about 300 keys have moved\n200 of about 300 keys have moved\n',
   ],
-  ['as far as it is known where one is split', undefined, '100 keys have moved\n200 keys have moved\n'],
-])('it is told how many keys have moved, %s', async (_, emptied, told) => {
+  [
+    'of how many where one is split, until they turn out to be more',
+    { partition: 2, share: 1 / 2 },
+    '100 of about 150 keys have moved\n200 keys have moved\n',
+  ],
+  ['as far as it is known where a rule changes', undefined, '100 keys have moved\n200 keys have moved\n'],
+])('it is told how many keys have moved, %s', async (_, giver, told) => {
   vi.useFakeTimers();
   let written = '';
   vi.spyOn(process.stderr, 'write').mockImplementation((chunk) => {
@@ -30,10 +35,24 @@ it.each([
     asked++;
     return { pending: asked <= 20, keysMoved: 10 * asked };
   };
-  const moved = untilMoved({ ask, options: () => ({ wait: true }) } as unknown as Context, emptied);
+  const moved = untilMoved({ ask, options: () => ({ wait: true }) } as unknown as Context, giver);
   await vi.advanceTimersByTimeAsync(5_000);
   await moved;
   expect(written).toBe(told);
+});
+
+it('who presses Ctrl-C is told that the move goes on, and the command ends by that signal', async () => {
+  const written = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
+  const killed = vi.spyOn(process, 'kill').mockReturnValue(true);
+  const before = process.listeners('SIGINT');
+  const ask = async () => {
+    for (const listener of process.listeners('SIGINT')) if (!before.includes(listener)) listener('SIGINT');
+    return { pending: false };
+  };
+  await untilMoved({ ask, options: () => ({ wait: true }) } as unknown as Context);
+  expect(written.mock.calls.join('')).toBe('Interrupted; the keys go on moving, as "kvctl routing list" tells\n');
+  expect(killed).toHaveBeenCalledWith(process.pid, 'SIGINT');
+  expect(process.listeners('SIGINT')).toEqual(before);
 });
 
 describe.each([

@@ -21,19 +21,39 @@ export function tellMove(move: KeyMove | undefined): void {
   writeError(`Partition ${from} ${what}; keys moved so far: ${keysMoved}\n`);
 }
 
-const GO_ON = { text: (reason: string) => `${reason}; the keys go on moving, as "kvctl routing list" tells` };
+const GOES_ON = 'the keys go on moving, as "kvctl routing list" tells';
+const GO_ON = { text: (reason: string) => `${reason}; ${GOES_ON}` };
 
-/** Resolves when no change of routing moves keys any more; at once with --wait=false. `emptied`: the partition that all keys leave. */
-export async function untilMoved(context: Context, emptied?: number): Promise<void> {
-  if (!context.options<{ readonly wait: boolean }>().wait) return;
-  let total: number | undefined;
+/** A partition that keys leave, and about which share of them. */
+interface Giver {
+  readonly partition: number;
+  readonly share: number;
+}
+
+/** Resolves when no change of routing moves keys any more; at once, and to false, with --wait=false. */
+export async function untilMoved(context: Context, giver?: Giver): Promise<boolean> {
+  if (!context.options<{ readonly wait: boolean }>().wait) return false;
+  const interrupted = (): void => {
+    writeError(`Interrupted; ${GOES_ON}\n`);
+    process.kill(process.pid, 'SIGINT');
+  };
+  process.once('SIGINT', interrupted);
+  await follow(context, giver).finally(() => process.removeListener('SIGINT', interrupted));
+  return true;
+}
+
+async function follow(context: Context, giver: Giver | undefined): Promise<void> {
+  /** 0: not known. */
+  let total = 0;
   for (let asked = 0; ; asked++) {
     const { pending, keysMoved } = await context.ask(RoutingService.list, {}, 'read', GO_ON);
     if (!pending) return;
     if (asked % TELL_EVERY === TELL_EVERY - 1) {
-      const left = emptied === undefined || total !== undefined ? 0 : await keysIn(context, emptied);
-      if (left > 0) total = keysMoved + left;
-      writeError(`${keysMoved} ${total === undefined ? '' : `of about ${total} `}keys have moved\n`);
+      if (giver !== undefined && total === 0) {
+        const left = await keysIn(context, giver.partition);
+        if (left > 0) total = Math.round((keysMoved + left) * giver.share);
+      }
+      writeError(`${keysMoved} ${total > keysMoved ? `of about ${total} ` : ''}keys have moved\n`);
     }
     await pause(ASK_MS);
   }

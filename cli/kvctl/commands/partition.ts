@@ -106,7 +106,6 @@ export const move: Run = async (context, args) => {
   const fromMember = memberIdOf('from', options.from);
   const toMember = memberIdOf('to', options.to);
   const request = { partition, fromMember, toMember };
-  context.refuseProtobuf();
   const response = await context.ask(PartitionsService.move, request, 'write');
   const records = [
     [
@@ -137,18 +136,16 @@ export const split: Run = async (context, args) => {
   const from = numberOf('partition split', args);
   const { to: given } = context.options<{ readonly to: string }>();
   const to = given === '' ? await emptyOne(context) : otherOf('partition split', 'to', given);
-  context.refuseProtobuf();
   await context.ask(PartitionsService.split, { from, to, noWait: true }, 'write');
-  await untilMoved(context);
+  await untilMoved(context, { partition: from, share: 1 / 2 });
   await list(context, []);
 };
 
 export const merge: Run = async (context, args) => {
   const from = numberOf('partition merge', args);
   const into = otherOf('partition merge', 'into', context.options<{ readonly into: string }>().into);
-  context.refuseProtobuf();
   await context.ask(PartitionsService.merge, { from, into, noWait: true }, 'write');
-  await untilMoved(context, from);
+  await untilMoved(context, { partition: from, share: 1 });
   await list(context, []);
 };
 
@@ -158,7 +155,6 @@ export const balance: Run = async (context, args) => {
   const factor = Number(replicationFactor);
   if (factor < 0) refuse('--replication-factor must be at least 1');
   const request = { replicationFactor: factor };
-  context.refuseProtobuf();
   const response = await context.ask(PartitionsService.balance, request, 'write');
   const records = [
     [

@@ -32,9 +32,19 @@ it.each([true, false])('"routing add --wait=false" says so if the rule does not 
   const written = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
   const ask = async () => ({ header: undefined, rules: [], pending });
   const printer = async () => ({ report: vi.fn() });
-  const context = { ask, printer, options: () => ({ wait: false }), refuseProtobuf: vi.fn() };
+  const context = { ask, printer, options: () => ({ wait: false }) };
   await add(context as unknown as Context, ['a/ +1']);
   expect(written.mock.calls.join('')).toMatch(pending ? /^The change has begun/ : /^$/);
+});
+
+it('"routing add" does not take a later change for its own when it has waited', async () => {
+  const written = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
+  const pendings = [true, false, true];
+  const ask = async () => ({ header: undefined, rules: [], pending: pendings.shift() });
+  const context = { ask, printer: async () => ({ report: vi.fn() }), options: () => ({ wait: true }) };
+  await add(context as unknown as Context, ['a/ +1']);
+  expect(pendings).toEqual([]);
+  expect(written).not.toHaveBeenCalled();
 });
 
 it.each([add, check])('several rules with commas are not taken for one', async (run) => {

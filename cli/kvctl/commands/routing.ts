@@ -56,24 +56,23 @@ function oneRuleOf(command: string, args: readonly string[]): RoutingRule {
 
 export const add: Run = async (context, args) => {
   const rule = oneRuleOf('routing add', args);
-  context.refuseProtobuf();
   await changed(context, await context.ask(RoutingService.add, { rule, noWait: true }, 'write'));
 };
 
 /** Prints the rules that there are when the keys have moved. */
 async function changed(context: Context, response: RoutingAddResponse | RoutingRemoveResponse): Promise<void> {
   if (!response.pending) return printRules(context, response);
-  await untilMoved(context);
+  const hasWaited = await untilMoved(context);
   const now = await context.ask(RoutingService.list, {}, 'read');
   await printRules(context, now);
-  if (now.pending) writeError('The change has begun, and counts once its keys have moved: "routing list" tells when\n');
+  if (now.pending && !hasWaited)
+    writeError('The change has begun, and counts once its keys have moved: "routing list" tells when\n');
 }
 
 export const remove: Run = async (context, args) => {
   const written = args.join(' ');
   if (written === '') refuse('routing remove command needs one argument: the prefix of the rule');
   const prefix = isRule(written) ? ruleOf('routing remove', args).prefix : toBytes(written);
-  context.refuseProtobuf();
   await changed(context, await context.ask(RoutingService.remove, { prefix, noWait: true }, 'write'));
 };
 

@@ -24,7 +24,7 @@ import type {
   StatusResponse,
   TxnResponse,
 } from '../../../proto/gen/rpc.js';
-import { Exit, ExitError } from '../exit.js';
+import { refuseFormat } from '../exit.js';
 import type { Report } from './report.js';
 
 export interface EndpointHealth {
@@ -119,7 +119,7 @@ export class Unsupported implements Printer {
   }
 
   protected refuse(): never {
-    throw new ExitError(Exit.badFeature, `${this.#format} not supported as output format`);
+    return refuseFormat(this.#format);
   }
 
   get(_response: RangeResponse): void {
