@@ -62,7 +62,7 @@ async function copy(store: OrderedStore, log: DiskLog, groups: StoredGroups): Pr
   const write = async (): Promise<void> => {
     const batch = log.next;
     groups.replay(writer.data, batch);
-    for (const places of groups.places.values()) places.merge(batch);
+    for (const places of groups.places.values()) places.merge(0, places.lastIndex);
     await append(log, writer.data);
     writer.reset();
   };

@@ -1,7 +1,8 @@
 // Many groups in one log, most of them quiet, while segments are used again.
 
-import { expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import type { Entry, HardState } from '../raft/types.js';
+import type { DiskLog, Timers } from '../runtime/ports.js';
 import { SimDisk } from '../runtime/sim/disk.js';
 import { SimWorld } from '../runtime/sim/world.js';
 import { type LogStore, openLogStore } from './log.js';
@@ -23,6 +24,7 @@ class Groups {
   readonly disk: SimDisk;
   store!: LogStore;
   readonly logs: GroupLog[] = [];
+  #life = 0;
   /** Of each group: what it was after each write since the last one that was reported. */
   readonly #states: string[][] = Array.from({ length: GROUPS }, () => []);
 
@@ -33,7 +35,8 @@ class Groups {
 
   async open(): Promise<void> {
     const clock = { monotonicMs: () => this.world.nowMs, wallMs: () => 0 };
-    this.store = await this.world.wait(openLogStore({ disk: this.disk, clock }, 'log', 10 * ENTRY_BYTES), 1_000);
+    const runtime = { disk: this.disk, clock, timers: this.#timers() };
+    this.store = await this.world.wait(openLogStore(runtime, 'log', 10 * ENTRY_BYTES), 1_000);
     for (let group = 0; group < GROUPS; group++) {
       const log = await this.store.openGroup(group);
       this.logs[group] = log;
@@ -41,6 +44,12 @@ class Groups {
       if (states.length > 0) expect(states, `group ${group}`).toContain(shown(log));
       this.#states[group] = [shown(log)];
     }
+  }
+
+  /** Of one life: those of the life before do not run any more. */
+  #timers(): Pick<Timers, 'after'> {
+    const life = ++this.#life;
+    return { after: (ms, fn) => this.world.after(ms, () => life === this.#life && fn()) };
   }
 
   /** Some entries more for a group, or others in the place of its last ones. */
@@ -125,4 +134,60 @@ it('what is replaced is not written again, at whichever moment it comes', async 
     groups.disk.crash();
     await groups.open();
   }
+});
+
+describe('when one group has cut a long log through which the entries of another are strewn', () => {
+  const BATCHES = 1_000;
+  const ignore = (): void => {};
+  const append = (log: GroupLog, bytes: number): void => {
+    const entry = { index: log.lastIndex + 1, term: 1, type: 0, data: Buffer.alloc(bytes) } as const;
+    log.submit({ entries: [entry], hardState: undefined, snapshot: undefined }, true, ignore);
+  };
+  const cut = (log: GroupLog): void => log.truncatePrefix({ index: log.lastIndex, term: 1, id: 0, confState });
+
+  async function justCut() {
+    const groups = new Groups(1);
+    const opened = vi.spyOn(groups.disk, 'openLog');
+    await groups.open();
+    const file: DiskLog = await opened.mock.results[0]?.value;
+    const [busy, quiet] = groups.logs as [GroupLog, GroupLog];
+    for (let i = 0; i < BATCHES; i++) {
+      append(busy, 2_000);
+      append(quiet, 20);
+      await groups.world.advance(5);
+    }
+    const reads = vi.spyOn(file, 'read');
+    cut(busy);
+    return { groups, world: groups.world, busy, quiet, reads, segments: () => file.segments.length };
+  }
+
+  it('they are written again in steps with pauses, to the end although nothing else is written', async () => {
+    const { world, quiet, reads, segments } = await justCut();
+    await world.advance(100);
+    expect(reads.mock.calls.length).toBeGreaterThan(0);
+    expect(reads.mock.calls.length).toBeLessThan(BATCHES / 5);
+    await world.advance(5_000);
+    expect(segments()).toBeLessThan(10);
+    expect(quiet.entries(1, BATCHES + 1, Number.POSITIVE_INFINITY)).toHaveLength(BATCHES);
+  });
+
+  it('the log shrinks although more is written than steps with pauses would clean', async () => {
+    const { world, busy, segments } = await justCut();
+    const before = segments();
+    for (let i = 0; i < 1_500; i++) {
+      append(busy, 3_000);
+      cut(busy);
+      await world.advance(1);
+    }
+    expect(segments()).toBeLessThan(before / 2);
+  });
+
+  it('nothing is read of it after it was closed in a pause', async () => {
+    const { groups, world, reads } = await justCut();
+    await world.advance(10);
+    await world.wait(groups.store.close(), 1_000);
+    reads.mockClear();
+    await world.advance(100);
+    expect(reads).not.toHaveBeenCalled();
+  });
 });

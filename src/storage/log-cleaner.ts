@@ -5,8 +5,7 @@ import type { DiskLog } from '../runtime/ports.js';
 import type { LiveBytes, LogPlaces } from './log-places.js';
 import { entriesIn, RecordKind, type RecordWriter, recordsOf } from './log-records.js';
 
-/** Of what is written again at a time; more when more is written meanwhile. */
-const STEP_BYTES = 128 * 1024;
+/** Of a step, however small they are: each is a call to the system. */
 const STEP_BATCHES = 64;
 const SEGMENTS_MIN = 3;
 
@@ -75,24 +74,26 @@ export class LogCleaner {
     this.#work = [...work].sort(([a], [b]) => b - a);
   }
 
-  /** Writes some of it again. `written`: bytes since the last time. */
-  fill(writer: RecordWriter, batch: number, written: number): void {
-    const end = writer.length + Math.max(STEP_BYTES, 2 * written);
-    const moved = new Set<LogPlaces>();
-    for (let i = 0; i < STEP_BATCHES && writer.length < end; i++) {
+  /** Writes some of it again: what is needed of the next old batches, until they come to `bytes`. */
+  fill(writer: RecordWriter, batch: number, bytes: number): void {
+    /** Of each group: the lowest and the highest entry that was moved. */
+    const moved = new Map<LogPlaces, readonly [number, number]>();
+    for (let i = 0, read = 0; i < STEP_BATCHES && read < bytes; i++) {
       const [old, all] = this.#work.pop() ?? [0, []];
       if (old === 0) break;
       const data = this.#log.read(old);
+      read += data.length;
       for (const { group, first } of all) {
         const places = this.#groups.get(group) as LogPlaces;
         if (first === undefined) moveHead(data, { group, places, old, writer, batch });
         else {
-          moveEntries(data, first, { group, places, old, writer, batch });
-          moved.add(places);
+          const last = moveEntries(data, first, { group, places, old, writer, batch });
+          const [lowest, highest] = moved.get(places) ?? [first, last];
+          moved.set(places, [Math.min(lowest, first), Math.max(highest, last)]);
         }
       }
     }
-    for (const places of moved) places.merge(batch);
+    for (const [places, [lowest, highest]] of moved) places.merge(lowest, highest);
   }
 }
 
@@ -117,14 +118,16 @@ function moveHead(data: Uint8Array, { group, places, old, writer, batch }: Move)
   }
 }
 
-function moveEntries(data: Uint8Array, first: number, { group, places, old, writer, batch }: Move): void {
+/** Returns the last entry of the run; `first` when that is gone. */
+function moveEntries(data: Uint8Array, first: number, { group, places, old, writer, batch }: Move): number {
   const run = places.runAt(first);
-  if (run === undefined || run.batch !== old) return;
+  if (run === undefined || run.batch !== old) return first;
   for (let index = run.first; index <= run.last; ) {
     const entries = entriesIn(data, group, index, run.last);
-    if (entries.length === 0) return;
+    if (entries.length === 0) break;
     const bytes = writer.entries(group, entries, 0, entries.length, RecordKind.moved);
     places.move(index, index + entries.length - 1, batch, bytes);
     index += entries.length;
   }
+  return run.last;
 }

@@ -95,23 +95,36 @@ export class LogPlaces {
         this.#runs.splice(at, RUN, first, last, batch, bytes, last + 1, end, old, rest);
         this.#added(old, rest);
       } else this.#runs.splice(at, RUN, first, last, batch, bytes);
-    } else this.#runs.splice(at, 0, first, last, batch, bytes);
+    } else if (this.#goesOn(at - RUN, first, batch)) this.#extend(at - RUN, last, bytes);
+    else this.#runs.splice(at, 0, first, last, batch, bytes);
     this.#added(batch, bytes);
   }
 
-  /** Runs that have been moved to this batch and go on from each other become one. */
-  merge(batch: number): void {
-    const merged: number[] = [];
-    for (let at = this.#begin; at < this.#runs.length; at += RUN) {
-      const last = merged.length - RUN;
-      const isOne = merged[last + BATCH] === batch && this.#at(at, BATCH) === batch;
-      if (isOne && merged[last + LAST] === this.#at(at, FIRST) - 1) {
-        merged[last + LAST] = this.#at(at, LAST);
-        merged[last + BYTES] = (merged[last + BYTES] as number) + this.#at(at, BYTES);
-      } else merged.push(...this.#runs.slice(at, at + RUN));
+  /** Of the runs that hold entries [first, last], those become one that lie in one batch and go on from each other. */
+  merge(first: number, last: number): void {
+    const from = this.#find(first);
+    const end = Math.min(this.#find(last) + RUN, this.#runs.length);
+    if (from >= end) return;
+    let kept = from;
+    for (let at = from + RUN; at < end; at += RUN) {
+      if (this.#goesOn(kept, this.#at(at, FIRST), this.#at(at, BATCH))) {
+        this.#extend(kept, this.#at(at, LAST), this.#at(at, BYTES));
+      } else {
+        kept += RUN;
+        for (let field = 0; field < RUN; field++) this.#runs[kept + field] = this.#at(at, field);
+      }
     }
-    this.#runs = merged;
-    this.#begin = 0;
+    this.#runs.splice(kept + RUN, end - kept - RUN);
+  }
+
+  /** Whether entries from `first` on, in that batch, could be part of the run. */
+  #goesOn(run: number, first: number, batch: number): boolean {
+    return run >= this.#begin && this.#at(run, BATCH) === batch && this.#at(run, LAST) === first - 1;
+  }
+
+  #extend(run: number, last: number, bytes: number): void {
+    this.#runs[run + LAST] = last;
+    this.#runs[run + BYTES] = this.#at(run, BYTES) + bytes;
   }
 
   truncateFrom(index: number): void {

@@ -3,7 +3,8 @@
 
 import { InvariantViolation } from '../errors.js';
 import { limits } from '../limits.js';
-import type { Clock, DiskLog, Runtime } from '../runtime/ports.js';
+import type { Clock, DiskLog, Runtime, Timers } from '../runtime/ports.js';
+import { CleaningPace } from './cleaning-pace.js';
 import { takeOver } from './earlier-log.js';
 import { EntryCache } from './entry-cache.js';
 import { type Fill, StoredGroupLog } from './group-log.js';
@@ -17,12 +18,15 @@ const BATCH_BYTES = 1024 * 1024;
 /** Batches that were read last: who needs old entries needs many, one after the other. */
 const READ_BATCHES = 4;
 
+/** Without timers the log is cleaned without pauses. */
+type Time = Pick<Runtime, 'clock'> & { readonly timers?: Pick<Timers, 'after'> };
+
 /**
  * `recentBytesMax`: of entries that are kept in memory, all groups together. Rejects with CorruptionError or ConfigError
  * when the folder can not be trusted or used.
  */
 export async function openLogStore(
-  runtime: Pick<Runtime, 'disk' | 'clock'>,
+  runtime: Pick<Runtime, 'disk'> & Time,
   path: string,
   recentBytesMax: number = limits.logCacheBytesMax,
 ): Promise<LogStore> {
@@ -34,7 +38,7 @@ export async function openLogStore(
     await log.close();
     throw error;
   }
-  return new LogStore(log, groups, runtime.clock, new EntryCache(recentBytesMax));
+  return new LogStore(log, groups, runtime, new EntryCache(recentBytesMax));
 }
 
 interface Queued {
@@ -50,12 +54,15 @@ export class LogStore {
   readonly #clock: Clock;
   readonly #cache: EntryCache;
   readonly #cleaner: LogCleaner;
+  readonly #pace: CleaningPace;
   readonly #writer = new RecordWriter();
   #queue: Queued[] = [];
   /** What the write under way consists of. */
   #writing: Queued[] = [];
   /** Its number; 0 when there is none. */
   #batch = 0;
+  /** Its bytes that the cleaner wrote. */
+  #cleanedBytes = 0;
   #isRunning = false;
   #isClosing = false;
   #startedMs = 0;
@@ -66,13 +73,15 @@ export class LogStore {
   #onSynced: ((ms: number) => void) | undefined;
   #onIdle: (() => void)[] = [];
 
-  constructor(log: DiskLog, groups: StoredGroups, clock: Clock, cache: EntryCache) {
+  constructor(log: DiskLog, groups: StoredGroups, { clock, timers }: Time, cache: EntryCache) {
     this.path = log.path;
     this.#log = log;
     this.#groups = groups;
     this.#clock = clock;
     this.#cache = cache;
     this.#cleaner = new LogCleaner(log, groups.places, groups.live);
+    // The cleaner looks at the log between two batches only.
+    this.#pace = new CleaningPace(timers, () => this.#isRunning || this.#clean(0));
   }
 
   /** Those that the log holds something of. */
@@ -101,6 +110,7 @@ export class LogStore {
 
   async close(): Promise<void> {
     this.#isClosing = true;
+    this.#pace.stop();
     if (this.#isRunning) await new Promise<void>((idle) => this.#onIdle.push(idle));
     // Whatever still comes in from others finds the log closed: that is no failure of it.
     this.#onFailure = undefined;
@@ -121,6 +131,7 @@ export class LogStore {
   readonly #write = (): void => {
     const writer = this.#writer;
     writer.reset();
+    this.#cleanedBytes = 0;
     const batch = this.#log.next;
     let taken = 0;
     let sync = false;
@@ -149,19 +160,26 @@ export class LogStore {
   #written(sync: boolean): void {
     if (sync) this.#onSynced?.(this.#clock.monotonicMs() - this.#startedMs);
     const written = this.#writing;
-    const { length } = this.#writer;
+    const bytes = this.#writer.length - this.#cleanedBytes;
     this.#writing = [];
     this.#batch = 0;
     for (const { done } of written) done();
-    if (!this.#isClosing && this.#cleaner.isDue()) {
-      this.#queue.push({
-        fill: (writer, batch) => this.#cleaner.fill(writer, batch, length),
-        sync: true,
-        done: () => {},
-      });
-    }
+    this.#clean(bytes);
     if (this.#queue.length > 0) this.#write();
     else this.#rest();
+  }
+
+  /** `written`: bytes, by groups. */
+  #clean(written: number): void {
+    if (this.#isClosing || this.#failure !== undefined || !this.#cleaner.isDue()) return;
+    const bytes = this.#pace.step(written);
+    if (bytes === 0) return;
+    const fill: Fill = (writer, batch) => {
+      const before = writer.length;
+      this.#cleaner.fill(writer, batch, bytes);
+      this.#cleanedBytes += writer.length - before;
+    };
+    this.submit(fill, true, () => {});
   }
 
   #rest(): void {

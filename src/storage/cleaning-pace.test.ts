@@ -1,0 +1,27 @@
+import { expect, it, vi } from 'vitest';
+import { SimWorld } from '../runtime/sim/world.js';
+import { CleaningPace } from './cleaning-pace.js';
+
+const KiB = 1024;
+
+it.each([
+  ['little is written', [0, 1, 1, 1], [64, 0, 0, 0]],
+  ['it adds up to a quarter of a step', [0, 8, 8, 8], [64, 0, 64, 0]],
+  ['much is written', [100, 100, 20, 0], [400, 400, 80, 0]],
+])('steps within a pause, in KiB, when %s', (_, written, steps) => {
+  const pace = new CleaningPace(new SimWorld(1), () => {});
+  expect(written.map((kib) => pace.step(kib * KiB) / KiB)).toEqual(steps);
+});
+
+it('a pause counts from the last step, and its end is told once', async () => {
+  const [world, rested] = [new SimWorld(1), vi.fn()];
+  const pace = new CleaningPace(world, rested);
+  pace.step(0);
+  await world.advance(15);
+  pace.step(16 * KiB);
+  await world.advance(15);
+  expect(rested).not.toHaveBeenCalled();
+  await world.advance(100);
+  expect(rested).toHaveBeenCalledOnce();
+  expect(pace.step(0)).toBe(64 * KiB);
+});
