@@ -7,8 +7,10 @@ import { ClassicLevel } from 'classic-level';
 import { asBuffer } from '../../bytes.js';
 import type { KeyRange, OrderedStore, StoreBatch, StoreIterator, StoreOptions, StoreSnapshot } from '../ports.js';
 import { StoreWrites } from '../store-writes.js';
+import { LevelFiles } from './level-files.js';
 import { SYNC_MARK } from './level-log.js';
 import { cutsOf } from './level-slices.js';
+import { openFilesMax } from './open-files.js';
 import { longWork, patientWrites } from './pool.js';
 import { explainFull, explainOpenFailure, explainRead, inUse, isFull } from './store-errors.js';
 import { syncFolder, syncOlderLogs } from './sync.js';
@@ -105,6 +107,7 @@ class LevelStore implements OrderedStore {
   readonly #db: Db;
   readonly #sync: boolean;
   readonly #writes: StoreWrites;
+  readonly #files: LevelFiles;
   readonly #isPatient: boolean;
 
   constructor(path: string, db: Db, sync: boolean, isPatient: boolean) {
@@ -112,7 +115,8 @@ class LevelStore implements OrderedStore {
     this.#db = db;
     this.#sync = sync;
     this.#isPatient = isPatient;
-    this.#writes = new StoreWrites(() => syncOlderLogs(path));
+    this.#files = new LevelFiles(path, sync, openFilesMax());
+    this.#writes = new StoreWrites(() => syncOlderLogs(path).then(() => this.#files.checkSyncs()));
   }
 
   getSync(key: Uint8Array): Uint8Array | undefined {
@@ -130,6 +134,7 @@ class LevelStore implements OrderedStore {
   }
 
   batch(): StoreBatch {
+    this.#files.written();
     return new LevelBatch(this.#db, this.#writes, this.#sync, this.#isPatient ? PATIENTLY : AT_ONCE);
   }
 
@@ -172,8 +177,8 @@ class LevelStore implements OrderedStore {
     return this.#db.approximateSize(asBuffer(gte), asBuffer(lt));
   }
 
-  close(): Promise<void> {
-    return this.#db.close();
+  async close(): Promise<void> {
+    await Promise.all([this.#db.close(), this.#files.close()]);
   }
 }
 

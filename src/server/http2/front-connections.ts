@@ -3,6 +3,7 @@
 
 import type { Socket } from 'node:net';
 import { ConfigError } from '../../errors.js';
+import { openFilesMax } from '../../runtime/real/open-files.js';
 import type { ConnectionCounts } from '../../runtime/rpc.js';
 
 /** LevelDB keeps so many of all for tables (its env_posix.cc). */
@@ -10,19 +11,6 @@ const TABLES_SHARE = 1 / 5;
 /** What else is open: logs and files under way, peers, listeners, connections that are being refused, Node's own. etcd's figure. */
 const RESERVED = 150;
 const OPEN_FILES_MIN = 256;
-
-/** Of this process; Infinity where there is no limit. */
-function openFilesMax(): number {
-  const { report } = process as { report?: { getReport(): object; excludeNetwork?: boolean } };
-  if (report === undefined) return Number.POSITIVE_INFINITY;
-  // It would look up the names of all peers.
-  const { excludeNetwork = false } = report;
-  report.excludeNetwork = true;
-  const { userLimits } = report.getReport() as { userLimits?: { open_files?: { soft?: number | string } } };
-  report.excludeNetwork = excludeNetwork;
-  const soft = userLimits?.open_files?.soft;
-  return typeof soft === 'number' ? soft : Number.POSITIVE_INFINITY;
-}
 
 /** Throws ConfigError when there is no room for clients. */
 export function connectionsFor(openFiles: number): number {
