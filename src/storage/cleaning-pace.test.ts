@@ -13,6 +13,14 @@ it.each([
   expect(written.map((kib) => pace.step(kib * KiB) / KiB)).toEqual(steps);
 });
 
+it('a short batch counts as the sector that it takes, and one of the cleaner alone as nothing', () => {
+  const pace = new CleaningPace(new SimWorld(1), () => {});
+  const steps = (written: number): number =>
+    Array.from({ length: 64 }, () => pace.step(written)).filter(Boolean).length;
+  pace.step(0);
+  expect([steps(0), steps(50)]).toEqual([0, 2]);
+});
+
 it('a pause counts from the last step, and its end is told once', async () => {
   const [world, rested] = [new SimWorld(1), vi.fn()];
   const pace = new CleaningPace(world, rested);

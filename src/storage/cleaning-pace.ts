@@ -1,8 +1,9 @@
 // When the log's cleaner takes its next step, and how long that is. A step reads on the event loop, and goes to the disk with what
 // writers wait for; and members that get the same writes all clean at one moment. So steps are short, with pauses between them.
 //
-// Invariant: a pause ends early when groups have written a quarter of a step, so that no load outruns the cleaner.
+// Invariant: a pause ends early when groups have written a quarter of a step: the cleaner's pace grows with the load.
 
+import { SECTOR_BYTES } from '../runtime/log-batch.js';
 import type { Timer, Timers } from '../runtime/ports.js';
 
 /** Of old batches that a step reads. */
@@ -24,9 +25,9 @@ export class CleaningPace {
     this.#onRested = onRested;
   }
 
-  /** While there is something to clean: bytes that a step is to read now; 0: it is not its time. `written`: by groups, since the last call. */
+  /** While there is something to clean: bytes that a step is to read now; 0: it is not its time. `written`: by groups, in the last batch. */
   step(written: number): number {
-    this.#owed += READ_PER_WRITTEN * written;
+    if (written > 0) this.#owed += READ_PER_WRITTEN * Math.max(SECTOR_BYTES, written);
     if (this.#pause !== undefined && this.#owed < STEP_BYTES) return 0;
     const bytes = Math.max(STEP_BYTES, this.#owed);
     this.#owed = 0;

@@ -182,6 +182,17 @@ describe('when one group has cut a long log through which the entries of another
     expect(segments()).toBeLessThan(before / 2);
   });
 
+  it('what is cut off meanwhile is not read any more', async () => {
+    const { world, busy, quiet, reads, segments } = await justCut();
+    // Behind the cut, and before the first step.
+    busy.submit({ entries: [], hardState: undefined, snapshot: undefined }, true, () => {
+      cut(quiet);
+    });
+    await world.advance(100);
+    expect(reads.mock.calls.length).toBeLessThan(3);
+    expect(segments()).toBeLessThan(4);
+  });
+
   it('nothing is read of it after it was closed in a pause', async () => {
     const { groups, world, reads } = await justCut();
     await world.advance(10);

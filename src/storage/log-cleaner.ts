@@ -78,10 +78,12 @@ export class LogCleaner {
   fill(writer: RecordWriter, batch: number, bytes: number): void {
     /** Of each group: the lowest and the highest entry that was moved. */
     const moved = new Map<LogPlaces, readonly [number, number]>();
-    for (let i = 0, read = 0; i < STEP_BATCHES && read < bytes; i++) {
+    for (let batches = 0, read = 0; batches < STEP_BATCHES && read < bytes; ) {
       const [old, all] = this.#work.pop() ?? [0, []];
       if (old === 0) break;
+      if (!all.some((needed) => this.#isStillIn(old, needed))) continue;
       const data = this.#log.read(old);
+      batches++;
       read += data.length;
       for (const { group, first } of all) {
         const places = this.#groups.get(group) as LogPlaces;
@@ -94,6 +96,13 @@ export class LogCleaner {
       }
     }
     for (const [places, [lowest, highest]] of moved) places.merge(lowest, highest);
+  }
+
+  /** Since the plan was made it may have been cut off, or replaced. */
+  #isStillIn(batch: number, { group, first }: Needed): boolean {
+    const places = this.#groups.get(group) as LogPlaces;
+    if (first !== undefined) return places.runAt(first)?.batch === batch;
+    return places.hardState === batch || places.point === batch;
   }
 }
 
