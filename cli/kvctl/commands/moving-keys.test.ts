@@ -44,6 +44,7 @@ it.each([
 it('who presses Ctrl-C is told that the move goes on, and the command ends by that signal', async () => {
   const written = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
   const killed = vi.spyOn(process, 'kill').mockReturnValue(true);
+  const exited = vi.spyOn(process, 'exit').mockReturnValue(undefined as never);
   const before = process.listeners('SIGINT');
   const ask = async () => {
     for (const listener of process.listeners('SIGINT')) if (!before.includes(listener)) listener('SIGINT');
@@ -52,6 +53,7 @@ it('who presses Ctrl-C is told that the move goes on, and the command ends by th
   await untilMoved({ ask, options: () => ({ wait: true }) } as unknown as Context);
   expect(written.mock.calls.join('')).toBe('Interrupted; the keys go on moving, as "kvctl routing list" tells\n');
   expect(killed).toHaveBeenCalledWith(process.pid, 'SIGINT');
+  expect(exited).toHaveBeenCalledWith(130);
   expect(process.listeners('SIGINT')).toEqual(before);
 });
 

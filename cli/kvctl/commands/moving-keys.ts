@@ -7,6 +7,7 @@ import { writeError } from '../text.js';
 
 const ASK_MS = 200;
 const TELL_EVERY = 10;
+const EXIT_BY_SIGINT = 130;
 
 /** For whoever did not wait: scripts read the output itself. */
 export const tellMoving = (keysMoved: number): void =>
@@ -36,6 +37,8 @@ export async function untilMoved(context: Context, giver?: Giver): Promise<boole
   const interrupted = (): void => {
     writeError(`Interrupted; ${GOES_ON}\n`);
     process.kill(process.pid, 'SIGINT');
+    // The first process of a container does not end by that.
+    process.exit(EXIT_BY_SIGINT);
   };
   process.once('SIGINT', interrupted);
   await follow(context, giver).finally(() => process.removeListener('SIGINT', interrupted));

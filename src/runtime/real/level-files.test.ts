@@ -50,7 +50,7 @@ const grow = (name: string, kib: number): void => appendFileSync(join(folder, na
 describe('the newest log', () => {
   it.each([
     ['is synced in pieces while it grows slowly', true, [100, 100, 100, 100, 300], [0, 0, 1, 1, 2]],
-    ['is left alone while it grows quickly', true, [300, 2_048, 3_000, 100], [0, 0, 0, 1]],
+    ['is left alone once it has grown quickly', true, [300, 100, 3_000, 300], [0, 1, 1, 1]],
     ['is not synced where nothing is', false, [300, 300], [0, 0]],
   ])('%s', async (_, sync, growths, syncs) => {
     const synced = await spyOnSyncs();

@@ -1,13 +1,14 @@
 // LevelDB leaves two kinds of work to moments when everybody waits for it. While a store is written, they are done beside it:
 //
 // - It does not sync its log, so the system writes many MiB of it at once, and the Raft log's writes wait behind them. A log that
-//   grows slowly is synced in pieces. One that grows quickly is removed before the system comes to it, and is left alone.
+//   grows slowly is synced in pieces. One that outgrows a piece is left alone: it may be removed before the system comes to it.
 // - It removes files while it holds the lock that the event loop takes for each read. Of a file that is open only the name goes
 //   then: its blocks are given back when it is closed here.
 
 import { type FileHandle, open, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { startTimer } from '../../timer.js';
+import { patientWrites } from './pool.js';
 
 const LOOK_MS = 1_000;
 /** After so many looks without a write all files are closed, and nothing wakes the process any more. */
@@ -16,9 +17,7 @@ const QUIET_LOOKS = 10;
 const TABLES_MAX = 128;
 /** Of a lower limit, the fifth that clients leave to the tables may all be LevelDB's, which opens 1,000 at most. */
 const OPEN_FILES_MIN = 8_192;
-const PIECE_BYTES = 256 * 1024;
-/** From one look to the next. */
-const QUICK_BYTES = 2 * 1024 * 1024;
+const PIECE_BYTES = { min: 256 * 1024, max: 2 * 1024 * 1024 };
 
 const isLog = (name: string): boolean => /^\d+\.log$/.test(name);
 const isTable = (name: string): boolean => /^\d+\.ldb$/.test(name);
@@ -29,8 +28,8 @@ export class LevelFiles {
   readonly #sync: boolean;
   readonly #tablesMax: number;
   readonly #open = new Map<string, FileHandle>();
-  /** The newest log: its length at the last look, and when it was last synced. */
-  #log = { name: '', seen: 0, synced: 0 };
+  /** The newest log, and its length when it was last synced. */
+  #log = { name: '', synced: 0 };
   #looksLeft = 0;
   /** Until the look that it begins is over. */
   #timer: ReturnType<typeof startTimer> | undefined;
@@ -88,7 +87,7 @@ export class LevelFiles {
     for (const [name, file] of this.#open) {
       if (names.includes(name)) continue;
       this.#open.delete(name);
-      await file.close().catch(() => {});
+      await patientWrites.run(() => file.close()).catch(() => {});
     }
     for (const name of names) {
       if (this.#open.has(name)) continue;
@@ -100,13 +99,19 @@ export class LevelFiles {
   async #syncPiece(name: string): Promise<void> {
     const file = this.#open.get(name);
     if (file === undefined) return;
-    const { size } = await file.stat();
     // At the first look it is not known how quickly it grows.
-    const { seen, synced } = this.#log.name === name ? this.#log : { seen: Number.NEGATIVE_INFINITY, synced: 0 };
-    const isDue = size - synced >= PIECE_BYTES && size - seen < QUICK_BYTES;
-    this.#log = { name, seen: size, synced: isDue ? size : synced };
-    if (!isDue) return;
-    this.#syncing = this.#syncing.then(() => file.datasync());
-    await this.#syncing;
+    if (this.#log.name !== name) {
+      this.#log = { name, synced: 0 };
+      return;
+    }
+    const { size } = await file.stat();
+    const piece = size - this.#log.synced;
+    if (piece < PIECE_BYTES.min || piece > PIECE_BYTES.max) return;
+    this.#log.synced = size;
+    // A write that asks for `checkSyncs` has a place in that lane: it must not wait for one who waits for a place.
+    await patientWrites.run(() => {
+      this.#syncing = this.#syncing.then(() => file.datasync());
+      return this.#syncing;
+    });
   }
 }

@@ -147,6 +147,7 @@ class LevelStore implements OrderedStore {
   }
 
   clear(gte: Uint8Array, lt: Uint8Array): Promise<void> {
+    this.#files.written();
     const clear = () => this.#writes.unsynced(() => this.#db.clear({ gte: asBuffer(gte), lt: asBuffer(lt) }));
     return this.#isPatient ? longWork.run(clear) : clear();
   }
@@ -167,6 +168,7 @@ class LevelStore implements OrderedStore {
    * records (level-check.ts).
    */
   async #compact(from: Buffer, to: Buffer): Promise<void> {
+    this.#files.written();
     const batch = new LevelBatch(this.#db, this.#writes, this.#sync, AT_ONCE);
     batch.del(NO_KEY);
     await batch.write({ sync: false });
