@@ -1,6 +1,7 @@
 // One server process: real etcd or ours, started with the same flags.
 
 import { type ChildProcess, spawn } from 'node:child_process';
+import { nodeOptionsFor } from '../../cli/kvctl/cluster/node-options.js';
 import { track } from './cleanup.js';
 import { KVD } from './paths.js';
 import { until } from './wait.js';
@@ -85,7 +86,9 @@ export class Member {
     if (this.#child !== undefined) throw new Error(`${this.name} runs already`);
     const { kind, nodeOptions } = this.options;
     const [program, prefix] =
-      kind === 'etcd' ? (['etcd', []] as const) : ([process.execPath, [...nodeOptions, this.kvd]] as const);
+      kind === 'etcd'
+        ? (['etcd', []] as const)
+        : ([process.execPath, [...nodeOptionsFor(), ...nodeOptions, this.kvd]] as const);
     const env = { ...process.env };
     for (const name of Object.keys(env)) if (name.startsWith('ETCD_') || name.startsWith('VITEST')) delete env[name];
     const child = spawn(program, [...prefix, ...this.args()], { stdio: ['ignore', 'pipe', 'pipe'], env });

@@ -9,6 +9,7 @@ import { fileURLToPath } from 'node:url';
 import { ConfigError, REMOVED } from '../../../src/errors.js';
 import { freePorts, isFree } from '../../../src/runtime/real/free-ports.js';
 import { pause } from '../../../src/timer.js';
+import { nodeOptionsFor } from './node-options.js';
 
 export interface LocalMember {
   readonly name: string;
@@ -235,7 +236,11 @@ export class LocalCluster {
     ];
     const log = openSync(member.logFile, 'a');
     const env = { ...process.env, ...this.environmentOf(member) };
-    const child = spawn(process.execPath, args, { detached: true, stdio: ['ignore', log, log], env });
+    const child = spawn(process.execPath, [...nodeOptionsFor(), ...args], {
+      detached: true,
+      stdio: ['ignore', log, log],
+      env,
+    });
     closeSync(log);
     child.unref();
     member.pid = child.pid ?? 0;
