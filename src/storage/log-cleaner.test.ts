@@ -158,7 +158,7 @@ describe('when one group has cut a long log through which the entries of another
     }
     const reads = vi.spyOn(file, 'read');
     cut(busy);
-    return { groups, world: groups.world, busy, quiet, reads, segments: () => file.segments.length };
+    return { groups, world: groups.world, file, busy, quiet, reads, segments: () => file.segments.length };
   }
 
   it('they are written again in steps with pauses, to the end although nothing else is written', async () => {
@@ -169,6 +169,28 @@ describe('when one group has cut a long log through which the entries of another
     await world.advance(5_000);
     expect(segments()).toBeLessThan(10);
     expect(quiet.entries(1, BATCHES + 1, Number.POSITIVE_INFINITY)).toHaveLength(BATCHES);
+  });
+
+  it('the disk gets its room back although nothing else is written', async () => {
+    const { groups, world } = await justCut();
+    const before = await groups.disk.usedBytes('log');
+    await world.advance(5_000);
+    expect(await groups.disk.usedBytes('log')).toBeLessThan(before / 10);
+  });
+
+  it('steps do not pile up behind a write that takes many pauses, and go on after it', async () => {
+    const { groups, world, file, busy, segments } = await justCut();
+    await world.advance(10);
+    const write = file.append.bind(file);
+    vi.spyOn(file, 'append').mockImplementationOnce((data, sync, done) =>
+      write(data, sync, (error) => world.after(1_000, () => done(error))),
+    );
+    append(busy, 20);
+    const submitted = vi.spyOn(groups.store, 'submit');
+    await world.advance(900);
+    expect(submitted).not.toHaveBeenCalled();
+    await world.advance(5_000);
+    expect(segments()).toBeLessThan(10);
   });
 
   it('the log shrinks although more is written than steps with pauses would clean', async () => {

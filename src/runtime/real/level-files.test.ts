@@ -4,6 +4,7 @@ import { basename, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { removeFolder, temporaryFolder } from '../../../test/harness/cleanup.js';
 import { LevelFiles } from './level-files.js';
+import { patientWrites } from './pool.js';
 import { openLevel } from './store.js';
 
 const KiB = 1024;
@@ -78,6 +79,42 @@ describe('the newest log', () => {
     await nextLook();
     await expect(put(true)).rejects.toThrow('EIO');
     await store.close();
+  });
+
+  it('is not taken for synced when a piece has failed and the next one would not', async () => {
+    (await spyOnSyncs()).mockRejectedValueOnce(new Error('EIO'));
+    const one = written(true, MANY);
+    for (let i = 0; i < 3; i++) {
+      grow('000003.log', 300);
+      await nextLook();
+    }
+    await expect(one.checkSyncs()).rejects.toThrow('EIO');
+  });
+
+  it('does not make writes wait for a piece that waits for their places in the lane', async () => {
+    const synced = await spyOnSyncs();
+    grow('000003.log', 300);
+    const one = written(true, MANY);
+    await nextLook();
+    let goOn = (): void => {};
+    const isQueued = new Promise<void>((resolve) => {
+      goOn = resolve;
+    });
+    const write = async (): Promise<string> => {
+      await isQueued;
+      // It gives up, so that a failure does not leave the lane blocked.
+      const stuck = new Promise<string>((resolve) => setImmediate(resolve, 'stuck'));
+      return Promise.race([one.checkSyncs().then(() => 'done'), stuck]);
+    };
+    const writes = [patientWrites.run(write), patientWrites.run(write)];
+    const run = patientWrites.run.bind(patientWrites);
+    vi.spyOn(patientWrites, 'run').mockImplementationOnce((work) => {
+      goOn();
+      return run(work);
+    });
+    await nextLook();
+    expect(await Promise.all(writes)).toEqual(['done', 'done']);
+    expect(synced).toHaveBeenCalledOnce();
   });
 });
 
