@@ -13,7 +13,7 @@ import { blocksOf, blocksUpTo, endOfWindow, separate } from './blocks.js';
 import { batches, type Entry } from './feed.js';
 import type { Memory } from './memory.js';
 import { changeKey, changeRange, decodeChange, historyKey, revisionOfChange, subOfChange } from './records.js';
-import { pastBefore } from './scan.js';
+import { hasPastBefore, pastBefore } from './scan.js';
 import type { WriteBehind } from './write-behind.js';
 
 const STEP_CHANGES = 500;
@@ -124,9 +124,12 @@ async function removeBehind(
 ): Promise<number> {
   const revision = revisionOfChange(changeAt);
   const sub = subOfChange(changeAt);
-  const { type, kv } = decodeChange(revision, record);
+  const { type, kv, moved } = decodeChange(revision, record);
   let bytes = 0;
-  const before = await pastBefore(view, kv.key, revision, sub);
+  // What was before a change at `from` was removed the last time; and the next revision may have been begun before a restart.
+  const mayBeFirst = revision <= from + 1 || (type === 'put' && (kv.version === 1 || moved === true));
+  const isFirst = mayBeFirst && !(await hasPastBefore(view, kv.key, revision, sub));
+  const before = isFirst ? undefined : await pastBefore(view, kv.key, revision, sub);
   // A tombstone that is dealt with as a change of its own is not counted twice. What a transaction put and deleted in the
   // revision of the compaction is for watchers that begin there.
   if (before !== undefined && before[0].revision < (before[0].tombstone ? from : to)) {

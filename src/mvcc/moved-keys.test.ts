@@ -9,9 +9,11 @@ import { type TxnChangeInit, TxnName, TxnOutcome, TxnState } from '../../proto/g
 import { MemoryState } from '../../test/fakes/memory-state.js';
 import { limits } from '../limits.js';
 import { EntryType } from '../raft/types.js';
-import type { Timers } from '../runtime/ports.js';
+import type { KeyRange, StoreIterator, Timers } from '../runtime/ports.js';
 import { SimRandom } from '../runtime/sim/random.js';
+import type { StateSnapshot } from '../storage/types.js';
 import { encodeCommand, stamp } from './command.js';
+import { historyKey } from './records.js';
 import { HistoryWriter, stateAt } from './snapshot.js';
 import { type MvccStore, openMvcc } from './store.js';
 import { CommandKind, type RevisionEvents } from './types.js';
@@ -31,8 +33,27 @@ const eventsShown = (all: readonly RevisionEvents[]): string[] =>
     events.map(({ type, kv, prev }) => `${revision} ${type} ${shown(kv)} after ${prev && shown(prev)}`),
   );
 
+const HISTORY = historyKey(latin1('a'), 0, 0)[0];
+
+/** Counts looks backwards through a key's history that find nothing: in LevelDB each passes all that was removed before that key. */
+class CountingState extends MemoryState {
+  readonly looks = { found: 0, inVain: 0 };
+
+  override snapshot(): StateSnapshot {
+    const view = super.snapshot();
+    const iterate = (range: KeyRange): StoreIterator => {
+      if (range.reverse === true && range.gte?.[0] === HISTORY) {
+        const first = view.iterate(range).nextMany(1);
+        void first.then(({ length }) => this.looks[length === 0 ? 'inVain' : 'found']++);
+      }
+      return view.iterate(range);
+    };
+    return { ...view, iterate };
+  }
+}
+
 class Partition {
-  readonly state = new MemoryState();
+  readonly state = new CountingState();
   store!: MvccStore;
   readonly live: RevisionEvents[] = [];
   #index = 0;
@@ -159,6 +180,20 @@ async function restore(parts: readonly Partition[], revision: number, compactRev
 }
 
 describe('keys that move', () => {
+  it('are compacted without a look backwards for a version that is not there, as are new and deleted ones', async () => {
+    let found = 0;
+    for (let seed = 0; seed < 30; seed++) {
+      const trial = new Trial(seed);
+      await trial.run(100);
+      for (const { store, state } of trial.parts) {
+        await store.close();
+        expect(state.looks.inVain, `seed ${seed}`).toBe(0);
+        found += state.looks.found;
+      }
+    }
+    expect(found).toBeGreaterThan(100);
+  });
+
   it.each(Array.from({ length: 60 }, (_, seed) => seed))(
     'are in one partition at every revision (seed %i)',
     async (seed) => {

@@ -179,3 +179,16 @@ export async function pastBefore(
     await iterator.close();
   }
 }
+
+/**
+ * Whether `pastBefore` would find anything. Where it does not, LevelDB goes backwards over all that was removed of the keys before,
+ * until it has merged its tables; forwards it ends at this key's own next record.
+ */
+export async function hasPastBefore(view: View, key: Uint8Array, revision: number, sub: number): Promise<boolean> {
+  const iterator = view.iterate({ gte: historyKey(key, 0, 0), lt: historyKey(key, revision, sub), limit: 1 });
+  try {
+    return (await iterator.nextMany(1)).length > 0;
+  } finally {
+    await iterator.close();
+  }
+}
