@@ -51,7 +51,7 @@ it('who presses Ctrl-C is told that the move goes on, and the command ends by th
     return { pending: false };
   };
   await untilMoved({ ask, options: () => ({ wait: true }) } as unknown as Context);
-  expect(written.mock.calls.join('')).toBe('Interrupted; the keys go on moving, as "kvctl routing list" tells\n');
+  expect(written.mock.calls.join('')).toBe('Interrupted; the keys go on moving, as "kvctl partition list" tells\n');
   expect(killed).toHaveBeenCalledWith(process.pid, 'SIGINT');
   expect(exited).toHaveBeenCalledWith(130);
   expect(process.listeners('SIGINT')).toEqual(before);

@@ -22,7 +22,7 @@ export function tellMove(move: KeyMove | undefined): void {
   writeError(`Partition ${from} ${what}; keys moved so far: ${keysMoved}\n`);
 }
 
-const GOES_ON = 'the keys go on moving, as "kvctl routing list" tells';
+const GOES_ON = 'the keys go on moving, as "kvctl partition list" tells';
 const GO_ON = { text: (reason: string) => `${reason}; ${GOES_ON}` };
 
 /** A partition that keys leave, and about which share of them. */
