@@ -75,7 +75,9 @@ class Connection {
     for (const call of [...this.#calls.values()]) call.drain();
   }
 
+  /** As the real front does: its own end says nothing about the callers. */
   close(): void {
+    for (const call of [...this.#calls.values()]) call.cancel(false);
     this.#link.close();
   }
 
@@ -268,11 +270,11 @@ class ServedCall implements CallContext, ServerStream<unknown>, ClientStream<unk
     this.#send(encodeFrame(Kind.error, this.#frame.call, text, code));
   }
 
-  /** The client has cancelled it, or is gone. */
-  cancel(): void {
+  /** `byCaller`: the client has cancelled it, or is gone. */
+  cancel(byCaller = true): void {
     if (this.#ended) return;
     this.#finish();
-    this.#runCancels(true);
+    this.#runCancels(byCaller);
   }
 
   #runCancels(byCaller: boolean): void {

@@ -32,6 +32,27 @@ describe('plans', () => {
 });
 
 describe('a simulated run', () => {
+  it('has no two holders when the member stops that serves a session whose client is cut off', async () => {
+    const plan: Plan = {
+      seed: 349_440,
+      nodes: 3,
+      partitions: 4,
+      grows: true,
+      workloads: ['watch', 'lease', 'lock-session', 'past'],
+      safetyMs: 5_692,
+      faults: [
+        { kind: 'clientsCut', atMs: 1_378, forMs: 3_727, seed: 795_929_707 },
+        { kind: 'replaceMember', atMs: 1_413, forMs: 0, seed: 1_266_370_737 },
+      ],
+      snapshotCount: 10_000,
+      catchUpEntries: 5_000,
+      pipelining: true,
+      routing: false,
+      limits: { partitionsGrownMax: 4 },
+    };
+    expect(await problems(plan)).toEqual([]);
+  }, 60_000);
+
   it('writes the same trace for the same seed', { timeout: 60_000 }, async () => {
     const traceOf = async (seed: number, partitions: number): Promise<string> => {
       const hash = createHash('sha256');

@@ -5,6 +5,7 @@ import { connect, createServer, type Server, type Socket } from 'node:net';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { Client, type Session } from '../../src/client/index.js';
 import { Cluster } from '../harness/cluster.js';
+import type { Member } from '../harness/member.js';
 import { sleep } from '../harness/wait.js';
 
 /** Between a client and a member: what it cuts, both ends notice; what it holds up, neither. */
@@ -133,6 +134,18 @@ describe('a session that ends with its connection', () => {
     expect(took).toBeLessThan(4_000);
     expect(session.alive).toBe(false);
   });
+
+  it('is waited for when its member stops while its holder is silent', async () => {
+    const { client, lines } = await holder(1);
+    await hold(client, 'sessions/member stops', 30, 50);
+    await sleep(50);
+    for (const line of lines) line.holdUp();
+    const [member] = cluster.members as [Member];
+    await member.stop();
+    member.start();
+    await member.ready();
+    expect(await observer.kv.get('sessions/member stops')).toBeDefined();
+  }, 30_000);
 });
 
 describe('a lease below a second', () => {
