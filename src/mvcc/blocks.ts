@@ -10,7 +10,7 @@
 import { asBuffer, toName } from '../bytes.js';
 import { limits } from '../limits.js';
 import type { GroupState, StateBatch } from '../storage/types.js';
-import { batches, type Entry, Feed, type View } from './feed.js';
+import { batches, type Entry, Feed, firstOf, type View } from './feed.js';
 import {
   ALL_BLOCKS,
   blockKey,
@@ -77,13 +77,8 @@ function changesIn(block: Uint8Array): Entry[] {
 }
 
 /** The last block that begins at or before this change, or the last of all that begin in its revision. */
-async function lastBlock(view: View, revision: number, sub: number): Promise<Entry | undefined> {
-  const iterator = view.iterate({ gte: blockKey(0, 0), lte: blockKey(revision, sub), reverse: true, limit: 1 });
-  try {
-    return (await iterator.nextMany(1))[0];
-  } finally {
-    await iterator.close();
-  }
+function lastBlock(view: View, revision: number, sub: number): Promise<Entry | undefined> {
+  return firstOf(view, { gte: blockKey(0, 0), lte: blockKey(revision, sub), reverse: true });
 }
 
 /** The record of a change that has none of its own. */

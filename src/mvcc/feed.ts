@@ -1,7 +1,7 @@
 // Records and versions that are read part by part.
 
 import { limits } from '../limits.js';
-import type { StoreIterator } from '../runtime/ports.js';
+import type { KeyRange, StoreIterator } from '../runtime/ports.js';
 import type { StateSnapshot } from '../storage/types.js';
 
 export type View = Pick<StateSnapshot, 'getSync' | 'iterate'>;
@@ -59,5 +59,15 @@ export class Feed<T> {
 
   async close(): Promise<void> {
     await this.#batches.return(undefined);
+  }
+}
+
+/** The record with which a scan of the range would begin. */
+export async function firstOf(view: View, range: KeyRange): Promise<Entry | undefined> {
+  const iterator = view.iterate({ ...range, limit: 1 });
+  try {
+    return (await iterator.nextMany(1))[0];
+  } finally {
+    await iterator.close();
   }
 }

@@ -6,7 +6,7 @@ import { CorruptionError, DAMAGE_REMEDY, invariant } from '../errors.js';
 import { limits } from '../limits.js';
 import type { StoreIterator } from '../runtime/ports.js';
 import { readBlocked } from './blocks.js';
-import { batches, Feed, type View } from './feed.js';
+import { batches, Feed, firstOf, type View } from './feed.js';
 import { isSingle, upperBound } from './key-range.js';
 import {
   type Change,
@@ -163,6 +163,11 @@ export async function readPrevious(view: View, key: Uint8Array, revision: number
   return change.kv;
 }
 
+const historyBefore = (key: Uint8Array, revision: number, sub: number): { gte: Buffer; lt: Buffer } => ({
+  gte: historyKey(key, 0, 0),
+  lt: historyKey(key, revision, sub),
+});
+
 /** Where the versions of `key` before (revision, sub) were written: those of the last record that begins before it. */
 export async function pastBefore(
   view: View,
@@ -170,14 +175,8 @@ export async function pastBefore(
   revision: number,
   sub: number,
 ): Promise<ReturnType<typeof decodeHistory> | undefined> {
-  const range = { gte: historyKey(key, 0, 0), lt: historyKey(key, revision, sub), reverse: true, limit: 1 };
-  const iterator = view.iterate(range);
-  try {
-    const [entry] = await iterator.nextMany(1);
-    return entry && decodeHistory(entry);
-  } finally {
-    await iterator.close();
-  }
+  const entry = await firstOf(view, { ...historyBefore(key, revision, sub), reverse: true });
+  return entry && decodeHistory(entry);
 }
 
 /**
@@ -185,10 +184,5 @@ export async function pastBefore(
  * until it has merged its tables; forwards it ends at this key's own next record.
  */
 export async function hasPastBefore(view: View, key: Uint8Array, revision: number, sub: number): Promise<boolean> {
-  const iterator = view.iterate({ gte: historyKey(key, 0, 0), lt: historyKey(key, revision, sub), limit: 1 });
-  try {
-    return (await iterator.nextMany(1)).length > 0;
-  } finally {
-    await iterator.close();
-  }
+  return (await firstOf(view, historyBefore(key, revision, sub))) !== undefined;
 }
