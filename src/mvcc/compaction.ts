@@ -125,10 +125,11 @@ async function removeBehind(
   const revision = revisionOfChange(changeAt);
   const sub = subOfChange(changeAt);
   const { type, kv, moved } = decodeChange(revision, record);
+  // Before a key that is new or has come there is a tombstone at most, and that goes as a change of its own.
+  if (type === 'put' && (kv.version === 1 || moved === true)) return 0;
   let bytes = 0;
   // What was before a change at `from` was removed the last time; and the next revision may have been begun before a restart.
-  const mayBeFirst = revision <= from + 1 || (type === 'put' && (kv.version === 1 || moved === true));
-  const isFirst = mayBeFirst && !(await hasPastBefore(view, kv.key, revision, sub));
+  const isFirst = revision <= from + 1 && !(await hasPastBefore(view, kv.key, revision, sub));
   const before = isFirst ? undefined : await pastBefore(view, kv.key, revision, sub);
   // A tombstone that is dealt with as a change of its own is not counted twice. What a transaction put and deleted in the
   // revision of the compaction is for watchers that begin there.

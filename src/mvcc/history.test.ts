@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { PutRequest, RangeRequest } from '../../proto/gen/rpc.js';
+import { PutRequest, RangeRequest, TxnRequest } from '../../proto/gen/rpc.js';
 import { MemoryState } from '../../test/fakes/memory-state.js';
 import { Replica } from '../../test/fakes/replica.js';
 import { limits } from '../limits.js';
@@ -28,6 +28,17 @@ it('history gives as many long events at a time as a watch has room for, and say
   }
   expect(found).toHaveLength(60);
   expect(rounds).toBe(Math.floor((60 * VALUE_BYTES) / (eventsMax * watchCatchUpEventBytes)));
+});
+
+it('a key that one revision deletes and puts again has the version before that revision', async () => {
+  const replica = await Replica.on();
+  const key = Buffer.from('k');
+  await replica.run(CommandKind.put, PutRequest.encode({ key, value: Buffer.from('old') }));
+  const success = [{ requestDeleteRange: { key } }, { requestPut: { key, value: Buffer.from('new') } }];
+  await replica.run(CommandKind.txn, TxnRequest.encode({ success }));
+  const [changes] = await replica.store.history(3, 3, 99, true);
+  const shown = changes?.events.map(({ type, kv, prev }) => `${type} ${kv.version} after ${prev?.value}`);
+  expect(shown).toEqual(['delete 0 after old', 'put 1 after old']);
 });
 
 /** Counts the records that are read from its views. */

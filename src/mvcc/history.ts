@@ -33,6 +33,7 @@ class Former {
   #revision = 0;
   /** Of that revision: what it changes has one version before it, however often it does. */
   #changes: Change[] = [];
+  #hasDeleted = false;
 
   constructor(view: StateSnapshot) {
     this.#view = view;
@@ -42,13 +43,17 @@ class Former {
     if (revision !== this.#revision) {
       for (const { type, kv } of this.#changes) this.#known.set(toName(kv.key), type === 'put' ? kv : undefined);
       this.#changes = [];
+      this.#hasDeleted = false;
       this.#revision = revision;
     }
     this.#changes.push(change);
+    this.#hasDeleted ||= change.type === 'delete';
   }
 
-  /** The version before the revision that was passed last. */
-  async of(key: Uint8Array): Promise<KeyValue | undefined> {
+  /** Of the change that was passed last: its key's version before that revision. */
+  async of({ key, version }: KeyValue): Promise<KeyValue | undefined> {
+    // A look for what is not there passes all that LevelDB has removed around the key.
+    if (version === 1 && !this.#hasDeleted) return undefined;
     const name = toName(key);
     return this.#known.has(name) ? this.#known.get(name) : readPrevious(this.#view, key, this.#revision);
   }
@@ -83,7 +88,7 @@ export async function readHistory(
       }
       const sub = subOfChange(key);
       const wanted = prevFrom !== undefined && revision - 1 >= prevFrom;
-      const prev = wanted ? await former.of(kv.key) : undefined;
+      const prev = wanted ? await former.of(kv) : undefined;
       const event = { type, sub, kv, prev };
       last.events.push(event);
       total += weightOf(event);

@@ -13,7 +13,7 @@ import type { KeyRange, StoreIterator, Timers } from '../runtime/ports.js';
 import { SimRandom } from '../runtime/sim/random.js';
 import type { StateSnapshot } from '../storage/types.js';
 import { encodeCommand, stamp } from './command.js';
-import { historyKey } from './records.js';
+import { ALL_HISTORY, changeRange, historyKey } from './records.js';
 import { HistoryWriter, stateAt } from './snapshot.js';
 import { type MvccStore, openMvcc } from './store.js';
 import { CommandKind, type RevisionEvents } from './types.js';
@@ -35,13 +35,14 @@ const eventsShown = (all: readonly RevisionEvents[]): string[] =>
 
 const HISTORY = historyKey(latin1('a'), 0, 0)[0];
 
-/** Counts looks backwards through a key's history that find nothing: in LevelDB each passes all that was removed before that key. */
+/** Counts looks at a key's history, and how those backwards end: in LevelDB one that finds nothing passes all that was removed. */
 class CountingState extends MemoryState {
-  readonly looks = { found: 0, inVain: 0 };
+  readonly looks = { all: 0, found: 0, inVain: 0 };
 
   override snapshot(): StateSnapshot {
     const view = super.snapshot();
     const iterate = (range: KeyRange): StoreIterator => {
+      if (range.gte?.[0] === HISTORY) this.looks.all++;
       if (range.reverse === true && range.gte?.[0] === HISTORY) {
         const first = view.iterate(range).nextMany(1);
         void first.then(({ length }) => this.looks[length === 0 ? 'inVain' : 'found']++);
@@ -245,6 +246,27 @@ describe('keys that move', () => {
     await part.apply(CommandKind.compact, CompactionRequest.encode({ revision }));
     await physical;
   };
+
+  it('cost no look at history where they have come, nor do new ones, for a watcher or a compaction', async () => {
+    const [old, now] = (await open(2)) as [Partition, Partition];
+    await moved(old, now, 'a', 2);
+    await now.apply(CommandKind.put, PutRequest.encode({ key: latin1('b'), value: latin1('new') }), 4);
+    expect(eventsShown(await now.store.history(2, 4, 99, true))).toEqual(['4 put b=new 4.4.1 after undefined']);
+    await compact(now, 4);
+    expect(now.state.looks.all).toBe(0);
+  });
+
+  it.each(Array.from({ length: 30 }, (_, seed) => seed))('leave no history behind (seed %i)', async (seed) => {
+    const trial = new Trial(seed);
+    await trial.run(100);
+    const last = trial.revision + 1;
+    for (const part of trial.parts) {
+      await part.apply(CommandKind.put, PutRequest.encode({ key: latin1('z') }), last);
+      await compact(part, last);
+      const count = async (range: KeyRange): Promise<number> => (await part.state.iterate(range).nextMany(999)).length;
+      expect([await count(ALL_HISTORY), await count(changeRange(0, last))]).toEqual([0, part.store.keyCount]);
+    }
+  });
 
   it('stay deleted in a snapshot for which their old partition has removed less history than the new one', async () => {
     const [old, now] = (await open(2)) as [Partition, Partition];

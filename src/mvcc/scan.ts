@@ -181,7 +181,7 @@ export async function pastBefore(
 
 /**
  * Whether `pastBefore` would find anything. Where it does not, LevelDB goes backwards over all that was removed of the keys before,
- * until it has merged its tables; forwards it ends at this key's own next record.
+ * until it has merged its tables; forwards it ends at the next record, which for a deleted key is its tombstone.
  */
 export async function hasPastBefore(view: View, key: Uint8Array, revision: number, sub: number): Promise<boolean> {
   return (await firstOf(view, historyBefore(key, revision, sub))) !== undefined;
