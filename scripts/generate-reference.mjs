@@ -18,10 +18,10 @@ const { registerDispatch } = await built('kvctl/dispatch.js');
 const EXIT_CODES = {
   0: 'done',
   1: 'failed',
-  2: 'no connection',
+  2: 'a login was refused, or `lease timetolive`, `list` or `keep-alive --once` failed',
   3: 'wrong input (`txn`, `watch`)',
   4: 'a value that is not supported',
-  5: 'interrupted',
+  5: '`watch` or `snapshot save` was broken off',
   128: 'wrong arguments',
 };
 
