@@ -14,6 +14,7 @@ import { atNewest, LINEARIZABLE, type ReadSnapshot, ReadSnapshots, SERIALIZABLE 
 import type { Answers, Encoded } from './answers.js';
 import { evaluateReads, isSerializable, readAt } from './read-txn.js';
 import type { NodeServices } from './services.js';
+import { ShownRevisions } from './shown-revisions.js';
 import { bounded } from './txn-reads.js';
 import { groupsOfTxn, WHOLE_NUMBER } from './writes.js';
 
@@ -24,6 +25,7 @@ export class Reads {
   readonly #services: NodeServices;
   readonly #answers: Answers;
   readonly #snapshots: ReadSnapshots;
+  readonly #shown = new ShownRevisions();
 
   constructor(services: NodeServices, answers: Answers) {
     this.#services = services;
@@ -47,7 +49,10 @@ export class Reads {
       }
       // H6: else the keys lay anywhere at that moment.
       const { revision } = group.closed;
-      if (revision >= routes.view.pastUntil) return this.#here(group, request, revision, context);
+      if (revision >= routes.view.pastUntil) {
+        this.#shown.note(routes, groups, revision);
+        return this.#here(group, request, revision, context);
+      }
     }
     const snapshot = () => this.#snapshot(routes, groups, ageMsMax, request.revision);
     return readAt(snapshot, (now) => now.range(request)).then(({ response, revision }) =>
@@ -112,18 +117,24 @@ export class Reads {
     named: number,
   ): ReadSnapshot | Promise<ReadSnapshot> {
     const isTold = ageMsMax !== LINEARIZABLE && closesHere(routes, groups);
-    const snapshot = this.#snapshots.of(groups, isTold ? ageMsMax : LINEARIZABLE, named);
+    let snapshot = this.#snapshots.of(groups, isTold ? ageMsMax : LINEARIZABLE, named);
+    if (!(snapshot instanceof Promise) && this.#shown.goesBack(routes, groups, snapshot.revision)) {
+      snapshot = this.#snapshots.of(groups, LINEARIZABLE, named);
+    }
     if (snapshot instanceof Promise) {
       return snapshot.then((now) => {
         this.#checkRoutes(routes);
+        if (ageMsMax !== LINEARIZABLE) this.#shown.note(routes, groups, now.revision);
         return now;
       });
     }
     // H6: this node's own state may be from before a change. Then the keys may have lain elsewhere.
-    if (snapshot.revision >= routes.view.pastUntil) return snapshot;
-    const holders = routes.holdersSince(snapshot.revision);
-    if (holders.every((group) => groups.includes(group))) return snapshot;
-    return this.#snapshot(routes, [...new Set([...groups, ...holders])], ageMsMax, named);
+    const holders = snapshot.revision >= routes.view.pastUntil ? [] : routes.holdersSince(snapshot.revision);
+    if (holders.some((group) => !groups.includes(group))) {
+      return this.#snapshot(routes, [...new Set([...groups, ...holders])], ageMsMax, named);
+    }
+    this.#shown.note(routes, groups, snapshot.revision);
+    return snapshot;
   }
 }
 

@@ -21,7 +21,7 @@ function closed(table: RoutingTableInit, knows: RoutingTableInit, ...revisions: 
     const store = { revision, appliedIndex: 1, routing: { ownsKeys } };
     return { id: i + 1, isHere: true, store, closed: new ClosedRevisionTracker(store) } as unknown as GroupHandle;
   });
-  const isTold = closesHere({ view: viewOf(table) } as unknown as Routes, groups);
+  const isTold = closesHere({ view: viewOf(table), ownsSince: new Map() } as unknown as Routes, groups);
   return isTold && groups.map((group) => group.closed.revision);
 }
 
@@ -59,11 +59,11 @@ function setup() {
   const onChange = (fn: () => void): void => {
     changed = fn;
   };
-  const routing = { table: tableOf(1, 3), onChange };
+  const routing = { table: tableOf(1, 3), onChange, ownsKeys: true };
   const asked: number[] = [];
   const groups = [1, 2, 3].map((id) => {
     const reader = { closedRevision: async () => asked.push(id) };
-    return { id, store: { routing }, reader } as unknown as GroupHandle;
+    return { id, isHere: true, store: { routing }, reader, closed: { revision: 0 } } as unknown as GroupHandle;
   });
   const router = createRouter(groups);
   const follow = (version: number, partition: number): void => {
@@ -92,6 +92,21 @@ it('H8: partitions that own keys are in use, and those where leases have their h
   expect(idsOf(router.inUse)).toEqual([1, 3]);
   follow(2, 2);
   expect(idsOf(router.inUse)).toEqual([1, 2]);
+});
+
+it('H8: a new owner counts once it has closed what others had when the node heard of it, also after further changes', () => {
+  const { router, follow } = setup();
+  const [, heir, giver] = router.groups as [GroupHandle, GroupHandle, GroupHandle];
+  const isToldAt = (revision: number): boolean => {
+    Object.assign(heir.closed, { revision });
+    return closesHere(router.routes, [heir]);
+  };
+  Object.assign(giver.closed, { revision: 50 });
+  follow(2, 2);
+  expect([1, 49, 50].map(isToldAt)).toEqual([false, false, true]);
+  Object.assign(giver.closed, { revision: 70 });
+  follow(3, 2);
+  expect([49, 50].map(isToldAt)).toEqual([false, true]);
 });
 
 it('H8: what is done with all of them counts only if an owner knows of no others by then', async () => {

@@ -18,11 +18,21 @@ type RulesKnown = Pick<SeenRevision, 'rulesRank' | 'learn'>;
 
 class ViewRoutes implements Routes {
   readonly view: RoutingView;
+  readonly ownsSince: ReadonlyMap<number, number>;
   readonly #groups: readonly GroupHandle[];
 
-  constructor(groups: readonly GroupHandle[], table: RoutingTable) {
+  /** `before`: those that these take the place of. */
+  constructor(groups: readonly GroupHandle[], table: RoutingTable, before?: ViewRoutes) {
     this.view = new RoutingView(groups.length, table);
     this.#groups = groups;
+    this.ownsSince = before === undefined ? new Map() : before.#ownsSince(this.view.owners);
+  }
+
+  #ownsSince(owners: readonly number[]): ReadonlyMap<number, number> {
+    const now = this.view.owners;
+    const closedNow = (): number =>
+      Math.max(0, ...this.#numbered(now).map(({ isHere, closed }) => (isHere ? closed.revision : 0)));
+    return new Map(owners.map((id) => [id, now.includes(id) ? (this.ownsSince.get(id) ?? 0) : closedNow()]));
   }
 
   forKey(key: Uint8Array): GroupHandle {
@@ -85,7 +95,7 @@ class NodeRouter implements Router {
 
   #follow(table: RoutingTable): void {
     if (rankOf(table) > this.routes.view.rank) {
-      this.routes = new ViewRoutes(this.groups, table);
+      this.routes = new ViewRoutes(this.groups, table, this.routes);
       // H6: what is read from now on is read at a moment behind the change.
       this.#known.learn(this.routes.view.pastUntil);
     } else if (followsOn(table, this.routes.view.table)) this.routes.view.moveOn(table);
@@ -146,13 +156,14 @@ export function groupsOf(routes: Routes, request: TxnRequest, writes: boolean): 
 
 /**
  * H8: whether closed revisions tell how old this node's state of `groups` is. That of a partition which is about to get its first
- * keys, and does not know it here, may be from long ago. One that has lost its keys closes nothing any more: what is closed here in
- * those that have some is closed there, too, as no key comes back before they know.
+ * keys is from long ago, until it knows of that here and has closed a revision since. One that has lost its keys closes nothing any
+ * more: what is closed here in those that have some is closed there, too, as no key comes back before they know.
  */
-export function closesHere({ view }: Routes, groups: readonly GroupHandle[]): boolean {
+export function closesHere({ view, ownsSince }: Routes, groups: readonly GroupHandle[]): boolean {
   const owners = groups.filter(({ id }) => view.heldUntil(id) === Number.POSITIVE_INFINITY);
-  if (owners.some(({ id, isHere, store }) => isHere && view.owners.includes(id) && !store.routing.ownsKeys))
-    return false;
+  const isOfLongAgo = ({ id, isHere, store, closed }: GroupHandle): boolean =>
+    isHere && view.owners.includes(id) && (!store.routing.ownsKeys || closed.revision < (ownsSince.get(id) ?? 0));
+  if (owners.some(isOfLongAgo)) return false;
   if (owners.length === groups.length || owners.length === 0) return true;
   const revision = Math.min(...owners.map(({ closed }) => closed.revision));
   for (const { id, closed } of groups) {

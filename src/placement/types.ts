@@ -3,6 +3,8 @@ import type { RoutingView } from './routing-view.js';
 
 /** Where keys lie by one table of routing rules. */
 export interface Routes {
+  /** H8, by partition: how far others were closed on this node when it learnt that this one is to own keys. */
+  readonly ownsSince: ReadonlyMap<number, number>;
   readonly view: Pick<RoutingView, 'rank' | 'slots' | 'next' | 'table' | 'pastUntil' | 'owners' | 'heldUntil'>;
   /** The group that owns `key`, by what this node knows: while keys move, readers ask more than that one. */
   forKey(key: Uint8Array): GroupHandle;

@@ -14,6 +14,7 @@ export function fakeRouter(groups: readonly GroupHandle[], ways: Ways): Router {
     forPut: ways.forKey,
     forWrite: ways.forRange,
     forRange: ways.forRange,
+    ownsSince: new Map(),
     holdersSince: () => groups,
   };
   return {
