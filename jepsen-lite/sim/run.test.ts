@@ -53,6 +53,43 @@ describe('a simulated run', () => {
     expect(await problems(plan)).toEqual([]);
   }, 60_000);
 
+  it('shows a serializable read no empty store when the first split begins', async () => {
+    const plan: Plan = {
+      seed: 352_408,
+      nodes: 3,
+      partitions: 4,
+      grows: true,
+      workloads: ['bank', 'revision', 'snapshot', 'lock-shared', 'repeat'],
+      safetyMs: 7_226,
+      faults: [
+        { kind: 'slowDisk', atMs: 351, forMs: 736, seed: 300_044_459 },
+        { kind: 'moveSlots', atMs: 712, forMs: 2_110, seed: 174_932_742 },
+      ],
+      snapshotCount: 10_000,
+      catchUpEntries: 5_000,
+      pipelining: false,
+      routing: true,
+      limits: {
+        partitionsGrownMax: 4,
+        logCacheBytesMax: 1_075,
+        mvccCacheBytesMax: 3_175,
+        watchMergeBufferBytesMax: 1_160,
+        watchStreamBufferBytesMax: 4_446,
+        watchBlockedStreamBufferBytesMax: 737,
+        revisionStride: 27,
+        leaseCallsPerMessageMax: 3,
+        observedEventsMax: 1,
+        keyIndexBytesMax: 1_123,
+        movePageKeys: 1,
+        movePageBytes: 35,
+        movePageLooked: 9,
+        movePageAnswersBytes: 235,
+        moveRetryMs: 40,
+      },
+    };
+    expect(await problems(plan)).toEqual([]);
+  }, 60_000);
+
   it('writes the same trace for the same seed', { timeout: 60_000 }, async () => {
     const traceOf = async (seed: number, partitions: number): Promise<string> => {
       const hash = createHash('sha256');
