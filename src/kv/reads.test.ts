@@ -1,9 +1,7 @@
 import { expect, it } from 'vitest';
-import { RoutingTable } from '../../proto/gen/routing.js';
 import { RangeRequest, RangeResponse } from '../../proto/gen/rpc.js';
 import { fakeRouter } from '../../test/fakes/router.js';
 import type { GroupHandle } from '../multiraft/types.js';
-import { RoutingView } from '../placement/routing-view.js';
 import type { CallContext } from '../runtime/rpc.js';
 import type { Answers } from './answers.js';
 import { Reads } from './reads.js';
@@ -12,16 +10,22 @@ import type { NodeServices } from './services.js';
 /** What leaders tell. */
 const NEWEST = 300;
 
-/** Partitions that are closed so far on this node. The key lies in the first one. */
-function setup(...revisions: readonly number[]) {
+/** The partitions that are asked for each key. */
+type Ways = Readonly<Record<string, readonly number[]>>;
+
+/** Partitions that are closed so far on this node. */
+function setup(revisions: readonly number[], atFirst: Ways) {
   const groups = revisions.map((revision, i) => {
     const store = { revision, compactRevision: 0, routing: { ownsKeys: true }, rangeFast: RangeResponse.empty };
     const reader = { closedRevision: async () => NEWEST, rangeAt: async () => RangeResponse.empty() };
     return { id: i + 1, isHere: true, closed: { revision }, store, reader } as unknown as GroupHandle;
   });
   const first = groups[0] as GroupHandle;
-  let asked = [first];
-  const router = fakeRouter(groups, { forKey: () => first, forLease: () => first, forRange: () => asked });
+  const routerOf = (ways: Ways) => {
+    const forRange = (key: Uint8Array) => groups.filter(({ id }) => ways[String(key)]?.includes(id));
+    return fakeRouter(groups, { forKey: () => first, forLease: () => first, forRange });
+  };
+  const router = routerOf(atFirst);
   const services = {
     router,
     runtime: { clock: { monotonicMs: () => 0 } },
@@ -29,15 +33,12 @@ function setup(...revisions: readonly number[]) {
   };
   const answers = { range: (_: unknown, __: unknown, revision: number) => revision };
   const reads = new Reads(services as unknown as NodeServices, answers as unknown as Answers);
-  const request = { ...RangeRequest.empty(), key: Buffer.from('k'), serializable: true };
-  /** Resolves to the revision of a serializable read of these partitions. */
-  const read = async (...partitions: readonly number[]): Promise<unknown> => {
-    asked = groups.filter(({ id }) => partitions.includes(id));
+  /** Resolves to the revision of a serializable read. */
+  const read = async (key: string): Promise<unknown> => {
+    const request = { ...RangeRequest.empty(), key: Buffer.from(key), serializable: true };
     return reads.range(request, { metadata: new Map() } as unknown as CallContext);
   };
-  const reroute = (): void => {
-    Object.assign(router, { routes: { ...router.routes, view: new RoutingView(groups.length, RoutingTable.empty()) } });
-  };
+  const reroute = (ways: Ways): void => void Object.assign(router, { routes: routerOf(ways).routes });
   const close = (partition: number, revision: number): void => {
     Object.assign(groups[partition - 1]?.closed ?? {}, { revision });
   };
@@ -48,27 +49,26 @@ it.each([
   ['one partition', [1], 200],
   ['several', [1, 3], 195],
 ])('H8: a serializable read of %s asks the leaders where a change would take it back', async (_, before, shown) => {
-  const { read, reroute, close } = setup(200, 190, 195);
-  expect(await read(...before)).toBe(shown);
-  reroute();
-  expect(await read(...before, 2)).toBe(NEWEST);
+  const { read, reroute, close } = setup([200, 190, 195], { k: before });
+  expect(await read('k')).toBe(shown);
+  reroute({ k: [...before, 2] });
+  expect(await read('k')).toBe(NEWEST);
   close(2, shown);
-  expect(await read(...before, 2)).toBe(shown);
+  expect(await read('k')).toBe(shown);
 });
 
 it('H8: what leaders have told such a read counts at the next change', async () => {
-  const { read, reroute } = setup(200, 190, 250);
-  await read(1);
-  reroute();
-  await read(1, 2);
-  reroute();
-  expect(await read(1, 3)).toBe(NEWEST);
+  const { read, reroute } = setup([200, 190, 250], { k: [1] });
+  await read('k');
+  reroute({ k: [1, 2] });
+  await read('k');
+  reroute({ k: [1, 3] });
+  expect(await read('k')).toBe(NEWEST);
 });
 
-it('a serializable read asks nobody because of what others were shown since the last change, or of other partitions', async () => {
-  const { read, reroute } = setup(200, 190, 250);
-  await read(3);
-  reroute();
-  await read(1);
-  expect(await read(1, 2)).toBe(190);
+it('a serializable read needs no leader where it asks the same partitions as before, or was not answered before', async () => {
+  const { read, reroute } = setup([200, 190, 250], { one: [1], all: [1, 2, 3], other: [3] });
+  await read('one');
+  reroute({ one: [1], all: [1, 2, 3], other: [2, 3] });
+  expect([await read('all'), await read('other')]).toEqual([190, 190]);
 });

@@ -6,7 +6,7 @@ import { errors, invariant } from '../errors.js';
 import type { ReadAnswer } from '../multiraft/remote/replica-reader.js';
 import type { GroupHandle } from '../multiraft/types.js';
 import { checkRange, checkTxn } from '../mvcc/requests.js';
-import { closesHere } from '../placement/router.js';
+import { closesHere, groupsOf } from '../placement/router.js';
 import type { Routes } from '../placement/types.js';
 import type { CallContext } from '../runtime/rpc.js';
 import { revisionNamed } from '../txn/evaluation.js';
@@ -14,7 +14,7 @@ import { atNewest, LINEARIZABLE, type ReadSnapshot, ReadSnapshots, SERIALIZABLE 
 import type { Answers, Encoded } from './answers.js';
 import { evaluateReads, isSerializable, readAt } from './read-txn.js';
 import type { NodeServices } from './services.js';
-import { ShownRevisions } from './shown-revisions.js';
+import { type GroupsBy, ShownRevisions } from './shown-revisions.js';
 import { bounded } from './txn-reads.js';
 import { groupsOfTxn, WHOLE_NUMBER } from './writes.js';
 
@@ -54,7 +54,8 @@ export class Reads {
         return this.#here(group, request, revision, context);
       }
     }
-    const snapshot = () => this.#snapshot(routes, groups, ageMsMax, request.revision);
+    const groupsBy: GroupsBy = (by) => by.forRange(request.key, request.rangeEnd, request.revision);
+    const snapshot = () => this.#snapshot(routes, groups, ageMsMax, request.revision, groupsBy);
     return readAt(snapshot, (now) => now.range(request)).then(({ response, revision }) =>
       this.#answers.range(response, group, revision, context),
     );
@@ -104,7 +105,8 @@ export class Reads {
     const { routes } = router;
     const groups = groupsOfTxn(router, request, false);
     const ageMsMax = ageMsMaxOf(isSerializable(request), context);
-    const snapshot = () => this.#snapshot(routes, groups, ageMsMax, revisionNamed(request));
+    const groupsBy: GroupsBy = (by) => groupsOf(by, request, false);
+    const snapshot = () => this.#snapshot(routes, groups, ageMsMax, revisionNamed(request), groupsBy);
     const { response, revision } = await readAt(snapshot, (now) => evaluateReads(bounded(router, now), request));
     return this.#answers.encode(TxnResponse, response, groups[0] as GroupHandle, revision);
   }
@@ -115,10 +117,11 @@ export class Reads {
     groups: readonly GroupHandle[],
     ageMsMax: number,
     named: number,
+    groupsBy: GroupsBy,
   ): ReadSnapshot | Promise<ReadSnapshot> {
     const isTold = ageMsMax !== LINEARIZABLE && closesHere(routes, groups);
     let snapshot = this.#snapshots.of(groups, isTold ? ageMsMax : LINEARIZABLE, named);
-    if (!(snapshot instanceof Promise) && this.#shown.goesBack(routes, groups, snapshot.revision)) {
+    if (!(snapshot instanceof Promise) && this.#shown.goesBack(routes, groups, snapshot.revision, groupsBy)) {
       snapshot = this.#snapshots.of(groups, LINEARIZABLE, named);
     }
     if (snapshot instanceof Promise) {
@@ -131,7 +134,7 @@ export class Reads {
     // H6: this node's own state may be from before a change. Then the keys may have lain elsewhere.
     const holders = snapshot.revision >= routes.view.pastUntil ? [] : routes.holdersSince(snapshot.revision);
     if (holders.some((group) => !groups.includes(group))) {
-      return this.#snapshot(routes, [...new Set([...groups, ...holders])], ageMsMax, named);
+      return this.#snapshot(routes, [...new Set([...groups, ...holders])], ageMsMax, named, groupsBy);
     }
     this.#shown.note(routes, groups, snapshot.revision);
     return snapshot;
