@@ -1,6 +1,7 @@
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { RangeRequest, RangeResponse } from '../../proto/gen/rpc.js';
 import { fakeRouter } from '../../test/fakes/router.js';
+import { errors } from '../errors.js';
 import type { GroupHandle } from '../multiraft/types.js';
 import type { CallContext } from '../runtime/rpc.js';
 import type { Answers } from './answers.js';
@@ -42,7 +43,7 @@ function setup(revisions: readonly number[], atFirst: Ways) {
   const close = (partition: number, revision: number): void => {
     Object.assign(groups[partition - 1]?.closed ?? {}, { revision });
   };
-  return { read, reroute, close };
+  return { read, reroute, close, first };
 }
 
 it.each([
@@ -64,6 +65,15 @@ it('H8: what leaders have told such a read counts at the next change', async () 
   await read('k');
   reroute({ k: [1, 3] });
   expect(await read('k')).toBe(NEWEST);
+});
+
+it('H5: a read whose snapshot was compacted meanwhile is not repeated by routes that are no longer current', async () => {
+  const { read, reroute, first } = setup([200, 190, 250], { k: [1, 2] });
+  vi.spyOn(first.reader, 'rangeAt').mockImplementationOnce(async () => {
+    reroute({ k: [2, 3] });
+    throw errors.compacted();
+  });
+  await expect(read('k')).rejects.toThrow(errors.misrouted().message);
 });
 
 it('a serializable read needs no leader where it asks the same partitions as before, or was not answered before', async () => {

@@ -119,6 +119,8 @@ export class Reads {
     named: number,
     groupsBy: GroupsBy,
   ): ReadSnapshot | Promise<ReadSnapshot> {
+    // H5: a second attempt comes later, and this node may have applied a change since.
+    if (routes !== this.#services.router.routes) throw errors.misrouted();
     const isTold = ageMsMax !== LINEARIZABLE && closesHere(routes, groups);
     let snapshot = this.#snapshots.of(groups, isTold ? ageMsMax : LINEARIZABLE, named);
     if (!(snapshot instanceof Promise) && this.#shown.goesBack(routes, groups, snapshot.revision, groupsBy)) {
