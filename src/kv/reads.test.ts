@@ -1,5 +1,6 @@
 import { expect, it, vi } from 'vitest';
-import { RangeRequest, RangeResponse } from '../../proto/gen/rpc.js';
+import { RangeRequest, RangeResponse, TxnRequest } from '../../proto/gen/rpc.js';
+import { MAX_STALENESS_MS } from '../../proto/metadata.js';
 import { fakeRouter } from '../../test/fakes/router.js';
 import { errors } from '../errors.js';
 import type { GroupHandle } from '../multiraft/types.js';
@@ -23,27 +24,35 @@ function setup(revisions: readonly number[], atFirst: Ways) {
   });
   const first = groups[0] as GroupHandle;
   const routerOf = (ways: Ways) => {
-    const forRange = (key: Uint8Array) => groups.filter(({ id }) => ways[String(key)]?.includes(id));
+    const forRange = (key: Uint8Array) => groups.filter(({ id }) => ways[Buffer.from(key).toString()]?.includes(id));
     return fakeRouter(groups, { forKey: () => first, forLease: () => first, forRange });
   };
   const router = routerOf(atFirst);
   const services = {
     router,
+    config: { maxTxnOps: 128 },
     runtime: { clock: { monotonicMs: () => 0 } },
     revisions: { hasSequencer: true, known: NEWEST, current: async () => NEWEST },
   };
-  const answers = { range: (_: unknown, __: unknown, revision: number) => revision };
+  const answers = {
+    range: (_: unknown, __: unknown, revision: number) => revision,
+    encode: (...given: unknown[]) => given.at(-1),
+  };
   const reads = new Reads(services as unknown as NodeServices, answers as unknown as Answers);
+  const rangeOf = (key: string) => ({ ...RangeRequest.empty(), key: Buffer.from(key), serializable: true });
   /** Resolves to the revision of a serializable read. */
-  const read = async (key: string): Promise<unknown> => {
-    const request = { ...RangeRequest.empty(), key: Buffer.from(key), serializable: true };
-    return reads.range(request, { metadata: new Map() } as unknown as CallContext);
+  const read = async (key: string, metadata = new Map<string, string>()): Promise<unknown> =>
+    reads.range(rangeOf(key), { metadata } as unknown as CallContext);
+  /** The same in a transaction. */
+  const readInTxn = (key: string): Promise<unknown> => {
+    const request = TxnRequest.decode(TxnRequest.encode({ success: [{ requestRange: rangeOf(key) }] }));
+    return reads.txn(request, { metadata: new Map() } as unknown as CallContext);
   };
   const reroute = (ways: Ways): void => void Object.assign(router, { routes: routerOf(ways).routes });
   const close = (partition: number, revision: number): void => {
     Object.assign(groups[partition - 1]?.closed ?? {}, { revision });
   };
-  return { read, reroute, close, first };
+  return { read, readInTxn, reroute, close, first };
 }
 
 it.each([
@@ -56,6 +65,30 @@ it.each([
   expect(await read('k')).toBe(NEWEST);
   close(2, shown);
   expect(await read('k')).toBe(shown);
+});
+
+it('H8: a serializable transaction asks the leaders where a change would take it back', async () => {
+  const { readInTxn, reroute } = setup([200, 190], { k: [1] });
+  expect(await readInTxn('k')).toBe(200);
+  reroute({ k: [1, 2] });
+  expect(await readInTxn('k')).toBe(NEWEST);
+});
+
+it('H8: what a read was shown counts also where another one was shown less after it', async () => {
+  const { read, reroute } = setup([200, 190], { k: [1], all: [1, 2] });
+  expect([await read('k'), await read('all')]).toEqual([200, 190]);
+  reroute({ k: [1, 2] });
+  expect(await read('k')).toBe(NEWEST);
+});
+
+it('H8: what a read was shown counts after both steps of a change, with only other reads between them', async () => {
+  const { read, reroute } = setup([200, 190, 250], { k: [1] });
+  expect(await read('k')).toBe(200);
+  for (const _step of ['pending', 'decided']) {
+    reroute({ k: [1, 2], other: [3] });
+    await read('other');
+  }
+  expect(await read('k')).toBe(NEWEST);
 });
 
 it('H8: what leaders have told such a read counts at the next change', async () => {
@@ -74,6 +107,18 @@ it('H5: a read whose snapshot was compacted meanwhile is not repeated by routes 
     throw errors.compacted();
   });
   await expect(read('k')).rejects.toThrow(errors.misrouted().message);
+});
+
+it('H5: nor is a read of limited age that the node answers alone', async () => {
+  const { read, reroute, first } = setup([NEWEST, NEWEST, NEWEST], { k: [1, 2] });
+  const limited = new Map([[MAX_STALENESS_MS, '1000']]);
+  // The first one asks the leaders.
+  await read('k', limited);
+  vi.spyOn(first.reader, 'rangeAt').mockImplementationOnce(async () => {
+    reroute({ k: [2, 3] });
+    throw errors.compacted();
+  });
+  await expect(read('k', limited)).rejects.toThrow(errors.misrouted().message);
 });
 
 it('a serializable read needs no leader where it asks the same partitions as before, or was not answered before', async () => {

@@ -45,11 +45,11 @@ it('by a table of an earlier release all partitions are asked, and so all close 
 
 /** Of a cluster that began with one partition, which has given all its keys to the third. */
 function setup() {
-  const tableOf = (version: number, partition: number) =>
+  const tableOf = (version: number, ...partitions: readonly number[]) =>
     RoutingTable.decode(
       RoutingTable.encode({
         version,
-        slots: [{ first: 0, partition }],
+        slots: partitions.map((partition, first) => ({ first, partition })),
         leaseHomes: 1,
         holdersKnown: true,
         numbering: Numbering.settled,
@@ -66,8 +66,8 @@ function setup() {
     return { id, isHere: true, store: { routing }, reader, closed: { revision: 0 } } as unknown as GroupHandle;
   });
   const router = createRouter(groups);
-  const follow = (version: number, partition: number): void => {
-    routing.table = tableOf(version, partition);
+  const follow = (version: number, ...partitions: readonly number[]): void => {
+    routing.table = tableOf(version, ...partitions);
     changed();
   };
   return { router, follow, asked };
@@ -107,6 +107,20 @@ it('H8: a new owner counts once it has closed what others had when the node hear
   Object.assign(giver.closed, { revision: 70 });
   follow(3, 2);
   expect([49, 50].map(isToldAt)).toEqual([false, true]);
+});
+
+it('H8: of several earlier owners, the one that had closed most tells how far a new one must come', () => {
+  const { router, follow } = setup();
+  const [behind, heir, ahead] = router.groups as [GroupHandle, GroupHandle, GroupHandle];
+  follow(2, 1, 3);
+  Object.assign(behind.closed, { revision: 10 });
+  Object.assign(ahead.closed, { revision: 50 });
+  follow(3, 1, 3, 2);
+  const isToldAt = (revision: number): boolean => {
+    Object.assign(heir.closed, { revision });
+    return closesHere(router.routes, [heir, ahead]);
+  };
+  expect([10, 49, 50].map(isToldAt)).toEqual([false, false, true]);
 });
 
 it('H8: what is done with all of them counts only if an owner knows of no others by then', async () => {
