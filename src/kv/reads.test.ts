@@ -20,7 +20,8 @@ function setup(revisions: readonly number[], atFirst: Ways) {
   const groups = revisions.map((revision, i) => {
     const store = { revision, compactRevision: 0, routing: { ownsKeys: true }, rangeFast: RangeResponse.empty };
     const reader = { closedRevision: async () => NEWEST, rangeAt: async () => RangeResponse.empty() };
-    return { id: i + 1, isHere: true, closed: { revision }, store, reader } as unknown as GroupHandle;
+    const closed = { revision, asOfMs: Number.NEGATIVE_INFINITY };
+    return { id: i + 1, isHere: true, closed, store, reader } as unknown as GroupHandle;
   });
   const first = groups[0] as GroupHandle;
   const routerOf = (ways: Ways) => {
@@ -98,6 +99,26 @@ it('H8: what leaders have told such a read counts at the next change', async () 
   await read('k');
   reroute({ k: [1, 3] });
   expect(await read('k')).toBe(NEWEST);
+});
+
+it.each([
+  ['by the copy here', true],
+  ['by its leader', false],
+])('H8: a read of limited age that one partition has answered %s does not go back', async (_, isHere) => {
+  const { read, reroute, first } = setup([NEWEST, NEWEST], { k: [1], all: [1, 2] });
+  const limited = new Map([[MAX_STALENESS_MS, '1000']]);
+  // From here on the node knows that what it has of both is young enough.
+  await read('all', limited);
+  const later = NEWEST + 10;
+  const range = async () => ({ response: RangeResponse.empty(), revision: later });
+  const asked = vi.fn(async () => later);
+  Object.assign(first, { isHere, readIndex: asked, reader: { ...first.reader, range, closedRevision: asked } });
+  expect(await read('k', limited)).toBe(later);
+  Object.assign(first, { isHere: true });
+  reroute({ k: [1, 2] });
+  asked.mockClear();
+  await read('k', limited);
+  expect(asked).toHaveBeenCalled();
 });
 
 it('H5: a read whose snapshot was compacted meanwhile is not repeated by routes that are no longer current', async () => {

@@ -44,8 +44,8 @@ export class Reads {
     if (groups.length === 1 && (request.revision === 0 || revisions === undefined)) {
       if (!this.#snapshots.isWithin(groups, ageMsMax)) {
         return group.isHere
-          ? this.#confirmed(group, request, routes, context)
-          : this.#elsewhere(group, request, routes, context);
+          ? this.#confirmed(group, request, routes, ageMsMax, context)
+          : this.#elsewhere(group, request, routes, ageMsMax, context);
       }
       // H6: else the keys lay anywhere at that moment.
       const { revision } = group.closed;
@@ -62,14 +62,21 @@ export class Reads {
   };
 
   /** Linearizable, by this member's replica: its leader tells up to where that must have applied the log. */
-  #confirmed(group: GroupHandle, request: RangeRequest, routes: Routes, context: CallContext): Encoded {
+  #confirmed(
+    group: GroupHandle,
+    request: RangeRequest,
+    routes: Routes,
+    ageMsMax: number,
+    context: CallContext,
+  ): Encoded {
     return atNewest(this.#services.revisions, () => group.readIndex()).then(
       (revision) => {
         this.#checkRoutes(routes);
+        if (ageMsMax !== LINEARIZABLE) this.#shown.note(routes, [group], Math.max(revision, group.store.revision));
         return this.#here(group, request, revision, context);
       },
       (error) => {
-        if (errors.replicaGone.is(error)) return this.#elsewhere(group, request, routes, context);
+        if (errors.replicaGone.is(error)) return this.#elsewhere(group, request, routes, ageMsMax, context);
         throw error;
       },
     );
@@ -86,10 +93,11 @@ export class Reads {
   }
 
   /** By the partition's leader: this member has no replica. */
-  async #elsewhere(group: GroupHandle, request: RangeRequest, routes: Routes, context: CallContext) {
+  async #elsewhere(group: GroupHandle, request: RangeRequest, routes: Routes, ageMsMax: number, context: CallContext) {
     const read = () => group.reader.range(request);
     const { response, revision } = await atNewest(this.#services.revisions, read, shownBy);
     this.#checkRoutes(routes);
+    if (ageMsMax !== LINEARIZABLE) this.#shown.note(routes, [group], revision);
     return this.#answers.range(response, group, revision, context);
   }
 
