@@ -262,7 +262,7 @@ describe('a cluster that has lost its majority', () => {
       const lost = await Cluster.start({ kind: 'hexkeep', flags: [`--partitions=${partitions}`] });
       clusters.push(lost);
       using writer = new Client({ endpoints: lost.endpoints });
-      await writer.kv
+      const { header } = await writer.kv
         .txn()
         .do(...ACCOUNTS.map((name) => op.put(name, '1')))
         .commit();
@@ -273,7 +273,9 @@ describe('a cluster that has lost its majority', () => {
         return kvs.length === ACCOUNTS.length;
       });
       await Promise.all(dead.map((member) => member.kill()));
-      expect((await save('kvctl', `lost-${partitions}`, left)).stderr).toMatch(/^Warning: the member has no majority/);
+      expect((await save('kvctl', `lost-${partitions}`, left)).stderr).toBe(
+        `Warning: the member has no majority: the snapshot is of revision ${header?.revision}, and lacks later writes, also acknowledged ones\n`,
+      );
       const [found] = (await restored(`lost-${partitions}`, 1)).members as [Member];
       using reader = new Client({ endpoints: [found.endpoint] });
       expect(identity(found.options.dataDir).partitions).toBe(partitions);

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { closeSync, fsyncSync, openSync, renameSync, statSync, unlinkSync, writeSync } from 'node:fs';
 import { dirname } from 'node:path';
+import type { SnapshotHead } from '../../../proto/gen/snapshot.js';
 import { sealFile } from '../../../src/runtime/encryption/sealed-file.js';
 import { realRandom } from '../../../src/runtime/real/runtime.js';
 import type { Run } from '../commands.js';
@@ -87,9 +88,10 @@ export const save: Run = async (context, args) => {
     throw new ExitError(Exit.interrupted, await context.reason(error));
   }
   write(`Snapshot saved at ${fromUtf8(path)}\n`);
-  if (await isUnconfirmed(name, flag)) {
+  const head = await headOf(name, flag);
+  if (head?.unconfirmed === true) {
     writeError(
-      'Warning: the member has no majority: what others acknowledged since it lost them is not in the snapshot\n',
+      `Warning: the member has no majority: the snapshot is of revision ${head.revision}, and lacks later writes, also acknowledged ones\n`,
     );
   }
 };
@@ -102,11 +104,11 @@ function syncFolder(path: string): void {
 }
 
 /** What the file says of itself; etcd's says nothing. */
-async function isUnconfirmed(name: string, flag: KeyFlag): Promise<boolean> {
+async function headOf(name: string, flag: KeyFlag): Promise<SnapshotHead | undefined> {
   const file = await openSnapshot(name, flag);
   const first = await file
     .blocks()
     .next()
     .catch(() => undefined);
-  return first?.done === false && first.value.head?.unconfirmed === true;
+  return first?.done === false ? first.value.head : undefined;
 }
