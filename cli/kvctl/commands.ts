@@ -358,7 +358,7 @@ export const COMMANDS: readonly CommandSpec[] = [
     description: [
       'When --write-out is set to simple, this command prints out comma-separated status lists for each endpoint.',
       'The items in the lists are hash, revision, total keys, total size.',
-      'As in etcd, total keys counts each version of a key since the last compaction.',
+      'Total keys counts every version and every deletion that the file holds, not only the current keys.',
     ].join('\n'),
     flags: [SNAPSHOT_KEY],
     load: async () => (await import('./commands/snapshot-status.js')).status,

@@ -17,11 +17,17 @@ type Ways = Readonly<Record<string, readonly number[]>>;
 
 /** Partitions that are closed so far on this node. */
 function setup(revisions: readonly number[], atFirst: Ways) {
+  const told = { revision: NEWEST };
+  const newest = async () => told.revision;
   const groups = revisions.map((revision, i) => {
     const store = { revision, compactRevision: 0, routing: { ownsKeys: true }, rangeFast: RangeResponse.empty };
-    const reader = { closedRevision: async () => NEWEST, rangeAt: async () => RangeResponse.empty() };
+    const reader = {
+      closedRevision: newest,
+      range: async () => ({ response: RangeResponse.empty(), ...told }),
+      rangeAt: async () => RangeResponse.empty(),
+    };
     const closed = { revision, asOfMs: Number.NEGATIVE_INFINITY };
-    return { id: i + 1, isHere: true, closed, store, reader } as unknown as GroupHandle;
+    return { id: i + 1, isHere: true, closed, store, reader, readIndex: newest } as unknown as GroupHandle;
   });
   const first = groups[0] as GroupHandle;
   const routerOf = (ways: Ways) => {
@@ -33,7 +39,7 @@ function setup(revisions: readonly number[], atFirst: Ways) {
     router,
     config: { maxTxnOps: 128 },
     runtime: { clock: { monotonicMs: () => 0 } },
-    revisions: { hasSequencer: true, known: NEWEST, current: async () => NEWEST },
+    revisions: { hasSequencer: true, known: NEWEST, current: newest },
   };
   const answers = {
     range: (_: unknown, __: unknown, revision: number) => revision,
@@ -53,7 +59,7 @@ function setup(revisions: readonly number[], atFirst: Ways) {
   const close = (partition: number, revision: number): void => {
     Object.assign(groups[partition - 1]?.closed ?? {}, { revision });
   };
-  return { read, readInTxn, reroute, close, first };
+  return { read, readInTxn, reroute, close, first, told };
 }
 
 it.each([
@@ -105,20 +111,16 @@ it.each([
   ['by the copy here', true],
   ['by its leader', false],
 ])('H8: a read of limited age that one partition has answered %s does not go back', async (_, isHere) => {
-  const { read, reroute, first } = setup([NEWEST, NEWEST], { k: [1], all: [1, 2] });
+  const { read, reroute, first, told } = setup([NEWEST, NEWEST], { k: [1], all: [1, 2] });
   const limited = new Map([[MAX_STALENESS_MS, '1000']]);
   // From here on the node knows that what it has of both is young enough.
   await read('all', limited);
-  const later = NEWEST + 10;
-  const range = async () => ({ response: RangeResponse.empty(), revision: later });
-  const asked = vi.fn(async () => later);
-  Object.assign(first, { isHere, readIndex: asked, reader: { ...first.reader, range, closedRevision: asked } });
-  expect(await read('k', limited)).toBe(later);
+  told.revision = NEWEST + 10;
+  Object.assign(first, { isHere });
+  expect(await read('k', limited)).toBe(NEWEST + 10);
   Object.assign(first, { isHere: true });
   reroute({ k: [1, 2] });
-  asked.mockClear();
-  await read('k', limited);
-  expect(asked).toHaveBeenCalled();
+  expect(await read('k', limited)).toBe(NEWEST + 10);
 });
 
 it('H5: a read whose snapshot was compacted meanwhile is not repeated by routes that are no longer current', async () => {

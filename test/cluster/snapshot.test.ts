@@ -274,7 +274,7 @@ describe('a cluster that has lost its majority', () => {
       });
       await Promise.all(dead.map((member) => member.kill()));
       expect((await save('kvctl', `lost-${partitions}`, left)).stderr).toBe(
-        `Warning: the member has no majority: the snapshot is of revision ${header?.revision}, and lacks later writes, also acknowledged ones\n`,
+        `Warning: the member has no majority: the snapshot is of revision ${header?.revision}, and lacks any later writes, also acknowledged ones\n`,
       );
       const [found] = (await restored(`lost-${partitions}`, 1)).members as [Member];
       using reader = new Client({ endpoints: [found.endpoint] });

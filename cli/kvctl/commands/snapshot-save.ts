@@ -91,7 +91,7 @@ export const save: Run = async (context, args) => {
   const head = await headOf(name, flag);
   if (head?.unconfirmed === true) {
     writeError(
-      `Warning: the member has no majority: the snapshot is of revision ${head.revision}, and lacks later writes, also acknowledged ones\n`,
+      `Warning: the member has no majority: the snapshot is of revision ${head.revision}, and lacks any later writes, also acknowledged ones\n`,
     );
   }
 };
