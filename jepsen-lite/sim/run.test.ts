@@ -90,6 +90,85 @@ describe('a simulated run', () => {
     expect(await problems(plan)).toEqual([]);
   }, 60_000);
 
+  it('hands no revision out twice when the first partition loses its leader and that copy while the sequencer takes over', async () => {
+    const plan: Plan = {
+      seed: 356_040,
+      nodes: 3,
+      partitions: 4,
+      grows: true,
+      workloads: ['append', 'election', 'backup', 'past'],
+      safetyMs: 5_336,
+      faults: [
+        { kind: 'moveSlots', atMs: 550, forMs: 1_773, seed: 1_322_735_113 },
+        { kind: 'replaceMember', atMs: 580, forMs: 0, seed: 2_059_456_282 },
+        { kind: 'halves', atMs: 661, forMs: 2_678, seed: 382_791_013 },
+        { kind: 'moveSlots', atMs: 1_018, forMs: 670, seed: 1_186_329_837 },
+        { kind: 'replaceMember', atMs: 2_374, forMs: 0, seed: 1_321_368_524 },
+        { kind: 'replaceMember', atMs: 3_574, forMs: 0, seed: 923_157_096 },
+        { kind: 'replaceMember', atMs: 3_621, forMs: 0, seed: 1_473_911_335 },
+        { kind: 'crashSome', atMs: 4_995, forMs: 1_863, seed: 1_588_380_165 },
+        { kind: 'moveSlots', atMs: 5_161, forMs: 2_737, seed: 846_744_966 },
+        { kind: 'settle', atMs: 2_939, forMs: 0, seed: 1_404_473_471 },
+      ],
+      snapshotCount: 10_000,
+      catchUpEntries: 5_000,
+      pipelining: true,
+      routing: true,
+      limits: {
+        partitionsGrownMax: 4,
+        logCacheBytesMax: 3_928,
+        rangeBatchKeys: 7,
+        watchCatchUpEvents: 20,
+        watchMergeBufferBytesMax: 1_613,
+        leaseMessagesInFlightMax: 2,
+        observedEventsMax: 5,
+        movePageKeys: 4,
+        movePageBytes: 440,
+        movePageLooked: 10,
+        movePageAnswersBytes: 139,
+        moveRetryMs: 16,
+      },
+    };
+    expect(await problems(plan)).toEqual([]);
+  }, 60_000);
+
+  it('gives no empty snapshot at a member that has only just heard that the sequencer has taken over', async () => {
+    const plan: Plan = {
+      seed: 354_281,
+      nodes: 3,
+      partitions: 4,
+      grows: true,
+      workloads: ['lock-service', 'lease', 'snapshot', 'backup', 'lock-kinds', 'past'],
+      safetyMs: 8_387,
+      faults: [
+        { kind: 'delay', atMs: 602, forMs: 533, seed: 357_194_395 },
+        { kind: 'isolate', atMs: 780, forMs: 4_286, seed: 433_399_084 },
+        { kind: 'slowDisk', atMs: 872, forMs: 1_460, seed: 1_663_577_313 },
+        { kind: 'slowDisk', atMs: 1_418, forMs: 3_548, seed: 298_758_057 },
+        { kind: 'delay', atMs: 2_375, forMs: 603, seed: 366_833_344 },
+        { kind: 'delay', atMs: 2_872, forMs: 778, seed: 805_891_385 },
+        { kind: 'slowDisk', atMs: 2_926, forMs: 3_886, seed: 1_781_577_976 },
+        { kind: 'isolate', atMs: 5_115, forMs: 3_479, seed: 693_739_038 },
+        { kind: 'slowDisk', atMs: 7_854, forMs: 2_444, seed: 2_092_232_055 },
+        { kind: 'isolateLeader', atMs: 8_294, forMs: 3_216, seed: 2_122_393_358 },
+        { kind: 'isolateLeader', atMs: 8_356, forMs: 4_936, seed: 420_211_283 },
+        { kind: 'settle', atMs: 2_235, forMs: 0, seed: 1_075_321_828 },
+      ],
+      snapshotCount: 182,
+      catchUpEntries: 15,
+      pipelining: true,
+      routing: false,
+      limits: {
+        partitionsGrownMax: 4,
+        watchCatchUpEvents: 13,
+        watchMergeBufferBytesMax: 4_246,
+        watchStreamBufferBytesMax: 3_285,
+        revisionStride: 197,
+      },
+    };
+    expect(await problems(plan)).toEqual([]);
+  }, 60_000);
+
   it('writes the same trace for the same seed', { timeout: 60_000 }, async () => {
     const traceOf = async (seed: number, partitions: number): Promise<string> => {
       const hash = createHash('sha256');

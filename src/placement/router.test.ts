@@ -10,7 +10,7 @@ import { RoutingView } from './routing-view.js';
 import type { Routes } from './types.js';
 
 const P = 3;
-const first = { version: 3, slots: [{ first: 0, partition: 1 }], holdersKnown: true };
+const first = { version: 3, slots: [{ first: 0, partition: 1 }], holdersKnown: true, hasMoved: true };
 const past = [{ until: 20, partitions: [2] }];
 const viewOf = (table: RoutingTableInit) => new RoutingView(P, RoutingTable.decode(RoutingTable.encode(table)));
 
@@ -35,6 +35,11 @@ it('H8: where a partition does not know here that it gets its first keys, its cl
   const pending = { ...first, version: 4, pending: true, moving: true, nextSlots: [{ first: 0, partition: 3 }] };
   expect(closed(pending, first, 50, 1, 1)).toBe(false);
   expect(closed(pending, pending, 50, 1, 49)).toEqual([50, 49, 49]);
+});
+
+it('H8: before keys have ever moved, partitions that own none have closed what the owner has', () => {
+  const settled = { ...first, holdersKnown: false, hasMoved: false };
+  expect(closed(settled, settled, 50, 1, 1)).toEqual([50, 50, 50]);
 });
 
 it('by a table of an earlier release all partitions are asked, and so all close revisions', () => {

@@ -1,10 +1,11 @@
 // A change of the routing rules, step by step, with what can come between.
 
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import {
   RoutingEdit,
   RoutingEdited,
   type RoutingEditInit,
+  RoutingFollow,
   RoutingTable,
   type SlotMoveInit,
 } from '../../proto/gen/routing.js';
@@ -17,7 +18,7 @@ import { errors } from '../errors.js';
 import { limits } from '../limits.js';
 import { PeerMethod } from '../multiraft/types.js';
 import { firstTable, Numbering } from '../mvcc/routing-record.js';
-import { CommandKind } from '../mvcc/types.js';
+import { type ApplyResult, CommandKind } from '../mvcc/types.js';
 import { RoutingView } from './routing-view.js';
 import { followRules, RuleChanges } from './rule-changes.js';
 import { formatRule, parseRule } from './rules.js';
@@ -124,6 +125,14 @@ const everywhere = (table: string): string[] => Array.from({ length: P + 1 }, ()
 const MISROUTED = errors.misrouted().message;
 
 describe('a change of the rules', () => {
+  it('H2, I11: is not answered by a copy that was given up while another leader logged it', async () => {
+    await start();
+    const group = world.partition(OLD);
+    vi.spyOn(group, 'propose').mockResolvedValue({ error: undefined } as ApplyResult);
+    const body = RoutingFollow.encode({ table: { version: 1, pending: true, next: [RULE] } });
+    await expect(group.callLeader(PeerMethod.routingFollow, body)).rejects.toThrow(errors.leaderChanged().message);
+  });
+
   it('comes to all groups, and from then on keys belong elsewhere', async () => {
     const { scheduler } = await start();
     expect(await world.put(OLD, 'cells/other')).toBeUndefined();

@@ -397,12 +397,22 @@ export function followRules(group: GroupHandle, partitions: number): void {
     invariant(table !== undefined, 'a partition is to follow no table of routing rules');
     if (!countsOnly) await follow(group, table);
     if (!table.pending) return EMPTY;
+    if (!countsOnly) checkFollows(group, table);
     const found = table.moving ? undefined : await keysInTheWay(group, partitions, table, page);
+    if (!countsOnly) checkFollows(group, table);
     return RoutingFollowed.encode({ ...found, ...standingOf(group) });
   });
 }
 
-/** Resolves when the table, or a newer one, is applied here. */
+/**
+ * H2, I11: only a copy that has applied the table may say what the partition holds. This one may have been given up since it led,
+ * and the next leader is asked then.
+ */
+function checkFollows({ store }: GroupHandle, table: RoutingTable): void {
+  if (rankOf(store.routing.table) < rankOf(table)) throw errors.leaderChanged();
+}
+
+/** Resolves when the table, or a newer one, is applied: here, unless this copy has gone meanwhile. */
 async function follow(group: GroupHandle, table: RoutingTable): Promise<void> {
   if (rankOf(group.store.routing.table) >= rankOf(table)) return;
   const payload = RoutingTable.encode(table);
