@@ -149,7 +149,7 @@ export class Place implements QueueStore {
 
   async look(): Promise<View> {
     const { admission, lease } = this.#wish;
-    const all = await candidatesNow(this.#queue.services, this.#prefix, admission.beside === 0);
+    const all = await candidatesNow(this.#queue.services, this.#prefix, admission.beside === 0, this.createRevision);
     // It would wait for itself.
     const otherKey = candidateKey(this.#prefix, admission === shared ? exclusive : shared, lease);
     if (this.#queue.kind === 'lock' && all.some(({ key }) => isSame(key, otherKey))) throw errors.heldOtherwise();

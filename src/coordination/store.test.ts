@@ -45,12 +45,12 @@ describe('the partitions of all candidates of a name', () => {
   });
 });
 
-it('candidates are looked for at the leader while the replica here may lack those that have just come to the partition', async () => {
+it('candidates are looked for at the leader while the replica here may lack some', async () => {
   const [here, there] = ['here', 'there'].map((name) => ({ ...KeyValue.empty(), key: Buffer.from(name) }));
   const stores = newGroups().map(({ id, store }) => ({
     id,
     isHere: true,
-    store: Object.assign(store, { range: async () => ({ kvs: [here] }), only: () => here }),
+    store: Object.assign(store, { revision: 5, range: async () => ({ kvs: [here] }), only: () => here }),
     reader: { range: async () => ({ response: { kvs: [there] } }) },
   }));
   const router = createRouter(stores as unknown as GroupHandle[]);
@@ -65,4 +65,7 @@ it('candidates are looked for at the leader while the replica here may lack thos
   expect(await seen()).toEqual([undefined, there]);
   apply(2);
   expect(await seen()).toEqual([here, here]);
+  // The entry was answered by the leader, and the replica has come here before it applied that.
+  const after = (entered: number) => candidatesNow(services, prefix, false, entered);
+  expect([await after(5), await after(6)]).toEqual([[here], [there]]);
 });

@@ -44,11 +44,15 @@ function readUnder<T>(
 export const newestUnder = (services: CoordinationServices, prefix: Uint8Array): Promise<ReadSnapshot> =>
   readUnder(services, prefix, (groups) => newestSnapshot(groups, services.revisions));
 
-/** All candidates, as applied on this node, or at the leaders. Rejects with RpcError. */
+/**
+ * All candidates, as applied on this node, or at the leaders. `entered`: the revision of the asking one's entry, which a replica that
+ * has come here since may not have applied. Rejects with RpcError.
+ */
 export function candidatesNow(
   services: CoordinationServices,
   prefix: Uint8Array,
   keysOnly: boolean,
+  entered = 0,
 ): Promise<readonly KeyValue[]> {
   const request = { ...RangeRequest.empty(), ...candidatesUnder(prefix), keysOnly };
   return readUnder(services, prefix, async (groups, routes) => {
@@ -57,7 +61,7 @@ export function candidatesNow(
     const { kvs }: RangeResponse =
       group === undefined || others.length > 0
         ? await (await newestSnapshot(groups, services.revisions)).range(request)
-        : showsAll(group, routes)
+        : showsAll(group, routes) && group.store.revision >= entered
           ? await group.store.range(request)
           : (await group.reader.range(request)).response;
     return kvs;

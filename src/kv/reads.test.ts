@@ -123,6 +123,17 @@ it.each([
   expect(await read('k', limited)).toBe(NEWEST + 10);
 });
 
+it('a read does not show a copy that was given up while it waited', async () => {
+  const { read, first } = setup([200], { k: [1] });
+  const emptied = vi.spyOn(first.store, 'rangeFast');
+  vi.spyOn(first, 'readIndex').mockImplementation(async () => {
+    Object.assign(first, { isHere: false });
+    return NEWEST;
+  });
+  expect(await read('k', new Map([[MAX_STALENESS_MS, '0']]))).toBe(NEWEST);
+  expect(emptied).not.toHaveBeenCalled();
+});
+
 it('H5: a read whose snapshot was compacted meanwhile is not repeated by routes that are no longer current', async () => {
   const { read, reroute, first } = setup([200, 190, 250], { k: [1, 2] });
   vi.spyOn(first.reader, 'rangeAt').mockImplementationOnce(async () => {

@@ -71,6 +71,8 @@ export class Reads {
   ): Encoded {
     return atNewest(this.#services.revisions, () => group.readIndex()).then(
       (revision) => {
+        // It may have been given up while the sequencer was waited for.
+        if (!group.isHere) return this.#elsewhere(group, request, routes, ageMsMax, context);
         this.#checkRoutes(routes);
         if (ageMsMax !== LINEARIZABLE) this.#shown.note(routes, [group], Math.max(revision, group.store.revision));
         return this.#here(group, request, revision, context);

@@ -276,6 +276,13 @@ class Coordinator {
       routes,
       first,
     );
+    // A copy here that was given up meanwhile has been read as an empty one.
+    if (
+      here.some(({ group, isAtHand }, i) => isAtHand && group.store.appliedIndex < (prepared[i] as TxnPrepared).index)
+    ) {
+      this.#abort(batch);
+      return this.#putBack(txns);
+    }
     const answers = answersTo(outcomes);
     // G1: what changed nothing may be repeated as well. A decision without changes comes behind all that was read, too.
     if (changes.size > 0 || answers.length > 0) {

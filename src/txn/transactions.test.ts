@@ -1,6 +1,6 @@
 // The races of two-phase commit, one by one: each loses or tears a transaction where the rule beside it is missing.
 
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import {
   CompareResult,
   CompareTarget,
@@ -46,6 +46,20 @@ describe('a transaction over partitions', () => {
     expect(txn.value?.revision).toBe(10);
     expect(cluster.kinds('system')).toEqual([]);
     expect(cluster.kinds('b')).toEqual([txnPrepare, txnAbort]);
+  });
+
+  it('is evaluated anew when a copy that it was read from is given up meanwhile', async () => {
+    const { scheduler, groups } = await start();
+    const { store } = groups[1]!;
+    // What is read of it now is of an empty store; the next attempt finds it whole.
+    vi.spyOn(store, 'current').mockImplementationOnce(() => {
+      vi.spyOn(store, 'appliedIndex', 'get').mockReturnValueOnce(0);
+      return null;
+    });
+    const txn = cluster.put(['a', 'b'], 'x');
+    await scheduler.advance(1_000);
+    expect(cluster.kinds('b')).toEqual([txnPrepare, txnAbort, txnPrepare, txnCommit]);
+    expect(cluster.value('b')).toBe(`x@${txn.value?.revision}`);
   });
 
   it('E4: writes of a prepared partition wait, and come after it', async () => {
