@@ -5,6 +5,7 @@ import { Client, type ConnectionOptions } from '../../src/client/index.js';
 import type { NodeConfig } from '../../src/config.js';
 import { ConfigError, RemovedError } from '../../src/errors.js';
 import { limits } from '../../src/limits.js';
+import type { Group } from '../../src/multiraft/replica/group.js';
 import type { GroupHandle } from '../../src/multiraft/types.js';
 import { type Node, startNode } from '../../src/node.js';
 import { isSettled } from '../../src/placement/planner.js';
@@ -275,6 +276,11 @@ export class SimCluster {
     return found.flatMap(({ name, key }) => (key === undefined ? [] : [`${key} at ${name}`]));
   }
 
+  /** A spare partition that nobody has asked anything has no leader, and the voters with which it began. */
+  #isUntouched(id: number): boolean {
+    return [...this.#routers().values()].every(({ groups }) => (groups[id - 1] as Group).firstElection.isUntouched);
+  }
+
   /** Every group is what the tables say, and has copies nowhere else. */
   get isPlaced(): boolean {
     const routers = this.#routers();
@@ -290,7 +296,7 @@ export class SimCluster {
       return (
         isSettled(confState, voting) &&
         partitions.every(({ id, store, isHere }) => {
-          const conf = this.confOf(id, routers.values());
+          const conf = this.#isUntouched(id) ? store.confState : this.confOf(id, routers.values());
           if (conf === undefined || !isSettled(conf, placement.voters.get(id) ?? [])) return false;
           const holds = conf.voters.includes(memberId) || conf.learners.includes(memberId);
           return (

@@ -169,6 +169,56 @@ describe('a simulated run', () => {
     expect(await problems(plan)).toEqual([]);
   }, 60_000);
 
+  it('finds no fault with a spare partition that sleeps on through a long move', async () => {
+    const plan: Plan = {
+      seed: 356_788,
+      nodes: 3,
+      partitions: 4,
+      grows: true,
+      workloads: ['watch', 'election', 'lock-shared', 'repeat', 'past'],
+      safetyMs: 8_307,
+      faults: [
+        { kind: 'moveSlots', atMs: 304, forMs: 1_206, seed: 302_823_667 },
+        { kind: 'freeze', atMs: 333, forMs: 873, seed: 1_948_694_305 },
+        { kind: 'freeze', atMs: 402, forMs: 3_636, seed: 1_512_687_509 },
+        { kind: 'crashLeader', atMs: 1_167, forMs: 1_538, seed: 794_908_290 },
+        { kind: 'moveSlots', atMs: 1_967, forMs: 1_038, seed: 1_904_858_237 },
+        { kind: 'halves', atMs: 2_210, forMs: 4_386, seed: 1_210_245_626 },
+        { kind: 'freeze', atMs: 2_349, forMs: 4_424, seed: 1_424_967_876 },
+        { kind: 'moveReplica', atMs: 2_378, forMs: 0, seed: 2_128_939_173 },
+        { kind: 'moveSlots', atMs: 2_698, forMs: 2_364, seed: 1_617_890_004 },
+        { kind: 'moveReplica', atMs: 3_324, forMs: 0, seed: 377_658_800 },
+        { kind: 'crashLeader', atMs: 3_636, forMs: 3_625, seed: 1_646_642_586 },
+        { kind: 'freeze', atMs: 3_739, forMs: 860, seed: 888_676_201 },
+        { kind: 'freeze', atMs: 4_722, forMs: 4_154, seed: 1_532_620_453 },
+        { kind: 'slowDisk', atMs: 4_931, forMs: 3_355, seed: 738_692_026 },
+        { kind: 'freeze', atMs: 5_580, forMs: 2_978, seed: 1_211_674_158 },
+        { kind: 'crashLeader', atMs: 6_046, forMs: 4_037, seed: 713_287_214 },
+        { kind: 'slowDisk', atMs: 6_451, forMs: 2_157, seed: 1_178_283_858 },
+        { kind: 'crashLeader', atMs: 7_475, forMs: 667, seed: 676_462_130 },
+        { kind: 'moveReplica', atMs: 7_509, forMs: 0, seed: 1_171_319_101 },
+        { kind: 'delay', atMs: 7_572, forMs: 770, seed: 555_339_778 },
+        { kind: 'delay', atMs: 7_882, forMs: 1_252, seed: 1_409_928_649 },
+        { kind: 'settle', atMs: 735, forMs: 0, seed: 1_979_474_731 },
+      ],
+      snapshotCount: 137,
+      catchUpEntries: 31,
+      pipelining: true,
+      routing: false,
+      limits: {
+        partitionsGrownMax: 4,
+        replicaMovesMax: 9,
+        replicaMoveTimeoutMs: 7_123,
+        movePageKeys: 2,
+        movePageBytes: 439,
+        movePageLooked: 1,
+        movePageAnswersBytes: 322,
+        moveRetryMs: 59,
+      },
+    };
+    expect(await problems(plan)).toEqual([]);
+  }, 60_000);
+
   it('writes the same trace for the same seed', { timeout: 60_000 }, async () => {
     const traceOf = async (seed: number, partitions: number): Promise<string> => {
       const hash = createHash('sha256');

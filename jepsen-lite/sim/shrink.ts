@@ -51,13 +51,7 @@ export async function shrink(
   for (const name of plan.workloads) {
     if (best.workloads.length > 1) await fails({ ...best, workloads: best.workloads.filter((w) => w !== name) });
   }
-  // Without it a cluster that grows never has all replicas in their places: a failure, but another one.
-  const kept = best.faults.filter(({ kind }) => kind === 'settle');
-  const all = best.faults;
-  await reduce(
-    all.filter((fault) => !kept.includes(fault)),
-    (some) => fails({ ...best, faults: all.filter((fault) => kept.includes(fault) || some.includes(fault)) }),
-  );
+  await reduce(best.faults, (faults) => fails({ ...best, faults }));
   return { plan: best, anomalies, runs };
 }
 
