@@ -69,6 +69,8 @@ export interface EncryptionConfig {
 export interface NodeConfig {
   readonly name: string;
   readonly dataDir: string;
+  /** Where the write-ahead log is (etcd's flag). Default: inside `dataDir`. */
+  readonly walDir?: string | undefined;
   readonly clusterToken: string;
   readonly initialCluster: readonly InitialMember[];
   readonly initialClusterState: 'new' | 'existing';

@@ -2,37 +2,36 @@
 
 import { FIRST_PARTITION, SYSTEM_GROUP } from '../proto/slots.js';
 import { Auth } from './auth/auth.js';
+import { watchMembership } from './cluster-membership.js';
 import { addressOf, minTtlSeconds, type NodeConfig } from './config.js';
+import { type DataDirectory, openDataDirectory } from './data-directory.js';
 import { ConfigError, REMOVED, RemovedError } from './errors.js';
-import { dataIn, foundersOf, type Identity, identify, recordChange, writeFormat } from './identity.js';
+import { foundersOf, type Identity } from './identity.js';
 import { retainAnswers } from './kv/answer-retention.js';
 import { startCompaction } from './kv/compaction.js';
 import type { NodeServices } from './kv/services.js';
-import { spoolIn } from './kv/snapshot/parts.js';
 import { createKeyMover } from './lease/key-mover.js';
 import { createLessor } from './lease/lessor.js';
 import { limits } from './limits.js';
 import { MultiRaft } from './multiraft/host.js';
+import { LogVersion } from './multiraft/log-version.js';
 import type { Group } from './multiraft/replica/group.js';
 import { openGroup } from './multiraft/replica/open.js';
-import { LogVersion } from './multiraft/transport/transport.js';
 import { unawareMember } from './multiraft/understood.js';
 import { firstTable } from './mvcc/routing-record.js';
 import { createMetrics } from './observability/metrics.js';
 import { Growth } from './placement/growth.js';
 import { publishSelf } from './placement/join.js';
 import { Membership } from './placement/membership.js';
-import { MembershipWatcher } from './placement/membership-watcher.js';
+import type { MembershipWatcher } from './placement/membership-watcher.js';
 import { Placement } from './placement/placement.js';
 import { createRouter, Rerouting } from './placement/router.js';
 import { RoutingView } from './placement/routing-view.js';
 import { followRules, RuleChanges } from './placement/rule-changes.js';
 import { agreeOnRules, parseRules } from './placement/rules.js';
-import { type KeysInUse, openDisk } from './runtime/encryption/open.js';
 import type { Runtime } from './runtime/ports.js';
 import { Revisions, Sequencer } from './sequencer/sequencer.js';
 import { type Doors, type Server, startServer } from './server/server.js';
-import { openStores, type Stores } from './storage/stores.js';
 import { Transactions } from './txn/coordinator.js';
 import { minorOf, reportedBy } from './version.js';
 import { createWatchHub } from './watch/hub.js';
@@ -65,15 +64,8 @@ export interface Node {
  * Starts a node. Rejects with ConfigError or CorruptionError, having changed nothing, when it can
  * not start: wrong configuration, a data directory in use or damaged, a port in use.
  */
-export async function startNode(config: NodeConfig, given: Runtime, deps: NodeDeps): Promise<Node> {
-  const folder = `${config.dataDir}/member`;
-  const { disk, keys } = await openDisk(given, { encryption: config.encryption, ...dataIn(config.dataDir) });
-  const runtime = { ...given, disk };
-  const identity = await identify(config, runtime);
-  // Of snapshots that were under way when the node last ended.
-  await runtime.disk.remove(spoolIn(config.dataDir));
-  const stores = await openStores(folder, runtime, () => writeFormat(config.dataDir, runtime));
-  const node = new RunningNode(config, runtime, { ...deps, keys }, identity, stores);
+export async function startNode(config: NodeConfig, runtime: Runtime, deps: NodeDeps): Promise<Node> {
+  const node = new RunningNode(config, await openDataDirectory(config, runtime), deps);
   // Whoever waits for a write that has failed waits for ever.
   const failed = node.stopped.then((reason) => Promise.reject(reason));
   try {
@@ -98,9 +90,9 @@ class RunningNode implements Node {
   readonly stopped: Promise<Error | undefined>;
   readonly #config: NodeConfig;
   readonly #runtime: Runtime;
-  readonly #deps: NodeDeps & { readonly keys: KeysInUse | undefined };
+  readonly #deps: NodeDeps;
+  readonly #data: DataDirectory;
   readonly #identity: Identity;
-  readonly #stores: Stores;
   readonly #host: MultiRaft;
   /** What has timers or streams, in the order in which it was made. */
   readonly #parts: { close(): void }[] = [];
@@ -113,18 +105,13 @@ class RunningNode implements Node {
   #servesNot!: (reason: Error) => void;
   #hasStopped!: (reason: Error | undefined) => void;
 
-  constructor(
-    config: NodeConfig,
-    runtime: Runtime,
-    deps: NodeDeps & { readonly keys: KeysInUse | undefined },
-    identity: Identity,
-    stores: Stores,
-  ) {
+  constructor(config: NodeConfig, data: DataDirectory, deps: NodeDeps) {
+    const { runtime, identity, stores } = data;
     this.#config = config;
     this.#runtime = runtime;
     this.#deps = deps;
     this.#identity = identity;
-    this.#stores = stores;
+    this.#data = data;
     this.ready = new Promise((resolve, reject) => {
       this.#serves = resolve;
       this.#servesNot = reject;
@@ -182,7 +169,7 @@ class RunningNode implements Node {
       voters: founders.map((m) => m.ID),
       members: revisions === undefined ? founders : undefined,
       config: this.#config,
-      ...this.#stores,
+      ...this.#data.stores,
       host: this.#host,
       routing: firstTable([], grows),
       sequenced: partitions > 1,
@@ -292,7 +279,7 @@ class RunningNode implements Node {
       understands: (id) => understands(id, LogVersion.limits),
       membership,
       placement: placement.operations,
-      diskBytes: () => runtime.disk.usedBytes(config.dataDir),
+      diskBytes: () => this.#data.usedBytes(),
     };
   }
 
@@ -305,28 +292,21 @@ class RunningNode implements Node {
 
   /** From here on the node talks to whom the member table names. */
   #watchMembership(system: Group): MembershipWatcher {
-    const { clusterId, memberId: self, partitions, grows, members } = this.#identity;
     const host = this.#host;
-    const watcher = new MembershipWatcher({
-      clusterId,
-      self,
-      partitions,
-      grows,
-      system,
-      transport: host.transport,
+    const watcher = watchMembership({
+      config: this.#config,
       runtime: this.#runtime,
-      initial: members.map((m) => ({ id: m.memberId, addresses: m.peerUrls.map(addressOf) })),
-      electionMs: this.#config.electionMs,
+      identity: this.#identity,
+      host,
+      system,
       onLeaving: () => {
         // Nobody hands groups back to it that are taken from it.
         host.leave();
         // Clients go to others: what they have asked for is done first, while this member still takes part.
         void this.#server?.clients.close(limits.requestTimeoutMs);
       },
-      onChanged: () => recordChange(this.#config, this.#runtime, this.#identity).catch((error) => host.fail(error)),
       onRemoved: () => this.#removed(),
     });
-    system.onVisible(() => watcher.follow());
     this.#watcher = watcher;
     this.#parts.push(watcher);
     return watcher;
@@ -357,11 +337,11 @@ class RunningNode implements Node {
     const metrics = createMetrics(services, {
       groups,
       transport: this.#host.transport,
-      log: this.#stores.log,
+      log: this.#data.stores.log,
       ticks: this.#host,
       process: this.#deps.processMetrics ?? true,
       auditFile: this.#deps.auditFile,
-      encryption: this.#deps.keys,
+      encryption: this.#data.keys,
     });
     this.#server = await startServer(services, metrics, this.#deps);
     // A stop that came meanwhile has found no server.
@@ -400,8 +380,7 @@ class RunningNode implements Node {
       if (reason === undefined) this.#runtime.logger.warn({ error: String(error) }, 'closing');
     };
     await this.#host.close().catch(quiet);
-    await this.#stores.log.close().catch(quiet);
-    await this.#stores.state.close().catch(quiet);
+    await this.#data.close(quiet);
     this.#hasStopped(reason);
   }
 }

@@ -63,6 +63,8 @@ export const PeerMethod = {
   usage: 70,
   /** As `submit`, several; only of a node with PeerFeature.submitMany. */
   submitMany: 71,
+  /** Of a group: the comparison of its replicas' state hashes. */
+  stateHash: 72,
 } as const;
 export type PeerMethod = (typeof PeerMethod)[keyof typeof PeerMethod];
 

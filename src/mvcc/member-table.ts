@@ -39,6 +39,11 @@ export interface MemberTableView {
   /** Invariant: none is a member, and none will be. */
   readonly removed: ReadonlySet<NodeId>;
   readonly zones: ReadonlyMap<NodeId, string>;
+  /**
+   * The random ID of the bootstrap that this history began with; 0: none was committed yet. Once it is set, every member
+   * understands LogVersion.incarnations, and members that do not are refused.
+   */
+  readonly incarnation: bigint;
   /** Grows whenever something of this may have changed; counts from nothing in each life of the process. */
   readonly version: number;
 }
@@ -48,6 +53,7 @@ export class MemberTable implements MemberTableView {
   leaving = new Set<NodeId>();
   removed = new Set<NodeId>();
   zones = new Map<NodeId, string>();
+  incarnation = 0n;
   version = 0;
 
   load(state: GroupState): void {

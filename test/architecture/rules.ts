@@ -27,7 +27,15 @@ export const LAYERS = [
 export const COMMON = ['errors', 'limits', 'bytes', 'passing-map', 'version', 'config'] as const;
 
 /** The wiring: imports any layer, imported by none. */
-const WIRING = ['node', 'identity', 'restore', 'earlier-format', 'embedded'] as const;
+const WIRING = [
+  'node',
+  'data-directory',
+  'cluster-membership',
+  'identity',
+  'restore',
+  'earlier-format',
+  'embedded',
+] as const;
 
 /** Beside the layers: the server's locks and elections queue by it, and the client library's. */
 const QUEUE = 'queue';

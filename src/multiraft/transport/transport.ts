@@ -14,6 +14,7 @@ import { REMOVED } from '../../errors.js';
 import type { NodeId } from '../../raft/types.js';
 import type { Link, Listener, Runtime, Timer } from '../../runtime/ports.js';
 import { VERSION } from '../../version.js';
+import { LOG_VERSION, LogVersion } from '../log-version.js';
 import { Peer, type PeerEvents } from './peer.js';
 import { decodeFrame, PeerFeature } from './wire.js';
 
@@ -22,12 +23,7 @@ const PROTOCOL_VERSION = 3;
 /** In clusters that grow, where versions that do not know them would look for keys in the wrong place. */
 const GROWING_PROTOCOL_VERSION = 4;
 
-/**
- * What a member understands in the log, beyond what the first release did. Such entries are written only when every member does;
- * then others are not talked to any more.
- */
-export const LogVersion = { users: 1, movingKeys: 2, limits: 3, holders: 4 } as const;
-const LOG_VERSION = LogVersion.holders;
+export { LogVersion };
 
 const REDIAL_MIN_MS = 20;
 const REDIAL_MAX_MS = 500;
