@@ -52,6 +52,7 @@ export class MvccStore extends MvccReads {
   readonly #compactListeners: ((revision: number) => void)[] = [];
   readonly #resetListeners: (() => void)[] = [];
   #learning: Promise<unknown> = Promise.resolve();
+  #generation = 0;
 
   constructor(options: MvccOptions) {
     super(options);
@@ -219,10 +220,16 @@ export class MvccStore extends MvccReads {
     return this.writes.suspend();
   }
 
+  /** Counts how often the state was discarded. Invariant: within one generation the applied index never decreases. */
+  get generation(): number {
+    return this.#generation;
+  }
+
   /** After the state was replaced: goes over to the new one, all at once. */
   async reload(): Promise<void> {
     invariant(this.writes.isSuspended, 'the state was replaced under a store that was at work');
     const tables = await loadTables(this.state);
+    if (this.state.appliedIndex < this.appliedIndex) this.#generation++;
     // In one turn with the listeners: a closed revision of this group that counts from here on must find them told (D1).
     this.memory.goOver(tables);
     this.#learnKeys();

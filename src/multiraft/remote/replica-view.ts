@@ -1,0 +1,96 @@
+// Access to this node's replica of a group across an `await`.
+//
+// A group keeps one store for the life of the process. When the replica moves to another member that store is emptied, and it
+// may be filled again later. Code that checks something, waits and then reads `group.store` can therefore read an empty or an
+// older state. A view cannot: it belongs to one replica, and every access fails once that replica is gone.
+
+import { errors } from '../../errors.js';
+import { rankOf } from '../../mvcc/routing-record.js';
+import type { MvccStore } from '../../mvcc/store.js';
+import type { GroupHandle, LeaderHandler } from '../types.js';
+
+type Replica = Pick<GroupHandle, 'store' | 'isHere' | 'leadership'>;
+
+/** What a replica must have applied. One that arrived after a response of the leader can be behind that response. */
+export interface Applied {
+  readonly index?: number;
+  readonly revision?: number;
+  /** `rankOf` a routing table. */
+  readonly routingRank?: number;
+}
+
+/** A leader serves its own state until it has transferred leadership, even if its replica is about to move. */
+const isServing = (group: Replica): boolean => group.isHere || group.leadership.isLeader;
+
+/** Invariant: the state that a view shows never goes back. */
+export class ReplicaView {
+  readonly #group: Replica;
+  readonly #generation: number;
+
+  private constructor(group: Replica) {
+    this.#group = group;
+    this.#generation = group.store.generation;
+  }
+
+  /** Undefined if this node has no replica, or one that has not applied `applied`. */
+  static of(group: Replica, applied?: Applied): ReplicaView | undefined {
+    if (!isServing(group)) return undefined;
+    if (applied !== undefined && !hasApplied(group.store, applied)) return undefined;
+    return new ReplicaView(group);
+  }
+
+  get isGone(): boolean {
+    return this.#group.store.generation !== this.#generation || !isServing(this.#group);
+  }
+
+  /** Throws replicaGone. Do not keep the result across an `await`: access it again, or use `read`. */
+  get store(): MvccStore {
+    this.check();
+    return this.#group.store;
+  }
+
+  /** Throws replicaGone. */
+  check(): void {
+    if (this.isGone) throw errors.replicaGone();
+  }
+
+  /** Runs a read that waits. Rejects with replicaGone if the replica was gone before it ended, whatever its outcome. */
+  async read<T>(read: (store: MvccStore) => T | Promise<T>): Promise<T> {
+    try {
+      return await read(this.store);
+    } finally {
+      this.check();
+    }
+  }
+}
+
+function hasApplied(store: MvccStore, { index, revision, routingRank }: Applied): boolean {
+  if (index !== undefined && store.appliedIndex < index) return false;
+  if (revision !== undefined && store.revision < revision) return false;
+  return routingRank === undefined || rankOf(store.routing.table) >= routingRank;
+}
+
+/** Reads the local replica. Reads `remote` instead if there is no view, or if the replica goes during the read. */
+export async function localOrRemote<T>(
+  view: ReplicaView | undefined,
+  local: (store: MvccStore) => T | Promise<T>,
+  remote: () => Promise<T>,
+): Promise<T> {
+  if (view === undefined) return remote();
+  try {
+    return await view.read(local);
+  } catch (error) {
+    if (!errors.replicaGone.is(error)) throw error;
+    return remote();
+  }
+}
+
+/** A leader's handler that responds only if its replica lasted for the whole request. Otherwise the caller tries the next leader. */
+export const fromOneReplica =
+  (group: Replica, handler: LeaderHandler): LeaderHandler =>
+  (body) =>
+    localOrRemote(
+      ReplicaView.of(group),
+      () => handler(body),
+      () => Promise.reject(errors.leaderChanged()),
+    );
