@@ -134,6 +134,12 @@ export interface NodeConfig {
   readonly maxRequestBytes: number;
   readonly autoCompaction: AutoCompaction;
   readonly watchProgressIntervalMs: number;
+  /** Comparison of state hashes at the start. True: before clients are served. False: none. Default: in the background. */
+  readonly initialCorruptCheck?: boolean | undefined;
+  /** Interval between periodic comparisons; 0 disables them. Default limits.corruptCheckMsDefault. */
+  readonly corruptCheckMs?: number | undefined;
+  /** Minimum interval between comparisons after compactions; 0 disables them. Default limits.compactHashCheckMsDefault. */
+  readonly compactHashCheckMs?: number | undefined;
   /** How long users are known by a token, and whether those are JSON Web Tokens. Default: etcd's, for 300 s since their last use. */
   readonly authToken?: { readonly ttlSeconds?: number; readonly jwt?: JwtSigner | undefined } | undefined;
   /** Which requests the audit log has, as `--audit-log-filter` says. Default: what changes something, logins, and what is refused. */

@@ -292,6 +292,12 @@ export const errors = {
     'hexkeep: the routing rules have changed too often since history was compacted: run "kvctl compaction" first',
   ),
   corrupt: etcd(Code.dataLoss, 'corrupt cluster'),
+  /** Unavailable rather than DataLoss, so that clients retry at another member. */
+  memberCorrupt: define(
+    Code.unavailable,
+    'hexkeep: corrupt cluster member: it has a CORRUPT alarm and serves no data; use another endpoint',
+    true,
+  ),
   watchRangeEmpty: define(Code.invalidArgument, 'mvcc: watcher range is empty'),
   electionNoLeader: define(Code.unknown, 'election: no leader'),
   electionNotLeader: define(Code.unknown, 'election: not leader'),

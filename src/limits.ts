@@ -304,6 +304,37 @@ export const limits = {
   /** Keep-alives of one stream that wait for their answer; beyond it the stream is not read. */
   keepAlivesPerStreamPendingMax: 1_024,
 
+  /** A quorum read that takes longer makes the member unhealthy (etcd's figure). */
+  healthReadTimeoutMs: 1_000,
+  /** With several partitions in use, a successful probe of one is reused for this long. */
+  healthProbeReuseMs: 500,
+  /** How often gRPC health watches are updated. */
+  healthWatchIntervalMs: 1_000,
+  /** Bytes that are read from a gRPC connection while it waits for the member to join its cluster. */
+  heldConnectionBytesMax: 64 * KiB,
+
+  /** Defaults of --corrupt-check-time and --compact-hash-check-time. */
+  corruptCheckMsDefault: 3_600_000,
+  compactHashCheckMsDefault: 60_000,
+  /** How often a member looks for groups whose state hashes are due to be compared. */
+  hashCheckPollMs: 1_000,
+  /** Pause after an inconclusive comparison; it doubles up to the maximum. */
+  hashCheckRetryMsMin: 2_000,
+  hashCheckRetryMsMax: 600_000,
+  /** Comparisons with a mismatch and no majority, while some voter is missing, before the alarm is raised for the cluster. */
+  hashCheckUndecidedMax: 4,
+  /** How long a replica may take to apply the index of a hash request, and to respond to it. */
+  hashApplyTimeoutMs: 5_000,
+  hashResponseTimeoutMs: 3_600_000,
+  /** Hash requests that wait on one member. */
+  hashRequestsPendingMax: 1_024,
+  /** A state is hashed in slices of about this size, each from a view of its own. */
+  hashSliceRecords: 2_000,
+  hashSliceBytes: 2 * MiB,
+  /** The pause after a slice, as a multiple of the time that the slice took, and its maximum. */
+  hashPauseFactor: 9,
+  hashPauseMsMax: 2_000,
+
   /** Of encrypted data: a node of the tree. More is decrypted for one key, less makes more nodes. */
   encryptedPageBytes: 8 * KiB,
   /** Of encrypted data: changes that are collected in memory before they are brought into the tree. */

@@ -6,6 +6,7 @@ import { formatRule, parseRules } from '../../src/placement/rules.js';
 import type { RotatingFileOptions } from '../../src/runtime/real/record-file.js';
 import { AuditFilter } from '../../src/server/audit/filter.js';
 import { authToken } from './auth-token.js';
+import { corruptionCheckOf } from './corruption-check.js';
 import { parseDuration } from './duration.js';
 import { encryptionOf, encryptionWarnings } from './encryption-key.js';
 import { flagByName } from './flags.js';
@@ -121,6 +122,7 @@ export function toNodeConfig(settings: Settings, hasData: (dataDir: string) => b
     autoCompaction: autoCompaction(read.text('auto-compaction-mode'), read.text('auto-compaction-retention')),
     watchProgressIntervalMs: progressInterval(read),
     authToken: authToken(read.text('auth-token'), read.atLeast('auth-token-ttl', 1)),
+    ...corruptionCheckOf(settings),
     auditFilter: auditFilter(read),
     encryption: encryptionOf(read),
     unsafeNoFsync: read.bool('unsafe-no-fsync'),
