@@ -30,6 +30,8 @@ const FILES = [
 ];
 const ID_FIELDS = new Set([
   'cluster_id',
+  'incarnation_id',
+  'directory_id',
   'member_id',
   'to_member_id',
   'leader_member_id',

@@ -3,7 +3,9 @@
 import { addressOf, type NodeConfig } from './config.js';
 import { type Identity, recordChange } from './identity.js';
 import type { MultiRaft } from './multiraft/host.js';
+import { LogVersion } from './multiraft/log-version.js';
 import type { Group } from './multiraft/replica/group.js';
+import { IncarnationProposer } from './placement/incarnation-proposer.js';
 import { MembershipWatcher } from './placement/membership-watcher.js';
 import type { Runtime } from './runtime/ports.js';
 
@@ -38,6 +40,17 @@ export function watchMembership(options: ClusterMembershipOptions): MembershipWa
     onChanged: () => recordChange(config, runtime, identity).catch((error) => host.fail(error)),
     onRemoved,
   });
-  system.onVisible(() => watcher.follow());
+  const proposer = new IncarnationProposer({ system, self, runtime, peer: (id) => host.peer(id) });
+  const follow = (): void => {
+    if (system.store.memberTable.incarnation !== 0n) host.transport.logVersionMin = LogVersion.incarnations;
+    proposer.propose();
+  };
+  follow();
+  system.onLeadership(follow);
+  host.transport.onPeerChange(follow);
+  system.onVisible(() => {
+    watcher.follow();
+    follow();
+  });
   return watcher;
 }

@@ -7,6 +7,7 @@ export interface MemberChange {
   member: Member | undefined;
   zone: string;
   learnersMax: number;
+  incarnationId: bigint;
 }
 
 /** MemberChange as callers write it: whatever is left out is zero. */
@@ -15,19 +16,21 @@ export interface MemberChangeInit {
   member?: MemberInit | undefined;
   zone?: string | undefined;
   learnersMax?: number | undefined;
+  incarnationId?: bigint | undefined;
 }
 
 export const MemberChange: Codec<MemberChange, MemberChangeInit> = {
   name: 'hexkeep.placement.v1.MemberChange',
-  fields: { action: 'number', member: () => Member, zone: 'string', learnersMax: 'number' },
+  fields: { action: 'number', member: () => Member, zone: 'string', learnersMax: 'number', incarnationId: 'bigint' },
   empty(): MemberChange {
-    return { action: 0, member: undefined, zone: '', learnersMax: 0 };
+    return { action: 0, member: undefined, zone: '', learnersMax: 0, incarnationId: 0n };
   },
   encodeTo(m: MemberChangeInit, w: Writer): Writer {
     if (m.action !== undefined && m.action !== 0) w.uint32(8).uint32(m.action);
     if (m.member !== undefined) Member.encodeTo(m.member, w.uint32(18).fork()).ldelim();
     if (m.zone !== undefined && m.zone.length > 0) w.uint32(26).string(m.zone);
     if (m.learnersMax !== undefined && m.learnersMax !== 0) w.uint32(32).uint32(m.learnersMax);
+    if (m.incarnationId !== undefined && m.incarnationId !== 0n) w.uint32(40).uint64(fromUnsigned(m.incarnationId));
     return w;
   },
   encode(m: MemberChangeInit): Uint8Array {
@@ -54,8 +57,11 @@ export const MemberChange: Codec<MemberChange, MemberChangeInit> = {
         case 32:
           m.learnersMax = r.uint32();
           break;
+        case 40:
+          m.incarnationId = toUnsigned(r.uint64());
+          break;
         default:
-          skipField(r, tag, [1,2,3,4]);
+          skipField(r, tag, [1,2,3,4,5]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.placement.v1.MemberChange');
@@ -121,19 +127,21 @@ export const MemberRecord: Codec<MemberRecord, MemberRecordInit> = {
 export interface MemberRecords {
   records: MemberRecord[];
   removed: bigint[];
+  incarnationId: bigint;
 }
 
 /** MemberRecords as callers write it: whatever is left out is zero. */
 export interface MemberRecordsInit {
   records?: readonly MemberRecordInit[] | undefined;
   removed?: readonly bigint[] | undefined;
+  incarnationId?: bigint | undefined;
 }
 
 export const MemberRecords: Codec<MemberRecords, MemberRecordsInit> = {
   name: 'hexkeep.placement.v1.MemberRecords',
-  fields: { records: [() => MemberRecord], removed: ['bigint'] },
+  fields: { records: [() => MemberRecord], removed: ['bigint'], incarnationId: 'bigint' },
   empty(): MemberRecords {
-    return { records: [], removed: [] };
+    return { records: [], removed: [], incarnationId: 0n };
   },
   encodeTo(m: MemberRecordsInit, w: Writer): Writer {
     if (m.records !== undefined) for (const v of m.records) MemberRecord.encodeTo(v, w.uint32(10).fork()).ldelim();
@@ -142,6 +150,7 @@ export const MemberRecords: Codec<MemberRecords, MemberRecordsInit> = {
       for (const v of m.removed) w.uint64(fromUnsigned(v));
       w.ldelim();
     }
+    if (m.incarnationId !== undefined && m.incarnationId !== 0n) w.uint32(24).uint64(fromUnsigned(m.incarnationId));
     return w;
   },
   encode(m: MemberRecordsInit): Uint8Array {
@@ -167,8 +176,11 @@ export const MemberRecords: Codec<MemberRecords, MemberRecordsInit> = {
           while (r.pos < stop) m.removed.push(toUnsigned(r.uint64()));
           break;
         }
+        case 24:
+          m.incarnationId = toUnsigned(r.uint64());
+          break;
         default:
-          skipField(r, tag, [1,2]);
+          skipField(r, tag, [1,2,3]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.placement.v1.MemberRecords');

@@ -6,14 +6,17 @@ import { errors, RpcError } from '../errors.js';
 import type { NodeId } from '../raft/types.js';
 import type { GroupHandle } from './types.js';
 
-/** Another member that does not understand such entries, or has not said so. */
+/**
+ * Another member that does not understand such entries, or has not said so. A member whose removal has begun does not count:
+ * it may be dead, and its removal may depend on such an entry.
+ */
 export function unawareMember(
   { store }: GroupHandle,
   self: NodeId,
   understands: (member: NodeId) => boolean,
 ): Member | undefined {
-  const { members, removed } = store.memberTable;
-  return [...members.values()].find(({ ID }) => ID !== self && !removed.has(ID) && !understands(ID));
+  const { members, leaving } = store.memberTable;
+  return [...members.values()].find(({ ID }) => ID !== self && !leaving.has(ID) && !understands(ID));
 }
 
 /** Throws RpcError unless all other members understand such entries. `what`: what these are about. */

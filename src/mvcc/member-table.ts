@@ -63,10 +63,11 @@ export class MemberTable implements MemberTableView {
         .map(Member.decode)
         .map((m) => [m.ID, m]),
     );
-    const { records, removed } = MemberRecords.decode(state.getSync(RECORDS) ?? Buffer.alloc(0));
+    const { records, removed, incarnationId } = MemberRecords.decode(state.getSync(RECORDS) ?? Buffer.alloc(0));
     this.leaving = new Set(records.filter((r) => r.leaving).map((r) => r.memberId));
     this.zones = new Map(records.filter((r) => r.zone !== '').map((r) => [r.memberId, r.zone]));
     this.removed = new Set(removed);
+    this.incarnation = incarnationId;
   }
 
   /** Of a group that starts for the first time: the members that it begins with. */
@@ -91,7 +92,8 @@ export class MemberTable implements MemberTableView {
   }
 
   /** Throws RpcError, having changed nothing, when it can not be. */
-  change(batch: StateBatch, { action, member, zone, learnersMax }: MemberChange): void {
+  change(batch: StateBatch, { action, member, zone, learnersMax, incarnationId }: MemberChange): void {
+    if (incarnationId !== 0n) return this.#setIncarnation(batch, incarnationId);
     invariant(member !== undefined, 'a change of no member');
     switch (action) {
       case MemberAction.add:
@@ -118,6 +120,13 @@ export class MemberTable implements MemberTableView {
       default:
         throw new InvariantViolation(`the log holds a change of members of unknown kind ${action}`);
     }
+    this.#write(batch);
+  }
+
+  /** The first committed proposal wins. */
+  #setIncarnation(batch: StateBatch, incarnation: bigint): void {
+    if (this.incarnation !== 0n) return;
+    this.incarnation = incarnation;
     this.#write(batch);
   }
 
@@ -161,7 +170,7 @@ export class MemberTable implements MemberTableView {
     const records = [...this.members.keys()]
       .map((memberId) => ({ memberId, leaving: this.leaving.has(memberId), zone: this.zones.get(memberId) ?? '' }))
       .filter((r) => r.leaving || r.zone !== '');
-    batch.put(RECORDS, MemberRecords.encode({ records, removed: [...this.removed] }));
+    batch.put(RECORDS, MemberRecords.encode({ records, removed: [...this.removed], incarnationId: this.incarnation }));
   }
 }
 
@@ -170,3 +179,7 @@ export const encodeMemberChange = (
   member: MemberInit,
   more: { readonly zone?: string; readonly learnersMax?: number } = {},
 ): Uint8Array => MemberChange.encode({ action, member, ...more });
+
+/** Earlier releases read this entry as a zone change of member 0, which does not exist, so they change nothing. */
+export const encodeIncarnation = (incarnation: bigint): Uint8Array =>
+  MemberChange.encode({ action: MemberAction.zone, member: { ID: 0n }, incarnationId: incarnation });

@@ -92,8 +92,8 @@ export class Transport {
   readonly #probed = new Set<Link>();
   /** When each refusal was last logged. */
   readonly #warnedMs = new Map<string, number>();
-  /** Members that understand less are refused. */
-  logVersionMin = 0;
+  #logVersionMin = 0;
+  readonly #peerListeners: (() => void)[] = [];
   #listeners: Listener[] = [];
   #closed = false;
 
@@ -108,6 +108,27 @@ export class Transport {
     this.#events = events;
     this.#features = PeerFeature.submitMany | (keepsPromises === true ? PeerFeature.keepsPromises : 0);
     this.#startedMs = Math.trunc(runtime.clock.wallMs());
+  }
+
+  /** Members that understand less are refused. It only rises: assigning a lower value has no effect. */
+  get logVersionMin(): number {
+    return this.#logVersionMin;
+  }
+
+  set logVersionMin(version: number) {
+    if (version <= this.#logVersionMin) return;
+    this.#logVersionMin = version;
+    // Such a member is told the reason when it connects again.
+    for (const [id, link] of [...this.#links]) {
+      if ((this.peers.get(id)?.logVersion ?? 0) >= version) continue;
+      this.#lost(id, link, 'its release is too old');
+      link.close();
+    }
+  }
+
+  /** Called after a peer has connected or disconnected. */
+  onPeerChange(fn: () => void): void {
+    this.#peerListeners.push(fn);
   }
 
   async listen(addresses: readonly string[]): Promise<void> {
@@ -302,6 +323,7 @@ export class Transport {
     peer.attach(link);
     peer.upSinceMs = this.#runtime.clock.monotonicMs();
     this.#events.up(peer.id);
+    for (const listener of this.#peerListeners) listener();
   }
 
   #lost(id: NodeId, link: Link, reason: string): void {
@@ -310,6 +332,7 @@ export class Transport {
     this.peers.get(id)?.detach();
     if (!this.#closed) this.#runtime.logger.info({ peer: id.toString(16), reason }, 'lost the stream to a peer');
     this.#events.down(id);
+    for (const listener of this.#peerListeners) listener();
   }
 
   #check(hello: Hello, expected: NodeId | undefined): string | undefined {
@@ -330,7 +353,7 @@ export class Transport {
       return `member ${them} was first started with --partitions ${hello.partitions}, member ${us} with ${this.#partitions}: the one that is new has to begin again, without its data directory and without --partitions`;
     }
     if (hello.logVersion < this.logVersionMin) {
-      return `the cluster has users, limits or keys that have moved, which the release of member ${them} does not know: start it with a newer one`;
+      return `the upgrade is complete, or the cluster has users, limits or keys that have moved, which the release of member ${them} does not know: start it with a newer one`;
     }
     if (hello.toMemberId !== this.#self) return `this is member ${us}`;
     if (expected !== undefined && hello.memberId !== expected) return `expected member ${expected.toString(16)}`;
