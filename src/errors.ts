@@ -231,6 +231,8 @@ export const errors = {
   ),
   /** Between nodes; clients never see these. What was sent to a partition belongs to another one, or will. */
   misrouted: define(Code.aborted, 'hexkeep: by the routing rules those keys lie elsewhere', true),
+  /** Certain to have had no effect: the routing table or the leader term changed after the step was planned. */
+  stalePlan: define(Code.aborted, 'hexkeep: the routing table changed after this step was planned; retry', true),
   /** The callee does not lead in the call's term: certain to have had no effect. */
   notLeaderOfTerm: define(Code.aborted, 'peer: not the leader of that term'),
   connectionLost: define(Code.unavailable, 'peer: connection lost'),

@@ -195,6 +195,15 @@ export const limits = {
   movePauseStretchMax: 8,
   /** Before a page is tried again that could not move. */
   moveRetryMs: 100,
+  /** A move that is this far behind the writers throttles writes to the keys that still have to move. */
+  moveDebtBytesMax: 4 * MiB,
+  /** It also throttles them after this many pages without progress, and again after every `moveStallsRepeat` pages. */
+  moveStallsMax: 2,
+  moveStallsRepeat: 32,
+  /** A throttle ends after this time unless another page renews it, so a move that is stuck does not block writes. */
+  moveThrottleMs: 2_000,
+  /** Keys that a page scans in addition to `movePageLooked`, to pass those that were created since the previous page. */
+  movePageLookedExtraMax: 64_000,
   /** Partitions that a cluster may come to have which grows by itself. */
   partitionsGrownMax: 24,
   /** It splits a partition whose leader works for this share of the time and writes so many log entries a second, or that has become so big... */
