@@ -1,7 +1,7 @@
 // The front of a simulated node: serves its table of methods to clients over simulated streams.
 
 import { Code, RpcError } from '../../src/errors.js';
-import type { Link, Runtime, Timer } from '../../src/runtime/ports.js';
+import type { Link, Listener, Runtime, Timer } from '../../src/runtime/ports.js';
 import {
   type CallContext,
   type ClientStream,
@@ -28,11 +28,20 @@ export function simFront(runtime: Runtime): (options: FrontOptions) => Promise<F
       const connection = new Connection(link, methods, runtime, () => connections.delete(connection));
       connections.add(connection);
     };
-    const listeners = await Promise.all(options.listen.map((a) => runtime.network.listen(a, accept)));
+    let isClosed = false;
+    let listening: Promise<Listener[]> = Promise.resolve([]);
+    const listen = (): void => {
+      if (!isClosed) listening = Promise.all(options.listen.map((a) => runtime.network.listen(a, accept)));
+    };
+    // The real front holds early connections, which a client cannot tell from having none.
+    if (options.grpcAfter === undefined) listen();
+    else void options.grpcAfter.then(listen);
+    await listening;
     return {
       addresses: [...options.listen],
       close: async (graceMs) => {
-        await Promise.all(listeners.map((l) => l.close()));
+        isClosed = true;
+        await Promise.all((await listening).map((l) => l.close()));
         for (const connection of connections) connection.drain();
         const deadline = runtime.clock.monotonicMs() + graceMs;
         while (runtime.clock.monotonicMs() < deadline && [...connections].some((c) => c.isBusy)) {

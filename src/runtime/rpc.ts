@@ -191,6 +191,8 @@ export interface FrontOptions {
   /** Calls that one connection may have open; callers are told, and wait. Default limits.callsPerConnectionMax, of which nobody is told. */
   readonly callsPerConnectionMax?: number | undefined;
   readonly observer?: CallObserver;
+  /** Until this resolves, gRPC clients see no usable connection; plain HTTP is served. Default: they are served at once. */
+  readonly grpcAfter?: Promise<void> | undefined;
 }
 
 export interface Front {
