@@ -8,6 +8,7 @@ import { type GroupHandle, PeerMethod } from '../../multiraft/types.js';
 import { stateAt } from '../../mvcc/snapshot.js';
 import type { NodeId } from '../../raft/types.js';
 import type { Disk, OrderedStore } from '../../runtime/ports.js';
+import { SerialQueue } from '../../runtime/serial.js';
 import type { StateSnapshot } from '../../storage/types.js';
 import type { NodeServices } from '../services.js';
 
@@ -116,7 +117,7 @@ class Spool {
   #users = 0;
   #nextPart = 1;
   /** Opening and removing follow each other. */
-  #turn: Promise<unknown> = Promise.resolve();
+  readonly #queue = new SerialQueue();
 
   constructor(disk: Disk, path: string) {
     this.#disk = disk;
@@ -127,18 +128,12 @@ class Spool {
   async open(): Promise<SpooledPart> {
     this.#users++;
     try {
-      const store = await this.#inTurn(() => this.#opened());
+      const store = await this.#queue.run(() => this.#opened());
       return new SpooledPart(store, this.#nextPart++, () => this.#leave());
     } catch (error) {
       await this.#leave();
       throw error;
     }
-  }
-
-  #inTurn<T>(work: () => Promise<T>): Promise<T> {
-    const result = this.#turn.then(work);
-    this.#turn = result.catch(() => {});
-    return result;
   }
 
   async #opened(): Promise<OrderedStore> {
@@ -151,7 +146,7 @@ class Spool {
 
   #leave(): Promise<void> {
     this.#users--;
-    return this.#inTurn(async () => {
+    return this.#queue.run(async () => {
       if (this.#users > 0 || this.#store === undefined) return;
       await this.#store.close();
       this.#store = undefined;
@@ -202,7 +197,6 @@ class SpooledPart {
   }
 
   async close(): Promise<void> {
-    await this.clear();
-    await this.#leave();
+    await this.clear().finally(this.#leave);
   }
 }

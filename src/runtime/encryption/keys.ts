@@ -3,6 +3,7 @@
 import { hkdfSync } from 'node:crypto';
 import { ConfigError, CorruptionError, DAMAGE_REMEDY } from '../../errors.js';
 import type { Disk, Random } from '../ports.js';
+import { SerialQueue } from '../serial.js';
 import { type DataKey, type DataKeys, KEY_BYTES, Sealer } from './sealer.js';
 
 const FORMAT = 1;
@@ -72,6 +73,8 @@ export class KeyRing implements DataKeys {
   #dataKeys: readonly DataKey[];
   #phase: Phase;
   #operatorKey: Uint8Array;
+  /** Each change starts from the result of the previous one: two rotations at once would give one number to two keys. */
+  readonly #changes = new SerialQueue();
 
   private constructor(options: KeyRingOptions, phase: Phase, dataKeys: readonly DataKey[], operatorKey: Uint8Array) {
     this.#options = options;
@@ -134,13 +137,15 @@ export class KeyRing implements DataKeys {
   }
 
   enter(phase: Phase): Promise<void> {
-    return this.#write(phase, this.#dataKeys, this.#operatorKey);
+    return this.#changes.run(() => this.#write(phase, this.#dataKeys, this.#operatorKey));
   }
 
   /** The file opens with this key only, and what is written from now on has a new data key. */
   renew(operatorKey: Uint8Array): Promise<void> {
-    const dataKey = { id: this.current.id + 1, secret: newSecret(this.#options.random) };
-    return this.#write(this.#phase, [...this.#dataKeys, dataKey], operatorKey);
+    return this.#changes.run(() => {
+      const dataKey = { id: this.current.id + 1, secret: newSecret(this.#options.random) };
+      return this.#write(this.#phase, [...this.#dataKeys, dataKey], operatorKey);
+    });
   }
 
   async #write(phase: Phase, dataKeys: readonly DataKey[], operatorKey: Uint8Array): Promise<void> {

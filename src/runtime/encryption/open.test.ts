@@ -130,6 +130,7 @@ function mortalStore(store: OrderedStore, change: <T>(work: () => Promise<T>) =>
     iterate: store.iterate.bind(store),
     close: store.close.bind(store),
     clear: store.clear.bind(store),
+    compactRange: store.compactRange.bind(store),
     batch: () => {
       const batch = store.batch();
       return {

@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { CorruptionError } from '../../errors.js';
 import type { Disk, DiskLog } from '../ports.js';
 import { realRandom } from '../real/runtime.js';
@@ -41,6 +41,7 @@ it('nothing is sealed with a data key before the file has it', async () => {
   written[0]?.();
   const ring = await created;
   const renewed = ring.renew(Buffer.alloc(32, 2));
+  await vi.waitFor(() => expect(written).toHaveLength(2));
   expect(ring.current.id).toBe(1);
   written[1]?.();
   await renewed;

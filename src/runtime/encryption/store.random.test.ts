@@ -181,6 +181,22 @@ describe('an encrypted store', () => {
     expect(new Set(ids)).toEqual(new Set([next.id]));
   });
 
+  it('refuses to open, and removes no page, when its root is gone', async () => {
+    const run = new Run(1);
+    await run.open();
+    for (let i = 0; i < 5; i++) await run.write();
+    await run.world.wait(run.store.compactRange(Buffer.alloc(0), Buffer.from([255])), 60_000);
+    await run.store.close();
+    const inner = await run.inner.openStore('/store');
+    const batch = inner.batch();
+    batch.del(Buffer.from('tree'));
+    await run.world.wait(batch.write({ sync: true }), 60_000);
+    await inner.close();
+    const before = run.inner.contents('/store');
+    await expect(run.open()).rejects.toThrow('/store: the root is missing');
+    expect(run.inner.contents('/store')).toEqual(before);
+  });
+
   it('reads no large value for whoever wants keys only', async () => {
     const run = new Run(1);
     const inner = await run.inner.openStore('/store');

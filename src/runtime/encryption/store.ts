@@ -5,14 +5,16 @@
 // concerns many writes is sealed once. After a crash the table is made again from the records that are left.
 
 import { toName } from '../../bytes.js';
-import { CorruptionError, DAMAGE_REMEDY } from '../../errors.js';
+import { CorruptionError, DAMAGE_REMEDY, errors, invariant } from '../../errors.js';
 import type { KeyRange, OrderedStore, StoreBatch, StoreIterator, StoreSnapshot } from '../ports.js';
+import { coalesced, SerialQueue } from '../serial.js';
 import { ChangeList, changesIn } from './changes.js';
 import { TreeIterator } from './iterator.js';
 import { EMPTY_LEAF, referredBy, referTo } from './leaf.js';
 import { loadFor, type Merged, merge } from './merge.js';
 import { MergedIterator } from './merged.js';
 import { keyOf, numberIn, PAGE, Pages, RECENT, VALUE } from './pages.js';
+import { reseal } from './reseal.js';
 import type { Sealer } from './sealer.js';
 import { type Entry, Table } from './table.js';
 import { Inner, Ref } from './tree.js';
@@ -30,7 +32,6 @@ export interface EncryptedStoreOptions {
 const TREE_KEY = Buffer.from('tree');
 const FORMAT = 1;
 const AT_ONCE = 1_000;
-const SEALED_AT_ONCE = 50;
 /** A table may get so much larger while the one before it is brought into the tree; then writes wait. */
 const TABLE_FACTOR = 2;
 const EMPTY = new Ref(0, EMPTY_LEAF, 0);
@@ -87,7 +88,14 @@ export class EncryptedStore implements OrderedStore {
   readonly #readers = new Set<Pick<View, 'tree'>>();
   #queue: Write[] = [];
   #running: Promise<void> | undefined;
+  /**
+   * Invariant: only a task of this queue changes the tree, or rewrites or removes a page or a large value. Two merges at once
+   * would each drop the other's table, and re-encryption beside a removal would bring the removed record back.
+   */
+  readonly #treeTasks = new SerialQueue();
+  /** The merge that a full table has requested, until it ends. Never rejects. */
   #merging: Promise<void> | undefined;
+  readonly #compact = coalesced(() => this.#compactOnce());
   #failure: unknown;
   #isClosing = false;
   /** When all space was given back: the last write, and the data key. */
@@ -121,9 +129,17 @@ export class EncryptedStore implements OrderedStore {
       this.#nextValue = record.nextValue;
       await this.#remove(record.oldPages, record.oldValues);
     }
+    await this.#repeat();
+    if (this.#now.version === 0 && sealed === undefined) await this.#refusePagesWithoutRoot();
     // A crash has left them.
     await this.#store.clear(keyOf(PAGE, this.#nextPage), keyOf(PAGE + 1, 0));
-    await this.#repeat();
+  }
+
+  /** An interrupted first merge leaves pages too, but then the writes that it merged are still there. */
+  async #refusePagesWithoutRoot(): Promise<void> {
+    const pages = this.#store.iterate({ gte: keyOf(PAGE, 0), lt: keyOf(PAGE + 1, 0), limit: 1, keysOnly: true });
+    const found = await pages.nextMany(1).finally(() => pages.close());
+    if (found.length > 0) throw new CorruptionError(this.path, -1, 'the root is missing', DAMAGE_REMEDY);
   }
 
   async #remove(pages: readonly number[], values: readonly number[]): Promise<void> {
@@ -301,7 +317,7 @@ export class EncryptedStore implements OrderedStore {
     for (const [number, value] of writes.flatMap(({ values }) => values)) put(keyOf(VALUE, number), [value]);
     await batch.write({ sync });
     this.#apply(lists);
-    if (this.#tableBytes > tableBytes) this.#merging ??= this.#merge();
+    if (this.#tableBytes > tableBytes) this.#merging ??= this.#mergeFullTable();
   }
 
   #apply(lists: readonly Buffer[]): void {
@@ -320,9 +336,29 @@ export class EncryptedStore implements OrderedStore {
 
   // ---- bringing changes into the tree ----
 
-  /** Beside everything else. If it fails, writes fail from then on. */
+  /** Runs `task` in the queue of tree tasks, unless the store has failed or is closing by then. */
+  #exclusively<T>(task: () => Promise<T>): Promise<T> {
+    return this.#treeTasks.run(() => {
+      if (this.#failure !== undefined) throw this.#failure;
+      if (this.#isClosing) throw errors.stopped();
+      return task();
+    });
+  }
+
+  async #mergeFullTable(): Promise<void> {
+    const mergeIfFull = async (): Promise<void> => {
+      // A compaction may have merged it while this task was queued.
+      if (this.#tableBytes > this.#options.tableBytes) await this.#merge();
+    };
+    // The next write reports a failure.
+    await this.#exclusively(mergeIfFull).catch(() => {});
+    this.#merging = undefined;
+  }
+
+  /** A tree task. Reads and writes continue meanwhile. If it fails, writes fail from then on. */
   async #merge(): Promise<void> {
     const { root, tables, version } = this.#now;
+    invariant(tables.length === 1, 'a merge of an encrypted store starts before the previous one has ended');
     const [full] = tables as [Table];
     this.#now = { ...this.#now, tables: [new Table(), full] };
     this.#tableBytes = 0;
@@ -339,8 +375,7 @@ export class EncryptedStore implements OrderedStore {
         await this.#goOver({ ...merged, values: [...merged.values, ...full.replacedValues()] }, version);
     } catch (error) {
       this.#failure ??= error;
-    } finally {
-      this.#merging = undefined;
+      throw error;
     }
   }
 
@@ -394,57 +429,43 @@ export class EncryptedStore implements OrderedStore {
   }
 
   /**
-   * Of the whole store: where a key lies inside the other one has nothing to do with its place in the order. What is sealed
-   * with a former data key is sealed anew.
+   * Compacts the whole store, because a key's place in the inner store is unrelated to its order. When it resolves, no record
+   * is sealed with a data key older than the one that was current at the call.
    */
-  async compactRange(): Promise<void> {
-    await this.#atRest();
+  compactRange(): Promise<void> {
+    return this.#compact();
+  }
+
+  async #compactOnce(): Promise<void> {
+    if (this.#isClosing) throw errors.stopped();
     const { keyId } = this.#sealer;
-    if (this.#compacted.version === this.#now.version && this.#compacted.keyId === keyId) return;
-    this.#merging = this.#merge();
-    await this.#atRest();
-    if (keyId > 1) {
-      this.#merging = this.#sealAnew().finally(() => {
-        this.#merging = undefined;
-      });
-      await this.#merging;
+    // A write in flight may be sealed with an older key. Once it is in the table, the merge removes its record.
+    await this.batch().write({ sync: false });
+    const { version } = this.#now;
+    if (this.#compacted.version === version && this.#compacted.keyId === keyId && this.#old.length === 0) return;
+    await this.#exclusively(() => this.#merge());
+    if (keyId > 1 && this.#compacted.keyId !== keyId) {
+      await this.#reseal(PAGE, this.#nextPage);
+      await this.#reseal(VALUE, this.#nextValue);
     }
-    if (this.#failure !== undefined) throw this.#failure;
+    if (this.#isClosing) throw errors.stopped();
     await this.#store.compactRange(keyOf(PAGE, 0), keyOf(VALUE + 1, 0));
-    this.#compacted = { version: this.#merged, keyId };
+    this.#compacted = { version, keyId };
   }
 
-  /** Nothing is brought into the tree when it resolves. Rejects when that has failed. */
-  async #atRest(): Promise<void> {
-    while (this.#merging !== undefined) await this.#merging;
-    if (this.#failure !== undefined) throw this.#failure;
-  }
-
-  /** Nothing may be removed meanwhile: it would come back. */
-  async #sealAnew(): Promise<void> {
-    for (const kind of [PAGE, VALUE]) {
-      const all = this.#store.iterate({ gte: keyOf(kind, 0), lt: keyOf(kind + 1, 0) });
-      try {
-        for (;;) {
-          const some = await all.nextMany(SEALED_AT_ONCE);
-          if (some.length === 0 || this.#isClosing) break;
-          const batch = this.#store.batch();
-          for (const [key, sealed] of some) {
-            if (this.#sealer.isCurrent(sealed)) continue;
-            batch.put(key, this.#sealer.seal(key, [this.#sealer.open(key, sealed, `page ${numberIn(key)}`)]));
-          }
-          if (batch.length > 0) await batch.write({ sync: false });
-        }
-      } finally {
-        await all.close();
-      }
+  /** Re-encrypts the records numbered below `end` in short tasks, so that merges, and the writes that wait for them, go on. */
+  async #reseal(kind: number, end: number): Promise<void> {
+    for (let next = 0; next < end; ) {
+      const range = { kind, from: next, end };
+      next = await this.#exclusively(() => reseal(this.#store, this.#sealer, range));
     }
   }
 
+  /** Interrupts a merge or a compaction. The next start replays the writes that were not merged. */
   async close(): Promise<void> {
     this.#isClosing = true;
     await this.#running;
-    await this.#merging;
+    await this.#treeTasks.idle();
     await this.#store.close();
   }
 }

@@ -43,6 +43,11 @@ export class SimStoreFile {
     this.#settle();
   }
 
+  /** Starts a new log before the current one is full, as a manual compaction does. */
+  switchLog(): void {
+    if (this.olderLog === undefined) this.#beginLog();
+  }
+
   #beginLog(): void {
     this.#begins = this.#batches.length;
     this.#synced = this.#begins;

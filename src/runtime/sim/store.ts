@@ -1,6 +1,7 @@
 // An ordered store in memory, over a file that forgets what LevelDB's forget when the power fails.
 
 import { fromName, toName } from '../../bytes.js';
+import { errors } from '../../errors.js';
 import type { KeyRange, OrderedStore, StoreBatch, StoreIterator, StoreSnapshot } from '../ports.js';
 import { search } from '../sorted-names.js';
 import { StoreWrites } from '../store-writes.js';
@@ -9,6 +10,9 @@ import { apply, type Op, type SimStoreFile } from './store-file.js';
 const ENTRIES_AT_ONCE = 5;
 /** Records of a batch beyond which the keys are sorted anew. */
 const INSERTED_MAX = 64;
+
+/** Records that one slice of a compaction covers. */
+const SLICE_RECORDS = 200;
 
 type Before = Map<string, Uint8Array | undefined>;
 
@@ -114,7 +118,8 @@ export class SimStore implements OrderedStore {
     if (this.#broken !== undefined) return Promise.reject(this.#broken);
     return new Promise((resolve, reject) => {
       this.#behaviour.write(this.path, ops.length, bytes, sync, (outcome, error) => {
-        if (this.#closed) return;
+        if (this.#dead) return;
+        if (this.#closed) return reject(errors.stopped());
         if (error !== undefined) {
           if (outcome === 'unknown') this.#file.write(ops, bytes, false);
           else this.#file.tear();
@@ -185,8 +190,23 @@ export class SimStore implements OrderedStore {
     if (batch.length > 0) await batch.write({ sync: false });
   }
 
-  compactRange(): Promise<void> {
-    return Promise.resolve();
+  /** As in LevelDB, each slice writes, flushes the memtable and reads its records. It takes time, and fails with the disk. */
+  async compactRange(gte: Uint8Array, lt: Uint8Array): Promise<void> {
+    const slices = 1 + Math.floor(inRange(this.#keys(), { gte, lt }).length / SLICE_RECORDS);
+    for (let slice = 0; slice < slices; slice++) {
+      this.#refuseIfClosed();
+      await this.batch().write({ sync: false });
+      // LevelDB keeps two logs at most.
+      await this.#syncOlderLog();
+      this.#refuseIfClosed();
+      this.#file.switchLog();
+      await this.#syncOlderLog();
+      await this.#behaviour.read(undefined);
+    }
+  }
+
+  #refuseIfClosed(): void {
+    if (this.#closed && !this.#dead) throw errors.stopped();
   }
 
   approximateBytes(gte: Uint8Array, lt: Uint8Array): Promise<number> {

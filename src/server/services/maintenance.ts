@@ -17,6 +17,7 @@ import type { GroupHandle } from '../../multiraft/types.js';
 import { CommandKind, type HashResult } from '../../mvcc/types.js';
 import { overHolders } from '../../placement/router.js';
 import type { CallContext, RpcMethod } from '../../runtime/rpc.js';
+import { coalesced } from '../../runtime/serial.js';
 import { clusterVersionOf, reportedBy } from '../../version.js';
 import type { Api } from '../api.js';
 import { callSignal, pacedSend, whileWanted } from '../streams.js';
@@ -71,10 +72,13 @@ export function createMaintenanceMethods(api: Api): RpcMethod[] {
     return result.response.kind === 'alarm' ? result.response.alarms : [];
   }
 
-  async function defragment(): Promise<void> {
-    // Each takes a moment, also where nothing was ever kept.
-    for (const group of router.inUse) await group.store.defragment();
-  }
+  // A request that times out leaves its work running, so retries share one run and do not pile up.
+  const defragment = coalesced(async (): Promise<void> => {
+    // All groups at once: an encrypted store is compacted as a whole, and then only once.
+    const groups = [...new Set([system, ...router.inUse])];
+    const outcomes = await Promise.allSettled(groups.map((group) => group.store.defragment()));
+    for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason;
+  });
 
   return [
     interceptor.unary(MaintenanceService.alarm, async (request, context) => {
