@@ -5,45 +5,16 @@
 // What a power failure leaves is no damage. LevelDB syncs a table before a manifest names it, each edit of the manifest,
 // and a manifest before CURRENT names it. Logs, and files that nothing names yet, may end anywhere, or in zeros.
 
-import { open, readdir, readFile, stat } from 'node:fs/promises';
+import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { crc32c } from '@node-rs/crc32';
-import { CorruptionError, DAMAGE_REMEDY } from '../../errors.js';
 import { readableLogs } from '../store-logs.js';
-import {
-  type BatchLogEnd,
-  hasWholeBehind,
-  isReadOn,
-  masked,
-  readBatches,
-  readRecords,
-  wasSynced,
-} from './level-log.js';
-import { type Manifest, readManifest, varint } from './level-manifest.js';
-import { decompress } from './snappy.js';
+import { type BatchLogEnd, hasWholeBehind, isReadOn, readBatches, readRecords, wasSynced } from './level-log.js';
+import { type Manifest, readManifest } from './level-manifest.js';
+import { DAMAGE_MARKER } from './level-scrub.js';
+import { damaged, readable, verifyTable } from './level-table.js';
 
 /** LevelDB makes it for an empty database, and another one at once when it opens that. */
 const FIRST_MANIFEST = 'MANIFEST-000001';
-
-const FOOTER_BYTES = 48;
-const TABLE_MAGIC = Buffer.from('57fb808b247547db', 'hex');
-const TRAILER_BYTES = 5;
-/** Blocks of tables that are read when a store is opened, newest tables first. The rest is checked when it is read: every record has a checksum of its own. */
-const TABLE_BYTES_MAX = 256 * 1024 * 1024;
-
-function damaged(file: string, offset: number, what: string): CorruptionError {
-  return new CorruptionError(file, offset, what, DAMAGE_REMEDY);
-}
-
-/** Settles as `read` does; a place that the disk cannot read is damage, too. */
-async function readable<T>(file: string, read: Promise<T>): Promise<T> {
-  try {
-    return await read;
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'EIO') throw error;
-    throw damaged(file, -1, 'the disk cannot read all of it');
-  }
-}
 
 /** What has to go for LevelDB to open the rest. */
 export interface Cut {
@@ -84,6 +55,7 @@ export async function checkLevel(folder: string): Promise<Cut[]> {
   const manifest = manifestOf(file, data.subarray(0, end));
   const cuts = await checkLogs(folder, logs, manifest.log);
   await checkTables(folder, tables, manifest.tables);
+  cuts.push(...checkMarkers(folder, names, manifest.tables));
   if (end < data.length) cuts.push({ file, length: end });
   return cuts;
 }
@@ -143,101 +115,22 @@ async function checkLogs(folder: string, names: readonly string[], oldest: numbe
   return cuts.reverse();
 }
 
+/** Every block of every table: once LevelDB runs, it may merge a damaged block into a new table with a valid checksum. */
 async function checkTables(folder: string, names: readonly string[], live: ReadonlyMap<number, number>): Promise<void> {
-  // Newest first: numbers grow. One that is named and not there LevelDB itself reports.
-  const newest = [...names].sort().reverse();
-  let budget = TABLE_BYTES_MAX;
-  for (const name of newest) {
-    const expected = live.get(numberOf(name));
-    if (expected === undefined) continue;
-    const file = join(folder, name);
-    const { size } = await stat(file);
-    if (size !== expected || size < FOOTER_BYTES) {
-      throw damaged(file, Math.min(size, expected), `the table has ${size} bytes, ${expected} were written`);
-    }
-    budget -= await checkTable(file, size, budget);
+  // A table that the manifest names and that is missing is reported by LevelDB itself.
+  for (const name of names) {
+    const size = live.get(numberOf(name));
+    if (size !== undefined) await verifyTable(join(folder, name), size);
   }
 }
 
-/** Returns how many bytes of blocks it read. */
-async function checkTable(file: string, size: number, budget: number): Promise<number> {
-  const handle = await open(file, 'r');
-  const read = async (offset: number, length: number): Promise<Buffer> => {
-    if (offset + length > size) throw damaged(file, offset, 'a block lies beyond the end of the table');
-    const out = Buffer.allocUnsafe(length);
-    const { bytesRead } = await readable(file, handle.read(out, 0, length, offset));
-    if (bytesRead !== length) throw damaged(file, offset, 'the table is cut short');
-    return out;
-  };
-  try {
-    const footer = await read(size - FOOTER_BYTES, FOOTER_BYTES);
-    if (!footer.subarray(-TABLE_MAGIC.length).equals(TABLE_MAGIC)) {
-      throw damaged(file, size - TABLE_MAGIC.length, 'the table does not end as one');
-    }
-    const [metaIndex, afterMeta] = blockHandle(footer, 0);
-    const [index] = blockHandle(footer, afterMeta);
-    const listed = async ({ offset, size: bytes }: Handle): Promise<Handle[]> =>
-      listedIn(file, offset, block(file, offset, await read(offset, bytes + TRAILER_BYTES)));
-    // A damaged Bloom filter would hide keys that are there.
-    for (const { offset, size: bytes } of await listed(metaIndex)) {
-      verify(file, offset, await read(offset, bytes + TRAILER_BYTES));
-    }
-    const entries = await listed(index);
-    const last = entries.at(-1);
-    if (last === undefined || last.offset + last.size > budget) return 0;
-    // Blocks stand one after another: one read for all of them.
-    const blocks = await read(0, last.offset + last.size + TRAILER_BYTES);
-    for (const { offset, size: bytes } of entries) {
-      verify(file, offset, blocks.subarray(offset, offset + bytes + TRAILER_BYTES));
-    }
-    return blocks.length;
-  } finally {
-    await handle.close();
-  }
-}
-
-interface Handle {
-  readonly offset: number;
-  readonly size: number;
-}
-
-function blockHandle(bytes: Buffer, start: number): [Handle, next: number] {
-  const [offset, middle] = varint(bytes, start);
-  const [size, next] = varint(bytes, middle);
-  return [{ offset, size }, next];
-}
-
-/** `stored`: a block with its trailer [compression u8][masked CRC-32C u32]. */
-function verify(file: string, offset: number, stored: Buffer): void {
-  const end = stored.length - 4;
-  if (masked(crc32c(stored.subarray(0, end))) !== stored.readUInt32LE(end)) {
-    throw damaged(file, offset, 'a block is damaged (checksum does not match)');
-  }
-}
-
-function block(file: string, offset: number, stored: Buffer): Buffer {
-  verify(file, offset, stored);
-  const compressed = stored[stored.length - TRAILER_BYTES] === 1;
-  const body = stored.subarray(0, -TRAILER_BYTES);
-  return compressed ? decompress(body) : body;
-}
-
-/** Values of an index or meta-index block: where other blocks are. Keys are prefix-compressed; only their lengths matter. */
-function listedIn(file: string, offset: number, body: Buffer): Handle[] {
-  try {
-    const restarts = body.readUInt32LE(body.length - 4);
-    const end = body.length - 4 - 4 * restarts;
-    const handles: Handle[] = [];
-    for (let at = 0; at < end; ) {
-      const [, a] = varint(body, at);
-      const [keyBytes, b] = varint(body, a);
-      const [valueBytes, c] = varint(body, b);
-      const value = c + keyBytes;
-      handles.push(blockHandle(body, value)[0]);
-      at = value + valueBytes;
-    }
-    return handles;
-  } catch (error) {
-    throw damaged(file, offset, `the index of the table cannot be read (${(error as Error).message})`);
-  }
+/** A marker whose table is still in use, and has just passed the check, is obsolete: the file was restored. */
+function checkMarkers(folder: string, names: readonly string[], live: ReadonlyMap<number, number>): Cut[] {
+  return names
+    .filter((name) => DAMAGE_MARKER.test(name))
+    .map((name) => {
+      const file = join(folder, name);
+      if (live.has(numberOf(name))) return { file, length: undefined };
+      throw damaged(file, -1, `table ${numberOf(name)} was damaged, and has been merged into other tables`);
+    });
 }

@@ -1,20 +1,58 @@
 // Compacting a whole store in one call would keep LevelDB from everything else that its thread has to do, and writes end up
 // waiting for that. So a range is compacted in slices.
 
+import { randomBytes } from 'node:crypto';
+
 /** LevelDB's property `leveldb.sstables` has a line for each table: ` 17:2113456['a' @ 5 : 1 .. 'd' @ 9 : 1]`. */
-const TABLE = /^ \d+:(\d+)\[.* \.\. '(.*)' @ \d+ : \d+\]$/gm;
+const TABLE = /^ (\d+):(\d+)\['(.*)' @ \d+ : \d+ \.\. '(.*)' @ \d+ : \d+\]$/gm;
 const ESCAPED = /\\x([0-9a-f]{2})/g;
 
+export interface LevelTable {
+  readonly number: number;
+  /** Of the file, in bytes. */
+  readonly size: number;
+  /** Its smallest and largest key. LevelDB does not escape backslashes, so a key that holds the text `\x41` is misread. */
+  readonly first: Buffer;
+  readonly last: Buffer;
+}
+
+function unescaped(escaped: string): Buffer {
+  const text = escaped.replace(ESCAPED, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)));
+  return Buffer.from(text, 'latin1');
+}
+
+/** Parses the property `leveldb.sstables`. */
+export function tablesIn(property: string): LevelTable[] {
+  return [...property.matchAll(TABLE)].map(([, number, size, first = '', last = '']) => ({
+    number: Number(number),
+    size: Number(size),
+    // Lazy: the scrub lists thousands of tables and needs no keys.
+    get first() {
+      return unescaped(first);
+    },
+    get last() {
+      return unescaped(last);
+    },
+  }));
+}
+
+/** Zeros keep the key close to the one that it extends; the random bytes make it a key that nobody has written. */
+const UNUSED_SUFFIX = Buffer.concat([Buffer.alloc(8), randomBytes(16)]);
+
 /**
- * Keys at which to cut [gte, lt), so that tables of about `bytes` lie between two of them. A backslash in a key may be taken
- * for an escape, and the cut then lies elsewhere.
+ * A key that does not exist and lies both within the table and within [gte, lt); undefined if there is none. Deleting it makes
+ * a compaction rewrite the table even in the last level, which LevelDB otherwise leaves alone with all its overwritten values.
  */
+export function unusedKeyIn({ first, last }: LevelTable, gte: Buffer, lt: Buffer): Buffer | undefined {
+  const key = Buffer.concat([first.compare(gte) < 0 ? gte : first, UNUSED_SUFFIX]);
+  return key.compare(last) < 0 && key.compare(lt) < 0 ? key : undefined;
+}
+
+/** Keys at which to cut [gte, lt), so that tables of about `bytes` lie between two of them. */
 export function cutsOf(tables: string, gte: Uint8Array, lt: Uint8Array, bytes: number): Buffer[] {
   const ends: { readonly key: Buffer; readonly size: number }[] = [];
-  for (const [, size, escaped = ''] of tables.matchAll(TABLE)) {
-    const text = escaped.replace(ESCAPED, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)));
-    const key = Buffer.from(text, 'latin1');
-    if (Buffer.compare(key, gte) > 0 && Buffer.compare(key, lt) < 0) ends.push({ key, size: Number(size) });
+  for (const { last: key, size } of tablesIn(tables)) {
+    if (Buffer.compare(key, gte) > 0 && Buffer.compare(key, lt) < 0) ends.push({ key, size });
   }
   ends.sort((a, b) => Buffer.compare(a.key, b.key));
   const cuts: Buffer[] = [];

@@ -5,11 +5,13 @@ import { dirname } from 'node:path';
 import type { AbstractSnapshot } from 'abstract-level';
 import { ClassicLevel } from 'classic-level';
 import { asBuffer } from '../../bytes.js';
+import { type CorruptionError, errors } from '../../errors.js';
 import type { KeyRange, OrderedStore, StoreBatch, StoreIterator, StoreOptions, StoreSnapshot } from '../ports.js';
 import { StoreWrites } from '../store-writes.js';
 import { LevelFiles } from './level-files.js';
 import { SYNC_MARK } from './level-log.js';
-import { cutsOf } from './level-slices.js';
+import { LevelScrub } from './level-scrub.js';
+import { cutsOf, type LevelTable, tablesIn, unusedKeyIn } from './level-slices.js';
 import { openFilesMax } from './open-files.js';
 import { longWork, patientWrites } from './pool.js';
 import { explainFull, explainOpenFailure, explainRead, inUse, isFull } from './store-errors.js';
@@ -24,6 +26,16 @@ const DEFAULT_WRITE_BUFFER_BYTES = 16 * 1024 * 1024;
 /** Of tables that are compacted at a time. */
 const SLICE_BYTES = 32 * 1024 * 1024;
 
+/** A background merge can move a table out of a pass's reach. Then the slice is compacted again. */
+const PASSES_MAX = 3;
+/** The part of the process's file descriptors that the scrub may hold. */
+const SCRUB_FILES_SHARE = 1 / 16;
+
+export interface LevelOptions extends StoreOptions {
+  /** Turns the background scrub on, and is called when it finds a damaged table. */
+  readonly onDamage?: (error: CorruptionError) => void;
+}
+
 /** Of a staggered store's write buffer: so much may be left out. */
 const STAGGER = 1 / 4;
 
@@ -33,7 +45,7 @@ export function writeBufferOf({ writeBufferBytes, staggered }: StoreOptions, cha
 }
 
 /** Opens or creates a LevelDB. Rejects with ConfigError or CorruptionError. */
-export async function openLevel(path: string, options: StoreOptions = {}, sync = true): Promise<OrderedStore> {
+export async function openLevel(path: string, options: LevelOptions = {}, sync = true): Promise<OrderedStore> {
   const db: Db = new ClassicLevel(path, {
     keyEncoding: 'buffer',
     valueEncoding: 'buffer',
@@ -48,7 +60,7 @@ export async function openLevel(path: string, options: StoreOptions = {}, sync =
   }
   // LevelDB has synced what it read from old logs, and the manifest, but not the name of that.
   if (sync) await syncFolder(path);
-  return new LevelStore(path, db, sync, options.patient ?? false);
+  return new LevelStore(path, db, sync, options);
 }
 
 /** Files without which there is no LevelDB: its lock and its diary may be left of one that was removed. */
@@ -108,13 +120,22 @@ class LevelStore implements OrderedStore {
   readonly #sync: boolean;
   readonly #writes: StoreWrites;
   readonly #files: LevelFiles;
+  readonly #scrub: LevelScrub;
   readonly #isPatient: boolean;
+  #closing: Promise<void> | undefined;
 
-  constructor(path: string, db: Db, sync: boolean, isPatient: boolean) {
+  constructor(path: string, db: Db, sync: boolean, { patient = false, onDamage }: LevelOptions) {
     this.path = path;
     this.#db = db;
     this.#sync = sync;
-    this.#isPatient = isPatient;
+    this.#isPatient = patient;
+    this.#scrub = new LevelScrub({
+      folder: path,
+      liveTables: () => this.#tables(),
+      openTablesMax: openFilesMax() * SCRUB_FILES_SHARE,
+      onDamage: (error) => onDamage?.(error),
+    });
+    if (onDamage !== undefined) this.#scrub.start();
     this.#files = new LevelFiles(path, sync, openFilesMax());
     this.#writes = new StoreWrites(() => syncOlderLogs(path).then(() => this.#files.checkSyncs()));
   }
@@ -152,35 +173,78 @@ class LevelStore implements OrderedStore {
     return this.#isPatient ? longWork.run(clear) : clear();
   }
 
-  /** In slices: between two of them others have their turn, and LevelDB does what has become due. */
+  /**
+   * Rewrites every table of the range, so that no overwritten or deleted value stays in a file unless an open snapshot or
+   * iterator needs it. It works in slices: between two of them other callers run, and LevelDB does the merges that are due.
+   * Rejects with CorruptionError before it rewrites a damaged table.
+   */
   async compactRange(gte: Uint8Array, lt: Uint8Array): Promise<void> {
+    // A flush keeps all versions of a key, and may put its table straight into the last level. So it comes first.
+    await longWork.run(() => this.#compact(NO_KEY, NO_KEY, []));
+    const property = this.#property();
+    const old = new Set(tablesIn(property).map(({ number }) => number));
     let from = asBuffer(gte);
-    for (const cut of cutsOf(this.#db.getProperty('leveldb.sstables'), gte, lt, SLICE_BYTES)) {
-      const slice = from;
-      await longWork.run(() => this.#compact(slice, cut));
-      from = Buffer.concat([cut, ZERO]);
+    for (const to of [...cutsOf(property, gte, lt, SLICE_BYTES), asBuffer(lt)]) {
+      const start = from;
+      await longWork.run(() => this.#compactSlice(start, to, old));
+      from = Buffer.concat([to, ZERO]);
     }
-    await longWork.run(() => this.#compact(from, asBuffer(lt)));
   }
 
-  /**
-   * LevelDB begins with a new log. The one before must not be empty: an empty one with another behind it has lost its
-   * records (level-check.ts).
-   */
-  async #compact(from: Buffer, to: Buffer): Promise<void> {
+  /** `old`: the numbers of the tables to rewrite. */
+  async #compactSlice(from: Buffer, to: Buffer, old: ReadonlySet<number>): Promise<void> {
+    for (let pass = 0; pass < PASSES_MAX; pass++) {
+      const tables = this.#tables().filter(({ first, last }) => last.compare(from) >= 0 && first.compare(to) <= 0);
+      const keys = tables.flatMap((table) => (old.has(table.number) && unusedKeyIn(table, from, to)) || []);
+      if (tables.length === 0 || (pass > 0 && keys.length === 0)) return;
+      await this.#scrub.verify(tables);
+      await this.#compact(from, to, keys);
+      await this.#scrub.releaseMerged();
+    }
+  }
+
+  /** Deletes `unusedKeys`, flushes the memtable and merges [from, to] into the last level. */
+  async #compact(from: Buffer, to: Buffer, unusedKeys: readonly Buffer[]): Promise<void> {
+    // LevelDB starts a new log. The previous one must not be empty: level-check.ts takes an empty log with another behind
+    // it for one that has lost its records.
+    await this.#delete(unusedKeys.length > 0 ? unusedKeys : [NO_KEY]);
+    this.#refuseIfClosing();
+    await this.#db.compactRange(from, to);
+    // The binding reports no failure of a compaction, such as a full disk. LevelDB fails the next write with it.
+    await this.#delete([NO_KEY]);
+  }
+
+  #delete(keys: readonly Buffer[]): Promise<void> {
+    this.#refuseIfClosing();
     this.#files.written();
     const batch = new LevelBatch(this.#db, this.#writes, this.#sync, AT_ONCE);
-    batch.del(NO_KEY);
-    await batch.write({ sync: false });
-    await this.#db.compactRange(from, to);
+    for (const key of keys) batch.del(key);
+    return batch.write({ sync: false });
+  }
+
+  #property(): string {
+    this.#refuseIfClosing();
+    return this.#db.getProperty('leveldb.sstables');
+  }
+
+  #tables(): LevelTable[] {
+    return tablesIn(this.#property());
+  }
+
+  #refuseIfClosing(): void {
+    if (this.#closing !== undefined) throw errors.stopped();
   }
 
   approximateBytes(gte: Uint8Array, lt: Uint8Array): Promise<number> {
     return this.#db.approximateSize(asBuffer(gte), asBuffer(lt));
   }
 
-  async close(): Promise<void> {
-    await Promise.all([this.#db.close(), this.#files.close()]);
+  /** A compaction ends after its current slice, and rejects. */
+  close(): Promise<void> {
+    this.#closing ??= Promise.all([this.#db.close(), this.#files.close()])
+      .then(() => {})
+      .finally(() => this.#scrub.close());
+    return this.#closing;
   }
 }
 
