@@ -103,7 +103,21 @@ describe('the state of a group', () => {
     await m.run(moved.write({ sync: true }));
     await raw.close();
     await m.open();
-    expect(() => m.state.getSync(b('a'))).toThrow('the record "a" is damaged');
+    const view = m.state.snapshot();
+    const reads = [
+      async () => m.state.getSync(b('a')),
+      async () => view.getSync(b('a')),
+      () => m.run(m.state.getMany([b('a')])),
+      () => m.contents(),
+      () => m.contents(view),
+    ];
+    for (const read of reads) {
+      // Each kind of read also stops the member.
+      const failures: Error[] = [];
+      m.store.onFailure((error) => failures.push(error));
+      await expect(read()).rejects.toThrow('the record "a" is damaged');
+      expect(failures).toMatchObject([{ name: 'CorruptionError', file: 'state' }]);
+    }
   });
 
   it('of the first versions is written anew, with checksums that cover the place', async () => {

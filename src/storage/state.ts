@@ -6,6 +6,7 @@ import { crc32 } from 'node:zlib';
 import { asBuffer } from '../bytes.js';
 import { CorruptionError, DAMAGE_REMEDY, invariant } from '../errors.js';
 import type { KeyRange, OrderedStore, Runtime, StoreBatch, StoreIterator, StoreSnapshot } from '../runtime/ports.js';
+import { SerialQueue } from '../runtime/serial.js';
 import type { GroupState, StateBatch, StateReplacement, StateSnapshot } from './types.js';
 
 const STATE_CACHE_BYTES = 64 * 1024 * 1024;
@@ -13,19 +14,23 @@ const STATE_WRITE_BUFFER_BYTES = 16 * 1024 * 1024;
 
 /** Rejects with CorruptionError or ConfigError when the folder can not be trusted or used. */
 export async function openStateStore(runtime: Pick<Runtime, 'disk'>, path: string): Promise<StateStore> {
-  const store = await runtime.disk.openStore(path, {
+  let state: StateStore | undefined;
+  const options = {
     cacheBytes: STATE_CACHE_BYTES,
     writeBufferBytes: STATE_WRITE_BUFFER_BYTES,
     patient: true,
     staggered: true,
-  });
-  return new StateStore(store);
+    // The scrub starts when the store is open, and its first finding comes a minute later or after a merge.
+    onDamage: (error: Error) => state?.fail(error),
+  };
+  state = new StateStore(await runtime.disk.openStore(path, options));
+  return state;
 }
 
 /**
  * All groups write through it. LevelDB refuses every write after one that failed: what the failed one held is lost, and nothing
  * may come to stand behind the hole. So the node must stop, also when the one who wrote can go on without it; what is on disk
- * is whole, and the log has the rest.
+ * is whole, and the log has the rest. It must also stop when a read or the scrub finds damage: other keys may be affected.
  */
 export class StateStore {
   readonly #store: OrderedStore;
@@ -36,7 +41,7 @@ export class StateStore {
     this.#store = store;
   }
 
-  /** Called at the first write that fails, of whichever group. */
+  /** Called once, at the first failed write or the first damage, of whichever group. */
   onFailure(fn: (error: Error) => void): void {
     this.#onFailure = fn;
   }
@@ -64,13 +69,28 @@ export class StateStore {
     return this.#store.clear(gte, lt).catch((error) => this.#failed(error));
   }
 
+  /** For the groups' states: rethrows the error of a read, after reporting it if it is damage. */
+  readonly readFailed = (error: unknown): never => {
+    if (error instanceof CorruptionError) this.fail(error);
+    throw error;
+  };
+
   #failed(error: unknown): never {
-    const tell = this.#onFailure;
-    this.#onFailure = undefined;
-    tell?.(error instanceof Error ? error : new Error(String(error)));
+    this.fail(error instanceof Error ? error : new Error(String(error)));
     throw error;
   }
+
+  /** Reports that the store cannot be trusted any more. */
+  fail(error: Error): void {
+    const report = this.#onFailure;
+    this.#onFailure = undefined;
+    report?.(error);
+  }
 }
+
+type Owner = Pick<StateStore, 'write' | 'clear' | 'readFailed'>;
+/** What readers need: the path for errors, and where to report them. */
+type Source = Pick<OrderedStore, 'path'> & Pick<StateStore, 'readFailed'>;
 
 const PREFIX_BYTES = 8;
 const POINTER_GENERATION = 0xffffffff;
@@ -158,19 +178,27 @@ function decodePosition(value: Uint8Array | undefined): Position {
 class StoredGroupState implements GroupState {
   readonly group: number;
   readonly #store: OrderedStore;
-  readonly #writer: Pick<StateStore, 'write' | 'clear'>;
+  readonly #writer: Owner;
+  readonly #source: Source;
   #generation = 0;
   #space: KeySpace;
   /** Of the record that tells which generation is in service; its name is empty. */
   readonly #pointer: KeySpace;
   #applied: Position = { index: 0, term: 0 };
   #committing = false;
-  #clearing: Promise<void> = Promise.resolve();
+  /**
+   * Invariant: only a task of this queue writes or clears a generation that is not in service, or switches to one. So a late
+   * removal cannot hit the records of the next replacement, which has the same generation number as an aborted one.
+   */
+  readonly #staging = new SerialQueue();
+  /** Identifies the only replacement that may still write. */
+  #replacement: symbol | undefined;
 
-  constructor(group: number, store: OrderedStore, writer: Pick<StateStore, 'write' | 'clear'>) {
+  constructor(group: number, store: OrderedStore, writer: Owner) {
     this.group = group;
     this.#store = store;
     this.#writer = writer;
+    this.#source = { path: store.path, readFailed: writer.readFailed };
     this.#space = new KeySpace(group, 0);
     this.#pointer = new KeySpace(group, POINTER_GENERATION);
   }
@@ -193,7 +221,7 @@ class StoredGroupState implements GroupState {
     const position = this.#store.getSync(old.key(APPLIED_KEY));
     if (position === undefined || !old.fits(APPLIED_KEY, asBuffer(position))) return;
     const replacement = this.replace();
-    const iterator = new PrefixIterator(path, this.#store.iterate(withPrefix(old.prefix, {})), old);
+    const iterator = new PrefixIterator(this.#source, this.#store.iterate(withPrefix(old.prefix, {})), old);
     for (let pairs = await iterator.nextMany(RENEWED_AT_ONCE); pairs.length > 0; ) {
       await replacement.put(pairs);
       pairs = await iterator.nextMany(RENEWED_AT_ONCE);
@@ -221,26 +249,31 @@ class StoredGroupState implements GroupState {
 
   #clear(from: number, to: number): void {
     if (from >= to) return;
-    this.#clearing = this.#clearing.then(() =>
-      this.#writer.clear(prefixOf(this.group, from), prefixOf(this.group, to)),
-    );
-    this.#clearing.catch(() => {});
+    // The writer reports a failure.
+    this.#queueClear(from, to).catch(() => {});
+  }
+
+  #queueClear(from: number, to: number): Promise<void> {
+    return this.#staging.run(() => this.#writer.clear(prefixOf(this.group, from), prefixOf(this.group, to)));
   }
 
   getSync(key: Uint8Array): Uint8Array | undefined {
-    const stored = this.#store.getSync(this.#space.key(key));
-    return stored && this.#space.unseal(this.#store.path, key, stored);
+    return readRecord(this.#source, this.#store, this.#space, key);
   }
 
   async getMany(keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
     const space = this.#space;
-    const all = await this.#store.getMany(keys.map((key) => space.key(key)));
-    return all.map((stored, i) => stored && space.unseal(this.#store.path, keys[i] as Uint8Array, stored));
+    try {
+      const all = await this.#store.getMany(keys.map((key) => space.key(key)));
+      return all.map((stored, i) => stored && space.unseal(this.#store.path, keys[i] as Uint8Array, stored));
+    } catch (error) {
+      return this.#source.readFailed(error);
+    }
   }
 
   iterate(range: KeyRange): StoreIterator {
     const records = this.#store.iterate(withPrefix(this.#space.prefix, range));
-    return new PrefixIterator(this.#store.path, records, this.#space, range.keysOnly);
+    return new PrefixIterator(this.#source, records, this.#space, range.keysOnly);
   }
 
   batch(): StateBatch {
@@ -265,7 +298,7 @@ class StoredGroupState implements GroupState {
   }
 
   snapshot(): StateSnapshot {
-    return new PrefixSnapshot(this.#store.path, this.#store.snapshot(), this.#space);
+    return new PrefixSnapshot(this.#source, this.#store.snapshot(), this.#space);
   }
 
   async sync(): Promise<void> {
@@ -285,30 +318,39 @@ class StoredGroupState implements GroupState {
 
   replace(): StateReplacement {
     const generation = this.#generation + 1;
-    const cleared = this.#clearing.then(() =>
-      this.#writer.clear(prefixOf(this.group, generation), prefixOf(this.group, generation + 1)),
-    );
+    const token = Symbol('replacement');
+    this.#replacement = token;
+    const cleared = this.#queueClear(generation, generation + 1);
     cleared.catch(() => {});
     const space = new KeySpace(this.group, generation);
+    const checkActive = (): void => {
+      if (this.#replacement !== token) throw new Error(`the replacement of the state of group ${this.group} has ended`);
+    };
     const write = async (pairs: readonly (readonly [Uint8Array, Uint8Array])[]): Promise<void> => {
       await cleared;
+      checkActive();
       const batch = new PrefixBatch(this.#store.batch(), space);
       for (const [key, value] of pairs) batch.put(key, value);
       if (batch.length > 0) await this.#writer.write(batch.inner, { sync: false });
     };
     return {
-      put: write,
-      finish: async (applied) => {
-        await write([[APPLIED_KEY, encodePosition(applied)]]);
-        const old = this.#generation;
-        this.#use(generation);
-        this.#applied = applied;
-        await this.#settle();
-        this.#clear(old, generation);
-      },
+      put: (pairs) => this.#staging.run(() => write(pairs)),
+      finish: (applied) =>
+        this.#staging.run(async () => {
+          await write([[APPLIED_KEY, encodePosition(applied)]]);
+          checkActive();
+          this.#replacement = undefined;
+          const old = this.#generation;
+          this.#use(generation);
+          this.#applied = applied;
+          await this.#settle();
+          this.#clear(old, generation);
+        }),
       abort: async () => {
-        await cleared;
+        if (this.#replacement !== token) return;
+        this.#replacement = undefined;
         this.#clear(generation, generation + 1);
+        await cleared;
       },
     };
   }
@@ -317,13 +359,30 @@ class StoredGroupState implements GroupState {
     return this.#store.approximateBytes(this.#space.prefix, prefixOf(this.group, this.#generation + 1));
   }
 
-  compact(): Promise<void> {
-    return this.#store.compactRange(prefixOf(this.group, 0), prefixOf(this.group, POINTER_GENERATION));
+  async compact(): Promise<void> {
+    // Includes the generations whose removal is queued now.
+    await this.#staging.run(async () => {});
+    const [gte, lt] = [prefixOf(this.group, 0), prefixOf(this.group, POINTER_GENERATION)];
+    await this.#store.compactRange(gte, lt).catch(this.#source.readFailed);
   }
 
-  /** Resolves when no background removal is under way. */
+  /** Resolves when no removal or step of a replacement is running or queued. */
   idle(): Promise<void> {
-    return this.#clearing.catch(() => {});
+    return this.#staging.idle();
+  }
+}
+
+function readRecord(
+  source: Source,
+  view: Pick<OrderedStore, 'getSync'>,
+  space: KeySpace,
+  name: Uint8Array,
+): Uint8Array | undefined {
+  try {
+    const stored = view.getSync(space.key(name));
+    return stored && space.unseal(source.path, name, stored);
+  } catch (error) {
+    return source.readFailed(error);
   }
 }
 
@@ -358,25 +417,29 @@ class PrefixBatch implements StateBatch {
 }
 
 class PrefixIterator implements StoreIterator {
-  readonly #path: string;
+  readonly #source: Source;
   readonly #inner: StoreIterator;
   readonly #space: KeySpace;
   readonly #keysOnly: boolean;
 
-  constructor(path: string, inner: StoreIterator, space: KeySpace, keysOnly = false) {
-    this.#path = path;
+  constructor(source: Source, inner: StoreIterator, space: KeySpace, keysOnly = false) {
+    this.#source = source;
     this.#inner = inner;
     this.#space = space;
     this.#keysOnly = keysOnly;
   }
 
   async nextMany(count: number): Promise<[Uint8Array, Uint8Array][]> {
-    const entries = await this.#inner.nextMany(count);
-    for (const entry of entries) {
-      entry[0] = entry[0].subarray(PREFIX_BYTES);
-      entry[1] = this.#keysOnly ? NO_VALUE : this.#space.unseal(this.#path, entry[0], entry[1]);
+    try {
+      const entries = await this.#inner.nextMany(count);
+      for (const entry of entries) {
+        entry[0] = entry[0].subarray(PREFIX_BYTES);
+        entry[1] = this.#keysOnly ? NO_VALUE : this.#space.unseal(this.#source.path, entry[0], entry[1]);
+      }
+      return entries;
+    } catch (error) {
+      return this.#source.readFailed(error);
     }
-    return entries;
   }
 
   close(): Promise<void> {
@@ -385,14 +448,14 @@ class PrefixIterator implements StoreIterator {
 }
 
 class PrefixSnapshot implements StateSnapshot {
-  readonly #path: string;
+  readonly #source: Source;
   readonly #inner: StoreSnapshot;
   readonly #space: KeySpace;
   readonly appliedIndex: number;
   readonly appliedTerm: number;
 
-  constructor(path: string, inner: StoreSnapshot, space: KeySpace) {
-    this.#path = path;
+  constructor(source: Source, inner: StoreSnapshot, space: KeySpace) {
+    this.#source = source;
     this.#inner = inner;
     this.#space = space;
     const applied = decodePosition(this.getSync(APPLIED_KEY));
@@ -401,13 +464,12 @@ class PrefixSnapshot implements StateSnapshot {
   }
 
   getSync(key: Uint8Array): Uint8Array | undefined {
-    const stored = this.#inner.getSync(this.#space.key(key));
-    return stored && this.#space.unseal(this.#path, key, stored);
+    return readRecord(this.#source, this.#inner, this.#space, key);
   }
 
   iterate(range: KeyRange): StoreIterator {
     const records = this.#inner.iterate(withPrefix(this.#space.prefix, range));
-    return new PrefixIterator(this.#path, records, this.#space, range.keysOnly);
+    return new PrefixIterator(this.#source, records, this.#space, range.keysOnly);
   }
 
   close(): Promise<void> {

@@ -82,14 +82,16 @@ export interface GroupState {
   sync(): Promise<void>;
   /**
    * Starts replacing the whole state: pairs go to a staging generation; `finish` switches to it
-   * atomically and durably, with its applied position, and removes the old one in the background. One at a time.
+   * atomically and durably, with its applied position, and removes the old one in the background. It ends any earlier
+   * replacement that has not switched yet.
    */
   replace(): StateReplacement;
   approximateBytes(): Promise<number>;
-  /** Gives space of removed keys back (Defragment). */
+  /** Reclaims the space of removed keys (Defragment). Safe beside every other call. Rejects when the store is closed meanwhile. */
   compact(): Promise<void>;
 }
 
+/** It ends with `finish`, `abort` or the next `replace`. After that `put` and `finish` reject, and `abort` does nothing. */
 export interface StateReplacement {
   put(pairs: readonly (readonly [Uint8Array, Uint8Array])[]): Promise<void>;
   finish(applied: { readonly index: number; readonly term: number }): Promise<void>;
