@@ -45,6 +45,8 @@ export class Permits {
   readonly #lastsMs: number;
   readonly #time: SharedTime;
   readonly #office: WhileLeading<PermitOffice>;
+  /** When this member first noticed each removal. */
+  readonly #removedAtMs = new Map<NodeId, number>();
   /** By the monotonic clock. */
   #untilMs = Number.NEGATIVE_INFINITY;
   /** Of the users by which all is checked that is open here. */
@@ -62,9 +64,11 @@ export class Permits {
     this.#options = options;
     this.#lastsMs = electionMs * PERMIT_TIMEOUTS;
     this.#time = new SharedTime(runtime.clock);
+    this.#noteRemovals();
+    const removedAtMs = this.#removedAtMs;
     const office = new WhileLeading(
       system,
-      (term) => new PermitOffice({ term, system, runtime, lastsMs: this.#lastsMs, time: this.#time }),
+      (term) => new PermitOffice({ term, system, runtime, lastsMs: this.#lastsMs, time: this.#time, removedAtMs }),
     );
     this.#office = office;
     system.store.users.onChange(() => office.now?.changed());
@@ -73,6 +77,13 @@ export class Permits {
       await office.get().settled(UsersSettled.decode(body).revision);
       return NOTHING;
     });
+  }
+
+  #noteRemovals(): void {
+    const { system, runtime } = this.#options;
+    for (const id of system.store.memberTable.removed) {
+      if (!this.#removedAtMs.has(id)) this.#removedAtMs.set(id, runtime.clock.monotonicMs());
+    }
   }
 
   /** Asked before every answer: a process may have stood still since its timers last ran. */
@@ -108,6 +119,7 @@ export class Permits {
       this.#asksAgain = true;
       return;
     }
+    this.#noteRemovals();
     this.#isAsking = true;
     this.#asksAgain = false;
     const { system, self, runtime } = this.#options;
@@ -147,6 +159,7 @@ interface OfficeOptions {
   readonly runtime: PermitsOptions['runtime'];
   readonly lastsMs: number;
   readonly time: SharedTime;
+  readonly removedAtMs: ReadonlyMap<NodeId, number>;
 }
 
 /** What a member has told this leader, and what it was given. */
@@ -161,6 +174,8 @@ class PermitOffice {
   readonly #holders = new Map<NodeId, Holder>();
   /** Until then any member may serve that this leader knows nothing of. */
   #unknownUntilMs: number;
+  /** Until then permits of earlier leaders may be valid. */
+  readonly #inheritedUntilMs: number;
   #wasEnabled: boolean;
   readonly #waiting = new Set<() => void>();
 
@@ -169,7 +184,8 @@ class PermitOffice {
     this.#options = options;
     time.learn(runtime.clock.wallMs());
     // U4: an earlier leader may have given permits until this one was confirmed.
-    this.#unknownUntilMs = this.#nowMs + lastsMs;
+    this.#inheritedUntilMs = this.#nowMs + lastsMs;
+    this.#unknownUntilMs = this.#inheritedUntilMs;
     this.#wasEnabled = system.store.users.enabled;
     term.onEnd(() => this.#wake());
   }
@@ -231,9 +247,19 @@ class PermitOffice {
     for (const id of new Set([...members.keys(), ...removed, ...this.#holders.keys()])) {
       const holder = this.#holders.get(id);
       if (holder !== undefined && holder.revision >= revision) continue;
-      untilMs = Math.max(untilMs, this.#unknownUntilMs, holder?.untilMs ?? Number.NEGATIVE_INFINITY);
+      const unknownUntilMs = removed.has(id) ? this.#removedUntilMs(id) : this.#unknownUntilMs;
+      untilMs = Math.max(untilMs, unknownUntilMs, holder?.untilMs ?? Number.NEGATIVE_INFINITY);
     }
     return untilMs;
+  }
+
+  /**
+   * A removed member gets no new permit, so only one from an earlier leader can be left. The second period covers a leader that applied
+   * the removal later than this member did.
+   */
+  #removedUntilMs(id: NodeId): number {
+    const { removedAtMs, lastsMs } = this.#options;
+    return Math.min(this.#inheritedUntilMs, (removedAtMs.get(id) ?? Number.POSITIVE_INFINITY) + 2 * lastsMs);
   }
 
   #wake(): void {
