@@ -138,7 +138,7 @@ export interface TargetOptions {
 /**
  * Where the replicas of all partitions should be: nothing moves that need not. What counts, in this order:
  * 1. Every partition has as many voters as the replication factor says, or as there are members.
- * 2. Two of them share a zone only if no zone without one has a member to offer.
+ * 2. Zones differ by one of its voters at most, as far as they have members to offer.
  * 3. Members differ by one replica at most, as far as the zones allow that.
  * 4. As few replicas move as possible.
  * 5. Partitions lie together on the same few members: then each exchanges frames with few others, and fewer combinations of
@@ -250,14 +250,18 @@ class Assignment {
     }
   }
 
-  /** Moves replicas out of zones that they share, where another zone has room. */
+  /** Moves replicas out of the fullest zones, until no zone with a free member has two fewer than another one. */
   #spread(partition: number): void {
     for (;;) {
-      const crowded = [...this.#holders(partition)].filter((id) => this.#inZoneOf(partition, id) > 0);
-      const from = lowest(crowded, (id) => -this.#load(id));
+      const rank = (id: NodeId): number => -this.#inZoneOf(partition, id) * ZONE - this.#load(id);
+      const from = lowest([...this.#holders(partition)], rank);
       if (from === undefined) return;
-      const free = this.#candidates(partition).filter((id) => this.#inZoneOf(partition, id, from) === 0);
-      const to = lowest(free, (id) => this.#load(id) * REPLICA - this.#nearness(partition, id, from));
+      const beside = (id: NodeId): number => this.#inZoneOf(partition, id, from);
+      const free = this.#candidates(partition).filter((id) => beside(id) < beside(from));
+      const to = lowest(
+        free,
+        (id) => beside(id) * ZONE + this.#load(id) * REPLICA - this.#nearness(partition, id, from),
+      );
       if (to === undefined) return;
       this.#take(partition, from);
       this.#give(partition, to);
