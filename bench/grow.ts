@@ -97,7 +97,11 @@ const picture = (endpoint: string): string =>
   );
 
 async function main(): Promise<void> {
-  const cluster = await Cluster.start({ kind: 'hexkeep', size: 3, flags: [`--partitions=${PARTITIONS}`] });
+  const cluster = await Cluster.start({
+    kind: 'hexkeep',
+    size: 3,
+    flags: [`--partitions=${PARTITIONS}`, '--replication-factor=3'],
+  });
   const [first] = cluster.members as [Member, ...Member[]];
   const caller = cluster.caller(first);
   const joined: Member[] = [];

@@ -149,7 +149,10 @@ export class LimitedCluster {
     const cluster = await Cluster.create({
       kind: partitions === 0 ? PEER : 'hexkeep',
       size: members,
-      flags: partitions === 0 ? ELECTION_FLAGS : [`--partitions=${partitions}`, ...ELECTION_FLAGS],
+      flags:
+        partitions === 0
+          ? ELECTION_FLAGS
+          : [`--partitions=${partitions}`, `--replication-factor=${Math.min(3, members)}`, ...ELECTION_FLAGS],
       nodeOptions: profiles === undefined ? [] : profilingOptions(profiles),
       ...(kvd !== undefined && { kvd }),
     });

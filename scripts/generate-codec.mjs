@@ -30,6 +30,7 @@ const FILES = [
 ];
 const ID_FIELDS = new Set([
   'cluster_id',
+  'founders',
   'incarnation_id',
   'directory_id',
   'member_id',

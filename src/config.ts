@@ -107,7 +107,7 @@ export interface NodeConfig {
   readonly autoSplit?: boolean;
   /** The routing rules that the cluster begins with, `PREFIX/ +N` each. Not needed later. Default: whatever it has. */
   readonly routingRules?: readonly string[] | undefined;
-  /** With several partitions: voters of each. For a cluster that has none yet. Default: see limits. */
+  /** With several partitions: voters of each. Ignored once an operator has set a number. Default: every member, up to five. */
   readonly replicationFactor?: number;
   /** Replicas of a partition share no zone while another one has room. Default none. */
   readonly zone?: string;

@@ -269,6 +269,12 @@ export const errors = {
     Code.failedPrecondition,
     'hexkeep: keys move between partitions only when all members run and have a version that knows how: upgrade or start the others first',
   ),
+  upgradeUnfinished: define(
+    Code.failedPrecondition,
+    'hexkeep: some members have not been upgraded to this release yet: upgrade, start or remove them first',
+  ),
+  /** Certain to have had no effect. */
+  membersChanged: define(Code.aborted, 'hexkeep: the membership changed after this step was planned; retry', true),
   onePartition: define(
     Code.failedPrecondition,
     'hexkeep: this cluster has one partition for good: "kvctl snapshot restore --partitions auto" makes one from its snapshot that can have more',

@@ -218,10 +218,8 @@ export const limits = {
   growthLooksToMerge: 120,
   /** A partition whose keys a split would not divide is not looked at again for so long. */
   growthWholeMs: 10 * 60_000,
-  /** Voters of a partition, of those that the cluster has members for. */
-  replicationFactorDefault: 3,
-  /** The same in a cluster that grows, where it begins with so many members: it survives two failures, as one group would. */
-  replicationFactorGrownMax: 5,
+  /** Voters of a partition unless an operator has set their number: every member, up to this many. */
+  replicationFactorDefault: 5,
   /** Partitions whose replicas move at the same time. */
   replicaMovesMax: 16,
   /** A replica that has not become a voter after this goes back to where it was... */

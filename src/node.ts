@@ -20,8 +20,10 @@ import { openGroup } from './multiraft/replica/open.js';
 import { unawareMember } from './multiraft/understood.js';
 import { firstTable } from './mvcc/routing-record.js';
 import { createMetrics } from './observability/metrics.js';
+import { failuresTolerated } from './placement/failure-tolerance.js';
 import { Growth } from './placement/growth.js';
 import { publishSelf } from './placement/join.js';
+import { hasCaughtUp, untilVoting, votesWhereNeeded } from './placement/joining.js';
 import { Membership } from './placement/membership.js';
 import type { MembershipWatcher } from './placement/membership-watcher.js';
 import { Placement } from './placement/placement.js';
@@ -166,7 +168,8 @@ class RunningNode implements Node {
     const founders = foundersOf(this.#identity);
     return openGroup({
       id,
-      voters: founders.map((m) => m.ID),
+      // In a cluster that grows, the other groups are created when they get keys.
+      voters: grows && id > FIRST_PARTITION ? [] : founders.map((m) => m.ID),
       members: revisions === undefined ? founders : undefined,
       config: this.#config,
       ...this.#data.stores,
@@ -175,7 +178,6 @@ class RunningNode implements Node {
       sequenced: partitions > 1,
       askRevisions: revisions && ((count) => revisions.take(count)),
       candidacyNumber: candidacyNumber(id, grows, this.#config),
-      isSpare: grows && id > FIRST_PARTITION,
       belongingBy: (table) => new RoutingView(partitions, table).belongingTo(id),
     });
   }
@@ -234,9 +236,8 @@ class RunningNode implements Node {
     const isPossible = (): boolean => allKnow(LogVersion.movingKeys);
     const tellsHolders = (): boolean => allKnow(LogVersion.holders);
     const mover = transactions && createKeyMover({ transactions, lessor, isPossible, tellsHolders });
-    part(new RuleChanges({ groups, system, runtime, mover }));
     const isConnected = (id: bigint): boolean => host.peer(id)?.up === true;
-    if (this.#identity.grows && config.autoSplit !== false) part(new Growth({ router, self, runtime, isConnected }));
+    const { grows } = this.#identity;
     const placement = part(
       new Placement({
         groups,
@@ -246,11 +247,16 @@ class RunningNode implements Node {
         runtime,
         intervalMs: config.heartbeatMs,
         fail,
-        replicationFactor: config.replicationFactor ?? this.#replicationFactor,
+        grows,
+        replicationFactor: config.replicationFactor,
         replaceAfterMs: config.replaceAfterMs ?? limits.replaceAfterMsDefault,
         isConnected,
       }),
     );
+    const { creator } = placement;
+    part(new RuleChanges({ groups, system, runtime, mover, creator }));
+    if (grows && config.autoSplit !== false && creator !== undefined)
+      part(new Growth({ router, creator, self, runtime, isConnected }));
     const membership = new Membership({
       system,
       self,
@@ -261,6 +267,8 @@ class RunningNode implements Node {
         const peer = host.peer(id);
         return peer?.up === true ? peer.upSinceMs : undefined;
       },
+      hasCaughtUp: (id) => hasCaughtUp(router, placement.operations, id),
+      votes: (id) => votesWhereNeeded(router, id),
       kick: () => placement.kick(),
     });
     this.#membership = membership;
@@ -279,15 +287,10 @@ class RunningNode implements Node {
       understands: (id) => understands(id, LogVersion.limits),
       membership,
       placement: placement.operations,
+      hasGroup: (partition) => placement.existing.has(partition),
+      failuresTolerated: () => failuresTolerated(router, (id) => id === self || isConnected(id)),
       diskBytes: () => this.#data.usedBytes(),
     };
-  }
-
-  /** With which the cluster begins. */
-  get #replicationFactor(): number {
-    const { grows, members } = this.#identity;
-    const { replicationFactorDefault: least, replicationFactorGrownMax: most } = limits;
-    return grows ? Math.min(Math.max(least, members.length), most) : least;
   }
 
   /** From here on the node talks to whom the member table names. */
@@ -326,11 +329,12 @@ class RunningNode implements Node {
     const { name, routingRules, advertiseClientUrls } = this.#config;
     const runtime = this.#runtime;
     await publishSelf(system, memberId, this.#config, runtime);
+    await untilVoting(services.router, memberId, runtime, () => this.#stopping !== undefined);
     if (routingRules !== undefined)
       await agreeOnRules({ system, given: parseRules(routingRules.join()), founds, runtime });
     // A partition that no leader can be found for is no reason not to serve the others: one attempt.
     const awaited = new Set([system, ...services.router.inUse]);
-    const isAwaited = (group: Group): boolean => awaited.has(group) && !group.firstElection.isUntouched;
+    const isAwaited = (group: Group): boolean => awaited.has(group);
     const groups = [...this.#host.groups];
     await Promise.all(groups.filter(isAwaited).map((group) => group.readIndex().catch(() => 0)));
     if (this.#stopping !== undefined) return;

@@ -94,6 +94,7 @@ async function show(place: HTMLElement, signal: AbortSignal): Promise<void> {
         tile('Keys', whole(sum('keys'))),
         tile('Data, with history', bytes(sum('size_bytes'))),
         tile('Partitions', whole(Math.max(1, all.length)), leaderless === 0 ? undefined : lost(leaderless)),
+        tile('Member failures tolerated', whole(sums.get('hexkeep_member_failures_tolerated') ?? 0)),
         tile('Alarms', raised || 'none'),
       ),
       h('h2', {}, 'Members'),

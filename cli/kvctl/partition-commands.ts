@@ -13,7 +13,10 @@ export const PARTITION_COMMANDS: readonly CommandSpec[] = [
     summary: 'Spreads replicas evenly, those that were moved by hand too',
     description:
       'The cluster keeps replicas even by itself. This frees those that "partition move" has moved, tries again what\nwas given up for a while, and changes how many members vote in each partition.',
-    flags: [new Flag('replication-factor', 'int', '0', 'members that vote in each partition; 0 leaves it as it is')],
+    flags: [
+      new Flag('replication-factor', 'int', '0', 'members that vote in each partition; 0 leaves it as it is'),
+      switchFlag('follow-members', 'let the replication factor follow the member count again, up to five'),
+    ],
     refusesProtobuf: true,
     load: async () => (await import('./commands/partition.js')).balance,
   },

@@ -138,8 +138,8 @@ export const FLAGS: readonly Flag[] = [
     [
       'replication-factor',
       'int',
-      '3',
-      'Members that vote in each partition, or all where there are fewer. Counts for a cluster that has decided on none. With --partitions auto a cluster that begins with 4 or more members has 4 or 5, if this is not given.',
+      '5',
+      'Members that vote in each partition, or all where there are fewer. Unless it is set, every member votes, up to five. Once a cluster has a number, change it with "kvctl partition balance".',
     ],
     ['zone', 'string', '', 'Where this member is: replicas of a partition share no zone while another has room.'],
     ['replace-after', 'duration', '5m', 'A member that is down for so long has its replicas replaced.'],
@@ -155,7 +155,7 @@ export const FLAGS: readonly Flag[] = [
       'auto-split',
       'bool',
       'true',
-      'With --partitions auto: split partitions whose leader is busy while other members have time, and join idle ones.',
+      'With --partitions auto and more members than the replication factor: split partitions whose leader is busy while other members have time, and join idle ones. The first split makes revisions skip numbers for good.',
     ],
     [
       'gather-leaders',

@@ -139,7 +139,9 @@ export class Demo {
     this.#screen.say(`starting ${nodes} nodes in ${this.#folder}`);
     const rules = `--routing-rules=${ROUTING_RULES.join(',')}`;
     // Nodes join while others are broken, which a cluster in earnest refuses.
-    const flags = [`--partitions=${partitions}`, rules, '--strict-reconfig-check=false'];
+    // With three replicas, the nodes that join take load off the others. By default, up to five would all hold everything.
+    const factor = `--replication-factor=${Math.min(3, nodes)}`;
+    const flags = [`--partitions=${partitions}`, factor, rules, '--strict-reconfig-check=false'];
     const cluster = await LocalCluster.create(this.#folder, { nodes, basePort: 0, flags });
     for (const { name, clientUrl, peerUrl } of cluster.members) {
       await this.#lines.listens(name, clientUrl);

@@ -5,7 +5,6 @@ import { Client, type ConnectionOptions } from '../../src/client/index.js';
 import type { NodeConfig } from '../../src/config.js';
 import { ConfigError, RemovedError } from '../../src/errors.js';
 import { limits } from '../../src/limits.js';
-import type { Group } from '../../src/multiraft/replica/group.js';
 import type { GroupHandle } from '../../src/multiraft/types.js';
 import { type Node, startNode } from '../../src/node.js';
 import { isSettled } from '../../src/placement/planner.js';
@@ -252,6 +251,8 @@ export class SimCluster {
       for (const [name, { system, groups }] of routers) {
         const group = id === system.id ? system : (groups[id - 1] as GroupHandle);
         const memberId = this.#running.get(name)?.services.memberId ?? 0n;
+        // The founders of a created group vote from its beginning, too.
+        if ([...routers.values()].some((r) => r.system.store.placement.founders.get(id)?.includes(memberId))) continue;
         if (conf?.voters.includes(memberId) && group.store.confState.voters.length === 0)
           return `${name} votes in group ${id} and has nothing of it`;
       }
@@ -276,11 +277,6 @@ export class SimCluster {
     return found.flatMap(({ name, key }) => (key === undefined ? [] : [`${key} at ${name}`]));
   }
 
-  /** A spare partition that nobody has asked anything has no leader, and the voters with which it began. */
-  #isUntouched(id: number): boolean {
-    return [...this.#routers().values()].every(({ groups }) => (groups[id - 1] as Group).firstElection.isUntouched);
-  }
-
   /** Every group is what the tables say, and has copies nowhere else. */
   get isPlaced(): boolean {
     const routers = this.#routers();
@@ -292,11 +288,13 @@ export class SimCluster {
       if (memberTable.leaving.size > 0) return false;
       const members = [...memberTable.members.values()];
       const voting = members.filter((m) => !m.isLearner).map((m) => m.ID);
-      const partitions = router.groups.filter((group) => group !== router.system);
+      const partitions = router.groups.filter(
+        (group) => group !== router.system && this.node(name)?.services.hasGroup(group.id),
+      );
       return (
         isSettled(confState, voting) &&
         partitions.every(({ id, store, isHere }) => {
-          const conf = this.#isUntouched(id) ? store.confState : this.confOf(id, routers.values());
+          const conf = this.confOf(id, routers.values());
           if (conf === undefined || !isSettled(conf, placement.voters.get(id) ?? [])) return false;
           const holds = conf.voters.includes(memberId) || conf.learners.includes(memberId);
           return (

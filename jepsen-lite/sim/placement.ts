@@ -164,7 +164,6 @@ class PlacementWorld {
       get isHere() {
         return isHere;
       },
-      firstElection: { touch: () => {} },
       setElsewhere: (members: readonly NodeId[] | undefined) => {
         isHere = members === undefined;
       },

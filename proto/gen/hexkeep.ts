@@ -993,21 +993,24 @@ export const PartitionMoveResponse: Codec<PartitionMoveResponse, PartitionMoveRe
 
 export interface PartitionBalanceRequest {
   replicationFactor: number;
+  followMembers: boolean;
 }
 
 /** PartitionBalanceRequest as callers write it: whatever is left out is zero. */
 export interface PartitionBalanceRequestInit {
   replicationFactor?: number | undefined;
+  followMembers?: boolean | undefined;
 }
 
 export const PartitionBalanceRequest: Codec<PartitionBalanceRequest, PartitionBalanceRequestInit> = {
   name: 'hexkeep.v1.PartitionBalanceRequest',
-  fields: { replicationFactor: 'number' },
+  fields: { replicationFactor: 'number', followMembers: 'bool' },
   empty(): PartitionBalanceRequest {
-    return { replicationFactor: 0 };
+    return { replicationFactor: 0, followMembers: false };
   },
   encodeTo(m: PartitionBalanceRequestInit, w: Writer): Writer {
     if (m.replicationFactor !== undefined && m.replicationFactor !== 0) w.uint32(8).uint32(m.replicationFactor);
+    if (m.followMembers === true) w.uint32(16).bool(m.followMembers);
     return w;
   },
   encode(m: PartitionBalanceRequestInit): Uint8Array {
@@ -1025,8 +1028,11 @@ export const PartitionBalanceRequest: Codec<PartitionBalanceRequest, PartitionBa
         case 8:
           m.replicationFactor = r.uint32();
           break;
+        case 16:
+          m.followMembers = r.bool();
+          break;
         default:
-          skipField(r, tag, [1]);
+          skipField(r, tag, [1,2]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.v1.PartitionBalanceRequest');

@@ -2,6 +2,13 @@
 import { type Codec, encodeMessage, fromUnsigned, Reader, skipField, toUnsigned, type Writer } from '../wire.js';
 import { Member, type MemberInit } from './rpc.js';
 
+export const FactorSource = {
+  UNRECORDED: 0,
+  MEMBERS: 1,
+  OPERATOR: 2,
+} as const;
+export type FactorSource = (typeof FactorSource)[keyof typeof FactorSource];
+
 export interface MemberChange {
   action: number;
   member: Member | undefined;
@@ -252,26 +259,90 @@ export const PartitionReplicas: Codec<PartitionReplicas, PartitionReplicasInit> 
   },
 };
 
+export interface GroupCreation {
+  partition: number;
+  founders: bigint[];
+}
+
+/** GroupCreation as callers write it: whatever is left out is zero. */
+export interface GroupCreationInit {
+  partition?: number | undefined;
+  founders?: readonly bigint[] | undefined;
+}
+
+export const GroupCreation: Codec<GroupCreation, GroupCreationInit> = {
+  name: 'hexkeep.placement.v1.GroupCreation',
+  fields: { partition: 'number', founders: ['bigint'] },
+  empty(): GroupCreation {
+    return { partition: 0, founders: [] };
+  },
+  encodeTo(m: GroupCreationInit, w: Writer): Writer {
+    if (m.partition !== undefined && m.partition !== 0) w.uint32(8).uint32(m.partition);
+    if (m.founders !== undefined && m.founders.length > 0) {
+      w.uint32(18).fork();
+      for (const v of m.founders) w.uint64(fromUnsigned(v));
+      w.ldelim();
+    }
+    return w;
+  },
+  encode(m: GroupCreationInit): Uint8Array {
+    return encodeMessage(m, GroupCreation.encodeTo);
+  },
+  decode(bytes: Uint8Array): GroupCreation {
+    return GroupCreation.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): GroupCreation {
+    if (end > r.len) throw new RangeError('truncated hexkeep.placement.v1.GroupCreation');
+    const m = GroupCreation.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8:
+          m.partition = r.uint32();
+          break;
+        case 16:
+          m.founders.push(toUnsigned(r.uint64()));
+          break;
+        case 18: {
+          const stop = r.uint32() + r.pos;
+          while (r.pos < stop) m.founders.push(toUnsigned(r.uint64()));
+          break;
+        }
+        default:
+          skipField(r, tag, [1,2]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.placement.v1.GroupCreation');
+    return m;
+  },
+};
+
 export interface Placement {
   replicationFactor: number;
   partitions: PartitionReplicas[];
+  factorSource: FactorSource;
+  created: GroupCreation[];
 }
 
 /** Placement as callers write it: whatever is left out is zero. */
 export interface PlacementInit {
   replicationFactor?: number | undefined;
   partitions?: readonly PartitionReplicasInit[] | undefined;
+  factorSource?: FactorSource | undefined;
+  created?: readonly GroupCreationInit[] | undefined;
 }
 
 export const Placement: Codec<Placement, PlacementInit> = {
   name: 'hexkeep.placement.v1.Placement',
-  fields: { replicationFactor: 'number', partitions: [() => PartitionReplicas] },
+  fields: { replicationFactor: 'number', partitions: [() => PartitionReplicas], factorSource: FactorSource, created: [() => GroupCreation] },
   empty(): Placement {
-    return { replicationFactor: 0, partitions: [] };
+    return { replicationFactor: 0, partitions: [], factorSource: 0, created: [] };
   },
   encodeTo(m: PlacementInit, w: Writer): Writer {
     if (m.replicationFactor !== undefined && m.replicationFactor !== 0) w.uint32(8).uint32(m.replicationFactor);
     if (m.partitions !== undefined) for (const v of m.partitions) PartitionReplicas.encodeTo(v, w.uint32(18).fork()).ldelim();
+    if (m.factorSource !== undefined && m.factorSource !== 0) w.uint32(24).int32(m.factorSource);
+    if (m.created !== undefined) for (const v of m.created) GroupCreation.encodeTo(v, w.uint32(34).fork()).ldelim();
     return w;
   },
   encode(m: PlacementInit): Uint8Array {
@@ -292,8 +363,14 @@ export const Placement: Codec<Placement, PlacementInit> = {
         case 18:
           m.partitions.push(PartitionReplicas.decodeFrom(r, r.uint32() + r.pos));
           break;
+        case 24:
+          m.factorSource = r.int32() as FactorSource;
+          break;
+        case 34:
+          m.created.push(GroupCreation.decodeFrom(r, r.uint32() + r.pos));
+          break;
         default:
-          skipField(r, tag, [1,2]);
+          skipField(r, tag, [1,2,3,4]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.placement.v1.Placement');

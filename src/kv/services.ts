@@ -29,6 +29,10 @@ export interface NodeServices {
   /** Whether a member is known to understand all entries of the log that this release writes. */
   understands(member: bigint): boolean;
   readonly placement: Pick<PlacementOperations, 'show' | 'ring' | 'move' | 'balance'>;
+  /** Whether a partition has a Raft group, as far as this member knows. */
+  hasGroup(partition: number): boolean;
+  /** How many more members may fail while every request still finds its quorum. */
+  failuresTolerated(): number;
   readonly membership: Pick<Membership, 'add' | 'update' | 'promote' | 'remove'>;
   /** Bytes that the data directory occupies on disk. */
   diskBytes(): Promise<number>;

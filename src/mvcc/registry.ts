@@ -2,10 +2,11 @@
 // placement are the system group's: the truth that the groups follow.
 
 import { LimitChange } from '../../proto/gen/limits.js';
-import { MemberChange, Placement } from '../../proto/gen/placement.js';
+import { FactorSource, type GroupCreation, MemberChange, Placement } from '../../proto/gen/placement.js';
 import { RoutingTable } from '../../proto/gen/routing.js';
 import { AlarmAction, AlarmMember, type AlarmRequest, AlarmType, Member } from '../../proto/gen/rpc.js';
 import { UserChange } from '../../proto/gen/users.js';
+import { errors } from '../errors.js';
 import { NO_CONF } from '../raft/conf-change.js';
 import type { ConfState, NodeId } from '../raft/types.js';
 import type { GroupState, StateBatch } from '../storage/types.js';
@@ -23,6 +24,9 @@ const ALARMS = metaKey('alarms');
 export interface PlacementView {
   /** Voters of each partition; 0: none was decided yet, and every member votes everywhere. */
   readonly replicationFactor: number;
+  readonly factorSource: FactorSource;
+  /** By partition, of groups that were created while the cluster ran: their first voters. Invariant: an entry never changes or goes. */
+  readonly founders: ReadonlyMap<number, readonly NodeId[]>;
   /** By partition; one that is missing has every member. */
   readonly voters: ReadonlyMap<number, readonly NodeId[]>;
   /** Partitions that do not move for the sake of balance: an operator has moved them. */
@@ -33,6 +37,8 @@ export interface PlacementView {
 
 export class PlacementTable implements PlacementView {
   replicationFactor = 0;
+  factorSource: FactorSource = FactorSource.UNRECORDED;
+  founders = new Map<number, readonly NodeId[]>();
   voters = new Map<number, readonly NodeId[]>();
   pinned = new Set<number>();
   version = 0;
@@ -41,6 +47,8 @@ export class PlacementTable implements PlacementView {
     const table = Placement.decode(state.getSync(PLACEMENT) ?? Buffer.alloc(0));
     this.version++;
     this.replicationFactor = table.replicationFactor;
+    this.factorSource = table.factorSource;
+    this.founders = new Map(table.created.map((c) => [c.partition, c.founders]));
     this.voters = new Map(table.partitions.map((p) => [p.partition, p.voters]));
     this.pinned = new Set(table.partitions.filter((p) => p.pinned).map((p) => p.partition));
   }
@@ -48,6 +56,8 @@ export class PlacementTable implements PlacementView {
   change(batch: StateBatch, change: Placement): void {
     this.version++;
     if (change.replicationFactor > 0) this.replicationFactor = change.replicationFactor;
+    if (change.factorSource !== FactorSource.UNRECORDED) this.factorSource = change.factorSource;
+    for (const creation of change.created) this.#create(creation);
     for (const { partition, voters, pinned } of change.partitions) {
       this.voters.set(partition, voters);
       if (pinned) this.pinned.add(partition);
@@ -58,7 +68,17 @@ export class PlacementTable implements PlacementView {
       voters: [...voters],
       pinned: this.pinned.has(partition),
     }));
-    batch.put(PLACEMENT, Placement.encode({ replicationFactor: this.replicationFactor, partitions }));
+    const created = [...this.founders].map(([partition, founders]) => ({ partition, founders: [...founders] }));
+    const { replicationFactor, factorSource } = this;
+    batch.put(PLACEMENT, Placement.encode({ replicationFactor, factorSource, partitions, created }));
+  }
+
+  /** M13: the first creation of a group wins. */
+  #create({ partition, founders }: GroupCreation): void {
+    if (this.founders.has(partition)) return;
+    this.founders.set(partition, founders);
+    this.voters.set(partition, founders);
+    this.pinned.delete(partition);
   }
 }
 
@@ -114,10 +134,18 @@ export class Registry {
   run(batch: StateBatch, { kind, payload }: Command): void {
     if (kind === CommandKind.publishMember) this.members.publish(batch, Member.decode(payload));
     else if (kind === CommandKind.changeMember) this.members.change(batch, MemberChange.decode(payload));
-    else if (kind === CommandKind.place) this.placement.change(batch, Placement.decode(payload));
+    else if (kind === CommandKind.place) this.#place(batch, Placement.decode(payload));
     else if (kind === CommandKind.changeUsers) this.users.change(batch, UserChange.decode(payload));
     else if (kind === CommandKind.changeLimits) this.limits.change(batch, LimitChange.decode(payload));
     else this.routing.change(batch, RoutingTable.decode(payload));
+  }
+
+  /** M13: the removal of a member waits only for groups that existed when it began, so a later group must not count on that member. */
+  #place(batch: StateBatch, change: Placement): void {
+    const { members, leaving } = this.members;
+    const stays = (id: NodeId): boolean => members.has(id) && !leaving.has(id);
+    if (!change.created.every(({ founders }) => founders.every(stays))) throw errors.membersChanged();
+    this.placement.change(batch, change);
   }
 
   /** Returns the alarms that the request is about, as etcd answers. */

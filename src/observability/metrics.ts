@@ -79,6 +79,11 @@ function addServer(sources: Sources, services: NodeServices): void {
     'Members whose removal has begun and not ended.',
     () => system.store.memberTable.leaving.size,
   );
+  sources.gauge(
+    'hexkeep_member_failures_tolerated',
+    'How many more members may fail before the system group or a partition loses its quorum.',
+    () => services.failuresTolerated(),
+  );
   sources.gauge('hexkeep_replicas_moving', 'Partitions whose voters are not yet those of the placement table.', () =>
     movingIn(services),
   );

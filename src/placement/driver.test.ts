@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { Placement } from '../../proto/gen/placement.js';
+import { FactorSource, Placement } from '../../proto/gen/placement.js';
 import { Scheduler } from '../../test/fakes/scheduler.js';
 import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/types.js';
@@ -21,7 +21,7 @@ function start() {
   const system = {
     leadership,
     store: {
-      placement: { replicationFactor: 3, voters, pinned: new Set(), version: 1 },
+      placement: { replicationFactor: 3, factorSource: FactorSource.OPERATOR, voters, pinned: new Set(), version: 1 },
       memberTable: {
         members: new Map(ids.map((ID) => [ID, { ID }])),
         leaving: new Set(),
@@ -38,6 +38,7 @@ function start() {
   const driver = new PlacementDriver({
     groups: [{ id: 1, store: { routing: { isInReserve: false } } } as unknown as GroupHandle],
     system,
+    existing: { among: (groups) => [...groups] },
     self: 1n,
     runtime,
     replicationFactor: 3,

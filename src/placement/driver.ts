@@ -2,14 +2,15 @@
 // groups' own leaders carry it out (reconfigurer.ts).
 
 import { Placement as PlacementChange, type PlacementInit } from '../../proto/gen/placement.js';
-import { FIRST_PARTITION } from '../../proto/slots.js';
 import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/types.js';
 import { CommandKind } from '../mvcc/types.js';
 import { isJoint, NO_CONF } from '../raft/conf-change.js';
 import type { ConfState, NodeId } from '../raft/types.js';
 import type { Runtime } from '../runtime/ports.js';
-import { isSettled, nextPlacement, type PartitionState, type PlannerView } from './planner.js';
+import type { PartitionGroups } from './partition-groups.js';
+import { isSettled, nextPlacement, type PlannerView, targetsOf } from './planner.js';
+import { nextFactor } from './replication-factor.js';
 import type { Standings } from './standings.js';
 
 export interface DriverOptions {
@@ -20,8 +21,11 @@ export interface DriverOptions {
   readonly owners?: () => readonly number[];
   readonly self: NodeId;
   readonly runtime: Pick<Runtime, 'clock' | 'logger'>;
-  /** For a cluster that has decided on none yet. */
-  readonly replicationFactor: number;
+  readonly existing: Pick<PartitionGroups, 'among'>;
+  /** The cluster was started with `--partitions auto`. Default false. */
+  readonly grows?: boolean;
+  /** This member's `--replication-factor`; undefined: it is not set. */
+  readonly replicationFactor: number | undefined;
   /** A member that is down for so long is replaced. */
   readonly replaceAfterMs: number;
   readonly isConnected: (id: NodeId) => boolean;
@@ -55,7 +59,7 @@ export class PlacementDriver {
 
   /** What it goes by now. */
   view(): PlannerView {
-    const { groups, system, replicationFactor, owners } = this.#options;
+    const { system, replicationFactor = limits.replicationFactorDefault, owners } = this.#options;
     const { members, leaving, zones } = system.store.memberTable;
     const now = this.#now();
     return {
@@ -65,9 +69,7 @@ export class PlacementDriver {
         .map((m) => ({ id: m.ID, zone: zones.get(m.ID) ?? '', down: this.#isDown(m.ID, now) })),
       // Of one that leaves nobody waits to hear again.
       present: new Set([...members.keys()].filter((id) => !this.#isDown(id, now, leaving.has(id) ? 0 : undefined))),
-      partitions: groups
-        .map((group) => ({ number: group.id, conf: this.#conf(group) }))
-        .filter((partition) => !this.#isLeftAlone(partition)),
+      partitions: this.#groups.map((group) => ({ number: group.id, conf: this.#conf(group) })),
       // While keys move all partitions count alike: replicas move for the sake of those keys afterwards.
       owners: system.store.routing.table.pending ? undefined : owners?.(),
       replicationFactor,
@@ -75,16 +77,28 @@ export class PlacementDriver {
     };
   }
 
-  /**
-   * While one partition has everything, the others have nothing to move but their votes. They are spread when keys may come to
-   * them; until then they only lose members that are no more.
-   */
-  #isLeftAlone({ number, conf }: PartitionState): boolean {
-    const { routing, placement, memberTable } = this.#options.system.store;
-    const voters = placement.voters.get(number);
-    if (!routing.numbersItself || number === FIRST_PARTITION || voters === undefined) return false;
-    const { members, leaving } = memberTable;
-    return isSettled(conf, voters) && voters.every((id) => members.has(id) && !leaving.has(id));
+  get #groups(): readonly GroupHandle[] {
+    return this.#options.existing.among(this.#options.groups);
+  }
+
+  /** The voters with which the group of `partition` would be created now. */
+  foundersFor(partition: number): readonly NodeId[] {
+    this.#watchMembers();
+    const view = this.view();
+    const { table } = view;
+    const others = view.partitions.filter(({ number }) => number !== partition);
+    const planned: PlannerView = {
+      ...view,
+      // Nothing else moves to make room, and an earlier release's entry for the partition does not count.
+      table: {
+        ...table,
+        voters: new Map([...table.voters].filter(([number]) => number !== partition)),
+        pinned: new Set([...others.map(({ number }) => number), partition]),
+      },
+      partitions: [...others, { number: partition, conf: NO_CONF }],
+      owners: view.owners && [...view.owners, partition],
+    };
+    return targetsOf(planned, table.replicationFactor || view.replicationFactor).get(partition) ?? [];
   }
 
   #conf(group: GroupHandle): ConfState {
@@ -116,6 +130,8 @@ export class PlacementDriver {
     if (term !== this.#term) this.#begin(term);
     this.#watchMembers();
     if (this.#writing) return;
+    const factor = this.#nextFactor();
+    if (factor !== undefined) return this.#write(factor, term);
     const stuck = this.#stuck();
     const view = this.view();
     // Working the target out costs milliseconds: not ten times a second for nothing.
@@ -124,6 +140,12 @@ export class PlacementDriver {
     const change = stuck ?? nextPlacement(view);
     this.#idle = change === undefined ? seen : undefined;
     if (change !== undefined) this.#write(change, term);
+  }
+
+  #nextFactor(): PlacementInit | undefined {
+    const { system, replicationFactor: configured, grows = false } = this.#options;
+    const { placement, memberTable } = system.store;
+    return nextFactor(placement, { configured, grows, isUpgraded: memberTable.incarnation !== 0n });
   }
 
   #begin(term: number): void {
@@ -149,9 +171,9 @@ export class PlacementDriver {
 
   /** A move that has not come to its end in time is taken back, and not tried again for a while. */
   #stuck(): PlacementInit | undefined {
-    const { groups, system } = this.#options;
+    const { system } = this.#options;
     const now = this.#now();
-    for (const group of groups) {
+    for (const group of this.#groups) {
       const { id } = group;
       const voters = system.store.placement.voters.get(id);
       const confState = this.#conf(group);
@@ -181,10 +203,9 @@ export class PlacementDriver {
 
   #write(change: PlacementInit, term: number): void {
     this.#writing = true;
-    const reserve = new Set(this.#options.groups.filter(({ store }) => store.routing.isInReserve).map(({ id }) => id));
-    const shown = (change.partitions ?? [])
-      .filter(({ partition }) => partition === undefined || !reserve.has(partition))
-      .map(({ partition, voters }) => `${partition}: ${(voters ?? []).map((id) => id.toString(16)).join(' ')}`);
+    const shown = (change.partitions ?? []).map(
+      ({ partition, voters }) => `${partition}: ${(voters ?? []).map((id) => id.toString(16)).join(' ')}`,
+    );
     if (shown.length > 0) this.#options.runtime.logger.info({ partitions: shown }, 'placing replicas');
     this.#options.system
       .propose(CommandKind.place, PlacementChange.encode(change), undefined, term)

@@ -20,6 +20,7 @@ const cluster = (
 ): ClusterLoad => ({
   members: Array.from({ length: members }, (_, i) => BigInt(i + 1)),
   busy: new Map(Object.entries(busy).map(([id, share]) => [BigInt(id), share])),
+  replicationFactor: 3,
   partitions,
   quotaBytes,
 });
@@ -28,6 +29,11 @@ const first = partition(1, [1n, 2n, 3n]);
 describe('a cluster that grows', () => {
   it.each<[string, ClusterLoad, string]>([
     ['three members: two partitions would only cost', cluster(3, { 1: 1 }, [first, asleep(2, 1n, 2n, 3n)]), 'nothing'],
+    [
+      'a member that is still to get its replica',
+      { ...cluster(4, { 1: 0.9 }, [first, asleep(2, 2n, 3n, 4n)]), replicationFactor: 5 },
+      'nothing',
+    ],
     ['a member more, and little to do', cluster(4, { 1: 0.3 }, [first, asleep(2, 2n, 3n, 4n)]), 'nothing'],
     [
       'a member that stands idle beside a busy one',

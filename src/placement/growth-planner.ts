@@ -22,6 +22,7 @@ export interface PartitionLoad {
 export interface ClusterLoad {
   /** That run. */
   readonly members: readonly NodeId[];
+  readonly replicationFactor: number;
   /** The share of time in which a member's event loop works; who is missing leads nothing, and has time. */
   readonly busy: ReadonlyMap<NodeId, number>;
   readonly partitions: readonly PartitionLoad[];
@@ -53,7 +54,9 @@ function hasRoom({ partitions, quotaBytes }: ClusterLoad, to: PartitionLoad, byt
 const busyOf = ({ busy }: ClusterLoad, id: NodeId): number => busy.get(id) ?? 0;
 
 function split(load: ClusterLoad): GrowthStep | undefined {
-  const { partitions, members } = load;
+  const { partitions, members, replicationFactor } = load;
+  // A member that has just joined has no replica yet, but is about to get one of everything.
+  if (members.length <= replicationFactor) return undefined;
   const full = partitions
     .filter((p) => p.slots > 1 && p.isWhole !== true && (isBusy(load, p) || p.sizeBytes >= limits.partitionSplitBytes))
     .filter((p) => members.some((id) => !p.voters.includes(id) && busyOf(load, id) <= busyOf(load, p.leader) / 2))

@@ -20,10 +20,8 @@ function start() {
       quotaBytes: 0,
       memberTable: { members: new Map([1n, 2n, 3n, 4n].map((ID) => [ID, { ID }])), leaving: new Set() },
       placement: {
-        voters: new Map([
-          [1, [1n, 2n, 3n]],
-          [2, [2n, 3n, 4n]],
-        ]),
+        replicationFactor: 3,
+        voters: new Map([[1, [1n, 2n, 3n]]]),
       },
       routing: { table: { pending: false }, numbersItself: false },
     },
@@ -39,7 +37,8 @@ function start() {
     groups: [1, 2].map((id) => ({ id, callLeader, reader })),
     routes: { view: { slots: new SlotMap(2, [], [{ first: 0, partition: 1 }]) } },
   } as unknown as Router;
-  const growth = new Growth({ router, self: 1n, runtime, isConnected: () => true });
+  const creator = { has: (partition: number) => partition === 1, foundersFor: () => [2n, 3n, 4n] };
+  const growth = new Growth({ router, creator, self: 1n, runtime, isConnected: () => true });
   const looks = (count: number) => scheduler.advance(count * limits.growthLookMs);
   return { growth, alarms, asked, looks };
 }

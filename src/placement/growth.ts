@@ -7,6 +7,7 @@ import { limits } from '../limits.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/types.js';
 import type { NodeId } from '../raft/types.js';
 import type { Runtime } from '../runtime/ports.js';
+import type { GroupCreator } from './group-creator.js';
 import { type ClusterLoad, type GrowthStep, nextGrowth, type PartitionLoad } from './growth-planner.js';
 import { isDivisible } from './key-spread.js';
 import { askStanding } from './standings.js';
@@ -14,6 +15,7 @@ import type { Router } from './types.js';
 
 export interface GrowthOptions {
   readonly router: Router;
+  readonly creator: Pick<GroupCreator, 'has' | 'foundersFor'>;
   readonly self: NodeId;
   readonly runtime: Pick<Runtime, 'clock' | 'timers' | 'logger'>;
   readonly isConnected: (id: NodeId) => boolean;
@@ -71,21 +73,26 @@ export class Growth {
 
   /** Undefined: somebody does not tell, or was not asked before. */
   async #load(): Promise<ClusterLoad | undefined> {
-    const { router, self, isConnected } = this.#options;
-    const { memberTable, quotaBytes } = router.system.store;
+    const { router, creator, self, isConnected } = this.#options;
+    const { memberTable, placement, quotaBytes } = router.system.store;
     const busy = new Map<NodeId, number>();
-    const partitions = await Promise.all(router.groups.map((group) => this.#loadOf(group, busy)));
+    // Partitions without a group are all alike: one of them is enough to choose from.
+    const unused = router.groups.find(({ id }) => !creator.has(id));
+    const groups = router.groups.filter((group) => creator.has(group.id) || group === unused);
+    const partitions = await Promise.all(groups.map((group) => this.#loadOf(group, busy)));
     if (partitions.includes(undefined)) return undefined;
     const members = [...memberTable.members.values()]
       .filter(({ ID, isLearner }) => !isLearner && !memberTable.leaving.has(ID) && (ID === self || isConnected(ID)))
       .map(({ ID }) => ID);
-    return { members, busy, partitions: partitions as PartitionLoad[], quotaBytes };
+    const { replicationFactor } = placement;
+    return { members, replicationFactor, busy, partitions: partitions as PartitionLoad[], quotaBytes };
   }
 
   async #loadOf(group: GroupHandle, busy: Map<NodeId, number>): Promise<PartitionLoad | undefined> {
-    const { router, runtime } = this.#options;
+    const { router, creator, runtime } = this.#options;
     const slots = router.routes.view.slots.slotsOf(group.id);
-    const voters = router.system.store.placement.voters.get(group.id) ?? [];
+    const placed = router.system.store.placement.voters.get(group.id) ?? [];
+    const voters = creator.has(group.id) ? placed : creator.foundersFor(group.id);
     const about = { number: group.id, slots, voters };
     // Those that sleep are let sleep.
     if (slots === 0) return { ...about, leader: 0n, writes: 0, sizeBytes: 0 };
@@ -116,16 +123,12 @@ export class Growth {
 
   async #take({ kind, from, to }: GrowthStep): Promise<void> {
     const { router, runtime } = this.#options;
-    // First the partitions that are in reserve are spread over all members: then the next look chooses one of them.
-    const settle = router.system.store.routing.numbersItself;
-    const edit = RoutingEdit.encode(settle ? { settle } : { slots: { from, to, all: kind === 'merge' } });
+    const edit = RoutingEdit.encode({ slots: { from, to, all: kind === 'merge' } });
     try {
       if (kind === 'split' && !(await this.#canSplit(from))) return;
-      if (!settle)
-        runtime.logger.info(
-          { from, to },
-          kind === 'split' ? 'splitting a busy partition' : 'joining two idle partitions',
-        );
+      if (kind === 'merge') runtime.logger.info({ from, to }, 'joining two idle partitions');
+      else
+        runtime.logger.warn({ from, to }, 'splitting a busy partition automatically; --auto-split=false prevents this');
       await router.system.callLeader(PeerMethod.routingChange, edit, undefined, true);
     } catch (error) {
       // Whoever leads then looks anew.

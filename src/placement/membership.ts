@@ -12,6 +12,7 @@ import { membersOf } from '../raft/conf-change.js';
 import type { NodeId } from '../raft/types.js';
 import type { Runtime } from '../runtime/ports.js';
 import { sleep } from '../runtime/sleep.js';
+import { isPromotable } from './joining.js';
 
 export interface MembershipOptions {
   readonly system: GroupHandle;
@@ -22,12 +23,14 @@ export interface MembershipOptions {
   readonly learnersMax: number;
   /** Since when, by the monotonic clock, a member is connected to this one; undefined: it is not. */
   readonly connectedSinceMs: (id: NodeId) => number | undefined;
+  /** At the system group's leader: whether a learner has caught up with the partitions, too. */
+  readonly hasCaughtUp: (id: NodeId) => Promise<boolean>;
+  /** Whether the member's vote counts wherever the keys need it. */
+  readonly votes: (id: NodeId) => boolean;
   /** Looks at the groups at once instead of a moment later. */
   readonly kick: () => void;
 }
 
-/** A learner may be promoted when it has this share of the leader's log (etcd's figure). */
-const READY_SHARE = 0.9;
 const POLL_MS = 10;
 const NOTHING = Buffer.alloc(0);
 
@@ -56,10 +59,10 @@ export class Membership {
     await this.#until(() => same(this.#members.get(id)?.peerURLs ?? peerURLs));
   }
 
-  /** Resolves when the member votes in the system group. */
+  /** Resolves when the member's vote counts. */
   async promote(id: NodeId): Promise<void> {
     await this.#change(MemberAction.promote, { ID: id });
-    await this.#until(() => this.#store.confState.voters.includes(id) || this.#store.memberTable.removed.has(id));
+    await this.#until(() => this.#options.votes(id) || this.#store.memberTable.removed.has(id));
   }
 
   /** Resolves when no group has the member any more. */
@@ -113,6 +116,8 @@ export class Membership {
     if (!ready) throw errors.notLeader();
     if (this.#isDone(action as MemberAction, member)) return NOTHING;
     this.#check(action as MemberAction, member);
+    if (action === MemberAction.promote && !(await this.#options.hasCaughtUp(member.ID)))
+      throw errors.learnerNotReady();
     const payload = encodeMemberChange(action as MemberAction, member, { learnersMax });
     const { error } = await system.propose(CommandKind.changeMember, payload, limits.requestTimeoutMs, term);
     if (error !== undefined) throw error;
@@ -155,8 +160,7 @@ export class Membership {
     if (!member.isLearner) throw errors.memberNotLearner();
     const { progress, lastIndex } = this.#options.system.status();
     const replica = progress.get(id);
-    const ready = replica?.recentlyActive === true && replica.match >= lastIndex * READY_SHARE;
-    if (!ready) throw errors.learnerNotReady();
+    if (!isPromotable(replica?.recentlyActive === true, replica?.match ?? 0, lastIndex)) throw errors.learnerNotReady();
     const voting = this.#voting;
     const started = startedIn([...voting, member]);
     if (this.#options.strict && started < majority(voting.length + 1)) throw errors.notEnoughStarted();

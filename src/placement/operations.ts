@@ -2,6 +2,7 @@
 
 import {
   PartitionBalanceRequest,
+  type PartitionBalanceRequestInit,
   PartitionBalanceResponse,
   type PartitionBalanceResponseInit,
   PartitionMoveRequest,
@@ -18,7 +19,9 @@ import { CommandKind } from '../mvcc/types.js';
 import { membersOf, NO_CONF } from '../raft/conf-change.js';
 import type { ConfState, NodeId } from '../raft/types.js';
 import type { PlacementDriver } from './driver.js';
+import type { PartitionGroups } from './partition-groups.js';
 import { isSettled, type Place, Ring, targetsOf } from './planner.js';
+import { followingMembers, setByOperator, shownFactor } from './replication-factor.js';
 import type { Standings } from './standings.js';
 
 export interface OperationsOptions {
@@ -27,9 +30,12 @@ export interface OperationsOptions {
   readonly system: GroupHandle;
   /** Partitions that have keys, or are about to. */
   readonly owners: () => readonly number[];
+  readonly existing: Pick<PartitionGroups, 'has' | 'among'>;
   readonly self: NodeId;
   /** Undefined with one partition. */
   readonly driver: PlacementDriver | undefined;
+  /** This member's `--replication-factor`; undefined: it is not set. */
+  readonly replicationFactor: number | undefined;
   readonly isConnected: (id: NodeId) => boolean;
   readonly standings: Pick<Standings, 'conf' | 'leader'>;
 }
@@ -67,7 +73,11 @@ export class PlacementOperations {
   }
 
   async show(partition: number): Promise<PartitionShowResponse> {
-    return PartitionShowResponse.decode(await this.#group(partition).callLeader(PeerMethod.replicas, NOTHING));
+    const { system, existing } = this.#options;
+    const group = this.#group(partition);
+    if (!existing.has(partition)) await system.readIndex();
+    if (!existing.has(partition)) return { ...PartitionShowResponse.empty(), partition };
+    return PartitionShowResponse.decode(await group.callLeader(PeerMethod.replicas, NOTHING));
   }
 
   async move(request: PartitionMoveRequest): Promise<PartitionMoveResponse> {
@@ -75,7 +85,7 @@ export class PlacementOperations {
     return PartitionMoveResponse.decode(await this.#options.system.callLeader(PeerMethod.placementMove, body));
   }
 
-  async balance(request: PartitionBalanceRequest): Promise<PartitionBalanceResponse> {
+  async balance(request: PartitionBalanceRequestInit): Promise<PartitionBalanceResponse> {
     const body = PartitionBalanceRequest.encode(request);
     return PartitionBalanceResponse.decode(await this.#options.system.callLeader(PeerMethod.placementBalance, body));
   }
@@ -114,12 +124,12 @@ export class PlacementOperations {
   // ---- at the system group's leader ----
 
   #ring(): PartitionRingResponseInit {
-    const { system, groups, driver } = this.#options;
+    const { system, groups, driver, existing } = this.#options;
     const { placement, memberTable, confState } = system.store;
     const targets = driver === undefined ? undefined : this.#targets(driver, placement.replicationFactor);
     const partitions = groups.map((group) => {
       const { voters } = this.#conf(group);
-      const wanted = placement.voters.get(group.id) ?? voters;
+      const wanted = existing.has(group.id) ? (placement.voters.get(group.id) ?? voters) : [];
       const target = targets?.get(group.id) ?? wanted;
       const [number, leaderMemberId] = [group.id, this.#options.standings.leader(group)];
       return { number, position: Ring.positionOf(number), leaderMemberId, voters, wanted, target };
@@ -130,7 +140,7 @@ export class PlacementOperations {
     const places = new Map(driver?.view().places.map((p) => [p.id, p]));
     const ids = new Set([...memberTable.members.keys(), ...membersOf(confState)]);
     return {
-      replicationFactor: placement.replicationFactor,
+      replicationFactor: shownFactor(placement, places.size),
       members: [...ids].map((memberId) => ({
         memberId,
         name: memberTable.members.get(memberId)?.name ?? '',
@@ -146,7 +156,8 @@ export class PlacementOperations {
   }
 
   #conf(group: GroupHandle): ConfState {
-    return this.#options.standings.conf(group) ?? NO_CONF;
+    const { existing, standings } = this.#options;
+    return existing.has(group.id) ? (standings.conf(group) ?? NO_CONF) : NO_CONF;
   }
 
   #targets(driver: PlacementDriver, factor: number): Map<number, NodeId[]> {
@@ -167,6 +178,12 @@ export class PlacementOperations {
     const driver = this.#driver();
     const { system } = this.#options;
     const group = this.#group(partition);
+    if (!this.#options.existing.has(partition)) {
+      refuse(
+        Code.failedPrecondition,
+        `partition ${partition} has no replicas: they are created when it first gets keys`,
+      );
+    }
     const conf = this.#conf(group);
     const wanted = system.store.placement.voters.get(partition) ?? conf.voters;
     if (!isSettled(conf, wanted)) {
@@ -216,7 +233,9 @@ export class PlacementOperations {
     );
   }
 
-  async #balance({ replicationFactor }: PartitionBalanceRequest): Promise<PartitionBalanceResponseInit> {
+  async #balance(request: PartitionBalanceRequest): Promise<PartitionBalanceResponseInit> {
+    const { replicationFactor } = request;
+    const { placement } = this.#options.system.store;
     const driver = this.#driver();
     const { places, table } = driver.view();
     if (replicationFactor > places.length) {
@@ -225,21 +244,36 @@ export class PlacementOperations {
         `a replication factor of ${replicationFactor} needs as many members that vote: there are ${places.length}`,
       );
     }
+    const change = this.#factorChange(request);
     driver.forgive();
-    const factor = replicationFactor > 0 ? replicationFactor : table.replicationFactor;
     const unpinned = [...table.pinned].map((partition) => ({
       partition,
       voters: [...(table.voters.get(partition) ?? [])],
       pinned: false,
     }));
-    if (factor !== table.replicationFactor || unpinned.length > 0)
-      await this.#write({ replicationFactor: factor, partitions: unpinned });
+    if (change !== undefined || unpinned.length > 0) await this.#write({ ...change, partitions: unpinned });
     let toMove = 0;
-    for (const [partition, ids] of this.#targets(driver, factor)) {
+    for (const [partition, ids] of this.#targets(driver, placement.replicationFactor)) {
       const wanted = table.voters.get(partition) ?? [];
       toMove += ids.filter((id) => !wanted.includes(id)).length;
     }
-    return { replicationFactor: factor, replicasToMove: toMove };
+    return { replicationFactor: shownFactor(placement, places.length), replicasToMove: toMove };
+  }
+
+  #factorChange({ replicationFactor, followMembers }: PartitionBalanceRequest): PlacementInit | undefined {
+    if (replicationFactor === 0 && !followMembers) return undefined;
+    if (replicationFactor > 0 && followMembers) {
+      refuse(Code.invalidArgument, 'the replication factor is either a number or follows the member count, not both');
+    }
+    const { system, replicationFactor: configured } = this.#options;
+    // Members of earlier releases would not store where the factor came from.
+    const isUpgraded = system.store.memberTable.incarnation !== 0n;
+    if (!followMembers) return isUpgraded ? setByOperator(replicationFactor) : { replicationFactor };
+    if (!isUpgraded) throw errors.upgradeUnfinished();
+    if (configured !== undefined) {
+      refuse(Code.failedPrecondition, 'restart the members without --replication-factor first: it fixes the factor');
+    }
+    return followingMembers();
   }
 
   async #write(change: PlacementInit): Promise<void> {

@@ -9,13 +9,15 @@ import { membersOf } from '../raft/conf-change.js';
 import type { ConfState, NodeId } from '../raft/types.js';
 import type { Runtime, Timer } from '../runtime/ports.js';
 import { type DriverOptions, PlacementDriver } from './driver.js';
+import { GroupCreator } from './group-creator.js';
 import { PlacementOperations } from './operations.js';
-import { isSettled } from './planner.js';
+import { PartitionGroups } from './partition-groups.js';
 import { type PlacedGroup, Reconfigurer, wantedOf } from './reconfigurer.js';
 import { type MovableGroup, ReplicaLifecycle } from './replica-lifecycle.js';
 import { Departures, Standings, serveStanding } from './standings.js';
 
-export interface PlacementOptions extends Omit<DriverOptions, 'groups' | 'system' | 'runtime' | 'standings'> {
+export interface PlacementOptions
+  extends Omit<DriverOptions, 'groups' | 'system' | 'runtime' | 'standings' | 'existing'> {
   readonly groups: readonly (PlacedGroup & MovableGroup)[];
   readonly system: PlacedGroup;
   readonly owners: () => readonly number[];
@@ -53,6 +55,9 @@ export class Placement {
   /** Undefined with one partition, which every member has. */
   readonly driver: PlacementDriver | undefined;
   readonly operations: PlacementOperations;
+  readonly existing: PartitionGroups;
+  /** Undefined with one partition. */
+  readonly creator: GroupCreator | undefined;
   readonly #timer: Timer;
   /** When this node first saw that a member leaves. */
   readonly #leavingSince = new Map<NodeId, number>();
@@ -67,17 +72,20 @@ export class Placement {
     const partitions = groups.filter((group) => group !== system);
     this.#partitions = partitions;
     for (const group of partitions) serveStanding(group, self, system, options.runtime.workload);
-    this.#departures = new Departures(system, partitions);
+    const existing = new PartitionGroups(system, groups.length, options.grows === true);
+    this.existing = existing;
+    this.#departures = new Departures(system, () => existing.among(partitions));
     this.#standings = new Standings(runtime.clock);
-    this.#lifecycle = new ReplicaLifecycle({ ...options, groups: partitions });
+    this.#lifecycle = new ReplicaLifecycle({ ...options, existing, groups: partitions });
     this.#driven = [system, ...this.#partitions].map((group) => ({
       group,
       reconfigurer: new Reconfigurer(group, self, runtime.logger),
       done: undefined,
       tables: undefined,
     }));
-    const shared = { ...options, standings: this.#standings };
+    const shared = { ...options, existing, standings: this.#standings };
     this.driver = partitions.length > 0 ? new PlacementDriver({ ...shared, groups: partitions }) : undefined;
+    this.creator = this.driver && new GroupCreator({ ...shared, driver: this.driver, kick: () => this.kick() });
     this.operations = new PlacementOperations({ ...shared, driver: this.driver });
     this.#timer = runtime.timers.every(options.intervalMs, () => this.#look());
   }
@@ -113,22 +121,9 @@ export class Placement {
     for (const driven of this.#driven) this.#drive(driven);
     if (!leadership.ready) return;
     const moving = store.memberTable.leaving.size > 0 || this.driver?.isIdle === false;
-    for (const group of this.#partitions) this.#standings.look(group, moving);
-    this.#wakeMisplaced();
+    for (const group of this.existing.among(this.#partitions)) this.#standings.look(group, moving);
     this.driver?.look();
     this.#endRemovals();
-  }
-
-  /** Only a leader brings its group to where the tables want it. */
-  #wakeMisplaced(): void {
-    const { memberTable, placement, routing } = this.#options.system.store;
-    const learners = [...memberTable.members.values()].filter((m) => m.isLearner && !routing.numbersItself);
-    for (const group of this.#options.groups) {
-      const { confState } = group.store;
-      const wanted = placement.voters.get(group.id) ?? confState.voters;
-      const isPlaced = isSettled(confState, wanted) && learners.every((m) => confState.learners.includes(m.ID));
-      if (group.isHere && !isPlaced) group.firstElection.touch();
-    }
   }
 
   #drive(driven: Driven): void {

@@ -21,10 +21,11 @@ it('a copy is kept for a while each time that it is not wanted any more', async 
       throw errors.noLeader();
     },
   } as unknown as MovableGroup;
-  const store = { memberTable: { members: new Map() }, placement: { voters } };
+  const store = { memberTable: { members: new Map() }, placement: { voters, founders: new Map() } };
   const lifecycle = new ReplicaLifecycle({
     groups: [group],
     system: { store } as unknown as ReplicaLifecycleOptions['system'],
+    existing: { has: () => true },
     self: 1n,
     runtime: scheduler.host().runtime,
     fail: (error) => expect.fail(String(error)),

@@ -38,7 +38,7 @@ it('H8: where a partition does not know here that it gets its first keys, its cl
 });
 
 it('H8: before keys have ever moved, partitions that own none have closed what the owner has', () => {
-  const settled = { ...first, holdersKnown: false, hasMoved: false };
+  const settled = { ...first, leaseHomes: 1, holdersKnown: false, hasMoved: false };
   expect(closed(settled, settled, 50, 1, 1)).toEqual([50, 50, 50]);
 });
 

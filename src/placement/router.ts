@@ -160,16 +160,14 @@ export function groupsOf(routes: Routes, request: TxnRequest, writes: boolean): 
  * more: what is closed here in those that have some is closed there, too, as no key comes back before they know.
  */
 export function closesHere({ view, ownsSince }: Routes, groups: readonly GroupHandle[]): boolean {
-  // Until keys move for the first time all partitions are asked, also those that have never had any.
-  const heldUntil = (id: number): number => (view.table.hasMoved || view.owners.includes(id) ? view.heldUntil(id) : 0);
-  const owners = groups.filter(({ id }) => heldUntil(id) === Number.POSITIVE_INFINITY);
+  const owners = groups.filter(({ id }) => view.heldUntil(id) === Number.POSITIVE_INFINITY);
   const isOfLongAgo = ({ id, isHere, store, closed }: GroupHandle): boolean =>
     isHere && view.owners.includes(id) && (!store.routing.ownsKeys || closed.revision < (ownsSince.get(id) ?? 0));
   if (owners.some(isOfLongAgo)) return false;
   if (owners.length === groups.length || owners.length === 0) return true;
   const revision = Math.min(...owners.map(({ closed }) => closed.revision));
   for (const { id, closed } of groups) {
-    const until = heldUntil(id);
+    const until = view.heldUntil(id);
     if (until < Number.POSITIVE_INFINITY && closed.revision >= until)
       closed.reached(revision, Number.NEGATIVE_INFINITY);
   }

@@ -33,6 +33,8 @@ export class RoutingView {
   /** Since then all that the rules in force have moved lies where they say. */
   readonly pastUntil: number;
   readonly #all: readonly number[];
+  /** H8: the table says which partitions may hold keys. Before keys have ever moved in a cluster that grows, only the first does. */
+  readonly #holdersKnown: boolean;
   /** Partitions that own keys, also by a pending change. */
   readonly owners: readonly number[];
 
@@ -46,6 +48,7 @@ export class RoutingView {
     this.#past = several ? table.past : [];
     this.pastUntil = Math.max(0, ...this.#past.map(({ until }) => until));
     this.#all = Array.from({ length: partitions }, (_, i) => i + 1);
+    this.#holdersKnown = table.holdersKnown || (table.leaseHomes > 0 && !table.hasMoved);
     this.owners = this.next === this.slots ? this.slots.owners : union(this.slots.owners, this.next.owners);
   }
 
@@ -59,14 +62,14 @@ export class RoutingView {
 
   /** H8: the last revision at which the partition may hold something: infinity while it may get more. */
   heldUntil(partition: number): number {
-    if (!this.table.holdersKnown || this.owners.includes(partition)) return Number.POSITIVE_INFINITY;
+    if (!this.#holdersKnown || this.owners.includes(partition)) return Number.POSITIVE_INFINITY;
     const held = this.#past.filter(({ partitions }) => partitions.length === 0 || partitions.includes(partition));
     return Math.max(0, ...held.map(({ until }) => until));
   }
 
   #with(now: readonly number[], past: readonly RoutingPast[]): readonly number[] {
     // As members of earlier releases tell it.
-    if (!this.table.holdersKnown || past.some(({ partitions }) => partitions.length === 0)) return this.#all;
+    if (!this.#holdersKnown || past.some(({ partitions }) => partitions.length === 0)) return this.#all;
     return past.length === 0 ? now : union(now, ...past.map(({ partitions }) => partitions));
   }
 

@@ -36,6 +36,7 @@ import { CommandKind } from '../mvcc/types.js';
 import type { Runtime } from '../runtime/ports.js';
 import { sleep } from '../runtime/sleep.js';
 import { within } from '../runtime/within.js';
+import type { GroupCreator } from './group-creator.js';
 import { inForce, movedSlots, pastOf } from './key-move.js';
 import { keysInTheWay } from './keys-in-the-way.js';
 import { MovePace } from './move-pace.js';
@@ -49,6 +50,8 @@ export interface RuleChangesOptions {
   readonly runtime: Pick<Runtime, 'clock' | 'timers' | 'logger'>;
   /** Undefined: keys stay where they are, and are in the way of changes that would move them. */
   readonly mover?: KeyMover | undefined;
+  /** Undefined: every partition has a group. */
+  readonly creator?: Pick<GroupCreator, 'has' | 'check' | 'create'> | undefined;
 }
 
 export interface KeyMover {
@@ -148,6 +151,7 @@ export class RuleChanges {
     if (canMove && !edit.countsOnly && system.store.alarms.length > 0) throw errors.keysStay();
     const pending = { ...table, version: table.version + 1, pending: true, next, nextSlots, moving: canMove };
     if (edit.countsOnly && edit.plan) return { table: { ...pending, moving: false }, canMove };
+    if (slots !== undefined && !edit.countsOnly) await this.#options.creator?.create(slots.to, term);
     // What is in the way of one that can not move it is found before anybody is kept waiting.
     const found = await this.#ask({ table: { ...pending, moving: canMove && !edit.countsOnly }, countsOnly: true });
     const { keys, example } = found;
@@ -226,6 +230,7 @@ export class RuleChanges {
     if (table.numbering === Numbering.first) {
       movedSlots(new RoutingView(groups.length, table).slots, slots);
       if (system.store.alarms.length > 0) throw errors.keysStay();
+      this.#options.creator?.check(slots.to);
     }
     return this.#settle(term);
   }
@@ -254,9 +259,9 @@ export class RuleChanges {
     const settled = { ...table, pending: false, next: [], nextSlots: [], numbering: Numbering.settled };
     await this.#write(settled, term);
     this.#spread(settled, term);
-    runtime.logger.info(
+    runtime.logger.warn(
       { revision: answer.revision },
-      'revisions come from the sequencer now: keys may move to other partitions',
+      'revisions now come from the sequencer and may have gaps; this can not be undone',
     );
     return settled;
   }
@@ -359,7 +364,8 @@ export class RuleChanges {
     // H8: nobody asks the others for anything. Those that know that they are in reserve sleep on, until they are to get keys.
     const sleepsOn = (group: GroupHandle): boolean =>
       !holders.includes(group.id) && !this.#involved.has(group) && group.isHere && group.store.routing.isInReserve;
-    for (const group of groups) if (!sleepsOn(group)) void tell(group);
+    for (const group of groups)
+      if (this.#options.creator?.has(group.id) !== false && !sleepsOn(group)) void tell(group);
   }
 }
 

@@ -124,10 +124,11 @@ interface Departure {
  */
 export class Departures {
   readonly #system: GroupHandle;
-  readonly #partitions: readonly GroupHandle[];
+  readonly #partitions: () => readonly GroupHandle[];
   readonly #departures = new Map<NodeId, Departure>();
 
-  constructor(system: GroupHandle, partitions: readonly GroupHandle[]) {
+  /** `partitions`: those that have a group now. A group that is created later has no leaving member (M13). */
+  constructor(system: GroupHandle, partitions: () => readonly GroupHandle[]) {
     this.#system = system;
     this.#partitions = partitions;
   }
@@ -140,7 +141,7 @@ export class Departures {
       if (!leaving.has(id) || term !== leadership.term) this.#departures.delete(id);
     }
     for (const id of leaving) {
-      const placed = [...store.placement.voters.values()].some((voters) => voters.includes(id));
+      const placed = this.#partitions().some((group) => store.placement.voters.get(group.id)?.includes(id));
       if (placed) this.#departures.delete(id);
       else this.#askAbout(id);
     }
@@ -151,7 +152,7 @@ export class Departures {
     let departure = this.#departures.get(id);
     if (departure === undefined) {
       const { term } = leadership;
-      departure = { term, index: store.appliedIndex, open: new Set(this.#partitions), asked: new Set() };
+      departure = { term, index: store.appliedIndex, open: new Set(this.#partitions()), asked: new Set() };
       this.#departures.set(id, departure);
     }
     for (const group of departure.open) if (!departure.asked.has(group)) void this.#ask(group, id, departure);

@@ -86,3 +86,12 @@ function leaveJoint(conf: ConfState): ConfState {
 export function membersOf(conf: ConfState): Set<NodeId> {
   return new Set([...conf.voters, ...conf.votersOutgoing, ...conf.learners, ...conf.learnersNext]);
 }
+
+/** What a group begins with. */
+export const firstConf = (voters: readonly NodeId[]): ConfState => ({
+  voters: [...voters].sort((a, b) => (a < b ? -1 : 1)),
+  learners: [],
+  votersOutgoing: [],
+  learnersNext: [],
+  autoLeave: false,
+});

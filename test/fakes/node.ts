@@ -12,6 +12,7 @@ import { encodeCommand } from '../../src/mvcc/command.js';
 import { type MvccStore, openMvcc } from '../../src/mvcc/store.js';
 import type { ApplyResult, CommandKind } from '../../src/mvcc/types.js';
 import { PlacementOperations } from '../../src/placement/operations.js';
+import { PartitionGroups } from '../../src/placement/partition-groups.js';
 import { createRouter, Rerouting } from '../../src/placement/router.js';
 import { Standings } from '../../src/placement/standings.js';
 import { EntryType, type RaftStatus } from '../../src/raft/types.js';
@@ -138,10 +139,14 @@ export class FakeNode {
         system: this.group,
         owners: () => router.routes.view.owners,
         self: MEMBER,
+        existing: new PartitionGroups(this.group, 1, false),
+        replicationFactor: undefined,
         driver: undefined,
         isConnected: () => true,
         standings: new Standings(this.host.runtime.clock),
       }),
+      hasGroup: () => true,
+      failuresTolerated: () => 0,
       diskBytes: async () => 4_096,
     };
   }

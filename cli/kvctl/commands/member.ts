@@ -1,9 +1,11 @@
+import { PartitionsService } from '../../../proto/gen/hexkeep.js';
 import { ClusterService, KVService } from '../../../proto/gen/rpc.js';
 import type { Run } from '../commands.js';
 import type { Context } from '../context.js';
 import { Exit, ExitError, onlyArgument, refuse } from '../exit.js';
 import { parseUint64, quote } from '../go-format.js';
 import { fromUtf8, toUtf8, write } from '../text.js';
+import { toleranceText } from './member-tolerance.js';
 
 interface UrlOptions {
   readonly peerUrls: string;
@@ -63,7 +65,14 @@ export const add: Run = async (context, args) => {
   const response = await context.ask(ClusterService.memberAdd, { peerURLs, isLearner }, 'write');
   const id = response.member?.ID ?? 0n;
   (await context.printer()).memberChange({ change: 'add', id, response });
-  if (context.global.writeOut === 'simple') await printStart(context, toUtf8(name), id, peerURLs);
+  if (context.global.writeOut !== 'simple') return;
+  await printStart(context, toUtf8(name), id, peerURLs);
+  // The member is added either way, and etcd has no such service.
+  const ring = await context.ask(PartitionsService.ring, {}, 'read').catch(() => undefined);
+  if (ring === undefined) return;
+  const voters = response.members.filter((member) => !member.isLearner).length;
+  // Scripts evaluate the standard output.
+  process.stderr.write(toleranceText({ voters, replicationFactor: ring.replicationFactor, isLearner }));
 };
 
 /** What the new member is to be started with. */

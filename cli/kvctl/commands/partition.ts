@@ -151,10 +151,13 @@ export const merge: Run = async (context, args) => {
 
 export const balance: Run = async (context, args) => {
   noMore('partition balance', args);
-  const { replicationFactor } = context.options<{ readonly replicationFactor: number | bigint }>();
+  const { replicationFactor, followMembers } = context.options<{
+    readonly replicationFactor: number | bigint;
+    readonly followMembers: boolean;
+  }>();
   const factor = Number(replicationFactor);
   if (factor < 0) refuse('--replication-factor must be at least 1');
-  const request = { replicationFactor: factor };
+  const request = { replicationFactor: factor, followMembers };
   const response = await context.ask(PartitionsService.balance, request, 'write');
   const records = [
     [

@@ -2,10 +2,13 @@
 // All work happens in `turn`, which the host runs once at the end of an event-loop turn.
 
 import type { PeerCall } from '../../../proto/gen/peer.js';
+import type { RoutingTable } from '../../../proto/gen/routing.js';
 import { Code, errors, invariant, RpcError } from '../../errors.js';
 import { limits } from '../../limits.js';
+import { firstState } from '../../mvcc/first-state.js';
 import type { MvccStore } from '../../mvcc/store.js';
 import type { ApplyResult } from '../../mvcc/types.js';
+import { firstConf } from '../../raft/conf-change.js';
 import { message } from '../../raft/message.js';
 import {
   type ConfChange,
@@ -96,14 +99,11 @@ export class Group implements GroupHandle {
     this.#parts = parts;
     this.#raft = parts.raft;
     this.#appliedTerm = parts.store.appliedTerm;
-    this.firstElection = new FirstElection(parts, host, () => {
-      host.needsTicks(this, true);
-      host.schedule(this);
-    });
+    this.firstElection = new FirstElection(parts, host);
     const { askRevisions } = parts;
     const { rounds } = host;
     this.proposals = new Proposals(host.self, host.runtime.random, () => this.#now(), askRevisions && rounds);
-    this.#leader = new LeaderClient(parts.id, parts.raft, host, () => this.firstElection.touch());
+    this.#leader = new LeaderClient(parts.id, parts.raft, host);
     this.callLeader = this.#leader.call;
     this.setLeaderHandler = this.#leader.setHandler;
     this.reader = new ReplicaReader(this, host.seen);
@@ -179,7 +179,6 @@ export class Group implements GroupHandle {
   propose(...asked: Parameters<GroupHandle['propose']>): Promise<ApplyResult> {
     const [kind, payload, timeoutMs = limits.requestTimeoutMs, onlyInTerm, entry] = asked;
     if (this.#closed) return Promise.reject(errors.stopped());
-    this.firstElection.touch();
     this.#host.schedule(this);
     return this.proposals.add(kind, payload, this.#now() + timeoutMs, onlyInTerm, entry);
   }
@@ -187,7 +186,6 @@ export class Group implements GroupHandle {
   readIndex(timeoutMs: number = limits.requestTimeoutMs): Promise<number> {
     if (this.#closed) return Promise.reject(errors.stopped());
     if (this.#isGone) return Promise.reject(errors.replicaGone());
-    this.firstElection.touch();
     this.#host.schedule(this);
     return this.reads.add(this.#now() + timeoutMs);
   }
@@ -265,7 +263,6 @@ export class Group implements GroupHandle {
 
   /** As readIndex, also while services read elsewhere. */
   async catchUp(): Promise<void> {
-    this.firstElection.touch();
     this.#host.schedule(this);
     await this.reads.add(this.#now() + limits.requestTimeoutMs);
   }
@@ -276,8 +273,25 @@ export class Group implements GroupHandle {
    */
   async setDormant(dormant: boolean): Promise<void> {
     this.#dormant = dormant;
+    this.#host.needsTicks(this, !this.isQuiet);
+    if (dormant && this.#raft.role === 'leader') this.#stepDown();
     const isBusy = (): boolean => !this.#appender.isIdle || !this.#installer.isIdle;
     while (dormant && isBusy() && !this.#closed) await sleep(this.#host.runtime.timers, 1);
+  }
+
+  /** A leader that is silent and gets no ticks would believe for ever that it leads. */
+  #stepDown(): void {
+    const { self } = this.#host;
+    this.#step(message(MessageType.heartbeatResponse, self, this.#raft.term + 1, { from: NO_NODE }), 0);
+    this.turn();
+  }
+
+  /** M14: turns an empty, dormant replica into one of the first voters of a new group. Resolves when that is on disk. */
+  found(term: number, voters: readonly NodeId[], routing: RoutingTable | undefined): Promise<void> {
+    const isEmpty = this.#raft.lastIndex === 0 && this.#raft.term < term;
+    invariant(this.#dormant && isEmpty, `group ${this.id}: a replica that takes part was to found the group`);
+    const confState = firstConf(voters);
+    return this.#installer.installFirst({ index: 1, term, confState, id: 0 }, firstState(confState, routing));
   }
 
   /** Removes this node's replica. The group must not count on it (M10 of docs/design/rules.md). */
@@ -321,9 +335,9 @@ export class Group implements GroupHandle {
     this.#quiescence.beat();
   }
 
-  /** It gets no ticks: it has agreed to that, or has nothing of the group, or nobody needs it. */
+  /** It gets no ticks: it has agreed to that, or has nothing of the group, or is dormant. */
   get isQuiet(): boolean {
-    return this.firstElection.isUntouched || this.#quiescence.isQuiet || this.store.confState.voters.length === 0;
+    return this.#dormant || this.#quiescence.isQuiet || this.store.confState.voters.length === 0;
   }
 
   /** Gives up on what has waited past its deadline. */
@@ -335,14 +349,14 @@ export class Group implements GroupHandle {
     this.#scheduleIfDue();
   }
 
-  /** The node has started, or a peer is connected. */
+  /** More voters may be reachable: the node has started, a peer has connected, or the group is new. */
   connected(): void {
+    if (this.#dormant) return;
     this.firstElection.stand();
     this.#host.schedule(this);
   }
 
   peerDown(id: NodeId): void {
-    if (this.firstElection.isUntouched) return;
     this.#raft.peerLost(id, this.#host.hostsMany ? ticksToStand(this.firstElection.candidacy) : 0);
     this.#raft.reportUnreachable(id);
     this.#host.schedule(this);
@@ -350,7 +364,6 @@ export class Group implements GroupHandle {
 
   receive({ message, quiet }: GroupMessage): void {
     if (this.#dormant) return;
-    this.firstElection.wake();
     this.#step(message, quiet);
     this.#scheduleIfDue();
   }
@@ -362,7 +375,6 @@ export class Group implements GroupHandle {
   }
 
   receiveCall(from: NodeId, call: PeerCall, reply: ReplyFn): void {
-    this.firstElection.touch();
     switch (call.method) {
       case PeerMethod.propose:
         return this.#proposer.serve(call, reply);

@@ -6,9 +6,10 @@ import { electionTicks, hasLeases, type NodeConfig, TICKS_PER_HEARTBEAT } from '
 import { limits } from '../../limits.js';
 import type { BelongingBy } from '../../mvcc/routing-record.js';
 import { openMvcc } from '../../mvcc/store.js';
+import { firstConf } from '../../raft/conf-change.js';
 import { type LeaseConfig, LeasedRaft } from '../../raft/leased.js';
 import { createRaft } from '../../raft/raft.js';
-import type { ConfState, NodeId, RaftConfig } from '../../raft/types.js';
+import type { NodeId, RaftConfig } from '../../raft/types.js';
 import type { LogStore } from '../../storage/log.js';
 import type { StateStore } from '../../storage/state.js';
 import type { MultiRaft } from '../host.js';
@@ -35,7 +36,6 @@ export interface OpenGroupOptions {
   readonly askRevisions?: AskRevisions | undefined;
   readonly belongingBy?: BelongingBy | undefined;
   readonly candidacyNumber?: number | undefined;
-  readonly isSpare?: boolean | undefined;
 }
 
 export async function openGroup(options: OpenGroupOptions): Promise<Group> {
@@ -94,7 +94,6 @@ export async function openGroup(options: OpenGroupOptions): Promise<Group> {
     sync,
     askRevisions: options.askRevisions,
     candidacyNumber: options.candidacyNumber,
-    isSpare: options.isSpare,
   });
 }
 
@@ -106,11 +105,4 @@ const leasesOf = (host: MultiRaft): LeaseConfig => ({
   isKeptBy: (node) => host.peer(node)?.has(PeerFeature.keepsPromises) === true,
 });
 
-/** What a group begins with. */
-export const firstConf = (voters: readonly NodeId[]): ConfState => ({
-  voters: [...voters].sort((a, b) => (a < b ? -1 : 1)),
-  learners: [],
-  votersOutgoing: [],
-  learnersNext: [],
-  autoLeave: false,
-});
+export { firstConf };

@@ -7,7 +7,14 @@ import { Code, errors, RpcError } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { MvccStore } from '../../mvcc/store.js';
 import { message } from '../../raft/message.js';
-import { type HardState, type Message, MessageType, type NodeId, type SnapshotMeta } from '../../raft/types.js';
+import {
+  type HardState,
+  type Message,
+  MessageType,
+  NO_NODE,
+  type NodeId,
+  type SnapshotMeta,
+} from '../../raft/types.js';
 import type { Runtime, Timers } from '../../runtime/ports.js';
 import { sleep } from '../../runtime/sleep.js';
 import type { GroupState, StateReplacement } from '../../storage/types.js';
@@ -226,6 +233,13 @@ export class Installer {
 
   chunkFrom(from: NodeId, call: PeerCall, reply: ReplyFn): void {
     this.#receiver.receive(from, call.body, (complete) => this.#offer(complete)).then(() => reply(undefined), reply);
+  }
+
+  /** Installs the first state of a group like a snapshot from a leader, with the same recovery after a crash. */
+  async installFirst(meta: SnapshotMeta, records: Parameters<StateReplacement['put']>[0]): Promise<void> {
+    const replacement = this.#parts.state.replace();
+    await replacement.put(records);
+    await this.#offer({ from: NO_NODE, term: meta.term, meta, replacement, nextSeq: 0 });
   }
 
   /** Hands a whole snapshot to the core; resolves when it is installed or found to be old. */

@@ -47,15 +47,12 @@ export class LeaderClient {
   #guess: NodeId = NO_NODE;
   #turn = 0;
   readonly #asked = new Set<Asked>();
-  readonly #asks: () => void;
   #closed = false;
 
-  /** `asked`: called when something is asked of the group. */
-  constructor(group: number, raft: Pick<RaftCore, 'role' | 'leader' | 'term'>, host: Host, asked: () => void) {
+  constructor(group: number, raft: Pick<RaftCore, 'role' | 'leader' | 'term'>, host: Host) {
     this.#group = group;
     this.#raft = raft;
     this.#host = host;
-    this.#asks = asked;
   }
 
   /** Where the group is, if not here. */
@@ -118,7 +115,6 @@ export class LeaderClient {
     once = false,
     keeper = NO_NODE,
   ) => {
-    this.#asks();
     const { clock, timers } = this.#host.runtime;
     const deadline = clock.monotonicMs() + timeoutMs;
     for (let first = keeper; ; first = NO_NODE) {

@@ -17,6 +17,7 @@ export function createPartitionMethods(api: Api): RpcMethod[] {
   const { system } = router;
   const describe = async (group: GroupHandle): Promise<PartitionInit> => {
     const slotsOwned = router.groups.includes(group) ? router.routes.view.slots.slotsOf(group.id) : 0;
+    if (group !== system && !services.hasGroup(group.id)) return { number: group.id, slots: slotsOwned };
     if (!group.isHere) return { number: group.id, slots: slotsOwned, ...(await heard(group)) };
     const { store, leadership } = group;
     return {

@@ -1,0 +1,53 @@
+// When a member that joins, or a learner that is promoted, really counts. The system group is small, so a member catches up with it
+// long before it has the keys. An operator who sees a ready member expects the failure tolerance that etcd would have then.
+
+import type { NodeId } from '../raft/types.js';
+import type { Runtime } from '../runtime/ports.js';
+import { sleep } from '../runtime/sleep.js';
+import type { PlacementOperations } from './operations.js';
+import type { Router } from './types.js';
+
+/** A learner may be promoted when it has this share of the leader's log (etcd's figure). */
+const READY_SHARE = 0.9;
+const POLL_MS = 20;
+
+export const isPromotable = (isActive: boolean, matchIndex: number, leaderIndex: number): boolean =>
+  isActive && matchIndex >= leaderIndex * READY_SHARE;
+
+/** Whether a learner has caught up with every partition in use. Rejects with RpcError when one has no leader. */
+export async function hasCaughtUp(
+  { inUse, system }: Pick<Router, 'inUse' | 'system'>,
+  operations: Pick<PlacementOperations, 'show'>,
+  id: NodeId,
+): Promise<boolean> {
+  const shown = await Promise.all(inUse.filter((group) => group !== system).map((group) => operations.show(group.id)));
+  return shown.every(({ replicas, commitIndex }) =>
+    replicas.some(
+      ({ memberId, active, matchIndex }) => memberId === id && isPromotable(active, matchIndex, commitIndex),
+    ),
+  );
+}
+
+/** Whether a member votes in the system group and, if every member is to have all keys, in the only partition. */
+export function votesWhereNeeded({ inUse, system }: Pick<Router, 'inUse' | 'system'>, id: NodeId): boolean {
+  const { confState, memberTable, placement } = system.store;
+  if (!confState.voters.includes(id)) return false;
+  const voters = [...memberTable.members.values()].filter((m) => !m.isLearner && !memberTable.leaving.has(m.ID));
+  // With several partitions, one that has no quorum must not keep this member from serving the others.
+  if (inUse.length > 1 || voters.length > placement.replicationFactor) return true;
+  return inUse.every(({ store }) => store.confState.voters.includes(id));
+}
+
+/** Resolves when this member's vote counts; at once for a learner, for a member that is being removed, and after a stop. */
+export async function untilVoting(
+  router: Pick<Router, 'inUse' | 'system'>,
+  self: NodeId,
+  { timers }: Pick<Runtime, 'timers'>,
+  isStopping: () => boolean,
+): Promise<void> {
+  const isToVote = (): boolean => {
+    const { members, leaving } = router.system.store.memberTable;
+    return members.get(self)?.isLearner === false && !leaving.has(self);
+  };
+  while (!isStopping() && isToVote() && !votesWhereNeeded(router, self)) await sleep(timers, POLL_MS);
+}
