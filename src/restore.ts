@@ -145,11 +145,13 @@ class Filling {
   /** All there are, by number. */
   get groups(): readonly number[] {
     const partitions = this.#writers.map((_, i) => i + FIRST_PARTITION);
-    return partitions.length === 1 ? partitions : [SYSTEM_GROUP, ...partitions];
+    return this.#options.partitions === 1 ? partitions : [SYSTEM_GROUP, ...partitions];
   }
 
   async run(head: SnapshotHead, blocks: AsyncIterable<SnapshotBlock>): Promise<Omit<Restored, 'identity'>> {
-    for (let partition = FIRST_PARTITION; this.#writers.length < this.#options.partitions; partition++) {
+    // In a cluster that grows, the other groups are created when they get keys.
+    const last = this.#options.grows === true ? FIRST_PARTITION : this.#options.partitions;
+    for (let partition = FIRST_PARTITION; partition <= last; partition++) {
       this.#writers.push(new HistoryWriter(await this.#state.openGroup(partition)));
     }
     for await (const block of blocks) {
@@ -197,7 +199,7 @@ class Filling {
       removedRevision: head.removedRevision,
       revisionBound: revision,
     };
-    const several = this.#writers.length > 1;
+    const several = this.#options.partitions > 1;
     const system = several ? [new HistoryWriter(await this.#state.openGroup(SYSTEM_GROUP))] : [];
     const all = [...system, ...this.#writers];
     all[0]?.addAccess(head.users, head.limits);
