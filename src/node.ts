@@ -33,6 +33,7 @@ import { followRules, RuleChanges } from './placement/rule-changes.js';
 import { agreeOnRules, parseRules } from './placement/rules.js';
 import type { Runtime } from './runtime/ports.js';
 import { Revisions, Sequencer } from './sequencer/sequencer.js';
+import { Health } from './server/health.js';
 import { type Doors, type Server, startServer } from './server/server.js';
 import { Transactions } from './txn/coordinator.js';
 import { minorOf, reportedBy } from './version.js';
@@ -102,6 +103,7 @@ class RunningNode implements Node {
   #membership: Membership | undefined;
   #watcher: MembershipWatcher | undefined;
   #server: Server | undefined;
+  #clientAddresses: readonly string[] = [];
   #stopping: Promise<void> | undefined;
   #serves!: () => void;
   #servesNot!: (reason: Error) => void;
@@ -142,7 +144,7 @@ class RunningNode implements Node {
   }
 
   get clientAddresses(): readonly string[] {
-    return this.#server?.clients.addresses ?? [];
+    return this.#clientAddresses;
   }
 
   async start(): Promise<void> {
@@ -156,7 +158,9 @@ class RunningNode implements Node {
     const watcher = this.#watchMembership(system);
     await this.#host.start(this.#config.listenPeerUrls.map(addressOf), watcher.peers());
     watcher.start();
-    this.#join(system, this.#services).catch((error) => {
+    const health = new Health(this.#services, false);
+    await this.#listen(this.#services, health);
+    this.#join(system, this.#services, health).catch((error) => {
       // A stop interrupts the join and tells `ready` by itself.
       if (this.#stopping === undefined) this.#failed(error);
     });
@@ -323,8 +327,25 @@ class RunningNode implements Node {
     this.#runtime.timers.after(REMOVED_GRACE_MS, () => this.#host.fail(error));
   }
 
+  /** Opens the client and metrics listeners, so that probes and scrapes work while the member waits for a quorum. */
+  async #listen(services: NodeServices, health: Health): Promise<void> {
+    const metrics = createMetrics(services, {
+      health,
+      groups: [...this.#host.groups],
+      transport: this.#host.transport,
+      log: this.#data.stores.log,
+      ticks: this.#host,
+      process: this.#deps.processMetrics ?? true,
+      auditFile: this.#deps.auditFile,
+      encryption: this.#data.keys,
+    });
+    this.#server = await startServer(services, metrics, this.#deps, health);
+    // A stop that came meanwhile has found no server.
+    if (this.#stopping !== undefined) await this.#server.close(0);
+  }
+
   /** Serves clients once the node knows a leader and has told the cluster its name and client URLs. */
-  async #join(system: Group, services: NodeServices): Promise<void> {
+  async #join(system: Group, services: NodeServices, health: Health): Promise<void> {
     const { clusterId, memberId, foundsRules: founds } = this.#identity;
     const { name, routingRules, advertiseClientUrls } = this.#config;
     const runtime = this.#runtime;
@@ -337,19 +358,9 @@ class RunningNode implements Node {
     const isAwaited = (group: Group): boolean => awaited.has(group);
     const groups = [...this.#host.groups];
     await Promise.all(groups.filter(isAwaited).map((group) => group.readIndex().catch(() => 0)));
-    if (this.#stopping !== undefined) return;
-    const metrics = createMetrics(services, {
-      groups,
-      transport: this.#host.transport,
-      log: this.#data.stores.log,
-      ticks: this.#host,
-      process: this.#deps.processMetrics ?? true,
-      auditFile: this.#deps.auditFile,
-      encryption: this.#data.keys,
-    });
-    this.#server = await startServer(services, metrics, this.#deps);
-    // A stop that came meanwhile has found no server.
-    if (this.#stopping !== undefined) return this.#server.close(0);
+    if (this.#stopping !== undefined || this.#server === undefined) return;
+    health.joined();
+    this.#clientAddresses = this.#server.clients.addresses;
     this.#parts.push(startCompaction(services), retainAnswers(services.router, runtime));
     // Scripts wait for etcd's lines, and connect then.
     const published = `published {Name:${name} ClientURLs:[${advertiseClientUrls.join(' ')}]} to cluster`;

@@ -7,6 +7,7 @@ import { isSettled } from '../placement/planner.js';
 import type { KeysInUse } from '../runtime/encryption/open.js';
 import type { RecordFile } from '../runtime/ports.js';
 import type { CallObserver } from '../runtime/rpc.js';
+import { Health } from '../server/health.js';
 import { minorOf, reportedBy, VERSION } from '../version.js';
 import { CallMetrics } from './call-metrics.js';
 import { addGroupCounters, addPeerCounters, type GroupCounters, type TransportCounters } from './multiraft-metrics.js';
@@ -32,6 +33,7 @@ export interface Metrics {
 export interface MetricsOptions {
   /** `process_*` and `nodejs_*`; not wanted where many nodes share a process. Default true. */
   readonly process?: boolean;
+  readonly health?: Health;
   readonly groups?: readonly GroupCounters[];
   readonly transport?: TransportCounters;
   readonly log?: SyncTimes;
@@ -67,7 +69,6 @@ function addServer(sources: Sources, services: NodeServices): void {
     services.memberId.toString(16),
   );
   sources.info('hexkeep_version', 'Which version of hexkeep is running.', 'version', VERSION);
-  sources.gauge('etcd_server_has_leader', 'Whether or not a leader exists.', () => (leader === 0n ? 0 : 1));
   sources.gauge('etcd_server_is_leader', 'Whether or not this member is a leader.', () =>
     system.leadership.isLeader ? 1 : 0,
   );
@@ -98,6 +99,17 @@ function addServer(sources: Sources, services: NodeServices): void {
     'etcd_server_quota_backend_bytes',
     'Current backend storage quota size in bytes.',
     () => system.store.quotaBytes,
+  );
+}
+
+function addLeaders(sources: Sources, health: Health): void {
+  sources.gauge(
+    'etcd_server_has_leader',
+    'Whether the system group and every partition in use have a leader.',
+    async () => Number([...(await health.leaders()).values()].every(Boolean)),
+  );
+  sources.gauges('hexkeep_group_has_leader', 'Whether a group in use has a leader.', 'group', async () =>
+    Array.from(await health.leaders(), ([id, hasLeader]) => [String(id), Number(hasLeader)] as const),
   );
 }
 
@@ -165,6 +177,7 @@ export function createMetrics(services: NodeServices, options: MetricsOptions = 
   let healthy = 0;
   let unhealthy = 0;
   addServer(sources, services);
+  addLeaders(sources, options.health ?? new Health(services));
   addMvcc(sources, services);
   addWatchAndLease(sources, services);
   addPartitionMetrics(sources, services.router);

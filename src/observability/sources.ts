@@ -24,15 +24,16 @@ export class Sources {
     });
   }
 
-  gauges(name: string, help: string, label: string, values: () => Labelled): void {
+  gauges(name: string, help: string, label: string, values: () => Labelled | Promise<Labelled>): void {
     new Gauge({
       name,
       help,
       labelNames: [label],
       registers: [this.registry],
-      collect() {
+      async collect() {
+        const all = await values();
         this.reset();
-        for (const [at, value] of values()) this.set({ [label]: at }, value);
+        for (const [at, value] of all) this.set({ [label]: at }, value);
       },
     });
   }

@@ -5,19 +5,21 @@ import { Reads } from '../kv/reads.js';
 import type { NodeServices } from '../kv/services.js';
 import { Writes } from '../kv/writes.js';
 import type { Audit } from './audit/audit.js';
+import { Health } from './health.js';
 import { Interceptor } from './interceptor.js';
 
 export interface Api {
   readonly services: NodeServices;
   readonly interceptor: Interceptor;
+  readonly health: Health;
   readonly answers: Answers;
   readonly reads: Reads;
   readonly writes: Writes;
 }
 
-export function createApi(services: NodeServices, audit?: Audit): Api {
+export function createApi(services: NodeServices, audit?: Audit, health = new Health(services)): Api {
   const answers = new Answers(services);
   const reads = new Reads(services, answers);
   const writes = new Writes(services, answers, reads);
-  return { services, interceptor: new Interceptor(services, audit), answers, reads, writes };
+  return { services, interceptor: new Interceptor(services, audit, health), health, answers, reads, writes };
 }

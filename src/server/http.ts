@@ -2,16 +2,13 @@
 
 import { AlarmType } from '../../proto/gen/rpc.js';
 import { errors } from '../errors.js';
-import type { NodeServices } from '../kv/services.js';
 import type { HttpRequest, HttpResponse, HttpRoutes } from '../runtime/rpc.js';
 import { clusterVersionOf, reportedBy } from '../version.js';
 import type { Api } from './api.js';
 import { CORS } from './gateway/over-http.js';
+import { namePartitions, STARTING } from './health.js';
 import { plain } from './http2/exchange.js';
 import { isLearnerHere } from './interceptor.js';
-
-/** A quorum read that takes longer makes the member unhealthy (etcd's figure). */
-const HEALTH_READ_TIMEOUT_MS = 1_000;
 
 /** The part of observability/ that is served here. */
 export interface MetricsText {
@@ -21,20 +18,17 @@ export interface MetricsText {
 }
 
 /** Why this member is unhealthy; undefined when it is well. */
-async function problem(services: NodeServices, request: HttpRequest): Promise<string | undefined> {
+async function problem({ services, health }: Api, request: HttpRequest): Promise<string | undefined> {
   const { system } = services.router;
   const excluded = new Set(request.query.getAll('exclude').map((name) => name.toUpperCase()));
   for (const [name, type] of Object.entries(AlarmType)) {
     if (type !== AlarmType.NONE && system.store.hasAlarm(type) && !excluded.has(name)) return `ALARM ${name}`;
   }
   if (request.query.get('serializable') === 'true') return undefined;
-  if (system.leadership.leader === 0n) return 'RAFT NO LEADER';
-  try {
-    await system.readIndex(HEALTH_READ_TIMEOUT_MS);
-    return undefined;
-  } catch (error) {
-    return `RANGE ERROR:${error instanceof Error ? error.message : String(error)}`;
-  }
+  const outage = await health.outage();
+  if (outage === undefined) return undefined;
+  if (!outage.isLeaderless) return `RANGE ERROR:${outage.message}`;
+  return outage.partitions.length === 0 ? 'RAFT NO LEADER' : `RAFT NO LEADER: ${namePartitions(outage.partitions)}`;
 }
 
 const text = (status: number, body: string): HttpResponse => ({
@@ -107,7 +101,7 @@ function routesOf(root: string, checks: Checks): HttpRoutes {
   ]);
 }
 
-function createProbes(services: NodeServices): HttpRoutes {
+function createProbes({ services, health }: Api): HttpRoutes {
   const { system } = services.router;
   // What is read is in memory: whoever answers can read it.
   const serializableRead = (): void => {};
@@ -115,8 +109,14 @@ function createProbes(services: NodeServices): HttpRoutes {
     data_corruption: () => {
       if (system.store.hasAlarm(AlarmType.CORRUPT)) throw new Error('alarm activated: CORRUPT');
     },
-    serializable_read: serializableRead,
-    linearizable_read: () => system.readIndex(HEALTH_READ_TIMEOUT_MS),
+    serializable_read: async () => {
+      await health.waitBrieflyForJoin();
+      if (!health.hasJoined) throw new Error(STARTING);
+    },
+    linearizable_read: async () => {
+      const outage = await health.outage();
+      if (outage !== undefined) throw new Error(outage.message);
+    },
     non_learner: () => {
       if (isLearnerHere(services)) throw errors.learnerUnsupported();
     },
@@ -131,9 +131,10 @@ function versions(release: string): Readonly<Record<string, string>> {
   return Number(release.split('.')[1]) < 6 ? both : { ...both, storage: cluster };
 }
 
-export function createHttpRoutes({ services, interceptor }: Api, metrics: MetricsText): HttpRoutes {
+export function createHttpRoutes(api: Api, metrics: MetricsText): HttpRoutes {
+  const { services, interceptor } = api;
   const health: Route = async (request) => {
-    const reason = await problem(services, request);
+    const reason = await problem(api, request);
     metrics.healthChecked(reason === undefined);
     // A string, not a boolean: scripts compare with "true".
     const answer = { health: String(reason === undefined), reason: reason ?? '' };
@@ -151,7 +152,7 @@ export function createHttpRoutes({ services, interceptor }: Api, metrics: Metric
   });
   const routes: [path: string, route: Route][] = [
     ['/health', health],
-    ...createProbes(services),
+    ...createProbes(api),
     ['/version', version],
     ['/metrics', figures],
   ];

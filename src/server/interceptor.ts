@@ -19,6 +19,7 @@ import type {
 import { Access, isAccessError } from './access.js';
 import type { Audit } from './audit/audit.js';
 import { metadataOf, refusal } from './gateway/over-http.js';
+import { Health } from './health.js';
 import { LeaderlessStreams } from './leaderless-streams.js';
 import { CallLimits } from './limits/call-limits.js';
 import { isAboutUsers, type MethodInfo, methodInfo, routeInfo } from './method-info.js';
@@ -49,8 +50,10 @@ export class Interceptor {
   /** Undefined: there is no audit log, and it costs nothing. */
   readonly #audit: Audit | undefined;
   readonly #leaderless: LeaderlessStreams;
+  readonly #health: Health;
 
-  constructor(services: NodeServices, audit?: Audit) {
+  constructor(services: NodeServices, audit?: Audit, health = new Health(services)) {
+    this.#health = health;
     this.#services = services;
     this.#audit = audit;
     this.#access = new Access(services);
@@ -64,6 +67,8 @@ export class Interceptor {
    * Gives who calls, while users count; `known`: as which he has called on this stream before.
    */
   admit<Req>(method: MethodInfo<Req>, request: Req, caller: Caller, known?: Principal): Principal | undefined {
+    // The listeners hold such requests back; this covers one on a connection that began with plain HTTP.
+    if (!this.#health.hasJoined && !method.isPlainHttp) throw errors.noLeader();
     if (!method.learnerServes(request) && this.isLearner) throw errors.learnerUnsupported();
     // A stream waits for one for a while.
     if (!method.isStream && asksForLeader(caller) && !this.#leaderless.hasLeader) throw errors.noLeader();
@@ -129,6 +134,7 @@ export class Interceptor {
       kind: 'bidi',
       ...descriptor,
       handler: (input: ClientStream<Req>, out, context) => {
+        if (!this.#health.hasJoined) throw errors.noLeader();
         if (this.isLearner) throw errors.learnerUnsupported();
         const call = this.#streamOf(method, context, out);
         const audit = this.#audit;

@@ -53,6 +53,8 @@ export interface LeaseUse {
 export interface MethodInfo<Req> {
   readonly path: string;
   readonly isStream: boolean;
+  /** A health endpoint, the metrics or a static page rather than an RPC. */
+  readonly isPlainHttp?: boolean;
   readonly callers: Callers;
   /** Whether `user` may make a call that is for `root` otherwise. */
   isOpenTo(user: User, request: Req): boolean;
@@ -258,6 +260,7 @@ export function methodInfo<Req, ReqInit, Res, ResInit>({
 export const routeInfo = (path: string): MethodInfo<unknown> => ({
   path,
   isStream: false,
+  isPlainHttp: true,
   isBulk: false,
   callers: 'everybody',
   isOpenTo: never,

@@ -8,7 +8,9 @@ import type { CallObserver, Front, FrontOptions, HttpRoutes } from '../runtime/r
 import { createApi } from './api.js';
 import { Audit } from './audit/audit.js';
 import { boundedRoutes } from './gateway/bounded-routes.js';
+import { heldRoutes } from './gateway/held-routes.js';
 import { createGatewayRoutes } from './gateway/routes.js';
+import { Health } from './health.js';
 import { createHttpRoutes, createPageRoutes, type MetricsText } from './http.js';
 import { createMethods } from './methods.js';
 
@@ -27,11 +29,15 @@ export interface Server {
   close(graceMs: number): Promise<void>;
 }
 
-/** Rejects with ConfigError, and listens nowhere, when an address can not be had. */
+/**
+ * Health endpoints and metrics are served at once; client requests wait until `health` says that the member has joined.
+ * Rejects with ConfigError, and listens nowhere, when an address can not be had.
+ */
 export async function startServer(
   services: NodeServices,
   metrics: MetricsText & { readonly observer: CallObserver },
   { createFront, pages = new Map(), auditFile }: Doors,
+  health = new Health(services),
 ): Promise<Server> {
   const { config, runtime } = services;
   const {
@@ -44,12 +50,12 @@ export async function startServer(
   const receiveBytesMax = config.maxRequestBytes + limits.requestOverheadBytes;
   const { observer } = metrics;
   const audit = auditFile && new Audit(services, auditFile, config.auditFilter ?? '');
-  const api = createApi(services, audit);
+  const api = createApi(services, audit, health);
   observer.limits?.(api.interceptor.limits.refused);
   const methods = createMethods(api, observer);
   const plain = createHttpRoutes(api, metrics);
   const gateway = createGatewayRoutes(methods, { runtime, receiveBytesMax, observer });
-  const served = jsonGateway ? boundedRoutes(gateway, callsPerConnectionMax) : [];
+  const served = jsonGateway ? heldRoutes(boundedRoutes(gateway, callsPerConnectionMax), health) : [];
   const http: HttpRoutes = new Map([...plain, ...served, ...createPageRoutes(api, pages)]);
 
   const fronts: Front[] = [];
@@ -58,7 +64,7 @@ export async function startServer(
   };
   const listen = async (
     urls: readonly string[],
-    options: Pick<FrontOptions, 'methods' | 'http' | 'callsPerConnectionMax' | 'observer'>,
+    options: Pick<FrontOptions, 'methods' | 'http' | 'callsPerConnectionMax' | 'observer' | 'grpcAfter'>,
   ) => {
     const { logger } = runtime;
     const front = await createFront({ ...options, listen: urls.map(addressOf), tls, logger, receiveBytesMax });
@@ -71,6 +77,7 @@ export async function startServer(
       http: listenClientHttpUrls.length === 0 ? http : new Map(),
       callsPerConnectionMax,
       observer,
+      grpcAfter: health.hasJoined ? undefined : new Promise((resolve) => health.onJoined(resolve)),
     });
     if (listenClientHttpUrls.length > 0) await listen(listenClientHttpUrls, { methods: [], http });
     if (listenMetricsUrls.length > 0) await listen(listenMetricsUrls, { methods: [], http: plain });

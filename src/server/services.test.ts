@@ -331,7 +331,19 @@ describe('Health', () => {
     expect(await call.refusal(`${H}/Check`, { service: 'x' })).toBe('5 unknown service');
     const whole = call.stream(`${H}/Watch`);
     const other = call.stream(`${H}/Watch`, { service: 'x' });
+    await node.scheduler.advance(1);
     expect([whole.sent, other.sent, whole.status]).toEqual([[{ status: 1 }], [{ status: 3 }], undefined]);
+  });
+
+  it('is not serving without a quorum, and reports each change to a watch once', async () => {
+    const watch = call.stream(`${H}/Watch`);
+    await node.scheduler.advance(2_500);
+    node.broken = errors.timeout();
+    expect(await call.unary(`${H}/Check`)).toEqual({ status: 2 });
+    await node.scheduler.advance(2_500);
+    node.broken = undefined;
+    await node.scheduler.advance(2_500);
+    expect(watch.sent).toEqual([{ status: 1 }, { status: 2 }, { status: 1 }]);
   });
 });
 

@@ -12,6 +12,7 @@ import type { Front, FrontOptions } from '../../runtime/rpc.js';
 import { createGrpcAcceptor } from './acceptor.js';
 import { connectionsOfProcess } from './front-connections.js';
 import { createHttpAcceptor } from './front-http.js';
+import { HeldConnections } from './held-connections.js';
 import { Refusals, refuse } from './refusals.js';
 
 /** What its certificate tells. */
@@ -134,7 +135,8 @@ export async function createFront(options: FrontOptions, connections = connectio
   const grpc = createGrpcAcceptor(options);
   const http = createHttpAcceptor(options.http, options.receiveBytesMax * limits.jsonBytesPerByte);
   const servers: Server[] = [];
-  const acceptors = [grpc, http];
+  const http2 = options.grpcAfter === undefined ? grpc : new HeldConnections(grpc, options.grpcAfter);
+  const acceptors = [http2, http];
   const served = new Set<Socket>();
   /** Whose protocol is not known yet. */
   const undecided = new Set<Socket>();
@@ -161,7 +163,7 @@ export async function createFront(options: FrontOptions, connections = connectio
         if (served.size === 0) onEmpty?.();
       });
       socket.setKeepAlive(true, KEEP_ALIVE_MS);
-      (isHttp2 ? grpc : http).accept(socket, head, caller);
+      (isHttp2 ? http2 : http).accept(socket, head, caller);
     });
   const turnAway = (socket: Socket, reason: string, status: string): void =>
     refused.add(socket, () => sniff(socket, 0, (isHttp2) => refuse(socket, isHttp2, reason, status)));

@@ -1,18 +1,52 @@
-// grpc.health.v1.Health: the whole server is serving as long as it answers.
+// grpc.health.v1.Health: the server is serving while /readyz would pass.
 
 import { HealthService, ServingStatus } from '../../../proto/gen/health.js';
+import { AlarmType } from '../../../proto/gen/rpc.js';
 import { Code, RpcError } from '../../errors.js';
+import { limits } from '../../limits.js';
 import type { RpcMethod } from '../../runtime/rpc.js';
+import { sleep } from '../../runtime/sleep.js';
 import type { Api } from '../api.js';
 
-export function createHealthMethods({ interceptor }: Api): RpcMethod[] {
+type Watcher = (status: ServingStatus) => void;
+
+export function createHealthMethods({ interceptor, health, services }: Api): RpcMethod[] {
+  const status = async (): Promise<ServingStatus> => {
+    const isServing =
+      !services.router.system.store.hasAlarm(AlarmType.CORRUPT) && (await health.outage()) === undefined;
+    return isServing ? ServingStatus.SERVING : ServingStatus.NOT_SERVING;
+  };
+
+  const watchers = new Set<Watcher>();
+  let isPolling = false;
+  /** One loop serves all watches, and ends with the last of them. */
+  const poll = async (): Promise<void> => {
+    isPolling = true;
+    for (;;) {
+      await sleep(services.runtime.timers, limits.healthWatchIntervalMs);
+      if (watchers.size === 0) break;
+      const now = await status();
+      for (const watcher of watchers) watcher(now);
+    }
+    isPolling = false;
+  };
+
   return [
-    interceptor.unary(HealthService.check, (request) => {
+    interceptor.unary(HealthService.check, async (request) => {
       if (request.service !== '') throw new RpcError(Code.notFound, 'unknown service');
-      return { status: ServingStatus.SERVING };
+      return { status: await status() };
     }),
-    interceptor.serverStream(HealthService.watch, (request, out) => {
-      out.send({ status: request.service === '' ? ServingStatus.SERVING : ServingStatus.SERVICE_UNKNOWN });
+    interceptor.serverStream(HealthService.watch, (request, out, context) => {
+      if (request.service !== '') return void out.send({ status: ServingStatus.SERVICE_UNKNOWN });
+      let sent: ServingStatus | undefined;
+      const watcher: Watcher = (now) => {
+        if (now !== sent && watchers.has(watcher)) out.send({ status: now });
+        sent = now;
+      };
+      watchers.add(watcher);
+      context.onCancel(() => watchers.delete(watcher));
+      void status().then(watcher);
+      if (!isPolling) void poll();
     }),
   ];
 }

@@ -1,0 +1,31 @@
+// Gateway requests that arrive before the member has joined its cluster wait for that, as they do in etcd's listen backlog.
+
+import { errors } from '../../errors.js';
+import type { HttpRequest, HttpResponse, HttpRoutes } from '../../runtime/rpc.js';
+import type { Health } from '../health.js';
+import { refusal } from './over-http.js';
+
+type Route = (request: HttpRequest) => Promise<HttpResponse>;
+
+/** Resolves to false if the client goes away, or the server stops, before the member has joined. */
+function untilJoined(health: Health, request: HttpRequest): Promise<boolean> {
+  return new Promise((resolve) => {
+    const cancel = health.onJoined(() => resolve(true));
+    const giveUp = (): void => {
+      cancel();
+      resolve(false);
+    };
+    request.onClose(giveUp);
+    request.onStop(giveUp);
+  });
+}
+
+export function heldRoutes(routes: HttpRoutes, health: Health): HttpRoutes {
+  const held =
+    (route: Route): Route =>
+    (request) =>
+      health.hasJoined
+        ? route(request)
+        : untilJoined(health, request).then((hasJoined) => (hasJoined ? route(request) : refusal(errors.stopped())));
+  return new Map([...routes].map(([path, route]) => [path, held(route)]));
+}

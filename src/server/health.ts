@@ -1,0 +1,141 @@
+// What a client would experience at this member: whether it has joined its cluster, and whether the system group and every
+// partition in use have a quorum. /health, /readyz, gRPC health and the metrics all report this.
+
+import { errors } from '../errors.js';
+import type { NodeServices } from '../kv/services.js';
+import { limits } from '../limits.js';
+import type { GroupHandle } from '../multiraft/types.js';
+import { NO_NODE } from '../raft/types.js';
+import { within } from '../runtime/within.js';
+
+/** Why a linearizable read would fail. */
+export interface Outage {
+  /** This member knows no leader of a failing group. */
+  readonly isLeaderless: boolean;
+  /** The failing partitions. Empty if the system group fails or the member has not joined. */
+  readonly partitions: readonly number[];
+  readonly message: string;
+}
+
+interface Probe {
+  /** Resolves to the error, or to undefined on success. */
+  readonly result: Promise<Error | undefined>;
+  /** Monotonic time until which `result` is reused; infinite while the probe runs. */
+  reuseUntilMs: number;
+}
+
+export const STARTING = 'the member has not joined its cluster yet';
+
+export const namePartitions = (ids: readonly number[]): string =>
+  `${ids.length === 1 ? 'partition' : 'partitions'} ${ids.join(', ')}`;
+
+const knowsLeader = ({ isHere, leadership }: GroupHandle): boolean => isHere && leadership.leader !== NO_NODE;
+
+export class Health {
+  readonly #services: Pick<NodeServices, 'router' | 'runtime'>;
+  /** Invariant: at most one probe per group runs, however many health requests arrive. */
+  readonly #probes = new Map<number, Probe>();
+  readonly #joinListeners = new Set<() => void>();
+  /** Invariant: while false, no client request is handled. The member's keys and users may be arbitrarily stale. */
+  #hasJoined: boolean;
+
+  constructor(services: Pick<NodeServices, 'router' | 'runtime'>, hasJoined = true) {
+    this.#services = services;
+    this.#hasJoined = hasJoined;
+  }
+
+  get hasJoined(): boolean {
+    return this.#hasJoined;
+  }
+
+  /** The member has caught up with its cluster and serves clients from now on. */
+  joined(): void {
+    this.#hasJoined = true;
+    for (const listener of this.#joinListeners) listener();
+    this.#joinListeners.clear();
+  }
+
+  /** Calls `listener` once the member has joined. Returns a function that cancels the wait. */
+  onJoined(listener: () => void): () => void {
+    if (this.#hasJoined) listener();
+    else this.#joinListeners.add(listener);
+    return () => void this.#joinListeners.delete(listener);
+  }
+
+  /** Resolves to undefined if a linearizable read of any key would succeed. */
+  async outage(): Promise<Outage | undefined> {
+    await this.waitBrieflyForJoin();
+    const { system } = this.#services.router;
+    if (!knowsLeader(system)) return { isLeaderless: true, partitions: [], message: errors.noLeader().message };
+    if (!this.#hasJoined) return { isLeaderless: false, partitions: [], message: STARTING };
+    const groups = [...new Set([system, ...this.#services.router.inUse])];
+    const results = await Promise.all(groups.map((group) => this.#probe(group)));
+    const error = results.find((result) => result !== undefined);
+    if (error === undefined) return undefined;
+    if (results[0] !== undefined) return { isLeaderless: false, partitions: [], message: error.message };
+    const failing = groups.filter((_, i) => results[i] !== undefined);
+    const partitions = failing.map(({ id }) => id);
+    const isLeaderless = failing.some((group) => group.isHere && !knowsLeader(group));
+    return { isLeaderless, partitions, message: `${namePartitions(partitions)}: ${error.message}` };
+  }
+
+  /**
+   * Whether the system group and each partition in use has a leader, by group ID. A local replica knows that without waking its
+   * group, because a sleeping group wakes when it loses a peer. Other partitions are probed.
+   */
+  async leaders(): Promise<ReadonlyMap<number, boolean>> {
+    const { system, inUse } = this.#services.router;
+    // Without the system group's leader a probe would most likely only delay the metrics.
+    const mayProbe = this.#hasJoined && knowsLeader(system);
+    const hasLeader = async (group: GroupHandle): Promise<[number, boolean]> => [
+      group.id,
+      knowsLeader(group) || (mayProbe && (await this.#probe(group)) === undefined),
+    ];
+    return new Map(await Promise.all([...new Set([system, ...inUse])].map(hasLeader)));
+  }
+
+  /** A script may check health once, as soon as the port is open. etcd would keep that request waiting. */
+  waitBrieflyForJoin(): Promise<void> {
+    if (this.#hasJoined) return Promise.resolve();
+    return new Promise((resolve) => {
+      const timer = this.#services.runtime.timers.after(limits.healthReadTimeoutMs / 2, () => {
+        cancel();
+        resolve();
+      });
+      const cancel = this.onJoined(() => {
+        timer.cancel();
+        resolve();
+      });
+    });
+  }
+
+  #probe(group: GroupHandle): Promise<Error | undefined> {
+    const { router, runtime } = this.#services;
+    const last = this.#probes.get(group.id);
+    if (last !== undefined && runtime.clock.monotonicMs() < last.reuseUntilMs) return last.result;
+    const result = within(readFrom(group), limits.healthReadTimeoutMs, runtime.timers).then(
+      () => {
+        const isOneOfMany = group !== router.system && router.inUse.length > 1;
+        probe.reuseUntilMs = isOneOfMany ? runtime.clock.monotonicMs() + limits.healthProbeReuseMs : -Infinity;
+        return undefined;
+      },
+      (error: Error) => {
+        probe.reuseUntilMs = -Infinity;
+        return error;
+      },
+    );
+    const probe: Probe = { result, reuseUntilMs: Infinity };
+    this.#probes.set(group.id, probe);
+    return result;
+  }
+}
+
+/** The quorum round of a linearizable read, through the local replica or at the leader. It wakes a sleeping group. */
+async function readFrom(group: GroupHandle): Promise<number> {
+  try {
+    if (group.isHere) return await group.readIndex(limits.healthReadTimeoutMs);
+  } catch (error) {
+    if (!errors.replicaGone.is(error)) throw error;
+  }
+  return group.reader.closedRevision();
+}

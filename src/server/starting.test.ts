@@ -1,0 +1,80 @@
+// A member that listens but has not joined its cluster.
+
+import { Readable } from 'node:stream';
+import { beforeEach, describe, expect, it } from 'vitest';
+import { FakeCaller } from '../../test/fakes/call.js';
+import { FakeNode, MEMBER } from '../../test/fakes/node.js';
+import { turn } from '../../test/fakes/scheduler.js';
+import { limits } from '../limits.js';
+import { createMetrics } from '../observability/metrics.js';
+import type { FrontOptions, HttpResponse } from '../runtime/rpc.js';
+import { Health } from './health.js';
+import { startServer } from './server.js';
+
+let node: FakeNode;
+let health: Health;
+let fronts: FrontOptions[];
+
+beforeEach(async () => {
+  node = await FakeNode.create({ listenClientUrls: ['http://a:1'], listenMetricsUrls: ['http://a:2'] });
+  node.lead(0n);
+  health = new Health(node.services, false);
+  fronts = [];
+  const createFront = async (options: FrontOptions) => {
+    fronts.push(options);
+    return { addresses: [], close: async () => {} };
+  };
+  await startServer(node.services, createMetrics(node.services, { process: false, health }), { createFront }, health);
+});
+
+function request(front: number, path: string, body?: string): Promise<HttpResponse> {
+  const route = fronts[front]?.http.get(path) ?? expect.fail(`no route ${path}`);
+  return route({
+    method: body === undefined ? 'GET' : 'POST',
+    path,
+    query: new URLSearchParams(),
+    headers: {},
+    body: Readable.from([Buffer.from(body ?? '')]),
+    peer: 'x:1',
+    onClose: () => {},
+    onStop: () => {},
+  });
+}
+
+describe('a member that has not joined', () => {
+  it.each([0, 1])('is live but neither healthy nor ready (listener %i)', async (front) => {
+    const responses = ['/livez', '/version', '/metrics', '/health', '/readyz'].map((path) => request(front, path));
+    await turn();
+    await node.scheduler.advance(limits.healthReadTimeoutMs);
+    const all = await Promise.all(responses);
+    expect(all.map(({ status }) => status)).toEqual([200, 200, 200, 503, 503]);
+    expect(all[2]?.body).toMatch(/^etcd_server_has_leader 0$/m);
+    expect(all[3]?.body).toBe('{"health":"false","reason":"RAFT NO LEADER"}');
+  });
+
+  it('handles no RPC, not even a serializable read', async () => {
+    const call = new FakeCaller(fronts[0]?.methods ?? []);
+    const read = { key: Buffer.from('a'), serializable: true };
+    expect(await call.refusal('/etcdserverpb.KV/Range', read)).toBe('14 etcdserver: no leader');
+    expect(await call.refusal('/etcdserverpb.Auth/Authenticate', { name: 'a' })).toBe('14 etcdserver: no leader');
+    health.joined();
+    await fronts[0]?.grpcAfter;
+    expect((await call.unary('/etcdserverpb.KV/Range', read)).count).toBe(0);
+  });
+
+  it('keeps gateway requests, and a health check for a moment, waiting for the join', async () => {
+    const waiting = [request(0, '/v3/kv/put', '{"key":"YQ=="}'), request(0, '/health')];
+    await turn();
+    expect(node.proposed).toEqual([]);
+    node.lead(MEMBER);
+    health.joined();
+    expect((await Promise.all(waiting)).map(({ status }) => status)).toEqual([200, 200]);
+  });
+
+  it('shares one quorum read between concurrent health checks once it has', async () => {
+    node.lead(MEMBER);
+    health.joined();
+    await Promise.all(Array.from({ length: 50 }, () => request(0, '/health')));
+    expect(node.readIndexes).toBe(1);
+  });
+});
