@@ -69,7 +69,7 @@ export interface EncryptionConfig {
 export interface NodeConfig {
   readonly name: string;
   readonly dataDir: string;
-  /** Where the write-ahead log is (etcd's flag). Default: inside `dataDir`. */
+  /** The folder of the Raft log (etcd's flag). Default: `<dataDir>/member/log`. */
   readonly walDir?: string | undefined;
   readonly clusterToken: string;
   readonly initialCluster: readonly InitialMember[];

@@ -1,10 +1,14 @@
 // Opens everything that a member keeps on disk: its identity, its log and its state.
 
 import type { NodeConfig } from './config.js';
-import { dataIn, type Identity, identify, writeFormat } from './identity.js';
+import { ConfigError, CorruptionError, DAMAGE_REMEDY } from './errors.js';
+import { dataIn, type Identity, identify, identityFileIn, writeFormat } from './identity.js';
 import { spoolIn } from './kv/snapshot/parts.js';
+import { encryptedPath } from './runtime/encryption/disk.js';
 import { type KeysInUse, openDisk } from './runtime/encryption/open.js';
-import type { Runtime } from './runtime/ports.js';
+import type { Disk, Logger, Runtime } from './runtime/ports.js';
+import { formsOf, LockedDirectory, type Places } from './storage/locked-directory.js';
+import { Stamps } from './storage/stamps.js';
 import { openStores, type Stores } from './storage/stores.js';
 
 export interface DataDirectory {
@@ -22,21 +26,100 @@ export interface DataDirectory {
 /** Rejects with ConfigError or CorruptionError when the directory is in use, damaged or of another member. */
 export async function openDataDirectory(config: NodeConfig, given: Runtime): Promise<DataDirectory> {
   const { dataDir } = config;
-  const { disk, keys } = await openDisk(given, { encryption: config.encryption, ...dataIn(dataDir) });
-  const runtime = { ...given, disk };
-  const identity = await identify(config, runtime);
-  // Left over from snapshots that were in progress when the member last stopped.
-  await disk.remove(spoolIn(dataDir));
-  const stores = await openStores(`${dataDir}/member`, runtime, () => writeFormat(dataDir, runtime));
-  return {
-    runtime,
-    keys,
-    identity,
-    stores,
-    usedBytes: () => disk.usedBytes(dataDir),
-    async close(onError) {
-      await stores.log.close().catch(onError);
-      await stores.state.close().catch(onError);
-    },
-  };
+  if (await isOfEtcd(config, given.disk)) {
+    throw new ConfigError(
+      `data directory ${dataDir} is one of etcd, whose files this server does not read: choose another --data-dir, and copy the keys from etcd while that runs, with "etcdctl make-mirror"`,
+    );
+  }
+  const directory = await LockedDirectory.lock(config, given.disk);
+  let opened: Stores | undefined;
+  try {
+    const stamps = new Stamps(directory);
+    const isNew = !(await given.disk.exists(identityFileIn(dataDir)));
+    if (isNew) {
+      await refuseOwnerlessData(directory);
+      await stamps.remove();
+    }
+    const { disk, keys } = await openDisk(
+      { ...given, disk: directory.disk },
+      { encryption: config.encryption, ...dataIn(dataDir), check: (...found) => stamps.check(...found) },
+    );
+    const isEncrypted = keys !== undefined;
+    const runtime = { ...given, disk };
+    const identity = await identify(config, runtime);
+    stamps.checkOwner(identityFileIn(dataDir), identity);
+    const stores = await openStores(`${dataDir}/member`, runtime, () => writeFormat(dataDir, runtime));
+    opened = stores;
+    // Left over from snapshots that were in progress when the member last stopped.
+    for (const spool of formsOf(spoolIn(dataDir))) await directory.disk.clear(spool);
+    await stores.log.establish();
+    await stamps.renew(identity, isEncrypted, given.random);
+    await warnOfUnusedFolders(directory, isEncrypted, given.logger);
+    return {
+      runtime,
+      keys,
+      identity,
+      stores,
+      usedBytes: () => usedBytes(directory, isEncrypted),
+      async close(onError) {
+        await closeStores(stores, onError);
+        // The stamps are valid wherever this fails, as it does on a full disk.
+        await stamps.renewAtStop().catch(() => {});
+        await directory.release().catch(onError);
+      },
+    };
+  } catch (error) {
+    if (opened !== undefined) await closeStores(opened, () => {});
+    await directory.release();
+    throw error;
+  }
+}
+
+async function closeStores({ log, state }: Stores, onError: (error: unknown) => void): Promise<void> {
+  await log.close().catch(onError);
+  await state.close().catch(onError);
+}
+
+/** Changes nothing, so it needs no lock: etcd's directory is left as it is. */
+export async function isOfEtcd({ dataDir, walDir }: Places, disk: Disk): Promise<boolean> {
+  if (await disk.exists(identityFileIn(dataDir))) return false;
+  // Configurations that were written for etcd often name member/wal as the WAL directory.
+  return (
+    (await disk.exists(`${dataDir}/member/snap`)) || (walDir === undefined && disk.exists(`${dataDir}/member/wal`))
+  );
+}
+
+/** A directory without an identity is new only if it has no log and no state either. */
+async function refuseOwnerlessData(directory: LockedDirectory): Promise<void> {
+  const { dataDir, walDir } = directory;
+  const found = await directory.findData();
+  if (found === undefined) return;
+  if (walDir !== undefined && formsOf(directory.log).some((folder) => directory.placeOf(folder) === found)) {
+    throw new ConfigError(
+      `--wal-dir ${walDir} holds a log, but ${dataDir} holds no member: if the disk of the data directory is not mounted, mount it; to start this member without its data, empty the WAL directory too`,
+    );
+  }
+  const what = `the data directory has stores but no record of whom they belong to (${found})`;
+  throw new CorruptionError(identityFileIn(dataDir), -1, what, DAMAGE_REMEDY);
+}
+
+/** The unused form of a folder survives a start only if an operator set it up, as a link or a mount point. */
+async function warnOfUnusedFolders(directory: LockedDirectory, isEncrypted: boolean, logger: Logger): Promise<void> {
+  for (const folder of directory.walDir === undefined ? [directory.log, directory.state] : [directory.state]) {
+    const [used, unused] = isEncrypted ? [encryptedPath(folder), folder] : [folder, encryptedPath(folder)];
+    if (!(await directory.disk.exists(unused))) continue;
+    logger.warn(
+      { used, unused },
+      `${isEncrypted ? 'encrypted' : 'unencrypted'} data is in ${used}, not in ${unused}; if that is a separate disk, stop the member, move the files to it and mount it at ${used}`,
+    );
+  }
+}
+
+/** Each folder is measured by itself, because it may be a link, and the data directory may hold files of other programs. */
+async function usedBytes({ disk, dataDir, log, state }: LockedDirectory, isEncrypted: boolean): Promise<number> {
+  let bytes = 0;
+  for (const folder of [log, state, spoolIn(dataDir)]) {
+    bytes += await disk.usedBytes(isEncrypted ? encryptedPath(folder) : folder);
+  }
+  return bytes;
 }

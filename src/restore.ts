@@ -8,21 +8,26 @@ import type { RoutingTable } from '../proto/gen/routing.js';
 import type { SnapshotBlock, SnapshotHead, SnapshotLease } from '../proto/gen/snapshot.js';
 import { FIRST_PARTITION, homeOfLease, SlotMap, SYSTEM_GROUP } from '../proto/slots.js';
 import type { EncryptionConfig } from './config.js';
+import { isOfEtcd } from './data-directory.js';
 import { ConfigError, invariant } from './errors.js';
-import { dataIn, type Founding, foundingIdentity, type Identity, writeIdentity } from './identity.js';
+import { dataIn, type Founding, foundingIdentity, type Identity, identityFileIn, writeIdentity } from './identity.js';
 import type { SnapshotReader } from './kv/snapshot/file.js';
 import { limits } from './limits.js';
 import { firstConf } from './multiraft/replica/open.js';
 import { firstTable } from './mvcc/routing-record.js';
 import { HistoryWriter } from './mvcc/snapshot.js';
 import { parseRules } from './placement/rules.js';
-import { openDisk } from './runtime/encryption/open.js';
+import { keyFileIn, openDisk } from './runtime/encryption/open.js';
 import type { Runtime } from './runtime/ports.js';
+import { formsOf, LockedDirectory } from './storage/locked-directory.js';
 import type { LogStore } from './storage/log.js';
+import { Stamps } from './storage/stamps.js';
 import type { StateStore } from './storage/state.js';
 import { openStores, type Stores } from './storage/stores.js';
 
 export interface RestoreOptions extends Founding {
+  /** Receives the log. Default: it is inside the data directory. */
+  readonly walDir?: string | undefined;
   /** Of the data directory. */
   readonly encryption?: EncryptionConfig | undefined;
   /** 0: as many as the cluster had that the snapshot is of, or, if that grew, it grows again. */
@@ -47,19 +52,59 @@ const INCARNATION = 1;
 /** Of a lease that ended while the snapshot was taken: it ends as soon as there is a leader. */
 const ENDED: Pick<SnapshotLease, 'ttl' | 'ending'> = { ttl: 1, ending: true };
 
+const notEmpty = (flag: string, path: string): ConfigError =>
+  new ConfigError(`${flag} "${path}" is not empty: choose another --${flag}, or move it away`);
+
 /**
- * Fills `options.dataDir`, which must be empty or not exist, or leaves nothing there. Rejects with ConfigError or
- * CorruptionError.
+ * Fills `options.dataDir` and `options.walDir`, which must hold no data of a member, or leaves nothing there. Entries of other
+ * programs stay. Rejects with ConfigError or CorruptionError.
  */
 export async function restore(file: SnapshotReader, given: RestoreOptions, on: Runtime): Promise<Restored> {
   const { disk } = on;
-  const { dataDir } = given;
-  const existed = await disk.exists(dataDir);
-  if (existed && (await disk.usedBytes(dataDir)) > 0) {
-    throw new ConfigError(`data-dir "${dataDir}" is not empty: choose another --data-dir, or move it away`);
+  const { dataDir, walDir } = given;
+  const hasMember = async (): Promise<boolean> => (await disk.exists(identityFileIn(dataDir))) || isOfEtcd(given, disk);
+  // Also before the lock, so that a directory which is refused gets no folder for one.
+  if (await hasMember()) throw notEmpty('data-dir', dataDir);
+  const created: string[] = [];
+  for (const folder of [...(walDir === undefined ? [] : [walDir]), `${dataDir}/member`, dataDir]) {
+    if (!(await disk.exists(folder))) created.push(folder);
   }
+  const directory = await LockedDirectory.lock(given, disk);
+  try {
+    if (await hasMember()) throw notEmpty('data-dir', dataDir);
+    const found = await directory.findData();
+    if (found !== undefined) {
+      const isInWal = walDir !== undefined && formsOf(directory.log).some((log) => directory.placeOf(log) === found);
+      throw isInWal ? notEmpty('wal-dir', walDir) : notEmpty('data-dir', dataDir);
+    }
+    try {
+      // A first start that failed to join may have left its keys.
+      await disk.remove(keyFileIn(dataDir));
+      return await fill(file, given, { ...on, disk: directory.disk }, new Stamps(directory));
+    } catch (error) {
+      await removeMember(directory);
+      await directory.removeLocks();
+      for (const folder of created) await disk.clear(folder);
+      throw error;
+    }
+  } finally {
+    await directory.release();
+  }
+}
+
+/** The identity goes first: no member starts from what is left then. */
+async function removeMember(directory: LockedDirectory): Promise<void> {
+  const { disk, dataDir, log, state } = directory;
+  await disk.remove(identityFileIn(dataDir));
+  for (const folder of [...formsOf(state), ...formsOf(log)]) await disk.clear(folder);
+  await new Stamps(directory).remove();
+  await disk.remove(keyFileIn(dataDir));
+}
+
+async function fill(file: SnapshotReader, given: RestoreOptions, on: Runtime, stamps: Stamps): Promise<Restored> {
+  const { dataDir } = given;
   const blocks = file.blocks();
-  // Before anything is made: most wrong files are known by their beginning.
+  // Before a store is made: most wrong files are known by their beginning.
   const head = (await blocks.next()).value?.head;
   invariant(head !== undefined, 'a snapshot without a head was read');
   const grows = given.grows ?? (given.partitions === 0 && head.grows);
@@ -70,7 +115,9 @@ export async function restore(file: SnapshotReader, given: RestoreOptions, on: R
   };
   const folder = `${dataDir}/member`;
   try {
-    const runtime = { ...on, disk: (await openDisk(on, { encryption: given.encryption, ...dataIn(dataDir) })).disk };
+    await stamps.remove();
+    const { disk, keys } = await openDisk(on, { encryption: given.encryption, ...dataIn(dataDir) });
+    const runtime = { ...on, disk };
     const restored = await withStores(folder, runtime, async ({ log, state }) => {
       const filling = new Filling(options, state);
       const figures = await filling.run(head, blocks);
@@ -80,12 +127,12 @@ export async function restore(file: SnapshotReader, given: RestoreOptions, on: R
     });
     // Opening makes synced tables of what LevelDB's own logs held, and looks at every file once.
     await withStores(folder, runtime, async () => {});
+    await stamps.renew(restored.identity, keys !== undefined, on.random);
     // The identity comes last: no member starts without it.
     await writeIdentity(options, runtime, restored.identity);
     return restored;
   } catch (error) {
     await blocks.return();
-    await disk.remove(existed ? folder : dataDir);
     throw error;
   }
 }

@@ -1,5 +1,6 @@
 // From settings to what a node is started with.
 
+import { relative } from 'node:path';
 import type { AutoCompaction, InitialMember, NodeConfig } from '../../src/config.js';
 import { ConfigError } from '../../src/errors.js';
 import { formatRule, parseRules } from '../../src/placement/rules.js';
@@ -63,6 +64,18 @@ class Reader {
   }
 }
 
+/** Folders of the data directory whose files the server creates and removes by names that a WAL directory uses too. */
+const RESERVED = /^(?:member[/\\](?:state|lock|log\.encrypted)|spool)(?:\.encrypted)?(?:[/\\]|$)/;
+
+function walDirOf(read: Reader, dataDir: string): string | undefined {
+  const walDir = read.text('wal-dir');
+  if (walDir === '') return undefined;
+  if (RESERVED.test(relative(dataDir, walDir))) {
+    throw new ConfigError(`--wal-dir: the server uses ${walDir} for other data: choose another folder`);
+  }
+  return walDir;
+}
+
 /**
  * Throws ConfigError, one line, for whatever does not fit together. `hasData`: whether a member has its data in a folder
  * already; as with etcd, what the cluster began with is no matter then.
@@ -88,6 +101,7 @@ export function toNodeConfig(settings: Settings, hasData: (dataDir: string) => b
   return {
     name,
     dataDir,
+    walDir: walDirOf(read, dataDir),
     clientTls: tlsOf(read, { prefix: '', urls: clientUrls, advertised: advertiseClientUrls, dataDir }),
     peerTls: tlsOf(read, { prefix: 'peer-', urls: listenPeerUrls, advertised: advertisePeerUrls, dataDir }),
     clusterToken: read.text('initial-cluster-token'),

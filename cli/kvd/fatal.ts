@@ -1,6 +1,7 @@
 // Why the program ends, in one line: what happened, and what to do.
 
 import { ConfigError, CorruptionError, RemovedError } from '../../src/errors.js';
+import { systemCodeOf } from '../../src/runtime/real/store-errors.js';
 
 const REMEDIES: Readonly<Record<string, string>> = {
   ENOSPC: 'no space is left on the disk of --data-dir; free some and start again, nothing acknowledged is lost',
@@ -12,17 +13,6 @@ const REMEDIES: Readonly<Record<string, string>> = {
   EIO: 'the disk reports an error; check it (dmesg) before this member is started again',
 };
 
-/** System error code of an error or of what caused it, also where a library only left it in the text. */
-function systemCode(error: unknown): string | undefined {
-  for (let at = error; at instanceof Error; at = at.cause) {
-    const { code } = at as NodeJS.ErrnoException;
-    if (code !== undefined && code in REMEDIES) return code;
-    if (/no space left on device/i.test(at.message)) return 'ENOSPC';
-    if (/read-only file system/i.test(at.message)) return 'EROFS';
-  }
-  return undefined;
-}
-
 const oneLine = (text: string): string => text.replace(/\s*\n\s*/g, ' ').trim();
 
 /** Ends in a newline; more than one line only when `debug` asks for the stack. */
@@ -31,7 +21,7 @@ export function fatalLine(error: unknown, debug: boolean): string {
   const stack = debug && error instanceof Error && error.stack !== undefined ? `${error.stack}\n` : '';
   const known = error instanceof ConfigError || error instanceof CorruptionError || error instanceof RemovedError;
   if (known) return `kvd: ${message}\n${stack}`;
-  const code = systemCode(error);
+  const code = systemCodeOf(error);
   const remedy = code === undefined ? undefined : REMEDIES[code];
   if (remedy !== undefined) return `kvd: ${message}: ${remedy}\n${stack}`;
   return `kvd: stopped by an internal error: ${message}; start it again with --log-level=debug for more\n${stack}`;

@@ -65,6 +65,7 @@ export const FLAGS: readonly Flag[] = [
   ...used(MEMBER, [
     ['name', 'string', 'default', 'Human-readable name of this member.'],
     ['data-dir', 'string', '<name>.etcd', 'Folder of this member; created if missing.'],
+    ['wal-dir', 'string', '', 'Folder for the Raft log, such as a dedicated disk. Default: <data-dir>/member/log.'],
     ['config-file', 'string', '', 'YAML file; if given, all other flags and environment variables are ignored.'],
     [
       'listen-peer-urls',
@@ -384,9 +385,6 @@ export const FLAGS: readonly Flag[] = [
     ['proxy-dial-timeout', 'int', '1000', NO_V2],
     ['proxy-write-timeout', 'int', '5000', NO_V2],
     ['proxy-read-timeout', 'int', '0', NO_V2],
-  ]),
-  ...refused(REFUSED, 'the log lies inside --data-dir; to have it elsewhere, mount a disk at <data-dir>/member/log', [
-    ['wal-dir', 'string', '', 'The log lies inside --data-dir.'],
   ]),
   ...refused(REFUSED, NO_ROTATION, [['enable-log-rotation', 'bool', 'false', NO_ROTATION]]),
   ...refused(REFUSED, NO_TRACING, [['enable-distributed-tracing', 'bool', 'false', NO_TRACING]]),

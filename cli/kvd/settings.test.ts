@@ -97,7 +97,9 @@ describe('parseEnvironment', () => {
 
   it('names the variable that is wrong', () => {
     expect(() => parseEnvironment({ ETCD_PRE_VOTE: 'si' }, () => {})).toThrow('ETCD_PRE_VOTE: "si" is not a boolean');
-    expect(() => parseEnvironment({ ETCD_WAL_DIR: 'w' }, () => {})).toThrow('ETCD_WAL_DIR: the log lies inside');
+    expect(() => parseEnvironment({ ETCD_ENABLE_LOG_ROTATION: 'true' }, () => {})).toThrow(
+      /^ETCD_ENABLE_LOG_ROTATION: /,
+    );
   });
 });
 
@@ -145,7 +147,7 @@ peer-transport-security:
     ['a: [', 'configuration file k.yml: '],
     ['name: {a: 1}', 'configuration file: name is not a plain value'],
     ['pre-vote: maybe', 'configuration file k.yml: pre-vote: "maybe" is not a boolean'],
-    ['wal-dir: w', 'configuration file k.yml: wal-dir: the log lies inside --data-dir'],
+    ['enable-log-rotation: true', 'configuration file k.yml: enable-log-rotation: '],
     [
       'client-transport-security:\n  cret-file: c',
       'unknown key "client-transport-security.cret-file"; did you mean "client-transport-security.cert-file"?',

@@ -131,7 +131,20 @@ export interface DiskLog {
   close(): Promise<void>;
 }
 
+export interface DiskLock {
+  /** Idempotent. */
+  release(): Promise<void>;
+}
+
+/** The file in the folder of a store or a log that says whose data it is. */
+export const STAMP_FILE = 'stamp.json';
+
 export interface Disk {
+  /**
+   * Takes the exclusive lock that is kept in the folder `path`, until it is released or the process ends. Rejects with
+   * ConfigError when it is held, also by this process, or when one of `stores` is open.
+   */
+  lock(path: string, stores: readonly string[]): Promise<DiskLock>;
   /**
    * Opens or creates. Rejects with CorruptionError (file, offset, remedy) when a file is damaged,
    * and with ConfigError when the folder is in use by another process or cannot be written.
@@ -146,12 +159,20 @@ export interface Disk {
    * there, in order; its bytes are only there during the call. Batches from before the last release may be among them.
    */
   openLog(path: string, replay: (data: Uint8Array, batch: number) => void): Promise<DiskLog>;
+  /** Whether this folder holds a segment of a log. A log gets its first one with its first batch. */
+  hasLog(path: string): Promise<boolean>;
+  /**
+   * Durably removes the store, the log and the stamp in this folder, none of which may be open. Other entries stay, and so
+   * does the folder if it has any, or is a symbolic link or a mount point. Safe to repeat after a crash.
+   */
+  clear(path: string): Promise<void>;
   exists(path: string): Promise<boolean>;
   /** A small file, replaced atomically and synced. */
   writeFile(path: string, data: Uint8Array): Promise<void>;
   readFile(path: string): Promise<Uint8Array | undefined>;
+  /** Durably removes a file, or a folder with everything in it. Use `clear` for a folder that an operator may have set up. */
   remove(path: string): Promise<void>;
-  /** Bytes that files under `path` occupy. */
+  /** Bytes that files under `path` occupy. Missing and unreadable entries count as 0, and links below `path` are not followed. */
   usedBytes(path: string): Promise<number>;
 }
 

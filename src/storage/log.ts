@@ -9,7 +9,7 @@ import { takeOver } from './earlier-log.js';
 import { EntryCache } from './entry-cache.js';
 import { type Fill, StoredGroupLog } from './group-log.js';
 import { LogCleaner } from './log-cleaner.js';
-import { RecordWriter } from './log-records.js';
+import { Owner, RecordWriter } from './log-records.js';
 import { StoredGroups } from './stored-groups.js';
 import type { GroupLog } from './types.js';
 
@@ -96,6 +96,15 @@ export class LogStore {
 
   openAll(): Promise<GroupLog[]> {
     return Promise.all(this.groups.map((group) => this.openGroup(group)));
+  }
+
+  /** Gives a new log its first batch, so that from now on a folder without one means a lost log. Call it before `onFailure`. */
+  async establish(): Promise<void> {
+    if (this.#log.next > 1) return;
+    await new Promise<void>((resolve, reject) => {
+      this.onFailure(reject);
+      this.submit((writer) => writer.owner(Owner.whole), true, resolve);
+    });
   }
 
   /** A write failed: the node must stop. */

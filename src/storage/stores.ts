@@ -9,9 +9,12 @@ export interface Stores {
   readonly state: StateStore;
 }
 
-/** `onLocked` runs when no other process has them open, before the log of an earlier release is taken over. */
+/**
+ * The caller holds the directory lock. `onLocked` runs when earlier releases, which do not know that lock, are excluded too,
+ * and before the log of one of them is converted.
+ */
 export async function openStores(folder: string, runtime: Runtime, onLocked?: () => Promise<void>): Promise<Stores> {
-  // First: its lock keeps other processes away from both.
+  // First: its lock keeps earlier releases away from both.
   const state = await openStateStore(runtime, `${folder}/state`);
   try {
     await onLocked?.();

@@ -32,7 +32,6 @@ function check(flags: RestoreFlags, args: readonly string[]): void {
   if (bumpRevision < 0) refuse(`--bump-revision=${bumpRevision}: revisions never go back: write 0 or more`);
   if (bumpRevision > 0 && !markCompacted) refuse('--mark-compacted required if --bump-revision > 0');
   if (bumpRevision === 0 && markCompacted) refuse('--mark-compacted is only for use with --bump-revision > 0');
-  if (flags.walDir !== '') refuse(`--wal-dir: ${flagByName.get('wal-dir')?.reason}`);
   if (flags.skipHashCheck) refuse('--skip-hash-check: a snapshot is only restored if all of it is whole');
 }
 
@@ -41,6 +40,7 @@ function foundingOf(flags: RestoreFlags): ReturnType<typeof toNodeConfig> {
   const given: readonly (readonly [string, string])[] = [
     ['name', flags.name],
     ['data-dir', flags.dataDir],
+    ['wal-dir', flags.walDir],
     ['initial-cluster', flags.initialCluster],
     ['initial-cluster-token', flags.initialClusterToken],
     ['initial-advertise-peer-urls', flags.initialAdvertisePeerUrls],

@@ -162,6 +162,31 @@ export const diskCases: readonly Case[] = [
       same(await world.wait(disk.exists(file)), false, 'removed');
     },
   },
+  {
+    name: 'a lock has one holder at a time, and is refused while a store that it guards is open',
+    async run(world) {
+      const { disk } = world.machine();
+      const [path, guarded] = [`${world.path()}/lock`, world.path()];
+      const isRefused = (): Promise<boolean> =>
+        world.wait(
+          disk.lock(path, [guarded]).then(
+            (lock) => lock.release().then(() => false),
+            (error: Error) => error.message.includes('is in use by another process'),
+          ),
+        );
+      const first = await world.wait(disk.lock(path, [guarded]));
+      same(await isRefused(), true, 'while it is held');
+      await world.wait(first.release());
+      const second = await world.wait(disk.lock(path, []));
+      await world.wait(first.release());
+      same(await isRefused(), true, 'after an earlier holder has released it again');
+      await world.wait(second.release());
+      const store = await world.wait(disk.openStore(guarded));
+      same(await isRefused(), true, 'while the store is open');
+      await world.wait(store.close());
+      same(await isRefused(), false, 'afterwards');
+    },
+  },
 ];
 
 /** Of disks that store what they are given as it is. */

@@ -102,4 +102,23 @@ export const logCases: readonly Case[] = [
       same(await world.wait(disk.hasStore(without)), false, 'the store alone');
     },
   },
+  {
+    name: 'clearing a folder removes its log and its store, and no other file',
+    async run(world) {
+      const machine = world.machine();
+      const { disk } = machine;
+      const path = world.path();
+      const found = (): Promise<boolean[]> =>
+        world.wait(Promise.all([disk.hasLog(path), disk.hasStore(path), disk.exists(`${path}/notes`)]));
+      await world.wait(disk.writeFile(`${path}/notes`, Buffer.from('foreign')));
+      await world.wait((await world.wait(disk.openStore(path))).close());
+      const { log } = await open(world, machine, path);
+      same(await found(), [false, true, true], 'before the first batch');
+      await append(world, log, 'data');
+      await world.wait(log.close());
+      same(await found(), [true, true, true], 'after it');
+      for (let times = 0; times < 2; times++) await world.wait(disk.clear(path));
+      same(await found(), [false, false, true], 'cleared');
+    },
+  },
 ];

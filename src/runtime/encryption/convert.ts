@@ -18,17 +18,12 @@ export interface Conversion {
 }
 
 /** Goes on where it was interrupted. */
-export async function copyStore(path: string, conversion: Conversion): Promise<void> {
-  const source = await conversion.from.openStore(path);
+export async function copyStore(source: OrderedStore, path: string, conversion: Conversion): Promise<void> {
+  const target = await conversion.to.openStore(path);
   try {
-    const target = await conversion.to.openStore(path);
-    try {
-      await copy(source, target, path, conversion);
-    } finally {
-      await target.close();
-    }
+    await copy(source, target, path, conversion);
   } finally {
-    await source.close();
+    await target.close();
   }
 }
 

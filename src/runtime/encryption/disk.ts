@@ -1,7 +1,7 @@
 // A disk that holds what is stored only in encrypted form.
 
 import { limits } from '../../limits.js';
-import type { Disk, DiskLog, OrderedStore, Random, StoreOptions } from '../ports.js';
+import type { Disk, DiskLock, DiskLog, OrderedStore, Random, StoreOptions } from '../ports.js';
 import { EncryptedLog, openBatch } from './log.js';
 import { type DataKeys, Sealer } from './sealer.js';
 import { EncryptedStore } from './store.js';
@@ -39,6 +39,10 @@ export class EncryptedDisk implements Disk {
     this.#options = options;
   }
 
+  lock(path: string, stores: readonly string[]): Promise<DiskLock> {
+    return this.#disk.lock(path, stores.map(encryptedPath));
+  }
+
   async openStore(path: string, options: StoreOptions = {}): Promise<OrderedStore> {
     const { cacheBytes = DEFAULT_CACHE_BYTES, ...rest } = options;
     const inner = { ...rest, cacheBytes: INNER_CACHE_BYTES, compression: false };
@@ -72,6 +76,15 @@ export class EncryptedDisk implements Disk {
     return new EncryptedLog(log, sealer);
   }
 
+  hasLog(path: string): Promise<boolean> {
+    return this.#disk.hasLog(encryptedPath(path));
+  }
+
+  async clear(path: string): Promise<void> {
+    await this.#disk.clear(path);
+    await this.#disk.clear(encryptedPath(path));
+  }
+
   async exists(path: string): Promise<boolean> {
     return (await this.#disk.exists(path)) || this.#disk.exists(encryptedPath(path));
   }
@@ -97,10 +110,7 @@ export class EncryptedDisk implements Disk {
   }
 
   async usedBytes(path: string): Promise<number> {
-    let bytes = 0;
-    for (const at of [path, encryptedPath(path)])
-      if (await this.#disk.exists(at)) bytes += await this.#disk.usedBytes(at);
-    return bytes;
+    return (await this.#disk.usedBytes(path)) + (await this.#disk.usedBytes(encryptedPath(path)));
   }
 }
 

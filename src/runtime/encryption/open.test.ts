@@ -46,10 +46,13 @@ class Machine {
     };
     const { disk } = this;
     const mortal: Disk = {
+      lock: (path, stores) => disk.lock(path, stores),
       openStore: async (path) => mortalStore(await disk.openStore(path), change),
       hasStore: (path) => disk.hasStore(path),
       removeStore: (path) => change(() => disk.removeStore(path)),
       openLog: async (path, replay) => mortalLog(await disk.openLog(path, replay), change),
+      hasLog: (path) => disk.hasLog(path),
+      clear: (path) => change(() => disk.clear(path)),
       exists: (path) => disk.exists(path),
       writeFile: (path, data) => change(() => disk.writeFile(path, data)),
       readFile: (path) => disk.readFile(path),

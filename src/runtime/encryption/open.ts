@@ -2,7 +2,7 @@
 
 import type { EncryptionConfig } from '../../config.js';
 import { ConfigError } from '../../errors.js';
-import type { Disk, Logger, Runtime } from '../ports.js';
+import { type Disk, type Logger, type OrderedStore, type Runtime, STAMP_FILE } from '../ports.js';
 import { copyLog, copyStore } from './convert.js';
 import { EncryptedDisk, encryptedPath } from './disk.js';
 import { KeyRing, nameOfKey } from './keys.js';
@@ -17,6 +17,8 @@ export interface EncryptionOptions {
   readonly logs: readonly string[];
   /** Of small files that hold data. */
   readonly files: readonly string[];
+  /** Runs before anything is changed, and may reject. `disk` reads the data in the form that is in force. */
+  readonly check?: (disk: Disk, isEncrypted: boolean) => Promise<void>;
 }
 
 /** Which keys are in use, for those who operate the member. */
@@ -36,7 +38,10 @@ export const keyFileIn = (dataDir: string): string => `${dataDir}/member/encrypt
 
 type Given = Pick<Runtime, 'disk' | 'random' | 'clock' | 'logger'>;
 
-/** Encrypts or decrypts what is there, if need be. Rejects with ConfigError or CorruptionError, having changed nothing. */
+/**
+ * Encrypts or decrypts what is there, if need be. The caller holds the directory lock. Rejects with ConfigError or
+ * CorruptionError, having changed nothing.
+ */
 export async function openDisk(runtime: Given, options: EncryptionOptions): Promise<OpenedDisk> {
   const { encryption, dataDir } = options;
   const { disk, random } = runtime;
@@ -44,13 +49,14 @@ export async function openDisk(runtime: Given, options: EncryptionOptions): Prom
   const operatorKeys = await encryption?.keys();
   const [operatorKey] = operatorKeys ?? [];
   let keys = await KeyRing.open(files, operatorKeys);
+  const encryptedWith = (ring: KeyRing): Disk => new EncryptedDisk({ disk, keys: ring, random, folder: dataDir });
+  if (keys?.phase === 'encrypted' || keys?.phase === 'decrypting') await options.check?.(encryptedWith(keys), true);
+  else await options.check?.(disk, false);
   const isOff = encryption?.isOff === true;
   if (operatorKey === undefined || (keys === undefined && isOff)) return { disk, keys: undefined };
-  if (keys === undefined) {
-    await refuseIfOpen(disk, [...options.stores, ...options.logs]);
-    keys = await KeyRing.create(files, 'encrypting', operatorKey);
-  } else if (keys.name !== nameOfKey(operatorKey)) await keys.renew(operatorKey);
-  const encrypted = new EncryptedDisk({ disk, keys, random, folder: dataDir });
+  if (keys === undefined) keys = await KeyRing.create(files, 'encrypting', operatorKey);
+  else if (keys.name !== nameOfKey(operatorKey)) await keys.renew(operatorKey);
+  const encrypted = encryptedWith(keys);
   const member = new Member(runtime, options, keys, encrypted);
   if (isOff) {
     await member.decrypt();
@@ -60,11 +66,6 @@ export async function openDisk(runtime: Given, options: EncryptionOptions): Prom
   follow(encryption as EncryptionConfig, keys, runtime.logger);
   runtime.logger.info({ key: keys.name, dataKey: keys.current.id }, 'data on disk is encrypted');
   return { disk: encrypted, keys };
-}
-
-/** Another process may be at work there: it is not to find a new file. */
-async function refuseIfOpen(disk: Disk, stores: readonly string[]): Promise<void> {
-  for (const path of stores) if (await disk.hasStore(path)) await (await disk.openStore(path)).close();
 }
 
 class Member {
@@ -86,58 +87,68 @@ class Member {
 
   /** Goes on from wherever it is, or goes back. */
   async encrypt(): Promise<void> {
-    const { disk } = this.#runtime;
     if (this.#keys.phase === 'decrypted') {
-      await this.#remove(this.#folders.map(encryptedPath));
+      await this.#clear(this.#folders.map(encryptedPath));
       await this.#keys.enter('encrypting');
     }
     if (this.#keys.phase === 'encrypting') {
       // First: versions without encryption are to keep away from now on. Some may be encrypted, if this was interrupted before.
       await this.#rewriteFiles(this.#encrypted, this.#encrypted);
-      await this.#copy(disk, this.#encrypted, encryptedPath, 'data is being encrypted');
+      await this.#convert('encrypted');
     }
     if (this.#keys.phase !== 'encrypted') await this.#keys.enter('encrypted');
-    await this.#remove(this.#folders);
+    await this.#clear(this.#folders);
   }
 
   async decrypt(): Promise<void> {
     const { disk, logger } = this.#runtime;
     if (this.#keys.phase === 'encrypted') {
-      await this.#remove(this.#folders);
+      await this.#clear(this.#folders);
       await this.#keys.enter('decrypting');
     }
-    if (this.#keys.phase === 'decrypting')
-      await this.#copy(this.#encrypted, disk, (path) => path, 'data is being decrypted');
+    if (this.#keys.phase === 'decrypting') await this.#convert('decrypted');
     if (this.#keys.phase !== 'decrypted') await this.#keys.enter('decrypted');
-    await this.#remove(this.#folders.map(encryptedPath));
+    await this.#clear(this.#folders.map(encryptedPath));
     await this.#rewriteFiles(this.#encrypted, disk);
     await disk.remove(keyFileIn(this.#options.dataDir));
     logger.warn({}, 'data on disk is not encrypted any more');
   }
 
-  async #remove(paths: readonly string[]): Promise<void> {
-    const { disk } = this.#runtime;
-    for (const path of paths) {
-      try {
-        await disk.remove(path);
-      } catch (error) {
-        // A folder where a disk is mounted stays, and nothing is in it.
-        if ((await disk.usedBytes(path)) > 0) throw error;
-      }
-    }
+  async #clear(paths: readonly string[]): Promise<void> {
+    for (const path of paths) await this.#runtime.disk.clear(path);
   }
 
-  /** `pathOf`: of the copy. */
-  async #copy(from: Disk, to: Disk, pathOf: (path: string) => string, what: string): Promise<void> {
-    const { clock, logger } = this.#runtime;
-    const conversion = { from, to, clock, logger, what };
-    const { logs, stores } = this.#options;
-    for (const path of stores) if (await from.hasStore(path)) await copyStore(path, conversion);
-    for (const path of logs) {
-      // Short enough to begin again.
-      await this.#remove([pathOf(path)]);
-      if (await from.hasStore(path)) await copyStore(path, conversion);
-      if (await from.exists(path)) await copyLog(path, conversion);
+  /** Copies everything into the other form, and puts that in force. */
+  async #convert(phase: 'encrypted' | 'decrypted'): Promise<void> {
+    const { disk, clock, logger } = this.#runtime;
+    const isEncrypting = phase === 'encrypted';
+    const [from, to] = isEncrypting ? [disk, this.#encrypted] : [this.#encrypted, disk];
+    const sourceOf = (path: string): string => (isEncrypting ? path : encryptedPath(path));
+    const targetOf = (path: string): string => (isEncrypting ? encryptedPath(path) : path);
+    const conversion = { from, to, clock, logger, what: `data is being ${phase}` };
+    // The sources stay open until the end: their locks keep out earlier releases, which do not know the directory lock.
+    const sources: OrderedStore[] = [];
+    const copyStoreIn = async (path: string): Promise<void> => {
+      if (!(await from.hasStore(path))) return;
+      const source = await from.openStore(path);
+      sources.push(source);
+      await copyStore(source, path, conversion);
+    };
+    try {
+      for (const path of this.#options.stores) await copyStoreIn(path);
+      for (const path of this.#options.logs) {
+        // Short enough to begin again.
+        await disk.clear(targetOf(path));
+        await copyStoreIn(path);
+        if (await from.hasLog(path)) await copyLog(path, conversion);
+      }
+      for (const path of this.#folders) {
+        const stamp = await disk.readFile(`${sourceOf(path)}/${STAMP_FILE}`);
+        if (stamp !== undefined) await disk.writeFile(`${targetOf(path)}/${STAMP_FILE}`, stamp);
+      }
+      await this.#keys.enter(phase);
+    } finally {
+      for (const source of sources) await source.close();
     }
   }
 

@@ -1,39 +1,27 @@
 // Files and stores.
 
 import { randomInt } from 'node:crypto';
-import { mkdir, open, readdir, readFile, rename, rm, stat, unlink } from 'node:fs/promises';
+import { open, readFile, realpath, rename, rm, stat, unlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { ConfigError, CorruptionError } from '../../errors.js';
-import type { Disk, DiskLog, OrderedStore, StoreOptions, Workload } from '../ports.js';
+import type { Disk, DiskLock, DiskLog, OrderedStore, StoreOptions, Workload } from '../ports.js';
 import { openSegmentLog } from '../segment-log.js';
+import { bytesUnder, clearFolder, makeFolders, namesIn } from './folders.js';
 import { type Cut, checkLevel } from './level-check.js';
-import { RealSegmentFolder } from './segments.js';
+import { lockFolder, refuseIfLocked } from './lock.js';
+import { isSegment, RealSegmentFolder } from './segments.js';
 import { hasLevel, openLevel, refuseIfOpen, removeLevel } from './store.js';
-import { explainIo, inUse } from './store-errors.js';
+import { explainIo, inUse, isMissing } from './store-errors.js';
 import { syncFolder } from './sync.js';
 
-const missing = (error: unknown): boolean => (error as NodeJS.ErrnoException).code === 'ENOENT';
+const explain = (path: string, error: unknown): Error =>
+  error instanceof CorruptionError || error instanceof ConfigError ? error : explainIo(path, error);
 
-async function makeFolder(path: string): Promise<void> {
-  try {
-    await makeFolders(path);
-  } catch (error) {
-    throw explainIo(path, String((error as Error).message));
-  }
-}
+/** Settles as `work` does, with an error for the operator in place of the system's. */
+const explained = <T>(path: string, work: Promise<T>): Promise<T> =>
+  work.catch((error: unknown) => Promise.reject(explain(path, error)));
 
-/** Not mkdir's own recursion: that never ends where a file system answers ENOENT for ever (/proc). */
-async function makeFolders(path: string): Promise<void> {
-  if (await isFolder(path)) return;
-  const parent = dirname(path);
-  if (parent !== path) await makeFolders(parent);
-  try {
-    await mkdir(path, { mode: 0o700 });
-    await syncFolder(parent);
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'EEXIST' || !(await isFolder(path))) throw error;
-  }
-}
+const makeFolder = (path: string): Promise<void> => explained(path, makeFolders(path));
 
 /** Whether a process holds a lock on a file, as far as the kernel tells (Linux); else false. */
 async function isLocked(file: string): Promise<boolean> {
@@ -64,15 +52,6 @@ async function cutOff(cuts: readonly Cut[]): Promise<void> {
   }
 }
 
-async function isFolder(path: string): Promise<boolean> {
-  try {
-    return (await stat(path)).isDirectory();
-  } catch (error) {
-    if (missing(error)) return false;
-    throw error;
-  }
-}
-
 export class RealDisk implements Disk {
   readonly #sync: boolean;
   readonly #workload: Workload;
@@ -81,6 +60,18 @@ export class RealDisk implements Disk {
   constructor(sync = true, workload: Workload = { busy: 0 }) {
     this.#sync = sync;
     this.#workload = workload;
+  }
+
+  async lock(path: string, stores: readonly string[]): Promise<DiskLock> {
+    await makeFolder(path);
+    const lock = await explained(path, lockFolder(path));
+    try {
+      for (const store of stores) await refuseIfLocked(store);
+    } catch (error) {
+      await lock.release();
+      throw error;
+    }
+    return lock;
   }
 
   async openStore(path: string, options?: StoreOptions): Promise<OrderedStore> {
@@ -94,15 +85,13 @@ export class RealDisk implements Disk {
     } catch (error) {
       // The files of a store at work change while they are looked at: that is no damage.
       if (await isLocked(join(path, 'LOCK'))) throw inUse(path);
-      throw error instanceof CorruptionError || error instanceof ConfigError
-        ? error
-        : explainIo(path, String((error as Error).message));
+      throw explain(path, error);
     }
     return openLevel(path, options, this.#sync);
   }
 
   hasStore(path: string): Promise<boolean> {
-    return hasLevel(path);
+    return explained(path, hasLevel(path));
   }
 
   removeStore(path: string): Promise<void> {
@@ -111,11 +100,16 @@ export class RealDisk implements Disk {
 
   async openLog(path: string, replay: (data: Uint8Array, batch: number) => void): Promise<DiskLog> {
     await makeFolder(path);
-    try {
-      return await openSegmentLog(new RealSegmentFolder(path, this.#sync, this.#workload), randomInt(2 ** 32), replay);
-    } catch (error) {
-      throw error instanceof CorruptionError ? error : explainIo(path, String((error as Error).message));
-    }
+    const folder = new RealSegmentFolder(path, this.#sync, this.#workload);
+    return explained(path, openSegmentLog(folder, randomInt(2 ** 32), replay));
+  }
+
+  async hasLog(path: string): Promise<boolean> {
+    return (await explained(path, namesIn(path))).some(isSegment);
+  }
+
+  clear(path: string): Promise<void> {
+    return explained(path, clearFolder(path));
   }
 
   async exists(path: string): Promise<boolean> {
@@ -123,14 +117,16 @@ export class RealDisk implements Disk {
       await stat(path);
       return true;
     } catch (error) {
-      if (missing(error)) return false;
-      throw explainIo(path, String((error as Error).message));
+      if (isMissing(error)) return false;
+      throw explainIo(path, error);
     }
   }
 
   async writeFile(path: string, data: Uint8Array): Promise<void> {
     await makeFolder(dirname(path));
-    const temporary = `${path}.new`;
+    // Replacing a symbolic link would leave the old content behind at its target.
+    const target = await realpath(path).catch(() => path);
+    const temporary = `${target}.new`;
     try {
       const file = await open(temporary, 'w', 0o600);
       try {
@@ -139,10 +135,10 @@ export class RealDisk implements Disk {
       } finally {
         await file.close();
       }
-      await rename(temporary, path);
-      await syncFolder(dirname(path));
+      await rename(temporary, target);
+      await syncFolder(dirname(target));
     } catch (error) {
-      throw explainIo(path, String((error as Error).message));
+      throw explainIo(path, error);
     }
   }
 
@@ -150,26 +146,18 @@ export class RealDisk implements Disk {
     try {
       return await readFile(path);
     } catch (error) {
-      if (missing(error)) return undefined;
-      throw explainIo(path, String((error as Error).message));
+      if (isMissing(error)) return undefined;
+      throw explainIo(path, error);
     }
   }
 
   async remove(path: string): Promise<void> {
-    await rm(path, { recursive: true, force: true });
+    if (!(await this.exists(path))) return;
+    await explained(path, rm(path, { recursive: true, force: true }));
+    await explained(path, syncFolder(dirname(path)));
   }
 
-  async usedBytes(path: string): Promise<number> {
-    let bytes = 0;
-    for (const entry of await readdir(path, { withFileTypes: true, recursive: true })) {
-      if (!entry.isFile()) continue;
-      try {
-        bytes += (await stat(join(entry.parentPath, entry.name))).size;
-      } catch (error) {
-        // LevelDB removes files while it is being measured.
-        if (!missing(error)) throw error;
-      }
-    }
-    return bytes;
+  usedBytes(path: string): Promise<number> {
+    return bytesUnder(path);
   }
 }

@@ -17,7 +17,8 @@ import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import type { DiskLog } from '../ports.js';
-import type { Segment } from '../segments.js';
+import { openSegmentLog } from '../segment-log.js';
+import type { Segment, SegmentFolder } from '../segments.js';
 import { RealDisk } from './disk.js';
 import { RealSegmentFolder } from './segments.js';
 
@@ -27,12 +28,16 @@ const BATCH = 300_000;
 const BATCH_SECTORS = Math.ceil((BATCH + 48) / 4 / 127);
 const MiB = 1024 * 1024;
 
+const PLATFORM = process.platform;
+const runOn = (value: NodeJS.Platform): void => void Object.defineProperty(process, 'platform', { value });
+
 let folder: string;
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'hexkeep-segments-'));
 });
 afterEach(() => {
   vi.restoreAllMocks();
+  runOn(PLATFORM);
   syncBuiltinESMExports();
   rmSync(folder, { recursive: true, force: true });
 });
@@ -65,14 +70,17 @@ function write(file: string, at: number, bytes: Uint8Array): void {
 const begin = (place: number): number => place * BATCH_SECTORS * SECTOR;
 const zeros = Buffer.alloc(SECTOR);
 
-/** Files that hold what a power failure would take, at any time. */
+/** Files that hold what a power failure would take, at any time. Only on Linux does O_DSYNC reach stable storage. */
 function watchSyncs(): ReadonlySet<string> {
   const behind = new Set<string>();
   const opened = new Map<number, { readonly path: string; readonly syncs: boolean }>();
   const real = { openSync: fs.openSync, write: fs.write, fdatasync: fs.fdatasync };
   vi.spyOn(fs, 'openSync').mockImplementation((path, flags, mode) => {
     const file = real.openSync(path, flags, mode);
-    opened.set(file, { path: String(path), syncs: (Number(flags) & constants.O_DSYNC) !== 0 });
+    opened.set(file, {
+      path: String(path),
+      syncs: process.platform === 'linux' && (Number(flags) & constants.O_DSYNC) !== 0,
+    });
     return file;
   });
   vi.spyOn(fs, 'write').mockImplementation(((file: number, ...rest: unknown[]) => {
@@ -92,15 +100,69 @@ function watchSyncs(): ReadonlySet<string> {
 }
 
 describe('a log in files', () => {
-  it('has on the disk what was synced and all before it, also where a segment ends', async () => {
-    const behind = watchSyncs();
+  it.each(['linux', 'darwin', 'win32'] as const)(
+    'has on the disk what was synced and all before it: %s',
+    async (platform) => {
+      runOn(platform);
+      const behind = watchSyncs();
+      const { log } = await open();
+      for (const sync of [false, true, false, true, true]) {
+        await append(log, Buffer.alloc(BATCH), sync);
+        expect([...behind]).toEqual(sync ? [] : [segment(1)]);
+      }
+      expect(log.segments.length).toBe(2);
+      await log.close();
+    },
+  );
+
+  it('has the name of a new segment on stable storage before a batch in it is acknowledged', async () => {
+    const any = await openFile(folder, 'r');
+    const handles: FileHandle = Object.getPrototypeOf(any);
+    await any.close();
+    const { sync } = handles;
+    let durable: string[] = [];
+    vi.spyOn(handles, 'sync').mockImplementation(async function (this: FileHandle) {
+      const names = (await this.stat()).isDirectory() ? readdirSync(folder) : undefined;
+      await sync.call(this);
+      durable = names?.map((name) => join(folder, name)) ?? durable;
+    });
     const { log } = await open();
-    for (const sync of [false, true, false, true, true]) {
-      await append(log, Buffer.alloc(BATCH), sync);
-      expect([...behind]).toEqual(sync ? [] : [segment(1)]);
+    while (log.segments.length < 3) {
+      await append(log, Buffer.alloc(BATCH));
+      expect(durable).toContain(segment(log.segments.length));
     }
-    expect(log.segments.length).toBe(2);
     await log.close();
+  });
+
+  it('keeps few files open, however many segments it reads and writes', async () => {
+    const opened = new Set<number>();
+    let most = 0;
+    const real = { openSync: fs.openSync, closeSync: fs.closeSync };
+    vi.spyOn(fs, 'openSync').mockImplementation((...args) => {
+      const file = real.openSync(...args);
+      most = Math.max(most, opened.add(file).size);
+      return file;
+    });
+    vi.spyOn(fs, 'closeSync').mockImplementation((file) => {
+      opened.delete(file);
+      real.closeSync(file);
+    });
+    syncBuiltinESMExports();
+    const small = (): SegmentFolder =>
+      Object.assign(new RealSegmentFolder(folder, true), { lengthMin: 2 * SECTOR, lengthMax: 2 * SECTOR });
+    const batches = Array.from({ length: 40 }, (_, i) => i + 1);
+    const log = await openSegmentLog(small(), 1, () => {});
+    for (const batch of batches) {
+      const written = append(log, Buffer.alloc(SECTOR + 100, batch), batch % 3 > 0);
+      for (let old = 1; old < batch; old++) expect(log.read(old)[0]).toBe(old);
+      await written;
+    }
+    expect(log.segments).toHaveLength(batches.length);
+    await log.close();
+    const found: number[] = [];
+    await (await openSegmentLog(small(), 2, (_, batch) => found.push(batch))).close();
+    expect([found, opened.size]).toEqual([batches, 0]);
+    expect(most).toBeLessThanOrEqual(16);
   });
 
   it('takes nothing more after a write that failed, whoever has written', async () => {

@@ -3,17 +3,30 @@
 import { closeSync, constants, fdatasync, openSync, readSync, write, writeSync } from 'node:fs';
 import { open, readdir, rename, stat, unlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { invariant } from '../../errors.js';
 import { startTimer } from '../../timer.js';
 import type { Workload } from '../ports.js';
 import type { SegmentFile, SegmentFolder } from '../segments.js';
 import { LoopWrites } from './loop-writes.js';
-import { syncFolder } from './sync.js';
+import { isDsyncDurable, syncFolder } from './sync.js';
 
 const MiB = 1024 * 1024;
 const NAME = /^(\d+)\.segment$/;
 const UNFINISHED = '.new';
 /** A disk takes some ms to discard a segment's blocks. With this a log shrinks by 160 MiB a second. */
 const REST_AFTER_REMOVAL_MS = 50;
+/** Segments that are open at a time, each with one or two descriptors. A log may have thousands. */
+const OPEN_SEGMENTS_MAX = 8;
+
+export const isSegment = (name: string): boolean => NAME.test(name);
+
+/** What the segments of one log share. */
+interface Shared {
+  readonly sync: boolean;
+  readonly loop: LoopWrites;
+  /** Segments that have descriptors, least recently used first. */
+  readonly open: Set<RealSegment>;
+}
 
 type Done = (error: Error | undefined) => void;
 
@@ -22,24 +35,24 @@ export class RealSegmentFolder implements SegmentFolder {
   readonly lengthMin = MiB;
   readonly lengthMax = 8 * MiB;
   readonly #sync: boolean;
-  readonly #loop: LoopWrites;
+  readonly #shared: Shared;
   #last = 0;
 
   constructor(path: string, sync: boolean, workload: Workload = { busy: 0 }) {
     this.path = path;
     this.#sync = sync;
-    this.#loop = new LoopWrites(workload);
+    this.#shared = { sync, loop: new LoopWrites(workload), open: new Set() };
   }
 
   async open(): Promise<SegmentFile[]> {
     const files: SegmentFile[] = [];
     for (const name of await readdir(this.path)) {
       const path = join(this.path, name);
-      if (name.endsWith(`.segment${UNFINISHED}`)) await unlink(path);
+      if (name.endsWith(UNFINISHED) && isSegment(name.slice(0, -UNFINISHED.length))) await unlink(path);
       const [, number] = NAME.exec(name) ?? [];
       if (number === undefined) continue;
       this.#last = Math.max(this.#last, Number(number));
-      files.push(new RealSegment(path, (await stat(path)).size, this.#sync, this.#loop));
+      files.push(new RealSegment(path, (await stat(path)).size, this.#shared));
     }
     return files;
   }
@@ -55,7 +68,7 @@ export class RealSegmentFolder implements SegmentFolder {
       throw error;
     }
     if (this.#sync) await syncFolder(this.path);
-    return new RealSegment(path, length, this.#sync, this.#loop);
+    return new RealSegment(path, length, this.#shared);
   }
 
   /**
@@ -94,33 +107,63 @@ function writeAllNow(file: number, at: number, data: Uint8Array): Error | undefi
   }
 }
 
+/** Opens its file on demand, and gives the descriptors up when other segments need them. */
 class RealSegment implements SegmentFile {
   readonly path: string;
   readonly length: number;
   readonly #sync: boolean;
   readonly #loop: LoopWrites;
-  readonly #file: number;
-  /** The same file, whose writes return when the disk has them: one call where there were two. */
-  readonly #synced: number | undefined;
+  readonly #open: Set<RealSegment>;
+  /** Each write through the descriptor `#synced` returns when the disk has it: one call where there were two. */
+  readonly #usesDsync: boolean;
+  #file: number | undefined;
+  #synced: number | undefined;
   /** Written without sync. */
   #isBehind = false;
+  /** Writes and syncs in flight. */
+  #pending = 0;
+  #isClosed = false;
 
-  constructor(path: string, length: number, sync: boolean, loop: LoopWrites) {
+  constructor(path: string, length: number, { sync, loop, open }: Shared) {
     this.path = path;
     this.length = length;
     this.#sync = sync;
     this.#loop = loop;
-    this.#file = openSync(path, constants.O_RDWR);
-    // Not on Windows.
-    const { O_DSYNC } = constants as Partial<typeof constants>;
-    if (sync && O_DSYNC !== undefined) this.#synced = openSync(path, constants.O_RDWR | O_DSYNC);
+    this.#open = open;
+    this.#usesDsync = sync && isDsyncDurable();
+  }
+
+  /** A descriptor stays open until its writes are synced: the kernel need not report a failed write to a later one. */
+  get #isIdle(): boolean {
+    return this.#pending === 0 && !(this.#sync && this.#isBehind);
+  }
+
+  #descriptor(isSynced: boolean): number {
+    invariant(!this.#isClosed, 'a closed segment is used');
+    this.#open.delete(this);
+    for (const other of this.#open) {
+      if (this.#open.size < OPEN_SEGMENTS_MAX) break;
+      if (other.#isIdle) other.#closeDescriptors();
+    }
+    this.#open.add(this);
+    if (isSynced) this.#synced ??= openSync(this.path, constants.O_RDWR | constants.O_DSYNC);
+    else this.#file ??= openSync(this.path, constants.O_RDWR);
+    return (isSynced ? this.#synced : this.#file) as number;
+  }
+
+  #closeDescriptors(): void {
+    this.#open.delete(this);
+    for (const file of [this.#file, this.#synced]) if (file !== undefined) closeSync(file);
+    this.#file = undefined;
+    this.#synced = undefined;
   }
 
   read(at: number, bytes: number): Buffer {
+    const file = this.#descriptor(false);
     const buffer = Buffer.allocUnsafeSlow(bytes);
     let read = 0;
     while (read < bytes) {
-      const more = readSync(this.#file, buffer, read, bytes - read, at + read);
+      const more = readSync(file, buffer, read, bytes - read, at + read);
       if (more === 0) return buffer.fill(0, read);
       read += more;
     }
@@ -128,15 +171,29 @@ class RealSegment implements SegmentFile {
   }
 
   write(at: number, data: Uint8Array, sync: boolean, done: Done): void {
-    if (sync && this.#sync && !this.#isBehind && this.#synced !== undefined) {
-      this.#writeThrough(this.#synced, at, data, done);
-      return;
+    const isThrough = sync && this.#usesDsync && !this.#isBehind;
+    let file: number;
+    try {
+      file = (isThrough ? this.#synced : this.#file) ?? this.#descriptor(isThrough);
+    } catch (error) {
+      return done(error as Error);
     }
+    const ended = this.#track(done);
+    if (isThrough) return this.#writeThrough(file, at, data, ended);
     this.#isBehind = true;
-    writeAll(this.#file, at, data, (error) => {
-      if (error === undefined && sync && this.#sync) this.#flush(done);
-      else done(error);
+    writeAll(file, at, data, (error) => {
+      if (error === undefined && sync && this.#sync) this.#flush(file, ended);
+      else ended(error);
     });
+  }
+
+  /** Keeps the descriptors open until the returned function is called. */
+  #track(done: Done): Done {
+    this.#pending++;
+    return (error) => {
+      this.#pending--;
+      done(error);
+    };
   }
 
   /** What the turn of the event loop has answered and sent leaves before the loop waits for the disk. */
@@ -146,8 +203,8 @@ class RealSegment implements SegmentFile {
     else writeAll(file, at, data, loop.watch(done));
   }
 
-  #flush(done: Done): void {
-    fdatasync(this.#file, (error) => {
+  #flush(file: number, done: Done): void {
+    fdatasync(file, (error) => {
       if (error === null) this.#isBehind = false;
       done(error ?? undefined);
     });
@@ -155,7 +212,11 @@ class RealSegment implements SegmentFile {
 
   sync(): Promise<void> {
     if (!this.#sync) return Promise.resolve();
-    return new Promise((resolve, reject) => this.#flush((error) => (error === undefined ? resolve() : reject(error))));
+    return new Promise((resolve, reject) => {
+      const file = this.#descriptor(false);
+      const ended = this.#track((error) => (error === undefined ? resolve() : reject(error)));
+      this.#flush(file, ended);
+    });
   }
 
   async remove(): Promise<void> {
@@ -167,8 +228,8 @@ class RealSegment implements SegmentFile {
   }
 
   close(): Promise<void> {
-    closeSync(this.#file);
-    if (this.#synced !== undefined) closeSync(this.#synced);
+    this.#isClosed = true;
+    this.#closeDescriptors();
     return Promise.resolve();
   }
 }

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { explainFull, isFull } from './store-errors.js';
+import { explainFull, explainIo, explainOpenFailure, explainRead, isFull, systemCodeOf } from './store-errors.js';
 
 it('a store that does not open on a full disk tells how much room it needs', async () => {
   const cause = new Error('IO error: /d/000005.ldb: No space left on device');
@@ -16,4 +16,38 @@ it('a store that does not open on a full disk tells how much room it needs', asy
   } finally {
     rmSync(folder, { recursive: true });
   }
+});
+
+const coded = (code: string | undefined, message: string): Error => Object.assign(new Error(message), { code });
+const failedOpen = (code: string, message: string): Error =>
+  Object.assign(new Error('Database failed to open', { cause: coded(code, message) }), {
+    code: 'LEVEL_DATABASE_NOT_OPEN',
+  });
+
+it.each([
+  '/data',
+  '/block-storage',
+  '/corruption',
+  '/read-only/EACCES/ENOSPC',
+  '/a: No space left on device',
+  '/no such file: Invalid argument',
+  'lock box',
+])('the path %j does not change what an error means', (path) => {
+  const opening = (code: string, message: string): string =>
+    explainOpenFailure(path, failedOpen(code, message)).message;
+  const ioCode = path.startsWith('lock ') ? 'LEVEL_LOCKED' : 'LEVEL_IO_ERROR';
+  const broken = `IO error: ${path}/000005.ldb: Input/output error`;
+  expect(opening('LEVEL_LOCKED', `IO error: lock ${path}/LOCK: Resource temporarily unavailable`)).toMatch(/in use/);
+  expect(opening('LEVEL_LOCKED', `IO error: lock ${path}/LOCK: No locks available`)).not.toMatch(/in use/);
+  expect(opening('LEVEL_CORRUPTION', `Corruption: 1 missing files; e.g.: ${path}/000005.ldb`)).toMatch(/Nothing was/);
+  expect(opening(ioCode, `IO error: ${path}/LOCK: Permission denied`)).toMatch(/give this user the right/);
+  expect(opening(ioCode, broken)).toBe(`${path}: ${broken}`);
+  expect(systemCodeOf(failedOpen(ioCode, broken))).toBe('EIO');
+  expect(explainIo(path, coded('EIO', `EIO: open '${path}'`)).message).toBe(`${path}: EIO: open '${path}'`);
+  expect(systemCodeOf(new Error(`cannot use ${path}`))).toBeUndefined();
+  expect(explainRead(path, coded('LEVEL_IO_ERROR', broken))).toMatchObject({ name: 'ConfigError' });
+  expect(explainRead(path, coded(undefined, `IO error: ${path}/000005.ldb: Invalid argument`))).toMatchObject({
+    name: 'CorruptionError',
+    file: `${path}/000005.ldb`,
+  });
 });

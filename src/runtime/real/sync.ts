@@ -1,23 +1,44 @@
-// What has to be on stable storage besides the data of the file that is written.
+// The calls that put data on stable storage, which differ between platforms.
+//
+// | platform | fsync and fdatasync of Node.js (libuv) | O_DSYNC | a folder |
+// | --- | --- | --- | --- |
+// | Linux | the system calls | flushes the drive's cache | is synced through a read-only descriptor |
+// | macOS | fcntl(F_FULLFSYNC), which flushes the drive's cache | leaves the data in the drive's cache | as on Linux |
+// | Windows | FlushFileBuffers | does not exist | FlushFileBuffers needs a handle with write access |
 
 import { open, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { isMissing, systemCodeOf } from './store-errors.js';
 
-const missing = (error: unknown): boolean => (error as NodeJS.ErrnoException).code === 'ENOENT';
+/** How Windows reports a file system that cannot open or flush a folder. There is no other call to use then. */
+const NO_FOLDER_SYNC: readonly (string | undefined)[] = ['EISDIR', 'EPERM', 'EINVAL', 'ENOTSUP'];
 
-/** An fsync of a folder makes names in it durable. */
+/** Whether a write to a file that was opened with O_DSYNC is on stable storage when it returns. */
+export const isDsyncDurable = (): boolean => process.platform === 'linux';
+
+/** Makes the names in a folder durable. */
 export async function syncFolder(path: string): Promise<void> {
-  const folder = await open(path, 'r');
+  const isWindows = process.platform === 'win32';
   try {
-    await folder.sync();
-  } finally {
-    await folder.close();
+    const folder = await open(path, isWindows ? 'r+' : 'r');
+    try {
+      await folder.sync();
+    } finally {
+      await folder.close();
+    }
+  } catch (error) {
+    if (!isWindows || !NO_FOLDER_SYNC.includes(systemCodeOf(error))) throw error;
   }
+}
+
+/** Completes a synced write of the LevelDB in `folder`. On macOS LevelDB calls plain fsync, which stops at the drive's cache. */
+export async function flushDriveCache(folder: string): Promise<void> {
+  if (process.platform === 'darwin') await syncFolder(folder);
 }
 
 /** Syncs every log of a LevelDB but the newest. One that has gone is in tables, which LevelDB has synced. */
 export async function syncOlderLogs(folder: string): Promise<void> {
-  const logs = (await readdir(folder)).filter((name) => name.endsWith('.log'));
+  const logs = (await readdir(folder)).filter((name) => /^\d+\.log$/.test(name));
   const numbers = logs.map((name) => Number.parseInt(name, 10));
   const newest = Math.max(...numbers);
   for (const [i, name] of logs.entries()) {
@@ -30,7 +51,7 @@ export async function syncOlderLogs(folder: string): Promise<void> {
         await log.close();
       }
     } catch (error) {
-      if (!missing(error)) throw error;
+      if (!isMissing(error)) throw error;
     }
   }
 }

@@ -1,7 +1,7 @@
 // A node's disk in a simulated world: survives its crashes, can be slow, full, broken or lying.
 
 import { ConfigError } from '../../errors.js';
-import type { Disk, DiskLog, OrderedStore } from '../ports.js';
+import { type Disk, type DiskLock, type DiskLog, type OrderedStore, STAMP_FILE } from '../ports.js';
 import { openSegmentLog } from '../segment-log.js';
 import { findBatches } from '../segment-recovery.js';
 import type { SimRandom } from './random.js';
@@ -34,6 +34,9 @@ const SAME_BYTES = 2;
 const isAlike = (a: string, b: string): boolean =>
   a !== b && a.length === b.length && a.slice(-SAME_BYTES) === b.slice(-SAME_BYTES);
 
+const inUse = (path: string): ConfigError =>
+  new ConfigError(`data directory ${path} is in use by another process: stop it, or choose another --data-dir`);
+
 /** Where a node ends: at the first write for which `isAt` holds. */
 export interface WriteStop {
   isAt(store: string): boolean;
@@ -54,6 +57,7 @@ export class SimDisk implements Disk, SimDiskBehaviour {
   readonly #stores = new Map<string, SimStoreFile>();
   readonly #open = new Map<string, SimStore>();
   readonly #logs = new Map<string, Set<SimSegmentData>>();
+  readonly #locks = new Map<string, DiskLock>();
   /** Lives of the node so far: what an earlier one had under way ends with it. */
   #life = 0;
   /** Multiplies how long writes take. */
@@ -79,12 +83,20 @@ export class SimDisk implements Disk, SimDiskBehaviour {
     this.#run = run;
   }
 
+  lock(path: string, stores: readonly string[]): Promise<DiskLock> {
+    const used = this.#locks.has(path) ? path : stores.find((store) => this.#open.has(store));
+    if (used !== undefined) return Promise.reject(inUse(used));
+    const lock: DiskLock = {
+      release: async () => {
+        if (this.#locks.get(path) === lock) this.#locks.delete(path);
+      },
+    };
+    this.#locks.set(path, lock);
+    return Promise.resolve(lock);
+  }
+
   openStore(path: string): Promise<OrderedStore> {
-    if (this.#open.has(path)) {
-      return Promise.reject(
-        new ConfigError(`data directory ${path} is in use by another process: stop it, or choose another --data-dir`),
-      );
-    }
+    if (this.#open.has(path)) return Promise.reject(inUse(path));
     let file = this.#stores.get(path);
     if (file === undefined) {
       file = new SimStoreFile();
@@ -107,6 +119,17 @@ export class SimDisk implements Disk, SimDiskBehaviour {
 
   openLog(path: string, replay: (data: Uint8Array, batch: number) => void): Promise<DiskLog> {
     return openSegmentLog(this.#folderOf(path), this.#logRandom.below(2 ** 32), replay);
+  }
+
+  hasLog(path: string): Promise<boolean> {
+    return Promise.resolve((this.#logs.get(path)?.size ?? 0) > 0);
+  }
+
+  clear(path: string): Promise<void> {
+    this.#stores.delete(path);
+    this.#logs.delete(path);
+    this.#files.delete(`${path}/${STAMP_FILE}`);
+    return Promise.resolve();
   }
 
   #folderOf(path: string): SimSegmentFolder {
@@ -244,6 +267,7 @@ export class SimDisk implements Disk, SimDiskBehaviour {
     this.#life++;
     for (const store of this.#open.values()) store.die();
     this.#open.clear();
+    this.#locks.clear();
     const segments = [...this.#logs.values()].flatMap((files) => [...files]);
     for (const segment of segments) {
       if (powerFails) segment.failPower(() => this.#logRandom.float() < 0.5);
@@ -277,13 +301,14 @@ export class SimDisk implements Disk, SimDiskBehaviour {
   }
 
   usedBytes(path: string): Promise<number> {
+    const isInside = (name: string): boolean => name === path || name.startsWith(`${path}/`);
     let bytes = 0;
-    for (const [name, data] of this.#files) if (name.startsWith(path)) bytes += data.length;
+    for (const [name, data] of this.#files) if (isInside(name)) bytes += data.length;
     for (const [name, files] of this.#logs) {
-      if (name.startsWith(path)) for (const { length } of files) bytes += length;
+      if (isInside(name)) for (const { length } of files) bytes += length;
     }
     for (const [name, file] of this.#stores) {
-      if (!name.startsWith(path)) continue;
+      if (!isInside(name)) continue;
       for (const [key, value] of file.contents()) bytes += key.length + value.length;
     }
     return Promise.resolve(bytes);

@@ -71,10 +71,13 @@ export class SimNode {
     const life = this.#life;
     const alive = <T>(call: () => Promise<T>): Promise<T> => (life === this.#life ? call() : new Promise(() => {}));
     return {
+      lock: (path, stores) => alive(() => disk.lock(path, stores)),
       openStore: (path) => alive(() => disk.openStore(path)),
       hasStore: (path) => alive(() => disk.hasStore(path)),
       removeStore: (path) => alive(() => disk.removeStore(path)),
       openLog: (path, replay) => alive(() => disk.openLog(path, replay)),
+      hasLog: (path) => alive(() => disk.hasLog(path)),
+      clear: (path) => alive(() => disk.clear(path)),
       exists: (path) => alive(() => disk.exists(path)),
       writeFile: (path, data) => alive(() => disk.writeFile(path, data)),
       readFile: (path) => alive(() => disk.readFile(path)),

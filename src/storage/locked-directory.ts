@@ -1,0 +1,93 @@
+// The folders of a member, locked against every other process. Every program that opens a data directory takes this lock
+// before it changes anything.
+
+import { encryptedPath } from '../runtime/encryption/disk.js';
+import type { Disk, DiskLock } from '../runtime/ports.js';
+import { relocatedDisk } from '../runtime/relocated-disk.js';
+
+export interface Places {
+  readonly dataDir: string;
+  /** Holds the log instead of `<dataDir>/member/log`. */
+  readonly walDir?: string | undefined;
+}
+
+/** The plain and the encrypted form of a store's folder. Both hold data while one is converted into the other. */
+export const formsOf = (folder: string): string[] => [folder, encryptedPath(folder)];
+
+export class LockedDirectory {
+  readonly dataDir: string;
+  readonly walDir: string | undefined;
+  /** The usual paths of the plain stores. They are valid on `disk`, also with a WAL directory. */
+  readonly log: string;
+  readonly state: string;
+  /** Does not encrypt. */
+  readonly disk: Disk;
+  readonly #physical: Disk;
+  readonly #places = new Map<string, string>();
+  readonly #locks: (readonly [path: string, lock: DiskLock])[] = [];
+
+  private constructor({ dataDir, walDir }: Places, disk: Disk) {
+    this.dataDir = dataDir;
+    this.walDir = walDir;
+    this.log = `${dataDir}/member/log`;
+    this.state = `${dataDir}/member/state`;
+    if (walDir !== undefined) this.#places.set(this.log, walDir).set(encryptedPath(this.log), `${walDir}/encrypted`);
+    this.disk = walDir === undefined ? disk : relocatedDisk(disk, this.#places);
+    this.#physical = disk;
+  }
+
+  /** Rejects with ConfigError when a folder is in use or cannot be written. */
+  static async lock(places: Places, disk: Disk): Promise<LockedDirectory> {
+    const directory = new LockedDirectory(places, disk);
+    try {
+      // Earlier releases do not know this lock. They hold those of their LevelDBs.
+      await directory.#take(`${places.dataDir}/member/lock`, formsOf(directory.state));
+      if (places.walDir !== undefined) await directory.#take(`${places.walDir}/wal.lock`, []);
+    } catch (error) {
+      await directory.release();
+      throw error;
+    }
+    return directory;
+  }
+
+  async #take(path: string, stores: readonly string[]): Promise<void> {
+    this.#locks.push([path, await this.#physical.lock(path, stores)]);
+  }
+
+  /** Where the folder of a store really is, for messages. */
+  placeOf(folder: string): string {
+    return this.#places.get(folder) ?? folder;
+  }
+
+  /** Whether the folder holds a store or a log. Foreign entries and stamps do not count. */
+  hasData(folder: string): Promise<boolean> {
+    return hasData(this.disk, folder);
+  }
+
+  /** Whether a form of the log is inside the data directory, although there is a WAL directory. */
+  async isLeftBehind(folder: string): Promise<boolean> {
+    return this.placeOf(folder) !== folder && hasData(this.#physical, folder);
+  }
+
+  /** The first folder that holds data of a member. */
+  async findData(): Promise<string | undefined> {
+    for (const folder of [...formsOf(this.state), ...formsOf(this.log)]) {
+      if (await this.isLeftBehind(folder)) return folder;
+      if (await this.hasData(folder)) return this.placeOf(folder);
+    }
+    return undefined;
+  }
+
+  /** Removes the folders of the locks. Nothing but `release` may follow. */
+  async removeLocks(): Promise<void> {
+    for (const [path] of this.#locks) await this.#physical.clear(path);
+  }
+
+  /** Idempotent. */
+  async release(): Promise<void> {
+    await Promise.all(this.#locks.splice(0).map(([, lock]) => lock.release()));
+  }
+}
+
+const hasData = async (disk: Disk, folder: string): Promise<boolean> =>
+  (await disk.hasLog(folder)) || disk.hasStore(folder);
