@@ -8,10 +8,12 @@ const PARTS = {
   keys4: 'the same, growing from one partition, with keys on the move',
   sim8: 'simulated clusters of eight partitions',
   moves8: 'the same, replicas always on the move',
+  operations: 'simulated clusters with emptied disks, replacements, maintenance and overlapping moves',
   core: 'the consensus core alone',
   real: 'real processes',
   realKeys: 'real processes with keys on the move',
   real8: 'real processes with eight partitions',
+  realOperations: 'real processes with emptied disks, replacements, maintenance and overlapping moves',
 };
 const REACHED = /^The simulation alone executes .*$/m;
 

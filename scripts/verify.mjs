@@ -7,6 +7,10 @@
 //   npm run verify -- --only=sim4 --first=2001 --seeds=1000
 //                                                   the seeds from 2001 on: what ran before still counts
 //   npm run verify -- --only=sim4 --safety=3        seconds of faults in each seed (default: the seed picks 4 to 9)
+//   npm run verify -- --only=operations --seeds=2000
+//   npm run verify -- --only=realOperations --minutes=30
+//                                                   emptied disks, chains of replacements, concurrent maintenance, and
+//                                                   replica moves during key moves
 //
 // Parts that run seeds note every piece as soon as it is done, with the version of the source, in
 // docs/verification.jsonl. So they can be ended at any time, and go on with --first where they were.
@@ -33,13 +37,20 @@ const KEY_MOVES = [
   'freeze,slowDisk,moveReplica,replaceMember,compact,lateOutcomes,clientsCut',
 ].join(',');
 const REAL_KEY_MOVES = 'moveSlots,reroute,kill,killLeader,pause,isolate,isolateLeader,clientsCut,slowDisk,moveReplica';
+const REAL_GENERAL = 'kill,killLeader,pause,isolateLeader';
+/** Consecutive rounds take these clusters in turn. */
+const REAL_OPERATIONS = [
+  ['--partitions', '4', '--grows', '--faults', `emptyDisk,replaceChain,maintain,${REAL_GENERAL}`],
+  ['--partitions', '4', '--nodes', '5', '--faults', `moveBoth,emptyDisk,maintain,${REAL_GENERAL}`],
+  ['--partitions', '4', '--grows', '--secure', '--faults', `maintain,moveSlots,emptyDisk,killAll,${REAL_GENERAL}`],
+];
 
 const options = {
   seeds: '10000',
   first: '1',
   minutes: '60',
   safety: '',
-  only: 'sim,sim4,keys4,sim8,moves8,core,real,realKeys,real8,mutants,coverage',
+  only: 'sim,sim4,keys4,sim8,moves8,operations,core,real,realKeys,real8,realOperations,mutants,coverage',
 };
 
 function refuse(why) {
@@ -98,10 +109,11 @@ function simulate(part, args) {
   }
 }
 
-/** Each round is a cluster of its own, and a piece of its own. */
-function real(part, args) {
+/** Each round is a cluster of its own, and a piece of its own. The rounds take the `variants` of arguments in turn. */
+function real(part, ...variants) {
   const rounds = Math.max(1, Math.ceil((Number(options.minutes) * 60) / ROUND_SECONDS));
   for (let seed = first; seed < first + rounds; seed++) {
+    const args = variants[seed % variants.length];
     piece(part, seed, 1, ['run', '--seed', String(seed), '--seconds', String(ROUND_SECONDS), ...args]);
   }
 }
@@ -112,10 +124,12 @@ const parts = {
   keys4: () => simulate('keys4', ['--partitions', '4', '--grows', '--faults', KEY_MOVES, ...safety]),
   sim8: () => simulate('sim8', ['--partitions', '8', ...safety]),
   moves8: () => simulate('moves8', ['--partitions', '8', '--faults', MOVES.join(','), '--all-faults', ...safety]),
+  operations: () => simulate('operations', ['--profile', 'operations', ...safety]),
   core: () => simulate('core', ['--world', 'core']),
   real: () => real('real', ['--partitions', '1']),
   realKeys: () => real('realKeys', ['--partitions', '4', '--faults', REAL_KEY_MOVES]),
   real8: () => real('real8', ['--partitions', '8']),
+  realOperations: () => real('realOperations', ...REAL_OPERATIONS),
   mutants: () => run(process.execPath, [COMMAND, 'mutants', '--write']),
   coverage() {
     const folder = join(FOLDER, 'coverage');

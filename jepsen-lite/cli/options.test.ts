@@ -4,6 +4,7 @@ import { replayCommand } from './sim.js';
 
 it('the command that runs a seed again has all that decided the run', () => {
   const flags: Required<PlanFlags> = {
+    profile: 'operations',
     workloads: ['watch', 'lock'],
     faults: ['crash', 'moveSlots'],
     allFaults: true,
@@ -15,7 +16,7 @@ it('the command that runs a seed again has all that decided the run', () => {
     encrypted: true,
   };
   expect(replayCommand(7, flags)).toBe(
-    'npx jepsen-lite replay 7 --workloads watch,lock --faults crash,moveSlots --all-faults --nodes 5 --safety 2 --partitions 4 --grows --short-log --encrypted',
+    'npx jepsen-lite replay 7 --profile operations --workloads watch,lock --faults crash,moveSlots --all-faults --nodes 5 --safety 2 --partitions 4 --grows --short-log --encrypted',
   );
   expect(replayCommand(7, {})).toBe('npx jepsen-lite replay 7');
 });

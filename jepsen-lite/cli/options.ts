@@ -2,7 +2,7 @@ import { InvalidArgumentError } from 'commander';
 import { FAULT_KINDS } from '../nemesis/generate.js';
 import { FAULTS, type FaultKind } from '../nemesis/types.js';
 import { REAL_FAULTS } from '../real/faults.js';
-import type { PlanOptions } from '../sim/plan.js';
+import type { PlanOptions, Profile } from '../sim/plan.js';
 import { ALL_WORKLOADS, workloadNamed } from '../workloads/index.js';
 
 /** It can not run: wrong arguments, something missing. Exit code 2. */
@@ -33,6 +33,7 @@ export function faultList(text: string): FaultKind[] {
 }
 
 export interface PlanFlags {
+  readonly profile?: Profile;
   readonly workloads?: string[];
   readonly faults?: FaultKind[];
   readonly nodes?: number;
@@ -45,6 +46,7 @@ export interface PlanFlags {
 }
 
 const NAMES: { readonly [flag in keyof PlanFlags]-?: string } = {
+  profile: '--profile',
   workloads: '--workloads',
   faults: '--faults',
   allFaults: '--all-faults',
@@ -67,6 +69,7 @@ export function typedPlan(flags: PlanFlags): (readonly [name: string, value?: st
 
 export function planOptions(flags: PlanFlags): PlanOptions {
   return {
+    ...(flags.profile !== undefined && { profile: flags.profile }),
     ...(flags.partitions !== undefined && { partitions: flags.partitions }),
     ...(flags.grows === true && { grows: true }),
     ...(flags.workloads !== undefined && { workloads: flags.workloads }),

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { type Command, Option } from 'commander';
 import { count, counted, duration, ratio } from '../report/format.js';
 import { Progress } from '../report/progress.js';
-import { makePlan, type PlanOptions } from '../sim/plan.js';
+import { makePlan, type PlanOptions, PROFILES } from '../sim/plan.js';
 import { runSeeds, WORLDS, type WorldKind } from '../sim/pool.js';
 import { runPlan } from '../sim/run.js';
 import { addTo, newTotals, operationsOf, type SeedSummary, summarize, type Totals } from '../sim/summary.js';
@@ -38,6 +38,12 @@ const REPORTS_MAX = 20;
 
 export function addPlanOptions(command: Command): Command {
   return command
+    .addOption(
+      new Option(
+        '--profile <name>',
+        'operations: emptied disks, chains of replacements, concurrent maintenance, and replica moves during key moves',
+      ).choices(PROFILES),
+    )
     .option('--workloads <names>', 'run these (see below), instead of the two that the seed picks', workloadList)
     .option('--faults <kinds>', 'pick from these kinds only (see below)', faultList)
     .option('--all-faults', 'each run sees all of these kinds, not some of them')

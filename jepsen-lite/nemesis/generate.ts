@@ -8,6 +8,7 @@ import {
   GROWTH_FAULTS,
   LATER_FAULTS,
   MEMBER_FAULTS,
+  OPERATION_FAULTS,
   ROUTING_FAULTS,
   WRITE_FAULTS,
 } from './types.js';
@@ -59,6 +60,11 @@ const SHAPES: Readonly<Record<FaultKind, Shape>> = {
   reroute: { weight: 4, forMs: [500, 4_000] },
   settle: { weight: 1, forMs: [0, 0] },
   moveSlots: { weight: 4, forMs: [500, 4_000] },
+  emptyDisk: { weight: 3, forMs: [0, 0] },
+  emptyMajority: { weight: 1, forMs: [0, 0] },
+  replaceChain: { weight: 1, forMs: [0, 0] },
+  maintain: { weight: 4, forMs: [300, 2_500] },
+  moveBoth: { weight: 4, forMs: [2_000, 4_000] },
 };
 
 export const FAULT_KINDS = Object.keys(FAULTS) as readonly FaultKind[];
@@ -69,6 +75,7 @@ const DRAWN_APART: readonly FaultKind[] = [
   ...WRITE_FAULTS,
   ...ROUTING_FAULTS,
   ...GROWTH_FAULTS,
+  ...OPERATION_FAULTS,
 ];
 export const USUAL_KINDS = FAULT_KINDS.filter((kind) => !DRAWN_APART.includes(kind));
 

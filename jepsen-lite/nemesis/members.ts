@@ -8,6 +8,8 @@ import type { SimRandom } from '../../src/runtime/sim/random.js';
 const PAUSE_MS = 200;
 const NODES_MIN = 3;
 const NODES_MAX = 6;
+/** A chain replaces each member up to this many times. */
+const CHAIN_ROUNDS_MAX = 3;
 
 /** A cluster in the hands of its operator. */
 export interface Operated {
@@ -23,6 +25,9 @@ export interface Operated {
   /** It is to be a member no more: its node is expected to end by itself. */
   forget(name: string): void;
 }
+
+/** Takes a member's node out of service. What it resolves to is called once the member has been removed. */
+export type Lose = (victim: string) => Promise<(() => unknown) | undefined>;
 
 /** Until a member that was added runs. */
 const delay = (random: SimRandom): number => (random.float() < 0.5 ? 0 : random.below(1_500));
@@ -40,6 +45,8 @@ export class MemberChanges {
   #tail: Promise<void> = Promise.resolve();
   #open = 0;
   #isClosed = false;
+  /** While a chain runs it alone chooses who goes. */
+  #isChaining = false;
 
   constructor(cluster: Operated, foundersMin: number) {
     this.#cluster = cluster;
@@ -78,18 +85,52 @@ export class MemberChanges {
   }
 
   /** `lose` ends the node of a member when nobody needs it any more; then the member goes, and another one comes. */
-  replaceLost(random: SimRandom, lose: (victim: string) => Promise<void>): string | undefined {
+  replaceLost(random: SimRandom, lose: Lose): string | undefined {
     const victim = this.#victim(random);
     if (victim === undefined) return undefined;
     this.#going.add(victim);
     const comer = `n${this.#next++}`;
     const startsAfterMs = delay(random);
     this.#enqueue(async () => {
-      await lose(victim);
+      const cleanUp = await lose(victim);
       await this.#remove(victim);
+      await cleanUp?.();
       await this.#add(comer, false, startsAfterMs);
     });
     return `${victim} is lost, ${comer} comes`;
+  }
+
+  /**
+   * Replaces the oldest member again and again, so that soon no founder is left. `lose` is applied to about half of them
+   * first. It starts only when no other change is queued, and stops early once `isOn` returns false.
+   */
+  replaceInTurn(random: SimRandom, lose: Lose, isOn: () => boolean = () => true): string | undefined {
+    const { length } = this.#cluster.names;
+    if (!this.idle || this.#staying.length < length || length < NODES_MIN || this.#foundersMin > 0) return undefined;
+    const count = length + random.below((CHAIN_ROUNDS_MAX - 1) * length + 1);
+    this.#isChaining = true;
+    this.#enqueue(async () => {
+      for (let done = 0; done < count && isOn() && !this.#isClosed; done++) {
+        const victim = this.#cluster.names[0] as string;
+        const comer = `n${this.#next++}`;
+        const isLost = random.float() < 0.5;
+        const addsFirst = !isLost && random.float() < 0.5;
+        const cleanUp = isLost ? await lose(victim) : undefined;
+        if (addsFirst) await this.#add(comer, false, delay(random));
+        await this.#remove(victim);
+        await cleanUp?.();
+        if (!addsFirst) await this.#add(comer, false, delay(random));
+      }
+      this.#isChaining = false;
+    });
+    return `up to ${count} replacements`;
+  }
+
+  /** Adds voters one after another until the cluster has `size` members. */
+  grow(size: number): void {
+    this.#enqueue(async () => {
+      while (this.#cluster.names.length < size && !this.#isClosed) await this.#add(`n${this.#next++}`, false, 0);
+    });
   }
 
   /** Returns what it does, and what removes the member again. */
@@ -118,7 +159,7 @@ export class MemberChanges {
     const names = this.#staying;
     const founders = names.filter((n) => this.#founders.has(n));
     const stays = this.#founders.has(name) && founders.length <= this.#foundersMin;
-    return names.includes(name) && names.length >= NODES_MIN && !stays;
+    return !this.#isChaining && names.includes(name) && names.length >= NODES_MIN && !stays;
   }
 
   /** One after another, as an operator would. Once it is closed nothing begins, and what is under way may fail. */

@@ -7,15 +7,17 @@ import { isDispensable } from '../sim/outlive.js';
 import { MemberChanges, type Operated } from './members.js';
 import type { MemberFault } from './types.js';
 
-/** Clients know the founders only: so many stay. */
+/** Unless clients follow replacements they know only the founders: this many stay. */
 const FOUNDERS_MIN = 2;
 /** How long a member that is to be lost is waited for to be needed no more. */
 const NEEDED_MS = 5_000;
 const LOOK_EVERY_MS = 100;
 /** Between another number of voters and the loss of a member: elections and moves are over by then. */
 const APART_MS = 2_000;
+/** How long an emptied member is left to itself before its removal begins, at most. */
+const EMPTIED_MS_MAX = 3_000;
 
-const operated = (cluster: SimCluster): Operated => ({
+export const operated = (cluster: SimCluster): Operated => ({
   get names() {
     return cluster.names;
   },
@@ -35,7 +37,7 @@ export class SimMembers {
 
   constructor(cluster: SimCluster) {
     this.#cluster = cluster;
-    this.#changes = new MemberChanges(operated(cluster), FOUNDERS_MIN);
+    this.#changes = new MemberChanges(operated(cluster), cluster.followsReplacements ? 0 : FOUNDERS_MIN);
   }
 
   /** No change is under way. */
@@ -44,11 +46,16 @@ export class SimMembers {
   }
 
   /** What it does, and what ends it; undefined: it is not possible now. */
-  begin(kind: MemberFault, random: SimRandom): readonly [what: string, end: (() => void) | undefined] | undefined {
+  begin(
+    kind: MemberFault | 'emptyDisk' | 'replaceChain',
+    random: SimRandom,
+  ): readonly [what: string, end: (() => void) | undefined] | undefined {
     if (kind === 'extraMember') return this.#changes.extra(random);
     const what = {
       replaceMember: () => this.#changes.replace(random),
       loseMember: () => this.#changes.replaceLost(random, (victim) => this.#lose(victim)),
+      emptyDisk: () => this.#changes.replaceLost(random, (victim) => this.#empty(victim, random)),
+      replaceChain: () => this.#changes.replaceInTurn(random, (victim) => this.#lose(victim)),
       moveReplica: () => this.#moveReplica(random),
       refactor: () => this.#refactor(random),
     }[kind]();
@@ -56,14 +63,34 @@ export class SimMembers {
   }
 
   /** Its process is gone for good; one without which a group would have no majority stays until it is removed. */
-  async #lose(victim: string): Promise<void> {
+  async #lose(victim: string): Promise<undefined> {
+    await this.#crashWhenDispensable(victim);
+  }
+
+  /** Resolves to whether that moment came. `isReady`: a further condition. */
+  async #crashWhenDispensable(victim: string, isReady = (): boolean => true): Promise<boolean> {
     for (let waitedMs = 0; waitedMs < NEEDED_MS; waitedMs += LOOK_EVERY_MS) {
-      if (!this.#mayShrink && this.#cluster.isPlaced && isDispensable(this.#cluster, victim)) {
+      if (!this.#mayShrink && this.#cluster.isPlaced && isDispensable(this.#cluster, victim) && isReady()) {
         this.#lostAtMs = this.#cluster.world.nowMs;
-        return this.#cluster.crash(victim);
+        this.#cluster.crash(victim);
+        return true;
       }
       await sleep(this.#cluster.world, LOOK_EVERY_MS);
     }
+    return false;
+  }
+
+  /** The emptied process stays up, if it can, until its member has been removed. */
+  async #empty(victim: string, random: SimRandom): Promise<(() => void) | undefined> {
+    const cluster = this.#cluster;
+    // The flags of a sole founder describe a complete cluster of one, which it may bootstrap again without asking anybody.
+    if (cluster.isSoleFounder(victim)) return this.#lose(victim);
+    // Only a member that has served is known to have started, and is sure to be refused.
+    if (!(await this.#crashWhenDispensable(victim, () => cluster.isReady(victim)))) return undefined;
+    cluster.detachVolume(victim);
+    void cluster.start(victim);
+    await sleep(cluster.world, random.below(EMPTIED_MS_MAX));
+    return () => cluster.retire(victim);
   }
 
   /** Another number of voters was asked for a moment ago: a member may be needed that is not now. */

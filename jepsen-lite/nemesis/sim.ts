@@ -2,13 +2,17 @@
 
 import type { GroupHandle } from '../../src/multiraft/types.js';
 import { SimRandom } from '../../src/runtime/sim/random.js';
+import { sleep } from '../../src/runtime/sleep.js';
 import type { FaultBand } from '../report/types.js';
 import type { SimCluster } from '../sim/cluster.js';
+import { emptyMajority } from './empty-majority.js';
+import { maintain } from './maintenance.js';
 import { type Mangling, mangler } from './mangle.js';
+import { moveBoth } from './move-both.js';
 import { type Pair, partition, shuffled } from './partitions.js';
 import { changeRules, moveSlots, settle } from './rules.js';
 import { SimMembers } from './sim-members.js';
-import type { Fault, FaultKind } from './types.js';
+import { type Fault, type FaultKind, REPLICA_MOVED_WITH_KEYS } from './types.js';
 
 /** Rates of clocks within what is promised: two of them differ by four hundredths at most. */
 const DRIFT = 0.02;
@@ -38,6 +42,8 @@ export class SimNemesis {
   readonly #open = new Set<() => void>();
   readonly #members: SimMembers;
   #healed = false;
+  /** Set by the fault `emptyMajority`, which waits for `finish`. */
+  #lastFault: SimRandom | undefined;
 
   constructor(cluster: SimCluster, onFault?: (band: FaultBand, begins: boolean) => void) {
     this.#cluster = cluster;
@@ -89,6 +95,23 @@ export class SimNemesis {
       while (machine?.isFrozen === true) machine.thaw();
       if (!this.#cluster.runs(name)) void this.#cluster.start(name);
     }
+  }
+
+  /**
+   * Carries out the fault that loses acknowledged data by its nature, and so has to wait until the workloads have ended.
+   * Resolves to whether the schedule had it. Rejects with what went wrong.
+   */
+  async finish(): Promise<boolean> {
+    if (this.#lastFault === undefined) return false;
+    await emptyMajority(this.#cluster, this.#lastFault, (what) => this.#note('emptyMajority', what));
+    return true;
+  }
+
+  #note(kind: string, what: string): void {
+    const startMs = this.#cluster.world.nowMs - this.#beginMs;
+    const band = { kind, startMs, endMs: startMs, what };
+    this.bands.push(band);
+    this.#onFault?.(band, true);
   }
 
   #start(kind: FaultKind, random: SimRandom): Begun | undefined {
@@ -164,6 +187,8 @@ export class SimNemesis {
       case 'extraMember':
       case 'moveReplica':
       case 'refactor':
+      case 'emptyDisk':
+      case 'replaceChain':
         return this.#members.begin(kind, random);
       case 'reroute':
         return changeRules(this.#cluster, random);
@@ -171,7 +196,32 @@ export class SimNemesis {
         return settle(this.#cluster, random);
       case 'moveSlots':
         return moveSlots(this.#cluster, random);
+      case 'moveBoth':
+        return moveBoth(this.#cluster, random, (what) => this.#note(REPLICA_MOVED_WITH_KEYS, what));
+      case 'maintain':
+        return this.#maintain(random);
+      case 'emptyMajority':
+        this.#lastFault = random;
+        return undefined;
     }
+  }
+
+  /** Half of the members restart afterwards: some damage shows only when the stores are opened again. */
+  #maintain(random: SimRandom): Begun {
+    const cluster = this.#cluster;
+    const name = this.#any(random);
+    const client = cluster.client('nemesis', { endpoints: [`${name}:2379`] });
+    const restarts = random.float() < 0.5;
+    const stop = maintain(
+      { client, sleep: (ms) => sleep(cluster.world, ms), rotateKey: (isNew) => cluster.rotateKey(name, isNew) },
+      random,
+    );
+    const end = (): void => {
+      stop();
+      client.close();
+      if (restarts && cluster.names.includes(name)) this.#crash([name])[1]?.();
+    };
+    return [`${name}${restarts ? ', which then restarts' : ''}`, end];
   }
 
   #any(random: SimRandom): string {

@@ -40,6 +40,11 @@ export const FAULTS = {
   reroute: 'routing rules are added and removed, and move the keys that are in the way',
   moveSlots: 'partitions are split and merged, and their keys move',
   settle: 'in a cluster that grows, the sequencer takes over from the first partition',
+  emptyDisk: 'a member restarts with its usual flags on an empty disk, and is then replaced',
+  emptyMajority: 'after the workloads, a majority restarts on empty disks; the data of the others must stay intact',
+  replaceChain: 'the members are replaced one after another, up to three times each, dead or alive',
+  maintain: 'defragmentations, compactions, snapshots, hashes and key rotations run at the same time',
+  moveBoth: 'replicas of the partitions move while keys move between them',
 } as const;
 
 export type FaultKind = keyof typeof FAULTS;
@@ -76,3 +81,15 @@ export const MEMBER_FAULTS: readonly FaultKind[] = [
   'refactor',
 ] satisfies MemberFault[];
 export type MemberFault = 'replaceMember' | 'loseMember' | 'extraMember' | 'moveReplica' | 'refactor';
+
+/** Drawn only by the `operations` profile, so that other seeds keep their schedules. */
+export const OPERATION_FAULTS: readonly FaultKind[] = [
+  'emptyDisk',
+  'emptyMajority',
+  'replaceChain',
+  'maintain',
+  'moveBoth',
+];
+
+/** Counted beside the faults: the voters of a partition changed between the start and the end of one of its key moves. */
+export const REPLICA_MOVED_WITH_KEYS = 'replicaMovedDuringKeyMove';

@@ -1,6 +1,6 @@
 // A cluster of real kvd processes in a temporary folder, on a network whose lines can be cut.
 
-import { existsSync, mkdirSync } from 'node:fs';
+import { existsSync, mkdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import type { NodeDisk } from './disk/types.js';
 import { removeLeftovers, serversOf, TemporaryFolder } from './leftovers.js';
@@ -41,6 +41,7 @@ export class RealCluster {
   readonly #placed: Set<string>;
   /** What is being done to a node, one thing after another. */
   readonly #turns = new Map<string, Promise<unknown>>();
+  readonly #retired = new Set<string>();
   #closing = false;
 
   private constructor(names: readonly string[], folder: TemporaryFolder, network: Network, options: ClusterOptions) {
@@ -176,7 +177,7 @@ export class RealCluster {
   /** Does not wait until it serves; nothing happens if it runs. */
   start(name: string): Promise<void> {
     return this.#inTurn(name, (node) => {
-      if (!this.#closing) node.start();
+      if (!this.#closing && !this.#retired.has(name)) node.start();
     });
   }
 
@@ -188,6 +189,20 @@ export class RealCluster {
   /** SIGKILL. */
   kill(name: string): Promise<void> {
     return this.#inTurn(name, (node) => node.kill());
+  }
+
+  /** SIGKILL, and the next start finds no data. The old files are kept so that the shim never sees their inodes reused. */
+  emptyDisk(name: string): Promise<void> {
+    return this.#inTurn(name, async (node) => {
+      await node.kill();
+      renameSync(join(this.folder, 'data', name), join(this.folder, `lost-${name}`));
+    });
+  }
+
+  /** SIGKILL, and later requests to start it are ignored. */
+  retire(name: string): Promise<void> {
+    this.#retired.add(name);
+    return this.kill(name);
   }
 
   /** SIGKILL, and what was not synced is gone. Resolves to a line that says what was lost. */

@@ -58,6 +58,28 @@ export const REAL_FAULTS = {
     'routing rules are added and removed, and move the keys that are in the way',
   ),
   refactor: kind('refactor', 'partitions', 2, [0, 0], 'another number of members is to vote in each partition'),
+  emptyDisk: kind('emptyDisk', 'machines', 3, [0, 0], 'a member restarts on an empty disk, and is then replaced'),
+  replaceChain: kind(
+    'replaceChain',
+    'machines',
+    2,
+    [10_000, 15_000],
+    'the members are replaced one after another, dead or alive',
+  ),
+  maintain: kind(
+    'maintain',
+    'machines',
+    4,
+    [1_000, 4_000],
+    'defragmentations, compactions, snapshots, hashes and key rotations overlap',
+  ),
+  moveBoth: kind(
+    'moveBoth',
+    'partitions',
+    4,
+    [4_000, 6_000],
+    'replicas of the partitions move while keys move between them',
+  ),
 } as const satisfies Readonly<Record<string, RealFault>>;
 
 export type RealFaultKind = keyof typeof REAL_FAULTS;

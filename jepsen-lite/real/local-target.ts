@@ -37,7 +37,7 @@ export async function localTarget(options: LocalOptions): Promise<Target> {
     size: options.nodes,
     network,
     secure: options.secure === true,
-    flags: [`--partitions=${options.grows === true ? 'auto' : options.partitions}`, ...FLAGS],
+    flags: [...partitionFlags(options), ...FLAGS],
     ...(shim.ok && { disk: (dataDir: string, file: string) => new ShimDisk(shim.library, dataDir, file) }),
     onEnded: (name, how, lastLines) => told(name, how, lastLines),
   });
@@ -61,6 +61,8 @@ export async function localTarget(options: LocalOptions): Promise<Target> {
       peerUrl: async (name) => `${cluster.scheme}://${await cluster.peerAddress(name)}`,
       addNode: (name) => cluster.addNode(name),
       forget: (name) => cluster.forget(name),
+      emptyDisk: (name) => cluster.emptyDisk(name),
+      retire: (name) => cluster.retire(name),
     },
     ...(shim.ok && { disks: disksOf(cluster) }),
     address: (name) => cluster.network.clientAddress(name),
@@ -80,6 +82,12 @@ export async function localTarget(options: LocalOptions): Promise<Target> {
     },
     close: () => cluster.close(),
   };
+}
+
+/** A fixed factor leaves some of five members without a replica, so that replicas can move. */
+function partitionFlags({ grows, partitions }: LocalOptions): string[] {
+  if (grows === true) return ['--partitions=auto'];
+  return [`--partitions=${partitions}`, ...(partitions > 1 ? ['--replication-factor=3'] : [])];
 }
 
 function describe({ nodes, partitions, grows, secure }: LocalOptions, network: NetworkKind): string {

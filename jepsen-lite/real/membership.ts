@@ -6,6 +6,7 @@ import type { SimRandom } from '../../src/runtime/sim/random.js';
 import { MemberChanges } from '../nemesis/members.js';
 import { shuffled } from '../nemesis/partitions.js';
 import type { RealFaultKind } from './faults.js';
+import { moveBoth } from './move-both.js';
 import type { Observer } from './observer.js';
 import { RuleChanges } from './rules.js';
 import type { Machines, Target } from './target.js';
@@ -15,6 +16,8 @@ const CALL_MS = 2_000;
 /** How long a member that is to be lost is waited for to be needed no more. */
 const NEEDED_MS = 10_000;
 const FACTOR_MAX = 4;
+/** How long an emptied member is left to itself before its removal begins: at least, and how much longer at most. */
+const EMPTIED_MS = [1_500, 3_000] as const;
 
 const KINDS = [
   'replaceMember',
@@ -25,6 +28,9 @@ const KINDS = [
   'moveSlots',
   'reroute',
   'refactor',
+  'emptyDisk',
+  'replaceChain',
+  'moveBoth',
 ] as const;
 export type MembershipFault = (typeof KINDS)[number];
 export const isMembershipFault = (kind: RealFaultKind): kind is MembershipFault =>
@@ -41,7 +47,10 @@ export class Membership {
   readonly gone = new Set<string>();
   /** Of them, those whose processes are gone for good. */
   readonly lost = new Set<string>();
+  /** Emptied members that served a linearizable read. */
+  readonly servedEmpty = new Set<string>();
   readonly #target: Target;
+  readonly #machines: Machines;
   readonly #observer: Observer;
   readonly #operator: Client;
   readonly #changes: MemberChanges;
@@ -51,6 +60,7 @@ export class Membership {
 
   constructor(target: Target, observer: Observer, machines: Machines) {
     this.#target = target;
+    this.#machines = machines;
     this.#observer = observer;
     this.#operator = new Client({ callTimeoutMs: CALL_MS, ...target.access('operator'), ...target.security?.operator });
     this.#rules = new RuleChanges(this.#operator);
@@ -89,6 +99,12 @@ export class Membership {
         return leader === undefined ? undefined : told(this.#changes.replace(random, leader));
       case 'loseMember':
         return told(this.#changes.replaceLost(random, (victim) => this.#lose(victim)));
+      case 'emptyDisk':
+        return told(this.#changes.replaceLost(random, (victim) => this.#empty(victim, random)));
+      case 'replaceChain':
+        return this.#chain(random);
+      case 'moveBoth':
+        return moveBoth(this.#operator, this.#rules.moveSlots(random.fork(), this.#target.partitions), random);
       case 'extraMember': {
         const begun = this.#changes.extra(random);
         return begun && { what: begun[0], end: async () => begun[1]() };
@@ -134,17 +150,52 @@ export class Membership {
     return this.#target.partitions === 1 || this.#rules.clear();
   }
 
+  #chain(random: SimRandom): Change | undefined {
+    let isOn = true;
+    const what = this.#changes.replaceInTurn(
+      random,
+      (victim) => this.#lose(victim),
+      () => isOn,
+    );
+    const end = async (): Promise<void> => {
+      isOn = false;
+    };
+    return what === undefined ? undefined : { what, end };
+  }
+
   /** Its process is gone for good; one without which a group would have no majority stays until it is removed. */
-  async #lose(victim: string): Promise<void> {
+  async #lose(victim: string): Promise<undefined> {
+    if (!(await this.#becomesDispensable(victim))) return;
+    this.lost.add(victim);
+    await this.#target.processes?.kill(victim);
+  }
+
+  /** The emptied process stays up, if it can, until its member has been removed. */
+  async #empty(victim: string, random: SimRandom): Promise<(() => Promise<void>) | undefined> {
+    if (!(await this.#becomesDispensable(victim))) return undefined;
+    this.gone.add(victim);
+    await this.#machines.emptyDisk(victim);
+    await this.#target.processes?.start(victim);
+    const serves = (): Promise<boolean> =>
+      this.#observer
+        .client(victim)
+        .kv.get('probe')
+        .then(() => true);
+    if (await becomes(serves, EMPTIED_MS[0] + random.below(EMPTIED_MS[1]))) this.servedEmpty.add(victim);
+    return () => this.#machines.retire(victim);
+  }
+
+  #becomesDispensable(victim: string): Promise<boolean> {
     const id = this.#observer.memberId(victim);
     const isDispensable = async (): Promise<boolean> => {
       if (id === 0n || !(await this.#isWhole()) || !(await this.isSettled())) return false;
       const { partitions } = await this.#operator.call(PartitionsService.list, {}, 'read');
-      return partitions.every(({ voters }) => 2 * voters.filter((voter) => voter !== id).length > voters.length);
+      // A partition that has no Raft group yet has no voters.
+      return partitions.every(
+        ({ voters }) => voters.length === 0 || 2 * voters.filter((voter) => voter !== id).length > voters.length,
+      );
     };
-    if (!(await becomes(isDispensable, NEEDED_MS))) return;
-    this.lost.add(victim);
-    await this.#target.processes?.kill(victim);
+    return becomes(isDispensable, NEEDED_MS);
   }
 
   /** Every node answers a linearizable read. */

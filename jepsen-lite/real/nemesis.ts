@@ -1,7 +1,8 @@
 // Carries a schedule of faults out on a real cluster, and ends every one of them.
 
-import type { Client } from '../../src/client/index.js';
+import { Client } from '../../src/client/index.js';
 import { SimRandom } from '../../src/runtime/sim/random.js';
+import { maintain } from '../nemesis/maintenance.js';
 import { type Pair, partition, shuffled } from '../nemesis/partitions.js';
 import type { FaultBand } from '../report/types.js';
 import type { NodeDisk } from './disk/types.js';
@@ -175,6 +176,8 @@ export class Nemesis {
         return this.#moveLeader(random);
       case 'compact':
         return this.#compact();
+      case 'maintain':
+        return this.#maintain(random);
     }
   }
 
@@ -338,6 +341,22 @@ export class Nemesis {
     const { maintenance } = observer.client(leader);
     const done = await succeeds(maintenance.moveLeader(observer.memberId(to), { timeoutMs: CALL_MS }));
     return { what: `${leader} to ${to}${done ? '' : ' (refused)'}` };
+  }
+
+  /** Half of the members restart afterwards: some damage shows only when the stores are opened again. */
+  async #maintain(random: SimRandom): Promise<Begun | undefined> {
+    const [name] = this.#pick(random);
+    if (name === undefined) return undefined;
+    const { security } = this.#target;
+    const client = new Client({ endpoints: [this.#target.address(name)], ...security?.operator });
+    const restarts = random.float() < 0.5;
+    const stop = maintain({ client, sleep, rotateKey: () => security?.rotateKey() }, random);
+    const end = async (): Promise<void> => {
+      stop();
+      client.close();
+      if (restarts) await (await this.#kill([name]))?.end?.();
+    };
+    return { what: `${name}${restarts ? ', which then restarts' : ''}`, end };
   }
 
   async #compact(): Promise<Begun | undefined> {

@@ -11,7 +11,7 @@ import { sleep } from './wait.js';
 const MERGED_SHARE = 0.4;
 
 /** What is done until it ends; that resolves to how often it was done. */
-interface Going {
+export interface Going {
   readonly what: string;
   readonly end: () => Promise<string>;
 }

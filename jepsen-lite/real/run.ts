@@ -1,5 +1,6 @@
 // One run against real processes: a phase with faults, then everything is healed and must work again.
 
+import { AlarmType } from '../../proto/gen/rpc.js';
 import { SimRandom } from '../../src/runtime/sim/random.js';
 import type { FaultKind } from '../nemesis/types.js';
 import type { RunResult, WorkloadResult } from '../report/types.js';
@@ -250,6 +251,7 @@ class RealRun {
       () => 'routing rules can not be removed, or keys do not come to an end of moving',
       () => membership.state,
     );
+    for (const name of membership.servedEmpty) this.#fail(`${name} served although its disk was emptied`);
     const { names } = this.#target;
     if (names.length !== this.#founders.length) this.#fail(`the cluster ends with ${names.length} nodes`);
     await this.#awaits(
@@ -294,6 +296,14 @@ class RealRun {
       return found === undefined;
     };
     await this.#awaits(agree, () => found ?? '');
+    const listsAlarms = async (): Promise<boolean> => {
+      const { maintenance } = this.#observer.client(this.#target.names[0] as string);
+      for (const { alarm, memberID } of await maintenance.alarms({ timeoutMs: PROBE_MS })) {
+        if (alarm === AlarmType.CORRUPT) this.#fail(`a CORRUPT alarm was raised for member ${memberID.toString(16)}`);
+      }
+      return true;
+    };
+    await this.#awaits(listsAlarms, () => 'the alarms can not be listed');
   }
 
   /** Notes a failure if it rejects or takes too long. */

@@ -1,7 +1,8 @@
 // What makes a cluster one that encrypts all connections and disks, and asks who calls: certificates, a key, two users, and what has
 // to be told of them.
 
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { randomBytes } from 'node:crypto';
+import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Client, ConnectionOptions } from '../../src/client/index.js';
 import { type CertificateRequest, type Issued, issue } from '../../src/runtime/real/tls/issue.js';
@@ -21,12 +22,21 @@ type Identity = Pick<ConnectionOptions, 'tls' | 'credentials'>;
 export class Security {
   readonly #folder: string;
   readonly #ca: Issued;
+  /** Newest first. Older keys stay listed for members that are down during a rotation. */
+  readonly #dataKeys: string[] = [];
 
   constructor(folder: string) {
     this.#folder = join(folder, 'certificates');
     mkdirSync(this.#folder);
     this.#ca = issue(this.#request({ commonName: 'jepsen-lite', usages: ['ca'] }));
     this.#write('ca.pem', this.#ca.cert);
+    this.rotateKey();
+  }
+
+  /** Puts a new encryption key into the file that all members watch. */
+  rotateKey(): void {
+    this.#dataKeys.unshift(randomBytes(32).toString('hex'));
+    renameSync(this.#write('data.key.new', this.#dataKeys.join('\n')), join(this.#folder, 'data.key'));
   }
 
   #request(request: Pick<CertificateRequest, 'commonName' | 'usages' | 'hosts'>): CertificateRequest {
@@ -55,7 +65,7 @@ export class Security {
       '--peer-client-cert-auth',
       // Faults of the network lie between members.
       '--peer-skip-client-san-verification',
-      `--encryption-key-file=${this.#write('data.key', '5a'.repeat(32))}`,
+      `--encryption-key-file=${join(this.#folder, 'data.key')}`,
     ];
   }
 

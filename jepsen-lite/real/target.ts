@@ -32,6 +32,10 @@ export interface Machines {
   addNode(name: string): void;
   /** The member was removed: its node is none of the cluster any more. */
   forget(name: string): void;
+  /** Kills its process and takes its data directory away. */
+  emptyDisk(name: string): Promise<void>;
+  /** Kills its process, and ignores later requests to start it. */
+  retire(name: string): Promise<void>;
 }
 
 export interface Target extends Observed {

@@ -1,6 +1,7 @@
 // A whole cluster of real nodes in a simulated world, with clients that reach it over the same
 // simulated network.
 
+import { AlarmType } from '../../proto/gen/rpc.js';
 import { Client, type ConnectionOptions } from '../../src/client/index.js';
 import type { NodeConfig } from '../../src/config.js';
 import { ConfigError, RemovedError } from '../../src/errors.js';
@@ -16,6 +17,7 @@ import { SimNode } from '../../src/runtime/sim/node.js';
 import { SimWorld } from '../../src/runtime/sim/world.js';
 import { simEnvironment } from './environment.js';
 import { simFront } from './front.js';
+import { RotatingKeys } from './rotating-keys.js';
 
 const CLIENT_CALL_MS = 4_000;
 const REJOIN_MS = 500;
@@ -41,12 +43,22 @@ export class SimCluster {
   readonly #starting = new Set<string>();
   /** Have been added, and have not run yet: their IDs. */
   readonly #joining = new Map<string, bigint>();
+  /** Nodes that run on an empty volume instead of their own. They may refuse to start. */
+  readonly #emptied = new Set<string>();
+  /** Removed nodes that the operator has switched off for good. */
+  readonly #retired = new Set<string>();
+  readonly #ready = new WeakSet<Node>();
+  readonly #keys = new Map<string, RotatingKeys>();
   readonly #clients: Client[] = [];
   readonly #config: Partial<NodeConfig>;
   /** Whether calls of one client share messages. */
   pipelining = false;
   /** Whether clients ask the leaders of partitions straight. */
   routing = false;
+  /** Whether the endpoint of a removed member leads to a current one, so that every founder can be replaced. */
+  followsReplacements = false;
+  /** Whether emptied nodes are a majority, and so may bootstrap a cluster of their own. Else they must never serve. */
+  emptiedMayServe = false;
   readonly #events: ClusterEvents;
   /** Nodes whose disk fails or lies: they may end by themselves. */
   readonly sick = new Set<string>();
@@ -74,7 +86,7 @@ export class SimCluster {
     const known = joins ? [...this.names.filter((n) => n !== name), name] : this.#founders;
     return {
       name,
-      dataDir: `/${name}`,
+      dataDir: this.#emptied.has(name) ? `/empty/${name}` : `/${name}`,
       clusterToken: 'sim',
       initialCluster: known.map((n) => ({ name: n, peerUrls: [peer(n)] })),
       initialClusterState: joins ? 'existing' : 'new',
@@ -95,7 +107,39 @@ export class SimCluster {
       watchProgressIntervalMs: 600_000,
       unsafeNoFsync: false,
       ...this.#config,
+      encryption: this.#keysOf(name)?.config(),
     };
+  }
+
+  #keysOf(name: string): RotatingKeys | undefined {
+    const { encryption } = this.#config;
+    if (encryption !== undefined && !this.#keys.has(name)) this.#keys.set(name, new RotatingKeys(encryption));
+    return this.#keys.get(name);
+  }
+
+  /** Gives an encrypted node a new data key, and with `newOperatorKey` a new operator key too. */
+  rotateKey(name: string, newOperatorKey: boolean): void {
+    if (this.runs(name)) this.#keysOf(name)?.rotate(newOperatorKey, (fn) => this.machine(name).run(fn));
+  }
+
+  /** From its next start on, a node that is down finds an empty data directory. */
+  detachVolume(name: string): void {
+    this.#emptied.add(name);
+  }
+
+  /** From its next start on, a node that is down has its original data again. */
+  reattachVolume(name: string): void {
+    this.#emptied.delete(name);
+  }
+
+  /** Ends a node, and ignores later requests to start it. */
+  retire(name: string): void {
+    this.#retired.add(name);
+    this.crash(name);
+  }
+
+  isSoleFounder(name: string): boolean {
+    return this.#founders.length === 1 && this.#founders[0] === name;
   }
 
   /** A machine more, for a member that was added; start it as any other. */
@@ -113,7 +157,7 @@ export class SimCluster {
   /** Starts a node; one that can not start for a fault of its disk stays down. */
   async start(name: string): Promise<void> {
     const machine = this.machine(name);
-    if (this.#running.has(name) || this.#starting.has(name)) return;
+    if (this.#running.has(name) || this.#starting.has(name) || this.#retired.has(name)) return;
     this.#starting.add(name);
     const life = machine.life;
     try {
@@ -125,7 +169,10 @@ export class SimCluster {
       if (machine.life !== life) return;
       this.#running.set(name, node);
       this.#joining.delete(name);
-      node.ready.catch(() => {});
+      node.ready.then(
+        () => this.#becameReady(name, node),
+        () => {},
+      );
       node.stopped.then((reason) => {
         if (this.#running.get(name) === node && reason !== undefined) this.#ended(name, reason);
       });
@@ -136,13 +183,23 @@ export class SimCluster {
     }
   }
 
+  #becameReady(name: string, node: Node): void {
+    this.#ready.add(node);
+    if (this.#emptied.has(name) && !this.emptiedMayServe)
+      this.failures.push(`${name} serves although its disk was emptied`);
+  }
+
   #ended(name: string, reason: Error): void {
     if (reason instanceof ConfigError && this.#joining.has(name)) {
       // Nobody took it in so far: whoever operates it tries again.
       this.world.after(REJOIN_MS, () => void this.start(name));
       return this.crash(name);
     }
-    const expected = this.sick.has(name) || (reason instanceof RemovedError && !this.names.includes(name));
+    const mayBeRefused = this.#emptied.has(name) || this.emptiedMayServe;
+    const expected =
+      this.sick.has(name) ||
+      (reason instanceof ConfigError && mayBeRefused) ||
+      (reason instanceof RemovedError && !this.names.includes(name));
     this.#events.stopped?.(name, reason, expected);
     if (!expected) this.failures.push(`${name} stopped by itself: ${reason.message}`);
     this.crash(name);
@@ -178,7 +235,7 @@ export class SimCluster {
     const client = new Client({
       endpoints: this.names.map((n) => `${n}:2379`),
       callTimeoutMs: CLIENT_CALL_MS,
-      environment: simEnvironment(this.machine(machine).runtime()),
+      environment: simEnvironment(this.machine(machine).runtime(), (endpoint) => this.#resolve(endpoint)),
       // Checkers are to see writes whose outcome is open, too.
       retryWrites: false,
       pipelining: this.pipelining,
@@ -187,6 +244,12 @@ export class SimCluster {
     });
     this.#clients.push(client);
     return client;
+  }
+
+  #resolve(endpoint: string): string {
+    const name = endpoint.slice(0, endpoint.lastIndexOf(':'));
+    if (!this.followsReplacements || this.names.includes(name)) return endpoint;
+    return `${this.names[[...this.nodes.keys()].indexOf(name) % this.names.length]}:2379`;
   }
 
   closeClients(): void {
@@ -213,6 +276,12 @@ export class SimCluster {
     return (this.#running.get(name)?.clientAddresses.length ?? 0) > 0;
   }
 
+  /** Has joined its cluster in its current life. */
+  isReady(name: string): boolean {
+    const node = this.#running.get(name);
+    return node !== undefined && this.#ready.has(node);
+  }
+
   node(name: string): Node | undefined {
     return this.#running.get(name);
   }
@@ -224,7 +293,8 @@ export class SimCluster {
   }
 
   #routers(): Map<string, Router> {
-    return new Map([...this.#running].map(([name, { services }]) => [name, services.router]));
+    const intact = [...this.#running].filter(([name]) => !this.#emptied.has(name));
+    return new Map(intact.map(([name, { services }]) => [name, services.router]));
   }
 
   /** The configuration of a group, as its leader has it; undefined: nobody leads it. */
@@ -258,6 +328,12 @@ export class SimCluster {
       }
     }
     return undefined;
+  }
+
+  /** The member for which the divergence check has raised an alarm, if any. */
+  get corruptMember(): bigint | undefined {
+    const alarms = [...this.#routers().values()].flatMap(({ system }) => system.store.alarms);
+    return alarms.find(({ alarm }) => alarm === AlarmType.CORRUPT)?.memberID;
   }
 
   /** Leaders let something into a log that all replicas had to refuse. */

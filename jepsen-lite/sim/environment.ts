@@ -17,13 +17,16 @@ import { decodeFrame, encodeFrame, Kind, type RpcFrame, withMetadata } from './r
 const RECONNECT_MS_MIN = 100;
 const RECONNECT_MS_MAX = 1_000;
 
-export function simEnvironment(runtime: Runtime): ClientEnvironment {
+/** Maps an endpoint to an address before each connection attempt, as DNS does. */
+type Resolver = (endpoint: string) => string;
+
+export function simEnvironment(runtime: Runtime, resolve: Resolver = (endpoint) => endpoint): ClientEnvironment {
   return {
     nowMs: () => runtime.clock.monotonicMs(),
     random: () => runtime.random.float(),
     after: (delayMs, fn) => runtime.timers.after(delayMs, fn),
     defer: (fn) => runtime.timers.defer(fn),
-    channel: (address, _settings, onChange) => new SimChannel(address, runtime, onChange),
+    channel: (address, _settings, onChange) => new SimChannel(() => resolve(address), runtime, onChange),
   };
 }
 
@@ -33,7 +36,7 @@ interface OpenCall {
 }
 
 class SimChannel implements Channel {
-  readonly #address: string;
+  readonly #address: () => string;
   readonly #runtime: Runtime;
   readonly #onChange: () => void;
   readonly #calls = new Map<number, OpenCall>();
@@ -44,7 +47,7 @@ class SimChannel implements Channel {
   #nextCall = 1;
   #closed = false;
 
-  constructor(address: string, runtime: Runtime, onChange: () => void) {
+  constructor(address: () => string, runtime: Runtime, onChange: () => void) {
     this.#address = address;
     this.#runtime = runtime;
     this.#onChange = onChange;
@@ -60,7 +63,7 @@ class SimChannel implements Channel {
   }
 
   #dial(): void {
-    const link = this.#runtime.network.dial(this.#address);
+    const link = this.#runtime.network.dial(this.#address());
     this.#link = link;
     // The node greets nobody: the first round trip tells that it is there.
     const ping = encodeFrame(Kind.message, 0);

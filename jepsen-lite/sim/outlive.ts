@@ -5,6 +5,7 @@ import type { Group } from '../../src/multiraft/replica/group.js';
 import type { GroupHandle } from '../../src/multiraft/types.js';
 import { sleep } from '../../src/runtime/sleep.js';
 import { mangler } from '../nemesis/mangle.js';
+import { shuffled } from '../nemesis/partitions.js';
 import { settled } from '../workloads/operate.js';
 import type { SimCluster } from './cluster.js';
 
@@ -33,6 +34,14 @@ export async function outliveOne(cluster: SimCluster): Promise<void> {
   else silence(cluster, victim, others);
   await world.until(`the others lead when ${victim} is ${how}`, TAKE_OVER_MS, () => isLedBy(cluster, others));
   await serves(cluster, others, `a node serves when ${victim} is ${how}`);
+}
+
+/** With default settings the loss of any minority is tolerated, as in etcd. Throws with what does not come to pass. */
+export async function outliveMinority(cluster: SimCluster): Promise<void> {
+  const names = shuffled(cluster.names, cluster.world.randomOf('outlive'));
+  const victims = names.splice(0, Math.floor((names.length - 1) / 2));
+  for (const victim of victims) cluster.crash(victim);
+  await serves(cluster, names, `the others serve without ${victims.join(', ')}`);
 }
 
 function groupsOf(cluster: SimCluster, name: string): readonly GroupHandle[] {

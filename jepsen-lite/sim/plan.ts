@@ -11,6 +11,7 @@ import {
   WRITE_FAULTS,
 } from '../nemesis/types.js';
 import { LATER_WORKLOADS, USUAL_WORKLOADS, workloadNamed } from '../workloads/index.js';
+import { withOperations } from './operations-plan.js';
 import {
   checkLimits,
   smallPages,
@@ -43,9 +44,21 @@ export interface Plan {
   readonly encrypted?: boolean;
   /** Bounds of the server that are tighter than in real life; default: none. */
   readonly limits?: TightLimits;
+  /** The members get no settings beyond their addresses, and must tolerate the loss of any minority; default: no. */
+  readonly defaults?: boolean;
+  /** The cluster is bootstrapped with one member and grown to `nodes` before the workloads start; default: no. */
+  readonly grownFromOne?: boolean;
+  /** Mean pause of a client between two operations, in ms; long plans raise it to stay cheap. */
+  readonly pauseMs?: number;
 }
 
+/** `operations`: see operations-plan.ts. */
+export const PROFILES = ['operations'] as const;
+export type Profile = (typeof PROFILES)[number];
+
 export interface PlanOptions {
+  /** Default: the general mix of faults. */
+  readonly profile?: Profile;
   /** Instead of those that the seed picks. */
   readonly workloads?: readonly string[];
   /** Kinds of faults to pick from; default: all. */
@@ -96,6 +109,11 @@ const STRAIGHT_SEED = 0x73747261;
 const SAFETY_MS: readonly [least: number, spread: number] = [4_000, 5_000];
 
 export function makePlan(seed: number, options: PlanOptions = {}): Plan {
+  if (options.profile === undefined) return generalPlan(seed, options);
+  return withOperations(seed, options, (chosen) => generalPlan(seed, chosen));
+}
+
+function generalPlan(seed: number, options: PlanOptions): Plan {
   const random = new SimRandom(seed);
   // Drawn always and in this order: an option changes nothing else.
   const nodes = random.float() < 0.8 ? 3 : 5;

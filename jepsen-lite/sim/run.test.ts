@@ -1,11 +1,14 @@
 import { createHash } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import { FAULT_KINDS } from '../nemesis/generate.js';
-import { type Fault, type FaultKind, GROWTH_FAULTS, MEMBER_FAULTS } from '../nemesis/types.js';
+import { type Fault, type FaultKind, GROWTH_FAULTS, MEMBER_FAULTS, OPERATION_FAULTS } from '../nemesis/types.js';
 import { WORKLOADS } from '../workloads/index.js';
 import { makePlan, type Plan } from './plan.js';
 import { runPlan } from './run.js';
 import { summarize } from './summary.js';
+
+/** The others are tested in operations.test.ts. */
+const GENERAL_KINDS = FAULT_KINDS.filter((kind) => !OPERATION_FAULTS.includes(kind));
 
 const problems = async (plan: Plan) => summarize(await runPlan(plan)).anomalies;
 
@@ -19,7 +22,7 @@ describe('plans', () => {
     const plans = Array.from({ length: 300 }, (_, seed) => makePlan(seed));
     // And the one for routing rules that change.
     expect(new Set(plans.flatMap((p) => p.workloads)).size).toBe(WORKLOADS.length + 1);
-    expect(new Set(plans.flatMap((p) => p.faults.map((f) => f.kind))).size).toBe(FAULT_KINDS.length);
+    expect(new Set(plans.flatMap((p) => p.faults.map((f) => f.kind))).size).toBe(GENERAL_KINDS.length);
     expect(new Set(plans.map((p) => p.nodes))).toEqual(new Set([3, 5]));
     expect(new Set(plans.map((p) => p.partitions))).toEqual(new Set([1, 2, 4, 8]));
     expect(plans.filter((p) => p.snapshotCount < 1_000).length).toBeGreaterThan(50);
@@ -253,7 +256,7 @@ describe('a simulated run', () => {
 
   const fault = (kind: FaultKind, atMs: number, seed: number): Fault => ({ kind, atMs, forMs: 1_500, seed });
 
-  it.each(FAULT_KINDS)('survives the fault %s, which is carried out', { timeout: 60_000 }, async (kind) => {
+  it.each(GENERAL_KINDS)('survives the fault %s, which is carried out', { timeout: 60_000 }, async (kind) => {
     // Of one partition, and of those that vote on every node, there is nothing to move.
     const grows = GROWTH_FAULTS.includes(kind);
     const cluster = MEMBER_FAULTS.includes(kind) ? { nodes: 5, partitions: 2 } : { nodes: 3, grows };

@@ -1,15 +1,18 @@
 // One simulated run: a safety phase with faults, then everything is healed and must work again.
 
 import type { Client } from '../../src/client/index.js';
+import type { NodeConfig } from '../../src/config.js';
 import { sleep } from '../../src/runtime/sleep.js';
+import { MemberChanges } from '../nemesis/members.js';
 import { SimNemesis } from '../nemesis/sim.js';
+import { operated } from '../nemesis/sim-members.js';
 import type { FaultKind } from '../nemesis/types.js';
 import type { NodeChange, NodeRole, RunResult, WorkloadResult } from '../report/types.js';
 import { Driver } from '../workloads/driver.js';
 import { workloadNamed } from '../workloads/index.js';
 import { settled } from '../workloads/operate.js';
 import { SimCluster } from './cluster.js';
-import { outliveOne } from './outlive.js';
+import { outliveMinority, outliveOne } from './outlive.js';
 import type { Plan } from './plan.js';
 import { withLimits } from './tight-limits.js';
 import { Trace, type TraceLine } from './trace.js';
@@ -22,6 +25,9 @@ const HEAL_MS = 20_000;
 const LAST_CALLS_MS = 30_000;
 const FINISH_MS = 90_000;
 const HASH_MS = 20_000;
+/** Of growing to five members or replacing fifteen, each of which may wait 5 s for a healthy cluster. */
+const CHANGES_MS = 200_000;
+const REPLICATION_FACTOR = 3;
 const REPLACE_AFTER_MS = 2_500;
 const WATCH_ROLES_MS = 25;
 const ENCRYPTION_KEY = Buffer.alloc(32, 1);
@@ -50,6 +56,26 @@ async function hashAt(client: Client, revision: number): Promise<string> {
   return `${hash} above ${compactRevision}`;
 }
 
+function configOf(plan: Plan): Partial<NodeConfig> {
+  const encryption = plan.encrypted === true && { encryption: { keys: async () => [ENCRYPTION_KEY] } };
+  if (plan.defaults === true) return { partitions: 0, grows: true, ...encryption };
+  // Plans that were kept from before there were partitions have one.
+  const { snapshotCount, catchUpEntries, partitions = 1 } = plan;
+  return {
+    snapshotCount,
+    catchUpEntries,
+    // A fixed factor leaves some of five members without a replica, so that replicas can move.
+    ...(plan.grows === true ? { partitions: 0, grows: true } : { partitions, replicationFactor: REPLICATION_FACTOR }),
+    // Members come and go faster than would be wise: what protects data must not depend on the advice of etcd's flag.
+    strictReconfigCheck: false,
+    // In half of the runs; it relies on the bound that such clocks break.
+    sequencerLease: plan.seed % 2 === 0 && !plan.faults.some(({ kind }) => kind === 'wildDrift'),
+    gatherLeaders: plan.seed % 5 > 0,
+    replaceAfterMs: REPLACE_AFTER_MS,
+    ...encryption,
+  };
+}
+
 class SimRun {
   readonly #plan: Plan;
   readonly #cluster: SimCluster;
@@ -62,21 +88,9 @@ class SimRun {
   constructor(plan: Plan, options: RunOptions) {
     this.#plan = plan;
     this.#trace = options.onTrace === undefined ? undefined : new Trace(options.onTrace);
-    // Plans that were kept from before there were partitions have one.
-    const { snapshotCount, catchUpEntries, partitions = 1 } = plan;
-    // Members come and go faster than would be wise: what protects data must not depend on the advice of etcd's flag.
-    const config = {
-      snapshotCount,
-      catchUpEntries,
-      ...(plan.grows === true ? { partitions: 0, grows: true } : { partitions }),
-      strictReconfigCheck: false,
-      // In half of the runs; it relies on the bound that such clocks break.
-      sequencerLease: plan.seed % 2 === 0 && !plan.faults.some(({ kind }) => kind === 'wildDrift'),
-      gatherLeaders: plan.seed % 5 > 0,
-      replaceAfterMs: REPLACE_AFTER_MS,
-      ...(plan.encrypted === true && { encryption: { keys: async () => [ENCRYPTION_KEY] } }),
-    };
-    this.#cluster = new SimCluster(plan.seed, plan.nodes, config, this.#trace?.clusterEvents);
+    const founders = plan.grownFromOne === true ? 1 : plan.nodes;
+    this.#cluster = new SimCluster(plan.seed, founders, configOf(plan), this.#trace?.clusterEvents);
+    this.#cluster.followsReplacements = plan.faults.some(({ kind }) => kind === 'replaceChain' || kind === 'emptyDisk');
     this.#cluster.pipelining = plan.pipelining ?? false;
     this.#cluster.routing = plan.routing ?? false;
     // It decides where leaders are: gathered on a few nodes, wherever they began, or away from a busy one.
@@ -106,6 +120,7 @@ class SimRun {
     const { world } = this.#cluster;
     for (const name of this.#cluster.names) void this.#cluster.start(name);
     await world.until('the cluster starts', START_MS, () => this.#isWhole());
+    if (this.#plan.grownFromOne === true) await this.#grow();
     this.#beginMs = world.nowMs;
     this.#watchRoles();
     const running = await this.#prepare();
@@ -114,6 +129,9 @@ class SimRun {
     for (const driver of running) driver.start();
     await world.advance(this.#plan.safetyMs);
     this.#nemesis.heal();
+    if (this.#cluster.followsReplacements) {
+      await this.#bounded('every replacement ends', CHANGES_MS, () => this.#nemesis?.idle === true);
+    }
     const isDone = (): boolean => this.#nemesis?.idle === true && this.#isWhole();
     await this.#bounded('every node serves again after healing', HEAL_MS, isDone);
     await this.#bounded('every replica comes to its place', HEAL_MS, () => this.#cluster.isPlaced);
@@ -122,15 +140,27 @@ class SimRun {
     await this.#ends('the last reads', FINISH_MS, Promise.all(running.map(({ run }) => run.finish())));
     await this.#compareMembers();
     this.#cluster.closeClients();
-    await outliveOne(this.#cluster).catch((error: Error) => this.fail(error.message));
+    await this.#lastFault(this.#nemesis).catch((error: Error) => this.fail(error.message));
     return running.map((driver) => driver.judge((why) => this.fail(why)));
+  }
+
+  async #grow(): Promise<void> {
+    const changes = new MemberChanges(operated(this.#cluster), 0);
+    changes.grow(this.#plan.nodes);
+    const isGrown = (): boolean => changes.idle && this.#isWhole() && this.#cluster.isPlaced;
+    await this.#cluster.world.until('the cluster grows', CHANGES_MS, isGrown).finally(() => changes.close());
+  }
+
+  async #lastFault(nemesis: SimNemesis): Promise<void> {
+    if (await nemesis.finish()) return;
+    await (this.#plan.defaults === true ? outliveMinority : outliveOne)(this.#cluster);
   }
 
   async #prepare(): Promise<Driver[]> {
     const kinds: ReadonlySet<FaultKind> = new Set(this.#plan.faults.map((f) => f.kind));
     const running = this.#plan.workloads.map((name) => {
       const world = simWorld(this.#cluster, name, kinds, (event) => this.#trace?.operation(name, event));
-      return new Driver(workloadNamed(name), world);
+      return new Driver(workloadNamed(name), world, this.#plan.pauseMs);
     });
     await this.#ends('preparing', START_MS, Promise.all(running.map(({ run }) => run.prepare())));
     return running;
@@ -207,6 +237,8 @@ class SimRun {
       }
       const wrong = this.#cluster.emptyVoter;
       if (wrong !== undefined) this.fail(wrong);
+      const corrupt = this.#cluster.corruptMember;
+      if (corrupt !== undefined) this.fail(`a CORRUPT alarm was raised for member ${corrupt.toString(16)}`);
       if (this.#cluster.refusesWrites) this.fail('a write was refused for its place in the log');
       this.#cluster.world.after(WATCH_ROLES_MS, look);
     };

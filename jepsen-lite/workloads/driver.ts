@@ -4,17 +4,19 @@ import type { WorkloadResult } from '../report/types.js';
 import type { Worker, Workload, WorkloadRun, World } from './types.js';
 
 /** Mean pause of a worker between two operations, in ms. */
-const PAUSE_MS = 70;
+const PAUSE_MS_DEFAULT = 70;
 
 export class Driver {
   readonly run: WorkloadRun;
   readonly #name: string;
   readonly #world: World;
+  readonly #pauseMs: number;
   readonly #loops: Promise<void>[] = [];
   #stopped = false;
   #error: Error | undefined;
 
-  constructor({ name, create }: Workload, world: World) {
+  constructor({ name, create }: Workload, world: World, pauseMs = PAUSE_MS_DEFAULT) {
+    this.#pauseMs = pauseMs;
     this.#name = name;
     this.#world = world;
     this.run = create(world);
@@ -28,7 +30,7 @@ export class Driver {
     const worker = new ActiveWorker(number, this.run.workers);
     try {
       while (!this.#stopped) {
-        await this.#world.sleep(this.#world.random.float() * 2 * PAUSE_MS);
+        await this.#world.sleep(this.#world.random.float() * 2 * this.#pauseMs);
         await this.run.step(worker);
       }
     } catch (error) {

@@ -1,0 +1,66 @@
+// The `operations` profile: plans built around one thing that operators do or suffer, with a few general faults beside it.
+
+import { SimRandom } from '../../src/runtime/sim/random.js';
+import { generateFaults, USUAL_KINDS } from '../nemesis/generate.js';
+import type { Fault, FaultKind } from '../nemesis/types.js';
+import type { Plan, PlanOptions } from './plan.js';
+import { smallPages, tightParts } from './tight-limits.js';
+
+const OPERATIONS_SEED = 0x6f706572;
+/** Consecutive seeds take these in turn. */
+const THEMES = ['emptyDisk', 'replaceChain', 'maintain', 'moveBoth', 'emptyMajority'] as const satisfies FaultKind[];
+type Theme = (typeof THEMES)[number];
+
+/** Of the plans of other themes, those with maintenance too. */
+const MAINTAINED_SHARE = 0.2;
+/** Only every second general fault is kept: most operations need a quorum to get anywhere. */
+const GENERAL_SHARE = 0.5;
+
+/** Builds the general plan of the same seed, for the given options. */
+type General = (options: PlanOptions) => Plan;
+
+function clusterOf(theme: Theme, random: SimRandom): PlanOptions & Pick<Plan, 'defaults' | 'grownFromOne'> {
+  const isDefault = random.float() < 0.5;
+  const grownFromOne = random.float() < 0.5;
+  if (theme === 'moveBoth') return { nodes: 5, partitions: 2 + random.below(3) };
+  if (theme === 'maintain') return { encrypted: random.float() < 0.7 };
+  if (!isDefault) return {};
+  // Emptied members that were added later can only ask to join, so a second history needs several founders.
+  return { partitions: 1, defaults: true, grownFromOne: grownFromOne && theme !== 'emptyMajority' };
+}
+
+function faultsOf(theme: Theme, lengthMs: number, random: SimRandom): Fault[] {
+  const seed = random.below(2 ** 31);
+  if (theme === 'moveBoth') return [{ kind: theme, atMs: 0, forMs: lengthMs, seed }];
+  const first: Fault = { kind: theme, atMs: random.below(500), forMs: theme === 'maintain' ? 1_500 : 0, seed };
+  if (theme === 'replaceChain' || theme === 'emptyMajority') return [first];
+  const everyMs = theme === 'maintain' ? 1_500 : 4_000;
+  return [first, ...generateFaults({ seed: random.below(2 ** 31), lengthMs, kinds: [theme], everyMs })];
+}
+
+export function withOperations(seed: number, options: PlanOptions, general: General): Plan {
+  const random = new SimRandom(seed ^ OPERATIONS_SEED);
+  const theme = THEMES[seed % THEMES.length] as Theme;
+  const { defaults: drawn = false, grownFromOne = false, ...cluster } = clusterOf(theme, random);
+  const defaults = drawn && options.partitions === undefined;
+  const isLong = theme === 'replaceChain' || (defaults && theme === 'emptyDisk');
+  const safetyMs = { emptyDisk: 6_000, replaceChain: 12_000, maintain: 4_000, moveBoth: 5_000, emptyMajority: 2_000 }[
+    theme
+  ];
+  const plan = general({ faults: USUAL_KINDS, safetyMs, ...cluster, ...options });
+  const faults = [
+    ...plan.faults.filter(() => random.float() < GENERAL_SHARE),
+    ...faultsOf(theme, plan.safetyMs, random),
+    ...(theme !== 'maintain' && random.float() < MAINTAINED_SHARE ? faultsOf('maintain', plan.safetyMs, random) : []),
+  ];
+  const moveLimits = theme === 'moveBoth' && { ...smallPages(random), ...tightParts(random) };
+  return {
+    ...plan,
+    // With default settings the sequencer relies on the bound that such clocks break.
+    faults: defaults ? faults.filter(({ kind }) => kind !== 'wildDrift') : faults,
+    limits: defaults ? {} : { ...plan.limits, ...moveLimits },
+    ...(defaults && { defaults }),
+    ...(grownFromOne && { grownFromOne }),
+    ...(isLong && { pauseMs: defaults ? 1_500 : 500 }),
+  };
+}

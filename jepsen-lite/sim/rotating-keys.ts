@@ -1,0 +1,40 @@
+// The encryption keys of one simulated node, which an operator rotates while it runs.
+
+import type { EncryptionConfig } from '../../src/config.js';
+import { KEY_BYTES } from '../../src/runtime/encryption/sealer.js';
+
+export class RotatingKeys {
+  readonly #initial: EncryptionConfig;
+  /** Newest first. Older keys stay listed, because the node may crash before it has switched. */
+  readonly #added: Uint8Array[] = [];
+  /** Of the node's latest start. */
+  #notify: ((renews: boolean) => void) | undefined;
+
+  constructor(initial: EncryptionConfig) {
+    this.#initial = initial;
+  }
+
+  /** For one start of the node. */
+  config(): EncryptionConfig {
+    const initial = this.#initial;
+    this.#notify = undefined;
+    return {
+      ...initial,
+      keys: () => (this.#added.length === 0 ? initial.keys() : this.#allKeys()),
+      onChange: (notify) => {
+        this.#notify = notify;
+        initial.onChange?.(notify);
+      },
+    };
+  }
+
+  async #allKeys(): Promise<Uint8Array[]> {
+    return [...this.#added, ...(await this.#initial.keys())];
+  }
+
+  /** `run` runs a function on the node's machine. */
+  rotate(newOperatorKey: boolean, run: (fn: () => void) => void): void {
+    if (newOperatorKey) this.#added.unshift(Buffer.alloc(KEY_BYTES, `key ${this.#added.length};`));
+    run(() => this.#notify?.(!newOperatorKey));
+  }
+}
