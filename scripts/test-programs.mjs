@@ -29,8 +29,8 @@ function aptGet(path) {
 }
 
 /** `missing`: programs that are still not there; `canInstall`: they could have been. */
-export function preparePrograms(path) {
-  const missing = () => Object.keys(PACKAGES).filter((program) => !has(program, path));
+export function preparePrograms(path, programs = Object.keys(PACKAGES)) {
+  const missing = () => programs.filter((program) => !has(program, path));
   const before = missing();
   if (before.length === 0) return { missing: [], canInstall: true };
   const [command, ...args] = aptGet(path) ?? [];

@@ -4,6 +4,8 @@
 // Programs that tests need are installed first. Where that can not be done those tests are skipped and named, and the last line
 // goes on with `, N skipped`. With CI set, a skipped test is a failed one if its program could have been installed.
 //
+// With --procedures as the first argument it builds and runs the procedure suite (test/procedures) instead.
+//
 // HEXKEEP_ALSO_NODE=24 runs the demo under that version of Node, too.
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -11,6 +13,11 @@ import { closeSync, existsSync, mkdirSync, mkdtempSync, openSync, readdirSync, r
 import { tmpdir } from 'node:os';
 import { delimiter, join, relative } from 'node:path';
 import { filesThatNeed, packagesOf, preparePrograms } from './test-programs.mjs';
+
+const isProcedures = process.argv[2] === '--procedures';
+const vitestArgs = isProcedures
+  ? ['--config', join('test', 'procedures', 'vitest.config.ts'), ...process.argv.slice(3)]
+  : process.argv.slice(2);
 
 const bin = (name) => join('node_modules', '.bin', name);
 const folder = mkdtempSync(join(tmpdir(), 'hexkeep-test-'));
@@ -60,7 +67,7 @@ function begin(name, command, args) {
 /** Those tests of some files that were asked for; they do not run. */
 function testsOf(files) {
   const list = join(folder, 'tests.json');
-  spawnSync(bin('vitest'), ['list', `--json=${list}`, ...process.argv.slice(2)], { stdio: 'ignore', env });
+  spawnSync(bin('vitest'), ['list', `--json=${list}`, ...vitestArgs], { stdio: 'ignore', env });
   const tests = existsSync(list) ? JSON.parse(readFileSync(list, 'utf8')) : [];
   return tests
     .map(({ file, name }) => ({ file: relative('.', file), name }))
@@ -86,7 +93,7 @@ function runTests(without) {
   const results = join(folder, 'results.json');
   const excluded = without.map((file) => `--exclude=${file}`);
   const reporters = ['--reporter=default', '--reporter=json', `--outputFile.json=${results}`];
-  const { status } = spawnSync(bin('vitest'), ['run', ...reporters, ...excluded, ...process.argv.slice(2)], {
+  const { status } = spawnSync(bin('vitest'), ['run', ...reporters, ...excluded, ...vitestArgs], {
     stdio: 'inherit',
     env,
   });
@@ -98,7 +105,8 @@ function runTests(without) {
     for (const file of testResults)
       if (file.status === 'failed' && !file.assertionResults.some((t) => t.status === 'failed'))
         record(file.name, file.message || 'failed outside of its tests');
-    if (numTotalTests === 0 && skipped === 0) record('tests', 'there were none');
+    if ((isProcedures ? numPassedTests + numFailedTests : numTotalTests) === 0 && skipped === 0)
+      record('tests', 'there were none');
     // A run that dies after its tests (an unhandled rejection, say) is a failure of its own.
     else if (status !== 0 && failed === 0) record('tests', `exit code ${status}`);
   } catch (error) {
@@ -135,16 +143,21 @@ function checkLeftovers() {
   for (const { pid } of processes) process.kill(pid, 'SIGKILL');
 }
 
-const programs = preparePrograms(PATH);
-check('generated code is up to date', process.execPath, ['scripts/generate-codec.mjs', '--check']);
-check('format and lint', bin('biome'), ['check', '--error-on-warnings', '.']);
-check('types', bin('tsc'), ['-p', 'tsconfig.json', '--noEmit']);
+const programs = preparePrograms(PATH, isProcedures ? ['etcd'] : undefined);
+if (!isProcedures) {
+  check('generated code is up to date', process.execPath, ['scripts/generate-codec.mjs', '--check']);
+  check('format and lint', bin('biome'), ['check', '--error-on-warnings', '.']);
+  check('types', bin('tsc'), ['-p', 'tsconfig.json', '--noEmit']);
+}
 const built =
   check('build', bin('tsc'), ['-p', 'tsconfig.build.json']) &&
   check('build of the dashboard', bin('tsc'), ['-p', 'ui']) &&
   check("build of the demo's map", bin('tsc'), ['-p', 'examples/dispatch/page']) &&
   check('end of the build', process.execPath, ['scripts/finish-build.mjs']);
-if (built) {
+if (built && isProcedures) {
+  runTests([]);
+  checkLeftovers();
+} else if (built) {
   const version = process.env.HEXKEEP_ALSO_NODE;
   const demo = ['dist/examples/dispatch/main.js', '--seconds=12', '--cells=24', '--dispatchers=3'];
   const shown = version && begin(`demo on Node ${version}`, 'npx', ['--yes', '-p', `node@${version}`, 'node', ...demo]);

@@ -1,8 +1,7 @@
 // A cluster of the oldest release that is still supported becomes one of today's and goes back, one member at a time,
 // under load. That release is built from the repository's history.
 
-import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdirSync, symlinkSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Client } from '../../src/client/index.js';
@@ -12,26 +11,17 @@ import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
 import { Cluster } from '../harness/cluster.js';
 import type { Member } from '../harness/member.js';
 import { KVD, ROOT } from '../harness/paths.js';
+import { buildRelease, hasRelease, PREVIOUS_RELEASE } from '../harness/release.js';
 import { until } from '../harness/wait.js';
+import { runScenario } from '../procedures/run.js';
+import { rollingUpgrade } from '../procedures/upgrades.js';
+import { problemsOf } from '../procedures/verdict.js';
 
 /** Writes format 1. */
 const OLDEST = '0f13a0c';
 const WRITERS = 8;
 /** Acknowledged writes in each mixture of releases. */
 const PROGRESS = 100;
-
-const isKnown = spawnSync('git', ['-C', ROOT, 'cat-file', '-e', `${OLDEST}^{commit}`]).status === 0;
-
-/** Its kvd.js. */
-function buildOldest(folder: string): string {
-  mkdirSync(folder, { recursive: true });
-  const source = execFileSync('git', ['-C', ROOT, 'archive', OLDEST], { maxBuffer: 256 * 1024 * 1024 });
-  execFileSync('tar', ['-x', '-C', folder], { input: source });
-  symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
-  // Its types were right then: not to check them again saves half of the time.
-  execFileSync(join(ROOT, 'node_modules', '.bin', 'tsc'), ['-p', 'tsconfig.build.json', '--noCheck'], { cwd: folder });
-  return join(folder, 'dist', 'cli', 'kvd.js');
-}
 
 /** As an operator does before a stopped member goes back to that release, which refuses its data until then. */
 function makeOld({ options }: Member): void {
@@ -40,13 +30,13 @@ function makeOld({ options }: Member): void {
 }
 
 /** A shallow clone does not have that commit. */
-describe.skipIf(!isKnown)(`a cluster of release ${OLDEST}`, () => {
+describe.skipIf(!hasRelease(OLDEST))(`a cluster of release ${OLDEST}`, () => {
   let folder: string;
   let oldest: string;
 
-  beforeAll(() => {
+  beforeAll(async () => {
     folder = temporaryFolder('oldest');
-    oldest = buildOldest(folder);
+    oldest = await buildRelease(OLDEST, folder);
   }, 120_000);
   afterAll(() => removeFolder(folder));
 
@@ -114,4 +104,16 @@ describe.skipIf(!isKnown)(`a cluster of release ${OLDEST}`, () => {
     );
     expect(await client.users.list()).toEqual(['root']);
   }, 120_000);
+});
+
+describe.skipIf(!hasRelease(PREVIOUS_RELEASE))(`a default cluster of release ${PREVIOUS_RELEASE}`, () => {
+  it('is upgraded one member at a time under load, and can then be split', async () => {
+    const folder = temporaryFolder('previous');
+    try {
+      const outcome = await runScenario(rollingUpgrade, 'hexkeep', await buildRelease(PREVIOUS_RELEASE, folder));
+      expect(problemsOf(outcome), outcome.logs).toEqual([]);
+    } finally {
+      removeFolder(folder);
+    }
+  }, 300_000);
 });

@@ -15,6 +15,8 @@ export interface MemberOptions {
   readonly peerPort: number;
   readonly dataDir: string;
   readonly initialCluster: string;
+  /** Default `new`. */
+  readonly clusterState?: 'new' | 'existing';
   readonly token: string;
   readonly flags: readonly string[];
   /** Of all its URLs. Default `http`. */
@@ -76,7 +78,7 @@ export class Member {
       `--initial-advertise-peer-urls=${peer}`,
       `--initial-cluster=${initialCluster}`,
       `--initial-cluster-token=${token}`,
-      '--initial-cluster-state=new',
+      `--initial-cluster-state=${this.options.clusterState ?? 'new'}`,
       ...flags,
     ];
   }

@@ -1,0 +1,27 @@
+// Earlier releases, built from the repository's history.
+
+import { execFile, spawnSync } from 'node:child_process';
+import { symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { ROOT } from './paths.js';
+
+/** The last release that has Raft groups for spare partitions and no incarnation ID. */
+export const PREVIOUS_RELEASE = '36151dd';
+
+const run = promisify(execFile);
+
+/** False in a shallow clone. */
+export const hasRelease = (commit: string): boolean =>
+  spawnSync('git', ['-C', ROOT, 'cat-file', '-e', `${commit}^{commit}`]).status === 0;
+
+/** Builds `commit` in the empty directory `folder`. Resolves to the path of its kvd.js. */
+export async function buildRelease(commit: string, folder: string): Promise<string> {
+  const archive = join(folder, 'source.tar');
+  await run('git', ['-C', ROOT, 'archive', `--output=${archive}`, commit]);
+  await run('tar', ['-x', '-f', archive, '-C', folder]);
+  symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
+  // Its types were checked when it was released. Skipping the check halves the build time.
+  await run(join(ROOT, 'node_modules', '.bin', 'tsc'), ['-p', 'tsconfig.build.json', '--noCheck'], { cwd: folder });
+  return join(folder, 'dist', 'cli', 'kvd.js');
+}

@@ -1,0 +1,197 @@
+// A cluster of real processes with default settings, and the commands that an operator runs against it. Every command
+// uses only etcd's API and flags, so it works on both products.
+
+import { existsSync, mkdirSync, renameSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { ClusterService, type Member as Listed, MaintenanceService } from '../../proto/gen/rpc.js';
+import { freePorts } from '../../src/runtime/real/free-ports.js';
+import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
+import { type Kind, Member, type MemberOptions } from '../harness/member.js';
+import { KVD } from '../harness/paths.js';
+import { Caller } from '../harness/rpc.js';
+import { COMMAND_MS, retry } from './retry.js';
+
+type Address = Pick<MemberOptions, 'name' | 'clientPort' | 'peerPort'>;
+
+export interface AddOptions {
+  /** Adds it as a learner, and promotes it once it has caught up. */
+  readonly learner?: boolean;
+  /** A removed member whose name and ports it takes. */
+  readonly at?: Member | undefined;
+}
+
+const peerUrlOf = ({ peerPort }: Address): string => `http://127.0.0.1:${peerPort}`;
+const isListed = (list: readonly Listed[], address: Address): boolean =>
+  list.some(({ peerURLs }) => peerURLs.includes(peerUrlOf(address)));
+
+export class Deployment {
+  readonly kind: Kind;
+  /** The current members, oldest first, running or not. */
+  members: readonly Member[] = [];
+  /** The build of Hexkeep that new members run. */
+  kvd: string;
+  readonly #folder: string;
+  /** Includes removed members. */
+  readonly #callers = new Map<Member, Caller>();
+  #names = 0;
+
+  constructor(kind: Kind, kvd = KVD) {
+    this.kind = kind;
+    this.kvd = kvd;
+    this.#folder = temporaryFolder(`procedure-${kind}`);
+  }
+
+  get running(): Member[] {
+    return this.members.filter(({ pid }) => pid !== undefined);
+  }
+
+  caller(member: Member): Caller {
+    return this.#callers.get(member) as Caller;
+  }
+
+  /** Starts a new cluster whose members all name each other in --initial-cluster. */
+  async bootstrap(size: number): Promise<void> {
+    const addresses: Address[] = [];
+    while (addresses.length < size) addresses.push(await this.#newAddress());
+    this.members = addresses.map((address) => this.#create(address, addresses, 'new'));
+    await this.start(this.members);
+  }
+
+  /** Runs `member add`, then starts the member with an empty data directory. */
+  async add({ learner = false, at }: AddOptions = {}): Promise<void> {
+    const address = at?.options ?? (await this.#newAddress());
+    const request = { peerURLs: [peerUrlOf(address)], isLearner: learner };
+    await retry(`member add ${address.name}`, async (attempt) => {
+      const caller = this.#anyCaller(attempt);
+      // An attempt that timed out may have taken effect.
+      if (!isListed(await this.#list(caller), address)) await caller.unary(ClusterService.memberAdd, request);
+    });
+    // etcd's new member compares --initial-cluster with the list of whichever member it asks first.
+    await this.#awaitLists(`${address.name} is listed`, (list) => isListed(list, address));
+    const member = this.#create(address, [...this.members.map(({ options }) => options), address], 'existing');
+    await this.start([member]);
+    if (learner) await this.#promote(member);
+    this.members = [...this.members, member];
+  }
+
+  #promote(member: Member): Promise<void> {
+    return retry(`member promote ${member.name}`, async (attempt) => {
+      const caller = this.#anyCaller(attempt);
+      const listed = await this.#find(caller, member);
+      if (listed === undefined) throw new Error('it is not listed');
+      if (listed.isLearner) await caller.unary(ClusterService.memberPromote, { ID: listed.ID });
+    });
+  }
+
+  /** Runs `member remove` until it succeeds, then stops the member's process. */
+  async remove(member: Member): Promise<void> {
+    await retry(`member remove ${member.name}`, (attempt) => this.requestRemoval(member, attempt));
+    await this.awaitRemoval(member);
+  }
+
+  /** One `member remove`, sent to another member. Does nothing if the member is not listed. */
+  async requestRemoval(member: Member, attempt = 0): Promise<void> {
+    const caller = this.#anyCaller(attempt, member);
+    const listed = await this.#find(caller, member);
+    if (listed !== undefined) await caller.unary(ClusterService.memberRemove, { ID: listed.ID });
+  }
+
+  /** Waits until no other member lists it, then stops its process. */
+  async awaitRemoval(member: Member): Promise<void> {
+    this.members = this.members.filter((other) => other !== member);
+    await this.#awaitLists(`${member.name} is no longer listed`, (list) => !isListed(list, member.options));
+    await member.kill();
+  }
+
+  /** Starts members with their usual flags, and waits until they serve. */
+  async start(members: readonly Member[]): Promise<void> {
+    for (const member of members) member.start();
+    await Promise.all(members.map((member) => member.ready(COMMAND_MS)));
+  }
+
+  async kill(members: readonly Member[]): Promise<void> {
+    await Promise.all(members.map((member) => member.kill()));
+  }
+
+  /** Leaves a stopped member with an empty data directory, as a volume that was not mounted does. */
+  detachVolume({ options: { dataDir } }: Member): void {
+    renameSync(dataDir, `${dataDir}.detached`);
+    mkdirSync(dataDir, { mode: 0o700 });
+  }
+
+  /** Gives a stopped member its original data directory back. */
+  reattachVolume({ options: { dataDir } }: Member): void {
+    if (!existsSync(`${dataDir}.detached`)) throw new Error(`${dataDir} was not detached`);
+    removeFolder(dataDir);
+    renameSync(`${dataDir}.detached`, dataDir);
+  }
+
+  /** The members, with the current leader first. */
+  leaderFirst(): Promise<Member[]> {
+    return retry('finding the leader', async () => {
+      for (const member of this.running) {
+        const { leader, header } = await this.caller(member).unary(MaintenanceService.status, {});
+        if (leader === header?.memberId) return [member, ...this.members.filter((other) => other !== member)];
+      }
+      throw new Error('no member is the leader');
+    });
+  }
+
+  /** The end of each member's log. */
+  logs(chars = 2_000): string {
+    return this.members.map((member) => `--- ${this.kind} ${member.name}\n${member.log.slice(-chars)}`).join('\n');
+  }
+
+  async close(): Promise<void> {
+    for (const caller of this.#callers.values()) caller.close();
+    await this.kill([...this.#callers.keys()]);
+    removeFolder(this.#folder);
+  }
+
+  async #newAddress(): Promise<Address> {
+    const [clientPort, peerPort] = (await freePorts(2)) as [number, number];
+    return { name: `n${++this.#names}`, clientPort, peerPort };
+  }
+
+  #create(address: Address, all: readonly Address[], clusterState: 'new' | 'existing'): Member {
+    const { name, clientPort, peerPort } = address;
+    const member = new Member({
+      kind: this.kind,
+      name,
+      clientPort,
+      peerPort,
+      dataDir: join(this.#folder, `${name}-${this.#callers.size}`),
+      initialCluster: all.map((other) => `${other.name}=${peerUrlOf(other)}`).join(','),
+      clusterState,
+      token: basename(this.#folder),
+      flags: [],
+      nodeOptions: [],
+    });
+    member.kvd = this.kvd;
+    this.#callers.set(member, new Caller(member.endpoint));
+    return member;
+  }
+
+  /** Each attempt goes to the next running member. */
+  #anyCaller(attempt: number, except?: Member): Caller {
+    const members = this.running.filter((member) => member !== except);
+    if (members.length === 0) throw new Error('no member is running');
+    return this.caller(members[attempt % members.length] as Member);
+  }
+
+  async #list(caller: Caller): Promise<readonly Listed[]> {
+    return (await caller.unary(ClusterService.memberList, {})).members;
+  }
+
+  async #find(caller: Caller, member: Member): Promise<Listed | undefined> {
+    return (await this.#list(caller)).find((listed) => isListed([listed], member.options));
+  }
+
+  #awaitLists(what: string, holds: (list: readonly Listed[]) => boolean): Promise<void> {
+    return retry(`waiting until ${what}`, async () => {
+      for (const member of this.running) {
+        if (!holds(await this.#list(this.caller(member)))) throw new Error(`not so at ${member.name}`);
+      }
+    });
+  }
+}

@@ -1,0 +1,52 @@
+// The procedure suite: `npm run test:procedures`, or `npm run test:procedures -- -t "with learners"` for some scenarios.
+// Each scenario runs on etcd and on Hexkeep at the same time, both with default settings.
+
+import { afterAll, beforeAll, describe, it } from 'vitest';
+import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
+import { requireProgram } from '../harness/programs.js';
+import { buildRelease, hasRelease, PREVIOUS_RELEASE } from '../harness/release.js';
+import { MEMBERSHIP_SCENARIOS } from './membership.js';
+import { runScenario } from './run.js';
+import { UPGRADE_SCENARIOS } from './upgrades.js';
+import { type Comparison, problemsOf, tableOf } from './verdict.js';
+import { VOLUME_SCENARIOS } from './volumes.js';
+
+const comparisons: Comparison[] = [];
+
+afterAll(() => {
+  comparisons.sort((a, b) => a.scenario.localeCompare(b.scenario));
+  process.stdout.write(`\n${tableOf(comparisons)}\n`);
+});
+
+describe('Hexkeep is no worse than etcd', () => {
+  beforeAll(() => requireProgram('etcd'));
+
+  for (const scenario of [...MEMBERSHIP_SCENARIOS, ...VOLUME_SCENARIOS]) {
+    it.concurrent(scenario.name, async ({ expect }) => {
+      const [etcd, hexkeep] = await Promise.all([runScenario(scenario, 'etcd'), runScenario(scenario, 'hexkeep')]);
+      comparisons.push({ scenario: scenario.name, etcd, hexkeep });
+      expect(problemsOf(hexkeep), hexkeep.logs).toEqual([]);
+      // Without a cluster of etcd nothing was compared.
+      expect(etcd.steps.length, etcd.failure).toBeGreaterThan(0);
+    });
+  }
+});
+
+describe.skipIf(!hasRelease(PREVIOUS_RELEASE))(`from release ${PREVIOUS_RELEASE}`, () => {
+  let folder: string;
+  let kvd: string;
+
+  beforeAll(async () => {
+    folder = temporaryFolder('previous');
+    kvd = await buildRelease(PREVIOUS_RELEASE, folder);
+  }, 120_000);
+  afterAll(() => removeFolder(folder));
+
+  for (const scenario of UPGRADE_SCENARIOS) {
+    it.concurrent(scenario.name, async ({ expect }) => {
+      const hexkeep = await runScenario(scenario, 'hexkeep', kvd);
+      comparisons.push({ scenario: scenario.name, hexkeep });
+      expect(problemsOf(hexkeep), hexkeep.logs).toEqual([]);
+    });
+  }
+});

@@ -1,0 +1,41 @@
+// The part of the procedure suite that is fast enough for `npm test`.
+
+import { describe, expect, it } from 'vitest';
+import { replaceDeadFounder, subsetsOf } from './membership.js';
+import { runScenario } from './run.js';
+import { divergences, lostWrites, type View } from './safety.js';
+import { problemsOf } from './verdict.js';
+
+type Keys = Record<string, number>;
+
+const view = (member: string, revision: number, keys: Keys, required: Keys = {}): View => ({
+  member,
+  revision,
+  keys: new Map(Object.entries(keys)),
+  required: new Map(Object.entries(required)),
+});
+
+describe('the checks of a procedure', () => {
+  it('find an acknowledged write that is missing or has another revision', () => {
+    const views = [view('n1', 4, { a: 2, b: 3, c: 4 }, { a: 2, b: 3 }), view('n2', 4, { b: 4 }, { a: 2, b: 3 })];
+    expect(lostWrites(views)).toEqual(['n2 lacks 2 of 2 acknowledged writes']);
+  });
+
+  it('tell a member with another history from one that was read earlier', () => {
+    const [earlier, later] = [view('n1', 2, { a: 2 }), view('n2', 3, { a: 2, b: 3 })];
+    expect(divergences([earlier, later])).toEqual([]);
+    expect(divergences([later, view('n3', 2, { x: 2 })])).toEqual(['n2 and n3 serve different data']);
+    expect(divergences([view('n3', 3, { a: 2 }), later])).toEqual(['n3 and n2 serve different data']);
+  });
+
+  it('cover every minority', () => {
+    expect(subsetsOf([1, 2, 3, 4], 2).map((set) => set.join(''))).toEqual(['12', '13', '14', '23', '24', '34']);
+  });
+});
+
+describe('a default cluster that was grown from one member', () => {
+  it('can replace its dead first member', async () => {
+    const outcome = await runScenario(replaceDeadFounder, 'hexkeep');
+    expect(problemsOf(outcome), outcome.logs).toEqual([]);
+  }, 180_000);
+});

@@ -1,0 +1,77 @@
+// Runs one scenario on one product and records the outcome of each step.
+
+import type { Kind, Member } from '../harness/member.js';
+import { Deployment } from './deployment.js';
+import { divergences, lostWrites } from './safety.js';
+import { type Pace, Workload } from './workload.js';
+
+/** Enough to have writes in flight during every step, with a dozen clusters on two cores. */
+const LIGHT: Pace = { writers: 1, pauseMs: 150 };
+
+export interface Scenario {
+  readonly name: string;
+  /** Default: a few writes a second. */
+  readonly pace?: Pace;
+  run(procedure: Procedure): Promise<void>;
+}
+
+export interface Outcome {
+  /** The steps that worked, in order. */
+  readonly steps: readonly string[];
+  /** The step that ended the scenario, and why. */
+  readonly failure: string | undefined;
+  /** Lost writes and divergent members. */
+  readonly violations: readonly string[];
+  /** What happened where more than one behaviour is correct. */
+  readonly notes: readonly string[];
+  readonly acknowledged: number;
+  readonly seconds: number;
+  /** Of the members, if anything went wrong. */
+  readonly logs: string;
+}
+
+export class Procedure {
+  readonly cluster: Deployment;
+  readonly workload: Workload;
+  readonly steps: string[] = [];
+  readonly violations: string[] = [];
+  readonly notes: string[] = [];
+
+  constructor(cluster: Deployment) {
+    this.cluster = cluster;
+    this.workload = new Workload(cluster);
+  }
+
+  /**
+   * Runs `action`. The step has worked when each of `serving` (default: every running member) then accepts a write, is
+   * healthy and serves a read. Those reads are checked for safety.
+   */
+  async step(name: string, action: () => Promise<unknown>, serving?: readonly Member[]): Promise<void> {
+    try {
+      await action();
+      const members = serving ?? this.cluster.running;
+      const views = await Promise.all(members.map((member) => this.workload.awaitService(member)));
+      this.violations.push(...[...lostWrites(views), ...divergences(views)].map((text) => `${name}: ${text}`));
+      this.steps.push(name);
+    } catch (error) {
+      throw new Error(`${name}: ${(error as Error).message}`, { cause: error });
+    }
+  }
+}
+
+/** `kvd`: the build of Hexkeep that the cluster starts with. Leaves no process and no file behind. */
+export async function runScenario(scenario: Scenario, kind: Kind, kvd?: string): Promise<Outcome> {
+  const beginMs = performance.now();
+  const procedure = new Procedure(new Deployment(kind, kvd));
+  const { cluster, workload, steps, violations, notes } = procedure;
+  workload.start(scenario.pace ?? LIGHT);
+  const failure = await scenario.run(procedure).then(
+    () => undefined,
+    (error: Error) => error.message,
+  );
+  await workload.stop();
+  const logs = failure !== undefined || violations.length > 0 ? cluster.logs() : '';
+  await cluster.close();
+  const seconds = Math.round((performance.now() - beginMs) / 1_000);
+  return { steps, failure, violations, notes, acknowledged: workload.acknowledged.size, seconds, logs };
+}

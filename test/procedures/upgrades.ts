@@ -1,0 +1,111 @@
+// Rolling upgrades of default clusters under load. Run these with the previous release as the cluster's first build.
+
+import { PartitionsService } from '../../proto/gen/hexkeep.js';
+import type { Member } from '../harness/member.js';
+import { KVD } from '../harness/paths.js';
+import { create, grow, loseEveryMinority } from './membership.js';
+import { retry } from './retry.js';
+import type { Procedure, Scenario } from './run.js';
+import type { Pace } from './workload.js';
+
+const LOAD: Pace = { writers: 4, pauseMs: 25 };
+/** Acknowledged writes in each mixture of releases. */
+const PROGRESS = 50;
+
+async function upgrade(procedure: Procedure): Promise<void> {
+  const { cluster, workload } = procedure;
+  cluster.kvd = KVD;
+  for (const member of cluster.running) {
+    await procedure.step(`upgrade ${member.name}`, async () => {
+      const exit = await member.stop();
+      if (exit !== 0) throw new Error(`the old process ended with ${exit}`);
+      member.kvd = KVD;
+      await cluster.start([member]);
+      const wanted = workload.acknowledged.size + PROGRESS;
+      await retry('writing', async () => {
+        if (workload.acknowledged.size < wanted) throw new Error(`fewer than ${PROGRESS} writes were acknowledged`);
+      });
+    });
+  }
+}
+
+function split(procedure: Procedure): Promise<void> {
+  const { cluster } = procedure;
+  const caller = cluster.caller(cluster.running[0] as Member);
+  return procedure.step('split the partition', () =>
+    retry('partition split', async () => {
+      const { partitions, keyMove } = await caller.unary(PartitionsService.list, {});
+      const second = partitions.find(({ number }) => number === 2);
+      if (keyMove === undefined && (second?.slots ?? 0) === 0) {
+        await caller.unary(PartitionsService.split, { from: 1, to: 2 });
+      }
+      if (keyMove !== undefined || Number(second?.keys ?? 0) === 0) throw new Error('the keys have not moved yet');
+    }),
+  );
+}
+
+/** Short enough for `npm test`. */
+export const rollingUpgrade: Scenario = {
+  name: 'upgrade a static cluster of 3, then split it',
+  pace: LOAD,
+  async run(procedure) {
+    await create(procedure, 'static', 3);
+    await upgrade(procedure);
+    await split(procedure);
+  },
+};
+
+/** In the previous release only three of these five members vote. */
+const grownUpgrade: Scenario = {
+  name: 'upgrade a cluster grown from 3 to 5, then lose any two',
+  pace: LOAD,
+  async run(procedure) {
+    await create(procedure, 'static', 3);
+    await grow(procedure, 5);
+    await upgrade(procedure);
+    await awaitVoters(procedure);
+    await loseEveryMinority(procedure);
+  },
+};
+
+/** The replication factor rises in the background. */
+function awaitVoters(procedure: Procedure): Promise<void> {
+  const { cluster } = procedure;
+  return procedure.step('every member becomes a voter', () =>
+    retry('partition list', async () => {
+      const { partitions } = await cluster.caller(cluster.running[0] as Member).unary(PartitionsService.list, {});
+      const short = partitions.find(({ slots, voters }) => slots > 0 && voters.length < cluster.members.length);
+      if (short !== undefined) throw new Error(`partition ${short.number} has ${short.voters.length} voters`);
+    }),
+  );
+}
+
+/** In the previous release the first member is the only voter of the spare partitions, so its removal never ends. */
+const stuckUpgrade: Scenario = {
+  name: 'upgrade a grown cluster that is stuck removing its dead first member',
+  pace: LOAD,
+  async run(procedure) {
+    const { cluster } = procedure;
+    await create(procedure, 'grown', 3);
+    const first = cluster.members[0] as Member;
+    await procedure.step(`kill ${first.name}`, () => first.kill());
+    await procedure.step(`begin to remove ${first.name}`, () =>
+      retry('member remove', async (attempt) => {
+        const result = await cluster.requestRemoval(first, attempt).then(
+          () => 'the removal ended, so this cluster is not stuck',
+          (error: Error) => error.message,
+        );
+        if (!result.endsWith('request timed out')) throw new Error(result);
+      }),
+    );
+    await upgrade(procedure);
+    await procedure.step(`the removal of ${first.name} ends by itself`, () => cluster.awaitRemoval(first));
+    await grow(procedure, 5);
+    await loseEveryMinority(procedure);
+    await split(procedure);
+    await awaitVoters(procedure);
+    await procedure.step('kill two members after the split', () => cluster.kill(cluster.members.slice(0, 2)));
+  },
+};
+
+export const UPGRADE_SCENARIOS: readonly Scenario[] = [stuckUpgrade, grownUpgrade, rollingUpgrade];

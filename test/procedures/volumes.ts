@@ -1,0 +1,147 @@
+// Scenarios in which members restart with their usual flags on empty volumes.
+
+import type { Member } from '../harness/member.js';
+import { sleep } from '../harness/wait.js';
+import { create, namesOf, type Origin, subsetsOf } from './membership.js';
+import type { Procedure, Scenario } from './run.js';
+import { divergences, lostWrites, type View } from './safety.js';
+
+/** Members are watched for this long after they start: several election timeouts. */
+const OBSERVE_MS = 5_000;
+const LOOK_EVERY_MS = 500;
+
+/** What the members that keep their data do meanwhile. */
+type Others = 'keep running' | 'restart too' | 'restart later';
+const OTHERS: readonly Others[] = ['keep running', 'restart too', 'restart later'];
+
+interface Case {
+  readonly origin: Origin;
+  readonly size: number;
+  /** Positions of the emptied members. 0 is the leader of a static cluster, and the founder of a grown one. */
+  readonly emptied: readonly number[];
+  readonly others: Others;
+}
+
+/** Starts members that may refuse to run. Resolves when each has logged something or exited. */
+async function launch(members: readonly Member[]): Promise<void> {
+  const before = members.map(({ log }) => log);
+  for (const member of members) member.start();
+  while (members.some(({ pid, log }, i) => pid !== undefined && log === before[i])) await sleep(LOOK_EVERY_MS);
+}
+
+/** Writes to every running member for a while, then returns the reads of those that serve. */
+async function observe({ cluster, workload }: Procedure): Promise<View[]> {
+  for (const end = performance.now() + OBSERVE_MS; performance.now() < end; await sleep(LOOK_EVERY_MS)) {
+    await Promise.allSettled(cluster.running.map((member) => workload.putUnrecorded(member)));
+  }
+  const reads = await Promise.allSettled(cluster.running.map((member) => workload.read(member)));
+  return reads.flatMap((read) => (read.status === 'fulfilled' ? [read.value] : []));
+}
+
+/** Returns the members that serve afterwards. */
+async function restartEmptied(procedure: Procedure, emptied: readonly Member[], others: Others): Promise<Member[]> {
+  const { cluster, violations, notes } = procedure;
+  const survivors = cluster.members.filter((member) => !emptied.includes(member));
+  await cluster.kill(others === 'keep running' ? emptied : cluster.members);
+  for (const member of emptied) cluster.detachVolume(member);
+  await launch(others === 'restart too' ? cluster.members : emptied);
+  if (others === 'restart later') {
+    await observe(procedure);
+    await launch(survivors);
+  }
+  const views = await observe(procedure);
+  violations.push(...divergences(views));
+  // An emptied majority that finds no peer cannot tell this start from the first one, and bootstraps a new cluster.
+  const mayBootstrap = others !== 'keep running' && emptied.length > survivors.length;
+  if (!mayBootstrap) violations.push(...lostWrites(views));
+  const serving = cluster.members.filter(({ name }) => views.some(({ member }) => member === name));
+  const count = (members: readonly Member[]): string =>
+    `${members.filter((member) => serving.includes(member)).length} of ${members.length}`;
+  notes.push(`serving: ${count(emptied)} emptied, ${count(survivors)} others`);
+  return serving;
+}
+
+/** The others keep their quorum. Emptied members that do not serve are removed and added again. */
+async function emptyMinority(procedure: Procedure, emptied: readonly Member[], others: Others): Promise<void> {
+  const { cluster } = procedure;
+  const survivors = cluster.members.filter((member) => !emptied.includes(member));
+  let serving: readonly Member[] = [];
+  const restart = async (): Promise<void> => {
+    serving = await restartEmptied(procedure, emptied, others);
+  };
+  await procedure.step(`restart ${namesOf(emptied)} on empty volumes`, restart, survivors);
+  // A member that serves an empty store has been reported above, and needs the same repair.
+  const broken = procedure.violations.length > 0 ? emptied : emptied.filter((member) => !serving.includes(member));
+  await cluster.kill(broken);
+  for (const member of broken) await procedure.step(`remove ${member.name}`, () => cluster.remove(member));
+  for (const at of broken) await procedure.step(`add ${at.name} again`, () => cluster.add({ at }));
+}
+
+/**
+ * The quorum is lost, and the survivors' data must stay untouched. To prove that, some of the emptied members stop early
+ * and miss writes. Only their volumes come back, so those writes can only come from a survivor.
+ */
+async function emptyMajority(procedure: Procedure, emptied: readonly Member[], others: Others): Promise<void> {
+  const { cluster } = procedure;
+  const survivors = cluster.members.filter((member) => !emptied.includes(member));
+  const quorum = Math.floor(cluster.members.length / 2) + 1;
+  const stale = emptied.slice(survivors.length - quorum);
+  await procedure.step(`kill ${namesOf(stale)}`, () => cluster.kill(stale));
+  const restart = (): Promise<unknown> => restartEmptied(procedure, emptied, others);
+  await procedure.step(`restart ${namesOf(emptied)} on empty volumes`, restart, []);
+  const recover = async (): Promise<void> => {
+    await cluster.kill(cluster.members);
+    for (const member of stale) cluster.reattachVolume(member);
+    await cluster.start([...survivors, ...stale]);
+  };
+  await procedure.step(`restart with the original volumes of ${namesOf(stale)}`, recover);
+}
+
+/** Nothing is left of the old cluster: the members bootstrap a new one. */
+function emptyAll(procedure: Procedure): Promise<void> {
+  const { cluster, workload } = procedure;
+  return procedure.step('restart all members on empty volumes', async () => {
+    await cluster.kill(cluster.members);
+    for (const member of cluster.members) cluster.detachVolume(member);
+    workload.acknowledged.clear();
+    await cluster.start(cluster.members);
+  });
+}
+
+function scenarioOf({ origin, size, emptied: positions, others }: Case): Scenario {
+  const first = origin === 'grown' ? 'the founder' : 'the leader';
+  const who = positions.map((position) => (position === 0 ? first : `member ${position + 1}`)).join(', ');
+  const what = positions.length === size ? 'all members' : `${who}; the others ${others}`;
+  return {
+    name: `empty volumes in a ${origin} cluster of ${size}: ${what}`,
+    async run(procedure) {
+      const { cluster, workload } = procedure;
+      await create(procedure, origin, size);
+      // A write to a newly bootstrapped cluster must not count as acknowledged by the old one.
+      await workload.stop();
+      const ordered = origin === 'grown' ? cluster.members : await cluster.leaderFirst();
+      const emptied = ordered.filter((_, position) => positions.includes(position));
+      if (emptied.length === size) await emptyAll(procedure);
+      else await (2 * emptied.length < size ? emptyMinority : emptyMajority)(procedure, emptied, others);
+    },
+  };
+}
+
+const casesOf = (origin: Origin, size: number, sets: readonly number[][], modes = OTHERS): Case[] =>
+  sets.flatMap((emptied) => modes.map((others) => ({ origin, size, emptied, others })));
+
+const PARTS_OF_THREE = [1, 2].flatMap((size) => subsetsOf([0, 1, 2], size));
+/** Followers are interchangeable, so one set of each size stands for the others. */
+const PARTS_OF_FIVE = [
+  [0, 1],
+  [0, 1, 2],
+  [0, 1, 2, 3],
+];
+
+export const VOLUME_SCENARIOS: readonly Scenario[] = [
+  ...casesOf('static', 3, PARTS_OF_THREE),
+  ...casesOf('grown', 3, [[0], [1], [0, 1], [1, 2]], ['keep running', 'restart later']),
+  ...casesOf('static', 5, PARTS_OF_FIVE, ['keep running', 'restart later']),
+  ...casesOf('static', 3, [[0, 1, 2]], ['restart too']),
+  ...casesOf('static', 1, [[0]], ['restart too']),
+].map(scenarioOf);

@@ -1,0 +1,82 @@
+// Writes keys throughout a scenario, each key once, and reads them back from every member.
+
+import { KVService } from '../../proto/gen/rpc.js';
+import type { Member } from '../harness/member.js';
+import { sleep } from '../harness/wait.js';
+import type { Deployment } from './deployment.js';
+import { retry } from './retry.js';
+import type { View } from './safety.js';
+
+const REQUEST_MS = 2_000;
+const ALL_KEYS = { key: Buffer.from('key-'), rangeEnd: Buffer.from('key.') };
+
+export interface Pace {
+  readonly writers: number;
+  /** Between two writes of one writer. */
+  readonly pauseMs: number;
+}
+
+export class Workload {
+  /** The revision of every acknowledged key. */
+  readonly acknowledged = new Map<string, number>();
+  readonly #deployment: Deployment;
+  #writers: Promise<void>[] = [];
+  #isWriting = false;
+  #keys = 0;
+
+  constructor(deployment: Deployment) {
+    this.#deployment = deployment;
+  }
+
+  start({ writers, pauseMs }: Pace): void {
+    this.#isWriting = true;
+    this.#writers = Array.from({ length: writers }, async (_, writer) => {
+      for (let turn = writer; this.#isWriting; turn++) {
+        const { running } = this.#deployment;
+        const member = running[turn % running.length];
+        // A write that fails may or may not take effect; neither is an error.
+        if (member !== undefined) await this.put(member).catch(() => {});
+        await sleep(pauseMs);
+      }
+    });
+  }
+
+  async stop(): Promise<void> {
+    this.#isWriting = false;
+    await Promise.all(this.#writers);
+  }
+
+  /** Writes a new key through `member`. */
+  async put(member: Member): Promise<void> {
+    const [key, revision] = await this.putUnrecorded(member);
+    this.acknowledged.set(key, revision);
+  }
+
+  /** The same for a member that may belong to another cluster: the key is not expected to survive. */
+  async putUnrecorded(member: Member): Promise<[key: string, revision: number]> {
+    // Keys without a slash are spread over all slots.
+    const key = `key-${this.#keys++}`;
+    const request = { key: Buffer.from(key), value: Buffer.from(key) };
+    const { header } = await this.#deployment.caller(member).unary(KVService.put, request, REQUEST_MS);
+    return [key, header?.revision ?? 0];
+  }
+
+  /** A linearizable read of all keys. */
+  async read(member: Member): Promise<View> {
+    const required = new Map(this.acknowledged);
+    const { header, kvs } = await this.#deployment.caller(member).unary(KVService.range, ALL_KEYS, REQUEST_MS);
+    const keys = new Map(kvs.map(({ key, modRevision }) => [Buffer.from(key).toString(), modRevision]));
+    return { member: member.name, revision: header?.revision ?? 0, keys, required };
+  }
+
+  /** Waits until the member accepts a write, serves a read and reports itself healthy. */
+  awaitService(member: Member): Promise<View> {
+    return retry(`using ${member.name}`, async () => {
+      await this.put(member);
+      const response = await fetch(`http://${member.endpoint}/health`, { signal: AbortSignal.timeout(REQUEST_MS) });
+      const body = await response.text();
+      if (!response.ok) throw new Error(`/health says ${body}`);
+      return this.read(member);
+    });
+  }
+}
