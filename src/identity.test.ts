@@ -44,12 +44,6 @@ describe('the identity of a founder', () => {
     expect(await identify(founded, runtime)).toEqual(first);
   });
 
-  it('is not made up in a data directory of etcd, whose keys would seem to be gone', async () => {
-    const runtime = machine();
-    await runtime.disk.writeFile('/a/member/wal', Buffer.alloc(0));
-    await expect(identify(founded, runtime)).rejects.toThrow(/^data directory \/a is one of etcd, /);
-  });
-
   it('grows unless it is told a number of partitions', async () => {
     expect(await identify(founded, machine())).toMatchObject({ grows: true });
     expect(await identify({ ...founded, partitions: 1 }, machine())).toMatchObject({ partitions: 1, grows: false });

@@ -147,20 +147,6 @@ export async function identify(config: NodeConfig, runtime: Runtime): Promise<Id
       runtime.logger.warn({ dataDir: config.dataDir }, `--initial-* flags are ignored: ${mixUp}`);
     return identity;
   }
-  const folder = `${config.dataDir}/member`;
-  if ((await runtime.disk.exists(`${folder}/log`)) || (await runtime.disk.exists(`${folder}/state`))) {
-    throw new CorruptionError(
-      file,
-      -1,
-      'the data directory has stores but no record of whom they belong to',
-      DAMAGE_REMEDY,
-    );
-  }
-  if (await runtime.disk.exists(`${config.dataDir}/member/wal`)) {
-    throw new ConfigError(
-      `data directory ${config.dataDir} is one of etcd, whose files this server does not read: choose another --data-dir, and copy the keys from etcd while that runs, with "etcdctl make-mirror"`,
-    );
-  }
   const joins = config.initialClusterState === 'existing';
   const identity = await (joins ? joiningIdentity(config, runtime) : newFounder(config, runtime));
   await writeIdentity(config, runtime, identity);

@@ -117,7 +117,10 @@ export const COMMANDS: readonly CommandSpec[] = [
     path: 'downgrade-data',
     usage: 'downgrade-data --data-dir <dir>',
     summary: 'Makes the data directory of a stopped member one that an earlier release reads',
-    flags: [new Flag('data-dir', 'string', '', 'Data directory of the member')],
+    flags: [
+      new Flag('data-dir', 'string', '', 'Data directory of the member'),
+      new Flag('data-format', 'int', '2', 'The newest data format that the earlier release reads: 2 or 4'),
+    ],
     load: async () => (await import('./commands/downgrade-data.js')).downgradeData,
   },
   {
@@ -340,7 +343,7 @@ export const COMMANDS: readonly CommandSpec[] = [
       ),
       new Flag('routing-rules', 'string', '', 'Which keys of the new cluster belong together, as in "cells/ +1"'),
       switchFlag('skip-hash-check', 'Not supported: a snapshot is only restored if all of it is whole'),
-      new Flag('wal-dir', 'string', '', 'Not supported: the log lies inside --data-dir'),
+      new Flag('wal-dir', 'string', '', 'Directory for the Raft log; start the member with the same --wal-dir'),
     ],
     load: async () => (await import('./commands/snapshot-restore.js')).restore,
   },

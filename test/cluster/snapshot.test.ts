@@ -244,7 +244,12 @@ describe('what can not be restored', () => {
     ],
     ['a compaction alone', () => [file('bank-1'), '--mark-compacted'], 128, /only for use with --bump-revision > 0/],
     ['a step back', () => [file('bank-1'), '--bump-revision=-5', '--mark-compacted'], 128, /revisions never go back/],
-    ['a log elsewhere', () => [file('bank-1'), '--wal-dir=x'], 128, /mount a disk at/],
+    [
+      'a log in the state',
+      () => [file('bank-1'), `--wal-dir=${file('never')}/member/state`],
+      1,
+      /uses .* for other data/,
+    ],
   ])('%s', async (_, args, code, message) => {
     const target = file('never');
     const outcome = await restore(...args(), `--data-dir=${target}`);

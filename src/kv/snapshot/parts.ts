@@ -150,7 +150,7 @@ class Spool {
       if (this.#users > 0 || this.#store === undefined) return;
       await this.#store.close();
       this.#store = undefined;
-      await this.#disk.remove(this.#path);
+      await this.#disk.clear(this.#path);
     });
   }
 }

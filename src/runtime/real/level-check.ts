@@ -29,9 +29,9 @@ export interface Cut {
  */
 export async function checkLevel(folder: string): Promise<Cut[]> {
   const names = await readdir(folder);
-  const logs = names.filter((n) => n.endsWith('.log'));
-  const manifests = names.filter((n) => n.startsWith('MANIFEST-'));
-  const tables = names.filter((n) => n.endsWith('.ldb') || n.endsWith('.sst'));
+  const logs = names.filter((n) => /^\d+\.log$/.test(n));
+  const manifests = names.filter((n) => /^MANIFEST-\d+$/.test(n));
+  const tables = names.filter((n) => /^\d+\.(?:ldb|sst)$/.test(n));
   const isNew = tables.length === 0 && logs.length === 0 && manifests.every((name) => name === FIRST_MANIFEST);
   if (!names.includes('CURRENT')) {
     if (isNew) return [];

@@ -15,7 +15,7 @@ import { cutsOf, type LevelTable, tablesIn, unusedKeyIn } from './level-slices.j
 import { openFilesMax } from './open-files.js';
 import { longWork, patientWrites } from './pool.js';
 import { explainFull, explainOpenFailure, explainRead, inUse, isFull } from './store-errors.js';
-import { syncFolder, syncOlderLogs } from './sync.js';
+import { flushDriveCache, syncFolder, syncOlderLogs } from './sync.js';
 
 type Db = ClassicLevel<Buffer, Buffer>;
 
@@ -286,7 +286,11 @@ class LevelBatch implements StoreBatch {
   write(options: { readonly sync: boolean }): Promise<void> {
     if (!options.sync || !this.#sync) return this.#pace(() => this.#writes.unsynced(() => this.#batch.write()));
     this.#batch.del(SYNC_MARK);
-    return this.#pace(() => this.#writes.synced(() => this.#batch.write({ sync: true } as never)));
+    return this.#pace(() =>
+      this.#writes.synced(() =>
+        this.#batch.write({ sync: true } as never).then(() => flushDriveCache(this.#db.location)),
+      ),
+    );
   }
 }
 
