@@ -1,10 +1,12 @@
 // Connects a node to the member table: which peers it talks to, and what it records about its cluster.
 
 import { addressOf, type NodeConfig } from './config.js';
-import { type Identity, recordChange } from './identity.js';
+import { type Identity, writeIdentity } from './identity.js';
 import type { MultiRaft } from './multiraft/host.js';
 import { LogVersion } from './multiraft/log-version.js';
 import type { Group } from './multiraft/replica/group.js';
+import { Admission, type Replicas } from './multiraft/transport/admission.js';
+import { askStanding } from './multiraft/transport/member-query.js';
 import { IncarnationProposer } from './placement/incarnation-proposer.js';
 import { MembershipWatcher } from './placement/membership-watcher.js';
 import type { Runtime } from './runtime/ports.js';
@@ -26,6 +28,8 @@ export interface ClusterMembershipOptions {
 export function watchMembership(options: ClusterMembershipOptions): MembershipWatcher {
   const { config, runtime, identity, host, system, onLeaving, onRemoved } = options;
   const { clusterId, memberId: self, partitions, grows, members } = identity;
+  const fail = (error: unknown): void => host.fail(error);
+  const record = identityWriter(options);
   const watcher = new MembershipWatcher({
     clusterId,
     self,
@@ -37,20 +41,71 @@ export function watchMembership(options: ClusterMembershipOptions): MembershipWa
     initial: members.map((m) => ({ id: m.memberId, addresses: m.peerUrls.map(addressOf) })),
     electionMs: config.electionMs,
     onLeaving,
-    onChanged: () => recordChange(config, runtime, identity).catch((error) => host.fail(error)),
+    onChanged: () => {
+      if (!identity.changed) record({ changed: true }).catch(fail);
+    },
     onRemoved,
   });
-  const proposer = new IncarnationProposer({ system, self, runtime, peer: (id) => host.peer(id) });
+  const asker = { clusterId, memberId: self, peerUrls: config.advertisePeerUrls };
+  const addresses = (): string[] => watcher.peers().flatMap((peer) => peer.addresses);
+  const admission = new Admission({
+    self,
+    dataDir: config.dataDir,
+    recorded: identity.lineage,
+    replicas: replicasOf(options),
+    runtime,
+    ask: () => askStanding(runtime, addresses(), asker),
+    save: (lineage) => record({ lineage }),
+    fail,
+  });
+  host.transport.admitBy(admission);
+  system.onVisible(() => watcher.follow());
+  followIncarnation(options, admission);
+  return watcher;
+}
+
+/** Writes changes of the identity one after the other, so that none undoes another. */
+function identityWriter(options: ClusterMembershipOptions): (change: Partial<Identity>) => Promise<void> {
+  const { config, runtime } = options;
+  let { identity } = options;
+  let written = Promise.resolve();
+  return (change) => {
+    identity = { ...identity, ...change };
+    written = written.then(() => writeIdentity(config, runtime, identity));
+    return written;
+  };
+}
+
+function replicasOf({ identity, host, system }: ClusterMembershipOptions): Replicas {
+  // The logs of a restored member begin after one entry, which stands for the snapshot.
+  const firstIndex = identity.origin === '' ? 0 : 1;
+  const isEmpty = (group: Group): boolean => group.status().lastIndex <= firstIndex;
+  return {
+    isBlank: () => isEmpty(system) && [...host.groups].every(isEmpty),
+    isCandidate: () => [...host.groups].some((group) => group.status().role === 'candidate'),
+    leadsSystem: () => system.leadership.isLeader,
+    isAlone: () => system.store.memberTable.members.size <= 1,
+    hasPublished: (id) => (system.store.memberTable.members.get(id)?.name ?? '') !== '',
+  };
+}
+
+/** Has an incarnation committed, records it, and refuses earlier releases from then on. */
+function followIncarnation({ identity, runtime, host, system }: ClusterMembershipOptions, admission: Admission): void {
+  const proposer = new IncarnationProposer({
+    system,
+    self: identity.memberId,
+    runtime,
+    lineage: () => admission.lineage,
+    peer: (id) => host.peer(id),
+  });
   const follow = (): void => {
-    if (system.store.memberTable.incarnation !== 0n) host.transport.logVersionMin = LogVersion.incarnations;
-    proposer.propose();
+    const { incarnation } = system.store.memberTable;
+    if (incarnation === 0n) return proposer.propose();
+    host.transport.logVersionMin = LogVersion.incarnations;
+    admission.applied(incarnation);
   };
   follow();
+  system.onVisible(follow);
   system.onLeadership(follow);
   host.transport.onPeerChange(follow);
-  system.onVisible(() => {
-    watcher.follow();
-    follow();
-  });
-  return watcher;
 }

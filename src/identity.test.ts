@@ -2,7 +2,15 @@ import { describe, expect, it } from 'vitest';
 import { Frame, type MemberAnswerInit } from '../proto/gen/peer.js';
 import { config as base } from '../test/fakes/node.js';
 import type { NodeConfig } from './config.js';
-import { foundersOf, identify, memberId, recordChange } from './identity.js';
+import {
+  clusterId as clusterIdOf,
+  foundersOf,
+  identify,
+  memberId,
+  recordChange,
+  writeFormat,
+  writeIdentity,
+} from './identity.js';
 import type { Runtime } from './runtime/ports.js';
 
 const cluster = (...names: string[]) => names.map((name) => ({ name, peerUrls: [`http://${name}:2380`] }));
@@ -13,6 +21,8 @@ const founded: NodeConfig = {
   initialCluster: cluster('a', 'b', 'c'),
   partitions: 0,
 };
+
+const CLUSTER = clusterIdOf(founded.initialCluster, founded.clusterToken);
 
 const warnings: string[] = [];
 
@@ -54,8 +64,8 @@ describe('the identity of a founder', () => {
     await expect(identify({ ...founded, partitions: 16_385 }, machine())).rejects.toThrow('16385 is too large');
   });
 
-  it('has as many partitions as its cluster when it begins again without its data', async () => {
-    expect(await identify(founded, machine({ partitions: 3 }))).toMatchObject({
+  it('has as many partitions as its cluster when it starts late', async () => {
+    expect(await identify(founded, machine({ clusterId: CLUSTER, partitions: 3, lineage: {} }))).toMatchObject({
       partitions: 3,
       grows: false,
       joined: false,
@@ -151,5 +161,49 @@ describe('the identity of a founder', () => {
     await identify({ ...grown, name: 'b' }, runtime);
     expect(warnings).toHaveLength(1);
     await expect(identify({ ...grown, partitions: 2 }, runtime)).rejects.toThrow('which can not change');
+  });
+});
+
+describe('a founder without data', () => {
+  const self = memberId(cluster('a')[0]!, 't');
+  const known = { clusterId: CLUSTER, partitions: 1 };
+
+  it.each<[string, MemberAnswerInit, string]>([
+    [
+      'knows its data directory',
+      { lineage: { directories: [{ memberId: self, directoryId: 7n }] } },
+      'already been bootstrapped',
+    ],
+    ['has its name', { lineage: { toMemberId: self, published: true } }, 'already been bootstrapped'],
+    ['of an earlier release has its name', { refused: 'has been started before' }, 'already been bootstrapped'],
+    ['has removed it', { removed: true, lineage: {} }, 'permanently removed'],
+  ])('does not start, and writes nothing, when a peer %s', async (_, answer, reason) => {
+    const runtime = machine({ ...known, ...answer });
+    await expect(identify({ ...founded, partitions: 1 }, runtime)).rejects.toThrow(reason);
+    expect(await runtime.disk.exists('/a/member/identity.json')).toBe(false);
+  });
+});
+
+describe('the format of a data directory', () => {
+  it('is 5 only while an incarnation is recorded', async () => {
+    const runtime = machine();
+    const format = async (): Promise<number> =>
+      JSON.parse(Buffer.from((await runtime.disk.readFile('/a/member/identity.json')) ?? []).toString()).format;
+    const identity = await identify(founded, runtime);
+    const lineage = { incarnation: 0n, formerIncarnation: 0n, legacy: false, directories: new Map([[1n, 2n ** 63n]]) };
+    for (const [incarnation, expected] of [
+      [0n, 4],
+      [9n, 5],
+    ] as const) {
+      await writeIdentity(founded, runtime, { ...identity, lineage: { ...lineage, incarnation } });
+      await writeFormat('/a', runtime);
+      expect(await format()).toBe(expected);
+      expect((await identify(founded, runtime)).lineage).toEqual({ ...lineage, incarnation });
+    }
+    await writeFormat('/a', runtime, 2);
+    expect(await format()).toBe(2);
+    await writeFormat('/a', runtime);
+    expect(await format()).toBe(4);
+    expect((await identify(founded, runtime)).lineage).toEqual({ ...lineage, formerIncarnation: 9n, legacy: true });
   });
 });

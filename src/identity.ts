@@ -7,6 +7,7 @@ import { SLOTS } from '../proto/slots.js';
 import { addressOf, type InitialMember, type NodeConfig } from './config.js';
 import { ConfigError, CorruptionError, DAMAGE_REMEDY } from './errors.js';
 import { limits } from './limits.js';
+import { downgraded, type Lineage } from './multiraft/transport/lineage.js';
 import { askToJoin, partitionsThere } from './placement/join.js';
 import { formatRule, parseRules } from './placement/rules.js';
 import type { Runtime } from './runtime/ports.js';
@@ -36,6 +37,8 @@ export interface Identity {
   readonly foundsRules: boolean;
   /** Names the snapshot that the cluster began with; empty: it began with nothing. */
   readonly origin: string;
+  /** Which history of the cluster the data belongs to. Undefined: this release has not started the member yet. */
+  readonly lineage?: Lineage | undefined;
 }
 
 /** What a cluster is founded by. */
@@ -45,12 +48,14 @@ export type Founding = Pick<
 >;
 
 /** Raised when the layout of the data directory changes in a way that needs a migration. */
-const FORMAT = 4;
+const FORMAT = 5;
+/** As 5, while the member knows no incarnation: until then it can go back to the previous release as it is. */
+export const FORMAT_WITHOUT_INCARNATION = 4;
 /** As 4, without blocks of changes in the state. */
 const FORMAT_WITHOUT_BLOCKS = 3;
 /** As 3, with the log in a LevelDB: the first start takes it over. */
 export const FORMAT_WITH_LEVEL_LOG = 2;
-const FORMATS: readonly number[] = [FORMAT_WITH_LEVEL_LOG, FORMAT_WITHOUT_BLOCKS, FORMAT];
+const FORMATS: readonly number[] = [FORMAT_WITH_LEVEL_LOG, FORMAT_WITHOUT_BLOCKS, FORMAT_WITHOUT_INCARNATION, FORMAT];
 
 const first8 = (data: Buffer): bigint => createHash('sha1').update(data).digest().readBigUInt64BE(0);
 
@@ -92,13 +97,12 @@ export function foundingIdentity(config: Founding, origin: string): Identity {
   };
 }
 
-/** At its first start, which may be the first one after its data were lost: then there is a cluster, which has a number. */
+/** Asks the other founders first: the cluster may exist already, and this member may have been part of it and lost its data. */
 async function newFounder(config: NodeConfig, runtime: Runtime): Promise<Identity> {
   const identity = foundingIdentity(config, '');
-  if (config.partitions !== 0) return identity;
-  const { clusterId, memberId } = identity;
-  const there = await partitionsThere({ addresses: othersIn(config), clusterId, memberId, runtime });
-  return there === undefined ? identity : { ...identity, ...there };
+  const asker = { ...identity, peerUrls: ownEntry(config).peerUrls, dataDir: config.dataDir };
+  const there = await partitionsThere({ ...asker, addresses: othersIn(config), runtime });
+  return there === undefined || config.partitions !== 0 ? identity : { ...identity, ...there };
 }
 
 /** Peer addresses of the other members that the configuration names. */
@@ -171,14 +175,18 @@ export function writeIdentity(config: Founding, runtime: Runtime, identity: Iden
 /**
  * Says that the data directory has this format, which it must have in all other respects. By default the newest: earlier releases refuse
  * it from then on, as what they know of it will be out of date. Only for whoever has locked it: another process may be one of those.
+ * A format of an earlier release has no incarnation.
  */
-export async function writeFormat(dataDir: string, runtime: Runtime, format = FORMAT): Promise<void> {
+export async function writeFormat(dataDir: string, runtime: Runtime, format?: number): Promise<void> {
   const file = identityFileIn(dataDir);
   const stored = await runtime.disk.readFile(file);
   if (stored === undefined) throw new ConfigError(`${dataDir} is not the data directory of a member`);
   const record = JSON.parse(Buffer.from(stored).toString('utf8')) as StoredIdentity;
-  if (record.format === format) return;
-  await runtime.disk.writeFile(file, Buffer.from(`${JSON.stringify({ ...record, format })}\n`));
+  const known = record.lineage && parseLineage(record.lineage);
+  const lineage = known !== undefined && (format ?? FORMAT) < FORMAT ? downgraded(known) : known;
+  const next = { ...record, format: format ?? formatOf(lineage), lineage: lineage && lineageRecord(lineage) };
+  if (JSON.stringify(next) === JSON.stringify(record)) return;
+  await runtime.disk.writeFile(file, Buffer.from(`${JSON.stringify(next)}\n`));
 }
 
 /** From now on the flags of this member need not describe the cluster as it began. */
@@ -227,25 +235,60 @@ const hex = (id: bigint): string => id.toString(16);
 const unhex = (text: string): bigint => BigInt(`0x${text}`);
 
 /** As the first versions had it, too: they knew no more than the first three. */
-interface StoredIdentity extends Partial<Omit<Identity, 'clusterId' | 'memberId' | 'members'>> {
+interface StoredIdentity extends Partial<Omit<Identity, 'clusterId' | 'memberId' | 'members' | 'lineage'>> {
   readonly format: number;
   readonly clusterId: string;
   readonly memberId: string;
   readonly members?: readonly { readonly memberId: string; readonly peerUrls: readonly string[] }[];
+  readonly lineage?: StoredLineage;
 }
 
-const toRecord = ({ origin, ...identity }: Identity): StoredIdentity => ({
-  format: FORMAT,
+interface StoredLineage {
+  readonly incarnation: string;
+  readonly formerIncarnation: string;
+  readonly legacy: boolean;
+  /** Pairs of member ID and directory ID. */
+  readonly directories: readonly (readonly [string, string])[];
+}
+
+const lineageRecord = ({ incarnation, formerIncarnation, legacy, directories }: Lineage): StoredLineage => ({
+  incarnation: hex(incarnation),
+  formerIncarnation: hex(formerIncarnation),
+  legacy,
+  directories: [...directories].map(([member, directory]) => [hex(member), hex(directory)]),
+});
+
+const parseLineage = ({ incarnation, formerIncarnation, legacy, directories }: StoredLineage): Lineage => ({
+  incarnation: unhex(incarnation),
+  formerIncarnation: unhex(formerIncarnation),
+  legacy,
+  directories: new Map(directories.map(([member, directory]) => [unhex(member), unhex(directory)])),
+});
+
+const formatOf = (lineage: Lineage | undefined): number =>
+  (lineage?.incarnation ?? 0n) === 0n ? FORMAT_WITHOUT_INCARNATION : FORMAT;
+
+const toRecord = ({ origin, lineage, ...identity }: Identity): StoredIdentity => ({
+  format: formatOf(lineage),
   ...identity,
   clusterId: hex(identity.clusterId),
   memberId: hex(identity.memberId),
   members: identity.members.map((m) => ({ memberId: hex(m.memberId), peerUrls: m.peerUrls })),
   ...(origin === '' ? {} : { origin }),
+  ...(lineage === undefined ? {} : { lineage: lineageRecord(lineage) }),
 });
 
 const HEX = /^[0-9a-f]{1,16}$/;
 
-const isWhole = ({ clusterId, memberId, members = [] }: StoredIdentity): boolean =>
+const isWholeLineage = (lineage: StoredLineage): boolean =>
+  HEX.test(lineage?.incarnation) &&
+  HEX.test(lineage.formerIncarnation) &&
+  typeof lineage.legacy === 'boolean' &&
+  Array.isArray(lineage.directories) &&
+  lineage.directories.every((pair) => HEX.test(pair?.[0]) && HEX.test(pair[1]));
+
+const isWhole = ({ format, clusterId, memberId, members = [], lineage }: StoredIdentity): boolean =>
+  (lineage === undefined ? format !== FORMAT : isWholeLineage(lineage)) &&
   HEX.test(clusterId) &&
   HEX.test(memberId) &&
   Array.isArray(members) &&
@@ -282,5 +325,6 @@ function parse(file: string, bytes: Uint8Array, config: NodeConfig): Identity {
     changed: record.changed ?? false,
     foundsRules: record.foundsRules ?? false,
     origin: record.origin ?? '',
+    lineage: record.lineage && parseLineage(record.lineage),
   };
 }

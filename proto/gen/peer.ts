@@ -12,6 +12,7 @@ export interface Frame {
   beat: Beat | undefined;
   query: MemberQuery | undefined;
   answer: MemberAnswer | undefined;
+  lineage: PeerLineage | undefined;
 }
 
 /** Frame as callers write it: whatever is left out is zero. */
@@ -26,13 +27,14 @@ export interface FrameInit {
   beat?: BeatInit | undefined;
   query?: MemberQueryInit | undefined;
   answer?: MemberAnswerInit | undefined;
+  lineage?: PeerLineageInit | undefined;
 }
 
 export const Frame: Codec<Frame, FrameInit> = {
   name: 'hexkeep.peer.v1.Frame',
-  fields: { hello: () => Hello, raft: [() => RaftMessage], calls: [() => PeerCall], replies: [() => PeerReply], refused: 'string', heartbeats: ['number'], heartbeatAcks: ['number'], beat: () => Beat, query: () => MemberQuery, answer: () => MemberAnswer },
+  fields: { hello: () => Hello, raft: [() => RaftMessage], calls: [() => PeerCall], replies: [() => PeerReply], refused: 'string', heartbeats: ['number'], heartbeatAcks: ['number'], beat: () => Beat, query: () => MemberQuery, answer: () => MemberAnswer, lineage: () => PeerLineage },
   empty(): Frame {
-    return { hello: undefined, raft: [], calls: [], replies: [], refused: '', heartbeats: [], heartbeatAcks: [], beat: undefined, query: undefined, answer: undefined };
+    return { hello: undefined, raft: [], calls: [], replies: [], refused: '', heartbeats: [], heartbeatAcks: [], beat: undefined, query: undefined, answer: undefined, lineage: undefined };
   },
   encodeTo(m: FrameInit, w: Writer): Writer {
     if (m.hello !== undefined) Hello.encodeTo(m.hello, w.uint32(10).fork()).ldelim();
@@ -53,6 +55,7 @@ export const Frame: Codec<Frame, FrameInit> = {
     if (m.beat !== undefined) Beat.encodeTo(m.beat, w.uint32(66).fork()).ldelim();
     if (m.query !== undefined) MemberQuery.encodeTo(m.query, w.uint32(74).fork()).ldelim();
     if (m.answer !== undefined) MemberAnswer.encodeTo(m.answer, w.uint32(82).fork()).ldelim();
+    if (m.lineage !== undefined) PeerLineage.encodeTo(m.lineage, w.uint32(90).fork()).ldelim();
     return w;
   },
   encode(m: FrameInit): Uint8Array {
@@ -107,11 +110,197 @@ export const Frame: Codec<Frame, FrameInit> = {
         case 82:
           m.answer = MemberAnswer.decodeFrom(r, r.uint32() + r.pos);
           break;
+        case 90:
+          m.lineage = PeerLineage.decodeFrom(r, r.uint32() + r.pos);
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.peer.v1.Frame');
+    return m;
+  },
+};
+
+export interface PeerLineage {
+  memberId: bigint;
+  incarnationId: bigint;
+  legacy: boolean;
+  directories: MemberDirectory[];
+  downgrade: Downgrade | undefined;
+  blank: boolean;
+  leads: boolean;
+  toMemberId: bigint;
+  published: boolean;
+}
+
+/** PeerLineage as callers write it: whatever is left out is zero. */
+export interface PeerLineageInit {
+  memberId?: bigint | undefined;
+  incarnationId?: bigint | undefined;
+  legacy?: boolean | undefined;
+  directories?: readonly MemberDirectoryInit[] | undefined;
+  downgrade?: DowngradeInit | undefined;
+  blank?: boolean | undefined;
+  leads?: boolean | undefined;
+  toMemberId?: bigint | undefined;
+  published?: boolean | undefined;
+}
+
+export const PeerLineage: Codec<PeerLineage, PeerLineageInit> = {
+  name: 'hexkeep.peer.v1.PeerLineage',
+  fields: { memberId: 'bigint', incarnationId: 'bigint', legacy: 'bool', directories: [() => MemberDirectory], downgrade: () => Downgrade, blank: 'bool', leads: 'bool', toMemberId: 'bigint', published: 'bool' },
+  empty(): PeerLineage {
+    return { memberId: 0n, incarnationId: 0n, legacy: false, directories: [], downgrade: undefined, blank: false, leads: false, toMemberId: 0n, published: false };
+  },
+  encodeTo(m: PeerLineageInit, w: Writer): Writer {
+    if (m.memberId !== undefined && m.memberId !== 0n) w.uint32(8).uint64(fromUnsigned(m.memberId));
+    if (m.incarnationId !== undefined && m.incarnationId !== 0n) w.uint32(16).uint64(fromUnsigned(m.incarnationId));
+    if (m.legacy === true) w.uint32(24).bool(m.legacy);
+    if (m.directories !== undefined) for (const v of m.directories) MemberDirectory.encodeTo(v, w.uint32(34).fork()).ldelim();
+    if (m.downgrade !== undefined) Downgrade.encodeTo(m.downgrade, w.uint32(42).fork()).ldelim();
+    if (m.blank === true) w.uint32(48).bool(m.blank);
+    if (m.leads === true) w.uint32(56).bool(m.leads);
+    if (m.toMemberId !== undefined && m.toMemberId !== 0n) w.uint32(64).uint64(fromUnsigned(m.toMemberId));
+    if (m.published === true) w.uint32(72).bool(m.published);
+    return w;
+  },
+  encode(m: PeerLineageInit): Uint8Array {
+    return encodeMessage(m, PeerLineage.encodeTo);
+  },
+  decode(bytes: Uint8Array): PeerLineage {
+    return PeerLineage.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): PeerLineage {
+    if (end > r.len) throw new RangeError('truncated hexkeep.peer.v1.PeerLineage');
+    const m = PeerLineage.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8:
+          m.memberId = toUnsigned(r.uint64());
+          break;
+        case 16:
+          m.incarnationId = toUnsigned(r.uint64());
+          break;
+        case 24:
+          m.legacy = r.bool();
+          break;
+        case 34:
+          m.directories.push(MemberDirectory.decodeFrom(r, r.uint32() + r.pos));
+          break;
+        case 42:
+          m.downgrade = Downgrade.decodeFrom(r, r.uint32() + r.pos);
+          break;
+        case 48:
+          m.blank = r.bool();
+          break;
+        case 56:
+          m.leads = r.bool();
+          break;
+        case 64:
+          m.toMemberId = toUnsigned(r.uint64());
+          break;
+        case 72:
+          m.published = r.bool();
+          break;
+        default:
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.peer.v1.PeerLineage');
+    return m;
+  },
+};
+
+export interface MemberDirectory {
+  memberId: bigint;
+  directoryId: bigint;
+}
+
+/** MemberDirectory as callers write it: whatever is left out is zero. */
+export interface MemberDirectoryInit {
+  memberId?: bigint | undefined;
+  directoryId?: bigint | undefined;
+}
+
+export const MemberDirectory: Codec<MemberDirectory, MemberDirectoryInit> = {
+  name: 'hexkeep.peer.v1.MemberDirectory',
+  fields: { memberId: 'bigint', directoryId: 'bigint' },
+  empty(): MemberDirectory {
+    return { memberId: 0n, directoryId: 0n };
+  },
+  encodeTo(m: MemberDirectoryInit, w: Writer): Writer {
+    if (m.memberId !== undefined && m.memberId !== 0n) w.uint32(8).uint64(fromUnsigned(m.memberId));
+    if (m.directoryId !== undefined && m.directoryId !== 0n) w.uint32(16).uint64(fromUnsigned(m.directoryId));
+    return w;
+  },
+  encode(m: MemberDirectoryInit): Uint8Array {
+    return encodeMessage(m, MemberDirectory.encodeTo);
+  },
+  decode(bytes: Uint8Array): MemberDirectory {
+    return MemberDirectory.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): MemberDirectory {
+    if (end > r.len) throw new RangeError('truncated hexkeep.peer.v1.MemberDirectory');
+    const m = MemberDirectory.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8:
+          m.memberId = toUnsigned(r.uint64());
+          break;
+        case 16:
+          m.directoryId = toUnsigned(r.uint64());
+          break;
+        default:
+          skipField(r, tag, [1,2]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.peer.v1.MemberDirectory');
+    return m;
+  },
+};
+
+export interface Downgrade {
+  incarnationId: bigint;
+}
+
+/** Downgrade as callers write it: whatever is left out is zero. */
+export interface DowngradeInit {
+  incarnationId?: bigint | undefined;
+}
+
+export const Downgrade: Codec<Downgrade, DowngradeInit> = {
+  name: 'hexkeep.peer.v1.Downgrade',
+  fields: { incarnationId: 'bigint' },
+  empty(): Downgrade {
+    return { incarnationId: 0n };
+  },
+  encodeTo(m: DowngradeInit, w: Writer): Writer {
+    if (m.incarnationId !== undefined && m.incarnationId !== 0n) w.uint32(8).uint64(fromUnsigned(m.incarnationId));
+    return w;
+  },
+  encode(m: DowngradeInit): Uint8Array {
+    return encodeMessage(m, Downgrade.encodeTo);
+  },
+  decode(bytes: Uint8Array): Downgrade {
+    return Downgrade.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): Downgrade {
+    if (end > r.len) throw new RangeError('truncated hexkeep.peer.v1.Downgrade');
+    const m = Downgrade.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8:
+          m.incarnationId = toUnsigned(r.uint64());
+          break;
+        default:
+          skipField(r, tag, [1]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.peer.v1.Downgrade');
     return m;
   },
 };
@@ -282,6 +471,7 @@ export interface MemberAnswer {
   partitions: number;
   members: PeerMember[];
   grows: boolean;
+  lineage: PeerLineage | undefined;
 }
 
 /** MemberAnswer as callers write it: whatever is left out is zero. */
@@ -293,13 +483,14 @@ export interface MemberAnswerInit {
   partitions?: number | undefined;
   members?: readonly PeerMemberInit[] | undefined;
   grows?: boolean | undefined;
+  lineage?: PeerLineageInit | undefined;
 }
 
 export const MemberAnswer: Codec<MemberAnswer, MemberAnswerInit> = {
   name: 'hexkeep.peer.v1.MemberAnswer',
-  fields: { refused: 'string', removed: 'bool', clusterId: 'bigint', memberId: 'bigint', partitions: 'number', members: [() => PeerMember], grows: 'bool' },
+  fields: { refused: 'string', removed: 'bool', clusterId: 'bigint', memberId: 'bigint', partitions: 'number', members: [() => PeerMember], grows: 'bool', lineage: () => PeerLineage },
   empty(): MemberAnswer {
-    return { refused: '', removed: false, clusterId: 0n, memberId: 0n, partitions: 0, members: [], grows: false };
+    return { refused: '', removed: false, clusterId: 0n, memberId: 0n, partitions: 0, members: [], grows: false, lineage: undefined };
   },
   encodeTo(m: MemberAnswerInit, w: Writer): Writer {
     if (m.refused !== undefined && m.refused.length > 0) w.uint32(10).string(m.refused);
@@ -309,6 +500,7 @@ export const MemberAnswer: Codec<MemberAnswer, MemberAnswerInit> = {
     if (m.partitions !== undefined && m.partitions !== 0) w.uint32(40).uint32(m.partitions);
     if (m.members !== undefined) for (const v of m.members) PeerMember.encodeTo(v, w.uint32(50).fork()).ldelim();
     if (m.grows === true) w.uint32(56).bool(m.grows);
+    if (m.lineage !== undefined) PeerLineage.encodeTo(m.lineage, w.uint32(66).fork()).ldelim();
     return w;
   },
   encode(m: MemberAnswerInit): Uint8Array {
@@ -344,8 +536,11 @@ export const MemberAnswer: Codec<MemberAnswer, MemberAnswerInit> = {
         case 56:
           m.grows = r.bool();
           break;
+        case 66:
+          m.lineage = PeerLineage.decodeFrom(r, r.uint32() + r.pos);
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.peer.v1.MemberAnswer');

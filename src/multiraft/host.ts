@@ -160,6 +160,8 @@ export class MultiRaft {
   }
 
   async start(listen: readonly string[], peers: readonly PeerAddress[]): Promise<void> {
+    await this.transport.admission?.prepare();
+    if (this.#closed) return;
     await this.transport.listen(listen);
     for (const peer of peers) this.transport.add(peer);
     this.#tickedAtMs = this.runtime.clock.monotonicMs();
@@ -243,6 +245,7 @@ export class MultiRaft {
     this.#closed = true;
     this.rounds.close();
     await this.transport.close();
+    await this.transport.admission?.close();
     await Promise.all([...this.#groups.values()].map((group) => group.close()));
   }
 

@@ -183,3 +183,13 @@ export const encodeMemberChange = (
 /** Earlier releases read this entry as a zone change of member 0, which does not exist, so they change nothing. */
 export const encodeIncarnation = (incarnation: bigint): Uint8Array =>
   MemberChange.encode({ action: MemberAction.zone, member: { ID: 0n }, incarnationId: incarnation });
+
+/** For a conversion to an earlier release, whose members would be refused after the next upgrade had begun. */
+export async function forgetIncarnation(state: GroupState): Promise<void> {
+  const records = MemberRecords.decode(state.getSync(RECORDS) ?? Buffer.alloc(0));
+  if (records.incarnationId === 0n) return;
+  const batch = state.batch();
+  batch.put(RECORDS, MemberRecords.encode({ ...records, incarnationId: 0n }));
+  await state.write(batch);
+  await state.sync();
+}

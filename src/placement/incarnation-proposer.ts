@@ -1,19 +1,21 @@
-// The leader of the system group gives its cluster an incarnation ID (docs/design/incarnations.md).
+// Gives a cluster its incarnation ID through the system group's log (docs/design/incarnations.md).
 
 import { limits } from '../limits.js';
 import { LogVersion } from '../multiraft/log-version.js';
+import type { Lineage } from '../multiraft/transport/lineage.js';
 import type { Peer } from '../multiraft/transport/peer.js';
 import type { GroupHandle } from '../multiraft/types.js';
 import { encodeIncarnation } from '../mvcc/member-table.js';
 import { CommandKind } from '../mvcc/types.js';
 import { membersOf } from '../raft/conf-change.js';
-import type { NodeId } from '../raft/types.js';
+import { NO_NODE, type NodeId } from '../raft/types.js';
 import type { Runtime } from '../runtime/ports.js';
 
 export interface IncarnationProposerOptions {
   readonly system: GroupHandle;
   readonly self: NodeId;
   readonly runtime: Pick<Runtime, 'random'>;
+  readonly lineage: () => Pick<Lineage, 'incarnation' | 'legacy'>;
   readonly peer: (id: NodeId) => Pick<Peer, 'up' | 'logVersion'> | undefined;
 }
 
@@ -27,28 +29,49 @@ export class IncarnationProposer {
 
   /** Call it whenever the leadership, the applied state or a peer's connection may have changed. */
   propose(): void {
-    const { system, runtime } = this.#options;
-    if (system.store.memberTable.incarnation !== 0n || this.#isProposing) return;
-    const { ready, term } = system.leadership;
-    if (!ready || !this.#isUnderstood()) return;
+    const { system, lineage } = this.#options;
+    if (this.#isApplied || this.#isProposing) return;
+    const { ready, leader } = system.leadership;
+    const { incarnation, legacy } = lineage();
+    if (incarnation !== 0n) {
+      if (leader !== NO_NODE) this.#run(this.#proposeAgain(incarnation));
+    } else if (ready && (!legacy || this.#isUnderstood())) this.#run(this.#proposeNew());
+  }
+
+  get #isApplied(): boolean {
+    return this.#options.system.store.memberTable.incarnation !== 0n;
+  }
+
+  /** A proposal that fails is repeated at the next call of `propose`. */
+  #run(proposal: Promise<unknown>): void {
     this.#isProposing = true;
-    const payload = encodeIncarnation(runtime.random.uint64() || 1n);
-    // A proposal that fails is repeated after the next applied entry or change of leadership.
     const done = (): void => {
       this.#isProposing = false;
     };
-    system.propose(CommandKind.changeMember, payload, limits.requestTimeoutMs, term).then(done, done);
+    proposal.then(done, done);
+  }
+
+  #proposeNew(): Promise<unknown> {
+    const { system, runtime } = this.#options;
+    const payload = encodeIncarnation(runtime.random.uint64() || 1n);
+    return system.propose(CommandKind.changeMember, payload, limits.requestTimeoutMs, system.leadership.term);
+  }
+
+  /** A state that is up to date lacks the incarnation only after a downgrade of this member alone. The others ignore the entry. */
+  async #proposeAgain(incarnation: bigint): Promise<void> {
+    const { system } = this.#options;
+    await system.readIndex();
+    if (!this.#isApplied) await system.propose(CommandKind.changeMember, encodeIncarnation(incarnation));
   }
 
   #isUnderstood(): boolean {
     const { system, self, peer } = this.#options;
     const { members, leaving } = system.store.memberTable;
-    const isNew = [...members.values()].every(({ name }) => name === '');
     return [...members.keys(), ...membersOf(system.store.confState)].every((id) => {
       const { up = false, logVersion = 0 } = peer(id) ?? {};
       if (id === self || logVersion >= LogVersion.incarnations) return true;
       // A connected member of an earlier release may be needed for a quorum, even while it is being removed.
-      return !up && (isNew || leaving.has(id));
+      return !up && leaving.has(id);
     });
   }
 }

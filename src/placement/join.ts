@@ -6,7 +6,8 @@ import type { NodeConfig } from '../config.js';
 import { ConfigError, errors, RpcError } from '../errors.js';
 import { limits } from '../limits.js';
 import type { Group } from '../multiraft/replica/group.js';
-import { askMember } from '../multiraft/transport/transport.js';
+import { refuseRestartWithoutData } from '../multiraft/transport/admission.js';
+import { askMember, askStanding } from '../multiraft/transport/member-query.js';
 import { encodeMemberChange, MemberAction } from '../mvcc/member-table.js';
 import { CommandKind } from '../mvcc/types.js';
 import type { NodeId } from '../raft/types.js';
@@ -20,16 +21,22 @@ export interface FounderOptions {
   readonly addresses: readonly string[];
   readonly clusterId: bigint;
   readonly memberId: bigint;
+  readonly peerUrls?: readonly string[];
+  readonly dataDir?: string;
   readonly runtime: Runtime;
 }
 
-/** How many partitions the cluster has, if one of its members runs. */
+/**
+ * For a founder without data: how many partitions the cluster has, if one of its members runs. Rejects with ConfigError or
+ * RemovedError when the founder has been part of that cluster before.
+ */
 export async function partitionsThere(
   options: FounderOptions,
 ): Promise<Pick<MemberAnswer, 'partitions' | 'grows'> | undefined> {
-  const { addresses, clusterId, memberId, runtime } = options;
-  const answers = await Promise.all(addresses.map((address) => askMember(runtime, address, { clusterId, memberId })));
-  const there = answers.find((answer) => answer !== undefined && answer.partitions > 0);
+  const { addresses, clusterId, memberId, peerUrls = [], dataDir = 'its data directory', runtime } = options;
+  const standings = await askStanding(runtime, addresses, { clusterId, memberId, peerUrls });
+  refuseRestartWithoutData(standings, { memberId, directoryId: 0n, dataDir });
+  const [there] = standings;
   return there && { partitions: there.partitions, grows: there.grows };
 }
 

@@ -44,18 +44,24 @@ export class MembershipWatcher {
   #leaving = false;
   #removed = false;
   #changed = false;
+  #closed = false;
 
   constructor(options: MembershipWatcherOptions) {
     this.#options = options;
   }
 
   start(): void {
+    if (this.#closed) return;
     const { runtime, electionMs } = this.#options;
     this.follow();
-    this.#timer = runtime.timers.every(electionMs * LEADERLESS_TIMEOUTS, () => this.#askIfLeaderless());
+    this.#timer = runtime.timers.every(electionMs * LEADERLESS_TIMEOUTS, () => {
+      this.#askIfLeaderless();
+      this.#callOnAbsent();
+    });
   }
 
   close(): void {
+    this.#closed = true;
     this.#timer?.cancel();
   }
 
@@ -158,8 +164,24 @@ export class MembershipWatcher {
     void askMember(runtime, address, { clusterId, memberId: self }).then((answer) => this.#heardFrom(answer));
   }
 
+  /**
+   * A member that founded the cluster alone and lost its data founds it again, and knows no peer to ask or to dial. The leader
+   * tells it that the cluster exists.
+   */
+  #callOnAbsent(): void {
+    const { system, transport, runtime, clusterId, self } = this.#options;
+    if (!system.leadership.isLeader) return;
+    for (const { id, addresses } of this.peers()) {
+      if (transport.peers.get(id)?.up === true) continue;
+      const lineage = transport.admission?.describe(id);
+      for (const address of addresses) void askMember(runtime, address, { clusterId, memberId: self }, lineage);
+    }
+  }
+
   #heardFrom(answer: MemberAnswer | undefined): void {
     if (answer === undefined || answer.clusterId !== this.#options.clusterId) return;
+    // Another history has other members, and may have removed one with this ID.
+    if (this.#options.transport.admission?.examine(answer.lineage) !== undefined) return;
     if (answer.removed) return this.wasRemoved();
     if (this.#options.system.leadership.leader !== 0n) return;
     for (const { memberId, peerUrls } of answer.members) this.#heard.set(memberId, peerUrls.map(addressOf));

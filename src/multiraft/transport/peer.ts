@@ -6,6 +6,7 @@ import {
   Frame,
   type PeerCall,
   type PeerCallInit,
+  type PeerLineage,
   type PeerReplyInit,
   type RaftMessageInit,
 } from '../../../proto/gen/peer.js';
@@ -72,6 +73,8 @@ export class Peer {
   startedMs = 0;
   /** What it understood in the log when it was last connected: a LogVersion. */
   logVersion = 0;
+  /** What it last said about the history of its data; undefined: it runs an earlier release. */
+  lineage: PeerLineage | undefined;
   /** PeerFeature of the process at the other end. */
   features = 0;
   /** Of all groups together. Invariant: at most limits.snapshotsPerPeerMax. */

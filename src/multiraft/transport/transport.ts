@@ -1,20 +1,22 @@
 // One stream a pair of nodes. The node with the smaller ID dials; both greet with a Hello, and a
-// stream whose Hello does not fit (other cluster, other member, other protocol) is refused with
-// the reason before anything else crosses it.
+// stream whose Hello does not fit (other cluster, other incarnation, other member, other protocol) is
+// refused with the reason before anything else crosses it.
 
 import {
   Frame,
   type Hello,
-  type MemberAnswer,
   type MemberAnswerInit,
   type MemberQuery,
-  type MemberQueryInit,
+  type PeerLineage,
+  type PeerLineageInit,
 } from '../../../proto/gen/peer.js';
 import { REMOVED } from '../../errors.js';
 import type { NodeId } from '../../raft/types.js';
 import type { Link, Listener, Runtime, Timer } from '../../runtime/ports.js';
 import { VERSION } from '../../version.js';
 import { LOG_VERSION, LogVersion } from '../log-version.js';
+import type { Admission } from './admission.js';
+import { Inbox } from './inbox.js';
 import { Peer, type PeerEvents } from './peer.js';
 import { decodeFrame, PeerFeature } from './wire.js';
 
@@ -23,13 +25,13 @@ const PROTOCOL_VERSION = 3;
 /** In clusters that grow, where versions that do not know them would look for keys in the wrong place. */
 const GROWING_PROTOCOL_VERSION = 4;
 
+export { askMember } from './member-query.js';
 export { LogVersion };
 
 const REDIAL_MIN_MS = 20;
 const REDIAL_MAX_MS = 500;
 const GREETING_TIMEOUT_MS = 5_000;
 const PROBE_TIMEOUT_MS = 2_000;
-const ANSWER_TIMEOUT_MS = 2_000;
 /** A member that is refused ends the stream itself; after this it ends all the same. */
 const FAREWELL_MS = 1_000;
 const NO_GROUP = 2 ** 32 - 1;
@@ -93,6 +95,7 @@ export class Transport {
   /** When each refusal was last logged. */
   readonly #warnedMs = new Map<string, number>();
   #logVersionMin = 0;
+  #admission: Admission | undefined;
   readonly #peerListeners: (() => void)[] = [];
   #listeners: Listener[] = [];
   #closed = false;
@@ -118,12 +121,35 @@ export class Transport {
   set logVersionMin(version: number) {
     if (version <= this.#logVersionMin) return;
     this.#logVersionMin = version;
-    // Such a member is told the reason when it connects again.
-    for (const [id, link] of [...this.#links]) {
-      if ((this.peers.get(id)?.logVersion ?? 0) >= version) continue;
-      this.#lost(id, link, 'its release is too old');
-      link.close();
+    for (const peer of [...this.peers.values()]) {
+      if (peer.logVersion < version) this.#disconnect(peer, 'its release is too old');
     }
+  }
+
+  get admission(): Admission | undefined {
+    return this.#admission;
+  }
+
+  /** Before `listen`. Without it, peers are not asked which history their data belongs to. */
+  admitBy(admission: Admission): void {
+    this.#admission = admission;
+    admission.onChange(() => {
+      // Open streams were admitted with what this member knew then, and their peers must learn the news before any log entry.
+      for (const peer of [...this.peers.values()]) {
+        const link = this.#links.get(peer.id);
+        if (link === undefined) continue;
+        if (!admission.fits(peer.lineage)) this.#disconnect(peer, 'its data belongs to another history');
+        else if (peer.lineage !== undefined) link.send(Frame.encode({ lineage: admission.describe(peer.id) }));
+      }
+    });
+  }
+
+  /** The peer is told the reason when it connects again. */
+  #disconnect({ id }: Peer, reason: string): void {
+    const link = this.#links.get(id);
+    if (link === undefined) return;
+    this.#lost(id, link, reason);
+    link.close();
   }
 
   /** Called after a peer has connected or disconnected. */
@@ -170,7 +196,7 @@ export class Transport {
     this.peers.delete(id);
     this.#links.delete(id);
     if (link !== undefined) {
-      if (this.#removed.has(id)) this.#bidFarewell(link, REMOVED);
+      if (this.#removed.has(id)) this.#bidFarewell(link, REMOVED, this.#admission?.describe(id));
       else link.close();
       this.#events.down(id);
     }
@@ -178,8 +204,8 @@ export class Transport {
   }
 
   /** The side that dialled a stream drops what is still under way when it closes it. */
-  #bidFarewell(link: Link, refused: string): void {
-    link.send(Frame.encode({ refused }));
+  #bidFarewell(link: Link, refused: string, lineage?: PeerLineageInit): void {
+    link.send(Frame.encode({ refused, lineage }));
     const end = (): void => {
       this.#farewells.delete(link);
       link.close();
@@ -210,6 +236,9 @@ export class Transport {
     const link = this.#runtime.network.dial(address);
     const greeting = this.#greet(link, target.id, (peer) => {
       dialer.attempt = 0;
+      // The lineage may have changed since the Hello was sent.
+      const lineage = this.#admission?.describe(peer);
+      if (this.peers.get(peer)?.lineage !== undefined) link.send(Frame.encode({ lineage }));
       return peer === target.id;
     });
     link.onClose((reason) => {
@@ -250,12 +279,12 @@ export class Transport {
       logVersion: LOG_VERSION,
       features: this.#features,
     };
-    link.send(Frame.encode({ hello }));
+    link.send(Frame.encode({ hello, lineage: this.#admission?.describe(to) }));
   }
 
   /** Waits for the other side's Hello, then hands the link to its peer. */
   #greet(link: Link, expected: NodeId | undefined, accepted: (from: NodeId) => boolean): Timer {
-    let peer: Peer | undefined;
+    let inbox: Inbox | undefined;
     const timer = this.#runtime.timers.after(GREETING_TIMEOUT_MS, () => link.close());
     link.onFrame((bytes) => {
       if (this.#farewells.has(link)) return;
@@ -267,38 +296,72 @@ export class Transport {
         link.close();
         return;
       }
-      if (frame.refused !== '') {
-        timer.cancel();
-        this.#warn(frame.refused, 'a peer refused this node');
-        link.close();
-        if (frame.refused === REMOVED) this.#events.removed();
-        return;
-      }
-      if (peer !== undefined) {
-        if (this.#links.get(peer.id) === link) peer.receive(frame, bytes.length);
-        return;
-      }
+      if (inbox !== undefined && frame.refused === '') return inbox.receive(frame, bytes.length);
       timer.cancel();
-      if (frame.query !== undefined) {
-        link.send(Frame.encode({ answer: this.#events.query(frame.query) }));
-        link.close();
-        return;
-      }
-      const refusal = frame.hello === undefined ? 'no greeting' : this.#check(frame.hello, expected);
-      if (refusal !== undefined || frame.hello === undefined) {
-        this.#warn(refusal ?? '', 'refused a peer');
-        this.#bidFarewell(link, refusal ?? '');
-        return;
-      }
-      const from = frame.hello.memberId;
-      peer = this.peers.get(from);
-      if (peer === undefined || !accepted(from)) return link.close();
-      peer.startedMs = frame.hello.startedMs;
-      peer.logVersion = frame.hello.logVersion;
-      peer.features = frame.hello.features;
+      if (frame.refused !== '') return this.#wasRefused(link, frame);
+      if (frame.query !== undefined) return this.#respond(link, frame.query, frame.lineage);
+      const peer = this.#admit(link, frame, expected);
+      if (peer === undefined) return;
+      if (!accepted(peer.id)) return link.close();
+      inbox = this.#inboxOf(peer, link);
+      inbox.holdUntil(this.#admission?.saving);
       this.#takeOver(peer, link);
     });
     return timer;
+  }
+
+  #wasRefused(link: Link, { refused, lineage }: Frame): void {
+    this.#warn(refused, 'a peer refused this node');
+    link.close();
+    if (lineage !== undefined) this.#admission?.examine(lineage);
+    // Another history may have removed a member with this ID.
+    if (refused === REMOVED && this.#admission?.fits(lineage) !== false) this.#events.removed();
+  }
+
+  #respond(link: Link, query: MemberQuery, lineage: PeerLineage | undefined): void {
+    const answer = { ...this.#events.query(query), lineage: this.#admission?.describe(query.memberId) };
+    link.send(Frame.encode({ answer }));
+    link.close();
+    if (lineage !== undefined && query.clusterId === this.#clusterId) this.#admission?.examine(lineage);
+  }
+
+  /** The peer that the first frame of a stream comes from; undefined: it was refused. */
+  #admit(link: Link, { hello, lineage }: Frame, expected: NodeId | undefined): Peer | undefined {
+    if (hello === undefined) return this.#refuse(link, 'no greeting');
+    const mismatch = this.#checkCluster(hello, expected);
+    if (mismatch !== undefined) return this.#refuse(link, mismatch);
+    // The history comes first: what one history says about its members means nothing to another.
+    const refusal = this.#admission?.examine(lineage) ?? this.#checkMember(hello);
+    if (refusal !== undefined) return this.#refuse(link, refusal, this.#admission?.describe(hello.memberId));
+    const peer = this.peers.get(hello.memberId) as Peer;
+    this.#admission?.merge(lineage);
+    peer.lineage = lineage;
+    peer.startedMs = hello.startedMs;
+    peer.logVersion = hello.logVersion;
+    peer.features = hello.features;
+    return peer;
+  }
+
+  #refuse(link: Link, reason: string, lineage?: PeerLineageInit): undefined {
+    this.#warn(reason, 'refused a peer');
+    this.#bidFarewell(link, reason, lineage);
+  }
+
+  #inboxOf(peer: Peer, link: Link): Inbox {
+    const inbox = new Inbox({
+      overflowed: () => link.close(),
+      take: (frame, bytes) => {
+        if (this.#links.get(peer.id) !== link) return;
+        const { lineage } = frame;
+        if (lineage === undefined) return peer.receive(frame, bytes);
+        peer.lineage = lineage;
+        const conflict = this.#admission?.examine(lineage);
+        if (conflict !== undefined) return this.#disconnect(peer, conflict);
+        this.#admission?.merge(lineage);
+        inbox.holdUntil(this.#admission?.saving);
+      },
+    });
+    return inbox;
   }
 
   /** A refusal is repeated at every attempt, and logged once a minute. */
@@ -335,7 +398,7 @@ export class Transport {
     for (const listener of this.#peerListeners) listener();
   }
 
-  #check(hello: Hello, expected: NodeId | undefined): string | undefined {
+  #checkCluster(hello: Hello, expected: NodeId | undefined): string | undefined {
     const [them, us] = [hello.memberId.toString(16), this.#self.toString(16)];
     if (hello.clusterId !== this.#clusterId) {
       const [theirs, ours] = [hello.clusterId.toString(16), this.#clusterId.toString(16)];
@@ -357,6 +420,11 @@ export class Transport {
     }
     if (hello.toMemberId !== this.#self) return `this is member ${us}`;
     if (expected !== undefined && hello.memberId !== expected) return `expected member ${expected.toString(16)}`;
+    return undefined;
+  }
+
+  #checkMember(hello: Hello): string | undefined {
+    const them = hello.memberId.toString(16);
     if (this.#removed.has(hello.memberId)) return REMOVED;
     const peer = this.peers.get(hello.memberId);
     if (peer === undefined) return `member ${them} is not part of the cluster`;
@@ -382,37 +450,4 @@ export class Transport {
       this.#probed.delete(link);
     });
   }
-}
-
-/**
- * One question to a node's peer port and its answer, on a stream of their own, before anybody is anybody's peer: what a node
- * asks that joins a cluster, or that hears of no leader and wonders whether it still belongs to it. Resolves to what the node at `address` says;
- * undefined when it says nothing in time.
- */
-export function askMember(
-  runtime: Pick<Runtime, 'network' | 'timers'>,
-  address: string,
-  query: MemberQueryInit,
-): Promise<MemberAnswer | undefined> {
-  return new Promise((resolve) => {
-    const link = runtime.network.dial(address);
-    let over = false;
-    const end = (answer: MemberAnswer | undefined): void => {
-      if (over) return;
-      over = true;
-      timer.cancel();
-      link.close();
-      resolve(answer);
-    };
-    const timer = runtime.timers.after(ANSWER_TIMEOUT_MS, () => end(undefined));
-    link.onClose(() => end(undefined));
-    link.onFrame((bytes) => {
-      try {
-        end(Frame.decode(bytes).answer);
-      } catch {
-        end(undefined);
-      }
-    });
-    link.send(Frame.encode({ query: { ...query, knowsGrowing: true } }));
-  });
 }

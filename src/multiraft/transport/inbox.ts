@@ -1,0 +1,41 @@
+// The frames that arrive on one stream, in order. They wait while the sender's lineage is being written to disk.
+
+import type { Frame } from '../../../proto/gen/peer.js';
+import { limits } from '../../limits.js';
+
+export interface InboxEvents {
+  take(frame: Frame, bytes: number): void;
+  /** Too much is waiting. Frames are dropped from now on, so the stream must be closed. */
+  overflowed(): void;
+}
+
+export class Inbox {
+  readonly #events: InboxEvents;
+  #held: { readonly frame: Frame; readonly bytes: number }[] | undefined;
+  #heldBytes = 0;
+
+  constructor(events: InboxEvents) {
+    this.#events = events;
+  }
+
+  receive(frame: Frame, bytes: number): void {
+    if (this.#held === undefined) return this.#events.take(frame, bytes);
+    if (this.#heldBytes > limits.peerQueueBytesMax) return;
+    this.#heldBytes += bytes;
+    if (this.#heldBytes > limits.peerQueueBytesMax) this.#events.overflowed();
+    else this.#held.push({ frame, bytes });
+  }
+
+  /** Not while frames are held already. `saved` resolves to false when the write has failed: the frames are never taken then. */
+  holdUntil(saved: Promise<boolean> | undefined): void {
+    if (saved === undefined) return;
+    const held: { readonly frame: Frame; readonly bytes: number }[] = [];
+    this.#held = held;
+    void saved.then((isSaved) => {
+      if (!isSaved || this.#heldBytes > limits.peerQueueBytesMax) return;
+      this.#held = undefined;
+      this.#heldBytes = 0;
+      for (const { frame, bytes } of held) this.receive(frame, bytes);
+    });
+  }
+}
