@@ -1,58 +1,104 @@
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
+import { LimitTable } from '../proto/gen/limits.js';
 import { RoutingTable } from '../proto/gen/routing.js';
+import { UserTable } from '../proto/gen/users.js';
 import { writeEarlierFormat } from './earlier-format.js';
-import { identityFileIn, writeFormat } from './identity.js';
+import { identityFileIn } from './identity.js';
 import { encodeCommand } from './mvcc/command.js';
+import { putFirstLimits } from './mvcc/limit-table.js';
 import { putFirstTable } from './mvcc/routing-record.js';
 import { CommandKind } from './mvcc/types.js';
+import { putFirstUsers } from './mvcc/user-table.js';
 import { EntryType } from './raft/types.js';
 import type { Runtime } from './runtime/ports.js';
 import { SimDisk } from './runtime/sim/disk.js';
 import { SimWorld } from './runtime/sim/world.js';
+import { LockedDirectory } from './storage/locked-directory.js';
 import { openStores } from './storage/stores.js';
+import type { StateBatch } from './storage/types.js';
 
 const FILE = identityFileIn('/a');
+const MOVED: RoutingTable = { ...RoutingTable.empty(), version: 3, hasMoved: true };
 
-it.each(['state', 'log'])('a member whose %s tells that keys have moved can not go back', async (which) => {
-  const world = new SimWorld(1);
-  const clock = { monotonicMs: () => world.nowMs, wallMs: () => 0 };
-  const runtime = { disk: new SimDisk(world), clock, timers: world } as unknown as Runtime;
-  const prepare = async (): Promise<void> => {
-    await runtime.disk.writeFile(FILE, Buffer.from('{"format":4}'));
-    const { log, state } = await openStores('/a/member', runtime);
-    const hardState = { term: 1, vote: 0n, commit: 0 };
-    const group = await log.openGroup(1);
-    const table = (where: string): RoutingTable => ({ ...RoutingTable.empty(), version: 3, hasMoved: where === which });
-    const entries = [new Uint8Array(), encodeCommand(CommandKind.route, 1n, 1, RoutingTable.encode(table('log')))].map(
-      (data, i) => ({ index: i + 1, term: 1, type: EntryType.normal, data }),
-    );
-    await new Promise<void>((resolve) => group.submit({ entries, hardState, snapshot: undefined }, true, resolve));
-    const stored = await state.openGroup(1);
-    const batch = stored.batch();
-    putFirstTable(batch, table('state'));
-    await stored.write(batch);
-    await log.close();
-    await state.close();
-  };
-  await world.wait(prepare(), 10_000);
-  await expect(world.wait(writeEarlierFormat('/a', runtime), 10_000)).rejects.toThrow('keys have moved');
-});
+interface Contents {
+  readonly grows?: boolean;
+  /** An entry that is not applied yet. */
+  readonly command?: readonly [kind: number, payload?: Uint8Array];
+  readonly state?: (batch: StateBatch) => void;
+}
 
-it('a data directory that another process has open keeps its format, also if that is of an earlier release', async () => {
+/** A stopped member of data format 5. */
+async function memberWith({ grows = false, command = [CommandKind.put], state: fill }: Contents) {
   const world = new SimWorld(1);
   const disk = new SimDisk(world);
   const clock = { monotonicMs: () => world.nowMs, wallMs: () => 0 };
-  const runtime = { disk, clock } as unknown as Runtime;
+  const runtime = { disk, clock, timers: world } as unknown as Runtime;
   const wait = <T>(work: Promise<T>): Promise<T> => world.wait(work, 10_000);
-  const format = async (): Promise<number> =>
-    JSON.parse(Buffer.from((await disk.readFile(FILE)) ?? []).toString()).format;
-  await disk.writeFile(FILE, Buffer.from('{"format":2}'));
-  const other = await wait(disk.openStore('/a/member/state'));
-  await expect(wait(writeEarlierFormat('/a', runtime))).rejects.toThrow('in use by another process');
-  expect(await format()).toBe(2);
-  await wait(other.close());
-  await writeFormat('/a', runtime);
-  expect(await format()).toBe(4);
-  await wait(writeEarlierFormat('/a', runtime));
-  expect(await format()).toBe(2);
+  await disk.writeFile(FILE, Buffer.from(JSON.stringify({ format: 5, grows })));
+  const { log, state } = await wait(openStores('/a/member', runtime));
+  const group = await log.openGroup(1);
+  const entries = [
+    new Uint8Array(),
+    encodeCommand(command[0] as CommandKind, 1n, 1, command[1] ?? new Uint8Array()),
+  ].map((data, i) => ({ index: i + 1, term: 1, type: EntryType.normal, data }));
+  const hardState = { term: 1, vote: 0n, commit: 0 };
+  await wait(new Promise<void>((resolve) => group.submit({ entries, hardState, snapshot: undefined }, true, resolve)));
+  const stored = await wait(state.openGroup(1));
+  const batch = stored.batch();
+  fill?.(batch);
+  await wait(stored.write(batch));
+  await wait(log.close());
+  await wait(state.close());
+  return {
+    disk,
+    downgrade: (format?: number): Promise<void> => wait(writeEarlierFormat('/a', runtime, format)),
+    /** The recorded format, and whether the log is in a LevelDB. */
+    found: async (): Promise<[number, boolean]> => [
+      JSON.parse(Buffer.from((await disk.readFile(FILE)) ?? []).toString()).format,
+      await disk.hasStore('/a/member/log'),
+    ],
+  };
+}
+
+const users = UserTable.decode(UserTable.encode({ users: [{ name: 'root' }] }));
+const limits = LimitTable.decode(LimitTable.encode({ limits: [{}] }));
+
+describe.each([2, 4])('a downgrade to format %i', (format) => {
+  it.each<[what: string, contents: Contents, reason: string, formats: readonly number[]]>([
+    ['fixed partitions', {}, '', []],
+    ['--partitions auto', { grows: true }, '--partitions auto', [2, 4]],
+    ['moved keys', { state: (batch) => putFirstTable(batch, MOVED) }, 'keys have moved', [2, 4]],
+    ['a move in the log', { command: [CommandKind.route, RoutingTable.encode(MOVED)] }, 'keys have moved', [2, 4]],
+    ['users', { state: (batch) => putFirstUsers(batch, users) }, 'users or roles', [2]],
+    ['users in the log', { command: [CommandKind.changeUsers] }, 'users or roles', [2]],
+    ['limits', { state: (batch) => putFirstLimits(batch, limits) }, 'has limits', [2]],
+    ['limits in the log', { command: [CommandKind.changeLimits] }, 'has limits', [2]],
+    ['a newer command', { command: [99] }, 'command of kind 99', [2, 4]],
+  ])('takes only what the target reads: %s', async (_, contents, reason, refusedBy) => {
+    const member = await memberWith(contents);
+    const isRefused = refusedBy.includes(format);
+    if (isRefused) await expect(member.downgrade(format)).rejects.toThrow(reason);
+    else for (let times = 0; times < 2; times++) await member.downgrade(format);
+    expect(await member.found()).toEqual(isRefused ? [5, false] : [format, format === 2]);
+  });
+});
+
+it('a downgrade is refused while a process of this release or an earlier one has the directory open', async () => {
+  const { disk, downgrade, found } = await memberWith({});
+  const current = await LockedDirectory.lock({ dataDir: '/a' }, disk);
+  await expect(downgrade()).rejects.toThrow('in use by another process');
+  await current.release();
+  const earlier = await disk.openStore('/a/member/state');
+  await expect(downgrade()).rejects.toThrow('in use by another process');
+  expect(await found()).toEqual([5, false]);
+  await earlier.close();
+  await downgrade();
+  expect(await found()).toEqual([2, true]);
+});
+
+it('a downgrade refuses formats that it does not know', async () => {
+  const { disk, downgrade } = await memberWith({});
+  await expect(downgrade(3)).rejects.toThrow('--data-format: 3 is not 2 or 4');
+  await disk.writeFile(FILE, Buffer.from('{"format":6}'));
+  await expect(downgrade()).rejects.toThrow('has data format 6');
 });

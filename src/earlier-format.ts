@@ -1,62 +1,150 @@
-// The way back to a release whose log is a LevelDB, and whose state has a record for each change.
+// Converts a data directory for an earlier release, or refuses if that release would misread it.
 
 import { RoutingTable } from '../proto/gen/routing.js';
-import { ConfigError } from './errors.js';
+import { ConfigError, CorruptionError, DAMAGE_REMEDY } from './errors.js';
 import { FORMAT_WITH_LEVEL_LOG, identityFileIn, writeFormat } from './identity.js';
 import { separateAll } from './mvcc/blocks.js';
 import { decodeCommand } from './mvcc/command.js';
+import { LimitTable } from './mvcc/limit-table.js';
 import { storedTable } from './mvcc/routing-record.js';
 import { CommandKind } from './mvcc/types.js';
+import { UserTable } from './mvcc/user-table.js';
 import { EntryType, type LogReader } from './raft/types.js';
 import { keyFileIn } from './runtime/encryption/open.js';
 import type { Runtime } from './runtime/ports.js';
 import { giveBack } from './storage/earlier-log.js';
+import { LockedDirectory } from './storage/locked-directory.js';
+import { Stamps } from './storage/stamps.js';
 import { openStores } from './storage/stores.js';
+import type { GroupState } from './storage/types.js';
 
 const READ_BYTES = 1024 * 1024;
+/** The newest format that this file knows how to convert. */
+const NEWEST_FORMAT = 5;
 
-/** The state is written some time after the log: whether keys begin to move by an entry that it lacks. */
-function beginsMove(log: LogReader, appliedIndex: number): boolean {
+const span = (first: number, last: number): number[] => Array.from({ length: last - first + 1 }, (_, i) => first + i);
+
+const FIRST_COMMANDS = [...span(1, 15), ...span(20, 27), ...span(40, 44)];
+
+/**
+ * The formats of earlier releases, with the commands that each can apply. These are facts about released code, so they are
+ * numbers: a command that is added later is refused without a change here.
+ */
+const COMMANDS_BY_FORMAT: ReadonlyMap<number, readonly number[]> = new Map([
+  [2, FIRST_COMMANDS],
+  [4, [...FIRST_COMMANDS, 30, 31]],
+]);
+
+const MOVED = 'keys have moved between its partitions, by a split, a merge or a routing rule';
+const USERS = 'it has users or roles, which that release would not enforce';
+const LIMITS = 'it has limits, which that release would not enforce';
+
+function obstacleInState(state: GroupState, commands: readonly number[]): string | undefined {
+  if (storedTable(state).hasMoved) return MOVED;
+  const [users, limits] = [new UserTable(), new LimitTable()];
+  users.load(state);
+  limits.load(state);
+  if (!commands.includes(CommandKind.changeUsers) && users.users.size + users.roles.size > 0) return USERS;
+  if (!commands.includes(CommandKind.changeLimits) && limits.limits.length > 0) return LIMITS;
+  return undefined;
+}
+
+/** The state is written some time after the log, so the earlier release would apply the entries that it lacks. */
+function obstacleInLog(log: LogReader, appliedIndex: number, commands: readonly number[]): string | undefined {
   for (let index = Math.max(log.firstIndex, appliedIndex + 1); index <= log.lastIndex; ) {
     for (const { type, data } of log.entries(index, log.lastIndex + 1, READ_BYTES)) {
       index++;
       if (type !== EntryType.normal || data.length === 0) continue;
       const { kind, payload } = decodeCommand(data);
-      if (kind === CommandKind.route && RoutingTable.decode(payload).hasMoved) return true;
+      if (kind === CommandKind.route && RoutingTable.decode(payload).hasMoved) return MOVED;
+      if (commands.includes(kind)) continue;
+      if (kind === CommandKind.changeUsers) return USERS;
+      if (kind === CommandKind.changeLimits) return LIMITS;
+      return `its log has an unapplied command of kind ${kind}, which that release does not know`;
     }
   }
-  return false;
+  return undefined;
 }
 
+const refusal = (dataDir: string, format: number, obstacle: string): ConfigError =>
+  new ConfigError(
+    `${dataDir} cannot be converted to data format ${format}: ${obstacle}. Nothing was changed. Stay on this release, or start a new cluster with the earlier one and copy the keys with "etcdctl make-mirror"`,
+  );
+
 /**
- * Writes the data of a member that does not run as such releases have it. Until it is over they refuse the data directory,
- * and this one goes on from it, whenever it is interrupted. Rejects with ConfigError or CorruptionError.
+ * Converts the data of a stopped member to `format`. Until that is complete earlier releases refuse the directory, and this
+ * one still opens it. Rejects with ConfigError or CorruptionError.
  */
-export async function writeEarlierFormat(dataDir: string, runtime: Runtime): Promise<void> {
+export async function writeEarlierFormat(
+  dataDir: string,
+  runtime: Runtime,
+  format: number = FORMAT_WITH_LEVEL_LOG,
+): Promise<void> {
+  const commands = COMMANDS_BY_FORMAT.get(format);
+  if (commands === undefined) {
+    throw new ConfigError(`--data-format: ${format} is not ${[...COMMANDS_BY_FORMAT.keys()].join(' or ')}`);
+  }
   if (!(await runtime.disk.exists(identityFileIn(dataDir)))) {
     throw new ConfigError(`${dataDir} is not the data directory of a member`);
   }
-  if (await runtime.disk.exists(keyFileIn(dataDir))) {
-    throw new ConfigError(
-      `${dataDir} is encrypted: decrypt it first, by a start with --encryption-off beside the key, until the log says that it is done`,
-    );
-  }
-  const folder = `${dataDir}/member`;
-  const { log, state } = await openStores(folder, runtime, () => writeFormat(dataDir, runtime));
+  const directory = await LockedDirectory.lock({ dataDir }, runtime.disk);
   try {
-    const groups = await Promise.all([...log.groups].map((group) => state.openGroup(group)));
-    const logs = await log.openAll();
-    if (
-      groups.some((group, i) => storedTable(group).hasMoved || beginsMove(logs[i] as LogReader, group.appliedIndex))
-    ) {
+    if (await runtime.disk.exists(keyFileIn(dataDir))) {
       throw new ConfigError(
-        `keys have moved between the partitions of ${dataDir}, by a split, a merge or a routing rule: earlier releases would misread them, so this member can only go on with this release or a later one`,
+        `${dataDir} is encrypted: decrypt it first, by a start with --encryption-off beside the key, until the log says that it is done`,
       );
     }
+    const stored = await readFormat(dataDir, runtime);
+    // Earlier releases have no --wal-dir, so this also refuses a log that is elsewhere.
+    await new Stamps(directory).check(runtime.disk, false);
+    // Format 2 spreads keys over all partitions. Format 4 expects a group for each, also for those that never had keys.
+    if (stored.grows && (format === FORMAT_WITH_LEVEL_LOG || stored.format > format)) {
+      throw refusal(dataDir, format, 'its cluster was created with --partitions auto, which is the default');
+    }
+    if (stored.format <= format) return;
+    await convert(directory, runtime, format, commands);
+    await writeFormat(dataDir, runtime, format);
+  } finally {
+    await directory.release();
+  }
+}
+
+async function readFormat(dataDir: string, { disk }: Runtime): Promise<{ format: number; grows: boolean }> {
+  const file = identityFileIn(dataDir);
+  let record: { readonly format?: unknown; readonly grows?: unknown } = {};
+  try {
+    record = { ...JSON.parse(Buffer.from((await disk.readFile(file)) ?? []).toString()) };
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error;
+  }
+  const { format, grows } = record;
+  if (typeof format !== 'number') throw new CorruptionError(file, 0, 'not a readable identity record', DAMAGE_REMEDY);
+  if (format > NEWEST_FORMAT) {
+    throw new ConfigError(`${file} has data format ${format}: use the kvctl of the release that wrote it`);
+  }
+  return { format, grows: grows === true };
+}
+
+async function convert(
+  { dataDir, log: logFolder }: LockedDirectory,
+  runtime: Runtime,
+  format: number,
+  commands: readonly number[],
+): Promise<void> {
+  const { log, state } = await openStores(`${dataDir}/member`, runtime);
+  try {
+    const groups = await Promise.all(log.groups.map((group) => state.openGroup(group)));
+    const logs = await log.openAll();
+    for (const [i, group] of groups.entries()) {
+      const obstacle =
+        obstacleInState(group, commands) ?? obstacleInLog(logs[i] as LogReader, group.appliedIndex, commands);
+      if (obstacle !== undefined) throw refusal(dataDir, format, obstacle);
+    }
+    if (format !== FORMAT_WITH_LEVEL_LOG) return;
+    // That release has one record for each change, and its log in a LevelDB.
     for (const group of groups) await separateAll(group);
-    await giveBack(runtime.disk, `${folder}/log`, log, logs);
+    await giveBack(runtime.disk, logFolder, log, logs);
   } finally {
     await log.close().finally(() => state.close());
   }
-  await writeFormat(dataDir, runtime, FORMAT_WITH_LEVEL_LOG);
 }

@@ -186,7 +186,7 @@ export class Stamps {
     }
     if (part === 'log' && record?.walDir !== undefined && record.walDir !== directory.walDir) {
       return new ConfigError(
-        `${place} holds no log: this member last ran with --wal-dir=${record.walDir}; start it with that, or move the files of its log to ${place}`,
+        `${place} holds no log: this member last ran with --wal-dir=${record.walDir}; move the files of its log to ${place}, or start kvd with that flag`,
       );
     }
     return this.#refusal(part, folder, `the ${part} of this member is missing`, 'If its disk is not mounted, mount it');

@@ -8,10 +8,11 @@ import { asExit } from '../snapshot-file.js';
 import { toUtf8, write } from '../text.js';
 
 export const downgradeData: Run = async (context) => {
-  const { dataDir } = context.options<{ dataDir: string }>();
+  const { dataDir, dataFormat } = context.options<{ dataDir: string; dataFormat: number }>();
   if (dataDir === '') refuse('downgrade-data requires --data-dir');
   try {
-    await writeEarlierFormat(toUtf8(dataDir), createRealRuntime({ logLevel: 'error', logDestination: 'stderr' }));
+    const runtime = createRealRuntime({ logLevel: 'error', logDestination: 'stderr' });
+    await writeEarlierFormat(toUtf8(dataDir), runtime, dataFormat);
   } catch (error) {
     throw asExit(error);
   }
