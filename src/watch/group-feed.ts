@@ -177,7 +177,10 @@ export class GroupFeed {
     source.listen({
       events: (batch) => this.#onEvents(batch),
       advanced: (revision) => this.#onAdvance(revision),
-      compacted: (revision) => this.#catchUp.cancelCompacted(revision),
+      compacted: (revision) => {
+        this.#catchUp.cancelCompacted(revision);
+        this.advancePast(revision);
+      },
       reset: () => this.#onReset(),
     });
   }
@@ -200,6 +203,15 @@ export class GroupFeed {
     if (this.#size++ === 0) this.source.begin();
     if (watcher.nextRevision > this.#lastRevision) this.join(watcher);
     else this.#lag(watcher);
+    this.advancePast(this.source.compactRevision);
+  }
+
+  /**
+   * Brings the feed up to a compaction. The feed of an idle partition stays at its last event, and so do its watchers. They
+   * have missed nothing, but would be cancelled as compacted when they next read history: after a move of keys or of a replica.
+   */
+  advancePast(compactRevision: number): void {
+    if (this.#size > 0 && this.#lastRevision < compactRevision) this.source.demand(compactRevision);
   }
 
   remove(watcher: Watcher): void {

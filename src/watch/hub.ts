@@ -84,6 +84,10 @@ export class Hub {
       this.#merged?.follow();
       this.#rerouting.follow(options.router.routes);
     });
+    // A partition without a replica here reports its compaction only with its next response, which may take seconds.
+    options.router.system.store.onCompact((revision) => {
+      for (const feed of [...this.#feeds.values(), this.#mergedFeed]) feed?.advancePast(revision);
+    });
     const lookMs = Math.max(1, this.#progressIntervalMs / PROGRESS_LOOKS);
     this.#progressTimer = options.runtime.timers.every(lookMs, () => this.#notifyProgress());
   }
