@@ -17,6 +17,8 @@ export interface RoutingTable {
   keysMoved: number;
   hasMoved: boolean;
   holdersKnown: boolean;
+  plannedOn: RoutingStamp | undefined;
+  throttled: boolean;
   numbering: number;
   leaseHomes: number;
 }
@@ -37,15 +39,17 @@ export interface RoutingTableInit {
   keysMoved?: number | undefined;
   hasMoved?: boolean | undefined;
   holdersKnown?: boolean | undefined;
+  plannedOn?: RoutingStampInit | undefined;
+  throttled?: boolean | undefined;
   numbering?: number | undefined;
   leaseHomes?: number | undefined;
 }
 
 export const RoutingTable: Codec<RoutingTable, RoutingTableInit> = {
   name: 'hexkeep.routing.v1.RoutingTable',
-  fields: { version: 'number', pending: 'bool', rules: [() => RoutingRule], next: [() => RoutingRule], past: [() => RoutingPast], first: [() => RoutingRule], slots: [() => SlotRun], nextSlots: [() => SlotRun], moving: 'bool', step: 'number', moved: 'bytes', keysMoved: 'number', hasMoved: 'bool', holdersKnown: 'bool', numbering: 'number', leaseHomes: 'number' },
+  fields: { version: 'number', pending: 'bool', rules: [() => RoutingRule], next: [() => RoutingRule], past: [() => RoutingPast], first: [() => RoutingRule], slots: [() => SlotRun], nextSlots: [() => SlotRun], moving: 'bool', step: 'number', moved: 'bytes', keysMoved: 'number', hasMoved: 'bool', holdersKnown: 'bool', plannedOn: () => RoutingStamp, throttled: 'bool', numbering: 'number', leaseHomes: 'number' },
   empty(): RoutingTable {
-    return { version: 0, pending: false, rules: [], next: [], past: [], first: [], slots: [], nextSlots: [], moving: false, step: 0, moved: EMPTY, keysMoved: 0, hasMoved: false, holdersKnown: false, numbering: 0, leaseHomes: 0 };
+    return { version: 0, pending: false, rules: [], next: [], past: [], first: [], slots: [], nextSlots: [], moving: false, step: 0, moved: EMPTY, keysMoved: 0, hasMoved: false, holdersKnown: false, plannedOn: undefined, throttled: false, numbering: 0, leaseHomes: 0 };
   },
   encodeTo(m: RoutingTableInit, w: Writer): Writer {
     if (m.version !== undefined && m.version !== 0) writeNumber(w.uint32(8), m.version);
@@ -62,6 +66,8 @@ export const RoutingTable: Codec<RoutingTable, RoutingTableInit> = {
     if (m.keysMoved !== undefined && m.keysMoved !== 0) writeNumber(w.uint32(96), m.keysMoved);
     if (m.hasMoved === true) w.uint32(104).bool(m.hasMoved);
     if (m.holdersKnown === true) w.uint32(112).bool(m.holdersKnown);
+    if (m.plannedOn !== undefined) RoutingStamp.encodeTo(m.plannedOn, w.uint32(122).fork()).ldelim();
+    if (m.throttled === true) w.uint32(128).bool(m.throttled);
     if (m.numbering !== undefined && m.numbering !== 0) w.uint32(160).uint32(m.numbering);
     if (m.leaseHomes !== undefined && m.leaseHomes !== 0) w.uint32(168).uint32(m.leaseHomes);
     return w;
@@ -120,6 +126,12 @@ export const RoutingTable: Codec<RoutingTable, RoutingTableInit> = {
         case 112:
           m.holdersKnown = r.bool();
           break;
+        case 122:
+          m.plannedOn = RoutingStamp.decodeFrom(r, r.uint32() + r.pos);
+          break;
+        case 128:
+          m.throttled = r.bool();
+          break;
         case 160:
           m.numbering = r.uint32();
           break;
@@ -127,10 +139,71 @@ export const RoutingTable: Codec<RoutingTable, RoutingTableInit> = {
           m.leaseHomes = r.uint32();
           break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13,14,20,21]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,20,21]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.routing.v1.RoutingTable');
+    return m;
+  },
+};
+
+export interface RoutingStamp {
+  version: number;
+  pending: boolean;
+  step: number;
+  term: number;
+}
+
+/** RoutingStamp as callers write it: whatever is left out is zero. */
+export interface RoutingStampInit {
+  version?: number | undefined;
+  pending?: boolean | undefined;
+  step?: number | undefined;
+  term?: number | undefined;
+}
+
+export const RoutingStamp: Codec<RoutingStamp, RoutingStampInit> = {
+  name: 'hexkeep.routing.v1.RoutingStamp',
+  fields: { version: 'number', pending: 'bool', step: 'number', term: 'number' },
+  empty(): RoutingStamp {
+    return { version: 0, pending: false, step: 0, term: 0 };
+  },
+  encodeTo(m: RoutingStampInit, w: Writer): Writer {
+    if (m.version !== undefined && m.version !== 0) writeNumber(w.uint32(8), m.version);
+    if (m.pending === true) w.uint32(16).bool(m.pending);
+    if (m.step !== undefined && m.step !== 0) writeNumber(w.uint32(24), m.step);
+    if (m.term !== undefined && m.term !== 0) writeNumber(w.uint32(32), m.term);
+    return w;
+  },
+  encode(m: RoutingStampInit): Uint8Array {
+    return encodeMessage(m, RoutingStamp.encodeTo);
+  },
+  decode(bytes: Uint8Array): RoutingStamp {
+    return RoutingStamp.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): RoutingStamp {
+    if (end > r.len) throw new RangeError('truncated hexkeep.routing.v1.RoutingStamp');
+    const m = RoutingStamp.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8:
+          m.version = readUint64(r);
+          break;
+        case 16:
+          m.pending = r.bool();
+          break;
+        case 24:
+          m.step = readUint64(r);
+          break;
+        case 32:
+          m.term = readUint64(r);
+          break;
+        default:
+          skipField(r, tag, [1,2,3,4]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.routing.v1.RoutingStamp');
     return m;
   },
 };
@@ -275,6 +348,7 @@ export interface RoutingFollowed {
   revision: number;
   compactRevision: number;
   moreFrom: Uint8Array;
+  stamp: RoutingStamp | undefined;
 }
 
 /** RoutingFollowed as callers write it: whatever is left out is zero. */
@@ -284,13 +358,14 @@ export interface RoutingFollowedInit {
   revision?: number | undefined;
   compactRevision?: number | undefined;
   moreFrom?: Uint8Array | undefined;
+  stamp?: RoutingStampInit | undefined;
 }
 
 export const RoutingFollowed: Codec<RoutingFollowed, RoutingFollowedInit> = {
   name: 'hexkeep.routing.v1.RoutingFollowed',
-  fields: { keys: 'number', example: 'bytes', revision: 'number', compactRevision: 'number', moreFrom: 'bytes' },
+  fields: { keys: 'number', example: 'bytes', revision: 'number', compactRevision: 'number', moreFrom: 'bytes', stamp: () => RoutingStamp },
   empty(): RoutingFollowed {
-    return { keys: 0, example: EMPTY, revision: 0, compactRevision: 0, moreFrom: EMPTY };
+    return { keys: 0, example: EMPTY, revision: 0, compactRevision: 0, moreFrom: EMPTY, stamp: undefined };
   },
   encodeTo(m: RoutingFollowedInit, w: Writer): Writer {
     if (m.keys !== undefined && m.keys !== 0) writeNumber(w.uint32(8), m.keys);
@@ -298,6 +373,7 @@ export const RoutingFollowed: Codec<RoutingFollowed, RoutingFollowedInit> = {
     if (m.revision !== undefined && m.revision !== 0) writeNumber(w.uint32(24), m.revision);
     if (m.compactRevision !== undefined && m.compactRevision !== 0) writeNumber(w.uint32(32), m.compactRevision);
     if (m.moreFrom !== undefined && m.moreFrom.length > 0) w.uint32(42).bytes(m.moreFrom);
+    if (m.stamp !== undefined) RoutingStamp.encodeTo(m.stamp, w.uint32(50).fork()).ldelim();
     return w;
   },
   encode(m: RoutingFollowedInit): Uint8Array {
@@ -327,8 +403,11 @@ export const RoutingFollowed: Codec<RoutingFollowed, RoutingFollowedInit> = {
         case 42:
           m.moreFrom = r.bytes();
           break;
+        case 50:
+          m.stamp = RoutingStamp.decodeFrom(r, r.uint32() + r.pos);
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5]);
+          skipField(r, tag, [1,2,3,4,5,6]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.routing.v1.RoutingFollowed');

@@ -3,7 +3,7 @@ import { type Codec, EMPTY, encodeMessage, fromSigned, Reader, readInt64, readUi
 import { DecidedAnswer, WriteId, type DecidedAnswerInit, type WriteIdInit } from './answers.js';
 import { RangeRequest, type RangeRequestInit } from './rpc.js';
 import { KeyValue, type KeyValueInit } from './kv.js';
-import { RoutingTable, type RoutingTableInit } from './routing.js';
+import { RoutingStamp, RoutingTable, type RoutingStampInit, type RoutingTableInit } from './routing.js';
 
 export const TxnState = {
   ACTIVE: 0,
@@ -262,6 +262,7 @@ export interface TxnExecute {
   waitMs: number;
   leases: Uint8Array;
   once: WriteId | undefined;
+  routingRank: number;
 }
 
 /** TxnExecute as callers write it: whatever is left out is zero. */
@@ -271,13 +272,14 @@ export interface TxnExecuteInit {
   waitMs?: number | undefined;
   leases?: Uint8Array | undefined;
   once?: WriteIdInit | undefined;
+  routingRank?: number | undefined;
 }
 
 export const TxnExecute: Codec<TxnExecute, TxnExecuteInit> = {
   name: 'hexkeep.txn.v1.TxnExecute',
-  fields: { request: 'bytes', groups: ['number'], waitMs: 'number', leases: 'bytes', once: () => WriteId },
+  fields: { request: 'bytes', groups: ['number'], waitMs: 'number', leases: 'bytes', once: () => WriteId, routingRank: 'number' },
   empty(): TxnExecute {
-    return { request: EMPTY, groups: [], waitMs: 0, leases: EMPTY, once: undefined };
+    return { request: EMPTY, groups: [], waitMs: 0, leases: EMPTY, once: undefined, routingRank: 0 };
   },
   encodeTo(m: TxnExecuteInit, w: Writer): Writer {
     if (m.request !== undefined && m.request.length > 0) w.uint32(10).bytes(m.request);
@@ -289,6 +291,7 @@ export const TxnExecute: Codec<TxnExecute, TxnExecuteInit> = {
     if (m.waitMs !== undefined && m.waitMs !== 0) writeNumber(w.uint32(24), m.waitMs);
     if (m.leases !== undefined && m.leases.length > 0) w.uint32(34).bytes(m.leases);
     if (m.once !== undefined) WriteId.encodeTo(m.once, w.uint32(42).fork()).ldelim();
+    if (m.routingRank !== undefined && m.routingRank !== 0) writeNumber(w.uint32(48), m.routingRank);
     return w;
   },
   encode(m: TxnExecuteInit): Uint8Array {
@@ -323,8 +326,11 @@ export const TxnExecute: Codec<TxnExecute, TxnExecuteInit> = {
         case 42:
           m.once = WriteId.decodeFrom(r, r.uint32() + r.pos);
           break;
+        case 48:
+          m.routingRank = readUint64(r);
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5]);
+          skipField(r, tag, [1,2,3,4,5,6]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.txn.v1.TxnExecute');
@@ -773,6 +779,7 @@ export interface TxnDecision {
   answers: DecidedAnswer[];
   route: RoutingTable | undefined;
   copied: DecidedAnswer[];
+  plannedOn: RoutingStamp | undefined;
 }
 
 /** TxnDecision as callers write it: whatever is left out is zero. */
@@ -784,13 +791,14 @@ export interface TxnDecisionInit {
   answers?: readonly DecidedAnswerInit[] | undefined;
   route?: RoutingTableInit | undefined;
   copied?: readonly DecidedAnswerInit[] | undefined;
+  plannedOn?: RoutingStampInit | undefined;
 }
 
 export const TxnDecision: Codec<TxnDecision, TxnDecisionInit> = {
   name: 'hexkeep.txn.v1.TxnDecision',
-  fields: { name: () => TxnName, revision: 'number', parts: [() => TxnPart], leases: 'bytes', answers: [() => DecidedAnswer], route: () => RoutingTable, copied: [() => DecidedAnswer] },
+  fields: { name: () => TxnName, revision: 'number', parts: [() => TxnPart], leases: 'bytes', answers: [() => DecidedAnswer], route: () => RoutingTable, copied: [() => DecidedAnswer], plannedOn: () => RoutingStamp },
   empty(): TxnDecision {
-    return { name: undefined, revision: 0, parts: [], leases: EMPTY, answers: [], route: undefined, copied: [] };
+    return { name: undefined, revision: 0, parts: [], leases: EMPTY, answers: [], route: undefined, copied: [], plannedOn: undefined };
   },
   encodeTo(m: TxnDecisionInit, w: Writer): Writer {
     if (m.name !== undefined) TxnName.encodeTo(m.name, w.uint32(10).fork()).ldelim();
@@ -800,6 +808,7 @@ export const TxnDecision: Codec<TxnDecision, TxnDecisionInit> = {
     if (m.answers !== undefined) for (const v of m.answers) DecidedAnswer.encodeTo(v, w.uint32(42).fork()).ldelim();
     if (m.route !== undefined) RoutingTable.encodeTo(m.route, w.uint32(50).fork()).ldelim();
     if (m.copied !== undefined) for (const v of m.copied) DecidedAnswer.encodeTo(v, w.uint32(58).fork()).ldelim();
+    if (m.plannedOn !== undefined) RoutingStamp.encodeTo(m.plannedOn, w.uint32(66).fork()).ldelim();
     return w;
   },
   encode(m: TxnDecisionInit): Uint8Array {
@@ -835,8 +844,11 @@ export const TxnDecision: Codec<TxnDecision, TxnDecisionInit> = {
         case 58:
           m.copied.push(DecidedAnswer.decodeFrom(r, r.uint32() + r.pos));
           break;
+        case 66:
+          m.plannedOn = RoutingStamp.decodeFrom(r, r.uint32() + r.pos);
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.txn.v1.TxnDecision');
@@ -849,6 +861,8 @@ export interface TxnMove {
   answersAfter: number;
   bytesMax: number;
   keysMax: number;
+  plannedOn: RoutingStamp | undefined;
+  answersTerm: number;
 }
 
 /** TxnMove as callers write it: whatever is left out is zero. */
@@ -857,19 +871,23 @@ export interface TxnMoveInit {
   answersAfter?: number | undefined;
   bytesMax?: number | undefined;
   keysMax?: number | undefined;
+  plannedOn?: RoutingStampInit | undefined;
+  answersTerm?: number | undefined;
 }
 
 export const TxnMove: Codec<TxnMove, TxnMoveInit> = {
   name: 'hexkeep.txn.v1.TxnMove',
-  fields: { name: () => TxnName, answersAfter: 'number', bytesMax: 'number', keysMax: 'number' },
+  fields: { name: () => TxnName, answersAfter: 'number', bytesMax: 'number', keysMax: 'number', plannedOn: () => RoutingStamp, answersTerm: 'number' },
   empty(): TxnMove {
-    return { name: undefined, answersAfter: 0, bytesMax: 0, keysMax: 0 };
+    return { name: undefined, answersAfter: 0, bytesMax: 0, keysMax: 0, plannedOn: undefined, answersTerm: 0 };
   },
   encodeTo(m: TxnMoveInit, w: Writer): Writer {
     if (m.name !== undefined) TxnName.encodeTo(m.name, w.uint32(10).fork()).ldelim();
     if (m.answersAfter !== undefined && m.answersAfter !== 0) writeNumber(w.uint32(16), m.answersAfter);
     if (m.bytesMax !== undefined && m.bytesMax !== 0) writeNumber(w.uint32(24), m.bytesMax);
     if (m.keysMax !== undefined && m.keysMax !== 0) w.uint32(32).uint32(m.keysMax);
+    if (m.plannedOn !== undefined) RoutingStamp.encodeTo(m.plannedOn, w.uint32(42).fork()).ldelim();
+    if (m.answersTerm !== undefined && m.answersTerm !== 0) writeNumber(w.uint32(48), m.answersTerm);
     return w;
   },
   encode(m: TxnMoveInit): Uint8Array {
@@ -896,8 +914,14 @@ export const TxnMove: Codec<TxnMove, TxnMoveInit> = {
         case 32:
           m.keysMax = r.uint32();
           break;
+        case 42:
+          m.plannedOn = RoutingStamp.decodeFrom(r, r.uint32() + r.pos);
+          break;
+        case 48:
+          m.answersTerm = readUint64(r);
+          break;
         default:
-          skipField(r, tag, [1,2,3,4]);
+          skipField(r, tag, [1,2,3,4,5,6]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.txn.v1.TxnMove');
@@ -969,6 +993,9 @@ export interface TxnMoving {
   answersIndex: number;
   moreAnswers: boolean;
   isLarger: boolean;
+  stamp: RoutingStamp | undefined;
+  addedBytes: number;
+  answersLeftBytes: number;
 }
 
 /** TxnMoving as callers write it: whatever is left out is zero. */
@@ -981,13 +1008,16 @@ export interface TxnMovingInit {
   answersIndex?: number | undefined;
   moreAnswers?: boolean | undefined;
   isLarger?: boolean | undefined;
+  stamp?: RoutingStampInit | undefined;
+  addedBytes?: number | undefined;
+  answersLeftBytes?: number | undefined;
 }
 
 export const TxnMoving: Codec<TxnMoving, TxnMovingInit> = {
   name: 'hexkeep.txn.v1.TxnMoving',
-  fields: { keys: [() => TxnLeaving], isLast: 'bool', end: 'bytes', revision: 'number', answers: [() => DecidedAnswer], answersIndex: 'number', moreAnswers: 'bool', isLarger: 'bool' },
+  fields: { keys: [() => TxnLeaving], isLast: 'bool', end: 'bytes', revision: 'number', answers: [() => DecidedAnswer], answersIndex: 'number', moreAnswers: 'bool', isLarger: 'bool', stamp: () => RoutingStamp, addedBytes: 'number', answersLeftBytes: 'number' },
   empty(): TxnMoving {
-    return { keys: [], isLast: false, end: EMPTY, revision: 0, answers: [], answersIndex: 0, moreAnswers: false, isLarger: false };
+    return { keys: [], isLast: false, end: EMPTY, revision: 0, answers: [], answersIndex: 0, moreAnswers: false, isLarger: false, stamp: undefined, addedBytes: 0, answersLeftBytes: 0 };
   },
   encodeTo(m: TxnMovingInit, w: Writer): Writer {
     if (m.keys !== undefined) for (const v of m.keys) TxnLeaving.encodeTo(v, w.uint32(10).fork()).ldelim();
@@ -998,6 +1028,9 @@ export const TxnMoving: Codec<TxnMoving, TxnMovingInit> = {
     if (m.answersIndex !== undefined && m.answersIndex !== 0) writeNumber(w.uint32(64), m.answersIndex);
     if (m.moreAnswers === true) w.uint32(72).bool(m.moreAnswers);
     if (m.isLarger === true) w.uint32(80).bool(m.isLarger);
+    if (m.stamp !== undefined) RoutingStamp.encodeTo(m.stamp, w.uint32(90).fork()).ldelim();
+    if (m.addedBytes !== undefined && m.addedBytes !== 0) writeNumber(w.uint32(96), m.addedBytes);
+    if (m.answersLeftBytes !== undefined && m.answersLeftBytes !== 0) writeNumber(w.uint32(104), m.answersLeftBytes);
     return w;
   },
   encode(m: TxnMovingInit): Uint8Array {
@@ -1036,8 +1069,17 @@ export const TxnMoving: Codec<TxnMoving, TxnMovingInit> = {
         case 80:
           m.isLarger = r.bool();
           break;
+        case 90:
+          m.stamp = RoutingStamp.decodeFrom(r, r.uint32() + r.pos);
+          break;
+        case 96:
+          m.addedBytes = readUint64(r);
+          break;
+        case 104:
+          m.answersLeftBytes = readUint64(r);
+          break;
         default:
-          skipField(r, tag, [1,4,5,6,7,8,9,10]);
+          skipField(r, tag, [1,4,5,6,7,8,9,10,11,12,13]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.txn.v1.TxnMoving');

@@ -4,8 +4,8 @@ import type { KeyValue } from '../../proto/gen/kv.js';
 import type { TxnRequestInit } from '../../proto/gen/rpc.js';
 import { RangeRequest, type RangeResponse, SortOrder, SortTarget, TxnRequest } from '../../proto/gen/rpc.js';
 import { errors, invariant } from '../errors.js';
+import { localOrRemote, ReplicaView } from '../multiraft/remote/replica-view.js';
 import type { GroupHandle } from '../multiraft/types.js';
-import { rankOf } from '../mvcc/routing-record.js';
 import { CommandKind } from '../mvcc/types.js';
 import type { Routes } from '../placement/types.js';
 import { candidatesUnder } from '../queue/candidate.js';
@@ -20,11 +20,11 @@ export function groupsUnder(routes: Pick<Routes, 'forRange'>, prefix: Uint8Array
 }
 
 /**
- * Whether the replica of this node shows all candidates once it has applied one's own entry. Those that have just come from another
- * partition it may lack, if this node knows by another group that they are here.
+ * This node's replica, if it shows all candidates at `revision`. It may lack those that have just moved here, if this node knows
+ * of the move from another group.
  */
-const showsAll = ({ isHere, store }: GroupHandle, { view }: Routes): boolean =>
-  isHere && rankOf(store.routing.table) >= view.rank;
+const showingAll = (group: GroupHandle, { view }: Routes, revision = 0): ReplicaView | undefined =>
+  ReplicaView.of(group, { routingRank: view.rank, revision });
 
 /** Runs `read` on those groups. H5: of one group, too: it has applied a candidate's own entry, and what other rules there were before. */
 function readUnder<T>(
@@ -61,9 +61,11 @@ export function candidatesNow(
     const { kvs }: RangeResponse =
       group === undefined || others.length > 0
         ? await (await newestSnapshot(groups, services.revisions)).range(request)
-        : showsAll(group, routes) && group.store.revision >= entered
-          ? await group.store.range(request)
-          : (await group.reader.range(request)).response;
+        : await localOrRemote(
+            showingAll(group, routes, entered),
+            (store) => store.range(request),
+            async () => (await group.reader.range(request)).response,
+          );
     return kvs;
   });
 }
@@ -77,9 +79,8 @@ export function onlyCandidate(
   const { key, rangeEnd } = candidatesUnder(prefix);
   const [group, ...others] = routes.forRange(key, rangeEnd);
   // H5: it may have applied other rules with the candidate's own entry.
-  if (group === undefined || others.length > 0 || !showsAll(group, routes) || !router.isCurrent(routes))
-    return undefined;
-  return group.store.only(key, rangeEnd);
+  if (group === undefined || others.length > 0 || !router.isCurrent(routes)) return undefined;
+  return showingAll(group, routes)?.store.only(key, rangeEnd);
 }
 
 /** The key under `prefix` that was created first: the holder. */

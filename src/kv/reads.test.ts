@@ -27,7 +27,8 @@ function setup(revisions: readonly number[], atFirst: Ways) {
       rangeAt: async () => RangeResponse.empty(),
     };
     const closed = { revision, asOfMs: Number.NEGATIVE_INFINITY };
-    return { id: i + 1, isHere: true, closed, store, reader, readIndex: newest } as unknown as GroupHandle;
+    const leadership = { isLeader: false };
+    return { id: i + 1, isHere: true, leadership, closed, store, reader, readIndex: newest } as unknown as GroupHandle;
   });
   const first = groups[0] as GroupHandle;
   const routerOf = (ways: Ways) => {

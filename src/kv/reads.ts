@@ -4,6 +4,7 @@ import { type RangeRequest, type TxnRequest, TxnResponse } from '../../proto/gen
 import { MAX_STALENESS_MS } from '../../proto/metadata.js';
 import { errors, invariant } from '../errors.js';
 import type { ReadAnswer } from '../multiraft/remote/replica-reader.js';
+import { ReplicaView } from '../multiraft/remote/replica-view.js';
 import type { GroupHandle } from '../multiraft/types.js';
 import { checkRange, checkTxn } from '../mvcc/requests.js';
 import { closesHere, groupsOf } from '../placement/router.js';
@@ -43,9 +44,10 @@ export class Reads {
     invariant(group !== undefined, 'a range lies in no partition');
     if (groups.length === 1 && (request.revision === 0 || revisions === undefined)) {
       if (!this.#snapshots.isWithin(groups, ageMsMax)) {
-        return group.isHere
-          ? this.#confirmed(group, request, routes, ageMsMax, context)
-          : this.#elsewhere(group, request, routes, ageMsMax, context);
+        const replica = group.isHere ? ReplicaView.of(group) : undefined;
+        return replica === undefined
+          ? this.#elsewhere(group, request, routes, ageMsMax, context)
+          : this.#confirmed(group, replica, request, routes, ageMsMax, context);
       }
       // H6: else the keys lay anywhere at that moment.
       const { revision } = group.closed;
@@ -64,6 +66,7 @@ export class Reads {
   /** Linearizable, by this member's replica: its leader tells up to where that must have applied the log. */
   #confirmed(
     group: GroupHandle,
+    replica: ReplicaView,
     request: RangeRequest,
     routes: Routes,
     ageMsMax: number,
@@ -71,10 +74,9 @@ export class Reads {
   ): Encoded {
     return atNewest(this.#services.revisions, () => group.readIndex()).then(
       (revision) => {
-        // It may have been given up while the sequencer was waited for.
-        if (!group.isHere) return this.#elsewhere(group, request, routes, ageMsMax, context);
+        if (replica.isGone) return this.#elsewhere(group, request, routes, ageMsMax, context);
         this.#checkRoutes(routes);
-        if (ageMsMax !== LINEARIZABLE) this.#shown.note(routes, [group], Math.max(revision, group.store.revision));
+        if (ageMsMax !== LINEARIZABLE) this.#shown.note(routes, [group], Math.max(revision, replica.store.revision));
         return this.#here(group, request, revision, context);
       },
       (error) => {

@@ -28,8 +28,9 @@ import {
 } from '../mvcc/requests.js';
 import { type ApplyResult, CommandKind } from '../mvcc/types.js';
 import { groupsOf } from '../placement/router.js';
-import type { Router } from '../placement/types.js';
+import type { Router, Routes } from '../placement/types.js';
 import type { CallContext } from '../runtime/rpc.js';
+import { revisionNamed } from '../txn/evaluation.js';
 import type { Answers, Encoded } from './answers.js';
 import { isReadOnly } from './read-txn.js';
 import type { Reads } from './reads.js';
@@ -139,12 +140,27 @@ export class Writes {
     const [group, ...others] = groups as [GroupHandle, ...GroupHandle[]];
     if (others.length > 0) return this.#txnOver(groups, request, context, leftMs);
     const command = commandOf(CommandKind.txn, context, group);
-    return this.#propose(group, command, leasesOf(request), leftMs).then((result) => {
+    const propose = (timeoutMs: number) => this.#propose(group, command, leasesOf(request), timeoutMs);
+    const { transactions } = this.#services;
+    const mayBeBehind = transactions !== undefined && revisionNamed(request) > 0;
+    return (mayBeBehind ? this.#atNewestRevision(propose, leftMs) : propose(leftMs)).then((result) => {
       if (result.error !== undefined) return this.#failed(result.error);
       const { response } = result;
       invariant(response.kind === 'txn', 'a txn was answered by something else');
       return this.#answers.encode(TxnResponse, response.txn, group, result.revision);
     });
+  }
+
+  /**
+   * C4: a partition compares a requested revision with that of its own last entry, and other partitions may have acknowledged
+   * higher ones. A rejected entry changes no key but raises the partition to its own revision, which was taken after the request
+   * came. The second result is therefore final.
+   */
+  async #atNewestRevision(propose: (timeoutMs: number) => Promise<ApplyResult>, leftMs: number): Promise<ApplyResult> {
+    const { clock } = this.#services.runtime;
+    const giveUpMs = clock.monotonicMs() + leftMs;
+    const result = await propose(leftMs);
+    return errors.futureRevision.is(result.error) ? propose(Math.max(1, giveUpMs - clock.monotonicMs())) : result;
   }
 
   async #txnOver(
@@ -154,11 +170,16 @@ export class Writes {
     leftMs: number,
   ): Promise<Uint8Array> {
     const { router, lessor } = this.#services;
-    const wanted = groups.map((group) => ({ group, leases: leasesOf(request, router, group) }));
+    const { routes } = router;
+    const wanted = groups.map((group) => ({ group, leases: leasesOf(request, (key) => mayOwn(routes, group, key)) }));
     const execute = (timeoutMs: number) =>
-      this.#execute(groups, context.raw, context, timeoutMs).then(
+      this.#execute(groups, context.raw, context, timeoutMs, routes.view.rank).then(
         (answer) => ({ answer, error: undefined }),
-        (error) => ({ answer: undefined, error }),
+        (error) => {
+          // H9, for coordinators of earlier releases: `wanted` holds for one table only.
+          const isStale = errors.leaseNotFound.is(error) && !router.isCurrent(routes);
+          return { answer: undefined, error: isStale ? errors.misrouted() : error };
+        },
       );
     const isWithLeases = wanted.some(({ leases }) => leases.length > 0);
     const { answer, error } = await (isWithLeases ? lessor.attempt(wanted, leftMs, execute) : execute(leftMs));
@@ -166,10 +187,10 @@ export class Writes {
     return this.#answers.encode(TxnResponse, answer.response, groups[0] as GroupHandle, answer.revision);
   }
 
-  #execute(groups: readonly GroupHandle[], request: Uint8Array, context: CallContext, timeoutMs: number) {
+  #execute(groups: readonly GroupHandle[], request: Uint8Array, context: CallContext, timeoutMs: number, rank = 0) {
     const { transactions } = this.#services;
     invariant(transactions !== undefined, 'several partitions without transactions over them');
-    return transactions.execute(groups, request, timeoutMs, writeIdOf(context));
+    return transactions.execute(groups, request, timeoutMs, writeIdOf(context), rank);
   }
 
   #checkSize({ raw }: CallContext): void {
@@ -253,11 +274,15 @@ export function groupsOfTxn({ groups, routes }: Router, request: TxnRequest, wri
   return touched.length > 0 ? touched : groups.slice(0, 1);
 }
 
-/** The leases that a transaction may attach keys to, each once; with a group, by puts of its keys only. */
-function leasesOf(request: TxnRequest, router?: Router, group?: GroupHandle): readonly bigint[] {
+/** Whether a group owns the key now, or will after any later page of a pending move. */
+const mayOwn = (routes: Routes, group: GroupHandle, key: Uint8Array): boolean =>
+  routes.forKey(key) === group || (routes.view.table.moving && routes.view.next.partitionOf(key) === group.id);
+
+/** The leases that a transaction may attach keys to, each once; with `includes`, by puts of those keys only. */
+function leasesOf(request: TxnRequest, includes?: (key: Uint8Array) => boolean): readonly bigint[] {
   const found = new Set<bigint>();
   for (const put of putsOf(request)) {
-    if (router !== undefined && router.forKey(put.key) !== group) continue;
+    if (includes?.(put.key) === false) continue;
     for (const lease of leasesOfPut(put)) found.add(lease);
   }
   return found.size === 0 ? NO_LEASES : [...found];

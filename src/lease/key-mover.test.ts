@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { RoutingStamp } from '../../proto/gen/routing.js';
 import type { GroupHandle } from '../multiraft/types.js';
 import { createKeyMover } from './key-mover.js';
 
@@ -11,7 +12,10 @@ it.each([
   const mover = createKeyMover({
     transactions: {
       leasesToMove: async () => ahead,
-      movePage: async () => void done.push('page'),
+      movePage: async () => {
+        done.push('page');
+        return 'moved';
+      },
     },
     lessor: {
       attempt: async (asked) => {
@@ -23,6 +27,6 @@ it.each([
     isPossible: () => true,
     tellsHolders: () => true,
   });
-  await mover.movePage();
+  await mover.movePage({ stamp: RoutingStamp.empty(), keysMax: 0 });
   expect(done).toEqual(['3: 9', 'page']);
 });

@@ -15,10 +15,10 @@ const done = async () => ({ error: undefined });
 export const createKeyMover = ({ transactions, lessor, isPossible, tellsHolders }: KeyMoverParts): KeyMover => ({
   isPossible,
   tellsHolders,
-  movePage: async (keysMax) => {
-    const ahead = await transactions.leasesToMove(keysMax);
+  movePage: async (plan) => {
+    const ahead = await transactions.leasesToMove(plan);
     // Of a lease that is ending nobody can tell: its keys go soon, and the page ends before them.
     if (ahead.length > 0) await lessor.attempt(ahead, limits.moveLeasesMs, done).catch(() => {});
-    await transactions.movePage(keysMax);
+    return transactions.movePage(plan);
   },
 });

@@ -4,9 +4,10 @@ import { LeaseGrantRequest, LeaseRevokeRequest } from '../../proto/gen/rpc.js';
 import { toName } from '../bytes.js';
 import { errors, invariant } from '../errors.js';
 import { limits } from '../limits.js';
+import { ReplicaView } from '../multiraft/remote/replica-view.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/types.js';
 import { encodeGrant } from '../mvcc/command.js';
-import { rankOf } from '../mvcc/routing-record.js';
+import { isSameTable } from '../mvcc/routing-stamp.js';
 import { CommandKind, type LeaseLife } from '../mvcc/types.js';
 import type { Router } from '../placement/types.js';
 import type { Runtime, Timers } from '../runtime/ports.js';
@@ -158,8 +159,10 @@ class NodeLessor {
    */
   async #forgotten(group: GroupHandle, { id, incarnation }: LeaseLife, index: number): Promise<void> {
     const giveUpMs = this.#runtime.clock.monotonicMs() + limits.requestTimeoutMs;
-    const isKnownHere = (): boolean => group.isHere && group.store.appliedIndex >= index;
-    const now = async () => (isKnownHere() ? group.store.lease(id) : group.reader.lease(id));
+    const now = async () => {
+      const replica = ReplicaView.of(group, { index });
+      return replica === undefined ? group.reader.lease(id) : replica.store.lease(id);
+    };
     while ((await now())?.incarnation === incarnation) {
       if (this.#closed) throw errors.stopped();
       if (this.#runtime.clock.monotonicMs() >= giveUpMs) throw errors.timeout();
@@ -228,9 +231,7 @@ class NodeLessor {
     const partitions = group.store.lease(id)?.partitions ?? [];
     const groups = [group, ...partitions.map((p) => this.#homeNumbered(p).group)];
     const { table } = group.store.routing;
-    const isAsHome = ({ store: { routing } }: GroupHandle): boolean =>
-      rankOf(routing.table) === rankOf(table) && routing.table.step === table.step;
-    const isKnown = groups.every((one) => one.isHere && isAsHome(one));
+    const isKnown = groups.every((one) => one.isHere && isSameTable(one.store.routing.table, table));
     return isKnown ? groups.flatMap(({ store }) => store.leaseKeys(id)) : undefined;
   }
 

@@ -2,6 +2,7 @@
 // read before.
 
 import type { KeyValue } from '../../proto/gen/kv.js';
+import { RoutingTable } from '../../proto/gen/routing.js';
 import {
   AlarmRequest,
   AlarmType,
@@ -24,6 +25,7 @@ import { isSingle } from './key-range.js';
 import { endLeases, type LeaseState, runLeaseCommand } from './lease-commands.js';
 import type { Memory } from './memory.js';
 import { hasPut, type Span, spansOf } from './requests.js';
+import { checkStamp } from './routing-stamp.js';
 import { nameIn } from './txn-table.js';
 import {
   type ApplyResult,
@@ -89,6 +91,8 @@ export class Executor {
   revisionsRefused = 0;
   /** Few commands wait behind the one that is executed. */
   hasTime = false;
+  /** Raft term of the entry that is executed. */
+  term = 0;
   /** Makes the changes of the command that is executed anew. */
   #evaluated: (() => Response) | undefined;
   /** Log index of the command that has read its keys before. */
@@ -178,10 +182,11 @@ export class Executor {
         return NONE;
       case CommandKind.alarm:
         return { kind: 'alarm', alarms: registry.alarm(batch, AlarmRequest.decode(payload)) };
+      case CommandKind.route:
+        return this.#route(RoutingTable.decode(payload));
       case CommandKind.publishMember:
       case CommandKind.changeMember:
       case CommandKind.place:
-      case CommandKind.route:
       case CommandKind.changeUsers:
       case CommandKind.changeLimits:
         registry.run(batch, command);
@@ -333,10 +338,20 @@ export class Executor {
     for (const listener of this.#host.listeners) listener(changed);
   }
 
+  /** H9. The stamp is not stored: the table goes on to partitions, whose own tables may be older. */
+  #route(table: RoutingTable): Response {
+    const { registry, batch } = this.#memory;
+    checkStamp(table.plannedOn, registry.routing.table, this.term);
+    registry.routing.change(batch, { ...table, plannedOn: undefined });
+    return NONE;
+  }
+
   // ---- transactions over partitions ----
 
   #decide(decision: TxnDecision): Response {
     const { answers, txns, registry, batch } = this.#memory;
+    // H9: a rejected page leaves no decision, so its participants abort.
+    checkStamp(decision.plannedOn, registry.routing.table, this.term);
     answers.keepDecided(decision.answers, this.#index);
     txns.decide({ ...decision, answers: [] });
     if (decision.route !== undefined) registry.routing.change(batch, decision.route);

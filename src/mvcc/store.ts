@@ -158,6 +158,7 @@ export class MvccStore extends MvccReads {
   #run(entry: Entry, command: Command): Unread | undefined {
     const { memory } = this;
     memory.midway = true;
+    this.#executor.term = entry.term;
     try {
       const outcome = this.#executor.execute(command);
       // A stamped command that changed nothing has its place in the order all the same (C2).

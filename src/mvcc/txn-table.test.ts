@@ -109,6 +109,7 @@ describe('a partition’s state', () => {
       leases: Buffer.alloc(0),
       answers: [],
       route: undefined,
+      plannedOn: undefined,
       copied: [],
     };
     await replica.apply(CommandKind.txnDecide, TxnDecision.encode(decision));

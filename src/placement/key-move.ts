@@ -1,7 +1,7 @@
 // What a pending change of routing moves: which keys, between which partitions, and the tables that follow each other meanwhile.
 
 import type { KeyMove, SlotRun } from '../../proto/gen/hexkeep.js';
-import type { RoutingPast, RoutingTable, SlotMove } from '../../proto/gen/routing.js';
+import type { RoutingPast, RoutingStamp, RoutingTable, SlotMove } from '../../proto/gen/routing.js';
 import { prefixEnd, SLOTS, type SlotMap } from '../../proto/slots.js';
 import { EMPTY } from '../../proto/wire.js';
 import { errors } from '../errors.js';
@@ -12,6 +12,16 @@ export interface KeyRange {
   readonly key: Uint8Array;
   readonly end: Uint8Array;
 }
+
+export interface PagePlan {
+  /** The table that the page continues, and the term of the system group's leader that drives the move. */
+  readonly stamp: RoutingStamp;
+  /** Of each partition. 0: as many as a page may have. */
+  readonly keysMax: number;
+}
+
+/** `behind`: a page was decided, and the next one is due at once. `stuck`: nothing was decided. */
+export type PageOutcome = 'moved' | 'behind' | 'stuck';
 
 const TO_LAST = Buffer.of(0);
 const FIRST_KEY = Buffer.of(0);
@@ -117,6 +127,7 @@ export const inForce = (pending: RoutingTable, past: readonly RoutingPast[]): Ro
   step: 0,
   moved: EMPTY,
   keysMoved: 0,
+  throttled: false,
 });
 
 /** H6: in force since `until`. History from before may lie in partitions that have the keys no more. */

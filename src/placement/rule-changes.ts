@@ -29,15 +29,17 @@ import { EMPTY } from '../../proto/wire.js';
 import { errors, invariant } from '../errors.js';
 import { limits } from '../limits.js';
 import { type LeaderTerm, WhileLeading } from '../multiraft/leadership/leader-term.js';
+import { fromOneReplica, ReplicaView } from '../multiraft/remote/replica-view.js';
 import { packNumbers } from '../multiraft/transport/wire.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/types.js';
 import { isFirstTable, Numbering, rankOf } from '../mvcc/routing-record.js';
+import { checkStamp, stampForLog, stampOf } from '../mvcc/routing-stamp.js';
 import { CommandKind } from '../mvcc/types.js';
 import type { Runtime } from '../runtime/ports.js';
 import { sleep } from '../runtime/sleep.js';
 import { within } from '../runtime/within.js';
 import type { GroupCreator } from './group-creator.js';
-import { inForce, movedSlots, pastOf } from './key-move.js';
+import { inForce, movedSlots, type PageOutcome, type PagePlan, pastOf } from './key-move.js';
 import { keysInTheWay } from './keys-in-the-way.js';
 import { MovePace } from './move-pace.js';
 import { RoutingView } from './routing-view.js';
@@ -59,8 +61,11 @@ export interface KeyMover {
   isPossible(): boolean;
   /** H8: whether all members understand a table that says who may hold keys. */
   tellsHolders(): boolean;
-  /** The next keys that a pending change moves, or, behind the last ones, puts it in force. Rejects where it has to be tried again. */
-  movePage(keysMax?: number): Promise<unknown>;
+  /**
+   * Moves the next keys of a pending change; the last page puts it in force. Rejects if it has to be retried, and with
+   * stalePlan if the table or the term is not the planned one any more.
+   */
+  movePage(plan: PagePlan): Promise<PageOutcome>;
 }
 
 /** What the partitions say together. */
@@ -160,12 +165,12 @@ export class RuleChanges {
     const past = stillToBeRead(table, found);
     if (past.length >= limits.routingPastMax) throw errors.tooManyRuleChanges();
     if (!canMove) {
-      await this.#write(pending, term);
+      await this.#write(table, pending, term);
       return this.#decide(pending, term);
     }
     const holdersKnown = table.holdersKnown || mover?.tellsHolders() === true;
     const begun = { ...pending, past, holdersKnown, step: 0, moved: EMPTY, keysMoved: 0, hasMoved: true };
-    await this.#write(begun, term);
+    await this.#write(table, begun, term);
     const what = slots && { from: slots.from, to: slots.to, slots: slots.all ? 'all' : 'half' };
     this.#options.runtime.logger.info(what ?? { rules: formatRules(next) }, 'moving keys between partitions');
     await this.#follow(begun, term);
@@ -189,8 +194,9 @@ export class RuleChanges {
   }
 
   async #drop(pending: RoutingTable, term: LeaderTerm): Promise<void> {
+    invariant(pending.step === 0, 'a move was to be dropped after its first page');
     const table = dropped(pending);
-    await this.#write(table, term);
+    await this.#write(pending, table, term);
     this.#spread(table, term);
   }
 
@@ -212,10 +218,11 @@ export class RuleChanges {
       const beganMs = clock.monotonicMs();
       let pauseMs: number = limits.moveRetryMs;
       try {
-        await mover?.movePage(pace.keysMax);
-        if (table !== system.store.routing.table) pauseMs = pace.pauseMs(clock.monotonicMs() - beganMs);
+        const outcome = await mover?.movePage({ stamp: stampOf(table, term.number), keysMax: pace.keysMax });
+        if (outcome === 'moved') pauseMs = pace.pauseMs(clock.monotonicMs() - beganMs);
+        else if (outcome === 'behind') pauseMs = 0;
       } catch (error) {
-        logger.warn({ error: String(error) }, 'keys could not be moved: they will be');
+        if (!term.isOver) logger.warn({ error: String(error) }, 'key migration failed; retrying');
       }
       if (system.store.routing.table.moving) await sleep(timers, pauseMs);
     }
@@ -244,6 +251,7 @@ export class RuleChanges {
     let { table } = system.store.routing;
     if (table.numbering === Numbering.settled) return table;
     if (table.numbering === Numbering.first) {
+      const first = table;
       table = {
         ...table,
         version: table.version + 1,
@@ -252,12 +260,12 @@ export class RuleChanges {
         nextSlots: table.slots,
         numbering: Numbering.passing,
       };
-      await this.#write(table, term);
+      await this.#write(first, table, term);
     }
     const answer = await this.#askUntilAnswered(table, term);
     await this.#log(CommandKind.raiseBound, packNumbers(answer.revision), term);
     const settled = { ...table, pending: false, next: [], nextSlots: [], numbering: Numbering.settled };
-    await this.#write(settled, term);
+    await this.#write(table, settled, term);
     this.#spread(settled, term);
     runtime.logger.warn(
       { revision: answer.revision },
@@ -281,7 +289,7 @@ export class RuleChanges {
     const answer = await this.#ask({ table: pending }).catch(() => undefined);
     term.check();
     const table = answer?.keys === 0 ? changed(pending, answer, this.#options.groups.length) : dropped(pending);
-    await this.#write(table, term);
+    await this.#write(pending, table, term);
     this.#spread(table, term);
     if (answer === undefined) throw errors.rulesUnanswered();
     return { table, keys: answer.keys, example: answer.example };
@@ -302,7 +310,12 @@ export class RuleChanges {
     const answers = await Promise.all(
       groups.map(async (group) => {
         const call = group.callLeader(PeerMethod.routingFollow, body, timeoutMs);
-        return RoutingFollowed.decode(await within(call, timeoutMs, runtime.timers));
+        const response = RoutingFollowed.decode(await within(call, timeoutMs, runtime.timers));
+        // H9: a replica that has not applied the table cannot say what the partition holds under it.
+        const { stamp } = response;
+        if (!request.countsOnly && stamp !== undefined && rankOf(stamp) < rankOf(request.table))
+          throw errors.stalePlan();
+        return response;
       }),
     ).catch((error: unknown) => {
       runtime.logger.warn({ error: String(error) }, 'a partition does not tell what a change of the rules would move');
@@ -322,9 +335,13 @@ export class RuleChanges {
     return groups.filter((_, i) => owners.includes(i + FIRST_PARTITION));
   }
 
-  /** Only this term may: it has seen all that was decided before. */
-  #write(table: RoutingTableInit, term: LeaderTerm): Promise<void> {
-    return this.#log(CommandKind.route, RoutingTable.encode(table), term);
+  /** H9: replaces `before` by `table`. Rejects with stalePlan if `before` is not the current table when the entry is applied. */
+  #write(before: RoutingTable, table: RoutingTableInit, term: LeaderTerm): Promise<void> {
+    const { routing, memberTable } = this.#options.system.store;
+    const stamp = stampOf(before, term.number);
+    checkStamp(stamp, routing.table, term.number);
+    const entry = RoutingTable.encode({ ...table, plannedOn: stampForLog(stamp, memberTable) });
+    return this.#log(CommandKind.route, entry, term);
   }
 
   /** Until it is there: nobody else would go on with a change that has begun, and writes wait for it. */
@@ -398,27 +415,22 @@ function stillToBeRead({ past, holdersKnown }: RoutingTable, { compactRevision }
 
 /** At a partition's leader. `partitions`: how many there are. */
 export function followRules(group: GroupHandle, partitions: number): void {
-  group.setLeaderHandler(PeerMethod.routingFollow, async (body) => {
+  const respond = async (body: Uint8Array): Promise<Uint8Array> => {
     const { table, countsOnly, page } = RoutingFollow.decode(body);
     invariant(table !== undefined, 'a partition is to follow no table of routing rules');
     if (!countsOnly) await follow(group, table);
     if (!table.pending) return EMPTY;
-    if (!countsOnly) checkFollows(group, table);
+    // H2, I11: another leader may have applied the table for this node. That leader responds then.
+    const replica = ReplicaView.of(group, { routingRank: countsOnly ? 0 : rankOf(table) });
+    if (replica === undefined) throw errors.leaderChanged();
     const found = table.moving ? undefined : await keysInTheWay(group, partitions, table, page);
-    if (!countsOnly) checkFollows(group, table);
-    return RoutingFollowed.encode({ ...found, ...standingOf(group) });
-  });
+    const stamp = stampOf(replica.store.routing.table, group.leadership.term);
+    return RoutingFollowed.encode({ ...found, ...standingOf(replica), stamp });
+  };
+  group.setLeaderHandler(PeerMethod.routingFollow, fromOneReplica(group, respond));
 }
 
-/**
- * H2, I11: only a copy that has applied the table may say what the partition holds. This one may have been given up since it led,
- * and the next leader is asked then.
- */
-function checkFollows({ store }: GroupHandle, table: RoutingTable): void {
-  if (rankOf(store.routing.table) < rankOf(table)) throw errors.leaderChanged();
-}
-
-/** Resolves when the table, or a newer one, is applied: here, unless this copy has gone meanwhile. */
+/** Resolves when the table, or a newer one, is applied: here, unless this replica has gone meanwhile. */
 async function follow(group: GroupHandle, table: RoutingTable): Promise<void> {
   if (rankOf(group.store.routing.table) >= rankOf(table)) return;
   const payload = RoutingTable.encode(table);

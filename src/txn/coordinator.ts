@@ -21,10 +21,12 @@ import {
 import { errors, invariant } from '../errors.js';
 import { limits } from '../limits.js';
 import { type LeaderTerm, WhileLeading } from '../multiraft/leadership/leader-term.js';
+import { ReplicaView } from '../multiraft/remote/replica-view.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/types.js';
 import { decodeLives, encodeLives } from '../mvcc/command.js';
 import { nameIn, txnId } from '../mvcc/txn-table.js';
 import { CommandKind } from '../mvcc/types.js';
+import type { PageOutcome, PagePlan } from '../placement/key-move.js';
 import type { Router } from '../placement/types.js';
 import { sleep } from '../runtime/sleep.js';
 import { within } from '../runtime/within.js';
@@ -77,28 +79,33 @@ export class Transactions {
   }
 
   /** Of a pending change of routing, at the leader that decides on it. As KeyMover.movePage. */
-  movePage(keysMax?: number): Promise<void> {
-    return this.#leading.get().moves.page(keysMax);
+  movePage(plan: PagePlan): Promise<PageOutcome> {
+    return this.#leading.get().moves.page(plan);
   }
 
   /** Leases that the partitions which the next keys go to have to know before. */
-  leasesToMove(keysMax?: number): Promise<readonly LeasesAhead[]> {
-    return this.#leading.get().moves.leases(keysMax);
+  leasesToMove(plan: PagePlan): Promise<readonly LeasesAhead[]> {
+    return this.#leading.get().moves.leases(plan);
   }
 
   /**
    * Executes an encoded TxnRequest that touches `groups`, several: all of it in one revision, or nothing. With `once`, a
    * repetition gets the first answer. Rejects with RpcError: `timeout` and the like where it may have happened.
+   * `routingRank`: of the table by which the caller has attached the request's leases.
    */
   async execute(
     groups: readonly GroupHandle[],
     request: Uint8Array,
     timeoutMs: number,
     once?: WriteId,
+    routingRank = 0,
   ): Promise<{ response: TxnResponse; revision: number }> {
     invariant(groups.length > 1, 'a transaction of one partition was to be coordinated');
     const waitMs = Math.max(1, Math.floor(timeoutMs));
-    const answer = await this.#call({ request, groups: groups.map(({ id }) => id), waitMs, once }, timeoutMs);
+    const answer = await this.#call(
+      { request, groups: groups.map(({ id }) => id), waitMs, once, routingRank },
+      timeoutMs,
+    );
     return { response: TxnResponse.decode(answer.response), revision: answer.revision };
   }
 
@@ -146,7 +153,10 @@ function answersTo(outcomes: Together['outcomes']): DecidedAnswer[] {
 }
 
 /** What a participant is told. */
-function outcomeFor({ parts: _, answers: __, ...decided }: TxnDecision, part: TxnPart | undefined): Uint8Array {
+function outcomeFor(
+  { parts: _, answers: __, plannedOn: ___, ...decided }: TxnDecision,
+  part: TxnPart | undefined,
+): Uint8Array {
   return TxnOutcome.encode({ ...decided, state: TxnState.COMMITTED, changes: part?.changes ?? [] });
 }
 
@@ -178,7 +188,7 @@ class Coordinator {
     this.#waiting = new WaitingTxns(parts.runtime.clock);
     this.#attempts = new Attempts(parts.system.store.answers);
     this.#delivery = new Delivery(term, parts);
-    this.moves = new KeyMoves(parts, (groups, work) => this.carryOut(groups, work));
+    this.moves = new KeyMoves(parts, term.number, (groups, work) => this.carryOut(groups, work));
     // Nothing has begun: whoever leads now may begin.
     term.onEnd(() => this.#waiting.clear(errors.notLeader()));
   }
@@ -245,6 +255,8 @@ class Coordinator {
       await this.#runBatch(batch, txns);
     } catch (error) {
       if (!batch.mayBeDecided) this.#abort(batch);
+      // The local replica of a participant went during the evaluation. The next attempt reads from its leader.
+      if (!batch.mayBeDecided && errors.replicaGone.is(error)) return this.#putBack(txns);
       const told = this.#term.isOver ? errors.timeout() : (error as Error);
       for (const txn of txns) txn.fail(told);
     }
@@ -276,13 +288,6 @@ class Coordinator {
       routes,
       first,
     );
-    // A copy here that was given up meanwhile has been read as an empty one.
-    if (
-      here.some(({ group, isAtHand }, i) => isAtHand && group.store.appliedIndex < (prepared[i] as TxnPrepared).index)
-    ) {
-      this.#abort(batch);
-      return this.#putBack(txns);
-    }
     const answers = answersTo(outcomes);
     // G1: what changed nothing may be repeated as well. A decision without changes comes behind all that was read, too.
     if (changes.size > 0 || answers.length > 0) {
@@ -349,16 +354,14 @@ class Coordinator {
   /** Where this node lags behind, the partition's leader is asked instead. */
   #atHand({ groups }: Batch, prepared: readonly TxnPrepared[]): Promise<FrozenGroup[]> {
     const { timers } = this.#parts.runtime;
-    const reached = async (group: TxnGroup, index: number): Promise<boolean> => {
-      if (!group.isHere && !group.leadership.isLeader) return false;
-      if (group.store.appliedIndex >= index) return true;
-      return within(group.whenApplied(index), limits.txnCopyWaitMs, timers).then(
-        () => true,
-        () => false,
-      );
+    const reached = async (group: TxnGroup, index: number): Promise<ReplicaView | undefined> => {
+      if (ReplicaView.of(group) !== undefined && group.store.appliedIndex < index) {
+        await within(group.whenApplied(index), limits.txnCopyWaitMs, timers).catch(() => {});
+      }
+      return ReplicaView.of(group, { index });
     };
     return Promise.all(
-      groups.map(async (group, i) => ({ group, isAtHand: await reached(group, (prepared[i] as TxnPrepared).index) })),
+      groups.map(async (group, i) => ({ group, replica: await reached(group, (prepared[i] as TxnPrepared).index) })),
     );
   }
 
@@ -369,15 +372,14 @@ class Coordinator {
   }
 
   async #decide(batch: Batch, { parts: changes, ...decided }: Decided): Promise<void> {
-    const { system } = this.#parts;
     const { name, groups } = batch;
     // Who changes nothing is told as well: it is prepared.
     const parts = groups.map(({ id }) => ({ group: id, changes: changes.get(id) ?? [] }));
     const payload = TxnDecision.encode({ name, parts, ...decided });
     // E1: only this leadership may. E6: from here on it is not aborted.
     batch.mayBeDecided = true;
-    await system.propose(CommandKind.txnDecide, payload, UNTIL_LEADERSHIP_ENDS, name.term).catch((error: Error) => {
-      // While the leadership lasts, refusals are certain.
+    await this.#term.log(CommandKind.txnDecide, payload, UNTIL_LEADERSHIP_ENDS).catch((error: Error) => {
+      // While the leadership lasts, refusals are certain. That includes a stale page, which apply rejects (H9).
       batch.mayBeDecided = this.#term.isOver;
       throw error;
     });

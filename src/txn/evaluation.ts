@@ -15,6 +15,7 @@ import {
 import { fromName, toName } from '../bytes.js';
 import { errors, invariant, RpcError } from '../errors.js';
 import { limits } from '../limits.js';
+import type { ReplicaView } from '../multiraft/remote/replica-view.js';
 import { PeerMethod } from '../multiraft/types.js';
 import { type AnswersOfGroup, AnswerTable } from '../mvcc/answers.js';
 import { evaluateTxn, finish } from '../mvcc/evaluate.js';
@@ -199,8 +200,11 @@ export async function evaluateTogether(
       }
       outcomes.push({ txn, outcome: { response, revision: evaluation.revision } });
     } catch (error) {
-      if (!(error instanceof RpcError)) throw error;
-      outcomes.push({ txn, outcome: error });
+      if (!(error instanceof RpcError) || errors.replicaGone.is(error)) throw error;
+      // H9: under another table the sender attached the lease to other partitions, so it may well exist.
+      const { routingRank = 0 } = txn;
+      const isStale = errors.leaseNotFound.is(error) && routingRank > 0 && routingRank !== routes.view.rank;
+      outcomes.push({ txn, outcome: isStale ? errors.misrouted() : error });
     }
   }
   return { outcomes, rest: [], changes: merged(effects), revision: evaluation.revision };
@@ -242,8 +246,8 @@ interface Frozen {
 
 export interface FrozenGroup {
   readonly group: TxnGroup;
-  /** This node has applied the entry by which it is prepared. */
-  readonly isAtHand: boolean;
+  /** This node's replica, if that has applied the entry by which the partition is prepared. */
+  readonly replica: ReplicaView | undefined;
 }
 
 type Asked = Pick<WaitingTxn, 'request' | 'once'>;
@@ -256,8 +260,8 @@ export async function freezeStates(
   all: Partitions,
 ): Promise<Frozen> {
   const states = await Promise.all(
-    groups.map(async ({ group, isAtHand }): Promise<PartitionState> => {
-      if (isAtHand) return group;
+    groups.map(async ({ group, replica }): Promise<PartitionState> => {
+      if (replica !== undefined) return { id: group.id, store: localState(replica) };
       const state = new FarState(name, group);
       await state.load(txns, all);
       return { id: group.id, store: state };
@@ -278,6 +282,16 @@ export async function freezeStates(
     revision: Math.max(...states.map(({ store }) => store.revision)),
   };
 }
+
+/** Every access throws replicaGone once the replica is gone. */
+const localState = (replica: ReplicaView): PartitionState['store'] => ({
+  revision: replica.store.revision,
+  compactRevision: replica.store.compactRevision,
+  answers: { find: (id, kind, request) => replica.store.answers.find(id, kind, request) },
+  current: (name) => replica.store.current(name),
+  acceptsLease: (id) => replica.store.acceptsLease(id),
+  rangeAt: (range, revision) => replica.read((store) => store.rangeAt(range, revision)),
+});
 
 /** What is read at once is fetched before; ranges are fetched when the evaluation comes to them. */
 class FarState {

@@ -26,7 +26,7 @@ async function frozenAfter(commands: readonly [CommandKind, Uint8Array, number][
   const group = { id: 1, store, callLeader } as unknown as TxnGroup;
   const partitions: Partitions = { forKey: () => group, forRange: () => [group] };
   return (asked: Parameters<typeof freezeStates>[1]) =>
-    freezeStates(name, asked, [{ group, isAtHand: false }], partitions);
+    freezeStates(name, asked, [{ group, replica: undefined }], partitions);
 }
 
 it('a put that keeps the lease of its key does so where the coordinator has no copy', async () => {

@@ -261,7 +261,7 @@ describe('leases', () => {
     cluster.edit({ slots: { from: 1, to: 3, all: true } });
     await cluster.scheduler.advance(5_000);
     expect(cluster.placesOf(key)).toEqual([1]);
-    const ahead = track(cluster.transactions.leasesToMove());
+    const ahead = track(cluster.transactions.leasesToMove(cluster.plan));
     await cluster.scheduler.settle();
     expect(ahead.value?.map(({ group, leases }) => [group.id, leases])).toEqual([[3, [ID]]]);
     await cluster.partition(3).propose(CommandKind.leaseStub, encodeLives([{ id: ID, incarnation }]));
@@ -295,8 +295,8 @@ describe('keys are read before writers have to wait', () => {
     const { transactions } = cluster;
     const look = transactions.leasesToMove.bind(transactions);
     let isDone = false;
-    transactions.leasesToMove = async () => {
-      const found = await look();
+    transactions.leasesToMove = async (plan) => {
+      const found = await look(plan);
       if (!isDone) await work();
       isDone = true;
       return found;

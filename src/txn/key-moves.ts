@@ -8,6 +8,7 @@ import {
   TxnFrozen,
   type TxnLeaving,
   TxnMove,
+  type TxnMoveInit,
   TxnMoving,
   type TxnName,
   TxnRead,
@@ -16,7 +17,16 @@ import { SYSTEM_GROUP } from '../../proto/slots.js';
 import { errors, invariant } from '../errors.js';
 import { limits } from '../limits.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/types.js';
-import { givers, inForce, movedOn, partitionsOfMove, pastOf } from '../placement/key-move.js';
+import { checkStamp, isSameTable, stampForLog } from '../mvcc/routing-stamp.js';
+import {
+  givers,
+  inForce,
+  movedOn,
+  type PageOutcome,
+  type PagePlan,
+  partitionsOfMove,
+  pastOf,
+} from '../placement/key-move.js';
 import { RoutingView } from '../placement/routing-view.js';
 import type { Decided, Work } from './waiting-txns.js';
 
@@ -50,6 +60,7 @@ const BYTES_AT_FIRST = 512;
 /** In one term of the coordinator. */
 export class KeyMoves {
   readonly #parts: KeyMovesParts;
+  readonly #term: number;
   readonly #carryOut: (groups: readonly number[], work: Work) => Promise<void>;
   /** Up to which log entry each group's answers to repeated writes have gone with the keys of this change. */
   #answersTold = new Map<number, number>();
@@ -59,33 +70,37 @@ export class KeyMoves {
   #pages = 0;
 
   /** `carryOut`: does something alone, when those partitions are prepared. */
-  constructor(parts: KeyMovesParts, carryOut: (groups: readonly number[], work: Work) => Promise<void>) {
+  constructor(parts: KeyMovesParts, term: number, carryOut: (groups: readonly number[], work: Work) => Promise<void>) {
     this.#parts = parts;
+    this.#term = term;
     this.#carryOut = carryOut;
   }
 
-  get #view(): RoutingView {
-    return new RoutingView(this.#parts.groups.length, this.#parts.system.store.routing.table);
+  /** H9: throws stalePlan unless the table and the term are the planned ones. */
+  #viewOf({ stamp }: PagePlan): RoutingView {
+    const { table } = this.#parts.system.store.routing;
+    checkStamp(stamp, table, this.#term);
+    invariant(table.moving, 'a page was planned while no keys move');
+    return new RoutingView(this.#parts.groups.length, table);
   }
 
   /** Resolves when the next keys have moved, `keysMax` of each partition at most, or nothing could: then it is to be tried again. */
-  async page(keysMax = 0): Promise<void> {
-    const { table, slots, next } = this.#view;
-    if (!table.moving) return;
+  async page(plan: PagePlan): Promise<PageOutcome> {
+    const { table, slots, next } = this.#viewOf(plan);
     if (table.version !== this.#version) this.#answersTold = new Map();
     this.#version = table.version;
     const groups = partitionsOfMove(table, slots, next);
     this.#answersNext = this.#answersTold;
-    await this.#carryOut(groups, (name, revision) => this.#move(groups, keysMax, name, revision));
+    await this.#carryOut(groups, (name, revision) => this.#move(groups, plan, name, revision));
     this.#answersTold = this.#answersNext;
     this.#pages++;
+    return table === this.#parts.system.store.routing.table ? 'stuck' : 'moved';
   }
 
-  async leases(keysMax = 0): Promise<readonly LeasesAhead[]> {
-    const { table, slots, next } = this.#view;
-    if (!table.moving) return [];
+  async leases(plan: PagePlan): Promise<readonly LeasesAhead[]> {
+    const { table, slots, next } = this.#viewOf(plan);
     const found = new Map<number, Set<bigint>>();
-    const look = { name: undefined, answersAfter: 0, bytesMax: 0, keysMax };
+    const look = { plannedOn: plan.stamp, keysMax: plan.keysMax };
     const answers = await Promise.all(givers(table, slots, next).map((id) => this.#ask(id, look)));
     for (const { kv, to } of answers.flatMap(({ keys }) => keys)) {
       if (kv !== undefined) found.set(to, (found.get(to) ?? new Set()).add(kv.lease));
@@ -93,7 +108,7 @@ export class KeyMoves {
     return [...found].map(([to, leases]) => ({ group: this.#parts.groupOf(to), leases: [...leases] }));
   }
 
-  async #ask(id: number, request: TxnMove): Promise<TxnMoving> {
+  async #ask(id: number, request: TxnMoveInit): Promise<TxnMoving> {
     const call = this.#parts
       .groupOf(id)
       .callLeader(PeerMethod.txnMove, TxnMove.encode(request), limits.txnPrepareTimeoutMs);
@@ -103,23 +118,23 @@ export class KeyMoves {
   /** I1: nothing changes in these partitions meanwhile. */
   async #move(
     groups: readonly number[],
-    keysMax: number,
+    plan: PagePlan,
     name: TxnName,
     asked: Promise<number>,
   ): Promise<Decided | undefined> {
-    // E3: no other decision comes in between, so this is the newest table.
-    const { table, slots, next } = this.#view;
-    if (!table.moving) return undefined;
+    const { table, slots, next } = this.#viewOf(plan);
+    const { stamp, keysMax } = plan;
     const told = this.#answersTold;
     // All together stay below what one page may be.
     const pageBytes = Math.min(limits.movePageBytes, BYTES_AT_FIRST * (this.#pages + 1));
     const bytesMax = Math.ceil(pageBytes / givers(table, slots, next).length);
     const ask = (id: number, most: number) =>
-      this.#ask(id, { name, answersAfter: told.get(id) ?? 0, bytesMax: most, keysMax });
+      this.#ask(id, { name, plannedOn: stamp, answersAfter: told.get(id) ?? 0, bytesMax: most, keysMax });
     const [revision, ...answers] = await Promise.all([asked, ...groups.map((id) => ask(id, bytesMax))]);
     const larger = largerAtEnd(answers);
     // Its turn has come: the page holds this key, and what fits beside it.
     if (larger !== undefined) answers[larger] = await ask(groups[larger] as number, 0);
+    if (answers.some((answer) => !isSameTable(answer.stamp ?? stamp, stamp))) throw errors.stalePlan();
     if (answers.some((answer) => revision <= answer.revision)) throw errors.timeout();
     const own = this.#parts.system.store.answers.since(
       told.get(SYSTEM_GROUP) ?? 0,
@@ -138,7 +153,8 @@ export class KeyMoves {
     if (isStuck && page.keys.length === 0 && copied.length === 0) return undefined;
     const ends = groups.map((id, i) => [id, answers[i]?.answersIndex ?? 0] as const);
     this.#answersNext = new Map([[SYSTEM_GROUP, own.index], ...ends]);
-    return { parts: changesOf(page.keys), revision, route, copied };
+    const plannedOn = stampForLog(stamp, this.#parts.system.store.memberTable);
+    return { plannedOn, parts: changesOf(page.keys), revision, route, copied };
   }
 
   /** I3: a page ends before a key whose lease its new partition does not accept, now that this can not change. */

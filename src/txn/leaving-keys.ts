@@ -9,6 +9,7 @@ import { errors } from '../errors.js';
 import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/types.js';
 import { rangeContains } from '../mvcc/key-range.js';
+import { stampOf } from '../mvcc/routing-stamp.js';
 import { nameIn } from '../mvcc/txn-table.js';
 import type { RevisionEvents } from '../mvcc/types.js';
 import { givers, rangesToMove } from '../placement/key-move.js';
@@ -28,14 +29,14 @@ interface Ahead extends Found {
 }
 
 export class LeavingKeys {
-  readonly #group: Pick<GroupHandle, 'id' | 'store'>;
+  readonly #group: Pick<GroupHandle, 'id' | 'store' | 'leadership'>;
   readonly #partitions: number;
   #ahead: Ahead | undefined;
   /** Names of those keys that have changed since the last reading began. Undefined: nobody needs to know. */
   #changed: Set<string> | undefined;
 
   /** `partitions`: how many there are. */
-  constructor(group: Pick<GroupHandle, 'id' | 'store'>, partitions: number) {
+  constructor(group: Pick<GroupHandle, 'id' | 'store' | 'leadership'>, partitions: number) {
     this.#group = group;
     this.#partitions = partitions;
     group.store.onEvents((events) => this.#follow(events));
@@ -89,7 +90,8 @@ export class LeavingKeys {
     // The outcome may have come while this read.
     if (!isPrepared()) throw errors.txnOver();
     const page = this.#page(view, found, asked);
-    return { ...page, revision: store.revision, answers, answersIndex: index, moreAnswers: !isWhole };
+    const stamp = stampOf(view.table, this.#group.leadership.term);
+    return { ...page, stamp, revision: store.revision, answers, answersIndex: index, moreAnswers: !isWhole };
   }
 
   async #read({ table, slots, next }: RoutingView, asked: TxnMove): Promise<Found> {

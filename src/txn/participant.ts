@@ -13,6 +13,7 @@ import {
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
 import { type LeaderTerm, WhileLeading } from '../multiraft/leadership/leader-term.js';
+import { atLeader } from '../multiraft/remote/replica-view.js';
 import type { RevisionAssigner } from '../multiraft/replica/revision-assigner.js';
 import { type GroupHandle, type OpenWork, PeerMethod } from '../multiraft/types.js';
 import { nameIn, txnId } from '../mvcc/txn-table.js';
@@ -59,12 +60,12 @@ export function participateIn(parts: ParticipantParts): { close(): void } {
   });
   group.setLeaderHandler(PeerMethod.txnRead, async (body) => {
     leading.get();
-    return TxnFrozen.encode(await readFrozen(group, body));
+    return TxnFrozen.encode(await atLeader(group, () => readFrozen(group, body)));
   });
   const leaving = new LeavingKeys(group, parts.partitions);
   group.setLeaderHandler(PeerMethod.txnMove, async (body) => {
     leading.get();
-    return TxnMoving.encode(await leaving.answer(body));
+    return TxnMoving.encode(await atLeader(group, () => leaving.answer(body)));
   });
   group.setLeaderHandler(PeerMethod.txnOutcome, async (body) => {
     const outcome = outcomeOf(body);

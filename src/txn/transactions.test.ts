@@ -51,9 +51,9 @@ describe('a transaction over partitions', () => {
   it('is evaluated anew when a copy that it was read from is given up meanwhile', async () => {
     const { scheduler, groups } = await start();
     const { store } = groups[1]!;
-    // What is read of it now is of an empty store; the next attempt finds it whole.
-    vi.spyOn(store, 'current').mockImplementationOnce(() => {
-      vi.spyOn(store, 'appliedIndex', 'get').mockReturnValueOnce(0);
+    // The second partition's replica is discarded while the first one is read.
+    vi.spyOn(groups[0]!.store, 'current').mockImplementationOnce(() => {
+      vi.spyOn(store, 'generation', 'get').mockReturnValue(1);
       return null;
     });
     const txn = cluster.put(['a', 'b'], 'x');

@@ -1,7 +1,7 @@
 // Transactions over partitions that wait for their turn at the coordinator.
 
 import type { DecidedAnswer, WriteId } from '../../proto/gen/answers.js';
-import type { RoutingTable } from '../../proto/gen/routing.js';
+import type { RoutingStamp, RoutingTable } from '../../proto/gen/routing.js';
 import { TxnRequest } from '../../proto/gen/rpc.js';
 import type { TxnAnswer, TxnChange, TxnExecute, TxnName } from '../../proto/gen/txn.js';
 import { errors } from '../errors.js';
@@ -32,6 +32,8 @@ export interface Decided {
   readonly answers?: readonly DecidedAnswer[];
   /** By which keys lie from that revision on. */
   readonly route?: RoutingTable;
+  /** H9: the table that `route` replaces. */
+  readonly plannedOn?: RoutingStamp | undefined;
   /** Answers to writes whose keys may come to other partitions. */
   readonly copied?: readonly DecidedAnswer[];
 }
@@ -46,6 +48,8 @@ export interface WaitingTxn {
   readonly work?: Work;
   /** All partitions that it touches. */
   readonly groups: readonly number[];
+  /** Of the table by which its sender attached its leases. 0: not known. */
+  readonly routingRank?: number;
   /** What comes after the first of these two is of no effect. */
   answer(answer: TxnAnswer): void;
   fail(error: Error): void;
@@ -68,7 +72,7 @@ export class WaitingTxns {
   }
 
   /** Rejects with tooManyRequests, or with what the coordinator says. */
-  add({ request, leases, groups, waitMs, once: id }: TxnExecute): Promise<TxnAnswer> {
+  add({ request, leases, groups, waitMs, once: id, routingRank }: TxnExecute): Promise<TxnAnswer> {
     const bytes = request.length + leases.length;
     if (this.#items.length >= limits.txnsWaitingMax || this.#bytes + bytes > limits.txnsWaitingBytesMax) {
       return Promise.reject(errors.tooManyRequests());
@@ -80,6 +84,7 @@ export class WaitingTxns {
         leases,
         once: id && { id, fingerprint: fingerprintOf(CommandKind.txn, request), request },
         groups,
+        routingRank,
         answer,
         fail,
         bytes,
@@ -90,12 +95,12 @@ export class WaitingTxns {
     });
   }
 
-  /** As `add`. */
+  /** As `add`, but it is the next to be taken: no queue of transactions keeps a move waiting (I6). */
   addWork(groups: readonly number[], work: Work, waitMs: number): Promise<TxnAnswer> {
     return new Promise((answer, fail) => {
       const deadlineMs = this.#clock.monotonicMs() + waitMs;
       const nothing = { request: TxnRequest.empty(), leases: Buffer.alloc(0), once: undefined, bytes: 0 };
-      this.#put({ ...nothing, work, groups, answer, fail, deadlineMs, isAlone: true });
+      this.#items.unshift({ ...nothing, work, groups, answer, fail, deadlineMs, isAlone: true });
     });
   }
 

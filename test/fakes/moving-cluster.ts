@@ -4,7 +4,9 @@ import { RoutingEdit, RoutingEdited, type RoutingEditInit } from '../../proto/ge
 import { PutRequest } from '../../proto/gen/rpc.js';
 import { SlotMap } from '../../proto/slots.js';
 import { PeerMethod } from '../../src/multiraft/types.js';
+import { stampOf } from '../../src/mvcc/routing-stamp.js';
 import { CommandKind } from '../../src/mvcc/types.js';
+import type { PagePlan } from '../../src/placement/key-move.js';
 import { createRouter } from '../../src/placement/router.js';
 import { RoutingView } from '../../src/placement/routing-view.js';
 import { followRules, RuleChanges } from '../../src/placement/rule-changes.js';
@@ -60,9 +62,9 @@ export class MovingCluster {
     const mover = {
       isPossible: () => this.canMove,
       tellsHolders: () => true,
-      movePage: async (keysMax?: number) => {
-        await this.transactions.leasesToMove(keysMax);
-        await this.transactions.movePage(keysMax);
+      movePage: async (plan: PagePlan) => {
+        await this.transactions.leasesToMove(plan);
+        return this.transactions.movePage(plan);
       },
     };
     this.changes = new RuleChanges({ groups, system, runtime, mover });
@@ -71,6 +73,11 @@ export class MovingCluster {
   async take(count: number): Promise<number> {
     this.revision += count;
     return this.revision - count + 1;
+  }
+
+  /** For the next page, as the system group's leader would plan it now. */
+  get plan(): PagePlan {
+    return { stamp: stampOf(this.system.store.routing.table, this.system.leadership.term), keysMax: 0 };
   }
 
   close(): void {

@@ -8,6 +8,7 @@ import type { RevisionEvents } from '../../mvcc/types.js';
 import type { Timers } from '../../runtime/ports.js';
 import { type GroupHandle, PeerMethod } from '../types.js';
 import { historyOf, wireHistory } from './read-server.js';
+import { atLeader } from './replica-view.js';
 
 export interface FollowServerOptions {
   readonly group: GroupHandle;
@@ -37,7 +38,9 @@ export class FollowServer {
       // Who waits finds the next leader.
       if (!isLeader) this.#wakeAll();
     });
-    group.setLeaderHandler(PeerMethod.follow, async (body) => Followed.encode(await this.#follow(Follow.decode(body))));
+    group.setLeaderHandler(PeerMethod.follow, async (body) =>
+      Followed.encode(await atLeader(group, () => this.#follow(Follow.decode(body)))),
+    );
   }
 
   async #follow({ feed, from, want, begin }: Follow): Promise<FollowedInit> {

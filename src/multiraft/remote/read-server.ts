@@ -24,9 +24,10 @@ import type { NodeId } from '../../raft/types.js';
 import type { Random, Runtime, Timer, Timers } from '../../runtime/ports.js';
 import type { SeenRevision } from '../seen-revision.js';
 import { packNumbers, unpackNumbers } from '../transport/wire.js';
-import { type GroupHandle, PeerMethod } from '../types.js';
+import { type GroupHandle, type LeaderHandler, PeerMethod } from '../types.js';
 import { FollowServer } from './follow-server.js';
 import { attachmentsIn, readNow } from './replica-reader.js';
+import { atLeader, fromOneReplica, ReplicaView } from './replica-view.js';
 import { serveSubmitted } from './submit.js';
 
 export interface ReadServerOptions {
@@ -54,7 +55,9 @@ export class ReadServer {
     serveSubmitted(group, groups);
     new FollowServer({ group, timers: runtime.timers, closedRevision: (revision) => this.#closedRevision(revision) });
     new PartServer({ group, self, runtime, reach: (revision) => this.#reach(revision) });
-    group.setLeaderHandler(PeerMethod.closedRevision, async (body) => {
+    const serve = (method: PeerMethod, handler: LeaderHandler): void =>
+      group.setLeaderHandler(method, fromOneReplica(group, handler));
+    serve(PeerMethod.closedRevision, async (body) => {
       const [revision = 0] = unpackNumbers(body, 1);
       const closed = await this.#closedRevision(revision);
       return packNumbers(closed, rankOf(group.store.routing.table));
@@ -64,23 +67,23 @@ export class ReadServer {
       async (body) => RangePart.encode(await this.#range(body)),
       (body) => this.#rests.has(ReadRange.decode(body).cursor),
     );
-    group.setLeaderHandler(PeerMethod.readHistory, async (body) => {
+    serve(PeerMethod.readHistory, async (body) => {
       const { from, to, eventsMax, prevKv } = ReadHistory.decode(body);
       await this.#reach(to);
       return History.encode(await historyOf(group, from, to, eventsMax, prevKv));
     });
-    group.setLeaderHandler(PeerMethod.hashKv, async (body) => {
+    serve(PeerMethod.hashKv, async (body) => {
       const [revision = 0] = unpackNumbers(body, 1);
       await this.#reach(revision);
       const { hash, compactRevision, hashRevision } = await group.store.hashKv(revision);
       return packNumbers(hash, compactRevision, hashRevision);
     });
-    group.setLeaderHandler(PeerMethod.leaseKeys, async (body) => {
+    serve(PeerMethod.leaseKeys, async (body) => {
       await group.readIndex();
       const { incarnation, partitions, keys } = attachmentsIn(group, Buffer.from(body).readBigInt64LE());
       return LeaseKeys.encode({ exists: incarnation !== undefined, incarnation, partitions, keys });
     });
-    group.setLeaderHandler(PeerMethod.leaseIds, async () => {
+    serve(PeerMethod.leaseIds, async () => {
       await group.readIndex();
       return encodeLeaseIds(Array.from(group.store.leases(), ({ id }) => id));
     });
@@ -102,7 +105,7 @@ export class ReadServer {
     const { request = RangeRequest.empty(), at, known, cursor } = ReadRange.decode(body);
     if (cursor !== 0) return this.#rest(cursor);
     this.#seen.learn(known);
-    const { response, revision } = await this.#read(request, at);
+    const { response, revision } = await atLeader(this.#group, () => this.#read(request, at));
     const { kvs, count, more } = response;
     const rulesRank = rankOf(this.#group.store.routing.table);
     return { revision, count, more, rulesRank, ...this.#first(kvs) };
@@ -209,8 +212,12 @@ export class PartServer {
   async #begin(revision: number): Promise<Blocks> {
     const { group, reach } = this.#options;
     this.#open.refuseWhenFull();
+    const replica = ReplicaView.of(group);
     await reach(revision);
-    return stateAt(await group.store.frozen(), revision);
+    const frozen = await group.store.frozen();
+    if (replica?.isGone === false) return stateAt(frozen, revision);
+    await frozen.close();
+    throw errors.leaderChanged();
   }
 
   #resume(cursor: number): Blocks {

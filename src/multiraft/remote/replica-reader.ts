@@ -18,6 +18,7 @@ import type { NodeId } from '../../raft/types.js';
 import { SeenRevision } from '../seen-revision.js';
 import { packNumbers, unpackNumbers } from '../transport/wire.js';
 import { type GroupHandle, PeerMethod } from '../types.js';
+import { localOrRemote, ReplicaView } from './replica-view.js';
 
 export interface ReadAnswer {
   readonly response: RangeResponse;
@@ -70,32 +71,26 @@ export class ReplicaReader {
     );
   }
 
-  /** `here` runs when the replica of this node has everything; it may go before that. */
-  async #either<T>(here: (closed: number) => T | Promise<T>, there: () => Promise<T>): Promise<T> {
-    if (!this.#group.isHere) return there();
-    let closed: number;
-    try {
-      closed = await this.#group.readIndex();
-    } catch (error) {
-      if (errors.replicaGone.is(error)) return there();
-      throw error;
-    }
-    return here(closed);
+  /** `here` runs when the replica of this node has everything. */
+  #either<T>(here: (closed: number) => T | Promise<T>, there: () => Promise<T>): Promise<T> {
+    const group = this.#group;
+    if (!group.isHere) return there();
+    return localOrRemote(ReplicaView.of(group), async () => here(await group.readIndex()), there);
   }
 
-  /**
-   * Whether the replica of this node shows `revision`. One that has come here since the leader closed that for this node may be
-   * behind it.
-   */
-  #shows(revision: number): boolean {
-    const { isHere, closed } = this.#group;
-    return isHere && closed.revision >= revision;
+  /** This node's replica, if it shows `revision`. One that arrived after the leader closed that revision may be behind it. */
+  #showing(revision: number): ReplicaView | undefined {
+    const group = this.#group;
+    return group.isHere && group.closed.revision >= revision ? ReplicaView.of(group) : undefined;
   }
 
   /** As MvccStore.rangeAt, at a revision that is closed. */
   async rangeAt(request: RangeRequest, revision: number): Promise<RangeResponse> {
-    if (this.#shows(revision)) return this.#group.store.rangeAt(request, revision);
-    return (await this.#ask(request, revision)).response;
+    return localOrRemote(
+      this.#showing(revision),
+      (store) => store.rangeAt(request, revision),
+      async () => (await this.#ask(request, revision)).response,
+    );
   }
 
   async #ask(request: RangeRequest, at: number): Promise<ReadAnswer> {
@@ -127,7 +122,14 @@ export class ReplicaReader {
 
   /** As MvccStore.hashKv, at a revision that is closed. */
   async hashKv(revision: number): Promise<HashResult> {
-    if (this.#shows(revision)) return this.#group.store.hashKv(revision);
+    return localOrRemote(
+      this.#showing(revision),
+      (store) => store.hashKv(revision),
+      () => this.#hashAtLeader(revision),
+    );
+  }
+
+  async #hashAtLeader(revision: number): Promise<HashResult> {
     const body = await this.#group.callLeader(PeerMethod.hashKv, packNumbers(revision));
     const [hash = 0, compactRevision = 0, hashRevision = 0] = unpackNumbers(body, 3);
     return { hash, compactRevision, hashRevision };

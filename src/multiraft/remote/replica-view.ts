@@ -85,12 +85,12 @@ export async function localOrRemote<T>(
   }
 }
 
-/** A leader's handler that responds only if its replica lasted for the whole request. Otherwise the caller tries the next leader. */
+/** Runs a read at a leader. Rejects with leaderChanged unless one replica lasts for all of it, so the caller tries the next leader. */
+export const atLeader = <T>(group: Replica, read: () => T | Promise<T>): Promise<T> =>
+  localOrRemote(ReplicaView.of(group), read, () => Promise.reject(errors.leaderChanged()));
+
+/** The same for a whole handler. */
 export const fromOneReplica =
   (group: Replica, handler: LeaderHandler): LeaderHandler =>
   (body) =>
-    localOrRemote(
-      ReplicaView.of(group),
-      () => handler(body),
-      () => Promise.reject(errors.leaderChanged()),
-    );
+    atLeader(group, () => handler(body));
