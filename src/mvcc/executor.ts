@@ -79,6 +79,8 @@ export interface ExecutorHost {
   read(scan: Scan): Promise<KeyValue[]>;
   /** Told of a change in the turn in which it becomes visible. */
   readonly listeners: readonly ((events: RevisionEvents) => void)[];
+  /** The same for keys that come from another partition or go to one. */
+  readonly moveListeners: readonly ((events: RevisionEvents) => void)[];
   /** Resolves when history has gone from the disk. */
   compacted(revision: number): Promise<void>;
 }
@@ -332,6 +334,10 @@ export class Executor {
     for (const change of changes) {
       versions.record(change, batch, counters, leases);
       if (change.moved !== true) events.push({ type: change.type, sub: change.sub, kv: change.kv, prev: change.prev });
+    }
+    if (events.length < changes.length) {
+      const moved = { revision: counters.revision, events: changes.filter((change) => change.moved === true) };
+      for (const listener of this.#host.moveListeners) listener(moved);
     }
     if (events.length === 0) return;
     const changed = { revision: counters.revision, events };

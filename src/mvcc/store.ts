@@ -49,6 +49,7 @@ export class MvccStore extends MvccReads {
   readonly #removal: Removal;
   readonly #appliedListeners: ((command: Command, result: ApplyResult) => void)[] = [];
   readonly #eventListeners: ((events: RevisionEvents) => void)[] = [];
+  readonly #moveListeners: ((events: RevisionEvents) => void)[] = [];
   readonly #compactListeners: ((revision: number) => void)[] = [];
   readonly #resetListeners: (() => void)[] = [];
   #learning: Promise<unknown> = Promise.resolve();
@@ -67,6 +68,7 @@ export class MvccStore extends MvccReads {
       logger,
       read: (scan) => this.scan(scan),
       listeners: this.#eventListeners,
+      moveListeners: this.#moveListeners,
       compacted: (revision) => {
         for (const listener of this.#compactListeners) listener(revision);
         return this.#removeHistory();
@@ -103,6 +105,11 @@ export class MvccStore extends MvccReads {
   /** Called after each applied write, in revision order, before onApplied of that command. */
   onEvents(fn: (events: RevisionEvents) => void): void {
     this.#eventListeners.push(fn);
+  }
+
+  /** Called with keys that come from another partition, as puts, and that go to one, as deletes. They are no events for watches. */
+  onKeysMoved(fn: (events: RevisionEvents) => void): void {
+    this.#moveListeners.push(fn);
   }
 
   onCompact(fn: (revision: number) => void): void {

@@ -11,7 +11,7 @@ afterEach(() => {
   Object.assign(limits, { movePageKeys });
 });
 
-it('counts keys that move between partitions once, and reads them again only when all have moved', async () => {
+it('counts keys that move between partitions once, without reading them again', async () => {
   Object.assign(limits, { movePageKeys: 2 });
   cluster = await MovingCluster.start();
   const { router, scheduler, groups, system } = cluster;
@@ -37,5 +37,32 @@ it('counts keys that move between partitions once, and reads them again only whe
   await scheduler.settle();
   expect([...counts]).toEqual([count]);
   expect(usage.of(prefix).keys).toBe(count);
-  expect(scans).toBeLessThanOrEqual(3 * groups.length);
+  expect(scans).toBe(0);
 });
+
+it.each([1, 3])(
+  'counts every key once when a replica of partition %i arrives in the middle of a move',
+  async (partition) => {
+    Object.assign(limits, { movePageKeys: 2 });
+    cluster = await MovingCluster.start();
+    const { router, scheduler, system } = cluster;
+    let arrive = (): void => {};
+    Object.assign(cluster.partition(partition), {
+      onMoved: (listener: () => void) => {
+        arrive = listener;
+      },
+    });
+    const usage = new Usage({ router, runtime: scheduler.host().runtime as Runtime });
+    usage.follow(new Set(['k']));
+    const { length } = await cluster.fill(100);
+    cluster.edit({ slots: { from: 1, to: 3 } });
+    while (system.store.routing.table.keysMoved < 10) await scheduler.advance(1);
+    arrive();
+    const counts = new Set<number>();
+    while (system.store.routing.table.pending) {
+      await scheduler.advance(1);
+      counts.add(usage.of(Buffer.from('k')).keys);
+    }
+    expect([...counts]).toEqual([length]);
+  },
+);

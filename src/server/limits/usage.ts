@@ -5,9 +5,9 @@ import type { KeyValue } from '../../../proto/gen/kv.js';
 import { prefixEnd } from '../../../proto/slots.js';
 import { fromName, toName } from '../../bytes.js';
 import type { NodeServices } from '../../kv/services.js';
+import { ReplicaView } from '../../multiraft/remote/replica-view.js';
 import { packNumbers, unpackNumbers } from '../../multiraft/transport/wire.js';
 import { type GroupHandle, PeerMethod } from '../../multiraft/types.js';
-import { rankOf } from '../../mvcc/routing-record.js';
 import type { RevisionEvents } from '../../mvcc/types.js';
 
 /** An answer of another member counts for so long. */
@@ -46,6 +46,8 @@ class Counted {
   shown = new Tally();
   /** The next one, while its keys are read. Both are told of every change. */
   #counting: Tally | undefined;
+  /** The replica that `shown` was counted from. */
+  #replica: ReplicaView | undefined;
   /** What the leader says, where there is no copy here. */
   told: Counts = this.shown;
   #askedMs = Number.NEGATIVE_INFINITY;
@@ -54,15 +56,24 @@ class Counted {
     this.prefix = fromName(name);
   }
 
-  async count({ isHere, store }: GroupHandle): Promise<void> {
-    if (!isHere) return;
+  /** Whether `shown` was counted from the replica that this node has now. */
+  get isLocal(): boolean {
+    return this.#replica?.isGone === false;
+  }
+
+  async count(group: GroupHandle): Promise<void> {
+    this.#counting = undefined;
+    const replica = ReplicaView.of(group);
+    if (replica === undefined) return;
     const tally = new Tally();
     this.#counting = tally;
-    for await (const kvs of store.keys(this.prefix, prefixEnd(this.prefix) ?? TO_LAST)) {
+    for await (const kvs of replica.store.keys(this.prefix, prefixEnd(this.prefix) ?? TO_LAST)) {
       if (this.#counting !== tally) return;
       for (const kv of kvs) tally.add(kv, 1);
     }
+    if (this.#counting !== tally) return;
     this.shown = tally;
+    this.#replica = replica;
     this.#counting = undefined;
   }
 
@@ -125,19 +136,14 @@ export class Usage {
     for (const group of router.groups) {
       const counted = new Map<string, Counted>();
       this.#counted.set(group, counted);
-      group.store.onEvents((events) => {
+      const follow = (events: RevisionEvents): void => {
         for (const one of counted.values()) one.follow(events);
-      });
+      };
+      group.store.onEvents(follow);
+      // Invariant: a tally is what its replica holds now, so tallies that began at different pages of a move still add up.
+      group.store.onKeysMoved(follow);
       group.store.onReset(() => recount(group));
       group.onMoved(() => recount(group));
-      // Keys that move between partitions are no events: where they were they stay counted, until all have moved.
-      const { routing } = group.store;
-      let rank = rankOf(routing.table);
-      routing.onChange(() => {
-        if (rank === rankOf(routing.table)) return;
-        rank = rankOf(routing.table);
-        recount(group);
-      });
     }
   }
 
@@ -151,8 +157,8 @@ export class Usage {
       if (!owners.includes(group.id)) continue;
       const one = counted.get(name);
       if (one === undefined) continue;
-      if (!group.isHere) one.ask(group, nowMs).catch(ignore);
-      const { keys, bytes, leases } = group.isHere ? one.shown : one.told;
+      if (!one.isLocal) one.ask(group, nowMs).catch(ignore);
+      const { keys, bytes, leases } = one.isLocal ? one.shown : one.told;
       sum.keys += keys;
       sum.bytes += bytes;
       sum.leases += leases;
@@ -163,6 +169,9 @@ export class Usage {
   /** Whether a key below `prefix` is known here to hang on it. */
   hasLease(prefix: Uint8Array, lease: bigint): boolean {
     const name = toName(prefix);
-    return [...this.#counted.values()].some((counted) => counted.get(name)?.shown.byLease.has(lease) === true);
+    return [...this.#counted.values()].some((counted) => {
+      const one = counted.get(name);
+      return one?.isLocal === true && one.shown.byLease.has(lease);
+    });
   }
 }
