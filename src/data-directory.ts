@@ -94,12 +94,12 @@ async function refuseOwnerlessData(directory: LockedDirectory): Promise<void> {
   const { dataDir, walDir } = directory;
   const found = await directory.findData();
   if (found === undefined) return;
-  if (walDir !== undefined && formsOf(directory.log).some((folder) => directory.placeOf(folder) === found)) {
+  if (found.isInWalDir) {
     throw new ConfigError(
       `--wal-dir ${walDir} holds a log, but ${dataDir} holds no member: if the disk of the data directory is not mounted, mount it; to start this member without its data, empty the WAL directory too`,
     );
   }
-  const what = `the data directory has stores but no record of whom they belong to (${found})`;
+  const what = `the data directory has stores but no record of whom they belong to (${found.place})`;
   throw new CorruptionError(identityFileIn(dataDir), -1, what, DAMAGE_REMEDY);
 }
 

@@ -70,12 +70,17 @@ export async function restore(file: SnapshotReader, given: RestoreOptions, on: R
     if (!(await disk.exists(folder))) created.push(folder);
   }
   const directory = await LockedDirectory.lock(given, disk);
+  const removeCreated = async (): Promise<void> => {
+    await directory.removeLocks();
+    // Another process may have filled a WAL directory between the look above and the lock.
+    for (const folder of created) if (!(await disk.hasLog(folder))) await disk.clear(folder);
+  };
   try {
     if (await hasMember()) throw notEmpty('data-dir', dataDir);
     const found = await directory.findData();
     if (found !== undefined) {
-      const isInWal = walDir !== undefined && formsOf(directory.log).some((log) => directory.placeOf(log) === found);
-      throw isInWal ? notEmpty('wal-dir', walDir) : notEmpty('data-dir', dataDir);
+      await removeCreated();
+      throw found.isInWalDir ? notEmpty('wal-dir', found.place) : notEmpty('data-dir', dataDir);
     }
     try {
       // A first start that failed to join may have left its keys.
@@ -83,8 +88,7 @@ export async function restore(file: SnapshotReader, given: RestoreOptions, on: R
       return await fill(file, given, { ...on, disk: directory.disk }, new Stamps(directory));
     } catch (error) {
       await removeMember(directory);
-      await directory.removeLocks();
-      for (const folder of created) await disk.clear(folder);
+      await removeCreated();
       throw error;
     }
   } finally {

@@ -70,10 +70,10 @@ export class LockedDirectory {
   }
 
   /** The first folder that holds data of a member. */
-  async findData(): Promise<string | undefined> {
+  async findData(): Promise<{ readonly place: string; readonly isInWalDir: boolean } | undefined> {
     for (const folder of [...formsOf(this.state), ...formsOf(this.log)]) {
-      if (await this.isLeftBehind(folder)) return folder;
-      if (await this.hasData(folder)) return this.placeOf(folder);
+      if (await this.isLeftBehind(folder)) return { place: folder, isInWalDir: false };
+      if (await this.hasData(folder)) return { place: this.placeOf(folder), isInWalDir: this.#places.has(folder) };
     }
     return undefined;
   }
