@@ -42,13 +42,37 @@ export class ChangeList {
   }
 }
 
-export function* changesIn(bytes: Buffer): Generator<Change> {
-  for (let at = 0; at < bytes.length; ) {
-    const kind = bytes[at];
-    const keyEnd = at + HEAD_BYTES + bytes.readUInt32LE(at + 1);
-    const end = keyEnd + bytes.readUInt32LE(at + 5);
-    const value = kind === REMOVED ? undefined : bytes.subarray(keyEnd, end);
-    yield { key: bytes.subarray(at + HEAD_BYTES, keyEnd), value, isApart: kind === PUT_APART };
-    at = end;
+/**
+ * A change inside a list. It makes its buffers on demand: a table holds a million of these after a large deletion, and two
+ * buffers would triple the heap that each one takes.
+ */
+export class ListedChange implements Change {
+  readonly #list: Buffer;
+  readonly #at: number;
+
+  constructor(list: Buffer, at: number) {
+    this.#list = list;
+    this.#at = at;
   }
+
+  get key(): Buffer {
+    return this.#list.subarray(this.#at + HEAD_BYTES, keyEnd(this.#list, this.#at));
+  }
+
+  get value(): Buffer | undefined {
+    if (this.#list[this.#at] === REMOVED) return undefined;
+    return this.#list.subarray(keyEnd(this.#list, this.#at), valueEnd(this.#list, this.#at));
+  }
+
+  get isApart(): boolean {
+    return this.#list[this.#at] === PUT_APART;
+  }
+}
+
+const keyEnd = (list: Buffer, at: number): number => at + HEAD_BYTES + list.readUInt32LE(at + 1);
+const valueEnd = (list: Buffer, at: number): number => keyEnd(list, at) + list.readUInt32LE(at + 5);
+
+/** Where each change of a list starts. */
+export function* offsetsIn(list: Buffer): Generator<number> {
+  for (let at = 0; at < list.length; at = valueEnd(list, at)) yield at;
 }

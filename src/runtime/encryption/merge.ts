@@ -76,7 +76,8 @@ export async function merge(tree: Ref, empty: Ref, changes: readonly Change[], m
   const gone = { pages: [] as number[], values: [] as number[] };
   let root: Ref | undefined = tree;
   for (let at = 0; at < changes.length && !merging.isOver(); at += AT_ONCE) {
-    const some = changes.slice(at, at + AT_ONCE);
+    // Plain objects: a table's entries would make a new buffer for each comparison.
+    const some = changes.slice(at, at + AT_ONCE).map(({ key, value, isApart }) => ({ key, value, isApart }));
     const from: Ref = root ?? empty;
     const nodes = await loadFor(merging.pages, from, some);
     root = rewrite(from, some, {

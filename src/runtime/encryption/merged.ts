@@ -111,10 +111,11 @@ export class MergedIterator implements StoreIterator {
     const { first } = this.#changes;
     if (first === undefined) return undefined;
     this.#changes.pass(first.name);
-    if (first.value === undefined) return REMOVED;
+    const { value: stored } = first;
+    if (stored === undefined) return REMOVED;
     const key = Buffer.from(first.key);
-    if (!first.isApart || !this.#hasValues) return [key, Buffer.from(first.value)];
-    return this.#pages.values([first.value]).then(([value]): Pair => [key, value as Buffer]);
+    if (!first.isApart || !this.#hasValues) return [key, Buffer.from(stored)];
+    return this.#pages.values([stored]).then(([value]): Pair => [key, value as Buffer]);
   }
 
   close(): Promise<void> {

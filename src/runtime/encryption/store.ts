@@ -8,7 +8,7 @@ import { toName } from '../../bytes.js';
 import { CorruptionError, DAMAGE_REMEDY, errors, invariant } from '../../errors.js';
 import type { KeyRange, OrderedStore, StoreBatch, StoreIterator, StoreSnapshot } from '../ports.js';
 import { coalesced, SerialQueue } from '../serial.js';
-import { ChangeList, changesIn } from './changes.js';
+import { ChangeList, offsetsIn } from './changes.js';
 import { TreeIterator } from './iterator.js';
 import { EMPTY_LEAF, referredBy, referTo } from './leaf.js';
 import { loadFor, type Merged, merge } from './merge.js';
@@ -16,7 +16,7 @@ import { MergedIterator } from './merged.js';
 import { keyOf, numberIn, PAGE, Pages, RECENT, VALUE } from './pages.js';
 import { reseal } from './reseal.js';
 import type { Sealer } from './sealer.js';
-import { type Entry, Table } from './table.js';
+import { Entry, Table } from './table.js';
 import { Inner, Ref } from './tree.js';
 
 export interface EncryptedStoreOptions {
@@ -187,8 +187,9 @@ export class EncryptedStore implements OrderedStore {
   #find(view: View, key: Uint8Array): Uint8Array | undefined {
     const entry = this.#changed(view, toName(key));
     if (entry !== undefined) {
-      if (entry.value === undefined) return undefined;
-      return entry.isApart ? this.#pages.value(entry.value) : Buffer.from(entry.value);
+      const { value } = entry;
+      if (value === undefined) return undefined;
+      return entry.isApart ? this.#pages.value(value) : Buffer.from(value);
     }
     let node = this.#pages.node(view.root);
     while (node instanceof Inner) node = this.#pages.node((node.children[node.search(key)] as { ref: Ref }).ref);
@@ -324,8 +325,9 @@ export class EncryptedStore implements OrderedStore {
     const version = this.#now.version + 1;
     const [table] = this.#now.tables;
     for (const list of lists) {
-      for (const change of changesIn(list)) {
-        table?.add(change, version);
+      for (const at of offsetsIn(list)) {
+        const change = new Entry(list, at, version);
+        table?.add(change);
         if (change.isApart && change.value !== undefined) {
           this.#nextValue = Math.max(this.#nextValue, referredBy(change.value) + 1);
         }

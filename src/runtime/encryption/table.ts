@@ -4,13 +4,19 @@
 import { toName } from '../../bytes.js';
 import type { KeyRange } from '../ports.js';
 import { search } from '../sorted-names.js';
-import { type Change, referredBy } from './leaf.js';
+import { ListedChange } from './changes.js';
+import { referredBy } from './leaf.js';
 
-export interface Entry extends Change {
-  readonly name: string;
+export class Entry extends ListedChange {
+  readonly name = toName(this.key);
   readonly version: number;
   /** What the key had before in this table. */
-  readonly older: Entry | undefined;
+  older: Entry | undefined;
+
+  constructor(list: Buffer, at: number, version: number) {
+    super(list, at);
+    this.version = version;
+  }
 }
 
 /** Names that lie together; more than that are cut in two. */
@@ -28,11 +34,10 @@ export class Table {
   }
 
   /** Versions never go back. */
-  add({ key, value, isApart }: Change, version: number): void {
-    const name = toName(key);
-    const older = this.#entries.get(name);
-    this.#entries.set(name, { key, value, isApart, name, version, older });
-    if (older === undefined) this.#place(name);
+  add(entry: Entry): void {
+    entry.older = this.#entries.get(entry.name);
+    this.#entries.set(entry.name, entry);
+    if (entry.older === undefined) this.#place(entry.name);
   }
 
   #place(name: string): void {
