@@ -27,6 +27,7 @@ const FILES = [
   'auth',
   'users',
   'limits',
+  'divergence',
 ];
 const ID_FIELDS = new Set([
   'cluster_id',

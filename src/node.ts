@@ -5,6 +5,8 @@ import { Auth } from './auth/auth.js';
 import { watchMembership } from './cluster-membership.js';
 import { addressOf, minTtlSeconds, type NodeConfig } from './config.js';
 import { type DataDirectory, openDataDirectory } from './data-directory.js';
+import { DivergenceChecker } from './divergence/checker.js';
+import { followCorruptAlarm } from './divergence/quarantine.js';
 import { ConfigError, REMOVED, RemovedError } from './errors.js';
 import { foundersOf, type Identity } from './identity.js';
 import { retainAnswers } from './kv/answer-retention.js';
@@ -155,12 +157,15 @@ class RunningNode implements Node {
     const system = revisions === undefined ? (groups[0] as Group) : await this.#openGroup(SYSTEM_GROUP, undefined);
     revisions?.connect(system);
     this.#services = this.#createServices(groups, system, revisions);
+    const health = new Health(this.#services, false);
+    const checks = new DivergenceChecker(this.#host, this.#services.router, this.#config);
+    this.#parts.push(checks);
+    followCorruptAlarm(this.#host, system, () => health.quarantined());
     const watcher = this.#watchMembership(system);
     await this.#host.start(this.#config.listenPeerUrls.map(addressOf), watcher.peers());
     watcher.start();
-    const health = new Health(this.#services, false);
-    await this.#listen(this.#services, health);
-    this.#join(system, this.#services, health).catch((error) => {
+    await this.#listen(this.#services, health, checks);
+    this.#join(system, this.#services, health, checks).catch((error) => {
       // A stop interrupts the join and tells `ready` by itself.
       if (this.#stopping === undefined) this.#failed(error);
     });
@@ -328,9 +333,10 @@ class RunningNode implements Node {
   }
 
   /** Opens the client and metrics listeners, so that probes and scrapes work while the member waits for a quorum. */
-  async #listen(services: NodeServices, health: Health): Promise<void> {
+  async #listen(services: NodeServices, health: Health, checks: DivergenceChecker): Promise<void> {
     const metrics = createMetrics(services, {
       health,
+      checks,
       groups: [...this.#host.groups],
       transport: this.#host.transport,
       log: this.#data.stores.log,
@@ -345,7 +351,7 @@ class RunningNode implements Node {
   }
 
   /** Serves clients once the node knows a leader and has told the cluster its name and client URLs. */
-  async #join(system: Group, services: NodeServices, health: Health): Promise<void> {
+  async #join(system: Group, services: NodeServices, health: Health, checks: DivergenceChecker): Promise<void> {
     const { clusterId, memberId, foundsRules: founds } = this.#identity;
     const { name, routingRules, advertiseClientUrls } = this.#config;
     const runtime = this.#runtime;
@@ -358,6 +364,7 @@ class RunningNode implements Node {
     const isAwaited = (group: Group): boolean => awaited.has(group);
     const groups = [...this.#host.groups];
     await Promise.all(groups.filter(isAwaited).map((group) => group.readIndex().catch(() => 0)));
+    await checks.start();
     if (this.#stopping !== undefined || this.#server === undefined) return;
     health.joined();
     this.#clientAddresses = this.#server.clients.addresses;

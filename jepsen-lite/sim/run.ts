@@ -72,6 +72,9 @@ function configOf(plan: Plan): Partial<NodeConfig> {
     sequencerLease: plan.seed % 2 === 0 && !plan.faults.some(({ kind }) => kind === 'wildDrift'),
     gatherLeaders: plan.seed % 5 > 0,
     replaceAfterMs: REPLACE_AFTER_MS,
+    // Often enough that comparisons of state hashes meet every kind of fault.
+    corruptCheckMs: 3_000,
+    compactHashCheckMs: 500,
     ...encryption,
   };
 }

@@ -16,6 +16,7 @@ import { IDEMPOTENCY_KEY, IDEMPOTENCY_SETTLED } from '../../proto/metadata.js';
 import { errors, invariant, type RpcError } from '../errors.js';
 import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/types.js';
+import { corruptionStopsWrites } from '../mvcc/corrupt-alarm.js';
 import {
   checkDelete,
   checkPut,
@@ -214,7 +215,7 @@ export class Writes {
     // Alarms lie in one log and writes in others: one that was disarmed before this call must not count.
     if (system.store.alarms.length > 0) await system.readIndex();
     if (system.store.hasAlarm(AlarmType.NOSPACE)) throw errors.noSpace();
-    if (system.store.hasAlarm(AlarmType.CORRUPT)) throw errors.corrupt();
+    if (corruptionStopsWrites(system.store.alarms, system.store.memberTable.incarnation)) throw errors.corrupt();
     if (!exceedsQuota(this.#groups, bytes)) return;
     await this.#raise();
     throw errors.noSpace();

@@ -66,6 +66,7 @@ export class MultiRaft {
   readonly #balancer: LeaderBalancer;
   readonly #broadcast: ClosedRevisionBroadcast;
   #leaving = false;
+  #declinesLeadership = false;
   #failed = false;
   #closed = false;
 
@@ -85,7 +86,7 @@ export class MultiRaft {
       {
         raft: (received) => this.#raft(received),
         call: (from, call) => this.#call(from, call),
-        selfBeat: () => ({ leading: this.leading, leaving: this.#leaving, busy: this.busy }),
+        selfBeat: () => ({ leading: this.leading, leaving: this.leaving, busy: this.busy }),
         up: () => this.#eachGroup((group) => group.connected()),
         down: (peer) => this.#eachGroup((group) => group.peerDown(peer)),
         wantsFlush: () => this.schedule(),
@@ -106,9 +107,9 @@ export class MultiRaft {
     return Math.ceil(limits.healthyAfterMs / this.#tickMs) + this.electionTicks;
   }
 
-  /** This node is about to stop: the others hand no leadership to it. */
+  /** This node is about to stop, or must not lead: the others hand no leadership to it. */
   get leaving(): boolean {
-    return this.#leaving;
+    return this.#leaving || this.#declinesLeadership;
   }
 
   /** Ticks of this node so far. */
@@ -197,6 +198,12 @@ export class MultiRaft {
   /** Tells the others that this node wants no more leadership: it is about to stop, or to be removed. */
   leave(): void {
     this.#leaving = true;
+    for (const peer of this.peers) peer.beat();
+  }
+
+  /** Like `leave`, but it can be taken back. */
+  declineLeadership(declines: boolean): void {
+    this.#declinesLeadership = declines;
     for (const peer of this.peers) peer.beat();
   }
 

@@ -20,6 +20,7 @@ import type { Logger } from '../runtime/ports.js';
 import { once } from './answers.js';
 import { cachedBytes } from './cache.js';
 import { decodeGrant, isNumbered } from './command.js';
+import { corruptionStopsWrites } from './corrupt-alarm.js';
 import { evaluateTxn, finish } from './evaluate.js';
 import { isSingle } from './key-range.js';
 import { endLeases, type LeaseState, runLeaseCommand } from './lease-commands.js';
@@ -280,7 +281,7 @@ export class Executor {
     const { registry } = this.#memory;
     if (registry.alarms.length === 0) return;
     if (registry.hasAlarm(AlarmType.NOSPACE)) throw errors.noSpace();
-    if (registry.hasAlarm(AlarmType.CORRUPT)) throw errors.corrupt();
+    if (corruptionStopsWrites(registry.alarms, registry.members.incarnation)) throw errors.corrupt();
   }
 
   /** Runs an evaluation; its changes take effect together, or, if it throws, not at all. */

@@ -2,6 +2,7 @@
 // can be read at any time is read when the metrics are; nothing is done for it on the way of a request.
 
 import { Histogram, Registry } from 'prom-client';
+import type { CheckCounters } from '../divergence/checker.js';
 import type { NodeServices } from '../kv/services.js';
 import { isSettled } from '../placement/planner.js';
 import type { KeysInUse } from '../runtime/encryption/open.js';
@@ -10,6 +11,7 @@ import type { CallObserver } from '../runtime/rpc.js';
 import { Health } from '../server/health.js';
 import { minorOf, reportedBy, VERSION } from '../version.js';
 import { CallMetrics } from './call-metrics.js';
+import { addDivergenceMetrics } from './divergence-metrics.js';
 import { addGroupCounters, addPeerCounters, type GroupCounters, type TransportCounters } from './multiraft-metrics.js';
 import { addPartitionMetrics } from './partition-metrics.js';
 import { addProcessMetrics, addTickDelay, type TickTimes } from './process-metrics.js';
@@ -34,6 +36,7 @@ export interface MetricsOptions {
   /** `process_*` and `nodejs_*`; not wanted where many nodes share a process. Default true. */
   readonly process?: boolean;
   readonly health?: Health;
+  readonly checks?: CheckCounters;
   readonly groups?: readonly GroupCounters[];
   readonly transport?: TransportCounters;
   readonly log?: SyncTimes;
@@ -177,7 +180,12 @@ export function createMetrics(services: NodeServices, options: MetricsOptions = 
   let healthy = 0;
   let unhealthy = 0;
   addServer(sources, services);
-  addLeaders(sources, options.health ?? new Health(services));
+  const { health = new Health(services) } = options;
+  addLeaders(sources, health);
+  sources.gauge('hexkeep_member_corrupt', 'Whether a CORRUPT alarm affects the clients of this member.', () =>
+    Number(health.isCorrupt),
+  );
+  if (options.checks !== undefined) addDivergenceMetrics(sources, options.checks);
   addMvcc(sources, services);
   addWatchAndLease(sources, services);
   addPartitionMetrics(sources, services.router);

@@ -62,6 +62,7 @@ export class Raft implements RaftCore {
   /** A configuration entry at or below this may not be applied yet: no second one until it is. */
   #pendingConf = 0;
   #uncommittedBytes = 0;
+  #abstains = false;
   readonly #out: Outbox;
   #snapshot: SnapshotMeta | undefined;
   #lastHard: HardState;
@@ -146,8 +147,9 @@ export class Raft implements RaftCore {
     if (this.#electionElapsed >= this.#config.electionTicks) {
       this.#electionElapsed = 0;
       this.#transferee = NO_NODE;
-      // Thesis 6.2: a leader that hears from no majority for an election timeout steps down.
-      if (this.#config.checkQuorum && this.#replication?.hearsQuorum(this.#conf) !== true) {
+      // Thesis 6.2: a leader that hears from no majority for an election timeout steps down. So does one that failed to hand over.
+      const isCutOff = this.#config.checkQuorum && this.#replication?.hearsQuorum(this.#conf) !== true;
+      if (isCutOff || this.#abstains) {
         this.#becomeFollower(this.#term, NO_NODE);
         return;
       }
@@ -164,15 +166,9 @@ export class Raft implements RaftCore {
    * change is committed, and the others may need its vote until they know, which a longer log would refuse them.
    */
   #leaveIfDemoted(): void {
-    if (this.#isVoter() || isJoint(this.#conf) || this.#commit < this.#noopIndex) return;
-    if (this.#transferee !== NO_NODE) return;
-    const reached = (id: NodeId): number => this.#replication?.reached(id) ?? 0;
-    let best: NodeId = NO_NODE;
-    for (const id of this.#conf.voters) {
-      // One that is gone would be waited for again and again, and nothing is proposed meanwhile.
-      if (this.#replication?.hears(id) !== true) continue;
-      if (best === NO_NODE || reached(id) > reached(best)) best = id;
-    }
+    const stays = !this.#abstains && (this.#isVoter() || isJoint(this.#conf));
+    if (stays || this.#commit < this.#noopIndex || this.#transferee !== NO_NODE) return;
+    const best = this.#replication?.successor(this.#conf.voters.filter((id) => id !== this.id)) ?? NO_NODE;
     if (best !== NO_NODE) this.transferLeadership(best);
   }
 
@@ -241,7 +237,7 @@ export class Raft implements RaftCore {
 
   propose(data: readonly Uint8Array[]): ProposeResult {
     if (this.#role !== 'leader') return refuse(this.#leader === NO_NODE ? 'noLeader' : 'notLeader');
-    if (this.#transferee !== NO_NODE) return refuse('transferring');
+    if (this.#transferee !== NO_NODE || this.#abstains) return refuse('transferring');
     let bytes = 0;
     for (const d of data) bytes += d.length;
     // A first proposal always passes, however large: it could never otherwise.
@@ -319,6 +315,11 @@ export class Raft implements RaftCore {
 
   #takeOver(): void {
     if (this.#calledIn === this.#term && this.#promotable()) this.#startElection('candidate', true);
+  }
+
+  abstain(abstains: boolean): void {
+    this.#abstains = abstains;
+    if (abstains && this.#role === 'leader') this.#leaveIfDemoted();
   }
 
   campaign(): void {
@@ -472,7 +473,7 @@ export class Raft implements RaftCore {
   // ---- elections ----
 
   #promotable(): boolean {
-    return this.#isVoter() && this.#mayCampaign();
+    return this.#isVoter() && !this.#abstains && this.#mayCampaign();
   }
 
   /**
@@ -511,7 +512,7 @@ export class Raft implements RaftCore {
     const type = pre ? MessageType.preVoteResponse : MessageType.voteResponse;
     if (!grant) {
       this.#out.sendAfterPersist(message(type, m.from, this.#term, { reject: true }));
-      if (free && hasState && !this.#isVoter()) this.#campaignForOthers();
+      if (free && hasState && (!this.#isVoter() || this.#abstains)) this.#campaignForOthers();
       return;
     }
     if (!pre) {

@@ -109,6 +109,17 @@ export class Replication {
     return this.#isRecent(this.followers.get(id)?.heardAtTick ?? Number.NEGATIVE_INFINITY);
   }
 
+  /** The candidate with the longest log, to hand leadership to. */
+  successor(candidates: readonly NodeId[]): NodeId | undefined {
+    let best: NodeId | undefined;
+    for (const id of candidates) {
+      // One that is gone would be waited for again and again, and nothing is proposed meanwhile.
+      if (!this.hears(id)) continue;
+      if (best === undefined || this.reached(id) > this.reached(best)) best = id;
+    }
+    return best;
+  }
+
   /** Whether the node itself and those that it has heard from within an election timeout are a quorum. */
   hearsQuorum(conf: ConfState): boolean {
     return isQuorum(conf, (id) => {

@@ -254,6 +254,11 @@ export interface RaftCore {
    */
   readIndex(context: number): { readonly ok: true } | { readonly ok: false; readonly reason: DropReason };
   transferLeadership(to: NodeId): ProposeResult | { readonly ok: true };
+  /**
+   * While true, this replica votes and replicates but does not lead: it hands leadership over and proposes nothing. It campaigns only
+   * if its longer log keeps the others from winning, in order to pass that log on.
+   */
+  abstain(abstains: boolean): void;
   /** Starts a (pre-)election at once, as when the election timeout had passed. */
   campaign(): void;
   /**

@@ -5,6 +5,7 @@ import { errors } from '../errors.js';
 import type { NodeServices } from '../kv/services.js';
 import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/types.js';
+import { corruptionStopsWrites, hasCorruptAlarm } from '../mvcc/corrupt-alarm.js';
 import { NO_NODE } from '../raft/types.js';
 import { within } from '../runtime/within.js';
 
@@ -32,14 +33,15 @@ export const namePartitions = (ids: readonly number[]): string =>
 const knowsLeader = ({ isHere, leadership }: GroupHandle): boolean => isHere && leadership.leader !== NO_NODE;
 
 export class Health {
-  readonly #services: Pick<NodeServices, 'router' | 'runtime'>;
+  readonly #services: Pick<NodeServices, 'router' | 'runtime' | 'memberId'>;
   /** Invariant: at most one probe per group runs, however many health requests arrive. */
   readonly #probes = new Map<number, Probe>();
   readonly #joinListeners = new Set<() => void>();
+  readonly #quarantineListeners: (() => void)[] = [];
   /** Invariant: while false, no client request is handled. The member's keys and users may be arbitrarily stale. */
   #hasJoined: boolean;
 
-  constructor(services: Pick<NodeServices, 'router' | 'runtime'>, hasJoined = true) {
+  constructor(services: Pick<NodeServices, 'router' | 'runtime' | 'memberId'>, hasJoined = true) {
     this.#services = services;
     this.#hasJoined = hasJoined;
   }
@@ -60,6 +62,27 @@ export class Health {
     if (this.#hasJoined) listener();
     else this.#joinListeners.add(listener);
     return () => void this.#joinListeners.delete(listener);
+  }
+
+  /** This member has a CORRUPT alarm and serves no data. */
+  get isQuarantined(): boolean {
+    const { router, memberId } = this.#services;
+    return hasCorruptAlarm(router.system.store.alarms, memberId);
+  }
+
+  /** A CORRUPT alarm affects the clients of this member. One for another member does not. */
+  get isCorrupt(): boolean {
+    const { alarms, memberTable } = this.#services.router.system.store;
+    return this.isQuarantined || corruptionStopsWrites(alarms, memberTable.incarnation);
+  }
+
+  /** `isQuarantined` has become true. */
+  quarantined(): void {
+    for (const listener of this.#quarantineListeners) listener();
+  }
+
+  onQuarantined(listener: () => void): void {
+    this.#quarantineListeners.push(listener);
   }
 
   /** Resolves to undefined if a linearizable read of any key would succeed. */

@@ -21,9 +21,8 @@ export interface MetricsText {
 async function problem({ services, health }: Api, request: HttpRequest): Promise<string | undefined> {
   const { system } = services.router;
   const excluded = new Set(request.query.getAll('exclude').map((name) => name.toUpperCase()));
-  for (const [name, type] of Object.entries(AlarmType)) {
-    if (type !== AlarmType.NONE && system.store.hasAlarm(type) && !excluded.has(name)) return `ALARM ${name}`;
-  }
+  if (system.store.hasAlarm(AlarmType.NOSPACE) && !excluded.has('NOSPACE')) return 'ALARM NOSPACE';
+  if (health.isCorrupt && !excluded.has('CORRUPT')) return 'ALARM CORRUPT';
   if (request.query.get('serializable') === 'true') return undefined;
   const outage = await health.outage();
   if (outage === undefined) return undefined;
@@ -102,12 +101,11 @@ function routesOf(root: string, checks: Checks): HttpRoutes {
 }
 
 function createProbes({ services, health }: Api): HttpRoutes {
-  const { system } = services.router;
   // What is read is in memory: whoever answers can read it.
   const serializableRead = (): void => {};
   const ready: Checks = {
     data_corruption: () => {
-      if (system.store.hasAlarm(AlarmType.CORRUPT)) throw new Error('alarm activated: CORRUPT');
+      if (health.isCorrupt) throw new Error('alarm activated: CORRUPT');
     },
     serializable_read: async () => {
       await health.waitBrieflyForJoin();

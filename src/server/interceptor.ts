@@ -22,7 +22,7 @@ import { metadataOf, refusal } from './gateway/over-http.js';
 import { Health } from './health.js';
 import { LeaderlessStreams } from './leaderless-streams.js';
 import { CallLimits } from './limits/call-limits.js';
-import { isAboutUsers, type MethodInfo, methodInfo, routeInfo } from './method-info.js';
+import { isAboutUsers, isServedInQuarantine, type MethodInfo, methodInfo, routeInfo } from './method-info.js';
 import { PassedContext } from './passed-context.js';
 
 /** Metadata with which a client refuses to be served by a member that knows no leader. */
@@ -59,6 +59,9 @@ export class Interceptor {
     this.#access = new Access(services);
     this.limits = new CallLimits(services);
     this.#leaderless = new LeaderlessStreams(services);
+    health.onQuarantined(() => {
+      for (const stream of [...this.#access.streams]) if (!stream.isForAll) stream.cut(errors.memberCorrupt());
+    });
   }
 
   /**
@@ -67,8 +70,7 @@ export class Interceptor {
    * Gives who calls, while users count; `known`: as which he has called on this stream before.
    */
   admit<Req>(method: MethodInfo<Req>, request: Req, caller: Caller, known?: Principal): Principal | undefined {
-    // The listeners hold such requests back; this covers one on a connection that began with plain HTTP.
-    if (!this.#health.hasJoined && !method.isPlainHttp) throw errors.noLeader();
+    this.#checkServes(method);
     if (!method.learnerServes(request) && this.isLearner) throw errors.learnerUnsupported();
     // A stream waits for one for a while.
     if (!method.isStream && asksForLeader(caller) && !this.#leaderless.hasLeader) throw errors.noLeader();
@@ -76,6 +78,18 @@ export class Interceptor {
     if (this.limits.isActive) this.limits.take(method, request, caller, who);
     return who;
   }
+
+  #checkServes(method: MethodInfo<never>): void {
+    // The listeners hold such requests back; this covers one on a connection that began with plain HTTP.
+    if (!this.#health.hasJoined && !method.isPlainHttp) throw errors.noLeader();
+    if (this.#health.isQuarantined && !isServedInQuarantine(method)) throw errors.memberCorrupt();
+  }
+
+  /** A request that has waited, as for a lock, is not answered from a corrupt state. Its effects stay, so its outcome is open. */
+  readonly #unlessQuarantined = <Res>(response: Res): Res => {
+    if (this.#health.isQuarantined) throw errors.timeout();
+    return response;
+  };
 
   get isLearner(): boolean {
     return isLearnerHere(this.#services);
@@ -95,7 +109,8 @@ export class Interceptor {
     const serve: UnaryHandler<Req, ResInit> = (message, context) => {
       const who = this.admit(method, message, context);
       if (who === undefined && !method.waits) return ofAll(handler(message, context));
-      return this.#access.run(method, message, context, who, handler);
+      const result = this.#access.run(method, message, context, who, handler);
+      return method.waits && result instanceof Promise ? result.then(this.#unlessQuarantined) : result;
     };
     return {
       kind: 'unary',
@@ -134,7 +149,7 @@ export class Interceptor {
       kind: 'bidi',
       ...descriptor,
       handler: (input: ClientStream<Req>, out, context) => {
-        if (!this.#health.hasJoined) throw errors.noLeader();
+        this.#checkServes(method);
         if (this.isLearner) throw errors.learnerUnsupported();
         const call = this.#streamOf(method, context, out);
         const audit = this.#audit;

@@ -245,6 +245,25 @@ const METHODS: ReadonlyMap<string, MethodInfo<never>> = new Map([
   row(reflectionAlpha, 'everybody', 'read'),
 ]);
 
+/** What an operator needs to diagnose and replace a member with a CORRUPT alarm. None of it reads keys or leases. */
+const SERVED_IN_QUARANTINE: ReadonlySet<string> = new Set(
+  [
+    ...Object.values(ClusterService),
+    ...Object.values(HealthService),
+    MaintenanceService.alarm,
+    MaintenanceService.status,
+    MaintenanceService.hash,
+    MaintenanceService.hashKV,
+    AuthService.authenticate,
+    ServerService.describe,
+    reflection,
+    reflectionAlpha,
+  ].map(({ path }) => path),
+);
+
+export const isServedInQuarantine = ({ path, isPlainHttp }: MethodInfo<never>): boolean =>
+  isPlainHttp === true || SERVED_IN_QUARANTINE.has(path);
+
 export const isAboutUsers = ({ path }: { readonly path: string }): boolean =>
   Object.values(AuthService).some((method) => method.path === path);
 

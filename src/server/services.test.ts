@@ -324,6 +324,27 @@ describe('Lock and Election', () => {
   });
 });
 
+describe('a member with a CORRUPT alarm', () => {
+  it('cuts its streams and serves only what an operator needs', async () => {
+    const api = createApi(node.services);
+    call = new FakeCaller(createMethods(api));
+    const watch = call.stream('/etcdserverpb.Watch/Watch');
+    const alarm = { memberID: MEMBER, alarm: 2 };
+    await call.unary('/etcdserverpb.Maintenance/Alarm', { action: 1, ...alarm });
+    api.health.quarantined();
+    const { code, message } = errors.memberCorrupt();
+    expect(watch.status).toEqual({ code, message });
+    const read = { key: b('a'), serializable: true };
+    expect(await call.refusal('/etcdserverpb.KV/Range', read)).toBe(`${code} ${message}`);
+    expect(await call.unary('/grpc.health.v1.Health/Check')).toEqual({ status: 2 });
+    expect((await call.unary('/etcdserverpb.Maintenance/Status')).errors).toEqual([
+      `memberID:${MEMBER} alarm:CORRUPT `,
+    ]);
+    await call.unary('/etcdserverpb.Maintenance/Alarm', { action: 2, ...alarm });
+    expect((await call.unary('/etcdserverpb.KV/Range', read)).count).toBe(0);
+  });
+});
+
 describe('Health', () => {
   const H = '/grpc.health.v1.Health';
   it('is serving as a whole, and knows no other service', async () => {

@@ -12,6 +12,7 @@ export const LAYERS = [
   'mvcc',
   'multiraft',
   'placement',
+  'divergence',
   'sequencer',
   'txn',
   'lease',

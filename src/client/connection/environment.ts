@@ -1,7 +1,7 @@
 // What the client library needs of the outside world. The default is gRPC on Node (`grpc-environment.ts`);
 // simulations bring their own clock, randomness and network.
 
-import { type Code, RpcError, retryAfterMs } from '../../errors.js';
+import { type Code, errors, RpcError, retryAfterMs } from '../../errors.js';
 import { type Fields, flag, pem, text } from '../arguments.js';
 
 export interface ClientTimer {
@@ -97,8 +97,13 @@ export interface Channel {
   close(): void;
 }
 
-/** etcd's texts of refusals before anything was proposed. */
-const REFUSED = new Set(['etcdserver: no leader', 'etcdserver: not capable', 'etcdserver: too many requests']);
+/** Texts of refusals before anything was proposed. */
+const REFUSED = new Set([
+  'etcdserver: no leader',
+  'etcdserver: not capable',
+  'etcdserver: too many requests',
+  errors.memberCorrupt().message,
+]);
 
 /** An error as a server told it. `notSent`: it never heard of the call. */
 export const errorOf = (code: number, text: string, notSent = false, options?: ErrorOptions): RpcError =>

@@ -76,6 +76,7 @@ export class Group implements GroupHandle {
   /** The replica takes part, and serves this node's services. */
   #here = true;
   #dormant = false;
+  #abstains = false;
   readonly #movedListeners: (() => void)[] = [];
   readonly #leadershipListeners: ((l: Leadership) => void)[] = [];
   readonly #visibleListeners: (() => void)[] = [];
@@ -224,6 +225,15 @@ export class Group implements GroupHandle {
       if (this.#now() > deadline) throw errors.timeout();
       await sleep(this.#host.runtime.timers, 5);
     }
+  }
+
+  /** While true, this replica does not lead and gives none of its state to other members. See RaftCore.abstain. */
+  abstain(abstains: boolean): void {
+    if (this.#abstains === abstains) return;
+    this.#abstains = abstains;
+    this.#quiescence.wake();
+    this.#raft.abstain(abstains);
+    this.#host.schedule(this);
   }
 
   status(): RaftStatus {
@@ -384,6 +394,8 @@ export class Group implements GroupHandle {
         if (this.#dormant) return reply(new RpcError(Code.aborted, 'peer: this replica is going'));
         return this.#installer.chunkFrom(from, call, reply);
       default:
+        if (this.#abstains && this.#raft.role === 'leader' && call.method !== PeerMethod.stateHash)
+          return reply(errors.notLeaderOfTerm());
         return this.#leader.serve(call, reply);
     }
   }
@@ -437,7 +449,7 @@ export class Group implements GroupHandle {
   }
 
   #sendSnapshot(to: NodeId, peer: Peer | undefined): void {
-    this.#snapshots.send(peer, this.#raft.term).then(
+    this.#snapshots.send(this.#abstains ? undefined : peer, this.#raft.term).then(
       (ok) => {
         if (this.#closed) return;
         this.#raft.reportSnapshot(to, ok);

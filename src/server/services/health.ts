@@ -1,7 +1,6 @@
 // grpc.health.v1.Health: the server is serving while /readyz would pass.
 
 import { HealthService, ServingStatus } from '../../../proto/gen/health.js';
-import { AlarmType } from '../../../proto/gen/rpc.js';
 import { Code, RpcError } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { RpcMethod } from '../../runtime/rpc.js';
@@ -12,8 +11,7 @@ type Watcher = (status: ServingStatus) => void;
 
 export function createHealthMethods({ interceptor, health, services }: Api): RpcMethod[] {
   const status = async (): Promise<ServingStatus> => {
-    const isServing =
-      !services.router.system.store.hasAlarm(AlarmType.CORRUPT) && (await health.outage()) === undefined;
+    const isServing = !health.isCorrupt && (await health.outage()) === undefined;
     return isServing ? ServingStatus.SERVING : ServingStatus.NOT_SERVING;
   };
 

@@ -1,0 +1,200 @@
+// When the replicas of a group are compared: by each member after its start, and by the leader after compactions and
+// periodically (docs/design/divergence.md).
+
+import { StateHashRequest, StateHashResponse } from '../../proto/gen/divergence.js';
+import type { AlarmMember } from '../../proto/gen/rpc.js';
+import type { NodeConfig } from '../config.js';
+import { limits } from '../limits.js';
+import { type GroupHandle, PeerMethod } from '../multiraft/types.js';
+import { WHOLE_CLUSTER } from '../mvcc/corrupt-alarm.js';
+import type { Router } from '../placement/types.js';
+import type { Timer } from '../runtime/ports.js';
+import { sleep } from '../runtime/sleep.js';
+import { Comparison, type ComparisonHost } from './comparison.js';
+import { Hasher } from './hasher.js';
+import type { Verdict } from './verdict.js';
+
+export type CheckConfig = Pick<NodeConfig, 'initialCorruptCheck' | 'corruptCheckMs' | 'compactHashCheckMs'>;
+
+/** What the metrics show. */
+export interface CheckCounters {
+  readonly results: Readonly<Record<'match' | 'mismatch' | 'inconclusive', number>>;
+  readonly hashingMs: number;
+}
+
+interface Schedule {
+  /** Monotonic time and compaction revision of the last comparison that this replica ran or was asked to take part in. */
+  comparedMs: number;
+  compactRevision: number;
+  /** A comparison is owed whether or not this member leads: after a start, a disarm or an inconclusive one. */
+  isOwed: boolean;
+  notBeforeMs: number;
+  retryMs: number;
+  /** Comparisons since the last conclusive one that found a mismatch without a majority. */
+  undecided: number;
+}
+
+const hasReplica = ({ isHere, store }: GroupHandle): boolean => isHere && store.appliedIndex > 0;
+
+export class DivergenceChecker implements CheckCounters {
+  readonly results = { match: 0, mismatch: 0, inconclusive: 0 };
+  readonly #host: ComparisonHost;
+  readonly #router: Router;
+  readonly #atStart: boolean | undefined;
+  readonly #periodMs: number;
+  readonly #afterCompactionMs: number;
+  readonly #hasher: Hasher;
+  readonly #comparison: Comparison;
+  readonly #schedules = new Map<GroupHandle, Schedule>();
+  #timer: Timer | undefined;
+  /** As of the last poll. The store replaces the array whenever an alarm changes. */
+  #alarms: readonly AlarmMember[] = [];
+  #isClosed = false;
+
+  /** Responds to peers from now on, also if this member's own checks are disabled. */
+  constructor(host: ComparisonHost, router: Router, config: CheckConfig) {
+    this.#host = host;
+    this.#router = router;
+    this.#atStart = config.initialCorruptCheck;
+    this.#periodMs = config.corruptCheckMs ?? limits.corruptCheckMsDefault;
+    this.#afterCompactionMs = config.compactHashCheckMs ?? limits.compactHashCheckMsDefault;
+    this.#hasher = new Hasher(host.self, host.runtime);
+    this.#comparison = new Comparison(host, router.system, this.#hasher);
+    for (const group of new Set([router.system, ...router.groups])) {
+      // Followers respond too.
+      group.setLeaderHandler(
+        PeerMethod.stateHash,
+        (body) => this.#respond(group, body),
+        () => true,
+      );
+    }
+  }
+
+  get hashingMs(): number {
+    return this.#hasher.busyMs;
+  }
+
+  /** Call it when the member has caught up. With --experimental-initial-corrupt-check it resolves after the first comparisons. */
+  async start(): Promise<void> {
+    this.#alarms = this.#router.system.store.alarms;
+    for (const group of this.#groups) this.#scheduleOf(group).isOwed = this.#atStart !== false;
+    if (this.#atStart === true) await this.#checkBeforeServing();
+    this.#pollLater();
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#timer?.cancel();
+    this.#hasher.close();
+  }
+
+  get #groups(): GroupHandle[] {
+    return [...new Set([this.#router.system, ...this.#router.inUse])];
+  }
+
+  get #nowMs(): number {
+    return this.#host.runtime.clock.monotonicMs();
+  }
+
+  #scheduleOf(group: GroupHandle): Schedule {
+    const schedule = this.#schedules.get(group) ?? {
+      comparedMs: this.#nowMs,
+      compactRevision: group.store.compactRevision,
+      isOwed: false,
+      notBeforeMs: Number.NEGATIVE_INFINITY,
+      retryMs: limits.hashCheckRetryMsMin,
+      undecided: 0,
+    };
+    this.#schedules.set(group, schedule);
+    return schedule;
+  }
+
+  async #respond(group: GroupHandle, body: Uint8Array): Promise<Uint8Array> {
+    const request = StateHashRequest.decode(body);
+    // If this replica becomes the leader, it continues the schedule instead of starting over.
+    const schedule = this.#scheduleOf(group);
+    schedule.comparedMs = this.#nowMs;
+    schedule.compactRevision = Math.max(schedule.compactRevision, request.compactRevision);
+    return StateHashResponse.encode(await this.#hasher.hash(group, request));
+  }
+
+  /** Peers may still be connecting, so it waits a while for them. A mismatch has to be decided, however long that takes. */
+  async #checkBeforeServing(): Promise<void> {
+    const deadlineMs = this.#nowMs + limits.requestTimeoutMs;
+    const isOpen = (group: GroupHandle): boolean => {
+      const { isOwed, undecided } = this.#scheduleOf(group);
+      return hasReplica(group) && isOwed && (undecided > 0 || this.#nowMs < deadlineMs);
+    };
+    await this.#checkDue();
+    while (!this.#isClosed && this.#groups.some(isOpen)) {
+      await sleep(this.#host.runtime.timers, limits.hashCheckPollMs);
+      await this.#checkDue();
+    }
+  }
+
+  #pollLater(): void {
+    if (this.#isClosed) return;
+    this.#timer = this.#host.runtime.timers.after(limits.hashCheckPollMs, () => {
+      void this.#checkDue().then(() => this.#pollLater());
+    });
+  }
+
+  /** One group at a time. Never rejects. */
+  async #checkDue(): Promise<void> {
+    // Any change of the alarms calls for a comparison: an alarm that was disarmed without a repair must come back.
+    const { alarms } = this.#router.system.store;
+    const isEnabled = this.#atStart !== false || this.#periodMs > 0 || this.#afterCompactionMs > 0;
+    if (alarms !== this.#alarms && isEnabled) {
+      for (const group of this.#groups) {
+        const schedule = this.#scheduleOf(group);
+        schedule.isOwed ||= group.leadership.isLeader;
+        schedule.notBeforeMs = Number.NEGATIVE_INFINITY;
+      }
+    }
+    this.#alarms = alarms;
+    for (const group of this.#groups) {
+      const schedule = this.#scheduleOf(group);
+      if (!this.#isClosed && this.#isDue(group, schedule)) await this.#check(group, schedule);
+    }
+  }
+
+  #isDue(group: GroupHandle, schedule: Schedule): boolean {
+    const { leadership, store } = group;
+    if (!hasReplica(group) || this.#nowMs < schedule.notBeforeMs) return false;
+    if (schedule.isOwed) return true;
+    if (!leadership.isLeader) return false;
+    const hasPassed = (intervalMs: number): boolean =>
+      intervalMs > 0 && this.#nowMs - schedule.comparedMs >= intervalMs;
+    // A compaction removes nothing from an idle partition that an earlier compaction has already passed.
+    const isCompacted = schedule.compactRevision < Math.min(store.compactRevision, store.revision);
+    return hasPassed(this.#periodMs) || (isCompacted && hasPassed(this.#afterCompactionMs));
+  }
+
+  async #check(group: GroupHandle, schedule: Schedule): Promise<void> {
+    schedule.compactRevision = group.store.compactRevision;
+    const verdict = await this.#comparison.run(group);
+    if (this.#isClosed) return;
+    this.results[verdict.kind === 'match' || verdict.kind === 'inconclusive' ? verdict.kind : 'mismatch']++;
+    const isSettled = await this.#actOn(group, verdict, schedule);
+    schedule.comparedMs = this.#nowMs;
+    schedule.isOwed = !isSettled;
+    if (isSettled) schedule.undecided = 0;
+    if (isSettled || verdict.kind !== 'inconclusive') schedule.retryMs = limits.hashCheckRetryMsMin;
+    if (isSettled) return;
+    schedule.notBeforeMs = this.#nowMs + schedule.retryMs * 2 ** schedule.undecided;
+    schedule.retryMs = Math.min(2 * schedule.retryMs, limits.hashCheckRetryMsMax);
+  }
+
+  /** Resolves to false if the comparison has to be repeated. */
+  async #actOn(group: GroupHandle, verdict: Verdict, schedule: Schedule): Promise<boolean> {
+    if (verdict.kind === 'minority') {
+      const raised = await Promise.all(verdict.members.map((member) => this.#comparison.raiseAlarm(group, member)));
+      return raised.every(Boolean);
+    }
+    if (verdict.kind !== 'noMajority') return verdict.kind === 'match';
+    // A voter that is only restarting gets the chance to decide it, before all writes stop.
+    schedule.undecided = Math.min(schedule.undecided + 1, limits.hashCheckUndecidedMax);
+    if (!verdict.isFinal && schedule.undecided < limits.hashCheckUndecidedMax) return false;
+    return this.#comparison.raiseAlarm(group, WHOLE_CLUSTER);
+  }
+}

@@ -1,0 +1,113 @@
+// One comparison of a group's replicas, and the alarm that follows from a mismatch. Any replica can run it.
+
+import { StateHashRequest, StateHashResponse } from '../../proto/gen/divergence.js';
+import { AlarmAction, AlarmRequest, AlarmType } from '../../proto/gen/rpc.js';
+import { limits } from '../limits.js';
+import type { MultiRaft } from '../multiraft/host.js';
+import { LogVersion } from '../multiraft/log-version.js';
+import type { Peer } from '../multiraft/transport/peer.js';
+import { type GroupHandle, PeerMethod } from '../multiraft/types.js';
+import { hasCorruptAlarm, WHOLE_CLUSTER } from '../mvcc/corrupt-alarm.js';
+import { CommandKind } from '../mvcc/types.js';
+import { isJoint, membersOf } from '../raft/conf-change.js';
+import type { NodeId } from '../raft/types.js';
+import { within } from '../runtime/within.js';
+import type { Hasher } from './hasher.js';
+import { HASH_FORMAT, NO_HASHES } from './state-hash.js';
+import { judge, type Verdict } from './verdict.js';
+
+export type ComparisonHost = Pick<MultiRaft, 'self' | 'runtime' | 'peer'>;
+
+const INCONCLUSIVE: Verdict = { kind: 'inconclusive' };
+
+export class Comparison {
+  readonly #host: ComparisonHost;
+  readonly #system: GroupHandle;
+  readonly #hasher: Hasher;
+
+  constructor(host: ComparisonHost, system: GroupHandle, hasher: Hasher) {
+    this.#host = host;
+    this.#system = system;
+    this.#hasher = hasher;
+  }
+
+  /** A mismatch counts only if a second comparison finds it too, so that one bad read stops no member. Never rejects. */
+  async run(group: GroupHandle): Promise<Verdict> {
+    const first = await this.#compare(group);
+    if (first.kind === 'match' || first.kind === 'inconclusive') return first;
+    const second = await this.#compare(group);
+    if (second.kind !== first.kind) return INCONCLUSIVE;
+    if (first.kind !== 'minority' || second.kind !== 'minority') return second;
+    const members = second.members.filter((id) => first.members.includes(id));
+    return members.length === 0 ? INCONCLUSIVE : { kind: 'minority', members };
+  }
+
+  /** Resolves to whether the alarm is active. `member`: WHOLE_CLUSTER if no majority tells who is corrupt. */
+  async raiseAlarm(group: GroupHandle, member: NodeId): Promise<boolean> {
+    if (hasCorruptAlarm(this.#system.store.alarms, member)) return true;
+    const { logger } = this.#host.runtime;
+    const fields = { group: group.id, member: member.toString(16) };
+    const whom =
+      member === WHOLE_CLUSTER ? 'the cluster, because no hash has a majority' : 'the member in the minority';
+    logger.error(fields, `replicas have diverged; raising the CORRUPT alarm for ${whom}`);
+    const request = AlarmRequest.encode({ action: AlarmAction.ACTIVATE, memberID: member, alarm: AlarmType.CORRUPT });
+    try {
+      return (await this.#system.propose(CommandKind.alarm, request)).error === undefined;
+    } catch (error) {
+      logger.warn({ ...fields, error: String(error) }, 'raising the CORRUPT alarm failed; retrying');
+      return false;
+    }
+  }
+
+  async #compare(group: GroupHandle): Promise<Verdict> {
+    const { self, runtime } = this.#host;
+    const { confState: conf, appliedIndex: index, revision, compactRevision } = group.store;
+    const replicas = membersOf(conf);
+    if (isJoint(conf) || !replicas.has(self)) return INCONCLUSIVE;
+    // A member that is known to be corrupt would only make every comparison a mismatch.
+    const isSound = (id: NodeId): boolean => !hasCorruptAlarm(this.#system.store.alarms, id);
+    if (!isSound(self)) return INCONCLUSIVE;
+    if (replicas.size === 1) return { kind: 'match' };
+    // Earlier releases do not know the request.
+    const peers = [...replicas]
+      .filter(isSound)
+      .flatMap((id) => this.#host.peer(id) ?? [])
+      .filter(({ up, logVersion }) => up && logVersion >= LogVersion.incarnations);
+    if (peers.length === 0) return INCONCLUSIVE;
+
+    const request = { format: HASH_FORMAT, index, revision, compactRevision };
+    const responses = new Map(
+      await Promise.all([
+        this.#hasher.hash(group, request).then((hashes) => [self, hashes] as const),
+        ...peers.map(async (peer) => [peer.id, await this.#request(peer, group, request)] as const),
+      ]),
+    );
+    const verdict = judge(conf.voters, responses);
+    if (verdict.kind === 'minority' || verdict.kind === 'noMajority') {
+      const hashes = [...responses].map(([id, response]) => `${id.toString(16)}: ${summaryOf(response)}`).join('; ');
+      runtime.logger.warn({ group: group.id, index, revision, compactRevision, hashes }, 'state hashes differ');
+    }
+    // A match among the others says nothing about this replica.
+    return verdict.kind === 'match' && responses.get(self)?.keys.length === 0 ? INCONCLUSIVE : verdict;
+  }
+
+  #request(peer: Peer, group: GroupHandle, request: StateHashRequest): Promise<StateHashResponse> {
+    const response = new Promise<Uint8Array>((resolve, reject) => {
+      peer.call(
+        group.id,
+        PeerMethod.stateHash,
+        group.leadership.term,
+        StateHashRequest.encode(request),
+        (error, body) => (error === undefined ? resolve(body) : reject(error)),
+      );
+    });
+    return within(response, limits.hashResponseTimeoutMs, this.#host.runtime.timers)
+      .then((body) => StateHashResponse.decode(body))
+      .catch(() => NO_HASHES);
+  }
+}
+
+function summaryOf({ keys, history, tables }: StateHashResponse): string {
+  const short = (hash: Uint8Array): string => Buffer.from(hash.subarray(0, 8)).toString('hex') || '-';
+  return `keys ${short(keys)} history ${short(history)} tables ${short(tables)}`;
+}

@@ -1,0 +1,86 @@
+// Computes the state hashes of this member's replicas, for itself and for its peers, within one budget for all groups.
+
+import type { StateHashRequest, StateHashResponse } from '../../proto/gen/divergence.js';
+import { CorruptionError, errors } from '../errors.js';
+import { limits } from '../limits.js';
+import type { GroupHandle } from '../multiraft/types.js';
+import type { NodeId } from '../raft/types.js';
+import type { Runtime } from '../runtime/ports.js';
+import { sleep } from '../runtime/sleep.js';
+import { HASH_FORMAT, hashReplica, NO_HASHES, type Pace } from './state-hash.js';
+
+const APPLY_POLL_MS = 50;
+
+type HashedGroup = Pick<GroupHandle, 'id' | 'store'>;
+
+export class Hasher {
+  readonly #self: NodeId;
+  readonly #runtime: Pick<Runtime, 'clock' | 'timers' | 'logger'>;
+  /** By group and request. Members that start together ask for the same state. */
+  readonly #pending = new Map<string, Promise<StateHashResponse>>();
+  /** Invariant: one slice runs at a time, followed by its pause. Hashes take turns, so a large one delays no other for long. */
+  #lastSlice: Promise<unknown> = Promise.resolve();
+  #isClosed = false;
+  /** Time spent in slices, without the pauses. */
+  busyMs = 0;
+
+  constructor(self: NodeId, runtime: Pick<Runtime, 'clock' | 'timers' | 'logger'>) {
+    this.#self = self;
+    this.#runtime = runtime;
+  }
+
+  /** Never rejects: hashes that cannot be computed are empty. */
+  hash(group: HashedGroup, request: StateHashRequest): Promise<StateHashResponse> {
+    const name = `${group.id} ${request.index} ${request.revision} ${request.compactRevision}`;
+    if (request.format !== HASH_FORMAT) return Promise.resolve(NO_HASHES);
+    const running = this.#pending.get(name);
+    if (running !== undefined) return running;
+    if (this.#pending.size >= limits.hashRequestsPendingMax) return Promise.resolve(NO_HASHES);
+    const hashes = this.#compute(group, request).finally(() => this.#pending.delete(name));
+    this.#pending.set(name, hashes);
+    return hashes;
+  }
+
+  close(): void {
+    this.#isClosed = true;
+  }
+
+  async #compute({ id, store }: HashedGroup, request: StateHashRequest): Promise<StateHashResponse> {
+    const { clock, timers, logger } = this.#runtime;
+    const deadlineMs = clock.monotonicMs() + limits.hashApplyTimeoutMs;
+    while (store.appliedIndex < request.index) {
+      if (this.#isClosed || clock.monotonicMs() > deadlineMs) return NO_HASHES;
+      await sleep(timers, APPLY_POLL_MS);
+    }
+    try {
+      return await hashReplica(store, request, this.#pace);
+    } catch (error) {
+      if (this.#isClosed) return NO_HASHES;
+      logger.warn({ group: id, error: String(error) }, 'computing the state hash failed');
+      // A damaged replica agrees with no other, not even with another damaged one.
+      return error instanceof CorruptionError
+        ? { ...NO_HASHES, keys: Buffer.from(`damaged ${this.#self}`) }
+        : NO_HASHES;
+    }
+  }
+
+  readonly #pace: Pace = (slice) => {
+    const { clock, timers } = this.#runtime;
+    let tookMs = 0;
+    const result = this.#lastSlice.then(async () => {
+      if (this.#isClosed) throw errors.stopped();
+      const beganMs = clock.monotonicMs();
+      try {
+        return await slice();
+      } finally {
+        tookMs = clock.monotonicMs() - beganMs;
+        this.busyMs += tookMs;
+      }
+    });
+    // Elapsed time includes waiting for the disk and the event loop, so a busy member hashes more slowly.
+    const pause = (): Promise<void> | undefined =>
+      this.#isClosed ? undefined : sleep(timers, Math.min(tookMs * limits.hashPauseFactor, limits.hashPauseMsMax));
+    this.#lastSlice = result.then(pause, pause);
+    return result;
+  };
+}

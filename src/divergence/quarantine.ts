@@ -1,0 +1,33 @@
+// Keeps a member with a CORRUPT alarm from leading. It still votes and stores the log, which does not depend on its state.
+//
+// Only a leader hands state to other members: snapshots, reads for members without a replica, and keys that move.
+
+import type { MultiRaft } from '../multiraft/host.js';
+import type { Group } from '../multiraft/replica/group.js';
+import { hasCorruptAlarm } from '../mvcc/corrupt-alarm.js';
+
+/** Follows the alarms of `system` for the life of the node. `onQuarantined` is called whenever this member gets the alarm. */
+export function followCorruptAlarm(host: MultiRaft, system: Group, onQuarantined: () => void): void {
+  let isQuarantined = false;
+  const updateGroup = (group: Group): void => {
+    // If all voters have the alarm, one of them must lead, or it could never be disarmed.
+    const hasSoundVoter = (): boolean => group.voters.some((id) => !hasCorruptAlarm(system.store.alarms, id));
+    group.abstain(isQuarantined && hasSoundVoter());
+  };
+  const update = (): void => {
+    const was = isQuarantined;
+    isQuarantined = hasCorruptAlarm(system.store.alarms, host.self);
+    if (!was && !isQuarantined) return;
+    for (const group of host.groups) updateGroup(group);
+    if (was === isQuarantined) return;
+    host.declineLeadership(isQuarantined);
+    const { logger } = host.runtime;
+    if (!isQuarantined) return logger.info({}, 'the CORRUPT alarm of this member was disarmed; serving clients again');
+    logger.error({}, 'this member has a CORRUPT alarm and serves no data; replace it, then disarm the alarm');
+    onQuarantined();
+  };
+  system.onVisible(update);
+  // A partition's voters change in its own log.
+  for (const group of host.groups) group.onVisible(() => isQuarantined && updateGroup(group));
+  update();
+}

@@ -1,0 +1,120 @@
+import { afterEach, describe, expect, it } from 'vitest';
+import type { StateHashRequest, StateHashResponse } from '../../proto/gen/divergence.js';
+import { LeaseGrantRequest, PutRequest } from '../../proto/gen/rpc.js';
+import { MemoryState } from '../../test/fakes/memory-state.js';
+import { RandomCommands } from '../../test/fakes/random-commands.js';
+import { Scheduler } from '../../test/fakes/scheduler.js';
+import { limits } from '../limits.js';
+import { encodeCommand, stamp, takesRevision } from '../mvcc/command.js';
+import { changeKey, currentKey, leaseKey } from '../mvcc/records.js';
+import { type MvccStore, openMvcc } from '../mvcc/store.js';
+import { CommandKind } from '../mvcc/types.js';
+import { type Entry, EntryType } from '../raft/types.js';
+import { SimRandom } from '../runtime/sim/random.js';
+import { Hasher } from './hasher.js';
+import { HASH_FORMAT, hashReplica, type Pace } from './state-hash.js';
+
+const PARTS = ['keys', 'history', 'tables'] as const;
+const { hashSliceRecords } = limits;
+afterEach(() => void Object.assign(limits, { hashSliceRecords }));
+
+const atOnce: Pace = (slice) => slice();
+const entryOf = (index: number, data: Uint8Array): Entry => ({ term: 1, index, type: EntryType.normal, data });
+const requestOf = ({ appliedIndex: index, revision, compactRevision }: MvccStore): StateHashRequest => ({
+  format: HASH_FORMAT,
+  index,
+  revision,
+  compactRevision,
+});
+
+async function smallStore(state = new MemoryState()): Promise<MvccStore> {
+  const store = await openMvcc({ self: 1n, state, quotaBytes: 0 });
+  const put = (key: string) => [CommandKind.put, PutRequest.encode({ key: Buffer.from(key) })] as const;
+  const grant = [CommandKind.leaseGrant, LeaseGrantRequest.encode({ ID: 5n, TTL: 9 })] as const;
+  const commands = [put('a'), put('a'), put('b'), put('c'), grant];
+  await store.apply(commands.map(([kind, payload], i) => entryOf(i + 1, encodeCommand(kind, 2n, i, payload))));
+  return store;
+}
+
+describe('the state hash', () => {
+  it.each([false, true])(
+    'is equal or missing at a replica that goes on applying (sequenced: %s)',
+    async (sequenced) => {
+      const counts = { equal: 0, missing: 0 };
+      for (let seed = 1; seed <= 5; seed++) {
+        const random = new SimRandom(seed);
+        const first = await openMvcc({ self: 1n, state: new MemoryState(), quotaBytes: 0, sequenced });
+        const commands = new RandomCommands(random, first);
+        const log: Entry[] = [];
+        const expected: [StateHashRequest, StateHashResponse][] = [];
+        Object.assign(limits, { hashSliceRecords });
+        for (let index = 1, revision = 1; index <= 200; index++) {
+          const { kind, payload, revisions = 1 } = sequenced ? commands.nextOfPartition() : commands.next();
+          const data = encodeCommand(kind, 3n, index, payload);
+          const isStamped = sequenced && takesRevision(data);
+          if (isStamped) revision += revisions + random.below(3);
+          log.push(entryOf(index, isStamped ? stamp(data, revision) : data));
+          await first.apply(log.slice(-1));
+          if (index % 20 === 0) expected.push([requestOf(first), await hashReplica(first, requestOf(first), atOnce)]);
+        }
+
+        // The second replica writes many entries at a time, so it keeps changes in blocks. It applies and compacts between slices.
+        Object.assign(limits, { hashSliceRecords: 2 });
+        const { timers } = new Scheduler().host().runtime;
+        const second = await openMvcc({ self: 2n, state: new MemoryState(), quotaBytes: 0, sequenced, timers });
+        const applyUpTo = (index: number): Promise<void> => second.apply(log.slice(second.appliedIndex, index));
+        for (const [request, hashes] of expected) {
+          await applyUpTo(request.index);
+          const found = await hashReplica(second, request, async (slice) => {
+            if (random.float() < 0.3) await applyUpTo(second.appliedIndex + 1 + random.below(3));
+            return slice();
+          });
+          for (const part of PARTS) {
+            expect(hashes[part]).toHaveLength(32);
+            if (found[part].length > 0) expect(found[part], `seed ${seed}, ${request.index}`).toEqual(hashes[part]);
+            counts[found[part].length > 0 ? 'equal' : 'missing']++;
+          }
+        }
+      }
+      expect(counts.equal).toBeGreaterThan(70);
+      expect(counts.missing).toBeGreaterThan(0);
+    },
+  );
+
+  it.each([
+    ['keys', currentKey(Buffer.from('b'))],
+    ['history', changeKey(4, 0)],
+    ['tables', leaseKey(5n)],
+  ])('of the %s changes when a record is lost', async (part, record) => {
+    const state = new MemoryState();
+    const store = await smallStore(state);
+    const before = await hashReplica(store, requestOf(store), atOnce);
+    const batch = state.batch();
+    batch.del(record);
+    await state.write(batch);
+    const after = await hashReplica(store, requestOf(store), atOnce);
+    expect(PARTS.filter((name) => Buffer.compare(before[name], after[name]) !== 0)).toEqual([part]);
+  });
+
+  it('is missing at a replica that has not applied the index', async () => {
+    const store = await smallStore();
+    const hashes = await hashReplica(store, { ...requestOf(store), index: store.appliedIndex + 1 }, atOnce);
+    expect(PARTS.map((part) => hashes[part].length)).toEqual([0, 0, 0]);
+  });
+
+  it('takes a tenth of the time, however many groups are hashed', async () => {
+    const scheduler = new Scheduler();
+    const { runtime } = scheduler.host();
+    const store = await smallStore();
+    const frozen = async () => {
+      await new Promise<void>((resolve) => runtime.timers.after(10, resolve));
+      return store.frozen();
+    };
+    const slow = { appliedIndex: store.appliedIndex, frozen } as MvccStore;
+    const hasher = new Hasher(1n, runtime);
+    for (let id = 1; id <= 8; id++) void hasher.hash({ id, store: slow }, requestOf(store));
+    for (let ms = 0; ms < 1_000; ms += 10) await scheduler.advance(10);
+    expect(hasher.busyMs).toBeGreaterThan(50);
+    expect(hasher.busyMs).toBeLessThanOrEqual(110);
+  });
+});

@@ -1,0 +1,164 @@
+// The hashes of one replica's state at a revision, read from its disk in paced slices.
+//
+// Invariant: replicas that have applied the same log get the same hashes, whatever each has applied since, has physically removed
+// or keeps in blocks. A hash that a replica cannot compute exactly is left empty.
+
+import { createHash, type Hash } from 'node:crypto';
+import type { StateHashRequest, StateHashResponse } from '../../proto/gen/divergence.js';
+import type { KeyValue } from '../../proto/gen/kv.js';
+import { UserTable } from '../../proto/gen/users.js';
+import { EMPTY } from '../../proto/wire.js';
+import { limits } from '../limits.js';
+import { scanChanges } from '../mvcc/blocks.js';
+import { batches } from '../mvcc/feed.js';
+import {
+  decodeChange,
+  decodeLease,
+  getCounters,
+  leaseOfKey,
+  leaseRange,
+  metaKey,
+  revisionOfChange,
+} from '../mvcc/records.js';
+import { scanAt, scanCurrent } from '../mvcc/scan.js';
+import type { MvccStore } from '../mvcc/store.js';
+import type { StateSnapshot } from '../storage/types.js';
+
+/** Must change whenever the same state would get other hashes. */
+export const HASH_FORMAT = 1;
+
+export const NO_HASHES: StateHashResponse = { keys: EMPTY, history: EMPTY, tables: EMPTY };
+
+/** Runs one slice of the work, and pauses as the cost requires. */
+export type Pace = <T>(slice: () => Promise<T>) => Promise<T>;
+
+const TO_LAST = Buffer.of(0);
+/** Outcomes of a slice other than the position of the next one. */
+const DONE = Symbol('done');
+const UNAVAILABLE = Symbol('unavailable');
+type Next<Position> = Position | typeof DONE | typeof UNAVAILABLE;
+
+class Digest {
+  readonly #hash: Hash = createHash('sha256');
+  readonly #head = Buffer.alloc(48);
+  #sliceRecords = 0;
+  #sliceBytes = 0;
+
+  /** `revision`: of the change; 0 for a version that is not hashed as a change. */
+  add(revision: number, { key, value, createRevision, modRevision, version, lease }: KeyValue): void {
+    const head = this.#head;
+    head.writeDoubleLE(revision, 0);
+    head.writeDoubleLE(createRevision, 8);
+    head.writeDoubleLE(modRevision, 16);
+    head.writeDoubleLE(version, 24);
+    head.writeBigInt64LE(lease, 32);
+    head.writeUInt32LE(key.length, 40);
+    head.writeUInt32LE(value.length, 44);
+    this.#hash.update(head).update(key).update(value);
+    this.#sliceRecords++;
+    this.#sliceBytes += key.length + value.length;
+  }
+
+  /** Whether the current slice is full; the next one begins if so. */
+  endsSlice(): boolean {
+    if (this.#sliceRecords < limits.hashSliceRecords && this.#sliceBytes < limits.hashSliceBytes) return false;
+    this.#sliceRecords = 0;
+    this.#sliceBytes = 0;
+    return true;
+  }
+
+  finish(): Uint8Array {
+    return this.#hash.digest();
+  }
+}
+
+async function keysSlice(
+  view: StateSnapshot,
+  at: StateHashRequest,
+  from: Buffer,
+  digest: Digest,
+): Promise<Next<Buffer>> {
+  const { revision, compactRevision } = getCounters(view);
+  // With a sequencer, an idle partition may be compacted beyond its own newest revision.
+  const isCurrent = revision <= at.revision;
+  if (!isCurrent && compactRevision > at.revision) return UNAVAILABLE;
+  for await (const kvs of isCurrent ? scanCurrent(view, from, TO_LAST) : scanAt(view, from, TO_LAST, at.revision)) {
+    for (const kv of kvs) {
+      digest.add(0, kv);
+      if (digest.endsSlice()) return Buffer.concat([kv.key, Buffer.of(0)]);
+    }
+  }
+  return DONE;
+}
+
+async function historySlice(
+  view: StateSnapshot,
+  at: StateHashRequest,
+  from: number,
+  digest: Digest,
+): Promise<Next<number>> {
+  if (from > at.revision) return DONE;
+  if (getCounters(view).compactRevision >= from) return UNAVAILABLE;
+  let last = from;
+  for await (const entries of scanChanges(view, from, at.revision)) {
+    for (const [place, record] of entries) {
+      const revision = revisionOfChange(place);
+      if (revision !== last && digest.endsSlice()) return revision;
+      last = revision;
+      // A deletion has version 0, which no put has.
+      const { type, kv } = decodeChange(revision, record);
+      digest.add(revision, type === 'put' ? kv : { ...kv, createRevision: 0, version: 0, lease: 0n });
+    }
+  }
+  return DONE;
+}
+
+/** Leases and users have no revisions, so they can be compared only between replicas that are at the same index. */
+async function hashTables(view: StateSnapshot, { index }: StateHashRequest): Promise<Uint8Array> {
+  if (view.appliedIndex !== index) return EMPTY;
+  const { revision, compactRevision } = getCounters(view);
+  const hash = createHash('sha256').update(`${revision} ${compactRevision}\n`);
+  for await (const records of batches(view.iterate(leaseRange))) {
+    for (const [key, record] of records) {
+      const { id, ttlSeconds } = decodeLease(leaseOfKey(key), record);
+      hash.update(`${id} ${ttlSeconds}\n`);
+    }
+  }
+  return hash.update(UserTable.encode(UserTable.decode(view.getSync(metaKey('users')) ?? EMPTY))).digest();
+}
+
+/** Rejects with CorruptionError if a record is damaged or missing, and as `pace` does. */
+export async function hashReplica(
+  store: Pick<MvccStore, 'frozen'>,
+  at: StateHashRequest,
+  pace: Pace,
+): Promise<StateHashResponse> {
+  // No view stays open during a pause: it would keep removed data, and data under a retired encryption key, on disk.
+  const inView = <T>(read: (view: StateSnapshot) => Promise<T>): Promise<T | typeof UNAVAILABLE> =>
+    pace(async () => {
+      const view = await store.frozen();
+      try {
+        // The replica is behind, or was discarded since the last slice.
+        return view.appliedIndex < at.index ? UNAVAILABLE : await read(view);
+      } finally {
+        await view.close();
+      }
+    });
+  const inSlices = async <Position>(
+    first: Position,
+    slice: (view: StateSnapshot, at: StateHashRequest, from: Position, digest: Digest) => Promise<Next<Position>>,
+  ): Promise<Uint8Array> => {
+    const digest = new Digest();
+    for (let from = first; ; ) {
+      const next: Next<Position> = await inView((view) => slice(view, at, from, digest));
+      if (next === UNAVAILABLE) return EMPTY;
+      if (next === DONE) return digest.finish();
+      from = next;
+    }
+  };
+  // In the order in which they become unavailable: by the next entry, the next compaction, a compaction beyond the revision.
+  const tables = await inView((view) => hashTables(view, at));
+  const history = await inSlices(at.compactRevision + 1, historySlice);
+  const keys = await inSlices<Buffer>(Buffer.alloc(0), keysSlice);
+  return { keys, history, tables: tables === UNAVAILABLE ? EMPTY : tables };
+}
