@@ -264,7 +264,8 @@ export class MvccReads {
   }
 
   /** For a command that is being applied. */
-  protected async scan({ key, end, revision }: Scan): Promise<KeyValue[]> {
+  protected async scan({ key, end, revision, consume }: Scan): Promise<KeyValue[]> {
+    if (consume !== undefined) return this.memory.versions.each(key, end, consume).then(() => []);
     if (revision === 0) return this.memory.versions.all(key, end);
     // What earlier commands changed must be on disk to be found in the past.
     await this.writes.settle();

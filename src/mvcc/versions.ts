@@ -9,7 +9,7 @@ import type { StateBatch } from '../storage/types.js';
 import { CurrentCache } from './cache.js';
 import { batches, type View } from './feed.js';
 import { KeyIndex } from './key-index.js';
-import { isToLast } from './key-range.js';
+import { isToLast, upperBound } from './key-range.js';
 import {
   type Counters,
   type Current,
@@ -20,6 +20,7 @@ import {
   keyOfCurrent,
 } from './records.js';
 import { scanCurrent, scanNames } from './scan.js';
+import { own } from './types.js';
 import { Unwritten } from './unwritten.js';
 import type { KeyChange } from './write-txn.js';
 
@@ -154,6 +155,24 @@ export class Versions {
     const kvs: KeyValue[] = [];
     for await (const batch of this.scan(key, end)) for (const kv of batch) kvs.push(kv);
     return kvs;
+  }
+
+  /** Passes on the versions that `scan` would find, in order. They are cheap to keep, and no key shares a buffer with a large value. */
+  async each(key: Uint8Array, end: Uint8Array, consume: (name: string, current: Current) => void): Promise<void> {
+    const over = this.#changesIn(key, end).sort(byName);
+    const pass = (name: string, current: Current | null): void => {
+      if (current !== null) consume(name, current);
+    };
+    let at = 0;
+    for await (const entries of batches(this.#disk.iterate(currentRange(key, upperBound(end))))) {
+      for (const [k, record] of entries) {
+        const name = toName(keyOfCurrent(k));
+        for (; at < over.length && (over[at] as Change)[0] <= name; at++) pass(...(over[at] as Change));
+        // Copies share Node's buffer pool; each buffer from the disk has an ArrayBuffer of its own.
+        if (over[at - 1]?.[0] !== name) consume(name, decodeCurrent(fromName(name), own(record)));
+      }
+    }
+    for (const change of over.slice(at)) pass(...change);
   }
 
   /** How many keys `scan` would find; undefined: only a scan can tell. */

@@ -26,6 +26,8 @@ export interface Scan {
   readonly key: Uint8Array;
   readonly end: Uint8Array;
   readonly revision: number;
+  /** Of the newest keys only. The reader may pass all versions to it, in order, and then returns none. */
+  readonly consume?: (name: string, current: Current) => void;
 }
 
 export type Evaluation<T> = Generator<Scan, T, KeyValue[]>;
@@ -133,9 +135,26 @@ export class WriteTxn implements TxnSource<Scan, KeyValue[]> {
   }
 
   *delete(r: DeleteRangeRequest): Evaluation<DeleteRangeResponse> {
-    const kvs = yield* this.#read(r.key, r.rangeEnd);
-    for (const kv of kvs) this.deleteKey(toName(kv.key));
-    return { header: undefined, deleted: kvs.length, prevKvs: r.prevKv ? kvs : [] };
+    const first = this.changes.length;
+    for (const kv of yield* this.#readToDelete(r.key, r.rangeEnd)) this.deleteKey(toName(kv.key));
+    const prevKvs = r.prevKv ? this.changes.slice(first).map(({ old }) => (old as Current).kv) : [];
+    return { header: undefined, deleted: this.changes.length - first, prevKvs };
+  }
+
+  /**
+   * Returns the keys that are still to be deleted. A large range is deleted while it is read: collecting it first would read
+   * each version twice and keep both copies. A member that runs out of memory here does so again at every start.
+   */
+  *#readToDelete(key: Uint8Array, end: Uint8Array): Evaluation<KeyValue[]> {
+    if (isSingle(end) || isEmptyRange(key, end) || this.changes.some(({ kv }) => rangeContains(key, end, kv.key))) {
+      return yield* this.#read(key, end);
+    }
+    const consume = (name: string, current: Current): void => {
+      this.#asked = name;
+      this.#found = current;
+      this.#add('delete', name, this.#tombstone(current.kv.key));
+    };
+    return yield { key, end, revision: 0, consume };
   }
 
   /** Throws leaseNotFound, keyNotFound. */
@@ -174,15 +193,11 @@ export class WriteTxn implements TxnSource<Scan, KeyValue[]> {
   deleteKey(name: string, moved = false): void {
     const before = this.get(name);
     if (before === undefined) return;
-    const kv: KeyValue = {
-      key: own(before.key),
-      createRevision: 0,
-      modRevision: this.revision,
-      version: 0,
-      value: EMPTY,
-      lease: 0n,
-    };
-    this.#add('delete', name, kv, moved ? { moved } : undefined);
+    this.#add('delete', name, this.#tombstone(own(before.key)), moved ? { moved } : undefined);
+  }
+
+  #tombstone(key: Uint8Array): KeyValue {
+    return { key, createRevision: 0, modRevision: this.revision, version: 0, value: EMPTY, lease: 0n };
   }
 
   #add(

@@ -1,0 +1,54 @@
+// Deleting a range that must be read from disk. A member that runs out of heap there does so again at every start.
+
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+import { expect, it } from 'vitest';
+import { DeleteRangeRequest, TxnRequest } from '../../proto/gen/rpc.js';
+import { EntryType } from '../raft/types.js';
+import { RealDisk } from '../runtime/real/disk.js';
+import { removeFolder, temporaryFolder } from '../runtime/real/temporary.js';
+import { openStateStore } from '../storage/state.js';
+import { encodeCommand } from './command.js';
+import { type MvccStore, openMvcc } from './store.js';
+import { CommandKind } from './types.js';
+
+setFlagsFromString('--expose-gc');
+const collectGarbage = runInNewContext('gc') as () => void;
+
+const KEYS = 20_000;
+
+function heapBytes(): number {
+  collectGarbage();
+  return process.memoryUsage().heapUsed;
+}
+
+function run(store: MvccStore, kind: CommandKind, payload: Uint8Array): Promise<void> {
+  const index = store.appliedIndex + 1;
+  return store.apply([{ index, term: 1, type: EntryType.normal, data: encodeCommand(kind, 1n, index, payload) }]);
+}
+
+it('deleting a range takes less than 900 bytes of heap for each key', async () => {
+  const folder = await temporaryFolder('delete-range-');
+  // LevelDB, because the fakes keep their batches on the heap.
+  const states = await openStateStore({ disk: new RealDisk(false) }, folder);
+  try {
+    const store = await openMvcc({ self: 1n, state: await states.openGroup(1), quotaBytes: 1e9, sequenced: false });
+    for (let first = 0; first < KEYS; first += 100) {
+      const put = (_: unknown, i: number) => ({
+        requestPut: { key: Buffer.from(`jobs/${first + i}`), value: Buffer.of(1) },
+      });
+      await run(store, CommandKind.txn, TxnRequest.encode({ success: Array.from({ length: 100 }, put) }));
+    }
+    const before = heapBytes();
+    const peak = { events: 0, bytes: 0 };
+    store.onEvents(({ events }) => Object.assign(peak, { events: events.length, bytes: heapBytes() }));
+    const range = { key: Buffer.from('jobs/'), rangeEnd: Buffer.from('jobs0') };
+    await run(store, CommandKind.deleteRange, DeleteRangeRequest.encode(range));
+    await store.close();
+    expect(peak.events).toBe(KEYS);
+    expect((peak.bytes - before) / KEYS).toBeLessThan(900);
+  } finally {
+    await states.close();
+    await removeFolder(folder);
+  }
+});
