@@ -86,8 +86,15 @@ const PUBLISH_PAUSE_MS = 10;
 /**
  * A member tells its name and client URLs through the log, as etcd's members do. Resolves when it has caught up with a leader and the cluster knows its attributes; tries
  * again until then, since without a quorum there is nothing else to do. Rejects when the node stops.
+ * `needsIncarnation`: it also waits for the cluster's incarnation, which the leader of a new cluster proposes at once.
  */
-export async function publishSelf(group: Group, self: NodeId, config: NodeConfig, runtime: Runtime): Promise<void> {
+export async function publishSelf(
+  group: Group,
+  self: NodeId,
+  config: NodeConfig,
+  runtime: Runtime,
+  needsIncarnation: () => boolean = () => false,
+): Promise<void> {
   const wanted = {
     ID: self,
     name: config.name,
@@ -99,7 +106,11 @@ export async function publishSelf(group: Group, self: NodeId, config: NodeConfig
   for (;;) {
     try {
       await group.readIndex();
-      const { members, zones } = group.store.memberTable;
+      const { members, zones, incarnation } = group.store.memberTable;
+      if (incarnation === 0n && needsIncarnation()) {
+        await sleep(runtime.timers, PUBLISH_PAUSE_MS);
+        continue;
+      }
       const known = members.get(self);
       const commands: [CommandKind, Uint8Array][] = [];
       if (known === undefined || !sameMember(known, wanted))
