@@ -996,6 +996,7 @@ export interface TxnMoving {
   stamp: RoutingStamp | undefined;
   addedBytes: number;
   answersLeftBytes: number;
+  isScanLimit: boolean;
 }
 
 /** TxnMoving as callers write it: whatever is left out is zero. */
@@ -1011,13 +1012,14 @@ export interface TxnMovingInit {
   stamp?: RoutingStampInit | undefined;
   addedBytes?: number | undefined;
   answersLeftBytes?: number | undefined;
+  isScanLimit?: boolean | undefined;
 }
 
 export const TxnMoving: Codec<TxnMoving, TxnMovingInit> = {
   name: 'hexkeep.txn.v1.TxnMoving',
-  fields: { keys: [() => TxnLeaving], isLast: 'bool', end: 'bytes', revision: 'number', answers: [() => DecidedAnswer], answersIndex: 'number', moreAnswers: 'bool', isLarger: 'bool', stamp: () => RoutingStamp, addedBytes: 'number', answersLeftBytes: 'number' },
+  fields: { keys: [() => TxnLeaving], isLast: 'bool', end: 'bytes', revision: 'number', answers: [() => DecidedAnswer], answersIndex: 'number', moreAnswers: 'bool', isLarger: 'bool', stamp: () => RoutingStamp, addedBytes: 'number', answersLeftBytes: 'number', isScanLimit: 'bool' },
   empty(): TxnMoving {
-    return { keys: [], isLast: false, end: EMPTY, revision: 0, answers: [], answersIndex: 0, moreAnswers: false, isLarger: false, stamp: undefined, addedBytes: 0, answersLeftBytes: 0 };
+    return { keys: [], isLast: false, end: EMPTY, revision: 0, answers: [], answersIndex: 0, moreAnswers: false, isLarger: false, stamp: undefined, addedBytes: 0, answersLeftBytes: 0, isScanLimit: false };
   },
   encodeTo(m: TxnMovingInit, w: Writer): Writer {
     if (m.keys !== undefined) for (const v of m.keys) TxnLeaving.encodeTo(v, w.uint32(10).fork()).ldelim();
@@ -1031,6 +1033,7 @@ export const TxnMoving: Codec<TxnMoving, TxnMovingInit> = {
     if (m.stamp !== undefined) RoutingStamp.encodeTo(m.stamp, w.uint32(90).fork()).ldelim();
     if (m.addedBytes !== undefined && m.addedBytes !== 0) writeNumber(w.uint32(96), m.addedBytes);
     if (m.answersLeftBytes !== undefined && m.answersLeftBytes !== 0) writeNumber(w.uint32(104), m.answersLeftBytes);
+    if (m.isScanLimit === true) w.uint32(112).bool(m.isScanLimit);
     return w;
   },
   encode(m: TxnMovingInit): Uint8Array {
@@ -1078,8 +1081,11 @@ export const TxnMoving: Codec<TxnMoving, TxnMovingInit> = {
         case 104:
           m.answersLeftBytes = readUint64(r);
           break;
+        case 112:
+          m.isScanLimit = r.bool();
+          break;
         default:
-          skipField(r, tag, [1,4,5,6,7,8,9,10,11,12,13]);
+          skipField(r, tag, [1,4,5,6,7,8,9,10,11,12,13,14]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.txn.v1.TxnMoving');

@@ -5,6 +5,7 @@ import { Code, errors, RpcError } from '../errors.js';
 import type { Lessor } from '../lease/lessor.js';
 import type { Rerouting } from '../placement/router.js';
 import type { Router } from '../placement/types.js';
+import type { Runtime } from '../runtime/ports.js';
 import type { CurrentRevision } from '../txn/read-snapshots.js';
 import type { WatchHub } from '../watch/hub.js';
 
@@ -12,6 +13,7 @@ import type { WatchHub } from '../watch/hub.js';
 export interface CoordinationServices {
   readonly config: Pick<NodeConfig, 'maxRequestBytes'>;
   readonly router: Router;
+  readonly runtime: Pick<Runtime, 'clock'>;
   readonly rerouting: Pick<Rerouting, 'run'>;
   /** Undefined with one partition. */
   readonly revisions: CurrentRevision | undefined;

@@ -10,6 +10,7 @@ import { CommandKind } from '../mvcc/types.js';
 import type { Routes } from '../placement/types.js';
 import { candidatesUnder } from '../queue/candidate.js';
 import { foundBy } from '../queue/place.js';
+import { throttleWrite } from '../txn/move-throttle.js';
 import { newestSnapshot, type ReadSnapshot } from '../txn/read-snapshots.js';
 import type { CoordinationServices } from './services.js';
 
@@ -108,7 +109,7 @@ export const commit = (services: CoordinationServices, key: Uint8Array, request:
 
 /** The same in a group that may not be the key's any more: then it throws misrouted, and nothing has happened. */
 export async function commitIn(
-  { config, lessor }: Pick<CoordinationServices, 'config' | 'lessor'>,
+  { config, lessor, router, runtime }: Pick<CoordinationServices, 'config' | 'lessor' | 'router' | 'runtime'>,
   group: GroupHandle,
   key: Uint8Array,
   request: TxnRequestInit,
@@ -116,7 +117,9 @@ export async function commitIn(
   if (key.length === 0) throw errors.emptyKey();
   const payload = TxnRequest.encode(request);
   if (payload.length > config.maxRequestBytes) throw errors.requestTooLarge();
-  const lease = request.success?.[0]?.requestPut?.lease ?? 0n;
+  const put = request.success?.[0]?.requestPut;
+  if (put !== undefined) throttleWrite(router.routes.view, [{ key }], runtime.clock);
+  const lease = put?.lease ?? 0n;
   const { error, response, revision } = await lessor.propose(
     group,
     CommandKind.txn,

@@ -26,12 +26,14 @@ import {
   leasesOfPut,
   NO_LEASES,
   putsOf,
+  spansOf,
 } from '../mvcc/requests.js';
 import { type ApplyResult, CommandKind } from '../mvcc/types.js';
 import { groupsOf } from '../placement/router.js';
 import type { Router, Routes } from '../placement/types.js';
 import type { CallContext } from '../runtime/rpc.js';
 import { revisionNamed } from '../txn/evaluation.js';
+import { type Touched, throttleWrite } from '../txn/move-throttle.js';
 import type { Answers, Encoded } from './answers.js';
 import { isReadOnly } from './read-txn.js';
 import type { Reads } from './reads.js';
@@ -72,7 +74,9 @@ export class Writes {
   };
 
   #put(request: PutRequest, context: CallContext, leftMs = timeLeft(context)): Encoded {
-    const group = this.#services.router.routes.forPut(request.key);
+    const { routes } = this.#services.router;
+    if (routes.view.table.throttled) this.#throttle([request]);
+    const group = routes.forPut(request.key);
     const command = commandOf(CommandKind.put, context, group);
     return this.#propose(group, command, leasesOfPut(request), leftMs).then((result) => {
       if (result.error !== undefined) return this.#failed(result.error);
@@ -100,6 +104,7 @@ export class Writes {
     const [group, ...others] = this.#services.router.routes.forWrite(request.key, request.rangeEnd);
     invariant(group !== undefined, 'a range lies in no partition');
     this.#checkSize(context);
+    this.#throttle([request]);
     if (others.length > 0) return this.#deleteOver([group, ...others], request, context, leftMs);
     const [kind, payload] = commandOf(CommandKind.deleteRange, context, group);
     return group.propose(kind, payload, leftMs).then((result) => {
@@ -130,6 +135,7 @@ export class Writes {
     checkTxn(request, config.maxTxnOps);
     const groups = groupsOfTxn(router, request, true);
     this.#checkSize(context);
+    if (router.routes.view.table.throttled) this.#throttle(spansOf(request));
     const space = hasPut(request) ? this.admit(context.raw.length) : undefined;
     const reads = checkReads(router, request, context.metadata.has(IDEMPOTENCY_KEY));
     return space === undefined && reads === undefined
@@ -192,6 +198,11 @@ export class Writes {
     const { transactions } = this.#services;
     invariant(transactions !== undefined, 'several partitions without transactions over them');
     return transactions.execute(groups, request, timeoutMs, writeIdOf(context), rank);
+  }
+
+  #throttle(spans: readonly Touched[]): void {
+    const { router, runtime } = this.#services;
+    throttleWrite(router.routes.view, spans, runtime.clock);
   }
 
   #checkSize({ raw }: CallContext): void {

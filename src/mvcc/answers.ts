@@ -17,13 +17,23 @@ import { answersKey } from './records.js';
 import { otherFormOf } from './repeated-deletion.js';
 import { type Command, CommandKind } from './types.js';
 
+/** The additional fields are in memory only. They decide what a key move copies, and never what a command does. */
+interface Kept extends Answer {
+  /** Of the log entry that kept it; after a restart, of its caller's newest one. */
+  readonly index: number;
+  /** The version of a key move that need not copy it; 0: none. */
+  readonly exemptFrom: number;
+}
+
 interface Caller {
   /** Empty: users did not count, or members that do not tell have written this. */
   user: string;
   settled: number;
   /** Log entry of its newest write. */
   index: number;
-  readonly answers: Map<number, Answer>;
+  /** In memory only: the newest log entry whose `settled` a key move has to copy. */
+  settledIndex: number;
+  readonly answers: Map<number, Kept>;
   /** Of the answers none has a lower number. */
   first: number;
 }
@@ -31,7 +41,7 @@ interface Caller {
 /** What others than the state machine see of it. */
 export type AnswersOfGroup = Pick<
   AnswerTable,
-  'find' | 'known' | 'since' | 'ofSameUsers' | 'hasIdleSince' | 'checkRoomFor' | 'callers'
+  'find' | 'known' | 'since' | 'ofSameUsers' | 'hasIdleSince' | 'checkRoomFor' | 'callers' | 'exemptWith'
 >;
 
 /** What a caller costs beside its answers, one of which has hardly any bytes. */
@@ -44,7 +54,37 @@ export interface AnswersSince {
   /** Of the log entry up to which they are there. */
   readonly index: number;
   readonly isWhole: boolean;
+  /** Of those that did not fit. */
+  readonly leftBytes: number;
 }
+
+/** The version of the pending key move if that cannot take any key of the request elsewhere; else 0. */
+export type Exemption = (kind: CommandKind, request: Uint8Array) => number;
+
+/** A record that a key move has to copy. */
+interface Uncopied {
+  readonly name: string;
+  readonly caller: Caller;
+  readonly answer: Answer;
+  readonly index: number;
+}
+
+const bytesOf = ({ answer }: Uncopied): number => ANSWER_BYTES + answer.response.length;
+
+/** Stands for all settled writes of a caller. Nobody is given it: a retry of a settled write is rejected first. */
+const settledRecord = (number: number): Answer => ({
+  number,
+  fingerprint: 0,
+  kind: CommandKind.put,
+  revision: 0,
+  response: EMPTY,
+  copied: 0,
+});
+
+const keptOf = (answer: Answer, index: number, exemptFrom: number): Kept => {
+  const { number, fingerprint, kind, revision, response, copied } = answer;
+  return { number, fingerprint, kind, revision, response, copied, index, exemptFrom };
+};
 
 /** Where one of the two is empty, they may be one user's. */
 export const belongsToOther = ({ user }: Pick<WriteId, 'user'>, id: WriteId): boolean =>
@@ -61,6 +101,7 @@ export class AnswerTable {
   #bytesOf = new Map<string, number>();
   /** Of all callers. */
   #answers = 0;
+  #exemption: Exemption = () => 0;
 
   get callers(): number {
     return this.#callers.size;
@@ -89,27 +130,57 @@ export class AnswerTable {
     return caller === undefined || answer === undefined ? undefined : { id: { ...id, user: caller.user }, answer };
   }
 
+  exemptWith(exemption: Exemption): void {
+    this.#exemption = exemption;
+  }
+
+  exemptionOf(kind: CommandKind, request: Uint8Array): number {
+    return this.#exemption(kind, request);
+  }
+
   /**
-   * What callers have been told since a log entry, for partitions that get keys from here by the change of routing with this
-   * version: but for what has come from others by the same change. All of it, or about as much as `bytesMax`.
+   * I4: the records kept after log entry `index` that the key move of this version has to copy: all of them, or about
+   * `bytesMax`. `index` must be 0, or a result of this replica since it last loaded its state.
+   *
+   * `byCaller`: for coordinators of earlier releases, which may pass the result of another replica. All records of a caller
+   * then count as kept by its newest write.
    */
-  since(index: number, version: number, bytesMax: number): AnswersSince {
-    const callers = [...this.#callers].filter(([, caller]) => caller.index > index);
+  since(index: number, version: number, bytesMax: number, byCaller = false): AnswersSince {
+    const uncopied = this.#uncopied(index, version, byCaller).sort((a, b) => a.index - b.index);
     const answers: DecidedAnswer[] = [];
-    let [bytes, end] = [0, index];
-    for (const [name, { user, settled, index: at, answers: kept }] of callers.sort(
-      ([, a], [, b]) => a.index - b.index,
-    )) {
-      // Callers of one log entry stay together.
-      if (bytes >= bytesMax && at > end) return { answers, index: end, isWhole: false };
-      end = at;
-      for (const answer of kept.values()) {
-        if (answer.copied === version) continue;
-        answers.push({ id: { name, number: answer.number, settled, user }, answer: { ...answer, copied: version } });
-        bytes += ANSWER_BYTES + answer.response.length;
+    let [bytes, leftBytes, end] = [0, 0, index];
+    for (const one of uncopied) {
+      // Records of one log entry stay together.
+      if (bytes >= bytesMax && one.index > end) {
+        leftBytes += bytesOf(one);
+        continue;
       }
+      const { name, caller, answer } = one;
+      const id = { name, number: answer.number, settled: caller.settled, user: caller.user };
+      answers.push({ id, answer: { ...answer, copied: version } });
+      bytes += bytesOf(one);
+      end = one.index;
     }
-    return { answers, index: end, isWhole: true };
+    return { answers, index: end, isWhole: leftBytes === 0, leftBytes };
+  }
+
+  #uncopied(after: number, version: number, byCaller: boolean): Uncopied[] {
+    const found: Uncopied[] = [];
+    for (const [name, caller] of this.#callers) {
+      if (caller.index <= after) continue;
+      let newest = after;
+      for (const answer of caller.answers.values()) {
+        const index = byCaller ? caller.index : answer.index;
+        if (index <= after || answer.exemptFrom === version) continue;
+        found.push({ name, caller, answer, index });
+        newest = Math.max(newest, index);
+      }
+      // Every record carries `settled`. Without one, the new partition would apply a late duplicate of a settled write.
+      const index = byCaller ? caller.index : caller.settledIndex;
+      if (caller.settled > 0 && index > newest)
+        found.push({ name, caller, answer: settledRecord(caller.settled), index });
+    }
+    return found;
   }
 
   /**
@@ -162,18 +233,19 @@ export class AnswerTable {
   }
 
   /** G1: in the same step as the write that it answers. */
-  keep({ name, number, settled, user }: WriteId, answer: Answer, index: number): void {
+  keep({ name, number, settled, user }: WriteId, answer: Answer, index: number, exemptFrom = answer.copied): void {
     let caller = this.#callers.get(name);
     if (caller === undefined) {
-      caller = { user, settled: 0, index, answers: new Map(), first: number };
+      caller = { user, settled: 0, index, settledIndex: index, answers: new Map(), first: number };
       this.#callers.set(name, caller);
       this.#count(caller, CALLER_BYTES + name.length);
     }
     caller.index = index;
     if (caller.user === '') caller.user = user;
+    if (exemptFrom === 0 || settlesUnexempt(caller, settled, exemptFrom)) caller.settledIndex = index;
     this.#settle(caller, settled);
     this.#drop(caller, number);
-    caller.answers.set(number, answer);
+    caller.answers.set(number, keptOf(answer, index, exemptFrom));
     caller.first = Math.min(caller.first, number);
     this.#answers++;
     this.#count(caller, answer.response.length);
@@ -257,13 +329,22 @@ export class AnswerTable {
       user,
       settled,
       index,
-      answers: new Map(answers.map((answer) => [answer.number, answer])),
+      settledIndex: index,
+      answers: new Map(answers.map((answer) => [answer.number, keptOf(answer, index, answer.copied)])),
       first: 0,
     });
     this.#answers += answers.length;
     const bytes = answers.reduce((sum, { response }) => sum + response.length, CALLER_BYTES + name.length);
     this.#count({ user }, bytes);
   }
+}
+
+/** Whether `settled` drops a record that the move of this version may not have copied yet. */
+function settlesUnexempt({ answers, first }: Caller, settled: number, version: number): boolean {
+  const isUnexempt = (number: number): boolean => (answers.get(number)?.exemptFrom ?? version) !== version;
+  if (settled - first >= answers.size) return [...answers.keys()].some((n) => n <= settled && isUnexempt(n));
+  for (let number = first; number <= settled; number++) if (isUnexempt(number)) return true;
+  return false;
 }
 
 const idOf = ({ id }: OnceWrite): WriteId => {
@@ -294,7 +375,8 @@ export function once(store: Applying, command: Command, execute: (inner: Command
     const response = encodeResponse(outcome.response);
     // One that changes nothing has its place in the order all the same.
     const revision = Math.max(command.revision, store.revision);
-    table.keep(id, { number: id.number, fingerprint, kind, revision, response, copied: 0 }, store.appliedIndex + 1);
+    const answer = { number: id.number, fingerprint, kind, revision, response, copied: 0 };
+    table.keep(id, answer, store.appliedIndex + 1, table.exemptionOf(kind, request));
     return outcome;
   };
   return keep(execute({ ...command, kind, payload: request }));

@@ -20,7 +20,7 @@ export interface PagePlan {
   readonly keysMax: number;
 }
 
-/** `behind`: a page was decided, and the next one is due at once. `stuck`: nothing was decided. */
+/** `behind`: a page was decided, and the next one is due at once. `stuck`: no key could move. */
 export type PageOutcome = 'moved' | 'behind' | 'stuck';
 
 const TO_LAST = Buffer.of(0);

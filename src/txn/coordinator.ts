@@ -24,15 +24,17 @@ import { type LeaderTerm, WhileLeading } from '../multiraft/leadership/leader-te
 import { ReplicaView } from '../multiraft/remote/replica-view.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/types.js';
 import { decodeLives, encodeLives } from '../mvcc/command.js';
+import { spansOf } from '../mvcc/requests.js';
 import { nameIn, txnId } from '../mvcc/txn-table.js';
 import { CommandKind } from '../mvcc/types.js';
 import type { PageOutcome, PagePlan } from '../placement/key-move.js';
-import type { Router } from '../placement/types.js';
+import type { Router, Routes } from '../placement/types.js';
 import { sleep } from '../runtime/sleep.js';
 import { within } from '../runtime/within.js';
 import type { Revisions } from '../sequencer/sequencer.js';
 import { Evaluation, evaluateTogether, type FrozenGroup, freezeStates, type Together } from './evaluation.js';
 import { KeyMoves, type LeasesAhead } from './key-moves.js';
+import { dependsOnMove } from './move-throttle.js';
 import { participateIn, type TxnGroup, type TxnRuntime, UNTIL_LEADERSHIP_ENDS } from './participant.js';
 import { Attempts, type Decided, type WaitingTxn, WaitingTxns, type Work } from './waiting-txns.js';
 
@@ -144,11 +146,13 @@ interface Batch {
 }
 
 /** G1: known as soon as the decision is. */
-function answersTo(outcomes: Together['outcomes']): DecidedAnswer[] {
-  return outcomes.flatMap(({ txn: { once }, outcome }) => {
+function answersTo(outcomes: Together['outcomes'], { view }: Routes): DecidedAnswer[] {
+  return outcomes.flatMap(({ txn: { once, request }, outcome }) => {
     if (once === undefined || outcome instanceof Error) return [];
     const { id, fingerprint } = once;
-    return [{ id, answer: { number: id.number, fingerprint, kind: CommandKind.txn, copied: 0, ...outcome } }];
+    // I4: a retry will come here throughout the pending move, which therefore need not copy the record.
+    const copied = view.table.moving && !dependsOnMove(view, spansOf(request)) ? view.table.version : 0;
+    return [{ id, answer: { number: id.number, fingerprint, kind: CommandKind.txn, copied, ...outcome } }];
   });
 }
 
@@ -288,7 +292,7 @@ class Coordinator {
       routes,
       first,
     );
-    const answers = answersTo(outcomes);
+    const answers = answersTo(outcomes, routes);
     // G1: what changed nothing may be repeated as well. A decision without changes comes behind all that was read, too.
     if (changes.size > 0 || answers.length > 0) {
       await this.#decide(batch, { parts: changes, revision: Math.max(revision, first), answers });

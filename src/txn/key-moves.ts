@@ -28,6 +28,7 @@ import {
   pastOf,
 } from '../placement/key-move.js';
 import { RoutingView } from '../placement/routing-view.js';
+import { MoveBacklog, weightOf } from './move-backlog.js';
 import type { Decided, Work } from './waiting-txns.js';
 
 /** Leases that a partition will get keys of. */
@@ -47,6 +48,33 @@ interface Page {
   readonly keys: readonly Leaving[];
   /** All keys before it are among them, or stay. Undefined: nothing is behind them. */
   readonly end: Uint8Array | undefined;
+  /** I3: it ends before a key whose lease is not accepted. */
+  readonly endsAtLease?: boolean;
+}
+
+/** What a group has reported for the last page. It is valid only while the group is led in that term. */
+interface Position {
+  readonly term: number;
+  /** Its idempotency records up to this log entry are copied. */
+  readonly answersIndex: number;
+  /** As TxnMoving.addedBytes. Undefined: growth up to the next page is not counted. */
+  readonly addedBytes?: number;
+}
+
+/** Of one change of routing. */
+interface Progress {
+  readonly version: number;
+  readonly backlog: MoveBacklog;
+  /** By group. */
+  positions: ReadonlyMap<number, Position>;
+}
+
+/** What a page comes to, if its decision is applied. */
+interface Planned {
+  /** Undefined: there is nothing to decide. */
+  readonly decided: Decided | undefined;
+  readonly positions: ReadonlyMap<number, Position>;
+  readonly outcome: PageOutcome;
 }
 
 interface Leaving extends TxnLeaving {
@@ -62,11 +90,7 @@ export class KeyMoves {
   readonly #parts: KeyMovesParts;
   readonly #term: number;
   readonly #carryOut: (groups: readonly number[], work: Work) => Promise<void>;
-  /** Up to which log entry each group's answers to repeated writes have gone with the keys of this change. */
-  #answersTold = new Map<number, number>();
-  /** The same, when what is under way is decided. */
-  #answersNext = this.#answersTold;
-  #version = 0;
+  #progress: Progress | undefined;
   #pages = 0;
 
   /** `carryOut`: does something alone, when those partitions are prepared. */
@@ -84,23 +108,43 @@ export class KeyMoves {
     return new RoutingView(this.#parts.groups.length, table);
   }
 
-  /** Resolves when the next keys have moved, `keysMax` of each partition at most, or nothing could: then it is to be tried again. */
+  #progressOf({ stamp: { version } }: PagePlan): Progress {
+    if (this.#progress?.version !== version)
+      this.#progress = { version, backlog: new MoveBacklog(), positions: new Map() };
+    return this.#progress;
+  }
+
+  #keysMaxOf(plan: PagePlan): number {
+    return this.#progressOf(plan).backlog.isBehind ? limits.movePageKeys : plan.keysMax;
+  }
+
+  /** As KeyMover.movePage. */
   async page(plan: PagePlan): Promise<PageOutcome> {
     const { table, slots, next } = this.#viewOf(plan);
-    if (table.version !== this.#version) this.#answersTold = new Map();
-    this.#version = table.version;
+    const progress = this.#progressOf(plan);
     const groups = partitionsOfMove(table, slots, next);
-    this.#answersNext = this.#answersTold;
-    await this.#carryOut(groups, (name, revision) => this.#move(groups, plan, name, revision));
-    this.#answersTold = this.#answersNext;
+    let planned: Planned | undefined;
+    try {
+      await this.#carryOut(groups, async (name, revision) => {
+        planned = await this.#move(groups, plan, name, revision);
+        return planned.decided;
+      });
+    } catch (error) {
+      // What is written during an outage is not for the writers to make up.
+      const kept = [...progress.positions].map(([id, { term, answersIndex }]) => [id, { term, answersIndex }] as const);
+      progress.positions = new Map(kept);
+      throw error;
+    }
+    invariant(planned !== undefined, 'a page was carried out without being planned');
+    progress.positions = planned.positions;
     this.#pages++;
-    return table === this.#parts.system.store.routing.table ? 'stuck' : 'moved';
+    return planned.outcome;
   }
 
   async leases(plan: PagePlan): Promise<readonly LeasesAhead[]> {
     const { table, slots, next } = this.#viewOf(plan);
     const found = new Map<number, Set<bigint>>();
-    const look = { plannedOn: plan.stamp, keysMax: plan.keysMax };
+    const look = { plannedOn: plan.stamp, keysMax: this.#keysMaxOf(plan) };
     const answers = await Promise.all(givers(table, slots, next).map((id) => this.#ask(id, look)));
     for (const { kv, to } of answers.flatMap(({ keys }) => keys)) {
       if (kv !== undefined) found.set(to, (found.get(to) ?? new Set()).add(kv.lease));
@@ -116,45 +160,63 @@ export class KeyMoves {
   }
 
   /** I1: nothing changes in these partitions meanwhile. */
-  async #move(
-    groups: readonly number[],
-    plan: PagePlan,
-    name: TxnName,
-    asked: Promise<number>,
-  ): Promise<Decided | undefined> {
-    const { table, slots, next } = this.#viewOf(plan);
-    const { stamp, keysMax } = plan;
-    const told = this.#answersTold;
-    // All together stay below what one page may be.
-    const pageBytes = Math.min(limits.movePageBytes, BYTES_AT_FIRST * (this.#pages + 1));
-    const bytesMax = Math.ceil(pageBytes / givers(table, slots, next).length);
-    const ask = (id: number, most: number) =>
-      this.#ask(id, { name, plannedOn: stamp, answersAfter: told.get(id) ?? 0, bytesMax: most, keysMax });
-    const [revision, ...answers] = await Promise.all([asked, ...groups.map((id) => ask(id, bytesMax))]);
-    const larger = largerAtEnd(answers);
-    // Its turn has come: the page holds this key, and what fits beside it.
-    if (larger !== undefined) answers[larger] = await ask(groups[larger] as number, 0);
-    if (answers.some((answer) => !isSameTable(answer.stamp ?? stamp, stamp))) throw errors.stalePlan();
+  async #move(groups: readonly number[], plan: PagePlan, name: TxnName, asked: Promise<number>): Promise<Planned> {
+    const view = this.#viewOf(plan);
+    const { table, slots, next } = view;
+    const { backlog, positions: before } = this.#progressOf(plan);
+    const { store } = this.#parts.system;
+    const [revision, answers] = await Promise.all([asked, this.#collect(groups, view, plan, name)]);
     if (answers.some((answer) => revision <= answer.revision)) throw errors.timeout();
-    const own = this.#parts.system.store.answers.since(
-      told.get(SYSTEM_GROUP) ?? 0,
-      table.version,
-      limits.movePageAnswersBytes,
+    const after = before.get(SYSTEM_GROUP)?.answersIndex ?? 0;
+    const own = store.answers.since(after, table.version, limits.movePageAnswersBytes);
+    // I4: no key goes before all that was answered about it. Leaders of earlier releases do not say how much is left.
+    const recordsLeftBytes = answers.reduce(
+      (sum, { answersLeftBytes, moreAnswers }) => sum + (answersLeftBytes || Number(moreAnswers)),
+      own.leftBytes,
     );
-    // I4: no key goes before all that was answered about it.
-    const isWhole = own.isWhole && !answers.some(({ moreAnswers }) => moreAnswers);
-    const page = isWhole ? await this.#accepted(name, together(groups, answers)) : { keys: [], end: table.moved };
+    const page: Page =
+      recordsLeftBytes === 0 ? await this.#accepted(name, together(groups, answers)) : { keys: [], end: table.moved };
+    const positions = new Map(groups.map((id, i) => [id, positionOf(answers[i] as TxnMoving)]));
+    positions.set(SYSTEM_GROUP, { term: this.#term, answersIndex: own.index });
+    const waitsForLease = page.endsAtLease === true && page.keys.length === 0;
+    const addedBytes = addedBetween(before, positions);
+    backlog.record({ addedBytes, passedBytes: passedBy(page, answers), recordsLeftBytes, waitsForLease });
+    const throttled = backlog.needsThrottle;
     const route =
       page.end === undefined
         ? inForce(table, pastOf(table, slots, next, revision))
-        : movedOn(table, page.end, page.keys.length);
+        : { ...movedOn(table, page.end, page.keys.length), throttled };
     const copied = [...own.answers, ...answers.flatMap((answer) => answer.answers)];
-    const isStuck = page.end !== undefined && Buffer.compare(page.end, table.moved) <= 0;
-    if (isStuck && page.keys.length === 0 && copied.length === 0) return undefined;
-    const ends = groups.map((id, i) => [id, answers[i]?.answersIndex ?? 0] as const);
-    this.#answersNext = new Map([[SYSTEM_GROUP, own.index], ...ends]);
-    const plannedOn = stampForLog(stamp, this.#parts.system.store.memberTable);
-    return { plannedOn, parts: changesOf(page.keys), revision, route, copied };
+    const isStill = page.end !== undefined && Buffer.compare(page.end, table.moved) <= 0 && page.keys.length === 0;
+    if (isStill && copied.length === 0 && throttled === table.throttled) {
+      return { decided: undefined, positions, outcome: 'stuck' };
+    }
+    const plannedOn = stampForLog(plan.stamp, store.memberTable);
+    const decided = { plannedOn, parts: changesOf(page.keys), revision, route, copied };
+    // Writers wait from the start of a throttle, so its first page comes at once.
+    if (throttled && !table.throttled) return { decided, positions, outcome: 'behind' };
+    return { decided, positions, outcome: isStill && waitsForLease ? 'stuck' : backlog.isBehind ? 'behind' : 'moved' };
+  }
+
+  /** The responses of the prepared partitions, in the order of `groups`. */
+  async #collect(groups: readonly number[], view: RoutingView, plan: PagePlan, name: TxnName): Promise<TxnMoving[]> {
+    const { backlog, positions } = this.#progressOf(plan);
+    const { stamp } = plan;
+    const keysMax = this.#keysMaxOf(plan);
+    const rampBytes = backlog.isBehind ? limits.movePageBytes : BYTES_AT_FIRST * (this.#pages + 1);
+    // All together stay below what one page may be.
+    const share = Math.min(limits.movePageBytes, rampBytes) / givers(view.table, view.slots, view.next).length;
+    const ask = (id: number, bytesMax: number): Promise<TxnMoving> => {
+      const { term: answersTerm = 0, answersIndex: answersAfter = 0 } = positions.get(id) ?? {};
+      return this.#ask(id, { name, plannedOn: stamp, answersAfter, answersTerm, bytesMax, keysMax });
+    };
+    const answers = await Promise.all(groups.map((id) => ask(id, Math.ceil(share))));
+    const larger = largerAtEnd(answers);
+    // Its turn has come: the page holds this key, and what fits beside it.
+    if (larger !== undefined) answers[larger] = await ask(groups[larger] as number, 0);
+    // H9. Leaders of earlier releases send no stamp.
+    if (answers.some((answer) => !isSameTable(answer.stamp ?? stamp, stamp))) throw errors.stalePlan();
+    return answers;
   }
 
   /** I3: a page ends before a key whose lease its new partition does not accept, now that this can not change. */
@@ -174,11 +236,34 @@ export class KeyMoves {
     const refused = page.keys.findIndex(
       ({ kv, to, isLoose }) => kv.lease !== 0n && !isLoose && accepted.get(to)?.has(kv.lease) !== true,
     );
-    return refused < 0 ? page : { keys: page.keys.slice(0, refused), end: page.keys[refused]?.kv.key };
+    if (refused < 0) return page;
+    return { keys: page.keys.slice(0, refused), end: page.keys[refused]?.kv.key, endsAtLease: true };
   }
 }
 
 const NO_CHANGE = TxnChange.empty();
+
+const positionOf = ({ stamp, answersIndex, addedBytes }: TxnMoving): Position => ({
+  term: stamp?.term ?? 0,
+  answersIndex,
+  addedBytes,
+});
+
+function addedBetween(before: ReadonlyMap<number, Position>, now: ReadonlyMap<number, Position>): number {
+  let bytes = 0;
+  for (const [id, { term, addedBytes = 0 }] of now) {
+    const earlier = before.get(id);
+    if (earlier?.term === term) bytes += addedBytes - (earlier.addedBytes ?? addedBytes);
+  }
+  return bytes;
+}
+
+/** The weight of its keys. A page that has scanned as many staying keys as it may counts as a full one. */
+function passedBy({ keys, end }: Page, answers: readonly TxnMoving[]): number {
+  const bytes = keys.reduce((sum, { kv }) => sum + weightOf(kv), 0);
+  const isScanLimit = end !== undefined && answers.some((one) => one.isScanLimit && Buffer.compare(one.end, end) === 0);
+  return isScanLimit ? Math.max(bytes, limits.movePageBytes) : bytes;
+}
 
 /** Whose next key comes before those of all others, and is too large for its share of a page. */
 function largerAtEnd(answers: readonly TxnMoving[]): number | undefined {

@@ -78,6 +78,44 @@ it('answers to repeated writes take none from another user, who writes under the
   expect(cluster.partition(3).store.current(key)?.kv).toMatchObject({ version: 3, modRevision: second.revision });
 });
 
+it('a late duplicate of a write that was settled by a write to a staying key is rejected at the new partition', async () => {
+  const keys = await start(400);
+  cluster.edit({ slots: { from: 1, to: 3 } });
+  await cluster.scheduler.settle();
+  const { next } = cluster.router.routes.view;
+  const [leaving = '', staying = ''] = [3, 1].map((to) => keys.findLast((key) => next.partitionOf(bytes(key)) === to));
+  const numbered = (partition: number, number: number, key: string) => {
+    const id = { name: 'a', number, settled: number - 1 };
+    const write = OnceWrite.encode({ id, kind: CommandKind.put, request: put(key) });
+    return cluster.partition(partition).propose(CommandKind.once, write);
+  };
+  await numbered(1, 1, staying);
+  await numbered(1, 2, staying);
+  await cluster.scheduler.advance(10);
+  expect([(await numbered(1, 3, leaving)).error, (await numbered(1, 4, staying)).error]).toEqual([
+    undefined,
+    undefined,
+  ]);
+  await cluster.scheduler.advance(LONG_MS);
+  expect((await numbered(3, 3, leaving)).error?.message).toBe(errors.writeSettled().message);
+  // The record of the write to the staying key was not copied.
+  expect(cluster.partition(3).store.answers.known({ name: 'a', number: 4, settled: 3, user: '' })).toBeUndefined();
+});
+
+it("a caller's records go in several pages, and each one once", async () => {
+  const [key = ''] = await start(1);
+  for (let number = 1; number <= 6; number++) {
+    const write = OnceWrite.encode({ id: { name: 'a', number }, kind: CommandKind.put, request: put(key) });
+    await cluster.partition(1).propose(CommandKind.once, write);
+  }
+  const { answers } = cluster.partition(1).store;
+  const first = answers.since(0, 1, 300);
+  const second = answers.since(first.index, 1, 300);
+  expect([first, second].map((page) => page.answers.map(({ id }) => id?.number).join(''))).toEqual(['123', '456']);
+  expect([first.leftBytes > 300, second.leftBytes]).toEqual([true, 0]);
+  expect(answers.since(0, 1, 300, true).answers).toHaveLength(6);
+});
+
 it('answers to repeated writes go before the keys, also where there are more than go at once', async () => {
   const [key = ''] = await start(1);
   const names = ['a', 'b', 'c', 'd'];

@@ -62,7 +62,7 @@ export function participateIn(parts: ParticipantParts): { close(): void } {
     leading.get();
     return TxnFrozen.encode(await atLeader(group, () => readFrozen(group, body)));
   });
-  const leaving = new LeavingKeys(group, parts.partitions);
+  const leaving = new LeavingKeys(group, parts.partitions, parts.runtime.timers);
   group.setLeaderHandler(PeerMethod.txnMove, async (body) => {
     leading.get();
     return TxnMoving.encode(await atLeader(group, () => leaving.answer(body)));

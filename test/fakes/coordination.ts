@@ -45,6 +45,7 @@ export class Coordinated {
     const watch = createWatchHub({ router, runtime });
     const services = {
       router,
+      runtime,
       rerouting: new Rerouting(router, runtime),
       revisions: undefined,
       config: { maxRequestBytes: limits.requestBytesMax },

@@ -1,0 +1,60 @@
+import { expect, it } from 'vitest';
+import { RoutingTable } from '../../proto/gen/routing.js';
+import { errors } from '../errors.js';
+import { limits } from '../limits.js';
+import { RoutingView } from '../placement/routing-view.js';
+import { MoveBacklog, type PageReport } from './move-backlog.js';
+import { throttleWrite } from './move-throttle.js';
+
+const PAGE = limits.movePageBytes;
+const IDLE: PageReport = { addedBytes: 0, passedBytes: 0, recordsLeftBytes: 0, waitsForLease: false };
+
+/** After each page: `.` paced, `b` behind, `T` throttled. */
+function states(reports: readonly Partial<PageReport>[]): string {
+  const backlog = new MoveBacklog();
+  const after = (report: Partial<PageReport>): string => {
+    backlog.record({ ...IDLE, ...report });
+    return backlog.needsThrottle ? 'T' : backlog.isBehind ? 'b' : '.';
+  };
+  return reports.map(after).join('');
+}
+
+it('keeps its pauses while it moves twice what writers add', () => {
+  expect(states([PAGE / 2, PAGE, 0].map((addedBytes) => ({ addedBytes, passedBytes: PAGE })))).toBe('.b.');
+});
+
+it('throttles from the limit of its debt until all of it is repaid', () => {
+  const passedBytes = limits.moveDebtBytesMax / 2;
+  expect(states([{ addedBytes: limits.moveDebtBytesMax }, ...Array(4).fill({ passedBytes })])).toBe('TTTT.');
+});
+
+it('throttles only if the idempotency records left do not shrink, and then until keys move', () => {
+  const left = (pages: number[]) => pages.map((n) => ({ recordsLeftBytes: n * limits.movePageAnswersBytes }));
+  expect(states(left([4, 3, 2, 1, 0]))).toBe('bbbb.');
+  expect(states(left([2, 2, 1, 0]))).toBe('bTT.');
+});
+
+it('lets writes through most of the time while a lease cannot be attached', () => {
+  const cycle = `${'T'.repeat(8)}${'.'.repeat(24)}`;
+  expect(states(Array(65).fill({ waitsForLease: true }))).toBe(`.${cycle}${cycle}`);
+});
+
+it('a throttle delays only keys that still have to move, and ends unless a page renews it', () => {
+  const [slots, nextSlots] = [1, 2].map((partition) => [{ first: 0, partition }]);
+  const moving = {
+    version: 1,
+    pending: true,
+    moving: true,
+    throttled: true,
+    slots,
+    nextSlots,
+    moved: Buffer.from('m'),
+  };
+  const view = new RoutingView(2, RoutingTable.decode(RoutingTable.encode(moving)));
+  const write = (key: string, nowMs: number) => () =>
+    throttleWrite(view, [{ key: Buffer.from(key) }], { monotonicMs: () => nowMs });
+  expect(write('a', 0)).not.toThrow();
+  expect(write('m', 0)).toThrow(errors.misrouted().message);
+  expect(write('z', limits.moveThrottleMs - 1)).toThrow(errors.misrouted().message);
+  expect(write('z', limits.moveThrottleMs)).not.toThrow();
+});

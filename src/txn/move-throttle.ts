@@ -1,0 +1,42 @@
+// Backpressure on the writes that add work to a key move, while that move is behind them (rule I6 of docs/design/rules.md).
+//
+// The member that serves a write delays it; the state machine knows nothing of this. Only progress depends on it, never safety.
+
+import type { RoutingTable } from '../../proto/gen/routing.js';
+import { errors } from '../errors.js';
+import { limits } from '../limits.js';
+import type { Span } from '../mvcc/requests.js';
+import type { Routes } from '../placement/types.js';
+import type { Clock } from '../runtime/ports.js';
+
+/** Without `rangeEnd` a single key; without `revision` its newest version. */
+export type Touched = Pick<Span, 'key'> & Partial<Pick<Span, 'rangeEnd' | 'revision'>>;
+
+const SINGLE = Buffer.alloc(0);
+
+/** Whether a later page of the pending move can change which partitions a write of these spans is sent to. */
+export function dependsOnMove(view: Routes['view'], spans: readonly Touched[]): boolean {
+  return spans.some(({ key, rangeEnd = SINGLE, revision = 0 }) => {
+    const isMoved = rangeEnd.length === 0 && revision === 0 && Buffer.compare(key, view.table.moved) < 0;
+    if (isMoved) return false;
+    const now = view.slots.partitionOfRange(key, rangeEnd);
+    return now === undefined || now !== view.next.partitionOfRange(key, rangeEnd);
+  });
+}
+
+/** When each throttled table first delayed a write, by the clock of the member that has decoded it. */
+const throttledSinceMs = new WeakMap<RoutingTable, number>();
+
+/** Throws misrouted if the write has to wait: it is routed again after the next page. */
+export function throttleWrite(
+  view: Routes['view'],
+  spans: readonly Touched[],
+  clock: Pick<Clock, 'monotonicMs'>,
+): void {
+  const { table } = view;
+  if (!table.throttled || !dependsOnMove(view, spans)) return;
+  const nowMs = clock.monotonicMs();
+  const sinceMs = throttledSinceMs.get(table) ?? nowMs;
+  throttledSinceMs.set(table, sinceMs);
+  if (nowMs - sinceMs < limits.moveThrottleMs) throw errors.misrouted();
+}
