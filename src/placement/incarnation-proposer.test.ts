@@ -14,7 +14,14 @@ const EARLIER = { up: true, logVersion: LogVersion.holders };
 const DEAD = { up: false, logVersion: 0 };
 
 /** Member 1 of three; member 2 is upgraded. */
-function scene({ third = DEAD, isLeaving = false, legacy = true, incarnation = 0n, ready = true }) {
+function scene({
+  third = DEAD,
+  isLeaving = false,
+  legacy = true,
+  incarnation = 0n,
+  formerIncarnation = 0n,
+  ready = true,
+}) {
   const memberTable = new MemberTable();
   for (const ID of [1n, 2n, 3n]) memberTable.members.set(ID, { ...Member.empty(), ID });
   if (isLeaving) memberTable.leaving.add(3n);
@@ -29,7 +36,7 @@ function scene({ third = DEAD, isLeaving = false, legacy = true, incarnation = 0
     system,
     self: 1n,
     runtime: { random: { uint64: () => RANDOM, float: () => 0, below: () => 0 } },
-    lineage: () => ({ incarnation, legacy }),
+    lineage: () => ({ incarnation, formerIncarnation, legacy }),
     peer: (id) => (id === 3n ? third : UPGRADED),
   });
   return { system, proposer, proposed };
@@ -41,6 +48,7 @@ describe('an incarnation', () => {
     ['all members are upgraded', { third: UPGRADED }, [RANDOM]],
     ['a dead member is being removed', { isLeaving: true }, [RANDOM]],
     ['the state of a follower has lost it', { incarnation: 9n, ready: false }, [9n]],
+    ['a downgraded cluster is upgraded again', { third: UPGRADED, formerIncarnation: 8n }, [8n]],
     ['a member is down', {}, []],
     ['a member runs an earlier release', { third: EARLIER }, []],
     ['a member of an earlier release is being removed and still runs', { third: EARLIER, isLeaving: true }, []],

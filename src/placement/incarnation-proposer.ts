@@ -15,7 +15,7 @@ export interface IncarnationProposerOptions {
   readonly system: GroupHandle;
   readonly self: NodeId;
   readonly runtime: Pick<Runtime, 'random'>;
-  readonly lineage: () => Pick<Lineage, 'incarnation' | 'legacy'>;
+  readonly lineage: () => Pick<Lineage, 'incarnation' | 'formerIncarnation' | 'legacy'>;
   readonly peer: (id: NodeId) => Pick<Peer, 'up' | 'logVersion'> | undefined;
 }
 
@@ -52,8 +52,9 @@ export class IncarnationProposer {
   }
 
   #proposeNew(): Promise<unknown> {
-    const { system, runtime } = this.#options;
-    const payload = encodeIncarnation(runtime.random.uint64() || 1n);
+    const { system, runtime, lineage } = this.#options;
+    // After a downgrade, a member may still have the entry of the former incarnation to apply.
+    const payload = encodeIncarnation(lineage().formerIncarnation || runtime.random.uint64() || 1n);
     return system.propose(CommandKind.changeMember, payload, limits.requestTimeoutMs, system.leadership.term);
   }
 

@@ -61,5 +61,7 @@ export function merged(own: Lineage, other: Lineage): Lineage {
   const directories = new Map([...other.directories, ...own.directories]);
   const learns = own.incarnation === 0n && other.incarnation !== 0n;
   if (learns) return { ...other, formerIncarnation: 0n, directories };
-  return directories.size === own.directories.size ? own : { ...own, directories };
+  const formerIncarnation = own.incarnation === 0n ? own.formerIncarnation || other.formerIncarnation : 0n;
+  const isSame = directories.size === own.directories.size && formerIncarnation === own.formerIncarnation;
+  return isSame ? own : { ...own, formerIncarnation, directories };
 }
