@@ -6,6 +6,7 @@ export interface StateHashRequest {
   index: number;
   revision: number;
   compactRevision: number;
+  urgent: boolean;
 }
 
 /** StateHashRequest as callers write it: whatever is left out is zero. */
@@ -14,19 +15,21 @@ export interface StateHashRequestInit {
   index?: number | undefined;
   revision?: number | undefined;
   compactRevision?: number | undefined;
+  urgent?: boolean | undefined;
 }
 
 export const StateHashRequest: Codec<StateHashRequest, StateHashRequestInit> = {
   name: 'hexkeep.divergence.v1.StateHashRequest',
-  fields: { format: 'number', index: 'number', revision: 'number', compactRevision: 'number' },
+  fields: { format: 'number', index: 'number', revision: 'number', compactRevision: 'number', urgent: 'bool' },
   empty(): StateHashRequest {
-    return { format: 0, index: 0, revision: 0, compactRevision: 0 };
+    return { format: 0, index: 0, revision: 0, compactRevision: 0, urgent: false };
   },
   encodeTo(m: StateHashRequestInit, w: Writer): Writer {
     if (m.format !== undefined && m.format !== 0) w.uint32(8).uint32(m.format);
     if (m.index !== undefined && m.index !== 0) writeNumber(w.uint32(16), m.index);
     if (m.revision !== undefined && m.revision !== 0) writeNumber(w.uint32(24), m.revision);
     if (m.compactRevision !== undefined && m.compactRevision !== 0) writeNumber(w.uint32(32), m.compactRevision);
+    if (m.urgent === true) w.uint32(40).bool(m.urgent);
     return w;
   },
   encode(m: StateHashRequestInit): Uint8Array {
@@ -53,8 +56,11 @@ export const StateHashRequest: Codec<StateHashRequest, StateHashRequestInit> = {
         case 32:
           m.compactRevision = readInt64(r);
           break;
+        case 40:
+          m.urgent = r.bool();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4]);
+          skipField(r, tag, [1,2,3,4,5]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.divergence.v1.StateHashRequest');

@@ -125,22 +125,22 @@ export class DivergenceChecker implements CheckCounters {
       const { isOwed, undecided } = this.#scheduleOf(group);
       return hasReplica(group) && isOwed && (undecided > 0 || this.#nowMs < deadlineMs);
     };
-    await this.#checkDue();
+    await this.#checkDue(true);
     while (!this.#isClosed && this.#groups.some(isOpen)) {
       await sleep(this.#host.runtime.timers, limits.hashCheckPollMs);
-      await this.#checkDue();
+      await this.#checkDue(true);
     }
   }
 
   #pollLater(): void {
     if (this.#isClosed) return;
     this.#timer = this.#host.runtime.timers.after(limits.hashCheckPollMs, () => {
-      void this.#checkDue().then(() => this.#pollLater());
+      void this.#checkDue(false).then(() => this.#pollLater());
     });
   }
 
   /** One group at a time. Never rejects. */
-  async #checkDue(): Promise<void> {
+  async #checkDue(isUrgent: boolean): Promise<void> {
     // Any change of the alarms calls for a comparison: an alarm that was disarmed without a repair must come back.
     const { alarms } = this.#router.system.store;
     const isEnabled = this.#atStart !== false || this.#periodMs > 0 || this.#afterCompactionMs > 0;
@@ -154,7 +154,7 @@ export class DivergenceChecker implements CheckCounters {
     this.#alarms = alarms;
     for (const group of this.#groups) {
       const schedule = this.#scheduleOf(group);
-      if (!this.#isClosed && this.#isDue(group, schedule)) await this.#check(group, schedule);
+      if (!this.#isClosed && this.#isDue(group, schedule)) await this.#check(group, schedule, isUrgent);
     }
   }
 
@@ -170,9 +170,9 @@ export class DivergenceChecker implements CheckCounters {
     return hasPassed(this.#periodMs) || (isCompacted && hasPassed(this.#afterCompactionMs));
   }
 
-  async #check(group: GroupHandle, schedule: Schedule): Promise<void> {
+  async #check(group: GroupHandle, schedule: Schedule, isUrgent: boolean): Promise<void> {
     schedule.compactRevision = group.store.compactRevision;
-    const verdict = await this.#comparison.run(group);
+    const verdict = await this.#comparison.run(group, isUrgent);
     if (this.#isClosed) return;
     this.results[verdict.kind === 'match' || verdict.kind === 'inconclusive' ? verdict.kind : 'mismatch']++;
     const isSettled = await this.#actOn(group, verdict, schedule);

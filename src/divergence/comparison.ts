@@ -32,10 +32,10 @@ export class Comparison {
   }
 
   /** A mismatch counts only if a second comparison finds it too, so that one bad read stops no member. Never rejects. */
-  async run(group: GroupHandle): Promise<Verdict> {
-    const first = await this.#compare(group);
+  async run(group: GroupHandle, urgent: boolean): Promise<Verdict> {
+    const first = await this.#compare(group, urgent);
     if (first.kind === 'match' || first.kind === 'inconclusive') return first;
-    const second = await this.#compare(group);
+    const second = await this.#compare(group, true);
     if (second.kind !== first.kind) return INCONCLUSIVE;
     if (first.kind !== 'minority' || second.kind !== 'minority') return second;
     const members = second.members.filter((id) => first.members.includes(id));
@@ -59,7 +59,7 @@ export class Comparison {
     }
   }
 
-  async #compare(group: GroupHandle): Promise<Verdict> {
+  async #compare(group: GroupHandle, urgent: boolean): Promise<Verdict> {
     const { self, runtime } = this.#host;
     const { confState: conf, appliedIndex: index, revision, compactRevision } = group.store;
     const replicas = membersOf(conf);
@@ -75,7 +75,7 @@ export class Comparison {
       .filter(({ up, logVersion }) => up && logVersion >= LogVersion.incarnations);
     if (peers.length === 0) return INCONCLUSIVE;
 
-    const request = { format: HASH_FORMAT, index, revision, compactRevision };
+    const request = { format: HASH_FORMAT, index, revision, compactRevision, urgent };
     const responses = new Map(
       await Promise.all([
         this.#hasher.hash(group, request).then((hashes) => [self, hashes] as const),

@@ -7,9 +7,11 @@ import type { GroupHandle } from '../multiraft/types.js';
 import type { NodeId } from '../raft/types.js';
 import type { Runtime } from '../runtime/ports.js';
 import { sleep } from '../runtime/sleep.js';
-import { HASH_FORMAT, hashReplica, NO_HASHES, type Pace } from './state-hash.js';
+import { HASH_FORMAT, hashReplica, NO_HASHES } from './state-hash.js';
 
 const APPLY_POLL_MS = 50;
+/** Pauses are skipped until they add up to this, so that a small state is hashed without delay. */
+const BURST_MS = 5_000;
 
 type HashedGroup = Pick<GroupHandle, 'id' | 'store'>;
 
@@ -20,6 +22,8 @@ export class Hasher {
   readonly #pending = new Map<string, Promise<StateHashResponse>>();
   /** Invariant: one slice runs at a time, followed by its pause. Hashes take turns, so a large one delays no other for long. */
   #lastSlice: Promise<unknown> = Promise.resolve();
+  /** Monotonic time at which all slices so far, and their pauses, would be over. */
+  #pausedUntilMs = Number.NEGATIVE_INFINITY;
   #isClosed = false;
   /** Time spent in slices, without the pauses. */
   busyMs = 0;
@@ -31,7 +35,7 @@ export class Hasher {
 
   /** Never rejects: hashes that cannot be computed are empty. */
   hash(group: HashedGroup, request: StateHashRequest): Promise<StateHashResponse> {
-    const name = `${group.id} ${request.index} ${request.revision} ${request.compactRevision}`;
+    const name = `${group.id} ${request.index} ${request.revision} ${request.compactRevision} ${request.urgent}`;
     if (request.format !== HASH_FORMAT) return Promise.resolve(NO_HASHES);
     const running = this.#pending.get(name);
     if (running !== undefined) return running;
@@ -53,7 +57,7 @@ export class Hasher {
       await sleep(timers, APPLY_POLL_MS);
     }
     try {
-      return await hashReplica(store, request, this.#pace);
+      return await hashReplica(store, request, (slice) => this.#pace(slice, request.urgent));
     } catch (error) {
       if (this.#isClosed) return NO_HASHES;
       logger.warn({ group: id, error: String(error) }, 'computing the state hash failed');
@@ -64,23 +68,31 @@ export class Hasher {
     }
   }
 
-  readonly #pace: Pace = (slice) => {
+  #pace<T>(slice: () => Promise<T>, isUrgent: boolean): Promise<T> {
     const { clock, timers } = this.#runtime;
-    let tookMs = 0;
+    let pauseMs = 0;
     const result = this.#lastSlice.then(async () => {
       if (this.#isClosed) throw errors.stopped();
       const beganMs = clock.monotonicMs();
       try {
         return await slice();
       } finally {
-        tookMs = clock.monotonicMs() - beganMs;
-        this.busyMs += tookMs;
+        pauseMs = this.#pauseAfter(beganMs, isUrgent);
       }
     });
-    // Elapsed time includes waiting for the disk and the event loop, so a busy member hashes more slowly.
     const pause = (): Promise<void> | undefined =>
-      this.#isClosed ? undefined : sleep(timers, Math.min(tookMs * limits.hashPauseFactor, limits.hashPauseMsMax));
+      this.#isClosed || pauseMs <= 0 ? undefined : sleep(timers, pauseMs);
     this.#lastSlice = result.then(pause, pause);
     return result;
-  };
+  }
+
+  /** Elapsed time includes waiting for the disk and the event loop, so a busy member hashes more slowly. */
+  #pauseAfter(beganMs: number, isUrgent: boolean): number {
+    const nowMs = this.#runtime.clock.monotonicMs();
+    const tookMs = nowMs - beganMs;
+    this.busyMs += tookMs;
+    const owedMs = Math.min(tookMs * (isUrgent ? 1 : limits.hashPauseFactor), limits.hashPauseMsMax);
+    this.#pausedUntilMs = Math.max(this.#pausedUntilMs, beganMs) + tookMs + owedMs;
+    return this.#pausedUntilMs - nowMs - BURST_MS;
+  }
 }

@@ -25,6 +25,7 @@ const requestOf = ({ appliedIndex: index, revision, compactRevision }: MvccStore
   index,
   revision,
   compactRevision,
+  urgent: false,
 });
 
 async function smallStore(state = new MemoryState()): Promise<MvccStore> {
@@ -102,19 +103,27 @@ describe('the state hash', () => {
     expect(PARTS.map((part) => hashes[part].length)).toEqual([0, 0, 0]);
   });
 
-  it('takes a tenth of the time, however many groups are hashed', async () => {
+  it.each([
+    [false, 0.1],
+    [true, 0.5],
+  ])('takes a bounded share of the time after a burst (urgent: %s)', async (urgent, share) => {
     const scheduler = new Scheduler();
     const { runtime } = scheduler.host();
     const store = await smallStore();
     const frozen = async () => {
-      await new Promise<void>((resolve) => runtime.timers.after(10, resolve));
+      await new Promise<void>((resolve) => runtime.timers.after(100, resolve));
       return store.frozen();
     };
     const slow = { appliedIndex: store.appliedIndex, frozen } as MvccStore;
     const hasher = new Hasher(1n, runtime);
-    for (let id = 1; id <= 8; id++) void hasher.hash({ id, store: slow }, requestOf(store));
-    for (let ms = 0; ms < 1_000; ms += 10) await scheduler.advance(10);
-    expect(hasher.busyMs).toBeGreaterThan(50);
-    expect(hasher.busyMs).toBeLessThanOrEqual(110);
+    for (let id = 1; id <= 100; id++) void hasher.hash({ id, store: slow }, { ...requestOf(store), urgent });
+    const busyDuring = async (ms: number): Promise<number> => {
+      const before = hasher.busyMs;
+      for (let passed = 0; passed < ms; passed += 100) await scheduler.advance(100);
+      return hasher.busyMs - before;
+    };
+    expect(await busyDuring(500)).toBeGreaterThanOrEqual(400);
+    await busyDuring(6_000);
+    expect((await busyDuring(10_000)) / 10_000).toBeCloseTo(share, 1);
   });
 });
