@@ -342,6 +342,12 @@ export const limits = {
   hashPauseFactor: 9,
   hashPauseMsMax: 2_000,
 
+  /** The scrub of the state's tables runs a round this often. A round reads whole tables until it has read this much. */
+  scrubRoundMs: 2_000,
+  scrubRoundBytes: 8 * MiB,
+  /** Rounds before a table that is in use is verified again. */
+  scrubRestRounds: 30,
+
   /** Of encrypted data: a node of the tree. More is decrypted for one key, less makes more nodes. */
   encryptedPageBytes: 8 * KiB,
   /** Of encrypted data: changes that are collected in memory before they are brought into the tree. */

@@ -89,7 +89,7 @@ export interface OrderedStore {
   snapshot(): StoreSnapshot;
   /** Removes every key in [gte, lt). Not atomic; safe to repeat after a crash. */
   clear(gte: Uint8Array, lt: Uint8Array): Promise<void>;
-  /** Gives space of removed keys back. */
+  /** Reclaims the space of removed keys. Safe beside every other call; rejects when the store is closed meanwhile. */
   compactRange(gte: Uint8Array, lt: Uint8Array): Promise<void>;
   approximateBytes(gte: Uint8Array, lt: Uint8Array): Promise<number>;
   close(): Promise<void>;
@@ -104,6 +104,8 @@ export interface StoreOptions {
   readonly patient?: boolean;
   /** Others get the same writes: its buffer is smaller by chance, so that they do not all merge tables at one moment. Default false. */
   readonly staggered?: boolean;
+  /** Turns on the background scrub of the store's files, and is called when it finds damage. */
+  readonly onDamage?: (error: Error) => void;
 }
 
 /**
@@ -128,6 +130,14 @@ export interface DiskLog {
   read(batch: number): Uint8Array;
   /** No batch below this one is needed any more: segments that hold none but such are used again. */
   release(batch: number): void;
+  /**
+   * Makes the next batch start a new file, and removes all present files instead of reusing them. `done` is called when they are
+   * gone, which takes a release of their batches and then a synced batch, or when the log fails or closes. Call it between two
+   * batches, and not again before `done`.
+   */
+  retire(done: (error: Error | undefined) => void): void;
+  /** The number of the data key that seals new batches, from 1. Undefined: the log is not encrypted. */
+  readonly keyId?: number;
   close(): Promise<void>;
 }
 

@@ -1,6 +1,6 @@
 // A log of batches in segments that are used again.
 
-import { CorruptionError, DAMAGE_REMEDY, InvariantViolation } from '../errors.js';
+import { CorruptionError, DAMAGE_REMEDY, errors, InvariantViolation, invariant } from '../errors.js';
 import { batchAt, bytesOf, encodeBatch } from './log-batch.js';
 import type { DiskLog } from './ports.js';
 import { type Found, findBatches } from './segment-recovery.js';
@@ -40,6 +40,10 @@ class SegmentLog implements DiskLog {
   /** Segments that hold nothing that is needed. */
   readonly #free: SegmentFile[];
   #isShrinking = false;
+  /** From `retire` until its `done`. `files`: those that still exist; undefined until the next batch. They never become free. */
+  #retiring: { readonly done: Done; files: Set<SegmentFile> | undefined } | undefined;
+  /** Retired segments that hold nothing that is needed. */
+  readonly #toRemove: SegmentFile[] = [];
   /** Released, but a power failure could still bring the log back to where it needed them. */
   #released: Segment[] = [];
   /** The segment behind the present one, from when that is half full. */
@@ -78,7 +82,7 @@ class SegmentLog implements DiskLog {
   append(data: Uint8Array, sync: boolean, done: Done): void {
     if (this.#failure !== undefined) return done(this.#failure);
     const bytes = bytesOf(data.length);
-    const segment = this.segments.at(-1);
+    const segment = this.#mustRetire ? undefined : this.segments.at(-1);
     if (segment !== undefined && segment.bytes + bytes <= segment.file.length) this.#write(segment, data, sync, done);
     else this.#switch(bytes).then((next) => this.#write(next, data, sync, done), this.#fail(done));
   }
@@ -88,6 +92,7 @@ class SegmentLog implements DiskLog {
     (error: unknown): void => {
       this.#failure ??= error instanceof Error ? error : new InvariantViolation(String(error));
       done(this.#failure);
+      this.#endRetiring(this.#failure);
     };
 
   #write(segment: Segment, data: Uint8Array, sync: boolean, done: Done): void {
@@ -115,13 +120,16 @@ class SegmentLog implements DiskLog {
     this.#durable = batch;
     if (needed !== this.#durablyNeeded) this.#setFree(needed);
     // Also what the last process had no time for.
-    if (this.#free.length > FREE_MAX && !this.#isShrinking) this.#shrink().catch(this.#fail(() => {}));
+    const isDue = this.#free.length > FREE_MAX || this.#retiring !== undefined;
+    if (isDue && !this.#isShrinking) this.#shrink().catch(this.#fail(() => {}));
   }
 
   #setFree(needed: number): void {
     this.#durablyNeeded = needed;
     const isFree = ({ first, offsets }: Segment): boolean => first + offsets.length <= needed;
-    this.#free.push(...this.#released.filter(isFree).map(({ file }) => file));
+    for (const { file } of this.#released.filter(isFree)) {
+      (this.#retiring?.files?.has(file) === true ? this.#toRemove : this.#free).push(file);
+    }
     this.#released = this.#released.filter((segment) => !isFree(segment));
     this.#free.sort((a, b) => b.length - a.length);
   }
@@ -129,8 +137,38 @@ class SegmentLog implements DiskLog {
   /** One at a time: a disk that is to give up hundreds of MiB at once takes no write meanwhile. Until its turn each may be used again. */
   async #shrink(): Promise<void> {
     this.#isShrinking = true;
-    while (this.#free.length > FREE_MAX) await this.#free.pop()?.remove();
+    while (this.#toRemove.length > 0 || this.#free.length > FREE_MAX) {
+      const file = (this.#toRemove.pop() ?? this.#free.pop()) as SegmentFile;
+      await file.remove();
+      this.#retiring?.files?.delete(file);
+    }
     this.#isShrinking = false;
+    if (this.#retiring?.files?.size === 0) this.#endRetiring(undefined);
+  }
+
+  retire(done: Done): void {
+    invariant(this.#retiring === undefined, 'the segments of a log are retired twice at once');
+    if (this.#failure !== undefined) return done(this.#failure);
+    this.#retiring = { done, files: undefined };
+  }
+
+  get #mustRetire(): boolean {
+    return this.#retiring !== undefined && this.#retiring.files === undefined;
+  }
+
+  /** Free segments and the spare one too: they still hold the batches of their previous use. */
+  async #retireAll(): Promise<void> {
+    const spare = await this.#spare?.catch(() => undefined);
+    this.#spare = undefined;
+    this.#toRemove.push(...this.#free.splice(0), ...(spare === undefined ? [] : [spare]));
+    const used = [...this.segments, ...this.#released].map(({ file }) => file);
+    if (this.#retiring !== undefined) this.#retiring.files = new Set([...used, ...this.#toRemove]);
+  }
+
+  #endRetiring(error: Error | undefined): void {
+    const retiring = this.#retiring;
+    this.#retiring = undefined;
+    retiring?.done(error);
   }
 
   /** What is written to a segment proves that all before it is on stable storage. */
@@ -141,6 +179,7 @@ class SegmentLog implements DiskLog {
       await before.file.sync();
       this.#isDurable(this.#last, this.#saidNeeded);
     }
+    if (this.#mustRetire) await this.#retireAll();
     this.#prepare(bytes);
     // On a full disk there may be room by now.
     let file = await this.#spare?.catch(() => undefined);
@@ -189,10 +228,11 @@ class SegmentLog implements DiskLog {
   }
 
   async close(): Promise<void> {
+    this.#endRetiring(errors.stopped());
     const spare = await this.#spare?.catch(() => undefined);
     const files = [...this.segments, ...this.#released].map(({ file }) => file);
     // Taken out, so that no more of them are removed.
-    const free = [...this.#free.splice(0), ...(spare === undefined ? [] : [spare])];
+    const free = [...this.#free.splice(0), ...this.#toRemove.splice(0), ...(spare === undefined ? [] : [spare])];
     await Promise.all([...files, ...free].map((file) => file.close()));
   }
 }

@@ -7,7 +7,7 @@ import { SECTOR_BYTES } from '../runtime/log-batch.js';
 import type { Timer, Timers } from '../runtime/ports.js';
 
 /** Of old batches that a step reads. */
-const STEP_BYTES = 64 * 1024;
+export const STEP_BYTES = 64 * 1024;
 /** Half of what is read may be written again: twice as much would only just keep the log from growing. */
 const READ_PER_WRITTEN = 4;
 const PAUSE_MS = 20;

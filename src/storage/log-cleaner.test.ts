@@ -2,8 +2,12 @@
 
 import { describe, expect, it, vi } from 'vitest';
 import type { Entry, HardState } from '../raft/types.js';
+import { EncryptedDisk } from '../runtime/encryption/disk.js';
+import { type DataKeys, Sealer } from '../runtime/encryption/sealer.js';
 import type { DiskLog, Timers } from '../runtime/ports.js';
+import type { SegmentFile } from '../runtime/segments.js';
 import { SimDisk } from '../runtime/sim/disk.js';
+import { SimSegmentFolder } from '../runtime/sim/segments.js';
 import { SimWorld } from '../runtime/sim/world.js';
 import { type LogStore, openLogStore } from './log.js';
 import type { GroupLog } from './types.js';
@@ -24,6 +28,8 @@ class Groups {
   readonly disk: SimDisk;
   store!: LogStore;
   readonly logs: GroupLog[] = [];
+  /** Set: the log is encrypted. */
+  keys: DataKeys | undefined;
   #life = 0;
   /** Of each group: what it was after each write since the last one that was reported. */
   readonly #states: string[][] = Array.from({ length: GROUPS }, () => []);
@@ -35,7 +41,9 @@ class Groups {
 
   async open(): Promise<void> {
     const clock = { monotonicMs: () => this.world.nowMs, wallMs: () => 0 };
-    const runtime = { disk: this.disk, clock, timers: this.#timers() };
+    const { keys, disk } = this;
+    const encrypted = keys && new EncryptedDisk({ disk, keys, random: this.world.random, folder: '' });
+    const runtime = { disk: encrypted ?? disk, clock, timers: this.#timers() };
     this.store = await this.world.wait(openLogStore(runtime, 'log', 10 * ENTRY_BYTES), 1_000);
     for (let group = 0; group < GROUPS; group++) {
       const log = await this.store.openGroup(group);
@@ -134,6 +142,78 @@ it('what is replaced is not written again, at whichever moment it comes', async 
     groups.disk.crash();
     await groups.open();
   }
+});
+
+describe('re-encryption of the log', () => {
+  const keyOf = (id: number) => ({ id, secret: Buffer.alloc(32, id) });
+
+  async function filled(seed: number) {
+    const groups = new Groups(seed);
+    const keys = { current: keyOf(1), find: keyOf };
+    groups.keys = keys;
+    await groups.open();
+    const work = async (steps: number): Promise<void> => {
+      for (let i = 0; i < steps; i++) {
+        groups.write(groups.world.random.below(GROUPS));
+        groups.check(groups.world.random.below(GROUPS));
+        groups.cut(i % GROUPS, 5);
+        await groups.world.advance(groups.world.random.float() * 2);
+      }
+    };
+    await work(120);
+    const rotate = (): void => {
+      keys.current = keyOf(keys.current.id + 1);
+    };
+    return { groups, work, rotate };
+  }
+
+  it.each([1, 2, 3, 4])('loses nothing in a crash, and leaves no batch under an older key, seed %i', async (seed) => {
+    const sealed = vi.spyOn(Sealer.prototype, 'seal');
+    const opened = vi.spyOn(SimSegmentFolder.prototype, 'open');
+    try {
+      const { groups, work, rotate } = await filled(seed);
+      const { world, disk } = groups;
+      for (let life = 0; life < 4; life++) {
+        rotate();
+        void groups.store.reencrypt();
+        await work(world.random.below(40));
+        disk.crash(world.random.float() < 0.7);
+        await groups.open();
+      }
+      // Format, key number and salt.
+      const older = new Set(sealed.mock.results.map(({ value }) => value.toString('hex', 0, 21)));
+      const first = groups.store.reencrypt();
+      await work(3);
+      rotate();
+      const all = Promise.all([first, groups.store.reencrypt(), groups.store.reencrypt()]);
+      await work(10);
+      await world.wait(all, 1_000);
+      disk.crash();
+      await groups.open();
+      const files: SegmentFile[] = await opened.mock.results.at(-1)?.value;
+      const stored = Buffer.concat(files.map((file) => file.read(0, file.length)));
+      expect([...older].filter((head) => stored.includes(head, 0, 'hex'))).toEqual([]);
+      expect(stored.includes(sealed.mock.results.at(-1)?.value.subarray(0, 21))).toBe(true);
+    } finally {
+      vi.restoreAllMocks();
+    }
+  });
+
+  it('writes nothing while the key stays, and is rejected when the log closes or fails', async () => {
+    for (const end of ['close', 'fail']) {
+      const { groups, rotate } = await filled(1);
+      const { world, store, disk } = groups;
+      const submitted = vi.spyOn(store, 'submit');
+      await store.reencrypt();
+      expect(submitted).not.toHaveBeenCalled();
+      rotate();
+      const rejected = expect(store.reencrypt()).rejects.toThrow(end === 'close' ? 'server stopped' : 'disk full');
+      await world.advance(2);
+      if (end === 'close') await world.wait(store.close(), 1_000);
+      else disk.failure = new Error('disk full');
+      await world.wait(rejected, 1_000);
+    }
+  });
 });
 
 describe('when one group has cut a long log through which the entries of another are strewn', () => {

@@ -22,6 +22,8 @@ export class LogCleaner {
   /** Of the oldest segment: batches that hold something that is needed. */
   #work: (readonly [batch: number, needed: Needed[]])[] = [];
   #segments = 0;
+  /** Batches below this one are rewritten however little of them is waste; 0: none. */
+  #forcedEnd = 0;
 
   constructor(log: DiskLog, groups: ReadonlyMap<number, LogPlaces>, live: LiveBytes) {
     this.#log = log;
@@ -29,9 +31,19 @@ export class LogCleaner {
     this.#live = live;
   }
 
+  /** Rewrites all that is needed of the batches below `end`, which is the first batch of a segment. */
+  force(end: number): void {
+    this.#forcedEnd = end;
+  }
+
+  get isForced(): boolean {
+    return this.#forcedEnd > 0;
+  }
+
   /** Releases what it can. True: something should be written again. */
   isDue(): boolean {
     if (this.#work.length > 0) return true;
+    if (this.isForced) return this.#planForced();
     const { segments } = this.#log;
     if (segments.length !== this.#segments) this.#release();
     if (segments.length < SEGMENTS_MIN || !this.#isWasteful()) return false;
@@ -39,6 +51,15 @@ export class LogCleaner {
     if (segments.length < SEGMENTS_MIN || !this.#isWasteful()) return false;
     this.#plan((segments[1] as { first: number }).first);
     return this.#work.length > 0;
+  }
+
+  /** Always true: the last step has nothing to rewrite, but its batch makes the last release durable. */
+  #planForced(): boolean {
+    this.#release();
+    const [oldest, next] = this.#log.segments;
+    if (oldest !== undefined && next !== undefined && oldest.first < this.#forcedEnd) this.#plan(next.first);
+    else this.#forcedEnd = 0;
+    return true;
   }
 
   /** Less than half of what is full is needed. */

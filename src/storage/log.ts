@@ -1,10 +1,11 @@
 // The node's Raft log of all groups. Writes of all groups go out together: one write in flight, and whatever is queued
 // meanwhile is the next batch, with one sync if any part of it asks for one (group commit).
 
-import { InvariantViolation } from '../errors.js';
+import { errors, InvariantViolation } from '../errors.js';
 import { limits } from '../limits.js';
 import type { Clock, DiskLog, Runtime, Timers } from '../runtime/ports.js';
-import { CleaningPace } from './cleaning-pace.js';
+import { coalesced } from '../runtime/serial.js';
+import { CleaningPace, STEP_BYTES } from './cleaning-pace.js';
 import { takeOver } from './earlier-log.js';
 import { EntryCache } from './entry-cache.js';
 import { type Fill, StoredGroupLog } from './group-log.js';
@@ -72,6 +73,10 @@ export class LogStore {
   #onFailure: ((error: Error) => void) | undefined;
   #onSynced: ((ms: number) => void) | undefined;
   #onIdle: (() => void)[] = [];
+  /** No file holds a batch under an older data key. After a restart nothing is known but that the first key has no predecessor. */
+  #oldestKeyId = 1;
+  /** Rejects the re-encryption that is running, when a write fails. */
+  #interrupt: ((error: Error) => void) | undefined;
 
   constructor(log: DiskLog, groups: StoredGroups, { clock, timers }: Time, cache: EntryCache) {
     this.path = log.path;
@@ -106,6 +111,27 @@ export class LogStore {
       this.submit((writer) => writer.owner(Owner.whole), true, resolve);
     });
   }
+
+  /**
+   * Rewrites the log if the data key has changed, and removes its previous files. When it resolves, no file holds a batch under
+   * a key older than the one that was current at the call. Writes continue meanwhile.
+   */
+  readonly reencrypt = coalesced(async (): Promise<void> => {
+    const { keyId = 1 } = this.#log;
+    if (keyId === this.#oldestKeyId) return;
+    if (this.#isClosing || this.#failure !== undefined) throw errors.stopped();
+    await new Promise<void>((resolve, reject) => {
+      this.#interrupt = reject;
+      // A fill runs between two batches.
+      const start: Fill = (writer, batch) => {
+        writer.owner(Owner.whole);
+        this.#log.retire((error) => (error === undefined ? resolve() : reject(error)));
+        this.#cleaner.force(batch);
+      };
+      this.submit(start, true, () => {});
+    });
+    this.#oldestKeyId = keyId;
+  });
 
   /** A write failed: the node must stop. */
   onFailure(fn: (error: Error) => void): void {
@@ -180,8 +206,10 @@ export class LogStore {
 
   /** `written`: bytes, by groups. */
   #clean(written: number): void {
+    const { isForced } = this.#cleaner;
     if (this.#isClosing || this.#failure !== undefined || !this.#cleaner.isDue()) return;
-    const bytes = this.#pace.step(written);
+    // An operator waits for a forced rewrite, so it takes no pauses.
+    const bytes = Math.max(this.#pace.step(written), isForced ? STEP_BYTES : 0);
     if (bytes === 0) return;
     const fill: Fill = (writer, batch) => {
       const before = writer.length;
@@ -200,6 +228,7 @@ export class LogStore {
   #fail(error: unknown): void {
     this.#failure = error instanceof Error ? error : new InvariantViolation(String(error));
     this.#queue = [];
+    this.#interrupt?.(this.#failure);
     this.#onFailure?.(this.#failure);
     this.#rest();
   }

@@ -15,15 +15,15 @@ const STATE_WRITE_BUFFER_BYTES = 16 * 1024 * 1024;
 /** Rejects with CorruptionError or ConfigError when the folder can not be trusted or used. */
 export async function openStateStore(runtime: Pick<Runtime, 'disk'>, path: string): Promise<StateStore> {
   let state: StateStore | undefined;
-  const options = {
+  const store = await runtime.disk.openStore(path, {
     cacheBytes: STATE_CACHE_BYTES,
     writeBufferBytes: STATE_WRITE_BUFFER_BYTES,
     patient: true,
     staggered: true,
     // The scrub starts when the store is open, and its first finding comes a minute later or after a merge.
-    onDamage: (error: Error) => state?.fail(error),
-  };
-  state = new StateStore(await runtime.disk.openStore(path, options));
+    onDamage: (error) => state?.fail(error),
+  });
+  state = new StateStore(store);
   return state;
 }
 
@@ -36,6 +36,7 @@ export class StateStore {
   readonly #store: OrderedStore;
   readonly #open: StoredGroupState[] = [];
   #onFailure: ((error: Error) => void) | undefined;
+  #onCompact: (() => Promise<void>) | undefined;
 
   constructor(store: OrderedStore) {
     this.#store = store;
@@ -44,6 +45,17 @@ export class StateStore {
   /** Called once, at the first failed write or the first damage, of whichever group. */
   onFailure(fn: (error: Error) => void): void {
     this.#onFailure = fn;
+  }
+
+  /** `fn` runs as a part of every group's `compact`. */
+  onCompact(fn: () => Promise<void>): void {
+    this.#onCompact = fn;
+  }
+
+  /** For the groups' states. */
+  async compact(gte: Uint8Array, lt: Uint8Array): Promise<void> {
+    await this.#store.compactRange(gte, lt).catch(this.readFailed);
+    await this.#onCompact?.();
   }
 
   async openGroup(group: number): Promise<GroupState> {
@@ -88,7 +100,7 @@ export class StateStore {
   }
 }
 
-type Owner = Pick<StateStore, 'write' | 'clear' | 'readFailed'>;
+type Owner = Pick<StateStore, 'write' | 'clear' | 'compact' | 'readFailed'>;
 /** What readers need: the path for errors, and where to report them. */
 type Source = Pick<OrderedStore, 'path'> & Pick<StateStore, 'readFailed'>;
 
@@ -362,8 +374,7 @@ class StoredGroupState implements GroupState {
   async compact(): Promise<void> {
     // Includes the generations whose removal is queued now.
     await this.#staging.run(async () => {});
-    const [gte, lt] = [prefixOf(this.group, 0), prefixOf(this.group, POINTER_GENERATION)];
-    await this.#store.compactRange(gte, lt).catch(this.#source.readFailed);
+    await this.#writer.compact(prefixOf(this.group, 0), prefixOf(this.group, POINTER_GENERATION));
   }
 
   /** Resolves when no removal or step of a replacement is running or queued. */

@@ -18,7 +18,10 @@ export async function openStores(folder: string, runtime: Runtime, onLocked?: ()
   const state = await openStateStore(runtime, `${folder}/state`);
   try {
     await onLocked?.();
-    return { state, log: await openLogStore(runtime, `${folder}/log`) };
+    const log = await openLogStore(runtime, `${folder}/log`);
+    // Defragment completes a key rotation, of the log too.
+    state.onCompact(log.reencrypt);
+    return { state, log };
   } catch (error) {
     await state.close();
     throw error;

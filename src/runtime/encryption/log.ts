@@ -33,6 +33,10 @@ export class EncryptedLog implements DiskLog {
     return this.#log.segments;
   }
 
+  get keyId(): number {
+    return this.#sealer.keyId;
+  }
+
   append(data: Uint8Array, sync: boolean, done: (error: Error | undefined) => void): void {
     this.#log.append(this.#sealer.seal(placeOf(this.next), [data]), sync, done);
   }
@@ -43,6 +47,10 @@ export class EncryptedLog implements DiskLog {
 
   release(batch: number): void {
     this.#log.release(batch);
+  }
+
+  retire(done: (error: Error | undefined) => void): void {
+    this.#log.retire(done);
   }
 
   close(): Promise<void> {

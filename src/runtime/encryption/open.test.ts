@@ -159,6 +159,7 @@ function mortalLog(log: DiskLog, change: <T>(work: () => Promise<T>) => Promise<
     },
     append: (data, sync, done) => void change(() => append(log, data, sync)).then(() => done(undefined), done),
     read: (batch) => log.read(batch),
+    retire: (done) => log.retire(done),
     release: (batch) => log.release(batch),
     close: () => log.close(),
   };

@@ -9,7 +9,8 @@ import { isMissing, systemCodeOf } from './store-errors.js';
 import { syncFolder } from './sync.js';
 
 /** The files of a LevelDB and of a log. */
-const DATA_FILE = /^(?:CURRENT|LOCK|LOG|LOG\.old|MANIFEST-\d+|\d+\.(?:log|ldb|sst|dbtmp|segment|segment\.new))$/;
+const DATA_FILE =
+  /^(?:CURRENT|LOCK|LOG|LOG\.old|MANIFEST-\d+|\d+\.(?:log|ldb|sst|dbtmp|damaged|segment|segment\.new))$/;
 
 /** Not mkdir's own recursion: that never ends where a file system answers ENOENT for ever (/proc). */
 export async function makeFolders(path: string): Promise<void> {

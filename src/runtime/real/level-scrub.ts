@@ -6,17 +6,12 @@
 import { type FileHandle, open, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { CorruptionError } from '../../errors.js';
+import { limits } from '../../limits.js';
 import { startTimer } from '../../timer.js';
 import { SerialQueue } from '../serial.js';
 import type { LevelTable } from './level-slices.js';
 import { verifyOpenTable, verifyTable } from './level-table.js';
 import { syncFolder } from './sync.js';
-
-const ROUND_MS = 2_000;
-/** Bytes after which a round verifies no further live table: 4 MiB/s. */
-const ROUND_BYTES = 8 * 1024 * 1024;
-/** Rounds before a live table is verified again: one minute. */
-const REST_ROUNDS = 30;
 
 /** An empty file that records damage in the table with that number, so that it is not forgotten when the table is gone. */
 export const DAMAGE_MARKER = /^\d+\.damaged$/;
@@ -59,7 +54,7 @@ export class LevelScrub {
   /** Runs rounds until it is closed or has found damage. */
   start(): void {
     if (this.#isClosed || this.#damage !== undefined) return;
-    this.#timer = startTimer(ROUND_MS, () => {
+    this.#timer = startTimer(limits.scrubRoundMs, () => {
       // Damage has been reported. After any other error, such as EMFILE, the next round tries again.
       const next = (): void => this.start();
       this.round().then(next, next);
@@ -75,7 +70,8 @@ export class LevelScrub {
       await this.#track(names);
       let bytes = 0;
       for (const [name, table] of [...this.#tables]) {
-        if (this.#isClosed || bytes >= ROUND_BYTES || this.#round - table.round < REST_ROUNDS) break;
+        const isDue = this.#round - table.round >= limits.scrubRestRounds;
+        if (!isDue || this.#isClosed || bytes >= limits.scrubRoundBytes) break;
         table.round = this.#round;
         this.#tables.delete(name);
         this.#tables.set(name, table);

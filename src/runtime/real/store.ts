@@ -5,7 +5,7 @@ import { dirname } from 'node:path';
 import type { AbstractSnapshot } from 'abstract-level';
 import { ClassicLevel } from 'classic-level';
 import { asBuffer } from '../../bytes.js';
-import { type CorruptionError, errors } from '../../errors.js';
+import { errors } from '../../errors.js';
 import type { KeyRange, OrderedStore, StoreBatch, StoreIterator, StoreOptions, StoreSnapshot } from '../ports.js';
 import { StoreWrites } from '../store-writes.js';
 import { LevelFiles } from './level-files.js';
@@ -31,11 +31,6 @@ const PASSES_MAX = 3;
 /** The part of the process's file descriptors that the scrub may hold. */
 const SCRUB_FILES_SHARE = 1 / 16;
 
-export interface LevelOptions extends StoreOptions {
-  /** Turns the background scrub on, and is called when it finds a damaged table. */
-  readonly onDamage?: (error: CorruptionError) => void;
-}
-
 /** Of a staggered store's write buffer: so much may be left out. */
 const STAGGER = 1 / 4;
 
@@ -45,7 +40,7 @@ export function writeBufferOf({ writeBufferBytes, staggered }: StoreOptions, cha
 }
 
 /** Opens or creates a LevelDB. Rejects with ConfigError or CorruptionError. */
-export async function openLevel(path: string, options: LevelOptions = {}, sync = true): Promise<OrderedStore> {
+export async function openLevel(path: string, options: StoreOptions = {}, sync = true): Promise<OrderedStore> {
   const db: Db = new ClassicLevel(path, {
     keyEncoding: 'buffer',
     valueEncoding: 'buffer',
@@ -124,7 +119,7 @@ class LevelStore implements OrderedStore {
   readonly #isPatient: boolean;
   #closing: Promise<void> | undefined;
 
-  constructor(path: string, db: Db, sync: boolean, { patient = false, onDamage }: LevelOptions) {
+  constructor(path: string, db: Db, sync: boolean, { patient = false, onDamage }: StoreOptions) {
     this.path = path;
     this.#db = db;
     this.#sync = sync;
