@@ -3,7 +3,6 @@
 
 import { LimitChange } from '../../proto/gen/limits.js';
 import { FactorSource, type GroupCreation, MemberChange, Placement } from '../../proto/gen/placement.js';
-import { RoutingTable } from '../../proto/gen/routing.js';
 import { AlarmAction, AlarmMember, type AlarmRequest, AlarmType, Member } from '../../proto/gen/rpc.js';
 import { UserChange } from '../../proto/gen/users.js';
 import { errors } from '../errors.js';
@@ -130,14 +129,13 @@ export class Registry {
     return this.alarms.some((a) => a.alarm === type);
   }
 
-  /** What the log says of members, placement, routing, users and limits. Throws RpcError, having changed nothing, when it can not be. */
+  /** What the log says of members, placement, users and limits. Throws RpcError, having changed nothing, when it can not be. */
   run(batch: StateBatch, { kind, payload }: Command): void {
     if (kind === CommandKind.publishMember) this.members.publish(batch, Member.decode(payload));
     else if (kind === CommandKind.changeMember) this.members.change(batch, MemberChange.decode(payload));
     else if (kind === CommandKind.place) this.#place(batch, Placement.decode(payload));
     else if (kind === CommandKind.changeUsers) this.users.change(batch, UserChange.decode(payload));
-    else if (kind === CommandKind.changeLimits) this.limits.change(batch, LimitChange.decode(payload));
-    else this.routing.change(batch, RoutingTable.decode(payload));
+    else this.limits.change(batch, LimitChange.decode(payload));
   }
 
   /** M13: the removal of a member waits only for groups that existed when it began, so a later group must not count on that member. */

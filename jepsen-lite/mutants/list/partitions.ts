@@ -117,6 +117,7 @@ export const partitionsMutants: readonly Mutant[] = [
         find: 'this.#inTurn(turns, () => this.#follow(table, term))',
         replace: 'this.#inTurn(turns, () => this.#drop(table, term))',
       },
+      { file: 'src/placement/rule-changes.ts', find: 'invariant(pending.step === 0,', replace: 'invariant(true,' },
     ],
     hint: { workloads: ['register', 'set'], faults: ['moveSlots', 'crashLeader', 'moveLeader'], partitions: 4 },
   },
@@ -253,8 +254,8 @@ export const partitionsMutants: readonly Mutant[] = [
     patches: [
       {
         file: 'src/txn/key-moves.ts',
-        find: 'return { parts: changesOf(page.keys), revision, route, copied };',
-        replace: 'return { parts: changesOf(page.keys), revision, route, copied: [] };',
+        find: 'parts: changesOf(page.keys), revision, route, copied };',
+        replace: 'parts: changesOf(page.keys), revision, route, copied: [] };',
       },
     ],
     hint: { workloads: ['repeat'], faults: ['moveSlots', 'clientsDelay', 'reset', 'crashLeader'], partitions: 4 },
