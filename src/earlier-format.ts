@@ -6,6 +6,7 @@ import { FORMAT_WITH_LEVEL_LOG, identityFileIn, writeFormat } from './identity.j
 import { separateAll } from './mvcc/blocks.js';
 import { decodeCommand } from './mvcc/command.js';
 import { LimitTable } from './mvcc/limit-table.js';
+import { forgetIncarnation } from './mvcc/member-table.js';
 import { storedTable } from './mvcc/routing-record.js';
 import { CommandKind } from './mvcc/types.js';
 import { UserTable } from './mvcc/user-table.js';
@@ -140,6 +141,7 @@ async function convert(
         obstacleInState(group, commands) ?? obstacleInLog(logs[i] as LogReader, group.appliedIndex, commands);
       if (obstacle !== undefined) throw refusal(dataDir, format, obstacle);
     }
+    for (const group of groups) await forgetIncarnation(group);
     if (format !== FORMAT_WITH_LEVEL_LOG) return;
     // That release has one record for each change, and its log in a LevelDB.
     for (const group of groups) await separateAll(group);

@@ -387,11 +387,11 @@ export function invariant(condition: boolean, message: string): asserts conditio
 }
 
 /**
- * What to do about a member whose data is damaged. An emptied member has forgotten what it acknowledged:
- * only while every other one is up and has it all is nothing lost by that.
+ * What to do about a member whose data is damaged. An emptied member has forgotten what it acknowledged,
+ * so it must join under a new ID.
  */
 export const DAMAGE_REMEDY =
-  'Nothing was served from it. If there are other members, and all of them run and have caught up, remove this data directory and start again: they send their state. If only most of them run, replace this one: "kvctl member remove", then "kvctl member add". Otherwise make a new cluster from a snapshot: "kvctl snapshot restore".';
+  'Nothing was served from it. If the other members have a quorum, replace this one: run "kvctl member remove" and "kvctl member add", then start it with an empty data directory. Otherwise make a new cluster from a snapshot: "kvctl snapshot restore".';
 
 /**
  * Stored data is damaged. `file` and `offset` (bytes; -1 where the place inside the file is not

@@ -355,7 +355,8 @@ class RunningNode implements Node {
     const { clusterId, memberId, foundsRules: founds } = this.#identity;
     const { name, routingRules, advertiseClientUrls } = this.#config;
     const runtime = this.#runtime;
-    await publishSelf(system, memberId, this.#config, runtime);
+    const isNewCluster = (): boolean => this.#host.transport.admission?.lineage.legacy === false;
+    await publishSelf(system, memberId, this.#config, runtime, isNewCluster);
     await untilVoting(services.router, memberId, runtime, () => this.#stopping !== undefined);
     if (routingRules !== undefined)
       await agreeOnRules({ system, given: parseRules(routingRules.join()), founds, runtime });

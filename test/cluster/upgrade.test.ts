@@ -1,5 +1,5 @@
-// A cluster of the oldest release that is still supported becomes one of today's and goes back, one member at a time,
-// under load. That release is built from the repository's history.
+// A cluster of the oldest release that is still supported becomes one of today's, one member at a time and under load,
+// and goes back. That release is built from the repository's history.
 
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
@@ -40,7 +40,7 @@ describe.skipIf(!hasRelease(OLDEST))(`a cluster of release ${OLDEST}`, () => {
   }, 120_000);
   afterAll(() => removeFolder(folder));
 
-  it('is upgraded and goes back, one member at a time, under load', async () => {
+  it('is upgraded one member at a time under load, and goes back during the upgrade and after it', async () => {
     const cluster = await Cluster.create({ kind: 'hexkeep', flags: ['--partitions=8'] });
     for (const member of cluster.members) member.kvd = oldest;
     await cluster.startAll();
@@ -51,18 +51,21 @@ describe.skipIf(!hasRelease(OLDEST))(`a cluster of release ${OLDEST}`, () => {
     };
     try {
       await progress('before');
-      for (const [kvd, release] of [
-        [KVD, "today's"],
-        [oldest, 'the oldest'],
-      ] as const) {
-        for (const member of cluster.members) {
-          await member.stop();
+      const [first] = cluster.members as [Member];
+      const restart = async (members: readonly Member[], kvd: string): Promise<void> => {
+        await Promise.all(members.map((member) => member.stop()));
+        for (const member of members) {
           if (kvd === oldest) makeOld(member);
           member.kvd = kvd;
-          await cluster.startAll();
-          await progress(`with ${member.name} of ${release} release`);
         }
-      }
+        await cluster.startAll();
+        await progress(`with ${members.map(({ name }) => name)} on ${kvd}`);
+      };
+      await restart([first], KVD);
+      await restart([first], oldest);
+      for (const member of cluster.members) await restart([member], KVD);
+      // The cluster has an incarnation now, and refuses earlier releases.
+      await restart(cluster.members, oldest);
       await load.stop();
 
       await expectKept(cluster, load);
@@ -77,8 +80,13 @@ describe.skipIf(!hasRelease(OLDEST))(`a cluster of release ${OLDEST}`, () => {
   it('has users once all members know of them, and then lets no other in', async () => {
     await using cluster = await Cluster.create({ kind: 'hexkeep', flags: ['--partitions=8'] });
     const [last] = cluster.members as [Member];
-    last.kvd = oldest;
+    for (const member of cluster.members) member.kvd = oldest;
     await cluster.startAll();
+    for (const member of cluster.members.slice(1)) {
+      await member.stop();
+      member.kvd = KVD;
+      await cluster.startAll();
+    }
     using client = new Client({ endpoints: cluster.members.slice(1).map(({ endpoint }) => endpoint) });
     await expect(client.users.add('root', 'r00t')).rejects.toThrow(
       `member ${last.name} is not connected, or of a release that knows no users`,

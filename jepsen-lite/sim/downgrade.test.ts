@@ -1,0 +1,45 @@
+// A member whose data was converted for an earlier release can go on with this one (docs/design/incarnations.md).
+
+import { expect, it } from 'vitest';
+import { SYSTEM_GROUP } from '../../proto/slots.js';
+import { writeEarlierFormat } from '../../src/earlier-format.js';
+import { identityFileIn } from '../../src/identity.js';
+import { MemberTable } from '../../src/mvcc/member-table.js';
+import { openStores } from '../../src/storage/stores.js';
+import { SimCluster } from './cluster.js';
+
+const WAIT_MS = 20_000;
+
+async function downgraded(names: readonly string[]) {
+  const cluster = new SimCluster(1, 3, { partitions: 2 });
+  const { world } = cluster;
+  const incarnations = (): (bigint | undefined)[] =>
+    cluster.names.map((name) => cluster.node(name)?.services.router.system.store.memberTable.incarnation);
+  await cluster.startAll();
+  await world.advance(1_000);
+  const [before] = incarnations();
+  for (const name of names) {
+    await world.wait(cluster.node(name)?.stop() ?? Promise.resolve(), WAIT_MS);
+    cluster.crash(name, false);
+  }
+  for (const name of names) {
+    const runtime = cluster.machine(name).runtime();
+    await world.wait(writeEarlierFormat(`/${name}`, runtime, 4), WAIT_MS);
+    const record = await runtime.disk.readFile(identityFileIn(`/${name}`));
+    expect(JSON.parse(Buffer.from(record ?? []).toString())).toMatchObject({ format: 4 });
+    const { log, state } = await world.wait(openStores(`/${name}/member`, runtime), WAIT_MS);
+    const table = new MemberTable();
+    table.load(await world.wait(state.openGroup(SYSTEM_GROUP), WAIT_MS));
+    expect([table.members.size, table.incarnation]).toEqual([3, 0n]);
+    await world.wait(Promise.all([log.close(), state.close()]), WAIT_MS);
+  }
+  await cluster.startAll();
+  await world.advance(1_000);
+  expect(cluster.failures).toEqual([]);
+  return { before, after: [...new Set(incarnations())] };
+}
+
+it.each([[['n1']], [['n1', 'n2', 'n3']]])('members %s get their incarnation back after a downgrade', async (names) => {
+  const { before, after } = await downgraded(names);
+  expect(after).toEqual([before]);
+});
