@@ -2,6 +2,7 @@
 // and goes back. That release is built from the repository's history.
 
 import { execFileSync } from 'node:child_process';
+import { cpSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Client } from '../../src/client/index.js';
@@ -92,6 +93,9 @@ describe.skipIf(!hasRelease(OLDEST))(`a cluster of release ${OLDEST}`, () => {
       `member ${last.name} is not connected, or of a release that knows no users`,
     );
     await last.stop();
+    const { dataDir } = last.options;
+    const beforeUpgrade = `${dataDir}.old`;
+    cpSync(dataDir, beforeUpgrade, { recursive: true });
     last.kvd = KVD;
     await cluster.startAll();
     await until('all members to know each other', () =>
@@ -100,8 +104,14 @@ describe.skipIf(!hasRelease(OLDEST))(`a cluster of release ${OLDEST}`, () => {
         () => false,
       ),
     );
+    await until('the last member to have the user', async () => {
+      using own = new Client({ endpoints: [last.endpoint] });
+      return (await own.users.list().catch(() => [])).length > 0;
+    });
     await last.stop();
-    makeOld(last);
+    expect(() => makeOld(last)).toThrow('it has users or roles');
+    rmSync(dataDir, { recursive: true });
+    renameSync(beforeUpgrade, dataDir);
     last.kvd = oldest;
     const before = last.log.length;
     last.start();
