@@ -10,6 +10,7 @@ import { shuffled } from './partitions.js';
 
 /** Bounds of simulated time, in ms. */
 const OBSERVE_MS = 6_000;
+const WRITE_EVERY_MS = 100;
 const REQUEST_MS = 1_000;
 const TOTAL_MS = 120_000;
 const KEYS = 8;
@@ -77,7 +78,7 @@ class EmptiedMajority {
   async #write(): Promise<void> {
     const { world } = this.#cluster;
     const client = this.#client(this.#emptied);
-    for (let i = 0, endMs = world.nowMs + OBSERVE_MS; world.nowMs < endMs; await sleep(world, 100)) {
+    for (let i = 0, endMs = world.nowMs + OBSERVE_MS; world.nowMs < endMs; await sleep(world, WRITE_EVERY_MS)) {
       await client.kv.put(`${PREFIX}new-${i++}`, 'new', { timeoutMs: REQUEST_MS }).catch(() => {});
     }
     client.close();

@@ -10,7 +10,7 @@ import { moveSlots } from './rules.js';
 const LOOK_EVERY_MS = 20;
 const REQUEST_EVERY_MS = 150;
 /** The workloads have so few keys that a key move would end before a replica has been copied. */
-const BALLAST_KEYS = 96;
+const BALLAST_KEYS = 64;
 const BALLAST_KEYS_AT_ONCE = 32;
 
 /** The source and the destination of a pending split or merge. */

@@ -2,6 +2,7 @@
 
 import { SimRandom } from '../../src/runtime/sim/random.js';
 import { generateFaults, USUAL_KINDS } from '../nemesis/generate.js';
+import { shuffled } from '../nemesis/partitions.js';
 import type { Fault, FaultKind } from '../nemesis/types.js';
 import type { Plan, PlanOptions } from './plan.js';
 import { smallPages, tightParts } from './tight-limits.js';
@@ -11,6 +12,15 @@ const OPERATIONS_SEED = 0x6f706572;
 const THEMES = ['emptyDisk', 'replaceChain', 'maintain', 'moveBoth', 'emptyMajority'] as const satisfies FaultKind[];
 type Theme = (typeof THEMES)[number];
 
+/** Chosen so that a seed costs about one CPU second. */
+const PACES: Readonly<Record<Theme, { readonly safetyMs: number; readonly pauseMs: number }>> = {
+  emptyDisk: { safetyMs: 6_000, pauseMs: 250 },
+  replaceChain: { safetyMs: 12_000, pauseMs: 600 },
+  maintain: { safetyMs: 3_500, pauseMs: 100 },
+  moveBoth: { safetyMs: 3_000, pauseMs: 200 },
+  emptyMajority: { safetyMs: 1_500, pauseMs: 150 },
+};
+const WORKLOADS_AT_ONCE = 2;
 /** Of the plans of other themes, those with maintenance too. */
 const MAINTAINED_SHARE = 0.2;
 /** Only every second general fault is kept: most operations need a quorum to get anywhere. */
@@ -43,10 +53,7 @@ export function withOperations(seed: number, options: PlanOptions, general: Gene
   const theme = THEMES[seed % THEMES.length] as Theme;
   const { defaults: drawn = false, grownFromOne = false, ...cluster } = clusterOf(theme, random);
   const defaults = drawn && options.partitions === undefined;
-  const isLong = theme === 'replaceChain' || (defaults && theme === 'emptyDisk');
-  const safetyMs = { emptyDisk: 6_000, replaceChain: 12_000, maintain: 4_000, moveBoth: 5_000, emptyMajority: 2_000 }[
-    theme
-  ];
+  const { safetyMs, pauseMs } = PACES[theme];
   const plan = general({ faults: USUAL_KINDS, safetyMs, ...cluster, ...options });
   const faults = [
     ...plan.faults.filter(() => random.float() < GENERAL_SHARE),
@@ -56,11 +63,13 @@ export function withOperations(seed: number, options: PlanOptions, general: Gene
   const moveLimits = theme === 'moveBoth' && { ...smallPages(random), ...tightParts(random) };
   return {
     ...plan,
+    workloads: options.workloads ?? shuffled(plan.workloads, random).slice(0, WORKLOADS_AT_ONCE),
     // With default settings the sequencer relies on the bound that such clocks break.
     faults: defaults ? faults.filter(({ kind }) => kind !== 'wildDrift') : faults,
     limits: defaults ? {} : { ...plan.limits, ...moveLimits },
     ...(defaults && { defaults }),
     ...(grownFromOne && { grownFromOne }),
-    ...(isLong && { pauseMs: defaults ? 1_500 : 500 }),
+    // With default settings each change of the membership waits 5 s for a healthy cluster.
+    pauseMs: defaults && theme === 'replaceChain' ? 4 * pauseMs : pauseMs,
   };
 }
