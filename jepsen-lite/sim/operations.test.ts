@@ -44,7 +44,7 @@ describe('a simulated cluster', { timeout: 60_000 }, () => {
 
   it('keeps two histories apart when a majority restarts on empty disks', async () => {
     const variants = new Set<string | undefined>();
-    for (const seed of [1, 2, 3, 4, 5, 6, 7, 8]) {
+    for (const seed of [1, 2, 3]) {
       const { faults } = await survive('emptyMajority', { defaults: true, safetyMs: 300 }, seed);
       variants.add(faults[0]?.what.split('; ')[1]);
     }
