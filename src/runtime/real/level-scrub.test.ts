@@ -41,10 +41,11 @@ function flip(file: string, offset: number): void {
 }
 
 /** A LevelDB without our checks, whose oldest table holds KEY. */
-async function openRaw(): Promise<{ db: ClassicLevel; table: string; damage: () => void }> {
+async function openRaw(value = 'value'): Promise<{ db: ClassicLevel; table: string; damage: () => void }> {
   const db = new ClassicLevel(folder, { compression: false, writeBufferSize: 64 * MiB });
   cleanups.push(() => db.close());
-  for (const key of ['a', KEY, 'm']) await db.put(key, 'value');
+  for (const key of ['a', 'm']) await db.put(key, 'value');
+  await db.put(KEY, value);
   await flush(db);
   const [table] = named('.ldb') as [string];
   const offset = readFileSync(table).indexOf(KEY) + KEY.length - 1;
@@ -83,11 +84,11 @@ describe('a flipped bit in a key', () => {
   });
 
   it('prevents the start, also in a table behind more than 256 MiB of newer ones', async () => {
-    const { db, table, damage } = await openRaw();
-    const value = 'x'.repeat(MiB / 1024);
-    // Tables that overlap no other are never merged. The last ones are small, to use up any budget to its end.
-    for (const [i, kibibytes] of [...Array(16).fill(16_384), 4_096, 1].entries()) {
-      await db.put(`z${String(i).padStart(2, '0')}`, value.repeat(kibibytes));
+    const value = 'x'.repeat(16 * MiB);
+    const { db, table, damage } = await openRaw(value);
+    // Tables that overlap no other are not merged with it.
+    for (let i = 10; i < 26; i++) {
+      await db.put(`z${i}`, value);
       await flush(db);
     }
     await db.close();
