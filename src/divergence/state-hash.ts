@@ -3,7 +3,7 @@
 // Invariant: replicas that have applied the same log get the same hashes, whatever each has applied since, has physically removed
 // or keeps in blocks. A hash that a replica cannot compute exactly is left empty.
 
-import { createHash, type Hash } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import type { StateHashRequest, StateHashResponse } from '../../proto/gen/divergence.js';
 import type { KeyValue } from '../../proto/gen/kv.js';
 import { UserTable } from '../../proto/gen/users.js';
@@ -39,7 +39,7 @@ const UNAVAILABLE = Symbol('unavailable');
 type Next<Position> = Position | typeof DONE | typeof UNAVAILABLE;
 
 class Digest {
-  readonly #hash: Hash = createHash('sha256');
+  readonly #hash = createHash('sha256');
   readonly #head = Buffer.alloc(48);
   #sliceRecords = 0;
   #sliceBytes = 0;
