@@ -42,22 +42,14 @@ export class CrashBench {
     const cluster = new SimCluster(seed, size, config, events);
     await cluster.startAll();
     const bench = new CrashBench(cluster);
-    await cluster.world.until('replicas are placed', AGREE_MS, () => bench.#isPlaced, 50);
+    await cluster.world.until('replicas are placed', AGREE_MS, () => cluster.isPlaced, 50);
     return bench;
   }
 
-  /** One partition holds everything, and numbers its writes itself: those in reserve have no leader yet. */
-  get #isOfOne(): boolean {
-    return this.cluster.names.every((name) => this.group(name, 0)?.store.routing.numbersItself);
-  }
-
-  get #isPlaced(): boolean {
-    return this.#isOfOne ? this.leaderOf(0) !== '' && this.leaderOf(1) !== '' : this.cluster.isPlaced;
-  }
-
-  /** The system group, and the partitions that have begun to work. */
+  /** The system group, and the partitions that have a group. */
   get groupIds(): number[] {
-    return Array.from({ length: 1 + (this.#isOfOne ? 1 : this.cluster.partitions) }, (_, id) => id);
+    const ids = Array.from({ length: 1 + this.cluster.partitions }, (_, id) => id);
+    return ids.filter((id) => id === 0 || this.#running.some(({ services }) => services.hasGroup(id)));
   }
 
   get world() {
@@ -143,7 +135,7 @@ export class CrashBench {
     await world.until('every group is what the tables say, and nothing is left over', AGREE_MS, () => {
       if (cluster.failures.length > 0) throw new Error(cluster.failures.join('; '));
       const { names } = cluster;
-      return this.#isPlaced && names.every((name) => cluster.serves(name) && leftOver(cluster, name) === undefined);
+      return cluster.isPlaced && names.every((name) => cluster.serves(name) && leftOver(cluster, name) === undefined);
     });
   }
 

@@ -18,7 +18,12 @@ class Scene {
   private constructor(seed: number, size: number, partitions: number) {
     const stopped = (node: string, reason: Error): void => void this.stopped.push(`${node}: ${reason.message}`);
     // Short logs: who joins late needs a snapshot.
-    this.cluster = new SimCluster(seed, size, { partitions, snapshotCount: 20, catchUpEntries: 5 }, { stopped });
+    this.cluster = new SimCluster(
+      seed,
+      size,
+      { partitions, replicationFactor: 3, snapshotCount: 20, catchUpEntries: 5 },
+      { stopped },
+    );
     this.client = this.cluster.client('c', { callTimeoutMs: 8_000 });
   }
 
@@ -187,6 +192,7 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
     await scene.settles('n1 n2 n3 | n4');
     const own = scene.cluster.client('d', { endpoints: ['n4:2379'], callTimeoutMs: 2_000 });
     expect(await scene.outcome(own.kv.put('k', 'v'))).toContain('rpc not supported for learner');
+    await scene.cluster.world.until('it has every partition', 30_000, () => scene.cluster.isPlaced);
     await scene.wait(scene.client.cluster.promote(id));
     await scene.settles('n1 n2 n3 n4 | ');
     expect(await scene.outcome(own.kv.put('k', 'v'))).toBe('ok');

@@ -220,7 +220,7 @@ describe.each(Object.entries(VICTIMS))('a merge, and %s', (_, victimOf) => {
   );
 });
 
-// The sequencer takes over (I11), and a partition from the reserve elects its first leader and gets keys. That happens once, so each
+// The sequencer takes over (I11), and a partition gets its group and its first keys. That happens once, so each
 // crash has a cluster of its own. All three members vote everywhere: two of them have every part that there is.
 describe.each([
   ['leads the source and the system group, and follows the target', [SYSTEM_GROUP, 1], ['went back', 'went on']],

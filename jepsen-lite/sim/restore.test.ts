@@ -26,7 +26,7 @@ class Scene {
   /** `partitions`: 0 where it begins with one, and grows. */
   constructor(seed: number, nodes: number, partitions: number) {
     this.#grows = partitions === 0;
-    this.cluster = new SimCluster(seed, nodes, { partitions, grows: this.#grows });
+    this.cluster = new SimCluster(seed, nodes, { partitions, grows: this.#grows, replicationFactor: 3 });
     this.client = this.cluster.client('c', { callTimeoutMs: 8_000 });
   }
 

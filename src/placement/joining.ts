@@ -1,9 +1,10 @@
 // When a member that joins, or a learner that is promoted, really counts. The system group is small, so a member catches up with it
 // long before it has the keys. An operator who sees a ready member expects the failure tolerance that etcd would have then.
 
+import { membersOf } from '../raft/conf-change.js';
 import type { NodeId } from '../raft/types.js';
+import { poll } from '../runtime/poll.js';
 import type { Runtime } from '../runtime/ports.js';
-import { sleep } from '../runtime/sleep.js';
 import type { PlacementOperations } from './operations.js';
 import type { Router } from './types.js';
 
@@ -11,8 +12,7 @@ import type { Router } from './types.js';
 const READY_SHARE = 0.9;
 const POLL_MS = 20;
 
-export const isPromotable = (isActive: boolean, matchIndex: number, leaderIndex: number): boolean =>
-  isActive && matchIndex >= leaderIndex * READY_SHARE;
+export const isInSync = (matchIndex: number, leaderIndex: number): boolean => matchIndex >= leaderIndex * READY_SHARE;
 
 /** Whether a learner has caught up with every partition in use. Rejects with RpcError when one has no leader. */
 export async function hasCaughtUp(
@@ -22,9 +22,7 @@ export async function hasCaughtUp(
 ): Promise<boolean> {
   const shown = await Promise.all(inUse.filter((group) => group !== system).map((group) => operations.show(group.id)));
   return shown.every(({ replicas, commitIndex }) =>
-    replicas.some(
-      ({ memberId, active, matchIndex }) => memberId === id && isPromotable(active, matchIndex, commitIndex),
-    ),
+    replicas.some(({ memberId, matchIndex }) => memberId === id && isInSync(matchIndex, commitIndex)),
   );
 }
 
@@ -38,16 +36,20 @@ export function votesWhereNeeded({ inUse, system }: Pick<Router, 'inUse' | 'syst
   return inUse.every(({ store }) => store.confState.voters.includes(id));
 }
 
-/** Resolves when this member's vote counts; at once for a learner, for a member that is being removed, and after a stop. */
+/** Resolves when this member's vote counts, or when a learner has the keys; at once after a stop or the start of its removal. */
 export async function untilVoting(
   router: Pick<Router, 'inUse' | 'system'>,
   self: NodeId,
-  { timers }: Pick<Runtime, 'timers'>,
+  runtime: Pick<Runtime, 'clock' | 'timers'>,
   isStopping: () => boolean,
 ): Promise<void> {
-  const isToVote = (): boolean => {
+  const isReady = (): boolean => {
     const { members, leaving } = router.system.store.memberTable;
-    return members.get(self)?.isLearner === false && !leaving.has(self);
+    const member = members.get(self);
+    if (isStopping() || member === undefined || leaving.has(self)) return true;
+    if (!member.isLearner) return votesWhereNeeded(router, self);
+    const { inUse } = router;
+    return inUse.length > 1 || inUse.every(({ store }) => membersOf(store.confState).has(self));
   };
-  while (!isStopping() && isToVote() && !votesWhereNeeded(router, self)) await sleep(timers, POLL_MS);
+  await poll(runtime, isReady, POLL_MS);
 }

@@ -10,9 +10,9 @@ import { encodeMemberChange, MemberAction } from '../mvcc/member-table.js';
 import { CommandKind } from '../mvcc/types.js';
 import { membersOf } from '../raft/conf-change.js';
 import type { NodeId } from '../raft/types.js';
+import { poll } from '../runtime/poll.js';
 import type { Runtime } from '../runtime/ports.js';
-import { sleep } from '../runtime/sleep.js';
-import { isPromotable } from './joining.js';
+import { isInSync } from './joining.js';
 
 export interface MembershipOptions {
   readonly system: GroupHandle;
@@ -84,12 +84,7 @@ export class Membership {
   }
 
   async #until(holds: () => boolean): Promise<void> {
-    const { runtime } = this.#options;
-    const deadline = runtime.clock.monotonicMs() + limits.requestTimeoutMs;
-    while (!holds()) {
-      if (runtime.clock.monotonicMs() > deadline) throw errors.timeout();
-      await sleep(runtime.timers, POLL_MS);
-    }
+    if (!(await poll(this.#options.runtime, holds, POLL_MS, limits.requestTimeoutMs))) throw errors.timeout();
   }
 
   get #store() {
@@ -160,7 +155,7 @@ export class Membership {
     if (!member.isLearner) throw errors.memberNotLearner();
     const { progress, lastIndex } = this.#options.system.status();
     const replica = progress.get(id);
-    if (!isPromotable(replica?.recentlyActive === true, replica?.match ?? 0, lastIndex)) throw errors.learnerNotReady();
+    if (replica?.recentlyActive !== true || !isInSync(replica.match, lastIndex)) throw errors.learnerNotReady();
     const voting = this.#voting;
     const started = startedIn([...voting, member]);
     if (this.#options.strict && started < majority(voting.length + 1)) throw errors.notEnoughStarted();

@@ -5,10 +5,8 @@ import type { PeerCall } from '../../../proto/gen/peer.js';
 import type { RoutingTable } from '../../../proto/gen/routing.js';
 import { Code, errors, invariant, RpcError } from '../../errors.js';
 import { limits } from '../../limits.js';
-import { firstState } from '../../mvcc/first-state.js';
 import type { MvccStore } from '../../mvcc/store.js';
 import type { ApplyResult } from '../../mvcc/types.js';
-import { firstConf } from '../../raft/conf-change.js';
 import { message } from '../../raft/message.js';
 import {
   type ConfChange,
@@ -22,11 +20,10 @@ import {
   type Ready,
   type SnapshotMeta,
 } from '../../raft/types.js';
-import { sleep } from '../../runtime/sleep.js';
-import type { GroupLog, GroupState } from '../../storage/types.js';
+import { poll } from '../../runtime/poll.js';
 import type { MultiRaft } from '../host.js';
 import { ticksToStand } from '../leadership/election-order.js';
-import { FirstElection, type FirstElectionParts } from '../leadership/first-election.js';
+import { FirstElection } from '../leadership/first-election.js';
 import { Quiescence } from '../quiescence/quiescence.js';
 import { ReadServer } from '../remote/read-server.js';
 import { ReplicaReader } from '../remote/replica-reader.js';
@@ -35,24 +32,12 @@ import type { Peer, ReplyFn } from '../transport/peer.js';
 import type { GroupMessage } from '../transport/wire.js';
 import { type GroupHandle, type Leadership, type OpenWork, PeerMethod } from '../types.js';
 import type { ClosedRevision } from './closed-revision.js';
+import type { GroupParts } from './parts.js';
 import { Proposals, Proposer } from './propose.js';
 import { GroupReads } from './read.js';
 import { Appender, Applier } from './replicate.js';
-import { type AskRevisions, RevisionAssigner } from './revision-assigner.js';
+import { RevisionAssigner } from './revision-assigner.js';
 import { Installer, SnapshotSender } from './snapshot.js';
-
-export interface GroupParts extends FirstElectionParts {
-  readonly raft: RaftCore;
-  readonly log: GroupLog;
-  readonly state: GroupState;
-  readonly store: MvccStore;
-  readonly electionMs: number;
-  readonly truncateEveryEntries: number;
-  readonly catchUpEntries: number;
-  readonly sync: boolean;
-  /** Where revisions come from; undefined: the state machine numbers writes itself, densely. */
-  readonly askRevisions?: AskRevisions | undefined;
-}
 
 export class Group implements GroupHandle {
   readonly id: number;
@@ -219,12 +204,9 @@ export class Group implements GroupHandle {
     if (!isVoter || to === this.#host.self) throw errors.badLeaderTransferee();
     if (!this.#raft.transferLeadership(to).ok) throw errors.notLeader();
     this.#host.schedule(this);
-    const deadline = this.#now() + this.#parts.electionMs * 2;
-    while (this.#leadership.leader !== to) {
-      if (this.#closed) throw errors.stopped();
-      if (this.#now() > deadline) throw errors.timeout();
-      await sleep(this.#host.runtime.timers, 5);
-    }
+    const hasEnded = (): boolean => this.#leadership.leader === to || this.#closed;
+    if (!(await poll(this.#host.runtime, hasEnded, 5, this.#parts.electionMs * 2))) throw errors.timeout();
+    if (this.#leadership.leader !== to) throw errors.stopped();
   }
 
   /** While true, this replica does not lead and gives none of its state to other members. See RaftCore.abstain. */
@@ -284,24 +266,20 @@ export class Group implements GroupHandle {
   async setDormant(dormant: boolean): Promise<void> {
     this.#dormant = dormant;
     this.#host.needsTicks(this, !this.isQuiet);
-    if (dormant && this.#raft.role === 'leader') this.#stepDown();
-    const isBusy = (): boolean => !this.#appender.isIdle || !this.#installer.isIdle;
-    while (dormant && isBusy() && !this.#closed) await sleep(this.#host.runtime.timers, 1);
-  }
-
-  /** A leader that is silent and gets no ticks would believe for ever that it leads. */
-  #stepDown(): void {
-    const { self } = this.#host;
-    this.#step(message(MessageType.heartbeatResponse, self, this.#raft.term + 1, { from: NO_NODE }), 0);
-    this.turn();
+    // A leader that is silent and gets no ticks would believe for ever that it leads: a higher term deposes it.
+    if (dormant && this.#raft.role === 'leader') {
+      this.#step(message(MessageType.heartbeatResponse, this.#host.self, this.#raft.term + 1, { from: NO_NODE }), 0);
+      this.turn();
+    }
+    const isIdle = (): boolean => (this.#appender.isIdle && this.#installer.isIdle) || this.#closed;
+    if (dormant) await poll(this.#host.runtime, isIdle, 1);
   }
 
   /** M14: turns an empty, dormant replica into one of the first voters of a new group. Resolves when that is on disk. */
   found(term: number, voters: readonly NodeId[], routing: RoutingTable | undefined): Promise<void> {
     const isEmpty = this.#raft.lastIndex === 0 && this.#raft.term < term;
     invariant(this.#dormant && isEmpty, `group ${this.id}: a replica that takes part was to found the group`);
-    const confState = firstConf(voters);
-    return this.#installer.installFirst({ index: 1, term, confState, id: 0 }, firstState(confState, routing));
+    return this.#installer.installFirst(term, voters, routing);
   }
 
   /** Removes this node's replica. The group must not count on it (M10 of docs/design/rules.md). */

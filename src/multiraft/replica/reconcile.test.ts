@@ -14,7 +14,7 @@ import { openLogStore } from '../../storage/log.js';
 import { openStateStore } from '../../storage/state.js';
 import type { LogPoint } from '../../storage/types.js';
 import type { MultiRaft } from '../host.js';
-import type { GroupParts } from './group.js';
+import type { GroupParts } from './parts.js';
 import { openGroup } from './open.js';
 import { giveUp } from './reconcile.js';
 

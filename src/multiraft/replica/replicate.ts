@@ -4,7 +4,7 @@
 import { limits } from '../../limits.js';
 import type { MvccStore } from '../../mvcc/store.js';
 import { type Entry, EntryType, type Message, type RaftCore, type Ready, type SnapshotMeta } from '../../raft/types.js';
-import type { GroupParts } from './group.js';
+import type { GroupParts } from './parts.js';
 
 export interface AppenderHost {
   send(message: Message): void;

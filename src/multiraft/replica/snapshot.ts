@@ -3,9 +3,12 @@
 
 import { crc32 } from 'node:zlib';
 import { type PeerCall, SnapshotChunk } from '../../../proto/gen/peer.js';
+import type { RoutingTable } from '../../../proto/gen/routing.js';
 import { Code, errors, RpcError } from '../../errors.js';
 import { limits } from '../../limits.js';
+import { firstState } from '../../mvcc/first-state.js';
 import type { MvccStore } from '../../mvcc/store.js';
+import { firstConf } from '../../raft/conf-change.js';
 import { message } from '../../raft/message.js';
 import {
   type HardState,
@@ -22,7 +25,7 @@ import { RETRY_MS } from '../transport/leader-client.js';
 import type { Peer, ReplyFn } from '../transport/peer.js';
 import { metaFromWire } from '../transport/wire.js';
 import { PeerMethod } from '../types.js';
-import type { GroupParts } from './group.js';
+import type { GroupParts } from './parts.js';
 import { giveUp } from './reconcile.js';
 
 /** So many that two lives of a process hardly ever begin near each other. */
@@ -236,10 +239,11 @@ export class Installer {
   }
 
   /** Installs the first state of a group like a snapshot from a leader, with the same recovery after a crash. */
-  async installFirst(meta: SnapshotMeta, records: Parameters<StateReplacement['put']>[0]): Promise<void> {
+  async installFirst(term: number, voters: readonly NodeId[], routing: RoutingTable | undefined): Promise<void> {
+    const meta = { index: 1, term, confState: firstConf(voters), id: 0 };
     const replacement = this.#parts.state.replace();
-    await replacement.put(records);
-    await this.#offer({ from: NO_NODE, term: meta.term, meta, replacement, nextSeq: 0 });
+    await replacement.put(firstState(meta.confState, routing));
+    await this.#offer({ from: NO_NODE, term, meta, replacement, nextSeq: 0 });
   }
 
   /** Hands a whole snapshot to the core; resolves when it is installed or found to be old. */

@@ -1,0 +1,20 @@
+// What a replica is built from.
+
+import type { MvccStore } from '../../mvcc/store.js';
+import type { RaftCore } from '../../raft/types.js';
+import type { GroupLog, GroupState } from '../../storage/types.js';
+import type { FirstElectionParts } from '../leadership/first-election.js';
+import type { AskRevisions } from './revision-assigner.js';
+
+export interface GroupParts extends FirstElectionParts {
+  readonly raft: RaftCore;
+  readonly log: GroupLog;
+  readonly state: GroupState;
+  readonly store: MvccStore;
+  readonly electionMs: number;
+  readonly truncateEveryEntries: number;
+  readonly catchUpEntries: number;
+  readonly sync: boolean;
+  /** Where revisions come from; undefined: the state machine numbers writes itself, densely. */
+  readonly askRevisions?: AskRevisions | undefined;
+}
