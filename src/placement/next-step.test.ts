@@ -162,3 +162,11 @@ function walk(random: SimRandom): void {
   }
   throw new Error(`no end: ${now.voters} | ${now.learners} is not yet ${[...wanted.voters]} | ${[...wanted.learners]}`);
 }
+
+it('a leader that is to go hands over to another voter after one has declined', () => {
+  const conf = { voters: [1n, 2n, 3n], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false };
+  const replicas = { self: 1n, conf, caughtUp: () => true, active: () => true, declined: 2n };
+  const wanted = { voters: new Set([2n, 3n]), learners: new Set<bigint>() };
+  expect(nextStep(replicas, wanted)).toEqual({ kind: 'transfer', to: 3n });
+  expect(nextStep({ ...replicas, active: (id) => id !== 3n }, wanted)).toEqual({ kind: 'transfer', to: 2n });
+});

@@ -30,6 +30,8 @@ export class Reconfigurer {
   /** What was committed at the last looks of this term since there was nothing to do, oldest first. */
   #commits: number[] = [];
   #transferring = false;
+  /** Did not take over at the last attempt, as a member with a CORRUPT alarm never does. */
+  #declined: NodeId | undefined;
 
   constructor(group: PlacedGroup, self: NodeId, logger: Logger) {
     this.#group = group;
@@ -48,7 +50,7 @@ export class Reconfigurer {
       this.#commits = [];
       return false;
     }
-    const replicas = replicasOf(status, this.#self, this.#commits);
+    const replicas = { ...replicasOf(status, this.#self, this.#commits), declined: this.#declined };
     this.#commits = [...this.#commits, status.commit].slice(-CATCH_UP_LOOKS);
     const step = nextStep(replicas, wanted);
     if (step.kind === 'change') checkStep(replicas, wanted, step.changes);
@@ -72,6 +74,7 @@ export class Reconfigurer {
     this.#group
       .transferLeadership(to)
       .catch((error) => {
+        this.#declined = to;
         if (!errors.stopped.is(error)) this.#log({ error: String(error) }, 'no handover, no change of');
       })
       .finally(() => {
@@ -144,6 +147,8 @@ export interface Replicas {
   readonly caughtUp: (id: NodeId) => boolean;
   /** Whether a replica was heard from within an election timeout. */
   readonly active: (id: NodeId) => boolean;
+  /** Gets the leadership only if no other voter can. */
+  readonly declined?: NodeId | undefined;
 }
 
 export type Step =
@@ -186,7 +191,8 @@ function voters(replicas: Replicas, wanted: Wanted): Step {
   }
   if (going === undefined) return WAIT;
   if (going === self) {
-    const to = conf.voters.find((id) => wanted.voters.has(id) && caughtUp(id) && active(id));
+    const able = conf.voters.filter((id) => wanted.voters.has(id) && caughtUp(id) && active(id));
+    const to = able.find((id) => id !== replicas.declined) ?? able[0];
     return to === undefined ? WAIT : { kind: 'transfer', to };
   }
   const leave: ConfChange = { type: wanted.learners.has(going) ? 'addLearner' : 'remove', node: going };

@@ -14,8 +14,8 @@ import { openLogStore } from '../../storage/log.js';
 import { openStateStore } from '../../storage/state.js';
 import type { LogPoint } from '../../storage/types.js';
 import type { MultiRaft } from '../host.js';
-import type { GroupParts } from './parts.js';
 import { openGroup } from './open.js';
+import type { GroupParts } from './parts.js';
 import { giveUp } from './reconcile.js';
 
 const STEP_MS = 0.1;
