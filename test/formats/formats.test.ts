@@ -3,12 +3,14 @@
 // `alone` and `given-a-snapshot` are of the first release whose data must open: logs that name no generation of the applied state,
 // and LevelDB's files without marks of what was synced. `log-in-files` has the log in segments, `encrypted` also all of it encrypted.
 // `changes-in-blocks` has two keys that were overwritten many times between two writes of the state.
+// `created-group` has format 5: an incarnation, stamps, and a partition whose group was created by a split.
 // Each is of an only member that was killed, but `given-a-snapshot` of one of three, whose state came from the leader.
 
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
+import { PartitionsService } from '../../proto/gen/hexkeep.js';
 import { Client } from '../../src/client/index.js';
 import { reconcile } from '../../src/multiraft/replica/reconcile.js';
 import { openMvcc } from '../../src/mvcc/store.js';
@@ -32,27 +34,32 @@ function unpacked(name: string): string {
 
 const KEY = Buffer.from('hexkeep-test-key-000000000000000');
 
+async function started(name: string, flags: readonly string[]): Promise<Member> {
+  const [clientPort = 0, peerPort = 0] = await freePorts(2);
+  const peerUrl = 'http://127.0.0.1:2380';
+  const member = new Member({
+    kind: 'hexkeep',
+    name: 'm0',
+    clientPort,
+    peerPort,
+    dataDir: unpacked(name),
+    initialCluster: `m0=${peerUrl}`,
+    token: 'format',
+    flags: [`--initial-advertise-peer-urls=${peerUrl}`, ...flags],
+    nodeOptions: [],
+  });
+  member.start();
+  await member.ready();
+  return member;
+}
+
 it.each(['alone', 'log-in-files', 'encrypted', 'changes-in-blocks'])(
   '%s: a member that was killed serves its keys, their history and its leases',
   async (name) => {
-    const [clientPort = 0, peerPort = 0] = await freePorts(2);
-    const peerUrl = 'http://127.0.0.1:2380';
     const keyFile = join(folder, 'key');
     writeFileSync(keyFile, KEY, { mode: 0o600 });
     const encryption = name === 'encrypted' ? [`--encryption-key-file=${keyFile}`] : [];
-    const member = new Member({
-      kind: 'hexkeep',
-      name: 'm0',
-      clientPort,
-      peerPort,
-      dataDir: unpacked(name),
-      initialCluster: `m0=${peerUrl}`,
-      token: 'format',
-      flags: ['--partitions=2', `--initial-advertise-peer-urls=${peerUrl}`, ...encryption],
-      nodeOptions: [],
-    });
-    member.start();
-    await member.ready();
+    const member = await started(name, ['--partitions=2', ...encryption]);
     const client = new Client({ endpoints: [member.endpoint] });
     const { kv, lease } = client;
     const shown = async (prefix: string): Promise<string[]> =>
@@ -80,6 +87,24 @@ it.each(['alone', 'log-in-files', 'encrypted', 'changes-in-blocks'])(
     expect(await member.stop()).toBe(0);
   },
 );
+
+it('created-group: a member keeps its incarnation, and the keys, history and leases of both partitions', async () => {
+  const member = await started('created-group', []);
+  using client = new Client({ endpoints: [member.endpoint] });
+  const keys = [...'abcdef'].map((folder) => `${folder}/1`);
+  for (const key of keys) {
+    expect([await client.kv.getText(key, { revision: 9 }), await client.kv.getText(key)]).toEqual(['first', 'second']);
+  }
+  const { partitions } = await client.call(PartitionsService.list, {}, 'read');
+  const withGroup = partitions.filter(({ voters }) => voters.length > 0);
+  expect(withGroup.map(({ number, keys }) => `${number}: ${keys}`)).toEqual(['0: 0', '1: 3', '2: 5']);
+  const [id = 0n] = await client.lease.list();
+  await client.lease.revoke(id);
+  expect([await client.kv.get('a/leased'), await client.kv.get('c/leased')]).toEqual([undefined, undefined]);
+  expect(await member.stop()).toBe(0);
+  const identity = JSON.parse(readFileSync(join(member.options.dataDir, 'member', 'identity.json'), 'utf8'));
+  expect(identity).toMatchObject({ format: 5, lineage: { incarnation: '9a35bce1d40d4905' } });
+});
 
 it('a state that a leader has sent is taken for what the log goes on from', async () => {
   const disk = new RealDisk();
