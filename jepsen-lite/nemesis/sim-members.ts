@@ -32,10 +32,12 @@ export const operated = (cluster: SimCluster): Operated => ({
 export class SimMembers {
   readonly #cluster: SimCluster;
   readonly #changes: MemberChanges;
+  readonly #onEmptied: (name: string) => void;
   #refactoredAtMs = Number.NEGATIVE_INFINITY;
   #lostAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(cluster: SimCluster) {
+  constructor(cluster: SimCluster, onEmptied: (name: string) => void) {
+    this.#onEmptied = onEmptied;
     this.#cluster = cluster;
     this.#changes = new MemberChanges(operated(cluster), cluster.followsReplacements ? 0 : FOUNDERS_MIN);
   }
@@ -88,6 +90,7 @@ export class SimMembers {
     // Only a member that has served is known to have started, and is sure to be refused.
     if (!(await this.#crashWhenDispensable(victim, () => cluster.isReady(victim)))) return undefined;
     cluster.detachVolume(victim);
+    this.#onEmptied(victim);
     void cluster.start(victim);
     await sleep(cluster.world, random.below(EMPTIED_MS_MAX));
     return () => cluster.retire(victim);

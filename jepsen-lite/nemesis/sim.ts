@@ -12,7 +12,7 @@ import { moveBoth } from './move-both.js';
 import { type Pair, partition, shuffled } from './partitions.js';
 import { changeRules, moveSlots, settle } from './rules.js';
 import { SimMembers } from './sim-members.js';
-import { type Fault, type FaultKind, REPLICA_MOVED_WITH_KEYS } from './types.js';
+import { type Fault, type FaultKind, REPLICA_MOVED_WITH_KEYS, STARTED_ON_EMPTY_DISK } from './types.js';
 
 /** Rates of clocks within what is promised: two of them differ by four hundredths at most. */
 const DRIFT = 0.02;
@@ -49,7 +49,7 @@ export class SimNemesis {
     this.#cluster = cluster;
     this.#onFault = onFault;
     this.#beginMs = cluster.world.nowMs;
-    this.#members = new SimMembers(cluster);
+    this.#members = new SimMembers(cluster, (name) => this.#note(STARTED_ON_EMPTY_DISK, name));
     const isNode = (name: string): boolean => cluster.nodes.has(name);
     cluster.network.mangle = mangler(this.#mangling, cluster.world.randomOf('mangler'), isNode);
   }

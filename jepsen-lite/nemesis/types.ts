@@ -93,3 +93,6 @@ export const OPERATION_FAULTS: readonly FaultKind[] = [
 
 /** Counted beside the faults: the voters of a partition changed between the start and the end of one of its key moves. */
 export const REPLICA_MOVED_WITH_KEYS = 'replicaMovedDuringKeyMove';
+
+/** Counted beside the faults: `emptyDisk` empties no disk while some quorum needs the member. */
+export const STARTED_ON_EMPTY_DISK = 'startedOnEmptyDisk';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { type FaultKind, OPERATION_FAULTS, REPLICA_MOVED_WITH_KEYS } from '../nemesis/types.js';
+import { type FaultKind, OPERATION_FAULTS, REPLICA_MOVED_WITH_KEYS, STARTED_ON_EMPTY_DISK } from '../nemesis/types.js';
 import type { RunResult } from '../report/types.js';
 import { makePlan, type Plan, parsePlan } from './plan.js';
 import { runPlan } from './run.js';
@@ -37,7 +37,8 @@ describe('plans of the operations profile', () => {
 
 describe('a simulated cluster', { timeout: 60_000 }, () => {
   it('replaces a member that restarted on an empty disk', async () => {
-    const { nodes } = await survive('emptyDisk', { defaults: true });
+    const { nodes, faults } = await survive('emptyDisk', { defaults: true });
+    expect(faults.map(({ kind }) => kind)).toContain(STARTED_ON_EMPTY_DISK);
     expect(nodes).toHaveLength(3);
     expect(nodes).toContain('n4');
   });
