@@ -44,10 +44,12 @@ export async function outliveMinority(cluster: SimCluster): Promise<void> {
   await serves(cluster, names, `the others serve without ${victims.join(', ')}`);
 }
 
+/** Partitions that never had keys have no Raft group, and need no quorum. */
 function groupsOf(cluster: SimCluster, name: string): readonly GroupHandle[] {
-  const router = cluster.node(name)?.services.router;
-  if (router === undefined) return [];
-  return [...new Set([...router.groups, router.system])];
+  const services = cluster.node(name)?.services;
+  if (services === undefined) return [];
+  const { groups, system } = services.router;
+  return [...new Set([...groups.filter(({ id }) => services.hasGroup(id)), system])];
 }
 
 const leads = (cluster: SimCluster, name: string): number =>
