@@ -26,6 +26,12 @@ const CONNECTIONS_MAX = 1_000;
 const FLAGS = { ca: '--peer-trusted-ca-file', own: '--peer-cert-file' };
 const UNTRUSTED = "it ended the connection: its log tells whether it was for this member's certificate";
 
+type Failure = Pick<NodeJS.ErrnoException, 'code' | 'syscall' | 'message'>;
+
+/** Says nothing about certificates. A hang-up during the handshake may: it has the code ECONNRESET, but no system call. */
+const isNetworkFailure = ({ code = '', syscall }: Failure): boolean =>
+  syscall !== undefined && /^(?:ECONN|EHOST|ETIMEDOUT)/.test(code);
+
 const listenError = (address: string, { message }: Error): ConfigError =>
   new ConfigError(`cannot listen on ${address} for peers (${message}): free the port or choose another`);
 
@@ -199,15 +205,15 @@ export class GrpcNetwork implements Network {
       ...(isIP(host) === 0 && { servername: host }),
     });
     let isSecured = false;
-    const lost = (reason: string): void => {
+    const lost = (error: Failure): void => {
       // Who refuses a certificate only hangs up.
-      if (!link.isClosed && !link.isAnswered) this.#explain(address, isSecured ? undefined : reason);
-      link.fail(reason);
+      if (!link.isClosed && !link.isAnswered) this.#explain(address, isSecured ? undefined : error);
+      link.fail(error.message);
     };
-    socket.on('error', ({ message }) => lost(message));
+    socket.on('error', lost);
     socket.once('secureConnect', () => {
       isSecured = true;
-      socket.once('end', () => lost('closed by the other side'));
+      socket.once('end', () => lost({ message: 'closed by the other side' }));
       if (this.#tls !== undefined) {
         const { identity, logger } = this.#tls;
         identity.connections.add(socket, logger, (reason) => this.#refused?.add(address, reason));
@@ -232,8 +238,8 @@ export class GrpcNetwork implements Network {
   }
 
   /** A connection that certificates prevent is tried again and again: nobody would hear why it fails. */
-  #explain(address: string, error: string | undefined): void {
+  #explain(address: string, error: Failure | undefined): void {
     if (error === undefined) this.#refused?.add(address, UNTRUSTED);
-    else if (!/ECONN|ETIMEDOUT|EHOST/.test(error)) this.#refused?.add(address, tlsTrouble(error, FLAGS) ?? error);
+    else if (!isNetworkFailure(error)) this.#refused?.add(address, tlsTrouble(error.message, FLAGS) ?? error.message);
   }
 }
