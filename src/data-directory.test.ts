@@ -256,11 +256,74 @@ it.each(['links', 'a WAL directory'])('conversion with %s keeps foreign entries 
   expect(warnings).toEqual([]);
   await expectWhole({ ...settings, ...ENCRYPTED });
   expect(withSecret('')).toEqual([]);
-  expect(warnings.filter((text) => text.includes('separate disk'))).toHaveLength(layout === 'links' ? 2 : 1);
+  expect(warnings).toEqual([]);
+  expect(filesIn('log-disk/encrypted').join()).toContain('.segment');
+  expect(filesIn('state-disk/encrypted').join()).toContain('CURRENT');
+  // Earlier releases read format 1 only. They would remove member/state with the encrypted state in it.
+  expect(JSON.parse(readFileSync(at('data/member/encryption.json'), 'utf8')).format).toBe(2);
+  await expectWhole({ ...settings, ...ENCRYPTED });
   await expectWhole({ ...settings, ...DECRYPTED });
   await expectWhole(settings);
   expect(withSecret('log-disk')).toHaveLength(1);
   expect(foreign.map((file) => readFileSync(file, 'utf8'))).toEqual(foreign.map(() => 'foreign'));
+});
+
+describe.each(['log', 'state'])('a %s on a volume of its own', (part) => {
+  const folder = `data/member/${part}`;
+  const moveToVolume = (path: string): void => {
+    renameSync(at(path), at('volume'));
+    symlinkSync(at('volume'), at(path));
+  };
+
+  it('is missed while the volume is not mounted, and opens in a copy without links', async () => {
+    await create();
+    moveToVolume(folder);
+    await expectWhole(ENCRYPTED);
+    renameSync(at('volume'), at('kept'));
+    mkdirSync(at('volume'));
+    await expect(open(ENCRYPTED)).rejects.toThrow('If its disk is not mounted');
+    remove(folder);
+    renameSync(at('kept'), at(folder));
+    await expectWhole(ENCRYPTED);
+  });
+
+  it('stays where an earlier release has encrypted it', async () => {
+    await create(ENCRYPTED);
+    mkdirSync(at('volume'));
+    symlinkSync(at('volume'), at(folder));
+    await expectWhole(ENCRYPTED);
+    expect(warnings.join()).toContain('separate disk');
+  });
+
+  it.each<[other: string, settings: Settings, used: string]>([
+    [`${folder}.encrypted`, {}, folder],
+    [folder, ENCRYPTED, `${folder}.encrypted`],
+    ['data/spool', {}, folder],
+  ])('is not removed through the second path %s', async (other, settings, used) => {
+    await create(settings);
+    moveToVolume(used);
+    symlinkSync(at('volume'), at(other));
+    await expect(open(ENCRYPTED)).rejects.toThrow('are the same folder');
+    remove(other);
+    await expectWhole(settings);
+  });
+});
+
+it('the identity follows a rotation of the data key', async () => {
+  const keyId = (): number =>
+    Buffer.from(JSON.parse(readFileSync(at('data/member/identity.json'), 'utf8')).sealed, 'base64').readUInt32BE(1);
+  await create(ENCRYPTED);
+  let rotate = (_: boolean): void => {};
+  const keys = async () => [Buffer.alloc(32, 8), ...(await ENCRYPTED.encryption.keys())];
+  const onChange = (fn: typeof rotate): void => {
+    rotate = fn;
+  };
+  const data = await open({ encryption: { keys, onChange } });
+  expect(keyId()).toBe(2);
+  rotate(true);
+  await vi.waitFor(() => expect(keyId()).toBe(3), { timeout: 4_000 });
+  await close(data);
+  await expectWhole({ encryption: { keys } });
 });
 
 describe.each([undefined, '/wal'])('a power failure at any step, with the WAL directory %s', (walDir) => {

@@ -34,6 +34,8 @@ export async function openDataDirectory(config: NodeConfig, given: Runtime): Pro
   const directory = await LockedDirectory.lock(config, given.disk);
   let opened: Stores | undefined;
   try {
+    const spools = formsOf(spoolIn(dataDir));
+    await directory.refuseSharedFolders(spools);
     const stamps = new Stamps(directory);
     const isNew = !(await given.disk.exists(identityFileIn(dataDir)));
     if (isNew) {
@@ -42,7 +44,12 @@ export async function openDataDirectory(config: NodeConfig, given: Runtime): Pro
     }
     const { disk, keys } = await openDisk(
       { ...given, disk: directory.disk },
-      { encryption: config.encryption, ...dataIn(dataDir), check: (...found) => stamps.check(...found) },
+      {
+        encryption: config.encryption,
+        ...dataIn(dataDir),
+        isNested: directory.hasNestedStore,
+        check: (...found) => stamps.check(...found),
+      },
     );
     const isEncrypted = keys !== undefined;
     const runtime = { ...given, disk };
@@ -51,7 +58,7 @@ export async function openDataDirectory(config: NodeConfig, given: Runtime): Pro
     const stores = await openStores(`${dataDir}/member`, runtime, () => writeFormat(dataDir, runtime));
     opened = stores;
     // Left over from snapshots that were in progress when the member last stopped.
-    for (const spool of formsOf(spoolIn(dataDir))) await directory.disk.clear(spool);
+    for (const spool of spools) await directory.disk.clear(spool);
     await stores.log.establish();
     await stamps.renew(identity, isEncrypted, given.random);
     await warnOfUnusedFolders(directory, isEncrypted, given.logger);
@@ -107,10 +114,10 @@ async function refuseOwnerlessData(directory: LockedDirectory): Promise<void> {
 async function warnOfUnusedFolders(directory: LockedDirectory, isEncrypted: boolean, logger: Logger): Promise<void> {
   for (const folder of directory.walDir === undefined ? [directory.log, directory.state] : [directory.state]) {
     const [used, unused] = isEncrypted ? [encryptedPath(folder), folder] : [folder, encryptedPath(folder)];
-    if (!(await directory.disk.exists(unused))) continue;
+    if (directory.isNested(folder) || !(await directory.disk.exists(unused))) continue;
     logger.warn(
       { used, unused },
-      `${isEncrypted ? 'encrypted' : 'unencrypted'} data is in ${used}, not in ${unused}; if that is a separate disk, stop the member, move the files to it and mount it at ${used}`,
+      `${isEncrypted ? 'encrypted' : 'unencrypted'} data is in ${used}, not in ${unused}; if that is a separate disk, stop the member, move the files to it and mount it at ${used} instead`,
     );
   }
 }

@@ -85,7 +85,7 @@ export async function restore(file: SnapshotReader, given: RestoreOptions, on: R
     try {
       // A first start that failed to join may have left its keys.
       await disk.remove(keyFileIn(dataDir));
-      return await fill(file, given, { ...on, disk: directory.disk }, new Stamps(directory));
+      return await fill(file, given, { ...on, disk: directory.disk }, directory);
     } catch (error) {
       await removeMember(directory);
       await removeCreated();
@@ -105,8 +105,14 @@ async function removeMember(directory: LockedDirectory): Promise<void> {
   await disk.remove(keyFileIn(dataDir));
 }
 
-async function fill(file: SnapshotReader, given: RestoreOptions, on: Runtime, stamps: Stamps): Promise<Restored> {
-  const { dataDir } = given;
+async function fill(
+  file: SnapshotReader,
+  given: RestoreOptions,
+  on: Runtime,
+  directory: LockedDirectory,
+): Promise<Restored> {
+  const { dataDir, encryption } = given;
+  const stamps = new Stamps(directory);
   const blocks = file.blocks();
   // Before a store is made: most wrong files are known by their beginning.
   const head = (await blocks.next()).value?.head;
@@ -120,7 +126,7 @@ async function fill(file: SnapshotReader, given: RestoreOptions, on: Runtime, st
   const folder = `${dataDir}/member`;
   try {
     await stamps.remove();
-    const { disk, keys } = await openDisk(on, { encryption: given.encryption, ...dataIn(dataDir) });
+    const { disk, keys } = await openDisk(on, { encryption, ...dataIn(dataDir), isNested: directory.hasNestedStore });
     const runtime = { ...on, disk };
     const restored = await withStores(folder, runtime, async ({ log, state }) => {
       const filling = new Filling(options, state);

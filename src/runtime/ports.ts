@@ -149,6 +149,13 @@ export interface DiskLock {
 /** The file in the folder of a store or a log that says whose data it is. */
 export const STAMP_FILE = 'stamp.json';
 
+export interface FolderInfo {
+  /** Equal for all paths that lead to the same folder. */
+  readonly id: string;
+  /** Whether the path is a symbolic link, or on another device than its parent. */
+  readonly isVolume: boolean;
+}
+
 export interface Disk {
   /**
    * Takes the exclusive lock that is kept in the folder `path`, until it is released or the process ends. Rejects with
@@ -177,6 +184,8 @@ export interface Disk {
    */
   clear(path: string): Promise<void>;
   exists(path: string): Promise<boolean>;
+  /** Undefined: there is no such folder. Only a disk that can have links and mount points implements it. */
+  folderInfo?(path: string): Promise<FolderInfo | undefined>;
   /** A small file, replaced atomically and synced. */
   writeFile(path: string, data: Uint8Array): Promise<void>;
   readFile(path: string): Promise<Uint8Array | undefined>;

@@ -1,6 +1,7 @@
 // The folders of a member, locked against every other process. Every program that opens a data directory takes this lock
 // before it changes anything.
 
+import { ConfigError } from '../errors.js';
 import { encryptedPath } from '../runtime/encryption/disk.js';
 import type { Disk, DiskLock } from '../runtime/ports.js';
 import { relocatedDisk } from '../runtime/relocated-disk.js';
@@ -14,6 +15,9 @@ export interface Places {
 /** The plain and the encrypted form of a store's folder. Both hold data while one is converted into the other. */
 export const formsOf = (folder: string): string[] => [folder, encryptedPath(folder)];
 
+/** The encrypted form inside a WAL directory or a volume. */
+const nestedIn = (folder: string): string => `${folder}/encrypted`;
+
 export class LockedDirectory {
   readonly dataDir: string;
   readonly walDir: string | undefined;
@@ -23,6 +27,7 @@ export class LockedDirectory {
   /** Does not encrypt. */
   readonly disk: Disk;
   readonly #physical: Disk;
+  /** Complete when `lock` resolves. */
   readonly #places = new Map<string, string>();
   readonly #locks: (readonly [path: string, lock: DiskLock])[] = [];
 
@@ -31,8 +36,8 @@ export class LockedDirectory {
     this.walDir = walDir;
     this.log = `${dataDir}/member/log`;
     this.state = `${dataDir}/member/state`;
-    if (walDir !== undefined) this.#places.set(this.log, walDir).set(encryptedPath(this.log), `${walDir}/encrypted`);
-    this.disk = walDir === undefined ? disk : relocatedDisk(disk, this.#places);
+    if (walDir !== undefined) this.#places.set(this.log, walDir).set(encryptedPath(this.log), nestedIn(walDir));
+    this.disk = relocatedDisk(disk, this.#places);
     this.#physical = disk;
   }
 
@@ -43,6 +48,7 @@ export class LockedDirectory {
       // Earlier releases do not know this lock. They hold those of their LevelDBs.
       await directory.#take(`${places.dataDir}/member/lock`, formsOf(directory.state));
       if (places.walDir !== undefined) await directory.#take(`${places.walDir}/wal.lock`, []);
+      await directory.#placeEncryptedForms();
     } catch (error) {
       await directory.release();
       throw error;
@@ -52,6 +58,47 @@ export class LockedDirectory {
 
   async #take(path: string, stores: readonly string[]): Promise<void> {
     this.#locks.push([path, await this.#physical.lock(path, stores)]);
+  }
+
+  /** Keeps the encrypted form on the volume of the plain one, unless the data or the operator has chosen the usual folder. */
+  async #placeEncryptedForms(): Promise<void> {
+    const disk = this.#physical;
+    for (const folder of this.walDir === undefined ? [this.log, this.state] : [this.state]) {
+      const usual = encryptedPath(folder);
+      if (await hasData(disk, usual)) continue;
+      const isVolume = (await disk.folderInfo?.(folder))?.isVolume === true;
+      const isNested = (await hasData(disk, nestedIn(folder))) || (isVolume && !(await disk.exists(usual)));
+      if (isNested) this.#places.set(usual, nestedIn(folder));
+    }
+  }
+
+  /** Whether the encrypted form of a store is inside the usual folder of the plain one. */
+  isNested(folder: string): boolean {
+    return this.placeOf(encryptedPath(folder)) === nestedIn(folder);
+  }
+
+  get hasNestedStore(): boolean {
+    return this.isNested(this.log) || this.isNested(this.state);
+  }
+
+  /**
+   * Rejects with ConfigError when links or mounts make one folder out of two of the stores' forms and `others`. A start clears
+   * the folders that are not in force, and would remove the data through its second path.
+   */
+  async refuseSharedFolders(others: readonly string[]): Promise<void> {
+    const seen = new Map<string, string>();
+    for (const folder of [...formsOf(this.log), ...formsOf(this.state), ...others]) {
+      const place = this.placeOf(folder);
+      const info = await this.#physical.folderInfo?.(place);
+      if (info === undefined) continue;
+      const first = seen.get(info.id);
+      if (first !== undefined) {
+        throw new ConfigError(
+          `${first} and ${place} are the same folder: remove the link or mount that is not in use, or give each a folder of its own`,
+        );
+      }
+      seen.set(info.id, place);
+    }
   }
 
   /** Where the folder of a store really is, for messages. */
@@ -73,7 +120,8 @@ export class LockedDirectory {
   async findData(): Promise<{ readonly place: string; readonly isInWalDir: boolean } | undefined> {
     for (const folder of [...formsOf(this.state), ...formsOf(this.log)]) {
       if (await this.isLeftBehind(folder)) return { place: folder, isInWalDir: false };
-      if (await this.hasData(folder)) return { place: this.placeOf(folder), isInWalDir: this.#places.has(folder) };
+      const isInWalDir = this.walDir !== undefined && formsOf(this.log).includes(folder);
+      if (await this.hasData(folder)) return { place: this.placeOf(folder), isInWalDir };
     }
     return undefined;
   }

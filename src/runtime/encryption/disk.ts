@@ -2,6 +2,7 @@
 
 import { limits } from '../../limits.js';
 import type { Disk, DiskLock, DiskLog, OrderedStore, Random, StoreOptions } from '../ports.js';
+import { SerialQueue } from '../serial.js';
 import { EncryptedLog, openBatch } from './log.js';
 import { type DataKeys, Sealer } from './sealer.js';
 import { EncryptedStore } from './store.js';
@@ -33,6 +34,8 @@ export interface EncryptedDiskOptions {
 export class EncryptedDisk implements Disk {
   readonly #disk: Disk;
   readonly #options: EncryptedDiskOptions;
+  /** A re-encryption beside a write would bring back the previous content. */
+  readonly #fileWrites = new SerialQueue();
 
   constructor(options: EncryptedDiskOptions) {
     this.#disk = options.disk;
@@ -90,6 +93,22 @@ export class EncryptedDisk implements Disk {
   }
 
   writeFile(path: string, data: Uint8Array): Promise<void> {
+    return this.#fileWrites.run(() => this.#writeFile(path, data));
+  }
+
+  /** Re-encrypts a small file that has an older data key. */
+  resealFile(path: string): Promise<void> {
+    return this.#fileWrites.run(async () => {
+      const stored = await this.#disk.readFile(path);
+      const sealed = stored && sealedIn(stored);
+      if (sealed === undefined) return;
+      // First, because it reports damage.
+      const data = await this.readFile(path);
+      if (data !== undefined && !this.#sealer(path, path).isCurrent(sealed)) await this.#writeFile(path, data);
+    });
+  }
+
+  #writeFile(path: string, data: Uint8Array): Promise<void> {
     const sealed = this.#sealer(path, path).seal(Buffer.from('file'), [data]);
     const file = { ...SEALED_FILE, sealed: sealed.toString('base64') };
     return this.#disk.writeFile(path, Buffer.from(`${JSON.stringify(file)}\n`));

@@ -7,6 +7,8 @@ import { SerialQueue } from '../serial.js';
 import { type DataKey, type DataKeys, KEY_BYTES, Sealer } from './sealer.js';
 
 const FORMAT = 1;
+/** The same content. Earlier releases must refuse it: they remove a plain folder together with the encrypted one inside it. */
+const FORMAT_NESTED = 2;
 const NAME_BYTES = 8;
 
 /**
@@ -49,8 +51,8 @@ async function readKeyFile(disk: Disk, file: string): Promise<KeyFile | undefine
   if (bytes === undefined) return undefined;
   try {
     const read = JSON.parse(Buffer.from(bytes).toString()) as KeyFile;
-    if (read.format > FORMAT) {
-      throw new ConfigError(`${file} has format ${read.format}; this version reads format ${FORMAT}`);
+    if (read.format > FORMAT_NESTED) {
+      throw new ConfigError(`${file} has format ${read.format}; this version reads formats up to ${FORMAT_NESTED}`);
     }
     if (Array.isArray(read.ids) && read.ids.length > 0 && typeof read.sealed === 'string') return read;
   } catch (error) {
@@ -64,6 +66,8 @@ export interface KeyRingOptions {
   readonly disk: Disk;
   readonly random: Random;
   readonly file: string;
+  /** Whether encrypted data is inside the folder of its plain form. */
+  readonly isNested?: boolean | undefined;
 }
 
 /** Invariant: a data key is in the file before anything is sealed with it. */
@@ -157,7 +161,7 @@ export class KeyRing implements DataKeys {
       dataKeys.map(({ secret }) => secret),
     );
     const record: KeyFile = {
-      format: FORMAT,
+      format: this.#options.isNested === true ? FORMAT_NESTED : FORMAT,
       phase,
       key: nameOfKey(operatorKey),
       ids,

@@ -17,6 +17,8 @@ export interface EncryptionOptions {
   readonly logs: readonly string[];
   /** Of small files that hold data. */
   readonly files: readonly string[];
+  /** Whether the disk keeps the encrypted form of one of these folders inside the plain one. */
+  readonly isNested?: boolean;
   /** Runs before anything is changed, and may reject. `disk` reads the data in the form that is in force. */
   readonly check?: (disk: Disk, isEncrypted: boolean) => Promise<void>;
 }
@@ -45,11 +47,12 @@ type Given = Pick<Runtime, 'disk' | 'random' | 'clock' | 'logger'>;
 export async function openDisk(runtime: Given, options: EncryptionOptions): Promise<OpenedDisk> {
   const { encryption, dataDir } = options;
   const { disk, random } = runtime;
-  const files = { disk, random, file: keyFileIn(dataDir) };
+  const files = { disk, random, file: keyFileIn(dataDir), isNested: options.isNested };
   const operatorKeys = await encryption?.keys();
   const [operatorKey] = operatorKeys ?? [];
   let keys = await KeyRing.open(files, operatorKeys);
-  const encryptedWith = (ring: KeyRing): Disk => new EncryptedDisk({ disk, keys: ring, random, folder: dataDir });
+  const encryptedWith = (ring: KeyRing): EncryptedDisk =>
+    new EncryptedDisk({ disk, keys: ring, random, folder: dataDir });
   if (keys?.phase === 'encrypted' || keys?.phase === 'decrypting') await options.check?.(encryptedWith(keys), true);
   else await options.check?.(disk, false);
   const isOff = encryption?.isOff === true;
@@ -63,7 +66,11 @@ export async function openDisk(runtime: Given, options: EncryptionOptions): Prom
     return { disk, keys: undefined };
   }
   await member.encrypt();
-  follow(encryption as EncryptionConfig, keys, runtime.logger);
+  const resealFiles = async (): Promise<void> => {
+    for (const path of options.files) await encrypted.resealFile(path);
+  };
+  await resealFiles();
+  follow(encryption as EncryptionConfig, keys, resealFiles, runtime.logger);
   runtime.logger.info({ key: keys.name, dataKey: keys.current.id }, 'data on disk is encrypted');
   return { disk: encrypted, keys };
 }
@@ -161,13 +168,16 @@ class Member {
 }
 
 /** Takes over keys that change while the member runs. */
-function follow(encryption: EncryptionConfig, keys: KeyRing, logger: Logger): void {
+function follow(encryption: EncryptionConfig, keys: KeyRing, resealFiles: () => Promise<void>, logger: Logger): void {
   let turn = Promise.resolve();
   const take = async (renews: boolean): Promise<void> => {
     const [key] = await encryption.keys();
     if (key === undefined) throw new ConfigError('no key was given');
     if (!renews && nameOfKey(key) === keys.name) return;
     await keys.renew(key);
+    await resealFiles().catch((error: Error) => {
+      logger.warn({ reason: error.message }, 'failed to re-encrypt the identity file; the next start retries');
+    });
     const fields = { key: keys.name, dataKey: keys.current.id };
     logger.info(fields, 'encryption keys have changed: what is written from now on has a new data key');
   };

@@ -4,9 +4,9 @@ import { randomInt } from 'node:crypto';
 import { open, readFile, realpath, rename, rm, stat, unlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { ConfigError, CorruptionError } from '../../errors.js';
-import type { Disk, DiskLock, DiskLog, OrderedStore, StoreOptions, Workload } from '../ports.js';
+import type { Disk, DiskLock, DiskLog, FolderInfo, OrderedStore, StoreOptions, Workload } from '../ports.js';
 import { openSegmentLog } from '../segment-log.js';
-import { bytesUnder, clearFolder, makeFolders, namesIn } from './folders.js';
+import { bytesUnder, clearFolder, folderInfo, makeFolders, namesIn } from './folders.js';
 import { type Cut, checkLevel } from './level-check.js';
 import { lockFolder, refuseIfLocked } from './lock.js';
 import { isSegment, RealSegmentFolder } from './segments.js';
@@ -120,6 +120,10 @@ export class RealDisk implements Disk {
       if (isMissing(error)) return false;
       throw explainIo(path, error);
     }
+  }
+
+  folderInfo(path: string): Promise<FolderInfo | undefined> {
+    return explained(path, folderInfo(path));
   }
 
   async writeFile(path: string, data: Uint8Array): Promise<void> {

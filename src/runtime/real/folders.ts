@@ -4,7 +4,7 @@
 import { lstat, mkdir, readdir, rmdir, stat, unlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { ConfigError } from '../../errors.js';
-import { STAMP_FILE } from '../ports.js';
+import { type FolderInfo, STAMP_FILE } from '../ports.js';
 import { isMissing, systemCodeOf } from './store-errors.js';
 import { syncFolder } from './sync.js';
 
@@ -38,6 +38,14 @@ async function isFolder(path: string): Promise<boolean> {
     if (isMissing(error)) return false;
     throw error;
   }
+}
+
+/** See `Disk.folderInfo`. */
+export async function folderInfo(path: string): Promise<FolderInfo | undefined> {
+  if (!(await isFolder(path))) return undefined;
+  const { dev, ino } = await stat(path, { bigint: true });
+  const parent = await stat(dirname(path), { bigint: true });
+  return { id: `${dev}:${ino}`, isVolume: dev !== parent.dev || (await lstat(path)).isSymbolicLink() };
 }
 
 /** Empty when the folder does not exist. */
