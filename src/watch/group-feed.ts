@@ -162,6 +162,7 @@ export class GroupFeed {
   readonly source: FeedSource;
   readonly #live = new WatcherIndex();
   readonly #catchUp: CatchUp;
+  readonly #timers: Runtime['timers'];
   /** The live watchers have been given everything at or below it. */
   #lastRevision: number;
   #size = 0;
@@ -172,6 +173,7 @@ export class GroupFeed {
 
   constructor(source: FeedSource, runtime: Pick<Runtime, 'timers' | 'logger'>) {
     this.source = source;
+    this.#timers = runtime.timers;
     this.#lastRevision = source.revision;
     this.#catchUp = new CatchUp(this, new WatcherIndex(), runtime);
     source.listen({
@@ -203,7 +205,10 @@ export class GroupFeed {
     if (this.#size++ === 0) this.source.begin();
     if (watcher.nextRevision > this.#lastRevision) this.join(watcher);
     else this.#lag(watcher);
-    this.advancePast(this.source.compactRevision);
+    // Not in this turn: the routing table of a snapshot moves watchers before the source announces the reset, and advancing
+    // then would skip the snapshot's events.
+    const { compactRevision } = this.source;
+    if (this.#lastRevision < compactRevision) this.#timers.defer(() => this.advancePast(compactRevision));
   }
 
   /**

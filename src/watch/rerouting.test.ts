@@ -120,6 +120,24 @@ describe('a watch whose keys move', () => {
     expect(moving.partition(1).claims).toBe(claims);
   });
 
+  it('is cancelled if the snapshot that brings the routing change has compacted its events', async () => {
+    const { client, cluster } = moving;
+    const { store } = moving.partition(1);
+    client.create('a', { end: 'b' });
+    moving.lie([1, 2]);
+    await moving.events();
+    cluster.known = 3;
+    // A store announces the routing table of a snapshot before it announces the reset.
+    store.installSnapshot(() => {
+      store.commit([{ put: 'a1', value: '' }]);
+      store.commit([{ put: 'a2', value: '' }]);
+      store.compactRevision = 3;
+      moving.lie([1]);
+    }, 3);
+    await cluster.scheduler.settle();
+    expect(client.received).toMatchObject([{ canceled: true, compactRevision: 3 }]);
+  });
+
   it('answers progress requests with nothing that is still to come', async () => {
     moving.client.create('a', { end: 'b' });
     await moving.events();
