@@ -159,7 +159,9 @@ export class Registry {
       batch.put(ALARMS, pack(this.alarms.map(AlarmMember.encode)));
       return gone;
     }
-    const known = this.alarms.find(matches);
+    // A CORRUPT alarm for the whole cluster stops all writes, so one for a single member does not stand in for it.
+    const isExact = r.alarm === AlarmType.CORRUPT && this.members.incarnation !== 0n;
+    const known = this.alarms.find((a) => matches(a) && (!isExact || a.memberID === r.memberID));
     const raised = known ?? { memberID: r.memberID, alarm: r.alarm };
     if (known === undefined && r.alarm !== AlarmType.NONE) this.alarms = [...this.alarms, raised];
     batch.put(ALARMS, pack(this.alarms.map(AlarmMember.encode)));
