@@ -1,0 +1,31 @@
+// U4 of docs/design/rules.md for removed members: one that is cut off keeps serving until its last permit expires.
+
+import { expect, it } from 'vitest';
+import { Scheduler } from '../../test/fakes/scheduler.js';
+import { track } from '../../test/fakes/txn-cluster.js';
+import { FakeTxnGroup } from '../../test/fakes/txn-group.js';
+import type { NodeId } from '../raft/types.js';
+import { Permits } from './permits.js';
+
+const ELECTION_MS = 1_000;
+const PERMIT_MS = 4 * ELECTION_MS;
+
+it.each([
+  ['just before', 0, PERMIT_MS],
+  ['one permit period before', PERMIT_MS, PERMIT_MS],
+  ['long before', 2 * PERMIT_MS, 0],
+])('a change of users outlasts the permit of a member removed %s the election', async (_, agoMs, waitMs) => {
+  const scheduler = new Scheduler();
+  const { runtime } = scheduler.host();
+  const system = await FakeTxnGroup.open({ id: 0, take: async () => 1, timers: runtime.timers });
+  const permits = new Permits({ system, self: 1n, runtime, electionMs: ELECTION_MS });
+  (system.store.memberTable.removed as Set<NodeId>).add(2n);
+  permits.follow(1, true);
+  await scheduler.advance(agoMs);
+  await system.lead();
+
+  const settled = track(permits.settle(1).then(() => scheduler.nowMs - agoMs));
+  await scheduler.advance(2 * PERMIT_MS);
+  expect(settled.value).toBe(waitMs);
+  permits.close();
+});
