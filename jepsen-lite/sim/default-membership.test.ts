@@ -148,6 +148,18 @@ describe('a cluster that was grown from one member', () => {
   });
 });
 
+describe('the removal of a dead member', () => {
+  it.each([4, 5])('does not wait for a member that was added to %i and has not started', async (size) => {
+    const operator = await Operator.start(size);
+    await operator.announce('n9');
+    const ID = await operator.kill('n1');
+    await operator.remove('n1', ID);
+    await operator.restart('n9');
+    await operator.until('n9 votes', () => operator.cluster.confOf(1)?.voters.length === size);
+    await operator.expectIntact();
+  });
+});
+
 describe('the replication factor', () => {
   it('stays where an operator has set it, until it is told to follow the members', async () => {
     const operator = await Operator.start(5);

@@ -147,7 +147,10 @@ export class Placement {
       lingering ||= stays;
       return stays;
     };
-    const wanted = wantedOf({ conf, table: memberTable, placed, keep, lingers });
+    const { self, isConnected } = this.#options;
+    // For a partition, the planner takes absent members into account.
+    const isAbsent = (id: NodeId): boolean => isSystem && id !== self && !isConnected(id);
+    const wanted = wantedOf({ conf, table: memberTable, placed, keep, lingers, isAbsent });
     driven.done = driven.reconfigurer.step(wanted) && !lingering ? now : undefined;
     if (driven.done !== undefined) this.#forgetSurplus(group.id);
   }

@@ -92,9 +92,15 @@ export function nextPlacement(view: PlannerView): PlacementInit | undefined {
  * A decision that can not come to pass any more is made anew. Who was to come and has left meanwhile is not waited for. Where so
  * many of those that are to vote are gone that they would be no majority, who is there stays. The next look goes on from there.
  */
-function revised({ number, conf }: PartitionState, { table, places, present }: PlannerView): PartitionReplicasInit[] {
+function revised({ number, conf }: PartitionState, view: PlannerView): PartitionReplicasInit[] {
+  const { table, places, present, avoid } = view;
   const voters = table.voters.get(number) ?? [];
   if (isJoint(conf) || isSettled(conf, voters)) return [];
+  // M2: the vote of a dead member protects nothing, so its removal does not wait for a replacement that is absent too.
+  const remaining = conf.voters.filter((id) => present.has(id) || places.some((p) => p.id === id));
+  const awaitsAbsent = voters.some((id) => !conf.voters.includes(id) && avoid?.(number, id) === true);
+  if (awaitsAbsent && remaining.length < conf.voters.length && remaining.length > conf.voters.length / 2)
+    return [{ partition: number, voters: remaining }];
   const would = voters.filter((id) => present.has(id)).length > voters.length / 2;
   const left = would
     ? voters.filter((id) => places.some((p) => p.id === id) || conf.voters.includes(id))

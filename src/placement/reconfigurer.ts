@@ -110,14 +110,19 @@ export interface WantedOptions {
   readonly keep?: (id: NodeId) => boolean;
   /** Replicas that are wanted no more and learn on for now: what they have begun has to come to its end. */
   readonly lingers?: (id: NodeId) => boolean;
+  /** Members that are not connected. */
+  readonly isAbsent?: (id: NodeId) => boolean;
 }
 
 /** What a group's configuration should be, by the tables. */
-export function wantedOf({ conf, table, placed, keep, lingers }: WantedOptions): Wanted {
+export function wantedOf({ conf, table, placed, keep, lingers, isAbsent = () => false }: WantedOptions): Wanted {
   const voters = new Set<NodeId>();
   const learners = new Set<NodeId>();
   const present = membersOf(conf);
-  for (const [id, { isLearner }] of table.members) {
+  // M2: the removal of a dead voter does not wait for a new member that is absent too.
+  const removesDead = conf.voters.some((id) => table.leaving.has(id) && isAbsent(id));
+  for (const [id, member] of table.members) {
+    const isLearner = member.isLearner || (removesDead && isAbsent(id) && !conf.voters.includes(id));
     const leaves = table.leaving.has(id) && keep?.(id) !== true;
     if (!leaves && isLearner) learners.add(id);
     else if (!leaves && (placed?.includes(id) ?? true)) voters.add(id);
