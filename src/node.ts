@@ -243,7 +243,8 @@ class RunningNode implements Node {
     const allKnow = (version: number): boolean =>
       unawareMember(system, self, (id) => understands(id, version)) === undefined;
     const isPossible = (): boolean => allKnow(LogVersion.movingKeys);
-    const tellsHolders = (): boolean => allKnow(LogVersion.holders);
+    // H8: a member that was added a moment ago has no known version yet. A table without holders would name groups that do not exist.
+    const tellsHolders = (): boolean => system.store.memberTable.incarnation !== 0n || allKnow(LogVersion.holders);
     const mover = transactions && createKeyMover({ transactions, lessor, isPossible, tellsHolders });
     const isConnected = (id: bigint): boolean => host.peer(id)?.up === true;
     const { grows } = this.#identity;

@@ -3,13 +3,13 @@
 import { describe, expect, it } from 'vitest';
 import { PartitionsService } from '../../proto/gen/hexkeep.js';
 import { Placement } from '../../proto/gen/placement.js';
-import { ClusterService } from '../../proto/gen/rpc.js';
+import { ClusterService, Member } from '../../proto/gen/rpc.js';
 import type { NodeConfig } from '../../src/config.js';
 import { errors } from '../../src/errors.js';
 import type { NodeServices } from '../../src/kv/services.js';
 import { limits } from '../../src/limits.js';
 import type { Group } from '../../src/multiraft/replica/group.js';
-import { firstTable } from '../../src/mvcc/routing-record.js';
+import { firstTable, Numbering } from '../../src/mvcc/routing-record.js';
 import { CommandKind } from '../../src/mvcc/types.js';
 import { CREATION_TERM } from '../../src/placement/partition-groups.js';
 import { peerUrlOf, SimCluster } from './cluster.js';
@@ -184,6 +184,19 @@ describe('the group of a partition', () => {
     const ID = await operator.kill('n3');
     await operator.remove('n3', ID);
     expect(operator.cluster.confOf(7)?.voters).not.toContain(ID);
+    await operator.expectIntact();
+  });
+
+  it('is the only new one when a member is added while the first split begins', async () => {
+    const operator = await Operator.start(3);
+    const { world } = operator.cluster;
+    const { router, membership, hasGroup } = operator.services('n1');
+    await world.advance(limits.healthyAfterMs + 500);
+    const split = operator.client().call(PartitionsService.split, { from: 1, to: 2 }, 'write');
+    while (router.system.store.routing.table.numbering === Numbering.first) await world.advance(0.5);
+    const added = membership.add({ ...Member.empty(), ID: 9n, peerURLs: [peerUrlOf('n9')] });
+    await operator.wait(Promise.all([split, added]));
+    expect(router.groups.map(({ id }) => id).filter(hasGroup)).toEqual([1, 2]);
     await operator.expectIntact();
   });
 
