@@ -14,6 +14,8 @@ export interface EmbeddedOptions {
   readonly nodes?: number;
   /** Raft groups that share the keys. Default: one, which is split when members are added, as with `kvd`. */
   readonly partitions?: number;
+  /** Members that hold each partition. Default: all, up to five, as with `kvd`. */
+  readonly replicationFactor?: number;
   /**
    * Election timeout, ms: how soon the others take over from a node that was stopped without a word, and half of the
    * least TTL of etcd's leases. Default 500.
@@ -30,7 +32,12 @@ interface Place {
   ended: Promise<void>;
 }
 
-const LEAST: Readonly<Record<keyof EmbeddedOptions, number>> = { nodes: 1, partitions: 1, electionMs: 10 };
+const LEAST: Readonly<Record<keyof EmbeddedOptions, number>> = {
+  nodes: 1,
+  partitions: 1,
+  replicationFactor: 1,
+  electionMs: 10,
+};
 
 function check(options: EmbeddedOptions): void {
   for (const [name, value] of Object.entries(options)) {
@@ -132,7 +139,7 @@ async function run({ config, ended }: Place): Promise<Node> {
 export const startCluster = (options?: EmbeddedOptions): Promise<EmbeddedCluster> => EmbeddedCluster.start(options);
 
 function placesOf(count: number, ports: readonly number[], folder: string, options: EmbeddedOptions): Place[] {
-  const { partitions = 0, electionMs = 500 } = options;
+  const { partitions = 0, replicationFactor, electionMs = 500 } = options;
   const addresses = Array.from({ length: count }, (_, i) => ({
     name: `node${i + 1}`,
     client: `http://127.0.0.1:${ports[2 * i]}`,
@@ -155,6 +162,7 @@ function placesOf(count: number, ports: readonly number[], folder: string, optio
       advertiseClientUrls: [client],
       listenMetricsUrls: [],
       partitions,
+      ...(replicationFactor === undefined ? {} : { replicationFactor }),
       heartbeatMs: electionMs / HEARTBEATS_PER_ELECTION,
       electionMs,
       preVote: true,

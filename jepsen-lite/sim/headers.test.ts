@@ -20,7 +20,7 @@ const PLACES = [
 const textOf = ({ key, value }: KeyValue): [string, string] => [`${Buffer.from(key)}`, `${Buffer.from(value)}`];
 
 async function started(nodes: number): Promise<SimCluster> {
-  const cluster = new SimCluster(nodes, nodes, { partitions: 8 });
+  const cluster = new SimCluster(nodes, nodes, { partitions: 8, replicationFactor: 3 });
   await cluster.startAll();
   await cluster.world.until('replicas are placed', 60_000, () => cluster.isPlaced);
   return cluster;

@@ -9,7 +9,7 @@ let cluster: EmbeddedCluster;
 let callers: Caller[];
 
 beforeAll(async () => {
-  cluster = await startCluster({ nodes: 4, partitions: 2 });
+  cluster = await startCluster({ nodes: 4, partitions: 2, replicationFactor: 3 });
   callers = cluster.endpoints.map((endpoint) => new Caller(endpoint));
 }, 60_000);
 afterAll(async () => {

@@ -19,7 +19,7 @@ let resident: ResidentKvctl;
 
 beforeAll(async () => {
   resident = new ResidentKvctl();
-  const flags = [`--partitions=${PARTITIONS}`, `--replace-after=${REPLACE_AFTER_MS}ms`];
+  const flags = [`--partitions=${PARTITIONS}`, '--replication-factor=3', `--replace-after=${REPLACE_AFTER_MS}ms`];
   cluster = await Cluster.start({ kind: 'hexkeep', size: MEMBERS, flags });
 }, 60_000);
 
@@ -64,7 +64,7 @@ async function keysAreThere(): Promise<void> {
 }
 
 describe('replicas of partitions', () => {
-  it('are placed evenly by the default factor', { timeout: 60_000 }, async () => {
+  it('are placed evenly by the given factor', { timeout: 60_000 }, async () => {
     const now = await placed(3);
     expect(now.replicationFactor).toBe(3);
     for (let i = 0; i < 20; i++) expect((await kvctl(`put k${i}/a v${i}`)).stdout).toBe('OK\n');
