@@ -43,6 +43,7 @@ async function replica(): Promise<{ store: MvccStore; handler: LeaderHandler }> 
   let handler: LeaderHandler | undefined;
   const group = {
     store,
+    isHere: true,
     setLeaderHandler: (_: number, fn: LeaderHandler): void => {
       handler = fn;
     },
@@ -60,6 +61,7 @@ async function apply(store: MvccStore, kind: CommandKind, payload: Uint8Array): 
 const group = {
   id: 1,
   isHere: false,
+  leadership: { isLeader: false },
   async callLeader(_: number, body: Uint8Array): Promise<Uint8Array> {
     before(++calls, ReadPart.decode(body).cursor === 0);
     try {

@@ -4,6 +4,7 @@ import { crc32 } from 'node:zlib';
 import { PartBlock, ReadPart as ReadPartRequest, SnapshotBlock } from '../../../proto/gen/snapshot.js';
 import { CorruptionError, errors, invariant } from '../../errors.js';
 import { limits } from '../../limits.js';
+import { ReplicaView } from '../../multiraft/remote/replica-view.js';
 import { type GroupHandle, PeerMethod } from '../../multiraft/types.js';
 import { stateAt } from '../../mvcc/snapshot.js';
 import type { NodeId } from '../../raft/types.js';
@@ -42,7 +43,8 @@ export function partsOf({ router, runtime, config }: Services): ReadPart {
 
 /** This node's replica, with everything at or below `revision`; undefined: there is none. */
 async function frozenAt(group: GroupHandle, revision: number): Promise<StateSnapshot | undefined> {
-  if (!group.isHere) return undefined;
+  const replica = ReplicaView.of(group);
+  if (replica === undefined) return undefined;
   try {
     // B4: whatever is at or below it is applied here, or void; transactions that are prepared have their outcome.
     if (group.closed.revision < revision) await group.readIndex();
@@ -53,7 +55,7 @@ async function frozenAt(group: GroupHandle, revision: number): Promise<StateSnap
     throw error;
   }
   const view = await group.store.frozen();
-  if (group.isHere) return view;
+  if (!replica.isGone) return view;
   // It went meanwhile, and may have been cleared.
   await view.close();
   return undefined;
