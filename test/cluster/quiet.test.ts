@@ -23,6 +23,8 @@ interface Figures {
   readonly quiet: number;
   readonly leading: number;
   readonly sentBytes: number;
+  /** Comparisons of state hashes that found no difference. */
+  readonly matched: number;
 }
 
 async function figures(member: Member): Promise<Figures> {
@@ -35,6 +37,7 @@ async function figures(member: Member): Promise<Figures> {
   return {
     quiet: sum('hexkeep_groups_quiet'),
     leading: sum('hexkeep_groups_leading'),
+    matched: Number(/^hexkeep_hash_checks_total{result="match"} (.*)$/m.exec(text)?.[1] ?? 0),
     sentBytes: sum('etcd_network_peer_sent_bytes_total'),
   };
 }
@@ -76,6 +79,9 @@ describe(`three nodes with ${PARTITIONS} partitions`, () => {
     const [first, second, third] = cluster.members as [Member, Member, Member];
     try {
       await write(cluster, first);
+      await until('every member to compare its replicas after the start', async () =>
+        (await Promise.all(cluster.members.map(figures))).every(({ matched }) => matched >= GROUPS),
+      );
       const before = await allQuiet(cluster.members);
       expect(before.reduce((total, f) => total + f.leading, 0)).toBe(GROUPS);
       expect(spread(before)).toBeLessThanOrEqual(2);

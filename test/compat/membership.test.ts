@@ -19,10 +19,14 @@ interface Step {
   readonly outcome: unknown;
 }
 
+/** What `kvctl member add` says beyond etcdctl's output. */
+const TOLERANCE = /\n(.* and tolerates .*)\n/;
+
 class Script {
   readonly #kind: Kind;
   readonly #tool: Tool;
   readonly steps: Step[] = [];
+  readonly tolerances: string[] = [];
   readonly #names = new Map<string, string>();
   #cluster!: Cluster;
   #joiner!: Member;
@@ -81,7 +85,9 @@ class Script {
     });
     for (const [, id] of outcome.stdout.matchAll(/Member +([0-9a-f]+) added/g))
       if (id !== undefined) this.#names.set(id, '<n4>');
-    return { ...outcome, stdout: sortedList(this.#plain(outcome.stdout)), stderr: this.#plain(outcome.stderr) };
+    this.tolerances.push(...(TOLERANCE.exec(outcome.stderr)?.slice(1) ?? []));
+    const stderr = this.#plain(outcome.stderr.replace(TOLERANCE, ''));
+    return { ...outcome, stdout: sortedList(this.#plain(outcome.stdout)), stderr };
   }
 
   async #step(line: string, endpoint?: string): Promise<void> {
@@ -195,6 +201,12 @@ describe('membership', () => {
   it('answers as etcd does', () => {
     expect(etcd.steps.length).toBeGreaterThan(20);
     expect(ours.steps).toEqual(etcd.steps);
+  });
+
+  it('says how many failures the cluster tolerates after an addition', () => {
+    expect(ours.tolerances).toEqual([
+      'Until the learner is promoted, the cluster has 3 voting members and tolerates 1 member failure.',
+    ]);
   });
 
   it("answers etcdctl as etcd's", () => {
