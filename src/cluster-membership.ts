@@ -1,7 +1,7 @@
 // Connects a node to the member table: which peers it talks to, and what it records about its cluster.
 
 import { addressOf, type NodeConfig } from './config.js';
-import { type Identity, writeIdentity } from './identity.js';
+import { type Identity, markRefused, writeIdentity } from './identity.js';
 import type { MultiRaft } from './multiraft/host.js';
 import { LogVersion } from './multiraft/log-version.js';
 import type { Group } from './multiraft/replica/group.js';
@@ -56,6 +56,7 @@ export function watchMembership(options: ClusterMembershipOptions): MembershipWa
     runtime,
     ask: () => askStanding(runtime, addresses(), asker),
     save: (lineage) => record({ lineage }),
+    markRefused: () => markRefused(config.dataDir, runtime),
     fail,
   });
   host.transport.admitBy(admission);
@@ -83,7 +84,6 @@ function replicasOf({ identity, host, system }: ClusterMembershipOptions): Repli
   return {
     isBlank: () => isEmpty(system) && [...host.groups].every(isEmpty),
     isCandidate: () => [...host.groups].some((group) => group.status().role === 'candidate'),
-    leadsSystem: () => system.leadership.isLeader,
     isAlone: () => system.store.memberTable.members.size <= 1,
     hasPublished: (id) => (system.store.memberTable.members.get(id)?.name ?? '') !== '',
   };
@@ -101,6 +101,10 @@ function followIncarnation({ identity, runtime, host, system }: ClusterMembershi
   const follow = (): void => {
     const { incarnation } = system.store.memberTable;
     if (incarnation === 0n) return proposer.propose();
+    if (identity.lineage?.incarnation !== incarnation && host.transport.logVersionMin < LogVersion.incarnations) {
+      const message = 'the cluster has an incarnation ID; members of earlier releases are refused from now on';
+      runtime.logger.info({ incarnation: incarnation.toString(16) }, message);
+    }
     host.transport.logVersionMin = LogVersion.incarnations;
     admission.applied(incarnation);
   };

@@ -140,6 +140,7 @@ export async function identify(config: NodeConfig, runtime: Runtime): Promise<Id
   const stored = await runtime.disk.readFile(file);
   if (stored !== undefined) {
     const identity = parse(file, stored, config);
+    await checkNotRefused(config.dataDir, runtime);
     checkPartitions(config, identity);
     if (config.grows === true && !identity.grows)
       runtime.logger.warn(
@@ -192,6 +193,20 @@ export async function writeFormat(dataDir: string, runtime: Runtime, format?: nu
 /** From now on the flags of this member need not describe the cluster as it began. */
 export async function recordChange(config: NodeConfig, runtime: Runtime, identity: Identity): Promise<void> {
   if (!identity.changed) await writeIdentity(config, runtime, { ...identity, changed: true });
+}
+
+const refusalFileIn = (dataDir: string): string => `${dataDir}/member/refused`;
+
+/** The data is a second bootstrap of a cluster that still runs. It is kept, but no later start serves it. */
+export const markRefused = (dataDir: string, { disk }: Runtime): Promise<void> =>
+  disk.writeFile(refusalFileIn(dataDir), Buffer.alloc(0));
+
+async function checkNotRefused(dataDir: string, { disk }: Runtime): Promise<void> {
+  const file = refusalFileIn(dataDir);
+  if (!(await disk.exists(file))) return;
+  throw new ConfigError(
+    `cluster incarnation mismatch: ${dataDir} holds a second bootstrap of a cluster that still counts on this member. Start the member with its original volume. If that is lost, replace the member with "kvctl member remove" and "kvctl member add", and start it with an empty data directory and --initial-cluster-state existing. To serve this data anyway, delete ${file}`,
+  );
 }
 
 function checkPartitions({ partitions, dataDir }: NodeConfig, stored: Identity): void {

@@ -224,6 +224,24 @@ describe('a member of another incarnation', () => {
     await scene.start(['n1']);
     expect([...scene.stops]).toEqual([['n1', expect.stringMatching(/incarnation mismatch/)]]);
     expect(await scene.values(cluster.names)).toEqual(['old', 'old']);
+    // It remembers that, also when nobody is there to tell it again.
+    for (const name of ['n2', 'n3']) cluster.crash(name);
+    await scene.start(['n1']);
+    expect([...scene.stops]).toEqual([['n1', expect.stringMatching(/holds a second bootstrap/)]]);
+  });
+
+  it('stops too if the member that has the data is left without a quorum', async () => {
+    const scene = new Scene(1);
+    const { cluster } = scene;
+    await scene.serve(['n1']);
+    await scene.wait(cluster.client('operator').cluster.add([peerUrlOf('n2')]));
+    cluster.addNode('n2');
+    await scene.serve(['n2']);
+    await scene.empty(['n1']);
+    await cluster.world.advance(SETTLE_MS);
+    await scene.start(['n1']);
+    expect([...scene.stops]).toEqual([['n1', expect.stringMatching(/incarnation mismatch/)]]);
+    expect(cluster.runs('n2')).toBe(true);
   });
 });
 

@@ -129,7 +129,6 @@ export interface PeerLineage {
   directories: MemberDirectory[];
   downgrade: Downgrade | undefined;
   blank: boolean;
-  leads: boolean;
   toMemberId: bigint;
   published: boolean;
 }
@@ -142,16 +141,15 @@ export interface PeerLineageInit {
   directories?: readonly MemberDirectoryInit[] | undefined;
   downgrade?: DowngradeInit | undefined;
   blank?: boolean | undefined;
-  leads?: boolean | undefined;
   toMemberId?: bigint | undefined;
   published?: boolean | undefined;
 }
 
 export const PeerLineage: Codec<PeerLineage, PeerLineageInit> = {
   name: 'hexkeep.peer.v1.PeerLineage',
-  fields: { memberId: 'bigint', incarnationId: 'bigint', legacy: 'bool', directories: [() => MemberDirectory], downgrade: () => Downgrade, blank: 'bool', leads: 'bool', toMemberId: 'bigint', published: 'bool' },
+  fields: { memberId: 'bigint', incarnationId: 'bigint', legacy: 'bool', directories: [() => MemberDirectory], downgrade: () => Downgrade, blank: 'bool', toMemberId: 'bigint', published: 'bool' },
   empty(): PeerLineage {
-    return { memberId: 0n, incarnationId: 0n, legacy: false, directories: [], downgrade: undefined, blank: false, leads: false, toMemberId: 0n, published: false };
+    return { memberId: 0n, incarnationId: 0n, legacy: false, directories: [], downgrade: undefined, blank: false, toMemberId: 0n, published: false };
   },
   encodeTo(m: PeerLineageInit, w: Writer): Writer {
     if (m.memberId !== undefined && m.memberId !== 0n) w.uint32(8).uint64(fromUnsigned(m.memberId));
@@ -160,7 +158,6 @@ export const PeerLineage: Codec<PeerLineage, PeerLineageInit> = {
     if (m.directories !== undefined) for (const v of m.directories) MemberDirectory.encodeTo(v, w.uint32(34).fork()).ldelim();
     if (m.downgrade !== undefined) Downgrade.encodeTo(m.downgrade, w.uint32(42).fork()).ldelim();
     if (m.blank === true) w.uint32(48).bool(m.blank);
-    if (m.leads === true) w.uint32(56).bool(m.leads);
     if (m.toMemberId !== undefined && m.toMemberId !== 0n) w.uint32(64).uint64(fromUnsigned(m.toMemberId));
     if (m.published === true) w.uint32(72).bool(m.published);
     return w;
@@ -195,9 +192,6 @@ export const PeerLineage: Codec<PeerLineage, PeerLineageInit> = {
         case 48:
           m.blank = r.bool();
           break;
-        case 56:
-          m.leads = r.bool();
-          break;
         case 64:
           m.toMemberId = toUnsigned(r.uint64());
           break;
@@ -205,7 +199,7 @@ export const PeerLineage: Codec<PeerLineage, PeerLineageInit> = {
           m.published = r.bool();
           break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9]);
+          skipField(r, tag, [1,2,3,4,5,6,8,9]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.peer.v1.PeerLineage');

@@ -166,11 +166,12 @@ export class MembershipWatcher {
 
   /**
    * A member that founded the cluster alone and lost its data founds it again, and knows no peer to ask or to dial. The leader
-   * tells it that the cluster exists.
+   * tells it that the cluster exists; if the loss has cost the quorum, every remaining member does.
    */
   #callOnAbsent(): void {
     const { system, transport, runtime, clusterId, self } = this.#options;
-    if (!system.leadership.isLeader) return;
+    const { isLeader, leader } = system.leadership;
+    if (!isLeader && leader !== 0n) return;
     for (const { id, addresses } of this.peers()) {
       if (transport.peers.get(id)?.up === true) continue;
       const lineage = transport.admission?.describe(id);

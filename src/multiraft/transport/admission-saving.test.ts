@@ -17,12 +17,12 @@ it('a peer that is admitted during a write of the lineage waits for a write that
     replicas: {
       isBlank: () => true,
       isCandidate: () => false,
-      leadsSystem: () => false,
       isAlone: () => false,
       hasPublished: () => false,
     },
     runtime: new Scheduler().host().runtime,
     ask: async () => [],
+    markRefused: async () => {},
     save: async (lineage) => {
       await new Promise<void>((resolve) => finishWrite.push(resolve));
       onDisk = lineage;

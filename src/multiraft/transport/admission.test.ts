@@ -61,13 +61,13 @@ class TestMember {
         replicas: {
           isBlank: () => data.blank === true,
           isCandidate: () => false,
-          leadsSystem: () => true,
           isAlone: () => false,
           hasPublished: () => data.knowsPeerName === true,
         },
         runtime,
         ask: () => askStanding(runtime, addresses, { clusterId: CLUSTER, memberId: self, peerUrls: [] }),
         save: () => this.disk,
+        markRefused: async () => {},
         fail: (error) => {
           this.stopped = String(error);
         },

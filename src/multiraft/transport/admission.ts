@@ -22,7 +22,6 @@ export interface Replicas {
   isBlank(): boolean;
   /** Some group is counting votes. */
   isCandidate(): boolean;
-  leadsSystem(): boolean;
   /** The member table names no other member. */
   isAlone(): boolean;
   hasPublished(member: NodeId): boolean;
@@ -39,6 +38,8 @@ export interface AdmissionOptions {
   readonly ask: () => Promise<readonly Standing[]>;
   /** Resolves when the lineage is durable. */
   readonly save: (lineage: Lineage) => Promise<void>;
+  /** Resolves when later starts with this data are refused. */
+  readonly markRefused: () => Promise<void>;
   /** The member must stop. */
   readonly fail: (error: unknown) => void;
 }
@@ -90,6 +91,7 @@ export class Admission {
   #saveError: unknown;
   readonly #listeners: (() => void)[] = [];
   #isAsking = false;
+  #isStopping = false;
   #loggedMs = Number.NEGATIVE_INFINITY;
   #closed = false;
 
@@ -147,7 +149,6 @@ export class Admission {
       directories: [...directories].map(([memberId, directoryId]) => ({ memberId, directoryId })),
       downgrade: formerIncarnation === 0n ? undefined : { incarnationId: formerIncarnation },
       blank: replicas.isBlank(),
-      leads: replicas.leadsSystem(),
       toMemberId: to,
       published: replicas.hasPublished(to),
     };
@@ -217,20 +218,24 @@ export class Admission {
 
   /**
    * No peer can stop a member that has entries and other members, so a stray member never takes a cluster down. A cluster of
-   * one stops only for the leader of a cluster that still counts on it.
+   * one stops only for a member of a cluster that still counts on it.
    */
   #mustStop(peer: PeerLineage): boolean {
     const { self, replicas } = this.#options;
     if (!hasSeenEarlierLife(peer, self, this.#directoryId)) return false;
     if (replicas.isBlank()) return true;
     const wasAlwaysAlone = replicas.isAlone() && this.#lineage.directories.size === 1 && !this.#lineage.legacy;
-    return wasAlwaysAlone && peer.leads && peer.toMemberId === self;
+    return wasAlwaysAlone && peer.toMemberId === self;
   }
 
   #stop(peer: PeerLineage): void {
-    const { self, replicas, fail } = this.#options;
-    const mismatch = incarnationMismatch(self, this.#lineage, peer.memberId, lineageOf(peer));
-    fail(new ConfigError(replicas.isBlank() ? alreadyBootstrapped(self) : mismatch));
+    const { self, replicas, markRefused, fail } = this.#options;
+    if (replicas.isBlank()) return fail(new ConfigError(alreadyBootstrapped(self)));
+    if (this.#isStopping) return;
+    this.#isStopping = true;
+    const mismatch = new ConfigError(incarnationMismatch(self, this.#lineage, peer.memberId, lineageOf(peer)));
+    // A supervisor restarts it, and each time it would accept writes until the leader contacts it again.
+    markRefused().then(() => fail(mismatch), fail);
   }
 
   #giveWay(other: Lineage): void {

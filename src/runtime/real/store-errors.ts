@@ -88,7 +88,9 @@ export function explainRead(path: string, error: unknown): unknown {
 }
 
 export const inUse = (path: string): ConfigError =>
-  new ConfigError(`data directory ${path} is in use by another process: stop it, or choose another --data-dir`);
+  new ConfigError(
+    `data directory ${path} is in use by another process: stop it, or choose another --data-dir or --wal-dir`,
+  );
 
 /** An I/O error, with what to do about it. */
 export const explainIo = (path: string, error: unknown): ConfigError =>

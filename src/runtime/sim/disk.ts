@@ -35,7 +35,9 @@ const isAlike = (a: string, b: string): boolean =>
   a !== b && a.length === b.length && a.slice(-SAME_BYTES) === b.slice(-SAME_BYTES);
 
 const inUse = (path: string): ConfigError =>
-  new ConfigError(`data directory ${path} is in use by another process: stop it, or choose another --data-dir`);
+  new ConfigError(
+    `data directory ${path} is in use by another process: stop it, or choose another --data-dir or --wal-dir`,
+  );
 
 /** Where a node ends: at the first write for which `isAt` holds. */
 export interface WriteStop {
