@@ -32,6 +32,8 @@ export type Lose = (victim: string) => Promise<(() => unknown) | undefined>;
 /** Until a member that was added runs. */
 const delay = (random: SimRandom): number => (random.float() < 0.5 ? 0 : random.below(1_500));
 
+const STRICT_REFUSALS = ['unhealthy cluster', 'not enough started members'];
+
 const saysThat = (error: unknown, text: string): boolean => (error as RpcError).message.endsWith(text);
 
 export class MemberChanges {
@@ -194,6 +196,7 @@ export class MemberChanges {
 
   async #add(name: string, learner: boolean, startsAfterMs: number): Promise<void> {
     const url = await this.#cluster.peerUrl(name);
+    let mayBeAdded = false;
     await this.#until(async (client) => {
       try {
         await client.cluster.add([url], { learner });
@@ -201,7 +204,13 @@ export class MemberChanges {
       } catch (error) {
         // Too many learners: the one before it is still there, and goes later.
         if (saysThat(error, 'too many learner members in cluster')) return true;
-        return saysThat(error, 'Peer URLs already exists');
+        if (saysThat(error, 'Peer URLs already exists')) return true;
+        if (!STRICT_REFUSALS.some((text) => saysThat(error, text))) {
+          mayBeAdded = true;
+          return false;
+        }
+        // As in etcd, a member that was added by a request without a response makes the strict check refuse the retry.
+        return mayBeAdded && (await client.cluster.members()).some((m) => m.peerURLs.includes(url));
       }
     });
     let id: bigint | undefined;

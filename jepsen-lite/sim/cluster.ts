@@ -266,9 +266,16 @@ export class SimCluster {
     return this.#running.has(name);
   }
 
-  /** Nodes whose members were removed, and that have not ended yet. */
+  /** Nodes whose members were removed, and that have not ended yet. One that knows no current member has nobody to learn it from. */
   get leftBehind(): readonly string[] {
-    return [...this.#running.keys()].filter((name) => !this.names.includes(name));
+    const current = new Set(this.names.map(peerUrlOf));
+    const knowsMember = ({ services }: Node): boolean => {
+      const members = [...services.router.system.store.memberTable.members.values()];
+      return members.length === 0 || members.some(({ peerURLs }) => peerURLs.some((url) => current.has(url)));
+    };
+    return [...this.#running].flatMap(([name, node]) =>
+      !this.names.includes(name) && knowsMember(node) ? [name] : [],
+    );
   }
 
   /** Serves clients: it knows a leader, and its front listens. */

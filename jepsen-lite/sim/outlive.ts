@@ -63,7 +63,16 @@ export function isDispensable(cluster: SimCluster, name: string): boolean {
   const id = cluster.node(name)?.services.memberId;
   return groupsOf(cluster, name).every((group) => {
     const { voters = [] } = cluster.confOf(group.id) ?? {};
-    return 2 * voters.filter((voter) => voter !== id).length > voters.length;
+    const hasQuorumWithout = (ids: readonly bigint[]): boolean =>
+      2 * ids.filter((voter) => voter !== id).length > ids.length;
+    // A configuration takes effect when it is applied, and the leader applies it first: the others may still need this member.
+    const othersApplied = cluster.names.flatMap((other) => {
+      const { memberId = id } = cluster.node(other)?.services ?? {};
+      const replica = groupsOf(cluster, other).find((one) => one.id === group.id);
+      const isOtherVoter = memberId !== id && voters.some((voter) => voter === memberId);
+      return isOtherVoter && replica !== undefined ? [replica.store.confState.voters] : [];
+    });
+    return [voters, ...othersApplied].every(hasQuorumWithout);
   });
 }
 
