@@ -1,0 +1,15 @@
+// Makes text from clients safe to show on a terminal.
+
+/**
+ * C0, DEL and C1, the line and paragraph separators, and the bidirectional embeddings, overrides and isolates. Joiners and
+ * direction marks are absent, because Persian, Hebrew and emoji need them.
+ */
+const CONTROL_CHARACTERS = /[\p{Cc}\u2028-\u202e\u2066-\u2069]/gu;
+
+/**
+ * Replaces every control character, including tab and newline, with `\uXXXX`, and keeps all other text. Compact JSON stays valid
+ * and keeps its value. A caller that wants to keep line breaks splits the text first.
+ */
+export function escapeControlCharacters(text: string): string {
+  return text.replace(CONTROL_CHARACTERS, (found) => `\\u${found.charCodeAt(0).toString(16).padStart(4, '0')}`);
+}
