@@ -25,7 +25,7 @@ export const LAYERS = [
 ] as const;
 
 /** Files beside the layers that every layer may import. They import only each other. */
-export const COMMON = ['errors', 'limits', 'bytes', 'passing-map', 'version', 'config'] as const;
+export const COMMON = ['errors', 'limits', 'bytes', 'passing-map', 'version', 'config', 'terminal-text'] as const;
 
 /** The wiring: imports any layer, imported by none. */
 const WIRING = [
