@@ -74,7 +74,7 @@ export interface NodeConfig {
   readonly clusterToken: string;
   readonly initialCluster: readonly InitialMember[];
   readonly initialClusterState: 'new' | 'existing';
-  /** URLs, `http://host:port` or `https://host:port`. */
+  /** URLs: `http://host:port`, `https://host:port`, `unix://path` or `unixs://path`. */
   readonly listenPeerUrls: readonly string[];
   readonly advertisePeerUrls: readonly string[];
   readonly listenClientUrls: readonly string[];
@@ -87,6 +87,10 @@ export interface NodeConfig {
   readonly listenClientHttpUrls?: readonly string[];
   /** More places for /metrics and /health. */
   readonly listenMetricsUrls: readonly string[];
+  /** Origins, in lower case, whose pages may read HTTP responses (etcd's --cors). Default: all. */
+  readonly corsOrigins?: readonly string[] | undefined;
+  /** Host names, in lower case, that HTTP requests without TLS may be addressed to (etcd's flag). Default: all. */
+  readonly hostWhitelist?: readonly string[] | undefined;
   /** Whether there is a JSON gateway. Default true. */
   readonly jsonGateway?: boolean;
   /** Calls that one client connection may have open; those of the gateway count as one connection. Default limits.callsPerConnectionMax. */
@@ -166,10 +170,17 @@ export function minTtlSeconds({ electionMs, heartbeatMs }: NodeConfig): number {
 
 const SECURE = 'https://';
 
-/** What follows `https://` in an address. */
+/** An address without its mark of TLS: `host:port`, or `unix://path`. */
 export const hostAndPort = (address: string): string =>
-  address.startsWith(SECURE) ? address.slice(SECURE.length) : address;
-export const isSecure = (address: string): boolean => address.startsWith(SECURE);
+  address.replace(/^https:\/\//, '').replace(/^unixs:\/\//, 'unix://');
+/** Whether an address or a URL uses TLS. */
+export const isSecure = (address: string): boolean => address.startsWith(SECURE) || address.startsWith('unixs://');
+
+/** The file that a `unix://` or `unixs://` address or URL names; undefined for TCP. */
+export const socketPathOf = (address: string): string | undefined => /^unixs?:\/\/(.+)$/s.exec(address)?.[1];
+
+/** The name that the certificate behind a Unix socket must have. As in etcd, it is the file's name without a `:port`. */
+export const socketHostOf = (path: string): string => path.slice(path.lastIndexOf('/') + 1).replace(/:\d+$/, '');
 
 /** Of `host:port`; an IPv6 address without its brackets. */
 export const hostOf = (address: string): string =>
@@ -178,8 +189,9 @@ export const hostOf = (address: string): string =>
 /** An IPv4 address that came by way of IPv6 as the address itself. */
 export const plainAddress = (address: string): string => address.replace(/^::ffff:(?=\d+\.)/i, '');
 
-/** `host:port` of a URL, with `https://` before it where TLS is spoken; throws ConfigError when it is none. */
+/** `host:port` of a URL, with `https://` before it where TLS is spoken. The URL of a Unix socket is its own address. Throws ConfigError. */
 export function addressOf(url: string): string {
+  if (socketPathOf(url) !== undefined) return url;
   let parsed: URL;
   try {
     parsed = new URL(url);

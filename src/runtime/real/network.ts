@@ -3,7 +3,7 @@
 import { lookup } from 'node:dns/promises';
 import { connect, createServer, isIP, type Server, type Socket } from 'node:net';
 import { type ConnectionOptions, checkServerIdentity, connect as connectSecurely } from 'node:tls';
-import { hostAndPort, hostOf, isSecure } from '../../config.js';
+import { hostAndPort, hostOf, isSecure, socketHostOf, socketPathOf } from '../../config.js';
 import { ConfigError, tlsTrouble } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { Assembling } from '../http2/messages.js';
@@ -16,6 +16,7 @@ import { every } from './timers.js';
 import { disallowed } from './tls/callers.js';
 import { createDoor, type Door, RefusalLog } from './tls/door.js';
 import type { TlsIdentity } from './tls/identity.js';
+import { listenOnUnixSocket, pipeName } from './unix-socket.js';
 
 const SILENCE_MS_MIN = 1_000;
 /** Where a name has several addresses, each is tried for so long. */
@@ -30,7 +31,7 @@ type Failure = Pick<NodeJS.ErrnoException, 'code' | 'syscall' | 'message'>;
 
 /** Says nothing about certificates. A hang-up during the handshake may: it has the code ECONNRESET, but no system call. */
 const isNetworkFailure = ({ code = '', syscall }: Failure): boolean =>
-  syscall !== undefined && /^(?:ECONN|EHOST|ETIMEDOUT)/.test(code);
+  syscall !== undefined && /^(?:ECONN|ENOENT|EHOST|ETIMEDOUT)/.test(code);
 
 const listenError = (address: string, { message }: Error): ConfigError =>
   new ConfigError(`cannot listen on ${address} for peers (${message}): free the port or choose another`);
@@ -56,6 +57,13 @@ const ABSENT = ['EADDRNOTAVAIL', 'EAFNOSUPPORT'];
 
 /** A name stands for all its addresses; those that this machine does not have are left out, unless it has none of them. */
 async function listenAt(address: string, onSocket: (socket: Socket) => void): Promise<Server[]> {
+  const path = socketPathOf(address);
+  if (path !== undefined) {
+    const server = createServer(onSocket);
+    server.maxConnections = CONNECTIONS_MAX;
+    await listenOnUnixSocket(server, path);
+    return [server];
+  }
   const host = hostOf(address);
   const hosts = isIP(host) === 0 ? (await lookup(host, { all: true })).map((found) => found.address) : [host];
   const servers: Server[] = [];
@@ -131,7 +139,7 @@ export class GrpcNetwork implements Network {
     try {
       servers = await listenAt(hostAndPort(address), door === undefined ? serve : (socket) => door.accept(socket));
     } catch (error) {
-      throw listenError(address, error as Error);
+      throw error instanceof ConfigError ? error : listenError(address, error as Error);
     }
     return {
       close: async () => {
@@ -164,7 +172,7 @@ export class GrpcNetwork implements Network {
     const target = hostAndPort(address);
     const secure = isSecure(address);
     const link: CallingLink = new CallingLink({
-      authority: target,
+      authority: socketPathOf(target) === undefined ? target : 'localhost',
       scheme: secure ? 'https' : 'http',
       assembling: this.#assembling,
       onEnd: () => this.#forget(link),
@@ -182,21 +190,26 @@ export class GrpcNetwork implements Network {
   /** Names are resolved anew each time: a member that comes back may have another address. */
   #reach(target: string, link: CallingLink, open: (socket: Socket) => void): void {
     const host = hostOf(target);
+    const path = socketPathOf(target);
     // Members are reached straight: a proxy in the environment is for what lies outside.
-    const proxy = this.#isProxied ? proxyFor(host) : undefined;
+    const proxy = this.#isProxied && path === undefined ? proxyFor(host) : undefined;
     const fail = (reason: string): void => link.fail(reason);
     if (proxy !== undefined) {
       link.await(connectThrough(proxy, target, open, fail));
       return;
     }
-    const socket = connect({ host, port: portOf(target), noDelay: true, autoSelectFamilyAttemptTimeout: ATTEMPT_MS });
+    const socket =
+      path !== undefined
+        ? connect({ path: pipeName(path) })
+        : connect({ host, port: portOf(target), noDelay: true, autoSelectFamilyAttemptTimeout: ATTEMPT_MS });
     socket.on('error', ({ message }) => link.fail(message));
     socket.once('connect', () => open(socket));
     link.await(socket);
   }
 
   #secure(raw: Socket, address: string, link: CallingLink): void {
-    const host = hostOf(hostAndPort(address));
+    const path = socketPathOf(address);
+    const host = path === undefined ? hostOf(hostAndPort(address)) : socketHostOf(path);
     const socket = connectSecurely({
       ...this.#credentials(host),
       socket: raw,
