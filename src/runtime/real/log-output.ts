@@ -11,7 +11,12 @@ const RETRY_MS = 250;
 /** Node writes warnings of its own to these streams, and an error that nobody hears ends the process. */
 const ignore = (): void => {};
 
-export class LogOutput {
+export interface LogSink {
+  /** Takes one whole line. Never throws. */
+  write(line: string): void;
+}
+
+export class LogOutput implements LogSink {
   readonly #file: number;
   /** Lines, and the rest of the one that was written in part. */
   readonly #waiting: Buffer[] = [];
