@@ -146,6 +146,8 @@ export interface NodeConfig {
   readonly compactHashCheckMs?: number | undefined;
   /** How long users are known by a token, and whether those are JSON Web Tokens. Default: etcd's, for 300 s since their last use. */
   readonly authToken?: { readonly ttlSeconds?: number; readonly jwt?: JwtSigner | undefined } | undefined;
+  /** Whether MemberList, Status and the list of alarms need a login when authentication is enabled. Default: they do not. */
+  readonly authProtectStatus?: boolean;
   /** Which requests the audit log has, as `--audit-log-filter` says. Default: what changes something, logins, and what is refused. */
   readonly auditFilter?: string;
   /** Default: data on disk is not encrypted; if it is, the node does not start. */

@@ -233,6 +233,7 @@ export const errors = {
   misrouted: define(Code.aborted, 'hexkeep: by the routing rules those keys lie elsewhere', true),
   /** Certain to have had no effect: the routing table or the leader term changed after the step was planned. */
   stalePlan: define(Code.aborted, 'hexkeep: the routing table changed after this step was planned; retry', true),
+  leaseChanged: define(Code.aborted, 'hexkeep: keys were attached to the lease while it was checked; retry', true),
   /** The callee does not lead in the call's term: certain to have had no effect. */
   notLeaderOfTerm: define(Code.aborted, 'peer: not the leader of that term'),
   connectionLost: define(Code.unavailable, 'peer: connection lost'),

@@ -136,6 +136,7 @@ export function toNodeConfig(settings: Settings, hasData: (dataDir: string) => b
     autoCompaction: autoCompaction(read.text('auto-compaction-mode'), read.text('auto-compaction-retention')),
     watchProgressIntervalMs: progressInterval(read),
     authToken: authToken(read.text('auth-token'), read.atLeast('auth-token-ttl', 1)),
+    authProtectStatus: read.bool('auth-protect-status'),
     ...corruptionCheckOf(settings),
     auditFilter: auditFilter(read),
     encryption: encryptionOf(read),

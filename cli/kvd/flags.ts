@@ -185,6 +185,12 @@ export const FLAGS: readonly Flag[] = [
       "How users are known once they have logged in: 'simple', or 'jwt' with its options, such as jwt,pub-key=app.pub,priv-key=app.key,sign-method=RS256,ttl=10m.",
     ],
     ['auth-token-ttl', 'int', '300', 'Seconds for which a simple token is good after its last use.'],
+    [
+      'auth-protect-status',
+      'bool',
+      'false',
+      'When authentication is enabled, require a login for MemberList, Status and the list of alarms, as etcd does from 3.5.28 on.',
+    ],
     ['cert-file', 'string', '', 'Certificate for clients, in PEM; a new one counts as soon as it is there.'],
     ['key-file', 'string', '', 'Its private key, not encrypted.'],
     [
