@@ -14,7 +14,7 @@ import { fromUtf8, toUtf8 } from './text.js';
  */
 export function tlsOptions(options: GlobalOptions, endpoints: readonly string[]): TlsOptions | undefined {
   const { cacert, cert, key, insecureSkipTlsVerify, insecureTransport } = options;
-  const isSkipped = insecureSkipTlsVerify && endpoints.some((endpoint) => endpoint.startsWith('https://'));
+  const isSkipped = insecureSkipTlsVerify && endpoints.some((endpoint) => /^(?:https|unixs):/.test(endpoint));
   const isWanted = [cacert, cert, key].some((file) => file !== '') || !insecureTransport || isSkipped;
   if (!isWanted) return undefined;
   return {

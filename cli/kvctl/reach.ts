@@ -4,6 +4,7 @@ import * as http from 'node:http';
 import * as https from 'node:https';
 import { parseEndpoint } from '../../src/client/connection/endpoints.js';
 import type { TlsOptions } from '../../src/client/index.js';
+import { socketHostOf } from '../../src/config.js';
 import { tlsTrouble } from '../../src/errors.js';
 
 /** Added to the time that a command takes that has failed anyway. */
@@ -16,6 +17,7 @@ const NO_SERVER = 'what answers there is no etcd or Hexkeep server: is the port 
 
 const CONNECTION: Readonly<Record<string, string>> = {
   ECONNREFUSED: 'connection refused: nothing listens there',
+  ENOENT: 'there is no such socket file',
   ENOTFOUND: 'there is no host of that name',
   EAI_AGAIN: 'the name could not be looked up: the name server does not answer',
   EHOSTUNREACH: 'no route to that host',
@@ -43,6 +45,8 @@ function failureText(error: NodeJS.ErrnoException & { readonly rawPacket?: Buffe
 /** Rejects with an Error whose message is the reason. */
 export function asker(address: string, tls: TlsOptions | undefined): Ask {
   const [, host = '', port = ''] = /^\[?(.*?)\]?:(\d+)$/.exec(address) ?? [];
+  const socketPath = address.startsWith('unix:') ? address.slice('unix:'.length) : undefined;
+  const target = socketPath === undefined ? { host, port } : { socketPath, host: socketHostOf(socketPath) };
   const { ca, cert, key, insecureSkipVerify = false } = tls ?? {};
   const pem = (text: string | Uint8Array | undefined): Buffer | undefined =>
     text === undefined ? undefined : Buffer.from(text);
@@ -60,7 +64,7 @@ export function asker(address: string, tls: TlsOptions | undefined): Ask {
       const onConnect = (): void => {
         connected = true;
       };
-      const options = { host, port, path, signal, agent: false };
+      const options = { ...target, path, signal, agent: false };
       const request = tls === undefined ? http.get(options) : https.get({ ...options, ...secure });
       request.on('error', fail);
       request.on('socket', (socket) => socket.once('connect', onConnect));
@@ -79,7 +83,6 @@ export function asker(address: string, tls: TlsOptions | undefined): Ask {
 /** What is wrong with an endpoint; undefined when it answers, and says that it is well. */
 export async function troubleAt(endpoint: string, tls: TlsOptions | undefined): Promise<string | undefined> {
   const { address, tls: used } = parseEndpoint(endpoint, tls);
-  if (address.startsWith('unix:')) return undefined;
   const ask = asker(address, used);
   try {
     const version = await ask('/version');

@@ -2,7 +2,7 @@
 
 import { join } from 'node:path';
 import { getCiphers } from 'node:tls';
-import type { TlsConfig, TlsVersion } from '../../src/config.js';
+import { isSecure, socketHostOf, socketPathOf, type TlsConfig, type TlsVersion } from '../../src/config.js';
 import { ConfigError } from '../../src/errors.js';
 
 /** The part of a settings reader that is used here. */
@@ -60,7 +60,10 @@ const list = (text: string): readonly string[] =>
     .map((part) => part.trim())
     .filter((part) => part !== '');
 const given = (text: string): string | undefined => (text === '' ? undefined : text);
-const hostOf = (url: string): string => new URL(url).hostname.replace(/^\[(.*)\]$/, '$1');
+function hostOf(url: string): string {
+  const path = socketPathOf(url);
+  return path === undefined ? new URL(url).hostname.replace(/^\[(.*)\]$/, '$1') : socketHostOf(path);
+}
 
 /** What listens with one certificate. */
 export interface Port {
@@ -97,7 +100,7 @@ export function tlsOf(read: Reader, { prefix, urls, advertised, dataDir }: Port)
   const trustedCaFile = given(read.text(`${prefix}trusted-ca-file`));
   const clientCertAuth = read.bool(`${prefix}client-cert-auth`);
   if (files === undefined) {
-    const secure = urls.find((url) => url.startsWith('https:'));
+    const secure = urls.find(isSecure);
     if (!read.bool(`${prefix}auto-tls`)) {
       if (secure === undefined) return undefined;
       throw new ConfigError(
@@ -117,10 +120,11 @@ export function tlsOf(read: Reader, { prefix, urls, advertised, dataDir }: Port)
     return { ...common, certFile: join(folder, 'cert.pem'), keyFile: join(folder, 'key.pem'), selfMade };
   }
   const [certFile, keyFile] = files;
-  const allowedCommonNames = prefix === '' ? [] : list(read.text('peer-cert-allowed-cn'));
+  const allowedCommonNames = list(read.text(prefix === '' ? 'client-cert-allowed-cn' : 'peer-cert-allowed-cn'));
   const allowedHosts = list(read.text(prefix === '' ? 'client-cert-allowed-hostname' : 'peer-cert-allowed-hostname'));
   if (allowedCommonNames.length > 0 && allowedHosts.length > 0) {
-    throw new ConfigError('--peer-cert-allowed-cn and --peer-cert-allowed-hostname are mutually exclusive: give one');
+    const flag = `--${prefix || 'client-'}cert-allowed`;
+    throw new ConfigError(`${flag}-cn and ${flag}-hostname are mutually exclusive: give one`);
   }
   const crlFile = given(read.text(prefix === '' ? 'client-crl-file' : 'peer-crl-file'));
   return {
@@ -152,7 +156,9 @@ export function tlsWarnings(read: Reader, { prefix, urls }: Pick<Port, 'prefix' 
   }
   const asks = read.bool(`${prefix}client-cert-auth`) || read.text(`${prefix}trusted-ca-file`) !== '';
   const allowed =
-    prefix === '' ? ['client-cert-allowed-hostname'] : ['peer-cert-allowed-cn', 'peer-cert-allowed-hostname'];
+    prefix === ''
+      ? ['client-cert-allowed-cn', 'client-cert-allowed-hostname']
+      : ['peer-cert-allowed-cn', 'peer-cert-allowed-hostname'];
   for (const flag of allowed) {
     if (hasFiles && !asks && read.text(flag) !== '')
       warnings.push(

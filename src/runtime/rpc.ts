@@ -128,6 +128,8 @@ export interface HttpRequest {
   readonly body: AsyncIterable<Uint8Array>;
   /** `host:port` of the caller. */
   readonly peer: string;
+  /** True for HTTP/1.1 without TLS, the only protocol that DNS rebinding can reach. */
+  readonly isPlaintextHttp1?: boolean;
   /** Runs when the caller goes before the answer has ended. */
   onClose(fn: () => void): void;
   /**
@@ -179,7 +181,7 @@ export interface CallObserver {
 }
 
 export interface FrontOptions {
-  /** `host:port`, for TLS with `https://` before it; port 0 picks a free one. */
+  /** `host:port`, for TLS with `https://` before it; port 0 picks a free one. Or `unix://path`, `unixs://path`. */
   readonly listen: readonly string[];
   readonly tls?: TlsConfig | undefined;
   /** Of callers that were refused for their certificates. */

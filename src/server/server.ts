@@ -13,6 +13,7 @@ import { createGatewayRoutes } from './gateway/routes.js';
 import { Health } from './health.js';
 import { createHttpRoutes, createPageRoutes, type MetricsText } from './http.js';
 import { createMethods } from './methods.js';
+import { withOriginPolicy } from './origin-policy.js';
 
 export interface Doors {
   readonly createFront: (options: FrontOptions) => Promise<Front>;
@@ -56,7 +57,7 @@ export async function startServer(
   const plain = createHttpRoutes(api, metrics);
   const gateway = createGatewayRoutes(methods, { runtime, receiveBytesMax, observer });
   const served = jsonGateway ? heldRoutes(boundedRoutes(gateway, callsPerConnectionMax), health) : [];
-  const http: HttpRoutes = new Map([...plain, ...served, ...createPageRoutes(api, pages)]);
+  const http = withOriginPolicy(new Map([...plain, ...served, ...createPageRoutes(api, pages)]), config);
 
   const fronts: Front[] = [];
   const close = async (graceMs: number): Promise<void> => {

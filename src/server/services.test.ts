@@ -161,7 +161,7 @@ describe('Cluster', () => {
     ['http://a'],
     ['http://a:1/path'],
     ['ftp://a:1'],
-    ['unix:///tmp/x'],
+    ['unix://'],
     ['http://a:99999'],
     ['http://a:1', 'http://a:1'],
   ])('refuses the peer URLs %s', async (...peerURLs) => {

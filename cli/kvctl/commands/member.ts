@@ -44,6 +44,7 @@ function checkPeerUrl(url: string): void {
   }
   const [, scheme = '', host = '', path = ''] = match;
   if (!['http', 'https', 'unix', 'unixs'].includes(scheme)) fail('URL scheme must be http, https, unix, or unixs');
+  if (scheme.startsWith('unix') && host + path !== '') return;
   if (!/:\d+$/.test(host)) fail('URL address does not have the form "host:port"');
   if (path !== '') fail('URL must not contain a path');
 }

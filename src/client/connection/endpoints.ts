@@ -172,20 +172,22 @@ export class Endpoints {
 }
 
 export interface EndpointAddress {
-  /** `host:port`. */
+  /** `host:port`, or `unix:path`. */
   readonly address: string;
   readonly tls: TlsOptions | undefined;
 }
 
 /**
  * An endpoint as users write it: `https://` means that the connection is encrypted and `http://` that it is not; without either, it is
- * if there are options for that. Throws TypeError.
+ * if there are options for that. `unix://PATH` is a Unix socket, and `unixs://PATH` one with TLS. Throws TypeError.
  */
 export function parseEndpoint(endpoint: string, tls?: TlsOptions): EndpointAddress {
-  const match = /^(?:(https?|unix):\/\/)?([^/\s]+:\d+)\/?$/.exec(endpoint);
+  // `unix:2379` is a host and a port.
+  const [, secure, path] = /^unix(s?):(?:\/\/|(?!\d+\/?$|\/\/))(.*[^/])\/?$/.exec(endpoint) ?? [];
+  if (path !== undefined) return { address: `unix:${path}`, tls: secure === 's' ? (tls ?? {}) : undefined };
+  const match = /^(?:(https?):\/\/)?([^/\s]+:\d+)\/?$/.exec(endpoint);
   if (match?.[2] === undefined)
     throw new TypeError(`endpoint "${endpoint}" is not HOST:PORT, http://HOST:PORT or https://HOST:PORT`);
   const [, scheme, address] = match;
-  if (scheme === 'unix') return { address: `unix:${address}`, tls: undefined };
   return { address, tls: scheme === 'https' ? (tls ?? {}) : scheme === 'http' ? undefined : tls };
 }

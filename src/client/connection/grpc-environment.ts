@@ -58,7 +58,11 @@ function toRpcError(error: grpc.ServiceError): RpcError {
 /** What a client asks a server's certificate for by an IP address: TLS names hosts only. */
 const UNNAMED = 'address.invalid';
 
-const hostOf = (address: string): string => address.slice(0, address.lastIndexOf(':')).replace(/^\[(.*)\]$/, '$1');
+/** For a Unix socket it is the file's name without a `:port`, as in etcd's client. */
+const hostOf = (address: string): string =>
+  address.startsWith('unix:')
+    ? address.replace(/^unix:(?:.*\/)?|:\d+$/g, '')
+    : address.slice(0, address.lastIndexOf(':')).replace(/^\[(.*)\]$/, '$1');
 
 const channelOptions = (settings: ChannelSettings): grpc.ChannelOptions => ({
   'grpc.max_receive_message_length': -1,

@@ -17,7 +17,7 @@ import type { CallMetadata, ClientEnvironment, TlsOptions } from './environment.
 import type { Credentials } from './login.js';
 
 export interface ConnectionOptions {
-  /** `host:port`, or with `http://` or `https://` before it. */
+  /** `host:port`, or with `http://` or `https://` before it. A Unix socket is `unix://path`, with TLS `unixs://path`. */
   readonly endpoints: readonly string[];
   /** For encrypted connections: to endpoints that begin with `https://`, and with this option to those without either. */
   readonly tls?: TlsOptions;

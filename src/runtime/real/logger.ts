@@ -2,7 +2,7 @@
 
 import pino from 'pino';
 import type { LogFields, Logger } from '../ports.js';
-import { LogOutput } from './log-output.js';
+import { LogOutput, type LogSink } from './log-output.js';
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error' | 'fatal' | 'silent';
 
@@ -43,15 +43,19 @@ export function consoleLine(line: string): string {
   return `${[time, level, msg, ...fields].join('\t')}\n`;
 }
 
-/** `destination`: a file's path, or the number of an open descriptor (1 stdout, 2 stderr). */
-export function createLogger(level: LogLevel, destination: string | number, format: LogFormat = 'json'): Logger {
+/** `destination`: a file's path, or the number of an open descriptor (1 stdout, 2 stderr), or an open sink. */
+export function createLogger(
+  level: LogLevel,
+  destination: string | number | LogSink,
+  format: LogFormat = 'json',
+): Logger {
   const options = {
     level,
     base: null,
     timestamp: pino.stdTimeFunctions.isoTime,
     formatters: { level: (label: string) => ({ level: label }) },
   };
-  const output = new LogOutput(destination);
+  const output = typeof destination === 'object' ? destination : new LogOutput(destination);
   const stream = format === 'json' ? output : { write: (line: string) => output.write(consoleLine(line)) };
   return new PinoLogger(pino(options, stream));
 }

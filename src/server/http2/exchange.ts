@@ -62,7 +62,7 @@ export class Exchange {
 }
 
 /** What every version of HTTP has. */
-export interface RequestLine extends Pick<HttpRequest, 'method' | 'headers' | 'peer' | 'body'> {
+export interface RequestLine extends Pick<HttpRequest, 'method' | 'headers' | 'peer' | 'body' | 'isPlaintextHttp1'> {
   /** Path and query. */
   readonly target: string;
 }

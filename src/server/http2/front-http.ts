@@ -141,7 +141,9 @@ class HttpAcceptor implements Acceptor {
       method,
       headers: Object.fromEntries(Object.entries(headers).map(([name, value]) => [name, String(value)])),
       body,
-      peer: `${socket.remoteAddress}:${socket.remotePort}`,
+      // A caller on a Unix socket has no address.
+      peer: `${socket.remoteAddress ?? ''}:${socket.remotePort ?? 0}`,
+      isPlaintextHttp1: !('encrypted' in socket),
     };
     return this.#answering(request, exchange);
   }

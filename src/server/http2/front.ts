@@ -1,13 +1,14 @@
 // The client port: gRPC and plain HTTP on one socket, with TLS or without; the first bytes tell what it is.
 
 import { createServer, type Server, type Socket } from 'node:net';
-import { hostAndPort, isSecure } from '../../config.js';
+import { hostAndPort, isSecure, socketPathOf } from '../../config.js';
 import { ConfigError } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { Timer } from '../../runtime/ports.js';
 import { realTimers } from '../../runtime/real/runtime.js';
 import { createDoor, type Door } from '../../runtime/real/tls/door.js';
 import { TlsIdentity } from '../../runtime/real/tls/identity.js';
+import { listenOnUnixSocket } from '../../runtime/real/unix-socket.js';
 import type { Front, FrontOptions } from '../../runtime/rpc.js';
 import { createGrpcAcceptor } from './acceptor.js';
 import { connectionsOfProcess } from './front-connections.js';
@@ -86,6 +87,8 @@ function sniff(socket: Socket, timeoutMs: number, take: (isHttp2: boolean, head:
 }
 
 function listen(server: Server, address: string): Promise<string> {
+  const path = socketPathOf(address);
+  if (path !== undefined) return listenOnUnixSocket(server, path).then(() => address);
   const { host, port } = splitAddress(address);
   return new Promise((resolve, reject) => {
     // Also later: a connection that can not be accepted ends nothing else.

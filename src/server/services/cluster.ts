@@ -23,6 +23,7 @@ export function listMembers(services: Pick<NodeServices, 'router'>): Member[] {
 /** Peer URLs in etcd's order. Throws invalidMemberUrls for what no peer can be reached under. */
 function checkedUrls(urls: readonly string[]): string[] {
   const valid = (text: string): boolean => {
+    if (/^unixs?:\/\/[^\s,?#\0]*[^\s,?#\0/]$/.test(text)) return true;
     const match = /^https?:\/\/([^/?#@]+):(\d{1,5})\/?$/.exec(text);
     return match !== null && Number(match[2]) <= 65_535;
   };

@@ -112,6 +112,8 @@ export async function refusalOf(socket: TLSSocket, identity: TlsIdentity): Promi
   const reason = disallowed(certificate, identity);
   if (reason !== undefined) return reason;
   if (identity.config.checksOrigin !== true) return undefined;
+  // A Unix socket has no address at either end. A TCP socket keeps its local one even after a reset.
+  if (socket.localAddress === undefined && !socket.destroyed) return undefined;
   const address = plainAddress(socket.remoteAddress ?? '');
   if (await comesFromItsHost(address, certificate)) return undefined;
   return `${titleOf(certificate)} is for other hosts than ${address}, from where it comes`;
