@@ -41,6 +41,9 @@ const WIRING = [
 /** Beside the layers: the server's locks and elections queue by it, and the client library's. */
 const QUEUE = 'queue';
 
+/** Beside the layers: PEM files and certificate verification, shared by runtime/ and the client library. */
+const TLS = 'tls';
+
 /** The client library is a program's edge like cli/, but is to stand alone: it knows nothing of the server. */
 const CLIENT_MAY_IMPORT = ['proto', 'errors', QUEUE];
 
@@ -53,6 +56,7 @@ const PURE_NAMES: Readonly<Record<string, ReadonlySet<string>>> = {
 const LAYER_MODULES: Readonly<Record<string, ReadonlySet<string>>> = {
   proto: new Set(['long', 'protobufjs/minimal.js']),
   client: new Set(['@grpc/grpc-js', 'node:events', 'node:net', 'node:tls']),
+  [TLS]: new Set(['node:crypto', 'node:fs', 'node:net', 'node:path', 'node:tls']),
   server: new Set(['protobufjs', 'protobufjs/ext/descriptor.js']),
   observability: new Set(['prom-client']),
 };
@@ -61,7 +65,7 @@ const LAYER_MODULES: Readonly<Record<string, ReadonlySet<string>>> = {
 const TIMER = 'timer';
 
 /** Layers that may read clocks, set timers, draw random numbers, open sockets and files. */
-const WITH_EFFECTS = new Set(['runtime', 'server/http2', 'client']);
+const WITH_EFFECTS = new Set(['runtime', 'server/http2', 'client', TLS]);
 
 const EFFECTS: readonly (readonly [name: string, pattern: RegExp])[] = [
   ['the clock (Date)', /(?<![.\w$])(?:new\s+Date\b|Date\s*[.(])/g],
@@ -105,6 +109,8 @@ const isOneOf = (list: readonly string[], name: string): boolean => list.include
 export function forbidden(from: string, to: string): string | undefined {
   if (to === 'outside') return 'programs and tests import the sources, never the reverse';
   if (from === to) return undefined;
+  if (from === TLS) return 'tls/ imports nothing of ours';
+  if (to === TLS) return WITH_EFFECTS.has(from) ? undefined : 'only runtime/ and client/ verify certificates';
   if (to === TIMER) return WITH_EFFECTS.has(from) ? undefined : 'only runtime/ and client/ make timers: take the port';
   if (to === 'client') return 'the client library is for users, not for the server';
   if (from === 'proto') return 'proto/ imports nothing of ours';
