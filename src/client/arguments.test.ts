@@ -96,7 +96,8 @@ const watch: Options = {
   progressNotify: 'flag',
   signal: 'nothing',
 };
-const wait: Options = { timeoutMs: 'ms', signal: 'nothing', onQueued: 'callback' };
+const wait: Options = { timeoutMs: 'ms', signal: 'nothing', onQueued: 'callback', onBlocked: 'callback' };
+const { timeoutMs: _timeoutMs, signal: _signal, maxStalenessMs: _maxStalenessMs, ...selection } = range;
 
 const key = ['key', 'bytes', 'a'] as const;
 const prefix = ['prefix', 'bytes', 'a'] as const;
@@ -153,9 +154,9 @@ const SIGNATURES: Readonly<Record<string, Readonly<Record<string, Signature>>>> 
   },
   'client.election': {
     campaign: [name, value, session, wait],
-    leader: [name],
-    observe: [name, { signal: 'nothing' }],
-    observations: [name, { signal: 'nothing' }],
+    leader: [name, call],
+    observe: [name, { signal: 'nothing', onBlocked: 'callback' }],
+    observations: [name, { signal: 'nothing', onBlocked: 'callback' }],
   },
   'client.cluster': {
     members: [call],
@@ -177,15 +178,17 @@ const SIGNATURES: Readonly<Record<string, Readonly<Record<string, Signature>>>> 
     namespace: [['prefix', 'notEmpty', 'a']],
     atomically: [['action', 'callback', () => 1], { ...call, attemptsMax: 'whole' }],
     snapshotThenWatch: [prefix, { signal: 'nothing' }],
-    cache: [prefix],
+    cache: [prefix, call],
     close: [],
     call: [['method', 'nothing', KVService.range], ['request', 'options', {}], ['kind', 'nothing', 'read'], call],
   },
   op: {
-    get: [key],
-    range: [key, rangeEnd],
-    put: [key, value, { lease: 'id', prevKv: 'flag' }],
-    delete: [key, rangeEnd],
+    get: [key, selection],
+    range: [key, rangeEnd, selection],
+    prefix: [prefix, selection],
+    put: [key, value, { lease: 'id', keepLease: 'flag', keepValue: 'flag', prevKv: 'flag' }],
+    delete: [key, rangeEnd, { prevKv: 'flag' }],
+    deletePrefix: [prefix, { prevKv: 'flag' }],
     txn: [['request', 'options', {}]],
   },
   when: {
@@ -304,12 +307,19 @@ describe.each(Object.entries(SIGNATURES))('%s', (owner, methods) => {
           await expectOne(at, odd, what, argument, isTaken);
           continue;
         }
-        await expectOne(at, odd, what, 'options', what === 'undefined' || what === 'object');
+        const isIndex = owner === 'op' && method === 'get' && typeof odd === 'number';
+        await expectOne(at, odd, what, 'options', what === 'undefined' || what === 'object' || isIndex);
         for (const [option, takes] of Object.entries(part)) {
           const isTaken = odd === undefined || (TAKES[takes] as readonly string[]).includes(what);
           await expectOne(at, { [option]: odd }, what, option, isTaken);
         }
       }
+    }
+    // A function that declares no options must refuse them too.
+    const isExempt = method === 'close' || owner === 'library';
+    if (!signature.some(isOptions) && !isExempt) {
+      const error = await refusalOf(owner, method, [...usual, { surely: 'nobody knows this' }]);
+      if (!(error instanceof TypeError)) wrong.push('options are ignored');
     }
     expect(wrong).toEqual([]);
   });

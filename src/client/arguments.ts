@@ -21,6 +21,9 @@ const isNumber = (value: unknown): value is number => typeof value === 'number' 
 const isRecord = (value: unknown): value is Record<string, unknown> =>
   Object.prototype.toString.call(value) === '[object Object]';
 
+const isPlainObject = (value: unknown): boolean =>
+  isRecord(value) && Object.getPrototypeOf(Object.getPrototypeOf(value) ?? value) === null;
+
 const isSignal = (value: unknown): boolean =>
   typeof (value as AbortSignal | null)?.aborted === 'boolean' &&
   typeof (value as AbortSignal).addEventListener === 'function';
@@ -112,8 +115,56 @@ export function checkOptions<T>(options: unknown, fields: Fields<T>, name = 'opt
   }
 }
 
+/**
+ * Checks the options among `rest`, the arguments after the required one. A function such as `op.get` may be passed to `map` or
+ * `forEach`, and then receives an index and the collection, which are not options.
+ */
+export function trailingOptions<T>(rest: readonly unknown[], fields: Fields<T>): T {
+  const [options = {}, collection] = rest;
+  if (typeof options === 'number' || types.isSet(collection) || types.isMap(collection)) return {} as T;
+  checkOptions(options, fields);
+  return options as T;
+}
+
+/**
+ * The options of a method that releases something. Such methods serve as callbacks and must do their work whatever they are
+ * passed, so invalid options cause a process warning instead of an error.
+ */
+export function cleanupOptions<T>(options: unknown, fields: Fields<T>): Partial<T> {
+  if (!isPlainObject(options)) return {};
+  try {
+    checkOptions(options, fields);
+    return options as T;
+  } catch (error) {
+    process.emitWarning(`${(error as Error).message} The options are ignored.`, { code: 'HEXKEEP_IGNORED_OPTIONS' });
+    return {};
+  }
+}
+
+/** Makes methods of `target` that take no options throw TypeError if an options object follows their declared parameters. */
+export function refuseOptions<T extends object>(target: T, names: readonly (keyof T & string)[]): void {
+  for (const name of names) {
+    const method = target[name] as (...args: unknown[]) => unknown;
+    const checked = function (this: unknown, ...args: unknown[]): unknown {
+      if (isPlainObject(args[method.length])) checkOptions(args[method.length], {});
+      return method.apply(this, args);
+    };
+    Object.defineProperties(checked, { name: { value: name }, length: { value: method.length } });
+    Object.defineProperty(target, name, { value: checked });
+  }
+}
+
+/** Advice for options that other etcd clients have, or that only `Kv` has. */
+const ADVICE: ReadonlyMap<string, string> = new Map([
+  ['prefix', 'use a function for prefixes or ranges, such as kv.prefix, op.prefix, op.deletePrefix or when.all'],
+  ['ttlSeconds', 'only kv.put takes it; elsewhere, grant a lease and pass that'],
+]);
+
 function unknown(name: string, option: string, known: readonly string[]): TypeError {
-  return new TypeError(`${name}.${option} is not known: did you mean ${nearest(option, known)}?`);
+  const advice =
+    ADVICE.get(option) ??
+    (known.length === 0 ? 'this function takes no options' : `did you mean ${nearest(option, known)}?`);
+  return new TypeError(`${name}.${option} is not known: ${advice}`);
 }
 
 /** `ttl` is nearer to `ttlSeconds` than to `order`, whatever its length. */

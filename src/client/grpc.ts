@@ -13,11 +13,20 @@ import {
   ServerService,
   SessionsService,
 } from '../../proto/gen/hexkeep.js';
-import { ClusterService, KVService, LeaseService, MaintenanceService, WatchService } from '../../proto/gen/rpc.js';
+import {
+  ClusterService,
+  KVService,
+  LeaseService,
+  MaintenanceService,
+  type TxnRequestInit,
+  WatchService,
+} from '../../proto/gen/rpc.js';
 import { ElectionService } from '../../proto/gen/v3election.js';
 import { LockService } from '../../proto/gen/v3lock.js';
 import type { MethodDescriptor } from '../../proto/wire.js';
 import { checkMessage } from './arguments.js';
+import { resolveGuards } from './guard.js';
+import { messageWithToJson } from './json.js';
 
 /** The grpc-js that these clients are made with: take credentials, metadata and status codes from here. */
 export { grpc };
@@ -74,11 +83,11 @@ const definitionOf = ({ path, request, response, requestStream, responseStream }
   responseStream,
   requestSerialize: (message: unknown): Buffer => {
     checkMessage('request', message, request);
-    return asBuffer(request.encode(message));
+    return asBuffer(request.encode(path === KVService.txn.path ? resolveGuards(message as TxnRequestInit) : message));
   },
   requestDeserialize: (bytes: Buffer): unknown => request.decode(bytes),
   responseSerialize: (message: unknown): Buffer => asBuffer(response.encode(message)),
-  responseDeserialize: (bytes: Buffer): unknown => response.decode(bytes),
+  responseDeserialize: (bytes: Buffer): unknown => messageWithToJson(response, response.decode(bytes)),
 });
 
 function clientOf<Service extends Readonly<Record<string, AnyMethod>>>(

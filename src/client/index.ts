@@ -1,11 +1,13 @@
 // The client library: for Hexkeep, and for any etcd since 3.4.
 
+import { KVService, type TxnRequestInit } from '../../proto/gen/rpc.js';
 import type { MethodDescriptor } from '../../proto/wire.js';
-import { check, checkMessage, checkOptions, method as methodKind, oneOf, signal } from './arguments.js';
+import { check, checkMessage, checkOptions, method as methodKind, oneOf, refuseOptions, signal } from './arguments.js';
 import type { Bytes } from './bytes.js';
 import { Cluster } from './cluster.js';
 import { type Connection, EndpointsConnection } from './connection/connection.js';
 import { type CallKind, type CallOptions, type ConnectionOptions, callOptions } from './connection/options.js';
+import { resolveGuards } from './guard.js';
 import { Kv } from './kv.js';
 import { Leases } from './lease/lease.js';
 import { Candidates } from './locks/candidates.js';
@@ -105,9 +107,10 @@ export class Keys {
     return snapshotThenWatch(this.kv, this.watch, prefix, options.signal);
   }
 
-  /** Holds all keys that begin with `prefix` in this process, and follows their changes. Resolves when they are here. */
-  async cache(prefix: Bytes): Promise<NearCache> {
-    const cache = await NearCache.open(this.#connection, this.kv, this.watch, prefix);
+  /** Holds all keys that begin with `prefix` in this process, and follows their changes. Resolves when they are here. `timeoutMs` limits the first read, and `signal` closes the cache. */
+  async cache(prefix: Bytes, options: CallOptions = {}): Promise<NearCache> {
+    checkOptions(options, callOptions);
+    const cache = await NearCache.open(this.#connection, this.kv, this.watch, prefix, options);
     this.#children.add(cache);
     cache.signal.addEventListener('abort', () => this.#children.delete(cache), { once: true });
     return cache;
@@ -119,6 +122,8 @@ export class Keys {
     this.watch.close();
   }
 }
+
+refuseOptions(Keys.prototype, ['namespace']);
 
 /**
  * Talks to a cluster. Cheap to make; connects at the first call and holds its connections until
@@ -159,7 +164,8 @@ export class Client extends Keys {
     checkMessage('request', request, method.request);
     check('kind', kind, callKind);
     checkOptions(options, callOptions);
-    return this.#connection.unary(method, request, kind, options);
+    const sent = method.path === KVService.txn.path ? (resolveGuards(request as TxnRequestInit) as ReqInit) : request;
+    return this.#connection.unary(method, sent, kind, options);
   }
 
   /**

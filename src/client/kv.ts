@@ -1,43 +1,25 @@
 // Keys and values.
 
 import type { KeyValue } from '../../proto/gen/kv.js';
-import { KVService, type RangeRequestInit, type RangeResponse, SortOrder, SortTarget } from '../../proto/gen/rpc.js';
-import { check, checkOptions, type Fields, flag, id, oneOf, ttl, wholeNumber } from './arguments.js';
+import { KVService, type RangeRequestInit, type RangeResponse } from '../../proto/gen/rpc.js';
+import { check, checkOptions, type Fields, flag, id, refuseOptions, ttl, wholeNumber } from './arguments.js';
 import { type Bytes, FROM_KEY, jsonOf, jsonText, prefixRange, textOf, toBytes } from './bytes.js';
 import type { Connection } from './connection/connection.js';
 import {
   type CallOptions,
   callOptions,
-  type ReadOptions,
   readOptions,
   stalenessMetadata,
   type WriteOptions,
   writeOptions,
 } from './connection/options.js';
 import { putExpiring } from './lease/expiring.js';
+import { type GetOptions, keySelection, type RangeOptions, rangeRequest, rangeSelection } from './range-options.js';
 import { Txn } from './txn.js';
 
 const SCAN_PAGE_KEYS = 1_000;
 
-export interface GetOptions extends ReadOptions {
-  /** Read the state at this revision; fails when it is compacted or in the future. */
-  readonly revision?: number;
-  /** Read this member's own state: may be behind, needs no quorum. */
-  readonly serializable?: boolean;
-  readonly keysOnly?: boolean;
-}
-
-export interface RangeOptions extends GetOptions {
-  /** At most so many keys; `more` in the answer tells that there are others. */
-  readonly limit?: number;
-  readonly countOnly?: boolean;
-  readonly sortBy?: keyof typeof SortTarget;
-  readonly order?: 'ascend' | 'descend';
-  readonly minModRevision?: number;
-  readonly maxModRevision?: number;
-  readonly minCreateRevision?: number;
-  readonly maxCreateRevision?: number;
-}
+export type { GetOptions, RangeOptions };
 
 export interface PutOptions extends WriteOptions {
   /**
@@ -58,24 +40,9 @@ export interface DeleteOptions extends WriteOptions {
   readonly prevKv?: boolean;
 }
 
-const getOptions: Fields<GetOptions> = {
-  ...readOptions,
-  revision: wholeNumber,
-  serializable: flag,
-  keysOnly: flag,
-};
+const getOptions: Fields<GetOptions> = { ...readOptions, ...keySelection };
 const scanOptions = { ...getOptions, pageKeys: wholeNumber };
-const rangeOptions: Fields<RangeOptions> = {
-  ...getOptions,
-  limit: wholeNumber,
-  countOnly: flag,
-  sortBy: oneOf(...Object.keys(SortTarget)),
-  order: oneOf('ascend', 'descend'),
-  minModRevision: wholeNumber,
-  maxModRevision: wholeNumber,
-  minCreateRevision: wholeNumber,
-  maxCreateRevision: wholeNumber,
-};
+const rangeOptions: Fields<RangeOptions> = { ...readOptions, ...rangeSelection };
 const putOptions: Fields<PutOptions> = {
   ...writeOptions,
   ttlSeconds: ttl,
@@ -162,26 +129,14 @@ export class Kv {
       yield* response.kvs;
       const last = response.kvs.at(-1);
       if (!response.more || last === undefined) return;
-      revision ??= response.header?.revision ?? 0;
+      // Revisions of 0 and below mean the latest one.
+      if (revision === undefined || revision <= 0) revision = response.header?.revision ?? 0;
       from = Buffer.concat([last.key, FROM_KEY]);
     }
   }
 
   async #range(range: RangeRequestInit, options: RangeOptions): Promise<RangeResponse> {
-    const request: RangeRequestInit = {
-      ...range,
-      revision: options.revision,
-      serializable: options.serializable,
-      keysOnly: options.keysOnly,
-      limit: options.limit,
-      countOnly: options.countOnly,
-      minModRevision: options.minModRevision,
-      maxModRevision: options.maxModRevision,
-      minCreateRevision: options.minCreateRevision,
-      maxCreateRevision: options.maxCreateRevision,
-      sortTarget: options.sortBy === undefined ? undefined : SortTarget[options.sortBy],
-      sortOrder: sortOrder(options),
-    };
+    const request = rangeRequest(range, options);
     const metadata = stalenessMetadata(options);
     return this.#connection.unary(KVService.range, request, 'read', { ...options, metadata });
   }
@@ -270,7 +225,4 @@ export class Kv {
   }
 }
 
-function sortOrder(options: RangeOptions): SortOrder | undefined {
-  if (options.order === 'descend') return SortOrder.DESCEND;
-  return options.order === 'ascend' || options.sortBy !== undefined ? SortOrder.ASCEND : undefined;
-}
+refuseOptions(Kv.prototype, ['txn']);

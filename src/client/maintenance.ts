@@ -11,6 +11,7 @@ import {
 } from '../../proto/gen/rpc.js';
 import { Code, RpcError } from '../errors.js';
 import { signal as abortSignal, check, checkMessage, checkOptions, id, wholeNumber } from './arguments.js';
+import { withCallerStack } from './caller-stack.js';
 import type { Connection } from './connection/connection.js';
 import { type CallOptions, callOptions } from './connection/options.js';
 import { whenAborted } from './connection/timing.js';
@@ -89,7 +90,7 @@ export class Maintenance {
           yield piece;
           stream.resume();
         } else if (end === 'complete') return;
-        else if (end !== undefined) throw end;
+        else if (end !== undefined) throw withCallerStack(end);
         else
           await new Promise<void>((resolve) => {
             wake = resolve;

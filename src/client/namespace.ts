@@ -24,6 +24,8 @@ import type { Connection } from './connection/connection.js';
 import type { ClientEnvironment } from './connection/environment.js';
 import type { CallKind, UnaryOptions } from './connection/options.js';
 import type { ClientStream, StreamHandlers } from './connection/stream.js';
+import { isAbsoluteKey } from './guard.js';
+import { messageWithToJson } from './json.js';
 
 interface RangeInit {
   readonly key?: Uint8Array | undefined;
@@ -47,6 +49,7 @@ class Prefix {
     const { key = new Uint8Array(0), rangeEnd: end } = request;
     // Without a key it is refused, as it is outside.
     if (key.length === 0) return request;
+    if (isAbsoluteKey(key)) return request;
     if (end === undefined || end.length === 0) return { ...request, key: this.#with(key) };
     const toLast = end.length === 1 && end[0] === 0;
     return { ...request, key: this.#with(key), rangeEnd: toLast ? prefixEnd(this.#prefix) : this.#with(end) };
@@ -128,6 +131,7 @@ function translations(prefix: Prefix): ReadonlyMap<string, Translation> {
 }
 
 export class NamespacedConnection implements Connection {
+  readonly namespace: NonNullable<Connection['namespace']>;
   readonly #base: Connection;
   readonly #translations: ReadonlyMap<string, Translation>;
 
@@ -135,6 +139,8 @@ export class NamespacedConnection implements Connection {
   constructor(base: Connection, prefix: Bytes) {
     this.#base = base;
     this.#translations = translations(new Prefix(prefix));
+    const outer = base.namespace ?? { root: base, prefix: Buffer.of() };
+    this.namespace = { root: outer.root, prefix: Buffer.concat([outer.prefix, toBytes(prefix)]) };
   }
 
   get environment(): ClientEnvironment {
@@ -153,7 +159,9 @@ export class NamespacedConnection implements Connection {
     onUncertain?: () => void,
   ): Promise<Res> {
     const { into = SAME, out = SAME } = this.#translations.get(method.path) ?? {};
-    return out(await this.#base.unary(method, into(request), kind, options, onUncertain));
+    const response = await this.#base.unary(method, into(request), kind, options, onUncertain);
+    // The translation copies key-values, and copies lack `toJSON`.
+    return messageWithToJson(method.response, out(response));
   }
 
   async stream<Req, ReqInit, Res, ResInit>(
@@ -162,7 +170,7 @@ export class NamespacedConnection implements Connection {
     signal?: AbortSignal,
   ): Promise<ClientStream<ReqInit>> {
     const { into = SAME, out = SAME } = this.#translations.get(method.path) ?? {};
-    const onMessage = (message: Res): void => handlers.onMessage(out(message));
+    const onMessage = (message: Res): void => handlers.onMessage(messageWithToJson(method.response, out(message)));
     const stream = await this.#base.stream(method, { ...handlers, onMessage }, signal);
     return { ...stream, send: (request) => stream.send(into(request)) };
   }

@@ -1,83 +1,207 @@
-// Transactions as plain code: what it reads is compared when it commits, and if anything changed meanwhile it runs again.
+// Software transactional memory: a function reads and writes keys, the commit verifies that nothing it read has changed, and a
+// conflict runs the function again.
 
 import type { KeyValue } from '../../proto/gen/kv.js';
-import { Code, RpcError } from '../errors.js';
-import { callback, check, checkOptions, type Fields, wholeNumber } from './arguments.js';
+import { Compare, type CompareInit, type RequestOpInit } from '../../proto/gen/rpc.js';
+import { Code, errors, RpcError } from '../errors.js';
+import {
+  callback,
+  check,
+  checkMessage,
+  checkOptions,
+  type Fields,
+  flag,
+  id,
+  type Kind,
+  record,
+  trailingOptions,
+  wholeNumber,
+} from './arguments.js';
 import { type Bytes, nameOf, toBytes } from './bytes.js';
+import { withCallerStack } from './caller-stack.js';
 import type { Connection } from './connection/connection.js';
 import { type CallOptions, callOptions } from './connection/options.js';
 import { pause } from './connection/timing.js';
+import { resolveGuard } from './guard.js';
 import type { Kv } from './kv.js';
 import { op, when } from './txn.js';
 
+/** `timeoutMs` applies to each request of an attempt. Use `signal` to limit the whole transaction. */
 export interface StmOptions extends CallOptions {
-  /** It gives up with ABORTED after so many attempts that met changes. Default 100. */
+  /** The transaction fails with ABORTED after this many conflicts. Default: 100. */
   readonly attemptsMax?: number;
+  /**
+   * Comparisons that must hold at the commit, usually `lock.guard()`. If one does not, nothing is written and the transaction
+   * fails with FAILED_PRECONDITION.
+   */
+  readonly guard?: CompareInit | readonly CompareInit[];
 }
 
-const stmOptions: Fields<StmOptions> = { ...callOptions, attemptsMax: wholeNumber };
+const comparisons: Kind = {
+  takes: 'a comparison such as lock.guard(), or an array of comparisons',
+  accepts: (value) => [value].flat().every((one) => record.accepts(one) && !('token' in (one as object))),
+};
+const stmOptions: Fields<StmOptions> = { ...callOptions, attemptsMax: wholeNumber, guard: comparisons };
 
 const PAUSE_MS_MIN = 2;
 const PAUSE_MS_MAX = 200;
 
-/** What one attempt reads and writes. All reads are of one revision, that of the first; none of its own writes is missed. */
+interface Write {
+  readonly key: Uint8Array;
+  /** Undefined for a deletion. */
+  readonly value: Uint8Array | undefined;
+  /** The lease to attach, or 0n for none. Undefined keeps the lease that the key has. */
+  readonly lease: bigint | undefined;
+}
+
+/** The current lease of each of some keys, or 0n if a key has none or does not exist. */
+type LeasesByWrite = ReadonlyMap<Write, bigint>;
+
+/** The reads and writes of one attempt. All reads see the revision of the first read, plus the attempt's own writes. */
 export class StmAttempt {
   readonly #kv: Kv;
   readonly #options: CallOptions;
-  readonly #seen = new Map<string, KeyValue | undefined>();
-  readonly #writes = new Map<string, { readonly key: Uint8Array; readonly value: Uint8Array | undefined }>();
+  readonly #guards: readonly CompareInit[];
+  readonly #reads = new Map<string, KeyValue | undefined>();
+  readonly #writes = new Map<string, Write>();
   #revision = 0;
 
-  constructor(kv: Kv, options: CallOptions) {
+  constructor(kv: Kv, options: CallOptions, guards: readonly CompareInit[] = []) {
     this.#kv = kv;
     this.#options = options;
+    this.#guards = guards.map(resolveGuard);
   }
 
-  /** The value of a key; undefined when there is none. */
-  async get(key: Bytes): Promise<Uint8Array | undefined> {
+  /** The value of a key, or undefined if the key does not exist. */
+  get(key: Bytes, options?: CallOptions): Promise<Uint8Array | undefined>;
+  get(key: Bytes): Promise<Uint8Array | undefined>;
+  async get(key: Bytes, ...rest: unknown[]): Promise<Uint8Array | undefined> {
     const bytes = toBytes(key);
+    const options = trailingOptions<CallOptions>(rest, callOptions);
     const name = nameOf(bytes);
     const written = this.#writes.get(name);
     if (written !== undefined) return written.value;
-    if (!this.#seen.has(name)) await this.#read(bytes, name);
-    return this.#seen.get(name)?.value;
+    if (!this.#reads.has(name)) await this.#read(bytes, name, options);
+    return this.#reads.get(name)?.value;
   }
 
-  async #read(key: Uint8Array, name: string): Promise<void> {
-    const at = this.#revision > 0 ? { revision: this.#revision } : {};
-    const { kvs, header } = await this.#kv.range(key, Buffer.concat([key, Buffer.of(0)]), { ...this.#options, ...at });
+  async #read(key: Uint8Array, name: string, own: CallOptions): Promise<void> {
+    const { timeoutMs = this.#options.timeoutMs } = own;
+    const signals = [this.#options.signal, own.signal].filter((one): one is AbortSignal => one !== undefined);
+    const signal = signals.length > 1 ? AbortSignal.any(signals) : signals[0];
+    const { kvs, header } = await this.#kv.range(key, Buffer.concat([key, Buffer.of(0)]), {
+      ...(timeoutMs !== undefined && { timeoutMs }),
+      ...(signal !== undefined && { signal }),
+      ...(this.#revision > 0 && { revision: this.#revision }),
+    });
     if (this.#revision === 0) this.#revision = header?.revision ?? 0;
-    this.#seen.set(name, kvs[0]);
+    this.#reads.set(name, kvs[0]);
   }
 
-  put(key: Bytes, value: Bytes): void {
+  /**
+   * Sets a key's value. Unlike `Kv.put`, it keeps the key's lease, and so the remaining time to live. `lease` attaches another
+   * lease, and `keepLease: false` makes the key permanent.
+   */
+  put(key: Bytes, value: Bytes, options: { readonly lease?: bigint; readonly keepLease?: boolean } = {}): void {
     const bytes = toBytes(key);
-    this.#writes.set(nameOf(bytes), { key: bytes, value: toBytes(value, 'value') });
+    checkOptions(options, { lease: id, keepLease: flag });
+    if (options.lease !== undefined && options.keepLease === true)
+      throw new TypeError('options.lease and options.keepLease exclude each other');
+    const name = nameOf(bytes);
+    const lease = options.lease ?? (options.keepLease === false ? 0n : this.#writes.get(name)?.lease);
+    this.#writes.set(name, { key: bytes, value: toBytes(value, 'value'), lease });
   }
 
-  delete(key: Bytes): void {
+  delete(key: Bytes): void;
+  delete(key: Bytes, ...rest: unknown[]): void {
     const bytes = toBytes(key);
-    this.#writes.set(nameOf(bytes), { key: bytes, value: undefined });
+    trailingOptions(rest, {});
+    this.#writes.set(nameOf(bytes), { key: bytes, value: undefined, lease: 0n });
   }
 
-  /** False: something that it has read is not as it was. */
+  /** Resolves to false if a key that was read has changed. Rejects with FAILED_PRECONDITION if a guard does not hold. */
   async commit(): Promise<boolean> {
-    const compare = [...this.#seen].map(([name, kv]) =>
+    // An attempt without writes cannot conflict, because all its reads saw one revision.
+    const isReadOnly = this.#writes.size === 0;
+    if (!isReadOnly && (await this.#commitWrites())) return true;
+    await this.#checkGuards();
+    return isReadOnly;
+  }
+
+  /**
+   * A put can only keep the lease of a key that exists, and the attempt knows nothing about keys that it has not read. The commit
+   * assumes that those have no lease and verifies that, so the usual case needs no additional request.
+   */
+  async #commitWrites(): Promise<boolean> {
+    const unread = [...this.#writes].flatMap(([name, write]) =>
+      write.lease === undefined && !this.#reads.has(name) ? [write] : [],
+    );
+    try {
+      const first = await this.#send(new Map(unread.map((write) => [write, 0n])), true);
+      if (first.succeeded || [...first.leases.values()].every((lease) => lease === 0n)) return first.succeeded;
+      return (await this.#send(first.leases, true)).succeeded;
+    } catch (error) {
+      // The comparisons of leases can exceed the server's limit on operations, and they need permission to read.
+      if (unread.length === 0 || !(errors.tooManyOps.is(error) || isDenied(error))) throw error;
+      return this.#commitUnverified(unread);
+    }
+  }
+
+  /** Reads the leases of `unread` in separate requests before the commit. A key that the user may not read loses its lease. */
+  async #commitUnverified(unread: readonly Write[]): Promise<boolean> {
+    const leaseOf = async (write: Write): Promise<[Write, bigint]> => {
+      try {
+        return [write, (await this.#kv.get(write.key, { ...this.#options, keysOnly: true }))?.lease ?? 0n];
+      } catch (error) {
+        if (!isDenied(error)) throw error;
+        return [write, 0n];
+      }
+    };
+    try {
+      return (await this.#send(new Map(await Promise.all(unread.map(leaseOf))), false)).succeeded;
+    } catch (error) {
+      // A key whose lease was to be kept has been deleted since it was read.
+      if (errors.keyNotFound.is(error)) return false;
+      throw error;
+    }
+  }
+
+  /** With `verify`, the transaction fails unless the keys have the `assumed` leases, and then returns their actual leases. */
+  async #send(assumed: LeasesByWrite, verify: boolean): Promise<{ succeeded: boolean; leases: LeasesByWrite }> {
+    const verified = verify ? [...assumed] : [];
+    const unchanged = [...this.#reads].map(([name, kv]) =>
       when.modRevision(Buffer.from(name, 'latin1'), '=', kv?.modRevision ?? 0),
     );
-    const writes = [...this.#writes.values()];
-    // All that it has read is of one revision already.
-    if (writes.length === 0) return true;
-    const ops = writes.map(({ key, value }) => (value === undefined ? op.delete(key) : op.put(key, value)));
-    const { succeeded } = await this.#kv
+    const ops = [...this.#writes].map(([name, write]) =>
+      operationOf(write, assumed.get(write) ?? this.#reads.get(name)?.lease ?? 0n),
+    );
+    const { succeeded, responses } = await this.#kv
       .txn()
-      .if(...compare)
+      .if(...unchanged, ...verified.map(([{ key }, lease]) => when.lease(key, '=', lease)), ...this.#guards)
       .do(...ops)
+      .else(...verified.map(([{ key }]) => op.get(key, { keysOnly: true })))
       .commit(this.#options);
-    return succeeded;
+    const leases = new Map(verified.map(([write], i) => [write, responses[i]?.responseRange?.kvs[0]?.lease ?? 0n]));
+    return { succeeded, leases };
+  }
+
+  async #checkGuards(): Promise<void> {
+    const [first] = this.#guards;
+    if (first === undefined) return;
+    // etcd evaluates a transaction without operations on a member's local state. The read makes it linearizable.
+    const read = { requestRange: { key: first.key, countOnly: true } };
+    const txn = this.#kv.txn().if(...this.#guards);
+    if ((await txn.do(read).commit(this.#options)).succeeded) return;
+    throw new RpcError(Code.failedPrecondition, 'the guard of the transaction does not hold; nothing was written');
   }
 }
 
+function operationOf({ key, value, lease }: Write, currentLease: bigint): RequestOpInit {
+  if (value === undefined) return op.delete(key);
+  return op.put(key, value, lease === undefined ? { keepLease: currentLease !== 0n } : { lease });
+}
+
+const isDenied = (error: unknown): boolean => error instanceof RpcError && error.code === Code.permissionDenied;
 const isCompacted = (error: unknown): boolean => error instanceof RpcError && error.code === Code.outOfRange;
 
 /** See `Client.atomically`. */
@@ -89,25 +213,27 @@ export async function atomically<T>(
 ): Promise<T> {
   check('action', action, callback);
   checkOptions(stm, stmOptions);
-  const { attemptsMax = 100, ...options } = stm;
+  const { attemptsMax = 100, guard = [], ...options } = stm;
+  const guards = [guard].flat();
+  for (const one of guards) checkMessage('options.guard', one, Compare);
   const { environment } = connection;
   for (let attempts = 1; ; attempts++) {
-    const attempt = new StmAttempt(kv, options);
+    const attempt = new StmAttempt(kv, options, guards);
     try {
       const result = await action(attempt);
       if (await attempt.commit()) return result;
     } catch (error) {
-      // The revision of its first read is gone already: that is as good as a change.
+      // If the revision of the first read has been compacted, the attempt is retried like a conflict.
       if (!isCompacted(error)) throw error;
     }
     if (attempts >= attemptsMax) {
-      throw new RpcError(
-        Code.aborted,
-        `what the transaction had read changed ${attempts} times: too many writers`,
-        true,
-      );
+      throw new RpcError(Code.aborted, `the transaction conflicted with other writers ${attempts} times`, true);
     }
-    const most = Math.min(PAUSE_MS_MAX, PAUSE_MS_MIN * 2 ** Math.min(attempts, 8));
-    await pause(environment, environment.random() * most, options.signal);
+    const pauseMsMax = Math.min(PAUSE_MS_MAX, PAUSE_MS_MIN * 2 ** Math.min(attempts, 8));
+    try {
+      await pause(environment, environment.random() * pauseMsMax, options.signal);
+    } catch (error) {
+      throw withCallerStack(error);
+    }
   }
 }

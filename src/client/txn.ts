@@ -5,7 +5,10 @@ import {
   type CompareInit,
   CompareResult,
   CompareTarget,
+  type DeleteRangeRequestInit,
   KVService,
+  type PutRequestInit,
+  type RangeRequestInit,
   RequestOp,
   type RequestOpInit,
   TxnRequest,
@@ -20,10 +23,13 @@ import {
   id,
   type Kind,
   oneOf,
+  record,
+  refuseOptions,
   tokenHolder,
+  trailingOptions,
   wholeNumber,
 } from './arguments.js';
-import { type Bytes, toBytes } from './bytes.js';
+import { type Bytes, prefixRange, toBytes } from './bytes.js';
 import type { Connection } from './connection/connection.js';
 import {
   type ReadOptions,
@@ -32,6 +38,8 @@ import {
   type WriteOptions,
   writeOptions,
 } from './connection/options.js';
+import { resolveGuards } from './guard.js';
+import { type RangeSelection, rangeRequest, rangeSelection } from './range-options.js';
 
 export type Operator = '=' | '!=' | '<' | '>';
 
@@ -98,32 +106,72 @@ export const when = {
   missing: (key: Bytes): CompareInit => when.version(key, '=', 0),
 };
 
-/** Operations for `Txn.do` and `Txn.else`. */
+refuseOptions(when, Object.keys(when) as (keyof typeof when)[]);
+
+interface PutOpOptions {
+  readonly lease?: bigint;
+  readonly keepLease?: boolean;
+  readonly keepValue?: boolean;
+  readonly prevKv?: boolean;
+}
+
+interface DeleteOpOptions {
+  readonly prevKv?: boolean;
+}
+
+function rangeOp(range: RangeRequestInit, options: RangeSelection): RequestOpInit {
+  checkOptions(options, rangeSelection);
+  // Options that are not set are left out, so that the operation is easy to read and to compare.
+  const fields = Object.entries(rangeRequest(range, options)).filter(([, value]) => value !== undefined);
+  return { requestRange: Object.fromEntries(fields) };
+}
+
+function deleteOp(range: DeleteRangeRequestInit, options: DeleteOpOptions): RequestOpInit {
+  checkOptions(options, { prevKv: flag });
+  return { requestDeleteRange: options.prevKv === undefined ? range : { ...range, prevKv: options.prevKv } };
+}
+
+// The second signature lets `keys.map(op.get)` compile.
+function getOp(key: Bytes, options?: RangeSelection): RequestOpInit;
+function getOp(key: Bytes): RequestOpInit;
+function getOp(key: Bytes, ...rest: unknown[]): RequestOpInit {
+  const range = { key: toBytes(key) };
+  return rest.length === 0 ? { requestRange: range } : rangeOp(range, trailingOptions(rest, rangeSelection));
+}
+
+/**
+ * Operations for `Txn.do` and `Txn.else`. They take the options of the `Kv` methods of the same names, except `ttlSeconds` and
+ * those that concern the whole request, which belong to `Txn.commit`.
+ */
 export const op = {
-  get: (key: Bytes): RequestOpInit => ({ requestRange: { key: toBytes(key) } }),
-  range: (key: Bytes, rangeEnd: Bytes): RequestOpInit => ({
-    requestRange: { key: toBytes(key), rangeEnd: toBytes(rangeEnd, 'rangeEnd') },
-  }),
-  put: (
-    key: Bytes,
-    value: Bytes,
-    options: { readonly lease?: bigint; readonly prevKv?: boolean } = {},
-  ): RequestOpInit => {
-    checkOptions(options, { lease: id, prevKv: flag });
-    const { lease, prevKv } = options;
-    return { requestPut: { key: toBytes(key), value: toBytes(value, 'value'), lease, prevKv } };
+  get: getOp,
+  range: (key: Bytes, rangeEnd: Bytes, options: RangeSelection = {}): RequestOpInit =>
+    rangeOp({ key: toBytes(key), rangeEnd: toBytes(rangeEnd, 'rangeEnd') }, options),
+  prefix: (prefix: Bytes, options: RangeSelection = {}): RequestOpInit => rangeOp(prefixRange(prefix), options),
+  put: (key: Bytes, value: Bytes, options: PutOpOptions = {}): RequestOpInit => {
+    checkOptions(options, { lease: id, keepLease: flag, keepValue: flag, prevKv: flag });
+    const { lease, keepLease, keepValue, prevKv } = options;
+    const put: PutRequestInit = { key: toBytes(key), value: undefined, lease, prevKv };
+    if (keepValue === true) put.ignoreValue = true;
+    else put.value = toBytes(value, 'value');
+    if (keepLease === true) put.ignoreLease = true;
+    return { requestPut: put };
   },
-  delete: (key: Bytes, rangeEnd?: Bytes): RequestOpInit => ({
-    requestDeleteRange: {
-      key: toBytes(key),
-      rangeEnd: rangeEnd === undefined ? undefined : toBytes(rangeEnd, 'rangeEnd'),
-    },
-  }),
+  /** Deletes one key, or the range [key, rangeEnd). For one key, the options may take the place of `rangeEnd`. */
+  delete: (key: Bytes, rangeEnd?: Bytes | DeleteOpOptions, options?: DeleteOpOptions): RequestOpInit => {
+    const isOptions = options === undefined && record.accepts(rangeEnd);
+    const end = isOptions || rangeEnd === undefined ? undefined : toBytes(rangeEnd as Bytes, 'rangeEnd');
+    const given = isOptions ? (rangeEnd as DeleteOpOptions) : options;
+    return deleteOp({ key: toBytes(key), rangeEnd: end }, given === undefined ? {} : given);
+  },
+  deletePrefix: (prefix: Bytes, options: DeleteOpOptions = {}): RequestOpInit => deleteOp(prefixRange(prefix), options),
   txn: (request: TxnRequestInit): RequestOpInit => {
     checkMessage('request', request, TxnRequest);
     return { requestTxn: request };
   },
 };
+
+refuseOptions(op, ['txn']);
 
 export class Txn {
   readonly #connection: Connection;
@@ -167,7 +215,7 @@ export class Txn {
     checkOptions(options, { ...readOptions, ...writeOptions });
     const kind = onlyReads(this.request) ? 'read' : 'once';
     const metadata = stalenessMetadata(options);
-    return this.#connection.unary(KVService.txn, this.request, kind, { ...options, metadata });
+    return this.#connection.unary(KVService.txn, resolveGuards(this.request), kind, { ...options, metadata });
   }
 }
 

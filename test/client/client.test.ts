@@ -19,8 +19,10 @@ import type { Member } from '../harness/member.js';
 import { requireProgram } from '../harness/programs.js';
 import { refusing } from '../harness/refusing.js';
 import { sleep, until } from '../harness/wait.js';
+import { testGuards } from './guards.js';
 import { testKeys } from './keys.js';
 import { rejection, testLocks } from './locks.js';
+import { testResults } from './results.js';
 
 const text = (bytes: Uint8Array | undefined): string => Buffer.from(bytes ?? []).toString();
 
@@ -259,6 +261,10 @@ describe.each(['hexkeep', 'etcd'] as const)('%s', (kind) => {
   describe('locks and elections', () => testLocks(() => ({ client, cluster })));
 
   describe('keys', () => testKeys(() => ({ client, cluster })));
+
+  describe('guards and foreign keys', () => testGuards(() => ({ client })));
+
+  describe('options, JSON and stacks', () => testResults(() => ({ client })));
 
   test.runIf(kind === 'hexkeep')('calls go to the member that leads what they are about', async () => {
     const members = await client.cluster.members();

@@ -12,6 +12,8 @@ import {
 import type { MethodDescriptor } from '../../../proto/wire.js';
 import { Code, RpcError, recognise } from '../../errors.js';
 import { check, checkOptions, texts } from '../arguments.js';
+import { withCallerStack } from '../caller-stack.js';
+import { messageWithToJson } from '../json.js';
 import { closedError, type Endpoint, Endpoints, parseEndpoint } from './endpoints.js';
 import { type CallMetadata, type ClientEnvironment, tlsOptions } from './environment.js';
 import { grpcEnvironment } from './grpc-environment.js';
@@ -47,6 +49,8 @@ const RETRY_PAUSE_MS_MAX = 500;
 export interface Connection {
   readonly environment: ClientEnvironment;
   readonly closed: boolean;
+  /** Set in a namespace: the client's own connection, and the full prefix that is added to keys. */
+  readonly namespace?: { readonly root: Connection; readonly prefix: Uint8Array };
   /**
    * One unary call. Rejects with RpcError: the server's, DEADLINE_EXCEEDED, CANCELLED, or
    * UNAVAILABLE; `retryable` there means that it had no effect. `onUncertain` is called for every attempt
@@ -141,12 +145,12 @@ export class EndpointsConnection implements Connection {
       onUncertain?.();
     };
     try {
-      return method.response.decode(
-        await this.#attempts({ path: method.path, body, kind, key }, write, options, uncertain),
-      );
+      const response = await this.#attempts({ path: method.path, body, kind, key }, write, options, uncertain);
+      return messageWithToJson(method.response, method.response.decode(response));
     } catch (error) {
       // Whatever a later attempt was refused for: only an answer could tell.
-      throw write === undefined || first === undefined || first === error ? error : openOutcome(error as RpcError);
+      const isCertain = write === undefined || first === undefined || first === error;
+      throw withCallerStack(isCertain ? error : openOutcome(error as RpcError));
     } finally {
       write?.end();
     }
@@ -246,8 +250,14 @@ export class EndpointsConnection implements Connection {
     handlers: StreamHandlers<Res>,
     signal?: AbortSignal,
   ): Promise<ClientStream<ReqInit>> {
-    const identity = this.#login === undefined ? undefined : await this.#login.metadataOfStream();
-    const endpoint = this.#endpoints.usable() ?? (await this.#endpoints.connected(Number.POSITIVE_INFINITY, signal));
+    let identity: CallMetadata | undefined;
+    let endpoint: Endpoint;
+    try {
+      identity = this.#login === undefined ? undefined : await this.#login.metadataOfStream();
+      endpoint = this.#endpoints.usable() ?? (await this.#endpoints.connected(Number.POSITIVE_INFINITY, signal));
+    } catch (error) {
+      throw withCallerStack(error);
+    }
     const onEnd = (error: RpcError | undefined): void => {
       // Whoever opens the next one gets a new token.
       if (error !== undefined && identity !== undefined) this.#login?.isOutdated(recognise(error), identity);

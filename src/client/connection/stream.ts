@@ -2,6 +2,7 @@
 
 import type { MethodDescriptor } from '../../../proto/wire.js';
 import { Code, RpcError } from '../../errors.js';
+import { messageWithToJson } from '../json.js';
 import type { Endpoint } from './endpoints.js';
 import type { CallMetadata } from './environment.js';
 
@@ -52,7 +53,7 @@ export function openStream<Req, ReqInit, Res, ResInit>(
     endpoint.succeeded();
     let message: Res;
     try {
-      message = method.response.decode(bytes);
+      message = messageWithToJson(method.response, method.response.decode(bytes));
     } catch (error) {
       end(new RpcError(Code.internal, 'the server sent a malformed message', false, { cause: error }));
       return;

@@ -13,9 +13,11 @@ import {
   milliseconds,
   seconds,
 } from '../arguments.js';
+import { withCallerStack } from '../caller-stack.js';
 import type { Connection } from '../connection/connection.js';
 import { type CallOptions, callOptions } from '../connection/options.js';
-import { pause } from '../connection/timing.js';
+import { canceledError, pause, whenAborted } from '../connection/timing.js';
+import { withToJson } from '../json.js';
 import { etcdLine, KeepAlives, sessionLine } from './keep-alive.js';
 import { Session } from './session.js';
 
@@ -72,7 +74,7 @@ export class Leases {
     checkOptions(options, { ...callOptions, id: identifier });
     const request = { TTL: ttlSeconds, ID: options.id };
     const response = await this.#connection.unary(LeaseService.leaseGrant, request, 'write', options);
-    return { id: response.ID, ttlSeconds: response.TTL };
+    return withToJson({ id: response.ID, ttlSeconds: response.TTL });
   }
 
   /** Deletes its keys, at one revision. Rejects with NOT_FOUND when there is no such lease. */
@@ -97,7 +99,7 @@ export class Leases {
   async list(options: CallOptions = {}): Promise<bigint[]> {
     checkOptions(options, callOptions);
     const response = await this.#connection.unary(LeaseService.leaseLeases, {}, 'read', options);
-    return response.leases.map((lease) => lease.ID);
+    return withToJson(response.leases.map((lease) => lease.ID));
   }
 
   /** Renews once. Resolves to the new TTL in seconds; 0 when the lease is gone. */
@@ -109,7 +111,11 @@ export class Leases {
   async renew(id: bigint, timeoutMs = RENEW_MS): Promise<LeaseKeepAliveResponse> {
     check('id', id, identifier);
     checkOption('timeoutMs', timeoutMs, milliseconds);
-    return this.#renewBy(timeoutMs, async (answered, onEnd, signal) => {
+    return this.#renew(id, { timeoutMs });
+  }
+
+  #renew(id: bigint, options: CallOptions): Promise<LeaseKeepAliveResponse> {
+    return this.#renewBy(options, async (answered, onEnd, signal) => {
       const stream = await this.#connection.stream(LeaseService.leaseKeepAlive, { onMessage: answered, onEnd }, signal);
       stream.send({ ID: id });
       return () => stream.close();
@@ -117,8 +123,8 @@ export class Leases {
   }
 
   /** In seconds and parts of them, which etcd's answers do not tell. */
-  #renewExactly(lease: bigint, graceMs: number): Promise<number> {
-    return this.#renewBy(RENEW_MS, async (answered, onEnd, signal) => {
+  #renewExactly(lease: bigint, graceMs: number, options: CallOptions): Promise<number> {
+    return this.#renewBy(options, async (answered, onEnd, signal) => {
       const handlers = { onAnswer: (_: bigint, ttlSeconds: number) => answered(ttlSeconds), onEnd };
       const line = await sessionLine(this.#connection, handlers, signal);
       line.renew({ lease, graceMs });
@@ -127,27 +133,32 @@ export class Leases {
     });
   }
 
-  async #renewBy<T>(timeoutMs: number, ask: Renewal<T>): Promise<T> {
+  async #renewBy<T>({ timeoutMs = RENEW_MS, signal }: CallOptions, ask: Renewal<T>): Promise<T> {
     const deadlineMs = this.#connection.environment.nowMs() + timeoutMs;
     for (;;) {
       try {
-        return await this.#renewOnce(deadlineMs - this.#connection.environment.nowMs(), ask);
+        return await this.#renewOnce(deadlineMs - this.#connection.environment.nowMs(), signal, ask);
       } catch (error) {
         const again = error instanceof RpcError && error.code === Code.unavailable;
-        if (!again || this.#connection.environment.nowMs() + RETRY_PAUSE_MS >= deadlineMs) throw error;
+        if (!again || this.#connection.environment.nowMs() + RETRY_PAUSE_MS >= deadlineMs) throw withCallerStack(error);
         await pause(this.#connection.environment, RETRY_PAUSE_MS);
       }
     }
   }
 
-  async #renewOnce<T>(timeoutMs: number, ask: Renewal<T>): Promise<T> {
+  async #renewOnce<T>(timeoutMs: number, signal: AbortSignal | undefined, ask: Renewal<T>): Promise<T> {
+    const isCancelled = (): boolean => signal?.aborted === true;
+    if (isCancelled()) throw canceledError();
     const late = new AbortController();
+    const stopListening = whenAborted(signal, () => late.abort());
     const timer = this.#connection.environment.after(timeoutMs, () => late.abort());
     let end: (() => void) | undefined;
     try {
       return await new Promise<T>((resolve, reject) => {
         late.signal.addEventListener('abort', () =>
-          reject(new RpcError(Code.deadlineExceeded, 'the lease was not renewed in time')),
+          reject(
+            isCancelled() ? canceledError() : new RpcError(Code.deadlineExceeded, 'the lease was not renewed in time'),
+          ),
         );
         const onEnd = (error?: RpcError): void =>
           reject(error ?? new RpcError(Code.unavailable, 'the server ended the stream'));
@@ -158,6 +169,7 @@ export class Leases {
       });
     } finally {
       timer.cancel();
+      stopListening();
       end?.();
     }
   }
@@ -177,7 +189,9 @@ export class Leases {
     // Counted from before the request: by this clock the lease can only end earlier than by the server's.
     const sentAtMs = this.#connection.environment.nowMs();
     const grant = graceMs === undefined ? this.grant : this.#grantExactly;
-    const granted = await (lease === undefined ? grant.call(this, ttlSeconds, call) : this.#adopt(lease, graceMs));
+    const granted = await (lease === undefined
+      ? grant.call(this, ttlSeconds, call)
+      : this.#adopt(lease, graceMs, call));
     const keepAlives = graceMs === undefined ? this.#keepAlives : this.#sessionKeepAlives;
     const held = { ...granted, graceMs, isAdopted: lease !== undefined, isGuarded: guarded };
     const session = new Session(this.#connection, keepAlives, held, sentAtMs, (over) => this.#sessions.delete(over));
@@ -197,8 +211,13 @@ export class Leases {
     }
   }
 
-  async #adopt(id: bigint, graceMs: number | undefined): Promise<{ id: bigint; ttlSeconds: number }> {
-    const ttlSeconds = await (graceMs === undefined ? this.keepAliveOnce(id) : this.#renewExactly(id, graceMs));
+  async #adopt(
+    id: bigint,
+    graceMs: number | undefined,
+    options: CallOptions,
+  ): Promise<{ id: bigint; ttlSeconds: number }> {
+    const ttlSeconds =
+      graceMs === undefined ? (await this.#renew(id, options)).TTL : await this.#renewExactly(id, graceMs, options);
     if (ttlSeconds <= 0) throw new RpcError(Code.notFound, 'etcdserver: requested lease not found');
     return { id, ttlSeconds };
   }

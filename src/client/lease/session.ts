@@ -3,8 +3,11 @@
 import { setMaxListeners } from 'node:events';
 import { LeaseService } from '../../../proto/gen/rpc.js';
 import { Code, RpcError } from '../../errors.js';
+import { cleanupOptions } from '../arguments.js';
 import type { Connection } from '../connection/connection.js';
 import type { ClientTimer } from '../connection/environment.js';
+import { type CallOptions, callOptions } from '../connection/options.js';
+import { withToJson } from '../json.js';
 import type { KeepAlives } from './keep-alive.js';
 
 /** Part of the TTL by which the holder counts its lease as lost before the server can; at most a second. */
@@ -144,16 +147,16 @@ export class Session {
   }
 
   /** Gives the lease up: what hangs on it is free at once. Rejects with RpcError when that is not certain. */
-  async close(): Promise<void> {
+  async close(options?: CallOptions): Promise<void> {
     if (this.#abort.signal.aborted) return;
     this.#end(new RpcError(Code.canceled, 'the session was closed'));
-    await this.#revoke();
+    await this.#revoke(cleanupOptions(options, callOptions));
   }
 
-  async #revoke(): Promise<void> {
+  async #revoke(options: CallOptions = {}): Promise<void> {
     try {
       // Revoking twice does no harm, so it is repeated as freely as a read.
-      await this.#connection.unary(LeaseService.leaseRevoke, { ID: this.lease }, 'read');
+      await this.#connection.unary(LeaseService.leaseRevoke, { ID: this.lease }, 'read', options);
     } catch (error) {
       if ((error as RpcError).code !== Code.notFound) throw error;
     }
@@ -168,3 +171,5 @@ export class Session {
     await this.close();
   }
 }
+
+withToJson(Session.prototype);

@@ -18,9 +18,11 @@ import type { Connection } from '../connection/connection.js';
 import type { ClientEnvironment } from '../connection/environment.js';
 import type { CallOptions } from '../connection/options.js';
 import { answerOf, pause } from '../connection/timing.js';
+import { absoluteKeyOf, anchorKey } from '../guard.js';
 import type { Session } from '../lease/session.js';
 import type { Watches } from '../watch/watch.js';
 import { WatchCompactedError, type Watcher } from '../watch/watcher.js';
+import { BlockingKeys, type OnBlocked } from './blocked.js';
 import { type Candidate, LateWrites } from './late-writes.js';
 
 /** What a session asks for. */
@@ -51,6 +53,12 @@ interface Place extends Wish {
   left: boolean;
 }
 
+/** The caller's callbacks, see `WaitOptions`. */
+interface QueueListeners {
+  readonly onQueued?: () => void;
+  readonly onBlocked?: OnBlocked;
+}
+
 /** A candidate if there is one, and the revision at which this was so. */
 export interface Found {
   readonly kv: KeyValue | undefined;
@@ -74,6 +82,11 @@ const aheadRequest = (admission: Admission, prefix: Uint8Array): RangeRequestIni
   limit: admission.beside + 2,
 });
 
+type PlacesBySession = WeakMap<Session, Map<string, Place>>;
+
+/** All namespaces of a client share one table, because they can reach the same lock under different names. */
+const placesByClient = new WeakMap<Connection, PlacesBySession>();
+
 export class Candidates {
   readonly #connection: Connection;
   readonly #watches: Watches;
@@ -82,15 +95,18 @@ export class Candidates {
    * By the names that a session holds or waits for. Its key for a name is the same whoever asks: two holders under one session would
    * share it, and the first to give it up would take it from the other. So a second one is refused.
    */
-  readonly #places = new WeakMap<Session, Map<string, Place>>();
+  readonly #places: PlacesBySession;
 
   constructor(connection: Connection, watches: Watches) {
     this.#connection = connection;
     this.#watches = watches;
+    const root = connection.namespace?.root ?? connection;
+    this.#places = placesByClient.get(root) ?? new WeakMap();
+    placesByClient.set(root, this.#places);
     this.#lateWrites = new LateWrites(watches, {
       isClaimed: (session, key) => {
         const places = [...(this.#places.get(session)?.values() ?? [])];
-        return places.some((place) => nameOf(place.key) === nameOf(key));
+        return places.some((place) => nameOf(absoluteKeyOf(place.key)) === this.#absoluteName(key));
       },
       read: async (key, { signal }) => {
         const read = () => connection.unary(KVService.range, { key }, 'read', { signal });
@@ -105,19 +121,24 @@ export class Candidates {
     return this.#connection.environment;
   }
 
+  /** A key or name with the prefix of the namespace, as a key of maps. */
+  #absoluteName(relative: Uint8Array): string {
+    return nameOf(this.#connection.namespace?.prefix ?? Buffer.of()) + nameOf(relative);
+  }
+
   /** Throws RpcError FAILED_PRECONDITION when the session holds or waits for the name already. */
   #claim(wish: Wish): Place {
     const { session, name, admission } = wish;
     const places = this.#places.get(session) ?? new Map<string, Place>();
     this.#places.set(session, places);
-    if (places.has(nameOf(name))) {
+    if (places.has(this.#absoluteName(name))) {
       const text = `this session holds or waits for "${Buffer.from(name).toString()}" already: use another session`;
       throw new RpcError(Code.failedPrecondition, text);
     }
     const prefix = candidatePrefix(name);
-    const key = candidateKey(prefix, admission, session.lease);
+    const key = anchorKey(candidateKey(prefix, admission, session.lease), this.#connection.namespace?.prefix);
     const place = { ...wish, prefix, key, uncertain: false, leaving: false, left: false };
-    places.set(nameOf(name), place);
+    places.set(this.#absoluteName(name), place);
     return place;
   }
 
@@ -126,34 +147,57 @@ export class Candidates {
    * session ends or `signal` aborts, ABORTED when the key was removed meanwhile; the place is given up
    * then. FAILED_PRECONDITION: the session is a candidate already.
    */
-  async enter(wish: Wish, signal: AbortSignal, onQueued?: () => void): Promise<Entry> {
-    return (await this.#enter(wish, true, signal, onQueued)) as Entry;
+  async enter(wish: Wish, signal: AbortSignal, listeners: QueueListeners): Promise<Entry> {
+    return (await this.#enter(wish, true, signal, listeners)) as Entry;
   }
 
   /** As `enter`, but whoever would have to wait gets no place: undefined. */
-  async tryEnter(wish: Wish, signal: AbortSignal): Promise<Entry | undefined> {
+  async tryEnter(wish: Wish, signal: AbortSignal, listeners: QueueListeners): Promise<Entry | undefined> {
     const { admission, name, session } = wish;
     const prefix = candidatePrefix(name);
     const asked = aheadRequest(admission, prefix);
-    const { kvs } = await this.#connection.unary(KVService.range, asked, 'read', { signal });
+    const { kvs, more } = await this.#connection.unary(KVService.range, asked, 'read', { signal });
     const own = candidateKey(prefix, admission, session.lease);
-    if (kvs.filter(({ key }) => Buffer.compare(key, own) !== 0).length > admission.beside) return undefined;
-    return this.#enter(wish, false, signal);
+    if (kvs.filter(({ key }) => Buffer.compare(key, own) !== 0).length <= admission.beside)
+      return this.#enter(wish, false, signal, listeners);
+    const oldest = more ? await this.#oldest(admission, prefix, signal) : [];
+    new BlockingKeys(prefix, listeners.onBlocked).inspect([...oldest, ...kvs], false);
+    return undefined;
   }
 
-  async #enter(wish: Wish, mayWait: boolean, signal: AbortSignal, onQueued?: () => void): Promise<Entry | undefined> {
+  /** The head of the queue, where a foreign key ends up. It only serves an explanation, so a failed read returns nothing. */
+  async #oldest(admission: Admission, prefix: Uint8Array, signal: AbortSignal): Promise<readonly KeyValue[]> {
+    const request = { ...aheadRequest(admission, prefix), sortOrder: SortOrder.ASCEND };
+    return this.#connection.unary(KVService.range, request, 'read', { signal }).then(
+      ({ kvs }) => kvs,
+      () => [],
+    );
+  }
+
+  async #enter(
+    wish: Wish,
+    mayWait: boolean,
+    signal: AbortSignal,
+    { onQueued, onBlocked }: QueueListeners,
+  ): Promise<Entry | undefined> {
     const place = this.#claim(wish);
     const { session, key, prefix, admission } = place;
+    const blocking = new BlockingKeys(prefix, onBlocked);
     let token = 0;
     try {
       const taken = await this.#enqueue(place, mayWait, signal);
       token = taken.token;
       onQueued?.();
       if (!taken.isAdmitted) {
-        const turn = await takeTurn(this.#storeFor(place, token, mayWait, signal), prefix, admission, mayWait);
+        const turn = await takeTurn(
+          this.#storeFor(place, token, mayWait, signal, blocking),
+          prefix,
+          admission,
+          mayWait,
+        );
         if (turn === 'gone') throw new RpcError(Code.aborted, 'the place in the queue was lost: its key was removed');
         if (turn === 'has to wait') {
-          await this.#withdraw(place, token, WITHDRAW_MS);
+          await this.#withdraw(place, token, { timeoutMs: WITHDRAW_MS });
           return undefined;
         }
       }
@@ -161,8 +205,13 @@ export class Candidates {
       return { key, token, isOld: taken.isOld, place };
     } catch (error) {
       // Else one who is gone would keep the others waiting until its lease ends.
-      if (session.alive) await this.#withdraw(place, token, WITHDRAW_MS).catch(() => undefined);
-      throw signal.aborted ? asCanceled(signal.reason) : error;
+      if (session.alive) await this.#withdraw(place, token, { timeoutMs: WITHDRAW_MS }).catch(() => undefined);
+      if (!signal.aborted) throw error;
+      const reason = asCanceled(signal.reason);
+      if (blocking.explanation === undefined || session.signal.aborted) throw reason;
+      throw new RpcError(reason.code, `${reason.message}: ${blocking.explanation}`, reason.retryable, {
+        cause: reason,
+      });
     }
   }
 
@@ -193,13 +242,23 @@ export class Candidates {
   }
 
   /** As long as it `mayWait`, it goes on while no server answers. */
-  #storeFor(place: Place, token: number, mayWait: boolean, signal: AbortSignal): QueueStore<Ahead> {
+  #storeFor(
+    place: Place,
+    token: number,
+    mayWait: boolean,
+    signal: AbortSignal,
+    blocking: BlockingKeys,
+  ): QueueStore<Ahead> {
     const { key, value, session, admission, prefix } = place;
     const ask = <T>(call: () => Promise<T>): Promise<T> => answerOf(this.environment, mayWait, signal, call);
+    let isFirstLook = true;
     return {
       look: async () => {
         const request = { ...aheadRequest(admission, prefix), maxCreateRevision: token - 1 };
         const answer = await ask(() => this.#connection.unary(KVService.range, request, 'read', { signal }));
+        const oldest = answer.more && isFirstLook ? await this.#oldest(admission, prefix, signal) : [];
+        isFirstLook = false;
+        blocking.inspect([...oldest, ...answer.kvs], !answer.more);
         return { ahead: answer.kvs, revision: answer.header?.revision ?? 0 };
       },
       change: ({ range, ignorePuts }, { revision }) => {
@@ -240,14 +299,14 @@ export class Candidates {
   }
 
   /** The candidate for `name` that was created first, and the revision at which this was so. */
-  async first(name: Uint8Array, signal?: AbortSignal): Promise<Found> {
+  async first(name: Uint8Array, options?: CallOptions): Promise<Found> {
     const request: RangeRequestInit = {
       ...candidatesUnder(candidatePrefix(name)),
       sortTarget: SortTarget.CREATE,
       sortOrder: SortOrder.ASCEND,
       limit: 1,
     };
-    const { kvs, header } = await this.#connection.unary(KVService.range, request, 'read', signal && { signal });
+    const { kvs, header } = await this.#connection.unary(KVService.range, request, 'read', options);
     return { kv: kvs[0], revision: header?.revision ?? 0, header };
   }
 
@@ -255,18 +314,18 @@ export class Candidates {
    * Removes the candidate, if it still is the one of this token. Only when that is certain may its
    * session enter again: the same key would be deleted under the new holder.
    */
-  async withdraw({ place, token }: Entry): Promise<void> {
-    await this.#withdraw(place, token, undefined);
+  async withdraw({ place, token }: Entry, options: CallOptions): Promise<void> {
+    await this.#withdraw(place, token, options);
   }
 
   /**
    * Tries once, as long as the caller waits; if that is not certain to have worked, again and again while
    * the session lives. The name stays claimed until it is.
    */
-  async #withdraw(place: Place, token: number, timeoutMs: number | undefined): Promise<void> {
+  async #withdraw(place: Place, token: number, options: CallOptions): Promise<void> {
     if (place.left) return;
     try {
-      await this.#vacate(place, token, timeoutMs === undefined ? {} : { timeoutMs });
+      await this.#vacate(place, token, options);
     } catch (error) {
       if (!place.leaving) {
         place.leaving = true;
@@ -295,7 +354,7 @@ export class Candidates {
     place.left = true;
     const { session, key, name } = place;
     this.#lateWrites.left(session, key, revision);
-    this.#places.get(session)?.delete(nameOf(name));
+    this.#places.get(session)?.delete(this.#absoluteName(name));
     if (place.uncertain) this.#lateWrites.expect(session, key, revision + 1);
   }
 

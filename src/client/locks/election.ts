@@ -2,17 +2,21 @@
 
 import { EventType, type KeyValue } from '../../../proto/gen/kv.js';
 import { KVService, type ResponseHeader } from '../../../proto/gen/rpc.js';
-import { errors } from '../../errors.js';
+import { Code, errors, RpcError } from '../../errors.js';
 import { candidatePrefix, exclusive, type Watched } from '../../queue/candidate.js';
+import { explainForeignKey } from '../../queue/foreign-key.js';
 import { type ObservedStore, observe, type Sighting } from '../../queue/observe.js';
 import { write } from '../../queue/place.js';
-import { signal as abortSignal, checkOptions } from '../arguments.js';
+import { signal as abortSignal, callback, checkOptions } from '../arguments.js';
 import { type Bytes, toBytes } from '../bytes.js';
+import { withCallerStack } from '../caller-stack.js';
 import type { Connection } from '../connection/connection.js';
+import { type CallOptions, callOptions } from '../connection/options.js';
 import { answerOf } from '../connection/timing.js';
 import type { Session } from '../lease/session.js';
 import type { Watches, WatchOptions } from '../watch/watch.js';
 import { WatchCompactedError } from '../watch/watcher.js';
+import { BlockingKeys } from './blocked.js';
 import type { Candidates, Entry } from './candidates.js';
 import { checkWaiter, Held, patiently, type WaitOptions, waitOptions } from './held.js';
 
@@ -35,7 +39,7 @@ export class Elections {
     checkWaiter(session, options, waitOptions);
     const wish = { name: toBytes(name, 'name'), value: toBytes(value, 'value'), session, admission: exclusive };
     return patiently(this.#connection.environment, session, options, async (signal) => {
-      const entry = await this.#candidates.enter(wish, signal, options.onQueued);
+      const entry = await this.#candidates.enter(wish, signal, options);
       const leadership = new Leadership(this.#connection, this.#candidates, entry, session);
       // A candidacy that this session left behind (another client's, say) may hold another value.
       if (entry.isOld) await this.#proclaimFirst(leadership, value, signal);
@@ -53,38 +57,53 @@ export class Elections {
     }
   }
 
-  /** The present leader's key; its `createRevision` is the fencing token. Undefined when nobody leads. */
-  async leader(name: Bytes): Promise<KeyValue | undefined> {
-    return (await this.#candidates.first(toBytes(name, 'name'))).kv;
+  /**
+   * The current leader's key, whose `createRevision` is the fencing token, or undefined if there is no leader. Rejects with
+   * FAILED_PRECONDITION if the oldest key under `<name>/` has no lease: it is not a candidate, and it blocks all candidates.
+   */
+  async leader(name: Bytes, options: CallOptions = {}): Promise<KeyValue | undefined> {
+    checkOptions(options, callOptions);
+    const bytes = toBytes(name, 'name');
+    const prefix = candidatePrefix(bytes);
+    const { kv } = await this.#candidates.first(bytes, options);
+    if (kv?.lease === 0n) throw new RpcError(Code.failedPrecondition, explainForeignKey(prefix, kv.key));
+    // A leased key of an unknown format may be a candidate of another client library, so it only causes a warning.
+    if (kv !== undefined) new BlockingKeys(prefix).inspect([kv], true);
+    return kv;
   }
 
   /**
    * The present leader if there is one, then each new leader and each value that a leader proclaims.
-   * When this side falls behind history that is compacted, what lies between is left out.
+   * When this side falls behind history that is compacted, what lies between is left out. A key without a lease is not a leader: it is reported to `onBlocked` and skipped.
    */
-  async *observe(name: Bytes, options: { readonly signal?: AbortSignal } = {}): AsyncGenerator<KeyValue> {
+  async *observe(name: Bytes, options: Pick<WaitOptions, 'signal' | 'onBlocked'> = {}): AsyncGenerator<KeyValue> {
     for await (const { kv } of this.observations(name, options)) yield kv;
   }
 
   /** As `observe`, with the header of the answer that told it. */
   async *observations(
     name: Bytes,
-    options: { readonly signal?: AbortSignal } = {},
+    options: Pick<WaitOptions, 'signal' | 'onBlocked'> = {},
   ): AsyncGenerator<{ readonly kv: KeyValue; readonly header: ResponseHeader | undefined }> {
-    checkOptions(options, { signal: abortSignal });
+    checkOptions(options, { signal: abortSignal, onBlocked: callback });
     const bytes = toBytes(name, 'name');
     const { signal } = options;
     const store: ObservedStore<Observation> = {
       first: async () => {
-        const { kv, revision, header } = await this.#candidates.first(bytes, signal);
+        const { kv, revision, header } = await this.#candidates.first(bytes, signal && { signal });
         return kv === undefined ? revision : { kv, revision, header };
       },
       events: (range, startRevision) => this.#events(range, { startRevision, ...(signal !== undefined && { signal }) }),
     };
+    const prefix = candidatePrefix(bytes);
+    const blocking = new BlockingKeys(prefix, options.onBlocked);
     try {
-      yield* observe(store, candidatePrefix(bytes), signal);
+      for await (const observation of observe(store, prefix, signal)) {
+        blocking.inspect([observation.kv], true);
+        if (observation.kv.lease !== 0n) yield observation;
+      }
     } catch (error) {
-      if (signal?.aborted !== true) throw error;
+      if (signal?.aborted !== true) throw withCallerStack(error);
     }
   }
 
@@ -117,16 +136,17 @@ export class Leadership extends Held {
   }
 
   /** Changes the value that others see. Rejects with `election: not leader` when the leadership is lost. */
-  async proclaim(value: Bytes): Promise<void> {
+  async proclaim(value: Bytes, options: CallOptions = {}): Promise<void> {
+    checkOptions(options, callOptions);
     const request = write(this.key, this.token, toBytes(value, 'value'), this.lease);
     // The same value under the same guard: repeating it changes nothing.
-    const { succeeded } = await this.#connection.unary(KVService.txn, request, 'read');
+    const { succeeded } = await this.#connection.unary(KVService.txn, request, 'read', options);
     if (!succeeded) throw errors.electionNotLeader();
   }
 
   /** Gives the leadership up: the next candidate leads at once. Harmless when it is lost already. */
-  resign(): Promise<void> {
-    return this.giveUp();
+  resign(options?: CallOptions): Promise<void> {
+    return this.giveUp(options);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

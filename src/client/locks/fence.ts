@@ -1,7 +1,7 @@
 // The guarded side of a lock, for what is not kept in the cluster: a device, a file, another database.
 
 import { Code, RpcError } from '../../errors.js';
-import { check, refusal, text } from '../arguments.js';
+import { check, refusal, refuseOptions, text } from '../arguments.js';
 
 /**
  * Refuses writers that have lost their lock without noticing. Each write brings the fencing token under which it was decided
@@ -42,3 +42,5 @@ export class Fence {
     return this.#largest.entries();
   }
 }
+
+refuseOptions(Fence.prototype, ['check', 'forget']);

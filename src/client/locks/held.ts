@@ -1,17 +1,22 @@
 // What somebody holds under a session: a lock or a leadership.
 
+import type { KeyValue } from '../../../proto/gen/kv.js';
 import type { CompareInit } from '../../../proto/gen/rpc.js';
 import { Code, RpcError } from '../../errors.js';
 import {
   callback,
   check,
   checkOptions,
+  cleanupOptions,
   type Fields,
   milliseconds,
+  refuseOptions,
   session as sessionKind,
   signal as signalKind,
 } from '../arguments.js';
+import { withCallerStack } from '../caller-stack.js';
 import type { ClientEnvironment } from '../connection/environment.js';
+import { type CallOptions, callOptions } from '../connection/options.js';
 import type { Session } from '../lease/session.js';
 import { when } from '../txn.js';
 import type { Candidates, Entry } from './candidates.js';
@@ -48,7 +53,7 @@ export abstract class Held {
     return !this.#abort.signal.aborted && this.#session.alive;
   }
 
-  /** For `Txn.if`: the transaction takes effect only while this is held, whatever clocks say. */
+  /** For `Txn.if`: the transaction takes effect only while this is held, whatever clocks say. It is valid in every namespace. */
   guard(): CompareInit {
     return when.held(this);
   }
@@ -64,12 +69,14 @@ export abstract class Held {
   }
 
   /** The next in the queue gets it at once. */
-  protected async giveUp(): Promise<void> {
+  protected async giveUp(options?: CallOptions): Promise<void> {
     // Whoever listens must stop before somebody else can begin.
     this.#end(new RpcError(Code.canceled, 'it was given up'));
-    await this.#candidates.withdraw(this.#entry);
+    await this.#candidates.withdraw(this.#entry, cleanupOptions(options, callOptions));
   }
 }
+
+refuseOptions(Held.prototype, ['guard']);
 
 export interface WaitOptions {
   /** How long to wait; default: for ever. */
@@ -77,9 +84,19 @@ export interface WaitOptions {
   readonly signal?: AbortSignal;
   /** Called when the place in the queue is taken: from then on only those before it are waited for. */
   readonly onQueued?: () => void;
+  /**
+   * Called when a key that is not a candidate is ahead in the queue: every key under `<name>/` counts, as in etcd. The wait
+   * continues unless this function throws. Default: a process warning.
+   */
+  readonly onBlocked?: (kv: KeyValue, explanation: string) => void;
 }
 
-export const waitOptions: Fields<WaitOptions> = { timeoutMs: milliseconds, signal: signalKind, onQueued: callback };
+export const waitOptions: Fields<WaitOptions> = {
+  timeoutMs: milliseconds,
+  signal: signalKind,
+  onQueued: callback,
+  onBlocked: callback,
+};
 
 /** Throws TypeError or RangeError. */
 export function checkWaiter<T>(session: unknown, options: T, fields: Fields<T>): void {
@@ -101,6 +118,9 @@ export async function patiently<T>(
   const all = [session.signal, late.signal, ...(options.signal === undefined ? [] : [options.signal])];
   try {
     return await action(AbortSignal.any(all));
+  } catch (error) {
+    // Programs may recognise the reason of a signal by its identity, and all waiters share it.
+    throw error === session.signal.reason || error === options.signal?.reason ? error : withCallerStack(error);
   } finally {
     timer?.cancel();
   }

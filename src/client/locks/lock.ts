@@ -3,6 +3,7 @@
 import { type Admission, exclusive, PERMITS_MAX, permits, shared } from '../../queue/candidate.js';
 import { check, type Fields, flag, type Kind } from '../arguments.js';
 import { type Bytes, toBytes } from '../bytes.js';
+import type { CallOptions } from '../connection/options.js';
 import type { Session } from '../lease/session.js';
 import type { Candidates } from './candidates.js';
 import { checkWaiter, Held, patiently, type WaitOptions, waitOptions } from './held.js';
@@ -84,8 +85,8 @@ export class Semaphores {
 /** A lock, or a permit of a semaphore. */
 export class HeldLock extends Held {
   /** Gives it up. Harmless when it is lost already. */
-  release(): Promise<void> {
-    return this.giveUp();
+  release(options?: CallOptions): Promise<void> {
+    return this.giveUp(options);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -105,8 +106,8 @@ function hold(
   return patiently(candidates.environment, session, options, async (signal) => {
     const wish = { name: toBytes(name, 'name'), value: admission.value, session, admission };
     const entry = await (mayWait
-      ? candidates.enter(wish, signal, options.onQueued)
-      : candidates.tryEnter(wish, signal));
+      ? candidates.enter(wish, signal, options)
+      : candidates.tryEnter(wish, signal, options));
     return entry && new HeldLock(candidates, entry, session);
   });
 }

@@ -2,10 +2,20 @@
 
 import { EventType, type KeyValue } from '../../../proto/gen/kv.js';
 import { Code, RpcError } from '../../errors.js';
-import { signal as abortSignal, callback, check, checkOption, wholeNumber } from '../arguments.js';
+import {
+  signal as abortSignal,
+  callback,
+  check,
+  checkOption,
+  checkOptions,
+  refuseOptions,
+  wholeNumber,
+} from '../arguments.js';
 import { type Bytes, nameOf, toBytes } from '../bytes.js';
+import { withCallerStack } from '../caller-stack.js';
 import type { Connection } from '../connection/connection.js';
-import { pause } from '../connection/timing.js';
+import { type CallOptions, callOptions } from '../connection/options.js';
+import { pause, whenAborted } from '../connection/timing.js';
 import type { Kv } from '../kv.js';
 import type { Watches } from './watch.js';
 import { WatchCompactedError, type Watcher } from './watcher.js';
@@ -33,10 +43,11 @@ export async function snapshotThenWatch(
   watches: Watches,
   prefix: Bytes,
   signal?: AbortSignal,
+  timeoutMs?: number,
 ): Promise<Followed> {
   checkOption('options.signal', signal, abortSignal);
   const options = signal === undefined ? {} : { signal };
-  const { kvs, header } = await kv.prefix(prefix, options);
+  const { kvs, header } = await kv.prefix(prefix, timeoutMs === undefined ? options : { ...options, timeoutMs });
   const revision = header?.revision ?? 0;
   return { kvs, revision, watch: watches.prefix(prefix, { ...options, startRevision: revision + 1 }) };
 }
@@ -62,12 +73,29 @@ export class NearCache implements Disposable {
   }
 
   /** Resolves when it holds all keys. Rejects with RpcError when they can not be read. */
-  static async open(connection: Connection, kv: Kv, watches: Watches, prefix: Bytes): Promise<NearCache> {
+  static async open(
+    connection: Connection,
+    kv: Kv,
+    watches: Watches,
+    prefix: Bytes,
+    options: CallOptions = {},
+  ): Promise<NearCache> {
     const cache = new NearCache(connection, kv, watches, prefix);
-    const followed = await snapshotThenWatch(kv, watches, prefix, cache.#closing.signal);
-    cache.#replace(followed);
-    void cache.#follow(followed.watch);
-    return cache;
+    if (options.signal?.aborted === true) cache.close();
+    else
+      whenAborted(
+        cache.signal,
+        whenAborted(options.signal, () => cache.close()),
+      );
+    try {
+      const followed = await snapshotThenWatch(kv, watches, prefix, cache.signal, options.timeoutMs);
+      cache.#replace(followed);
+      void cache.#follow(followed.watch);
+      return cache;
+    } catch (error) {
+      cache.close();
+      throw error;
+    }
   }
 
   /** Aborts when it is closed. */
@@ -95,16 +123,26 @@ export class NearCache implements Disposable {
 
   /**
    * Resolves when the cache has all that was written up to `revision`, by this process or another one. Rejects with CANCELLED
-   * when it is closed before.
+   * when it is closed before or `signal` aborts, and with DEADLINE_EXCEEDED after `timeoutMs`.
    */
-  async caughtUp(revision: number): Promise<void> {
+  async caughtUp(revision: number, options: CallOptions = {}): Promise<void> {
     check('revision', revision, wholeNumber);
-    const { signal } = this.#closing;
+    checkOptions(options, callOptions);
+    const { environment } = this.#connection;
+    const signal = options.signal === undefined ? this.signal : AbortSignal.any([this.signal, options.signal]);
+    const deadlineMs = environment.nowMs() + (options.timeoutMs ?? Number.POSITIVE_INFINITY);
     while (this.#revision < revision) {
+      const leftMs = deadlineMs - environment.nowMs();
+      if (leftMs <= 0)
+        throw new RpcError(Code.deadlineExceeded, `the cache did not reach revision ${revision} in time`);
       // What was written elsewhere brings no event: the server is asked how far the watch is.
       this.#watch?.requestProgress();
       const change = new Promise<void>((resolve) => this.#waiting.add(resolve));
-      await Promise.race([change, pause(this.#connection.environment, ASK_AGAIN_MS, signal)]);
+      try {
+        await Promise.race([change, pause(environment, Math.min(ASK_AGAIN_MS, leftMs), signal)]);
+      } catch (error) {
+        throw withCallerStack(error);
+      }
     }
   }
 
@@ -171,3 +209,5 @@ export class NearCache implements Disposable {
     this.close();
   }
 }
+
+refuseOptions(NearCache.prototype, ['get', 'values', 'onChange']);

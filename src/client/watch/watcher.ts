@@ -3,6 +3,7 @@
 import type { Event } from '../../../proto/gen/kv.js';
 import type { ResponseHeader, WatchCreateRequestInit, WatchResponse } from '../../../proto/gen/rpc.js';
 import { Code, RpcError } from '../../errors.js';
+import { withCallerStack } from '../caller-stack.js';
 
 /** Changes of one or several whole revisions, in order. */
 export interface WatchBatch {
@@ -199,7 +200,7 @@ export class Watcher implements AsyncIterable<WatchBatch> {
           continue;
         }
         if (this.#end === 'closed') return;
-        if (this.#end !== undefined) throw this.#end;
+        if (this.#end !== undefined) throw withCallerStack(this.#end);
         await new Promise<void>((resolve) => {
           this.#wake = resolve;
         });
