@@ -54,6 +54,10 @@ export interface JwtSigner {
   /** Undefined: others make the tokens. */
   readonly sign?: ((text: string) => Buffer) | undefined;
   readonly verify: (text: string, signature: Uint8Array) => boolean;
+  /** The `aud` claim that tokens of other issuers must contain. Default: a token with an `aud` claim is refused. */
+  readonly audience?: string | undefined;
+  /** The `iss` claim that tokens of other issuers must have. Default: any. */
+  readonly issuer?: string | undefined;
 }
 
 /** The keys of who operates the node, 32 bytes each: data on disk is encrypted. */

@@ -155,6 +155,22 @@ export const limits = {
   /** Ranges that one record names, and characters of each key: it tells how many more there are. */
   auditRangesMax: 128,
   auditKeyCharactersMax: 1_024,
+  /** Characters of a user name, common name or other name in a record. */
+  auditNameCharactersMax: 256,
+  /** Encoded bytes of one list of ranges in a record, and the same for a refused request. A list has at least one range. */
+  auditListBytesMax: 16 * KiB,
+  auditRefusedListBytesMax: 1 * KiB,
+  /** Encoded bytes of deleted keys in all records of one request or lease; further deletions are only counted. */
+  auditDeletedBytesMax: 4 * MiB,
+  /** Completed revocations whose user is remembered for replicas that apply them late. */
+  auditRevocationsKeptMax: 1_024,
+  /** Bytes of records of refused requests for each caller and window; further requests are counted in a summary. */
+  auditRefusalBytesMax: 16 * KiB,
+  auditRefusalWindowMs: 60_000,
+  /** Callers without a user that get their own share in one window; the others share one. */
+  auditAnonymousCallersMax: 16,
+  /** Combinations of method, code and login name that one summary lists. */
+  auditSummaryKindsMax: 16,
 
   /** Routing rules of a cluster, and what the prefix of one may have. */
   routingRulesMax: 256,
