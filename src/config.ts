@@ -140,6 +140,8 @@ export interface NodeConfig {
   readonly quotaBytes: number;
   readonly maxTxnOps: number;
   readonly maxRequestBytes: number;
+  /** Memory that the member may hold for its callers. Default: derived from the memory of the process. */
+  readonly memoryBudgetBytes?: number | undefined;
   readonly autoCompaction: AutoCompaction;
   readonly watchProgressIntervalMs: number;
   /** Comparison of state hashes at the start. True: before clients are served. False: none. Default: in the background. */

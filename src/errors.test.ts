@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { Code, decodeError, errors, RpcError } from './errors.js';
+import { Code, decodeError, errors, RpcError, toldOf } from './errors.js';
 
 /** All that are made without arguments. */
 const known = Object.entries(errors).flatMap(([name, kind]) => ('is' in kind ? [{ name, kind }] : []));
@@ -12,6 +12,18 @@ describe('errors', () => {
     for (const error of [kind(), told]) {
       expect(known.filter((other) => other.kind.is(error)).map((other) => other.kind)).toEqual([kind]);
     }
+  });
+
+  it.each(['r', 'ä', '😀'])('that echo long input (%s) keep both ends, and whole characters', (character) => {
+    const text = `the prefix "${character.repeat(100_000)}" is too long`;
+    for (const error of [new RpcError(Code.invalidArgument, text), new Error(text)]) {
+      const { message } = toldOf(error);
+      expect(message).toMatch(
+        new RegExp(`^the prefix "${character}+\\[... \\d+ bytes omitted ...\\]${character}+" is too long$`, 'u'),
+      );
+      expect(Buffer.byteLength(message)).toBeLessThan(2_000);
+    }
+    expect(toldOf(new RpcError(Code.invalidArgument, text)).code).toBe(Code.invalidArgument);
   });
 
   it('of other programs are none of these', () => {

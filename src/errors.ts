@@ -119,6 +119,17 @@ export const errors = {
   leaseTtlTooLarge: etcd(Code.outOfRange, 'too large lease TTL'),
   leaseTtlTooShort: define(Code.outOfRange, 'hexkeep: a lease lasts for 100 ms at least: ask for a longer TTL'),
   noSpace: etcd(Code.resourceExhausted, 'mvcc: database space exceeded'),
+  memoryExhausted: (afterMs: number): RpcError =>
+    new RpcError(
+      Code.resourceExhausted,
+      `hexkeep: the limit of this caller's share of the member's memory budget is reached: try again in ${afterMs} ms`,
+      true,
+    ),
+  beyondMemoryBudget: (bytesMax: number): RpcError =>
+    new RpcError(
+      Code.resourceExhausted,
+      `hexkeep: the request needs more than the member's memory budget of ${bytesMax} bytes: request less at a time, or raise --memory-budget-bytes`,
+    ),
   tooManyRequests: etcd(Code.resourceExhausted, 'too many requests', true),
   leaseNotFound: etcd(Code.notFound, 'requested lease not found'),
   memberNotFound: etcd(Code.notFound, 'member not found'),
@@ -330,8 +341,26 @@ export class RemovedError extends Error {
 
 /** What a caller is told of any error: code and text of an RpcError, else Unknown with the bare text. */
 export function toldOf(error: unknown): { readonly code: Code; readonly message: string } {
-  if (error instanceof RpcError) return error;
-  return { code: Code.unknown, message: error instanceof Error ? error.message : String(error) };
+  if (!(error instanceof RpcError)) {
+    return { code: Code.unknown, message: truncated(error instanceof Error ? error.message : String(error)) };
+  }
+  const message = truncated(error.message);
+  return message === error.message ? error : { code: error.code, message };
+}
+
+/** Percent-encoded, a message of this length still fits the 8 KiB of trailers that gRPC clients accept by default. */
+const MESSAGE_BYTES_MAX = 2_000;
+const MESSAGE_END_BYTES = 900;
+
+/** An error message for the wire. One that echoes long input loses its middle: the reason stands before or after the input. */
+export function truncated(message: string): string {
+  if (3 * message.length <= MESSAGE_BYTES_MAX) return message;
+  const bytes = new TextEncoder().encode(message);
+  if (bytes.length <= MESSAGE_BYTES_MAX) return message;
+  const characterAt = (at: number): number => (((bytes[at] as number) & 0xc0) === 0x80 ? characterAt(at - 1) : at);
+  const [end, start] = [characterAt(MESSAGE_END_BYTES), characterAt(bytes.length - MESSAGE_END_BYTES)];
+  const text = (part: Uint8Array): string => new TextDecoder().decode(part);
+  return `${text(bytes.subarray(0, end))}[... ${start - end} bytes omitted ...]${text(bytes.subarray(start))}`;
 }
 
 /** How a program calls what certificates are given with: the CAs that it trusts, and its own certificate with its key. */

@@ -11,6 +11,26 @@ export const limits = {
   requestsAssemblingBytesMax: 256 * MiB,
   /** Long answers to ranges that are made and not yet sent, together; another one is refused with `too many requests`. */
   longAnswersBytesMax: 512 * MiB,
+  /** The default of --memory-budget-bytes follows the memory of the process, up to this. */
+  memoryBudgetBytesDefaultMax: 1024 * MiB,
+  /** The smallest value of that flag. */
+  memoryBudgetBytesMin: 16 * MiB,
+  /** Requests that wait for memory are refused when their caller's queue has not moved for this long. */
+  memoryStallMs: 2_000,
+  /** The retry delay of such a refusal. */
+  memoryRetryMs: 500,
+  /** What a call, an open stream and a watch are charged beyond their messages. */
+  callOverheadBytes: 4 * KiB,
+  streamOverheadBytes: 8 * KiB,
+  watchOverheadBytes: 1 * KiB,
+  /** A call that holds no more than this does not queue behind the large ones of its caller. */
+  smallCallBytes: 128 * KiB,
+  /** A longer request is checked before it is received or decoded; a longer response is charged before it is encoded. */
+  largeMessageBytes: 16 * KiB,
+  /** Large writes that one member works on at a time. More would delay heartbeats and the writes of other callers. */
+  largeWritesBytesMax: 8 * MiB,
+  /** A large write that goes on to wait, as for a lock, counts among them for this long. */
+  largeWriteWaitingMs: 200,
   /** Calls in flight on one client connection. */
   callsPerConnectionMax: 100_000,
   /** Calls of a connection that are worked on while there is too much to do; more are refused at once. */

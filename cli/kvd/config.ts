@@ -3,6 +3,7 @@
 import { relative } from 'node:path';
 import type { AutoCompaction, InitialMember, NodeConfig } from '../../src/config.js';
 import { ConfigError } from '../../src/errors.js';
+import { limits } from '../../src/limits.js';
 import { formatRule, parseRules } from '../../src/placement/rules.js';
 import type { RotatingFileOptions } from '../../src/runtime/real/record-file.js';
 import { AuditFilter } from '../../src/server/audit/filter.js';
@@ -133,6 +134,7 @@ export function toNodeConfig(settings: Settings, hasData: (dataDir: string) => b
     learnersMax: read.atLeast('max-learners', 1),
     maxTxnOps: read.atLeast('max-txn-ops', 1),
     maxRequestBytes: read.atLeast('max-request-bytes', 1),
+    memoryBudgetBytes: memoryBudget(read),
     autoCompaction: autoCompaction(read.text('auto-compaction-mode'), read.text('auto-compaction-retention')),
     watchProgressIntervalMs: progressInterval(read),
     authToken: authToken(read.text('auth-token'), read.atLeast('auth-token-ttl', 1)),
@@ -170,6 +172,12 @@ function moreUrls(read: Reader, name: string): string[] {
   const urls = read.urls(name);
   checkBindUrls(name, urls);
   return urls;
+}
+
+/** 0 selects the default. */
+function memoryBudget(read: Reader): number | undefined {
+  const flag = 'memory-budget-bytes';
+  return read.atLeast(flag, 0) === 0 ? undefined : read.atLeast(flag, limits.memoryBudgetBytesMin);
 }
 
 /** 0 and the largest number that etcd takes mean as many as there are. */

@@ -101,6 +101,12 @@ export const FLAGS: readonly Flag[] = [
     ['max-txn-ops', 'int', '128', 'Operations permitted in a transaction.'],
     ['max-request-bytes', 'int', '1572864', 'Size of the largest request.'],
     [
+      'memory-budget-bytes',
+      'int',
+      '0',
+      'Memory for requests, responses and watches of all clients; 0 is a quarter of the available memory, at most 1 GiB.',
+    ],
+    [
       'auto-compaction-mode',
       'string',
       'periodic',

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { KeyValue } from '../../proto/gen/kv.js';
 import { RangeResponse } from '../../proto/gen/rpc.js';
 import { FakeContext } from '../../test/fakes/call.js';
-import { limits } from '../limits.js';
+import { MemoryBudget } from '../runtime/memory-budget.js';
 import { realTimers } from '../runtime/real/runtime.js';
 import { LongMessage } from '../runtime/rpc.js';
 import { messagesOf } from '../server/gateway/message-types.js';
@@ -10,7 +10,8 @@ import { jsonOf, jsonOfPieces } from '../server/gateway/message-writer.js';
 import { type LongAnswers, RangeAnswer } from './answers.js';
 
 const HEADER = RangeResponse.encode({ header: { clusterId: 5n, revision: 7 } }) as Buffer;
-const context = (): FakeContext => new FakeContext(Buffer.alloc(0), {});
+const context = (budget = new MemoryBudget(2 ** 30, realTimers)) =>
+  Object.assign(new FakeContext(Buffer.alloc(0), {}), { memory: budget.forUser('a') });
 
 function kvs(count: number, valueBytes: number): KeyValue[] {
   return Array.from({ length: count }, (_, i) => ({
@@ -37,9 +38,9 @@ describe('the answer to a range', () => {
     ['many keys', 30_000, 20],
     ['long values', 5, 1_000_000],
   ])('of %s is what its codec makes of it, over gRPC and as JSON', async (_what, count, valueBytes) => {
-    const shared = { timers: realTimers, heldBytes: 0 };
+    const caller = context();
     const response = { header: undefined, kvs: kvs(count, valueBytes), more: count > 10, count: 2 * count };
-    const answer = await encode(shared, response);
+    const answer = await encode({ timers: realTimers }, response, caller);
     const expected = Buffer.concat([HEADER, RangeResponse.encode(response)]);
     expect(answer instanceof LongMessage).toBe(expected.length > 64 * 1024);
     const pieces = answer instanceof LongMessage ? answer.pieces : [answer];
@@ -48,35 +49,34 @@ describe('the answer to a range', () => {
     expect([...jsonOfPieces(type, pieces)].join('') === [...jsonOf(type, expected)].join('')).toBe(true);
     if (answer instanceof LongMessage) {
       expect(answer.bytes).toBe(expected.length);
-      expect(shared.heldBytes).toBeGreaterThan(answer.bytes / 2);
-      answer.release();
-      answer.release();
+      expect(caller.memory.bytes).toBeGreaterThan(answer.bytes / 2);
     }
-    expect(shared.heldBytes).toBe(0);
   });
 
   it('leaves others their turns while it is made', async () => {
     let turns = 0;
     const timers = { ...realTimers, defer: (fn: () => void) => realTimers.defer(() => ++turns && fn()) };
-    await encode({ timers, heldBytes: 0 }, { header: undefined, kvs: kvs(100, 100_000), more: false, count: 100 });
+    await encode({ timers }, { header: undefined, kvs: kvs(100, 100_000), more: false, count: 100 });
     expect(turns).toBeGreaterThan(15);
   });
 
-  it('is refused while there is no room for it, and alone may take more', async () => {
-    const shared = { timers: realTimers, heldBytes: limits.longAnswersBytesMax - 1_000_000 };
+  it('waits for memory, and alone may exceed the budget', async () => {
+    const budget = new MemoryBudget(1_800_000, realTimers);
     const response = { header: undefined, kvs: kvs(20, 100_000), more: false, count: 20 };
-    await expect(encode(shared, response)).rejects.toThrow('etcdserver: too many requests');
-    expect(shared.heldBytes).toBe(limits.longAnswersBytesMax - 1_000_000);
-    shared.heldBytes = 0;
-    expect(await encode(shared, response)).toBeInstanceOf(LongMessage);
+    const [first, second] = [context(budget), context(budget)];
+    expect(await encode({ timers: realTimers }, response, first)).toBeInstanceOf(LongMessage);
+    const waiting = encode({ timers: realTimers }, response, second);
+    await expect.poll(() => budget.delayed).toBe(1);
+    first.memory.close();
+    expect(await waiting).toBeInstanceOf(LongMessage);
   });
 
   it('is given up when its caller has gone', async () => {
-    const shared = { timers: realTimers, heldBytes: 0 };
+    const shared = { timers: realTimers };
     const caller = context();
     const answer = encode(shared, { header: undefined, kvs: kvs(100, 100_000), more: false, count: 0 }, caller);
     caller.cancel();
     await expect(answer).rejects.toThrow('context canceled');
-    expect(shared.heldBytes).toBe(0);
+    expect(caller.memory.bytes).toBe(0);
   });
 });

@@ -4,10 +4,10 @@
 import type { KeyValue } from '../../proto/gen/kv.js';
 import { RangeResponse, ResponseHeader } from '../../proto/gen/rpc.js';
 import { type Codec, Writer } from '../../proto/wire.js';
-import { Code, errors, RpcError } from '../errors.js';
-import { limits } from '../limits.js';
+import { Code, RpcError } from '../errors.js';
 import type { GroupHandle } from '../multiraft/types.js';
 import type { TakeKeys } from '../mvcc/types.js';
+import type { MemoryHold } from '../runtime/memory-budget.js';
 import type { Timers } from '../runtime/ports.js';
 import { type CallContext, LongMessage } from '../runtime/rpc.js';
 import { FIELD_HEAD_BYTES_MAX, kvBytes, writeKv, writeVarint } from './encode-kv.js';
@@ -27,7 +27,6 @@ interface WithHeader {
 
 export class Answers implements LongAnswers {
   readonly timers: Timers;
-  heldBytes = 0;
   readonly #services: Pick<NodeServices, 'clusterId' | 'memberId' | 'router' | 'revisions'>;
   /** The encoded identifiers: the same in every header. */
   readonly #identity: Uint8Array;
@@ -135,8 +134,6 @@ const TAIL_BYTES_MAX = 2 + 9;
 /** What the long answers to all callers share. */
 export interface LongAnswers {
   readonly timers: Timers;
-  /** Of those that are made and not yet sent. */
-  heldBytes: number;
 }
 
 /** Whether it is encoded in less than a slice. */
@@ -147,8 +144,12 @@ function isShort({ kvs }: RangeResponse): boolean {
   return bytes < WHOLE_BYTES_MAX;
 }
 
+/** The transport returns the memory of a response as it sends it. */
+const releaseNothing = (): void => {};
+
 export class RangeAnswer {
   readonly #shared: LongAnswers;
+  readonly #memory: MemoryHold | undefined;
   readonly #pieces: Uint8Array[] = [];
   /** Of the pieces. */
   #bytes = 0;
@@ -156,15 +157,17 @@ export class RangeAnswer {
   #end = 0;
   #pieceBytes = PIECE_BYTES_MIN;
   #heldBytes = 0;
+  /** Pending while the memory budget has not granted the last piece. */
+  #granted: Promise<void> | undefined;
   /** Of the turn that has begun. */
   #leftBytes = SLICE_BYTES;
   #isGone = false;
 
   constructor(shared: LongAnswers, context: CallContext) {
     this.#shared = shared;
+    this.#memory = context.memory;
     context.onCancel(() => {
       this.#isGone = true;
-      this.#release();
     });
   }
 
@@ -179,7 +182,7 @@ export class RangeAnswer {
       this.#checkCaller();
       return this.#finish(header(response), response);
     } catch (error) {
-      this.#release();
+      this.#memory?.add(-this.#heldBytes);
       throw error;
     }
   }
@@ -187,12 +190,13 @@ export class RangeAnswer {
   /** Keys of the answer, in their order. Resolves when more may come. */
   readonly take = (kvs: readonly KeyValue[]): Promise<void> | undefined => {
     const end = this.#slice(kvs, 0);
-    return end === kvs.length ? undefined : this.#rest(kvs, end);
+    return end === kvs.length && this.#granted === undefined ? undefined : this.#rest(kvs, end);
   };
 
   async #rest(kvs: readonly KeyValue[], from: number): Promise<void> {
-    for (let at = from; at < kvs.length; ) {
-      await new Promise<void>((resolve) => this.#shared.timers.defer(resolve));
+    for (let at = from; at < kvs.length || this.#granted !== undefined; ) {
+      await (this.#granted ?? new Promise<void>((resolve) => this.#shared.timers.defer(resolve)));
+      this.#granted = undefined;
       this.#leftBytes = SLICE_BYTES;
       at = this.#slice(kvs, at);
     }
@@ -202,7 +206,7 @@ export class RangeAnswer {
   #slice(kvs: readonly KeyValue[], from: number): number {
     this.#checkCaller();
     let at = from;
-    for (; at < kvs.length && this.#leftBytes > 0; at++) {
+    for (; at < kvs.length && this.#leftBytes > 0 && this.#granted === undefined; at++) {
       const kv = kvs[at] as KeyValue;
       const bytes = kvBytes(kv);
       const piece = this.#reserve(bytes + FIELD_HEAD_BYTES_MAX);
@@ -228,18 +232,13 @@ export class RangeAnswer {
     this.#end = 0;
   }
 
-  /** One answer may be longer than the bound, if no other is there. */
   #hold(bytes: number): void {
-    const others = this.#shared.heldBytes - this.#heldBytes;
-    if (others > 0 && this.#shared.heldBytes + bytes > limits.longAnswersBytesMax) throw errors.tooManyRequests();
-    this.#shared.heldBytes += bytes;
-    this.#heldBytes += bytes;
+    const held = (): void => {
+      this.#heldBytes += bytes;
+    };
+    this.#granted = this.#memory?.grow(bytes)?.then(held);
+    if (this.#granted === undefined) held();
   }
-
-  readonly #release = (): void => {
-    this.#shared.heldBytes -= this.#heldBytes;
-    this.#heldBytes = 0;
-  };
 
   /** Nobody waits for what is read from here on. */
   #checkCaller(): void {
@@ -254,8 +253,7 @@ export class RangeAnswer {
     if (count > 0) end = writeVarint(tail, writeVarint(tail, end, 0x20), count);
     const pieces = [header, ...this.#pieces, tail.subarray(0, end)];
     const bytes = header.length + this.#bytes + end;
-    if (bytes > WHOLE_BYTES_MAX) return new LongMessage(pieces, bytes, this.#release);
-    this.#release();
+    if (bytes > WHOLE_BYTES_MAX) return new LongMessage(pieces, bytes, releaseNothing);
     return Buffer.concat(pieces, bytes);
   }
 }

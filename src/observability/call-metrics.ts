@@ -2,6 +2,7 @@
 
 import { Counter } from 'prom-client';
 import { CODE_NAMES } from '../errors.js';
+import type { MemoryBudget } from '../runtime/memory-budget.js';
 import type { CallObserver, ConnectionCounts, RpcMethod } from '../runtime/rpc.js';
 import type { Sources } from './sources.js';
 
@@ -78,6 +79,22 @@ export class CallMetrics implements CallObserver {
       'hexkeep_client_certificates_refused_total',
       'Connections that were refused for the certificate of the client.',
       () => counts.untrusted,
+    );
+  }
+
+  memory(budget: Pick<MemoryBudget, 'bytes' | 'bytesMax' | 'refused' | 'delayed'>): void {
+    const sources = this.#sources;
+    sources.gauge('hexkeep_memory_budget_bytes', 'Memory that may be held for clients.', () => budget.bytesMax);
+    sources.gauge('hexkeep_memory_budget_used_bytes', 'Memory that is held for clients.', () => budget.bytes);
+    sources.counter(
+      'hexkeep_memory_budget_refused_total',
+      'Requests that were refused for lack of memory.',
+      () => budget.refused,
+    );
+    sources.counter(
+      'hexkeep_memory_budget_waits_total',
+      'Times that a request waited for memory.',
+      () => budget.delayed,
     );
   }
 

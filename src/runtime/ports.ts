@@ -256,7 +256,16 @@ export interface Workload {
   readonly busy: number;
 }
 
+export interface ProcessMemory {
+  /** The machine's memory, or the cgroup's limit if that is lower. */
+  readonly totalBytes: number;
+  /** The limit of the JavaScript heap. */
+  readonly heapBytes: number;
+}
+
 export interface Runtime {
+  /** Undefined: unknown, as in a simulation. */
+  readonly memory?: ProcessMemory;
   readonly scrypt: Scrypt;
   readonly clock: Clock;
   readonly random: Random;

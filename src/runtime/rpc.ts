@@ -4,6 +4,7 @@
 import type { Codec } from '../../proto/wire.js';
 import type { TlsConfig } from '../config.js';
 import { Code, RpcError } from '../errors.js';
+import type { MemoryBudget, MemoryHold } from './memory-budget.js';
 import type { Logger } from './ports.js';
 
 export interface CallContext {
@@ -17,6 +18,8 @@ export interface CallContext {
   readonly commonName: string | undefined;
   /** Who calls, while users count. */
   readonly user?: string | undefined;
+  /** What the call holds of the member's memory budget; undefined on a transport that has none. */
+  readonly memory?: MemoryHold | undefined;
   /** Milliseconds left until the caller's deadline; undefined without one. */
   readonly deadlineMs: number | undefined;
   /**
@@ -70,8 +73,23 @@ export type BidiHandler<Req, Res> = (input: ClientStream<Req>, out: ServerStream
 // biome-ignore lint/suspicious/noExplicitAny: a table holds methods of every type.
 type Any = any;
 
-/** One RPC of the table that a front serves. */
-export type RpcMethod =
+/** What is known of a call before its request. */
+export type CallOrigin = Pick<CallContext, 'peer' | 'commonName' | 'metadata'>;
+
+/** What a transport asks before it spends memory on a call. */
+export interface RequestGate {
+  /** An empty hold on the account of the caller's user, or else of its address. The transport closes it. */
+  open(origin: CallOrigin): MemoryHold;
+  /** Before a message of `bytes` is received. Throws RpcError if it would be refused whatever it contains. */
+  announce(origin: CallOrigin, bytes: number): void;
+  /** Before a message is decoded: the bytes that decoding will add. Throws as `announce`, and for too many operations. */
+  measure(origin: CallOrigin, raw: Uint8Array): number;
+}
+
+/** One RPC of the table that a front serves. Without a gate, a call is charged to its address and nothing is refused early. */
+export type RpcMethod = { readonly gate?: RequestGate } & MethodOfKind;
+
+type MethodOfKind =
   | {
       readonly kind: 'unary';
       readonly path: string;
@@ -178,6 +196,8 @@ export interface CallObserver {
   connections?(counts: ConnectionCounts): void;
   /** Told once: how many requests each limit has refused, by its name; kept up to date. */
   limits?(refused: ReadonlyMap<string, number>): void;
+  /** Told once; kept up to date. */
+  memory?(budget: Pick<MemoryBudget, 'bytes' | 'bytesMax' | 'refused' | 'delayed'>): void;
 }
 
 export interface FrontOptions {
@@ -193,6 +213,8 @@ export interface FrontOptions {
   /** Calls that one connection may have open; callers are told, and wait. Default limits.callsPerConnectionMax, of which nobody is told. */
   readonly callsPerConnectionMax?: number | undefined;
   readonly observer?: CallObserver;
+  /** Shared by all listeners of a member. Default: one of its own. */
+  readonly budget?: MemoryBudget;
   /** Until this resolves, gRPC clients see no usable connection; plain HTTP is served. Default: they are served at once. */
   readonly grpcAfter?: Promise<void> | undefined;
 }

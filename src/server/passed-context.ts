@@ -18,6 +18,10 @@ export class PassedContext implements Omit<CallContext, 'onCancel'> {
     return this.context.raw;
   }
 
+  get memory(): CallContext['memory'] {
+    return this.context.memory;
+  }
+
   get peer(): string {
     return this.context.peer;
   }

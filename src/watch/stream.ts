@@ -7,6 +7,7 @@ import { errors, invariant, type RpcError } from '../errors.js';
 import { limits } from '../limits.js';
 import { watchSpan } from '../mvcc/key-range.js';
 import type { MvccEvent } from '../mvcc/types.js';
+import type { MemoryHold } from '../runtime/memory-budget.js';
 import { type GroupFeed, type Receiver, Watcher } from './group-feed.js';
 import type { Hub } from './hub.js';
 import { eventBytes, fragments, response, toWireEvent } from './response.js';
@@ -20,12 +21,16 @@ export interface WatchSink {
   send(response: WatchResponse): boolean;
   /** The hub gave the stream up (its caller asks without reading answers): end it with this error. */
   fail?(error: RpcError): void;
+  /** The stream's watches are charged to it. */
+  readonly memory?: MemoryHold | undefined;
 }
 
 interface Watch {
   readonly watcher: Watcher;
   readonly fragment: boolean;
   readonly progressNotify: boolean;
+  /** Charged to the sink's memory. */
+  readonly heldBytes: number;
   /** Monotonic time of the last message of this watch. */
   lastSentMs: number;
   /** A progress notification is due once the feed has come to this revision. */
@@ -195,10 +200,15 @@ export class Stream implements Receiver {
       return this.#refuse('mvcc: duplicate watch ID provided on the WatchStream');
     }
     if (this.#byId.size >= limits.watchesPerStreamMax) return this.#refuse(errors.tooManyRequests().message);
-    const key = request.key.length === 0 ? Buffer.of(0) : request.key;
+    const { memory } = this.#sink;
+    // The bounds are kept as bytes and as names.
+    const heldBytes = limits.watchOverheadBytes + 3 * (request.key.length + request.rangeEnd.length);
+    if (memory?.take(heldBytes) === false) return this.#refuse(memory.budget.refusal().message);
+    // Copies: the originals would keep their whole message in memory.
+    const key = request.key.length === 0 ? Buffer.of(0) : Buffer.from(request.key);
     // A negative start is taken as 0 (etcd 3.4).
     const startRevision = Math.max(0, request.startRevision);
-    const feed = this.#host.feedFor(key, request.rangeEnd, startRevision);
+    const feed = this.#host.feedFor(key, Buffer.from(request.rangeEnd), startRevision);
     const watcher = new Watcher(request.watchId === 0 ? this.#assignId() : request.watchId, feed, this, {
       span,
       startRevision: startRevision > 0 ? startRevision : feed.present + 1,
@@ -207,7 +217,14 @@ export class Stream implements Receiver {
       noDelete: request.filters.includes(FilterType.NODELETE),
     });
     const { fragment, progressNotify } = request;
-    const watch: Watch = { watcher, fragment, progressNotify, lastSentMs: this.#host.nowMs(), progressAt: undefined };
+    const watch: Watch = {
+      watcher,
+      fragment,
+      progressNotify,
+      heldBytes,
+      lastSentMs: this.#host.nowMs(),
+      progressAt: undefined,
+    };
     this.#byId.set(watcher.id, watch);
     this.#byWatcher.set(watcher, watch);
     if (progressNotify) this.#host.opened(watcher);
@@ -251,6 +268,7 @@ export class Stream implements Receiver {
     if (watch === undefined) return;
     this.#byWatcher.delete(watcher);
     this.#byId.delete(watcher.id);
+    this.#sink.memory?.add(-watch.heldBytes);
     if (watch.progressNotify) this.#host.closed(watcher);
   }
 

@@ -8,6 +8,7 @@ import { RealDisk } from './disk.js';
 import { EventLoop } from './event-loop.js';
 import { createLogger, type LogFormat, type LogLevel } from './logger.js';
 import { GrpcNetwork } from './network.js';
+import { processMemory } from './process-memory.js';
 import { every } from './timers.js';
 import type { TlsIdentity } from './tls/identity.js';
 
@@ -62,6 +63,7 @@ export function createRealRuntime(options: RealRuntimeOptions): Runtime {
   const logger = createLogger(logLevel === 'panic' ? 'fatal' : logLevel, destination, options.logFormat);
   const workload = new EventLoop();
   return {
+    memory: processMemory(),
     clock: realClock,
     random: realRandom,
     scrypt: realScrypt,

@@ -2,7 +2,9 @@
 
 import { WatchResponse, WatchService } from '../../../proto/gen/rpc.js';
 import { CODE_NAMES, toldOf } from '../../errors.js';
+import { limits } from '../../limits.js';
 import type { RpcMethod } from '../../runtime/rpc.js';
+import { eventBytes } from '../../watch/response.js';
 import type { Api } from '../api.js';
 
 /** How Go's clients read the status in a reason (etcd sends it so). */
@@ -15,8 +17,14 @@ export function createWatchMethods(api: Api): RpcMethod[] {
   return [
     interceptor.bidi(WatchService.watch, (input, out, context) => {
       const stream = watch.open({
-        send: (response) =>
-          out.send(answers.encode(WatchResponse, response, router.system, response.header?.revision ?? 0)),
+        memory: context.memory,
+        send: (response) => {
+          const revision = response.header?.revision ?? 0;
+          // A large response is encoded when the memory budget has granted it.
+          return response.events.reduce((sum, event) => sum + eventBytes(event), 0) > limits.largeMessageBytes
+            ? out.send({ ...response, header: answers.header(router.system, revision) })
+            : out.send(answers.encode(WatchResponse, response, router.system, revision));
+        },
         fail: (error) => {
           out.fail(error);
           stream.close();
