@@ -154,6 +154,8 @@ export interface NodeConfig {
   readonly authToken?: { readonly ttlSeconds?: number; readonly jwt?: JwtSigner | undefined } | undefined;
   /** Whether MemberList, Status and the list of alarms need a login when authentication is enabled. Default: they do not. */
   readonly authProtectStatus?: boolean;
+  /** Whether all users see all routing rules, and `/metrics` names limits, when authentication is enabled. Default false. */
+  readonly exposeTenantNames?: boolean;
   /** Which requests the audit log has, as `--audit-log-filter` says. Default: what changes something, logins, and what is refused. */
   readonly auditFilter?: string;
   /** Default: data on disk is not encrypted; if it is, the node does not start. */

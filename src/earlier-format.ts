@@ -1,5 +1,6 @@
 // Converts a data directory for an earlier release, or refuses if that release would misread it.
 
+import { OnceWrite } from '../proto/gen/answers.js';
 import { RoutingTable } from '../proto/gen/routing.js';
 import { ConfigError, CorruptionError, DAMAGE_REMEDY } from './errors.js';
 import { FORMAT_WITH_LEVEL_LOG, identityFileIn, writeFormat } from './identity.js';
@@ -39,6 +40,10 @@ const COMMANDS_BY_FORMAT: ReadonlyMap<number, readonly number[]> = new Map([
 const MOVED = 'keys have moved between its partitions, by a split, a merge or a routing rule';
 const USERS = 'it has users or roles, which that release would not enforce';
 const LIMITS = 'it has limits, which that release would not enforce';
+const USER_WRITE =
+  "its log has an unapplied write with a user's idempotency key, which that release would apply differently (start the member and stop it cleanly)";
+
+const isOfUserNamespace = ({ id }: OnceWrite): boolean => id?.isolated === true && id.user !== '';
 
 function obstacleInState(state: GroupState, commands: readonly number[]): string | undefined {
   if (storedTable(state).hasMoved) return MOVED;
@@ -58,6 +63,7 @@ function obstacleInLog(log: LogReader, appliedIndex: number, commands: readonly 
       if (type !== EntryType.normal || data.length === 0) continue;
       const { kind, payload } = decodeCommand(data);
       if (kind === CommandKind.route && RoutingTable.decode(payload).hasMoved) return MOVED;
+      if (kind === CommandKind.once && isOfUserNamespace(OnceWrite.decode(payload))) return USER_WRITE;
       if (commands.includes(kind)) continue;
       if (kind === CommandKind.changeUsers) return USERS;
       if (kind === CommandKind.changeLimits) return LIMITS;

@@ -183,6 +183,20 @@ export const errors = {
       Code.resourceExhausted,
       `hexkeep: the limit "${name}" allows ${allowed} ${what}, and there are ${there}: remove some, or raise the limit`,
     ),
+  historyQuotaReached: (name: string, allowed: number, there: number): RpcError =>
+    new RpcError(
+      Code.resourceExhausted,
+      `hexkeep: the limit "${name}" allows ${allowed} bytes of history, and there are ${there}: compact the history, or raise the limit`,
+    ),
+  quotaExceeded: (name: string, allowed: number, what: string, there: number, added: number): RpcError =>
+    new RpcError(
+      Code.resourceExhausted,
+      `hexkeep: the limit "${name}" allows ${allowed} ${what}, there are ${there}, and the request may add ${added}: write less, or raise the limit`,
+    ),
+  historyQuotaUnsupported: define(
+    Code.failedPrecondition,
+    'hexkeep: a quota for history needs all members to run this release: finish the upgrade first',
+  ),
   rightsChanged: define(Code.unavailable, 'hexkeep: the rights of the user have changed: ask again', true),
   badPasswordHash: define(
     Code.invalidArgument,
@@ -235,6 +249,10 @@ export const errors = {
     'hexkeep: that idempotency key stands for another write: give each write a key of its own',
   ),
   writeSettled: define(Code.aborted, 'hexkeep: its caller has said that it does not repeat that write any more'),
+  responseNotKept: define(
+    Code.alreadyExists,
+    'hexkeep: the write with this idempotency key has taken effect, but its response was too large to store for a retry',
+  ),
   tooManyAnswers: define(
     Code.resourceExhausted,
     'hexkeep: the partition keeps too many answers to writes with idempotency keys: wait a minute, or write without',

@@ -115,6 +115,10 @@ export const limits = {
 
   /** Answers to writes with idempotency keys that one partition keeps; beyond it such writes are refused. */
   answersBytesMax: 64 * MiB,
+  /** Each user may keep this much of them, whatever other users keep. Replicas must agree on this value and the next. */
+  answersPerUserBytesMin: 256 * 1024,
+  /** A response up to this size is always stored with its idempotency key; a larger one only if the user's share has space. */
+  answerSmallBytesMax: 1024,
   /** They are kept for so long at least, and about twice as long at most. Clients repeat a write for less than that. */
   answersKeptMs: 60_000,
 
@@ -168,6 +172,12 @@ export const limits = {
 
   /** Limits on what callers may ask for, of a cluster; callers that one of them counts apart. */
   callLimitsMax: 256,
+  /** A lock or election request reserves quota until its key is seen, and at most for this long. */
+  quotaReservationMsMax: 1_000,
+  /** A request that only exceeds a quota together with writes in flight is told to retry after this time. */
+  quotaRetryMs: 50,
+  /** `Limits.List` and `Limits.Get` wait this long for counts that are still running. */
+  quotaUsageWaitMs: 1_000,
   callersCountedMax: 10_000,
 
   /** Records of the audit log that wait for the disk; more are lost. */

@@ -131,6 +131,7 @@ export function toNodeConfig(settings: Settings, hasData: (dataDir: string) => b
     autoSplit: read.bool('auto-split'),
     replaceAfterMs: parseDuration('replace-after', read.text('replace-after')),
     strictReconfigCheck: read.bool('strict-reconfig-check'),
+    exposeTenantNames: read.bool('expose-tenant-names'),
     learnersMax: read.atLeast('max-learners', 1),
     maxTxnOps: read.atLeast('max-txn-ops', 1),
     maxRequestBytes: read.atLeast('max-request-bytes', 1),

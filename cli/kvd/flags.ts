@@ -197,6 +197,12 @@ export const FLAGS: readonly Flag[] = [
       'false',
       'When authentication is enabled, require a login for MemberList, Status and the list of alarms, as etcd does from 3.5.28 on.',
     ],
+    [
+      'expose-tenant-names',
+      'bool',
+      'false',
+      'When authentication is enabled, show every routing rule to all users, and the names of limits in /metrics.',
+    ],
     ['cert-file', 'string', '', 'Certificate for clients, in PEM; a new one counts as soon as it is there.'],
     ['key-file', 'string', '', 'Its private key, not encrypted.'],
     [

@@ -6,6 +6,7 @@ export interface WriteId {
   number: number;
   settled: number;
   user: string;
+  isolated: boolean;
 }
 
 /** WriteId as callers write it: whatever is left out is zero. */
@@ -14,19 +15,21 @@ export interface WriteIdInit {
   number?: number | undefined;
   settled?: number | undefined;
   user?: string | undefined;
+  isolated?: boolean | undefined;
 }
 
 export const WriteId: Codec<WriteId, WriteIdInit> = {
   name: 'hexkeep.answers.v1.WriteId',
-  fields: { name: 'string', number: 'number', settled: 'number', user: 'string' },
+  fields: { name: 'string', number: 'number', settled: 'number', user: 'string', isolated: 'bool' },
   empty(): WriteId {
-    return { name: '', number: 0, settled: 0, user: '' };
+    return { name: '', number: 0, settled: 0, user: '', isolated: false };
   },
   encodeTo(m: WriteIdInit, w: Writer): Writer {
     if (m.name !== undefined && m.name.length > 0) w.uint32(10).string(m.name);
     if (m.number !== undefined && m.number !== 0) writeNumber(w.uint32(16), m.number);
     if (m.settled !== undefined && m.settled !== 0) writeNumber(w.uint32(24), m.settled);
     if (m.user !== undefined && m.user.length > 0) w.uint32(34).string(m.user);
+    if (m.isolated === true) w.uint32(40).bool(m.isolated);
     return w;
   },
   encode(m: WriteIdInit): Uint8Array {
@@ -53,8 +56,11 @@ export const WriteId: Codec<WriteId, WriteIdInit> = {
         case 34:
           m.user = r.string();
           break;
+        case 40:
+          m.isolated = r.bool();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4]);
+          skipField(r, tag, [1,2,3,4,5]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.answers.v1.WriteId');
@@ -124,6 +130,7 @@ export interface Answer {
   revision: number;
   response: Uint8Array;
   copied: number;
+  responseDropped: boolean;
 }
 
 /** Answer as callers write it: whatever is left out is zero. */
@@ -134,13 +141,14 @@ export interface AnswerInit {
   revision?: number | undefined;
   response?: Uint8Array | undefined;
   copied?: number | undefined;
+  responseDropped?: boolean | undefined;
 }
 
 export const Answer: Codec<Answer, AnswerInit> = {
   name: 'hexkeep.answers.v1.Answer',
-  fields: { number: 'number', fingerprint: 'number', kind: 'number', revision: 'number', response: 'bytes', copied: 'number' },
+  fields: { number: 'number', fingerprint: 'number', kind: 'number', revision: 'number', response: 'bytes', copied: 'number', responseDropped: 'bool' },
   empty(): Answer {
-    return { number: 0, fingerprint: 0, kind: 0, revision: 0, response: EMPTY, copied: 0 };
+    return { number: 0, fingerprint: 0, kind: 0, revision: 0, response: EMPTY, copied: 0, responseDropped: false };
   },
   encodeTo(m: AnswerInit, w: Writer): Writer {
     if (m.number !== undefined && m.number !== 0) writeNumber(w.uint32(8), m.number);
@@ -149,6 +157,7 @@ export const Answer: Codec<Answer, AnswerInit> = {
     if (m.revision !== undefined && m.revision !== 0) writeNumber(w.uint32(32), m.revision);
     if (m.response !== undefined && m.response.length > 0) w.uint32(42).bytes(m.response);
     if (m.copied !== undefined && m.copied !== 0) writeNumber(w.uint32(48), m.copied);
+    if (m.responseDropped === true) w.uint32(56).bool(m.responseDropped);
     return w;
   },
   encode(m: AnswerInit): Uint8Array {
@@ -181,8 +190,11 @@ export const Answer: Codec<Answer, AnswerInit> = {
         case 48:
           m.copied = readUint64(r);
           break;
+        case 56:
+          m.responseDropped = r.bool();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6]);
+          skipField(r, tag, [1,2,3,4,5,6,7]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.answers.v1.Answer');

@@ -2741,6 +2741,7 @@ export interface Limit {
   bytes: number;
   leasesMax: number;
   watches: number;
+  historyBytes: number;
 }
 
 /** Limit as callers write it: whatever is left out is zero. */
@@ -2757,13 +2758,14 @@ export interface LimitInit {
   bytes?: number | undefined;
   leasesMax?: number | undefined;
   watches?: number | undefined;
+  historyBytes?: number | undefined;
 }
 
 export const Limit: Codec<Limit, LimitInit> = {
   name: 'hexkeep.v1.Limit',
-  fields: { name: 'string', user: 'string', address: 'string', verb: 'string', prefix: 'bytes', each: LimitEach, rate: 'number', burst: 'number', keys: 'number', bytes: 'number', leasesMax: 'number', watches: 'number' },
+  fields: { name: 'string', user: 'string', address: 'string', verb: 'string', prefix: 'bytes', each: LimitEach, rate: 'number', burst: 'number', keys: 'number', bytes: 'number', leasesMax: 'number', watches: 'number', historyBytes: 'number' },
   empty(): Limit {
-    return { name: '', user: '', address: '', verb: '', prefix: EMPTY, each: 0, rate: 0, burst: 0, keys: 0, bytes: 0, leasesMax: 0, watches: 0 };
+    return { name: '', user: '', address: '', verb: '', prefix: EMPTY, each: 0, rate: 0, burst: 0, keys: 0, bytes: 0, leasesMax: 0, watches: 0, historyBytes: 0 };
   },
   encodeTo(m: LimitInit, w: Writer): Writer {
     if (m.name !== undefined && m.name.length > 0) w.uint32(10).string(m.name);
@@ -2778,6 +2780,7 @@ export const Limit: Codec<Limit, LimitInit> = {
     if (m.bytes !== undefined && m.bytes !== 0) writeNumber(w.uint32(80), m.bytes);
     if (m.leasesMax !== undefined && m.leasesMax !== 0) writeNumber(w.uint32(88), m.leasesMax);
     if (m.watches !== undefined && m.watches !== 0) writeNumber(w.uint32(96), m.watches);
+    if (m.historyBytes !== undefined && m.historyBytes !== 0) writeNumber(w.uint32(104), m.historyBytes);
     return w;
   },
   encode(m: LimitInit): Uint8Array {
@@ -2828,11 +2831,99 @@ export const Limit: Codec<Limit, LimitInit> = {
         case 96:
           m.watches = readUint64(r);
           break;
+        case 104:
+          m.historyBytes = readUint64(r);
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.v1.Limit');
+    return m;
+  },
+};
+
+export interface LimitUsage {
+  name: string;
+  keys: number;
+  bytes: number;
+  leaseCount: number;
+  watches: number;
+  historyBytes: number;
+  refused: number;
+  incomplete: boolean;
+}
+
+/** LimitUsage as callers write it: whatever is left out is zero. */
+export interface LimitUsageInit {
+  name?: string | undefined;
+  keys?: number | undefined;
+  bytes?: number | undefined;
+  leaseCount?: number | undefined;
+  watches?: number | undefined;
+  historyBytes?: number | undefined;
+  refused?: number | undefined;
+  incomplete?: boolean | undefined;
+}
+
+export const LimitUsage: Codec<LimitUsage, LimitUsageInit> = {
+  name: 'hexkeep.v1.LimitUsage',
+  fields: { name: 'string', keys: 'number', bytes: 'number', leaseCount: 'number', watches: 'number', historyBytes: 'number', refused: 'number', incomplete: 'bool' },
+  empty(): LimitUsage {
+    return { name: '', keys: 0, bytes: 0, leaseCount: 0, watches: 0, historyBytes: 0, refused: 0, incomplete: false };
+  },
+  encodeTo(m: LimitUsageInit, w: Writer): Writer {
+    if (m.name !== undefined && m.name.length > 0) w.uint32(10).string(m.name);
+    if (m.keys !== undefined && m.keys !== 0) writeNumber(w.uint32(16), m.keys);
+    if (m.bytes !== undefined && m.bytes !== 0) writeNumber(w.uint32(24), m.bytes);
+    if (m.leaseCount !== undefined && m.leaseCount !== 0) writeNumber(w.uint32(32), m.leaseCount);
+    if (m.watches !== undefined && m.watches !== 0) writeNumber(w.uint32(40), m.watches);
+    if (m.historyBytes !== undefined && m.historyBytes !== 0) writeNumber(w.uint32(48), m.historyBytes);
+    if (m.refused !== undefined && m.refused !== 0) writeNumber(w.uint32(56), m.refused);
+    if (m.incomplete === true) w.uint32(64).bool(m.incomplete);
+    return w;
+  },
+  encode(m: LimitUsageInit): Uint8Array {
+    return encodeMessage(m, LimitUsage.encodeTo);
+  },
+  decode(bytes: Uint8Array): LimitUsage {
+    return LimitUsage.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): LimitUsage {
+    if (end > r.len) throw new RangeError('truncated hexkeep.v1.LimitUsage');
+    const m = LimitUsage.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 10:
+          m.name = r.string();
+          break;
+        case 16:
+          m.keys = readUint64(r);
+          break;
+        case 24:
+          m.bytes = readUint64(r);
+          break;
+        case 32:
+          m.leaseCount = readUint64(r);
+          break;
+        case 40:
+          m.watches = readUint64(r);
+          break;
+        case 48:
+          m.historyBytes = readUint64(r);
+          break;
+        case 56:
+          m.refused = readUint64(r);
+          break;
+        case 64:
+          m.incomplete = r.bool();
+          break;
+        default:
+          skipField(r, tag, [1,2,3,4,5,6,7,8]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.v1.LimitUsage');
     return m;
   },
 };
@@ -2969,23 +3060,26 @@ export const LimitGetRequest: Codec<LimitGetRequest, LimitGetRequestInit> = {
 export interface LimitGetResponse {
   header: ResponseHeader | undefined;
   limit: Limit | undefined;
+  usage: LimitUsage | undefined;
 }
 
 /** LimitGetResponse as callers write it: whatever is left out is zero. */
 export interface LimitGetResponseInit {
   header?: ResponseHeaderInit | undefined;
   limit?: LimitInit | undefined;
+  usage?: LimitUsageInit | undefined;
 }
 
 export const LimitGetResponse: Codec<LimitGetResponse, LimitGetResponseInit> = {
   name: 'hexkeep.v1.LimitGetResponse',
-  fields: { header: () => ResponseHeader, limit: () => Limit },
+  fields: { header: () => ResponseHeader, limit: () => Limit, usage: () => LimitUsage },
   empty(): LimitGetResponse {
-    return { header: undefined, limit: undefined };
+    return { header: undefined, limit: undefined, usage: undefined };
   },
   encodeTo(m: LimitGetResponseInit, w: Writer): Writer {
     if (m.header !== undefined) ResponseHeader.encodeTo(m.header, w.uint32(10).fork()).ldelim();
     if (m.limit !== undefined) Limit.encodeTo(m.limit, w.uint32(18).fork()).ldelim();
+    if (m.usage !== undefined) LimitUsage.encodeTo(m.usage, w.uint32(26).fork()).ldelim();
     return w;
   },
   encode(m: LimitGetResponseInit): Uint8Array {
@@ -3006,8 +3100,11 @@ export const LimitGetResponse: Codec<LimitGetResponse, LimitGetResponseInit> = {
         case 18:
           m.limit = Limit.decodeFrom(r, r.uint32() + r.pos);
           break;
+        case 26:
+          m.usage = LimitUsage.decodeFrom(r, r.uint32() + r.pos);
+          break;
         default:
-          skipField(r, tag, [1,2]);
+          skipField(r, tag, [1,2,3]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.v1.LimitGetResponse');
@@ -3055,23 +3152,26 @@ export const LimitListRequest: Codec<LimitListRequest, LimitListRequestInit> = {
 export interface LimitListResponse {
   header: ResponseHeader | undefined;
   limits: Limit[];
+  usage: LimitUsage[];
 }
 
 /** LimitListResponse as callers write it: whatever is left out is zero. */
 export interface LimitListResponseInit {
   header?: ResponseHeaderInit | undefined;
   limits?: readonly LimitInit[] | undefined;
+  usage?: readonly LimitUsageInit[] | undefined;
 }
 
 export const LimitListResponse: Codec<LimitListResponse, LimitListResponseInit> = {
   name: 'hexkeep.v1.LimitListResponse',
-  fields: { header: () => ResponseHeader, limits: [() => Limit] },
+  fields: { header: () => ResponseHeader, limits: [() => Limit], usage: [() => LimitUsage] },
   empty(): LimitListResponse {
-    return { header: undefined, limits: [] };
+    return { header: undefined, limits: [], usage: [] };
   },
   encodeTo(m: LimitListResponseInit, w: Writer): Writer {
     if (m.header !== undefined) ResponseHeader.encodeTo(m.header, w.uint32(10).fork()).ldelim();
     if (m.limits !== undefined) for (const v of m.limits) Limit.encodeTo(v, w.uint32(18).fork()).ldelim();
+    if (m.usage !== undefined) for (const v of m.usage) LimitUsage.encodeTo(v, w.uint32(26).fork()).ldelim();
     return w;
   },
   encode(m: LimitListResponseInit): Uint8Array {
@@ -3092,8 +3192,11 @@ export const LimitListResponse: Codec<LimitListResponse, LimitListResponseInit> 
         case 18:
           m.limits.push(Limit.decodeFrom(r, r.uint32() + r.pos));
           break;
+        case 26:
+          m.usage.push(LimitUsage.decodeFrom(r, r.uint32() + r.pos));
+          break;
         default:
-          skipField(r, tag, [1,2]);
+          skipField(r, tag, [1,2,3]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.v1.LimitListResponse');

@@ -13,10 +13,10 @@ const given = (key: string, settled?: string) =>
 describe('idempotency-key', () => {
   it('names a write', () => {
     expect(writeIdOf({ metadata: new Map() })).toBeUndefined();
-    expect(given('order 12')).toEqual({ name: '=order 12', number: 0, settled: 0, user: '' });
+    expect(given('order 12')).toEqual({ name: '=order 12', number: 0, settled: 0, user: '', isolated: false });
     // Without word of others it is no number.
-    expect(given('order.12')).toEqual({ name: '=order.12', number: 0, settled: 0, user: '' });
-    expect(given('a.b.12', '11')).toEqual({ name: '.a.b', number: 12, settled: 11, user: '' });
+    expect(given('order.12')).toEqual({ name: '=order.12', number: 0, settled: 0, user: '', isolated: false });
+    expect(given('a.b.12', '11')).toEqual({ name: '.a.b', number: 12, settled: 11, user: '', isolated: false });
   });
 
   it.each([

@@ -77,7 +77,7 @@ export class Writes {
     const { routes } = this.#services.router;
     if (routes.view.table.throttled) this.#throttle([request]);
     const group = routes.forPut(request.key);
-    const command = commandOf(CommandKind.put, context, group);
+    const command = commandOf(CommandKind.put, context, group, this.#isolatesUsers);
     return this.#propose(group, command, leasesOfPut(request), leftMs).then((result) => {
       if (result.error !== undefined) return this.#failed(result.error);
       const { response } = result;
@@ -106,7 +106,7 @@ export class Writes {
     this.#checkSize(context);
     this.#throttle([request]);
     if (others.length > 0) return this.#deleteOver([group, ...others], request, context, leftMs);
-    const [kind, payload] = commandOf(CommandKind.deleteRange, context, group);
+    const [kind, payload] = commandOf(CommandKind.deleteRange, context, group, this.#isolatesUsers);
     return group.propose(kind, payload, leftMs).then((result) => {
       if (result.error !== undefined) throw result.error;
       const { response } = result;
@@ -146,7 +146,7 @@ export class Writes {
   #txn(groups: readonly GroupHandle[], request: TxnRequest, context: CallContext, leftMs = timeLeft(context)): Encoded {
     const [group, ...others] = groups as [GroupHandle, ...GroupHandle[]];
     if (others.length > 0) return this.#txnOver(groups, request, context, leftMs);
-    const command = commandOf(CommandKind.txn, context, group);
+    const command = commandOf(CommandKind.txn, context, group, this.#isolatesUsers);
     const propose = (timeoutMs: number) => this.#propose(group, command, leasesOf(request), timeoutMs);
     const { transactions } = this.#services;
     const mayBeBehind = transactions !== undefined && revisionNamed(request) > 0;
@@ -197,7 +197,12 @@ export class Writes {
   #execute(groups: readonly GroupHandle[], request: Uint8Array, context: CallContext, timeoutMs: number, rank = 0) {
     const { transactions } = this.#services;
     invariant(transactions !== undefined, 'several partitions without transactions over them');
-    return transactions.execute(groups, request, timeoutMs, writeIdOf(context), rank);
+    return transactions.execute(groups, request, timeoutMs, writeIdOf(context, this.#isolatesUsers), rank);
+  }
+
+  /** Whether all members keep idempotency records per user. */
+  get #isolatesUsers(): boolean {
+    return this.#services.router.system.store.memberTable.incarnation !== 0n;
   }
 
   #throttle(spans: readonly Touched[]): void {
@@ -308,18 +313,21 @@ const NUMBERED = /^(.+)\.([1-9]\d{0,14})$/;
 export const WHOLE_NUMBER = /^\d{1,15}$/;
 
 /** What the metadata of a call says about that; undefined without a key. Throws badIdempotencyKey. */
-export function writeIdOf({ metadata, user = '' }: Pick<CallContext, 'metadata' | 'user'>): WriteId | undefined {
+export function writeIdOf(
+  { metadata, user = '' }: Pick<CallContext, 'metadata' | 'user'>,
+  isolated = false,
+): WriteId | undefined {
   const key = metadata.get(IDEMPOTENCY_KEY);
   if (key === undefined) return undefined;
   if (!KEY.test(key)) throw errors.badIdempotencyKey();
   const settled = metadata.get(IDEMPOTENCY_SETTLED);
   // Its own name: somebody else's numbers may look the same.
-  if (settled === undefined) return { name: `=${key}`, number: 0, settled: 0, user };
+  if (settled === undefined) return { name: `=${key}`, number: 0, settled: 0, user, isolated };
   const [, name, number] = NUMBERED.exec(key) ?? [];
   if (name === undefined || !WHOLE_NUMBER.test(settled) || Number(settled) >= Number(number)) {
     throw errors.badIdempotencyKey();
   }
-  return { name: `.${name}`, number: Number(number), settled: Number(settled), user };
+  return { name: `.${name}`, number: Number(number), settled: Number(settled), user, isolated };
 }
 
 /** The log entry of a write, as the client sent it. Throws tooManyAnswers where its partition has no room for its answer. */
@@ -327,8 +335,9 @@ function commandOf(
   kind: CommandKind,
   context: CallContext,
   { store }: GroupHandle,
+  isolated: boolean,
 ): readonly [kind: CommandKind, payload: Uint8Array] {
-  const id = writeIdOf(context);
+  const id = writeIdOf(context, isolated);
   if (id === undefined) return [kind, context.raw];
   store.answers.checkRoomFor(id);
   return [CommandKind.once, OnceWrite.encode({ id, kind, request: context.raw })];

@@ -10,7 +10,13 @@ import { type ApplyResult, CommandKind } from './types.js';
 
 const KEY = Buffer.from('k');
 const put = (value: string): Uint8Array => PutRequest.encode({ key: KEY, value: Buffer.from(value), prevKv: true });
-const id = (number: number, settled = 0, name = 'a', user = ''): WriteId => ({ name, number, settled, user });
+const id = (number: number, settled = 0, name = 'a', user = ''): WriteId => ({
+  name,
+  number,
+  settled,
+  user,
+  isolated: false,
+});
 
 class Keys extends Replica {
   static async open(state = new MemoryState()): Promise<Keys> {
@@ -98,7 +104,13 @@ describe('answers', () => {
 
   it('stay dropped after a restart where a copy from another partition has told that they are', async () => {
     const before = new AnswerTable();
-    const answer = { ...{ number: 1, fingerprint: 0, kind: CommandKind.put }, revision: 2, response: KEY, copied: 0 };
+    const answer = {
+      ...{ number: 1, fingerprint: 0, kind: CommandKind.put },
+      revision: 2,
+      response: KEY,
+      copied: 0,
+      responseDropped: false,
+    };
     const records = new Map<string, Uint8Array>();
     const batch = {
       put: (key: Uint8Array, value: Uint8Array) => void records.set(`${key}`, value),
@@ -125,6 +137,7 @@ describe('answers', () => {
         revision: 2,
         response: Buffer.alloc(0),
         copied: 0,
+        responseDropped: false,
       };
       answers.keep(id(number, settled), answer, 1);
       kept.add(number);
@@ -200,7 +213,15 @@ describe('answers', () => {
   it('of one user leave room for those of others', () => {
     const answers = new AnswerTable();
     const response = Buffer.alloc(0.8 * limits.answersBytesMax);
-    const answer = { number: 1, fingerprint: 0, kind: CommandKind.put, revision: 2, response, copied: 0 };
+    const answer = {
+      number: 1,
+      fingerprint: 0,
+      kind: CommandKind.put,
+      revision: 2,
+      response,
+      copied: 0,
+      responseDropped: false,
+    };
     answers.keep(id(1, 0, 'a', 'anna'), answer, 1);
     expect(() => answers.checkRoomFor(id(2, 0, 'a', 'anna'))).toThrow('keeps too many answers');
     expect(() => answers.checkRoomFor(id(1, 0, 'b', 'bob'))).not.toThrow();
@@ -230,7 +251,15 @@ describe('answers', () => {
     const answers = new AnswerTable();
     const response = Buffer.alloc(50);
     for (const [i, name] of ['a', 'b', 'c', 'd', 'e', 'f'].entries()) {
-      const answer = { number: 1, fingerprint: 0, kind: CommandKind.txn, revision: 2, response, copied: 0 };
+      const answer = {
+        number: 1,
+        fingerprint: 0,
+        kind: CommandKind.txn,
+        revision: 2,
+        response,
+        copied: 0,
+        responseDropped: false,
+      };
       answers.keep(id(1, 0, name), answer, 1 + Math.floor(i / 3));
     }
     const told: string[] = [];

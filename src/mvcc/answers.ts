@@ -4,39 +4,38 @@
 // A caller that numbers its writes says with each which of them it will not repeat: their answers are dropped at once, and
 // a late copy of one of them is refused. So a caller costs what it has under way. What nobody claims goes by time, through
 // the log (kv/answer-retention.ts).
+//
+// Each user has a namespace of idempotency keys. Anonymous writes, and writes logged before all members understood
+// `WriteId.isolated`, share one more. A write is stored in one namespace, but looked up in all that may hold an earlier attempt.
 
-import { crc32 } from 'node:zlib';
 import { type Answer, CallerAnswers, type DecidedAnswer, OnceWrite, type WriteId } from '../../proto/gen/answers.js';
 import { DeleteRangeResponse, PutResponse, TxnResponse } from '../../proto/gen/rpc.js';
 import { EMPTY } from '../../proto/wire.js';
-import { errors, invariant } from '../errors.js';
+import { errors, invariant, type RpcError } from '../errors.js';
 import { limits } from '../limits.js';
 import type { StateBatch } from '../storage/types.js';
+import {
+  answerTo,
+  belongsToOther,
+  type Caller,
+  fingerprintOf,
+  idIn,
+  keptOf,
+  type Namespace,
+  newNamespace,
+  ownerOf,
+  recordNameOf,
+  SEPARATOR,
+  SHARED,
+  settledRecord,
+  settlesUnexempt,
+  withoutResponse,
+} from './answer-records.js';
 import type { Outcome } from './executor.js';
 import { answersKey } from './records.js';
-import { otherFormOf } from './repeated-deletion.js';
 import { type Command, CommandKind } from './types.js';
 
-/** The additional fields are in memory only. They decide what a key move copies, and never what a command does. */
-interface Kept extends Answer {
-  /** Of the log entry that kept it; after a restart, of its caller's newest one. */
-  readonly index: number;
-  /** The version of a key move that need not copy it; 0: none. */
-  readonly exemptFrom: number;
-}
-
-interface Caller {
-  /** Empty: users did not count, or members that do not tell have written this. */
-  user: string;
-  settled: number;
-  /** Log entry of its newest write. */
-  index: number;
-  /** In memory only: the newest log entry whose `settled` a key move has to copy. */
-  settledIndex: number;
-  readonly answers: Map<number, Kept>;
-  /** Of the answers none has a lower number. */
-  first: number;
-}
+export { belongsToOther, fingerprintOf };
 
 /** What others than the state machine see of it. */
 export type AnswersOfGroup = Pick<
@@ -48,6 +47,12 @@ export type AnswersOfGroup = Pick<
 const CALLER_BYTES = 100;
 /** What each further answer costs beside its bytes. */
 const ANSWER_BYTES = 100;
+/** A user alone may fill three quarters of the table. */
+const SHARE_OF_FREE = 3;
+/** Lower, so that a user's large responses leave space for that user's next writes. */
+const LARGE_SHARE_OF_FREE = 2;
+/** The part of the table that one user may fill in the shared namespace. */
+const SHARE_OF_TABLE = 0.75;
 
 export interface AnswersSince {
   readonly answers: readonly DecidedAnswer[];
@@ -63,7 +68,6 @@ export type Exemption = (kind: CommandKind, request: Uint8Array) => number;
 
 /** A record that a key move has to copy. */
 interface Uncopied {
-  readonly name: string;
   readonly caller: Caller;
   readonly answer: Answer;
   readonly index: number;
@@ -71,63 +75,81 @@ interface Uncopied {
 
 const bytesOf = ({ answer }: Uncopied): number => ANSWER_BYTES + answer.response.length;
 
-/** Stands for all settled writes of a caller. Nobody is given it: a retry of a settled write is rejected first. */
-const settledRecord = (number: number): Answer => ({
-  number,
-  fingerprint: 0,
-  kind: CommandKind.put,
-  revision: 0,
-  response: EMPTY,
-  copied: 0,
-});
-
-const keptOf = (answer: Answer, index: number, exemptFrom: number): Kept => {
-  const { number, fingerprint, kind, revision, response, copied } = answer;
-  return { number, fingerprint, kind, revision, response, copied, index, exemptFrom };
-};
-
-/** Where one of the two is empty, they may be one user's. */
-export const belongsToOther = ({ user }: Pick<WriteId, 'user'>, id: WriteId): boolean =>
-  user !== '' && id.user !== '' && user !== id.user;
-
-export const fingerprintOf = (kind: number, request: Uint8Array): number => crc32(request, kind);
-
 export class AnswerTable {
-  #callers = new Map<string, Caller>();
-  /** Those whose records are not what they were. */
-  readonly #changed = new Set<string>();
+  /** By owner. None is empty. */
+  #namespaces = new Map<string, Namespace>();
+  /** Callers whose records differ from those on disk, by the name in their key. */
+  readonly #changed = new Map<string, Caller | undefined>();
+  /** Of all namespaces. */
   #bytes = 0;
-  /** The same of each user, but for what he has written before users counted. */
-  #bytesOf = new Map<string, number>();
-  /** Of all callers. */
   #answers = 0;
+  #callers = 0;
+  /** Of each user in the shared namespace. Approximate, so it only decides what is proposed. */
+  #sharedBytesOf = new Map<string, number>();
   #exemption: Exemption = () => 0;
 
   get callers(): number {
-    return this.#callers.size;
+    return this.#callers;
   }
 
-  /** Throws where the key stands for another request, or another user's, or the caller has said that it will not repeat it. */
-  find(id: WriteId, kind: CommandKind, request: Uint8Array): Answer | undefined {
-    const caller = this.#callers.get(id.name);
-    if (caller === undefined) return undefined;
-    if (id.number > 0 && id.number <= caller.settled) throw errors.writeSettled();
-    const answer = caller.answers.get(id.number);
-    // Members of earlier versions would give the answer. What is not there they carry out, and so must all.
-    if (answer !== undefined && belongsToOther(caller, id)) throw errors.idempotencyKeyReused();
-    if (answer === undefined || answer.fingerprint === fingerprintOf(kind, request)) return answer;
-    const other = otherFormOf(kind, request);
-    if (other === undefined || answer.fingerprint !== fingerprintOf(other.kind, other.request)) {
-      throw errors.idempotencyKeyReused();
+  *#all(): Iterable<Caller> {
+    for (const { callers } of this.#namespaces.values()) yield* callers.values();
+  }
+
+  #callerIn(owner: string, name: string): Caller | undefined {
+    return this.#namespaces.get(owner)?.callers.get(name);
+  }
+
+  /**
+   * The callers that may hold an earlier attempt of a write. It may have been made before or after an upgrade, `auth enable` or
+   * `auth disable`, so this does not depend on `id.isolated`.
+   */
+  #candidates({ name, user }: WriteId): Caller[] {
+    const found: Caller[] = [];
+    for (const owner of user === '' ? this.#namespaces.keys() : [user, SHARED]) {
+      const caller = this.#callerIn(owner, name);
+      if (caller !== undefined) found.push(caller);
     }
-    return other.translate(answer);
+    // The order of namespaces differs between replicas that have restarted and those that have not.
+    return user === '' && found.length > 1
+      ? found.sort((a, b) => (a.namespace.owner < b.namespace.owner ? -1 : 1))
+      : found;
   }
 
-  /** Whatever the request was, and whoever asks: it tells whose it is. */
+  /**
+   * The stored response of an earlier attempt; undefined: there was none. Throws idempotencyKeyReused, writeSettled and
+   * responseNotKept.
+   */
+  find(id: WriteId, kind: CommandKind, request: Uint8Array): Answer | undefined {
+    let refusal: (() => RpcError) | undefined;
+    for (const caller of this.#candidates(id)) {
+      const isForeign = belongsToOther(caller, id);
+      const isIgnored = isForeign && id.isolated;
+      if (id.number > 0 && id.number <= caller.settled) {
+        if (!isIgnored) refusal ??= errors.writeSettled;
+        continue;
+      }
+      const stored = caller.answers.get(id.number);
+      if (stored === undefined) continue;
+      const answer = answerTo(stored, kind, request);
+      if (answer !== undefined && !isForeign) {
+        if (answer.responseDropped) throw errors.responseNotKept();
+        return answer;
+      }
+      // The same request under another user's name may be this user's anonymous attempt: see `keep`.
+      if (answer !== undefined || !isIgnored) refusal ??= errors.idempotencyKeyReused;
+    }
+    if (refusal !== undefined) throw refusal();
+    return undefined;
+  }
+
+  /** A record of that write, whatever its request was. The ID in the result names the user that it belongs to. */
   known(id: WriteId): DecidedAnswer | undefined {
-    const caller = this.#callers.get(id.name);
-    const answer = caller?.answers.get(id.number);
-    return caller === undefined || answer === undefined ? undefined : { id: { ...id, user: caller.user }, answer };
+    for (const caller of this.#candidates(id)) {
+      const answer = caller.answers.get(id.number);
+      if (answer !== undefined) return { id: idIn(caller, id.number, id.settled), answer };
+    }
+    return undefined;
   }
 
   exemptWith(exemption: Exemption): void {
@@ -155,9 +177,8 @@ export class AnswerTable {
         leftBytes += bytesOf(one);
         continue;
       }
-      const { name, caller, answer } = one;
-      const id = { name, number: answer.number, settled: caller.settled, user: caller.user };
-      answers.push({ id, answer: { ...answer, copied: version } });
+      const { caller, answer } = one;
+      answers.push({ id: idIn(caller, answer.number, caller.settled), answer: { ...answer, copied: version } });
       bytes += bytesOf(one);
       end = one.index;
     }
@@ -166,19 +187,18 @@ export class AnswerTable {
 
   #uncopied(after: number, version: number, byCaller: boolean): Uncopied[] {
     const found: Uncopied[] = [];
-    for (const [name, caller] of this.#callers) {
+    for (const caller of this.#all()) {
       if (caller.index <= after) continue;
       let newest = after;
       for (const answer of caller.answers.values()) {
         const index = byCaller ? caller.index : answer.index;
         if (index <= after || answer.exemptFrom === version) continue;
-        found.push({ name, caller, answer, index });
+        found.push({ caller, answer, index });
         newest = Math.max(newest, index);
       }
       // Every record carries `settled`. Without one, the new partition would apply a late duplicate of a settled write.
       const index = byCaller ? caller.index : caller.settledIndex;
-      if (caller.settled > 0 && index > newest)
-        found.push({ name, caller, answer: settledRecord(caller.settled), index });
+      if (caller.settled > 0 && index > newest) found.push({ caller, answer: settledRecord(caller.settled), index });
     }
     return found;
   }
@@ -191,7 +211,8 @@ export class AnswerTable {
     const users = new Map<string, string>();
     return copied.filter(({ id }) => {
       if (id === undefined) return false;
-      const user = users.get(id.name) ?? this.#callers.get(id.name)?.user ?? '';
+      if (ownerOf(id) !== SHARED) return true;
+      const user = users.get(id.name) ?? this.#callerIn(SHARED, id.name)?.user ?? '';
       if (belongsToOther({ user }, id)) return false;
       users.set(id.name, user || id.user);
       return true;
@@ -200,56 +221,87 @@ export class AnswerTable {
 
   /** Whether a caller has written nothing since that log entry. */
   hasIdleSince(index: number): boolean {
-    for (const caller of this.#callers.values()) if (caller.index <= index) return true;
+    for (const caller of this.#all()) if (caller.index <= index) return true;
     return false;
   }
 
-  /** Whoever proposes a write asks before: throws where there is no room for its answer, or the name is another user's. */
+  /**
+   * What one namespace may hold after `added` more bytes: `factor` times the space that is then free. A user therefore never takes
+   * the last of the space, and busy users converge to equal shares as their records expire.
+   */
+  #shareBytes(factor: number, added = 0): number {
+    const used = this.#bytes + ANSWER_BYTES * (this.#answers - this.#callers) + added;
+    return Math.max(limits.answersPerUserBytesMin, factor * (limits.answersBytesMax - used));
+  }
+
+  #heldBytes(owner: string): number {
+    const held = this.#namespaces.get(owner);
+    return held === undefined ? 0 : held.bytes + ANSWER_BYTES * (held.answers - held.callers.size);
+  }
+
+  /** Called before a write is proposed. Throws tooManyAnswers, or idempotencyKeyReused if a shared key is another user's. */
   checkRoomFor(id: WriteId): void {
-    const { name, number } = id;
-    const caller = this.#callers.get(name);
-    // He could take answers away, too, by saying that nobody will ask for them again.
+    const caller = this.#callerIn(ownerOf(id), id.name);
+    // That user could otherwise drop the other's records by settling them.
     if (caller !== undefined && belongsToOther(caller, id)) throw errors.idempotencyKeyReused();
-    // Not counted when they are applied, where what is refused must stay what it was: members of earlier versions apply the
-    // same entries.
-    const bytes = this.#bytes + ANSWER_BYTES * (this.#answers - this.#callers.size);
-    // One user does not take the room of all others.
-    const own = this.#bytesOf.get(id.user) ?? 0;
-    const isFull = bytes > limits.answersBytesMax || own > 0.75 * limits.answersBytesMax;
-    if (isFull && caller?.answers.has(number) !== true) throw errors.tooManyAnswers();
+    const isFull = id.isolated
+      ? this.#heldBytes(id.user) > this.#shareBytes(SHARE_OF_FREE)
+      : this.#bytes + ANSWER_BYTES * (this.#answers - this.#callers) > limits.answersBytesMax ||
+        (this.#sharedBytesOf.get(id.user) ?? 0) > SHARE_OF_TABLE * limits.answersBytesMax;
+    if (isFull && this.known(id) === undefined) throw errors.tooManyAnswers();
   }
 
-  /** Throws where there is no room for another answer: the same on every replica. */
-  admit(): void {
-    if (this.#bytes > limits.answersBytesMax) throw errors.tooManyAnswers();
+  /** Called when a write is applied, so it must decide the same on every replica. Throws tooManyAnswers. */
+  admit(id: WriteId): void {
+    const isFull = id.isolated
+      ? this.#heldBytes(id.user) > this.#shareBytes(SHARE_OF_FREE)
+      : this.#bytes > limits.answersBytesMax;
+    if (isFull) throw errors.tooManyAnswers();
   }
 
-  #count({ user }: Pick<Caller, 'user'>, bytes: number): void {
+  /** The size of a response is known only after the write has taken effect, when it is too late to refuse it. */
+  #fitsResponse(id: WriteId, { response: { length } }: Answer): boolean {
+    if (!id.isolated || length <= limits.answerSmallBytesMax) return true;
+    return this.#heldBytes(id.user) + length <= this.#shareBytes(LARGE_SHARE_OF_FREE, length);
+  }
+
+  #count({ namespace, user }: Caller, bytes: number, answers: number): void {
     this.#bytes += bytes;
-    if (user === '') return;
-    const own = (this.#bytesOf.get(user) ?? 0) + bytes;
-    if (own > 0) this.#bytesOf.set(user, own);
-    else this.#bytesOf.delete(user);
+    this.#answers += answers;
+    namespace.bytes += bytes;
+    namespace.answers += answers;
+    if (namespace.owner !== SHARED || user === '') return;
+    const own = (this.#sharedBytesOf.get(user) ?? 0) + bytes;
+    if (own > 0) this.#sharedBytesOf.set(user, own);
+    else this.#sharedBytesOf.delete(user);
+  }
+
+  #addCaller(owner: string, name: string, user: string, index: number, first: number): Caller {
+    const namespace = this.#namespaces.get(owner) ?? newNamespace(owner);
+    this.#namespaces.set(owner, namespace);
+    const caller = { name, namespace, user, settled: 0, index, settledIndex: index, answers: new Map(), first };
+    namespace.callers.set(name, caller);
+    this.#callers++;
+    this.#count(caller, CALLER_BYTES + name.length, 0);
+    return caller;
   }
 
   /** G1: in the same step as the write that it answers. */
-  keep({ name, number, settled, user }: WriteId, answer: Answer, index: number, exemptFrom = answer.copied): void {
-    let caller = this.#callers.get(name);
-    if (caller === undefined) {
-      caller = { user, settled: 0, index, settledIndex: index, answers: new Map(), first: number };
-      this.#callers.set(name, caller);
-      this.#count(caller, CALLER_BYTES + name.length);
-    }
+  keep(id: WriteId, answer: Answer, index: number, exemptFrom = answer.copied): void {
+    const { name, number, settled, user } = id;
+    const owner = ownerOf(id);
+    const caller = this.#callerIn(owner, name) ?? this.#addCaller(owner, name, user, index, number);
     caller.index = index;
+    // In the shared namespace, the first user who continues an anonymous caller's writes owns all of its records.
     if (caller.user === '') caller.user = user;
     if (exemptFrom === 0 || settlesUnexempt(caller, settled, exemptFrom)) caller.settledIndex = index;
     this.#settle(caller, settled);
     this.#drop(caller, number);
-    caller.answers.set(number, keptOf(answer, index, exemptFrom));
+    const kept = keptOf(this.#fitsResponse(id, answer) ? answer : withoutResponse(answer), index, exemptFrom);
+    caller.answers.set(number, kept);
     caller.first = Math.min(caller.first, number);
-    this.#answers++;
-    this.#count(caller, answer.response.length);
-    this.#changed.add(name);
+    this.#count(caller, kept.response.length, 1);
+    this.#changed.set(recordNameOf(caller), caller);
   }
 
   #settle(caller: Caller, settled: number): void {
@@ -267,8 +319,7 @@ export class AnswerTable {
     const answer = caller.answers.get(number);
     if (answer === undefined) return;
     caller.answers.delete(number);
-    this.#answers--;
-    this.#count(caller, -answer.response.length);
+    this.#count(caller, -answer.response.length, -1);
   }
 
   keepDecided(answers: readonly DecidedAnswer[], index: number): void {
@@ -282,32 +333,34 @@ export class AnswerTable {
   keepCopied(answers: readonly DecidedAnswer[], index: number): void {
     for (const { id, answer } of answers) {
       if (id === undefined || answer === undefined) continue;
-      const caller = this.#callers.get(id.name);
+      const caller = this.#callerIn(ownerOf(id), id.name);
       const isOld = id.number > 0 && id.number <= (caller?.settled ?? 0);
       if (!isOld && caller?.answers.has(id.number) !== true) this.keep(id, answer, index);
       // What it repeats no more in one partition it repeats in none.
       else if (caller !== undefined && id.settled > caller.settled) {
         this.#settle(caller, id.settled);
-        this.#changed.add(id.name);
+        this.#changed.set(recordNameOf(caller), caller);
       }
     }
   }
 
   /** G3: of callers that have written nothing since that log entry. */
   forget(index: number): void {
-    for (const [name, caller] of this.#callers) {
+    for (const caller of this.#all()) {
       if (caller.index > index) continue;
-      this.#callers.delete(name);
-      this.#count(caller, -(CALLER_BYTES + name.length));
+      const { name, namespace } = caller;
+      namespace.callers.delete(name);
+      if (namespace.callers.size === 0) this.#namespaces.delete(namespace.owner);
+      this.#callers--;
+      this.#count(caller, -(CALLER_BYTES + name.length), 0);
       for (const number of caller.answers.keys()) this.#drop(caller, number);
-      this.#changed.add(name);
+      this.#changed.set(recordNameOf(caller), undefined);
     }
   }
 
   /** What has come and gone since the last time costs nothing here. */
   write(batch: StateBatch): void {
-    for (const name of this.#changed) {
-      const caller = this.#callers.get(name);
+    for (const [name, caller] of this.#changed) {
       if (caller === undefined) batch.del(answersKey(name));
       else batch.put(answersKey(name), CallerAnswers.encode({ ...caller, answers: [...caller.answers.values()] }));
     }
@@ -316,35 +369,24 @@ export class AnswerTable {
 
   /** At once: the state was replaced by that of another table, which is not used any more. */
   become(loaded: AnswerTable): void {
-    this.#callers = loaded.#callers;
+    this.#namespaces = loaded.#namespaces;
     this.#changed.clear();
     this.#bytes = loaded.#bytes;
-    this.#bytesOf = loaded.#bytesOf;
     this.#answers = loaded.#answers;
+    this.#callers = loaded.#callers;
+    this.#sharedBytesOf = loaded.#sharedBytesOf;
   }
 
-  loaded(name: string, record: Uint8Array): void {
+  loaded(recordName: string, record: Uint8Array): void {
     const { user, settled, index, answers } = CallerAnswers.decode(record);
-    this.#callers.set(name, {
-      user,
-      settled,
-      index,
-      settledIndex: index,
-      answers: new Map(answers.map((answer) => [answer.number, keptOf(answer, index, answer.copied)])),
-      first: 0,
-    });
-    this.#answers += answers.length;
-    const bytes = answers.reduce((sum, { response }) => sum + response.length, CALLER_BYTES + name.length);
-    this.#count({ user }, bytes);
+    const [name = '', owner] = recordName.split(SEPARATOR);
+    const caller = this.#addCaller(owner === undefined ? SHARED : user, name, user, index, 0);
+    caller.settled = settled;
+    for (const answer of answers) {
+      caller.answers.set(answer.number, keptOf(answer, index, answer.copied));
+      this.#count(caller, answer.response.length, 1);
+    }
   }
-}
-
-/** Whether `settled` drops a record that the move of this version may not have copied yet. */
-function settlesUnexempt({ answers, first }: Caller, settled: number, version: number): boolean {
-  const isUnexempt = (number: number): boolean => (answers.get(number)?.exemptFrom ?? version) !== version;
-  if (settled - first >= answers.size) return [...answers.keys()].some((n) => n <= settled && isUnexempt(n));
-  for (let number = first; number <= settled; number++) if (isUnexempt(number)) return true;
-  return false;
 }
 
 const idOf = ({ id }: OnceWrite): WriteId => {
@@ -367,7 +409,7 @@ export function once(store: Applying, command: Command, execute: (inner: Command
   const kind = write.kind as CommandKind;
   const known = table.find(id, kind, request);
   if (known !== undefined) return { error: undefined, response: responseOf(known), revision: known.revision };
-  table.admit();
+  table.admit(id);
   const keep = (outcome: Outcome): Outcome => {
     // What was refused changed nothing: repeated, it is another attempt.
     if (outcome.error !== undefined) return outcome;
@@ -375,7 +417,7 @@ export function once(store: Applying, command: Command, execute: (inner: Command
     const response = encodeResponse(outcome.response);
     // One that changes nothing has its place in the order all the same.
     const revision = Math.max(command.revision, store.revision);
-    const answer = { number: id.number, fingerprint, kind, revision, response, copied: 0 };
+    const answer = { number: id.number, fingerprint, kind, revision, response, copied: 0, responseDropped: false };
     table.keep(id, answer, store.appliedIndex + 1, table.exemptionOf(kind, request));
     return outcome;
   };

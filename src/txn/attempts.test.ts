@@ -6,18 +6,39 @@ import { Attempts } from './waiting-txns.js';
 
 const OTHERS = 'stands for another write';
 
+it('users with the same idempotency key run their transactions side by side', () => {
+  const attempts = new Attempts(new AnswerTable());
+  const run = (user: string, isolated = true) => {
+    const asked = { ...TxnExecute.empty(), once: { name: 'a', number: 1, settled: 0, user, isolated } };
+    return attempts.run(asked, () => new Promise(() => {}));
+  };
+  // The first attempt came through a member that had not yet seen the end of the upgrade.
+  const [anna, bob] = [run('anna', false), run('bob')];
+  expect(anna).not.toBe(bob);
+  expect(run('anna')).toBe(anna);
+  expect(run('bob')).toBe(bob);
+});
+
 it('an attempt that is under way is joined by the user who has begun it', () => {
   const answers = new AnswerTable();
   const attempts = new Attempts(answers);
   const run = (user: string, name = 'a', number = 1) => {
-    const asked = { ...TxnExecute.empty(), once: { name, number, settled: 0, user } };
+    const asked = { ...TxnExecute.empty(), once: { name, number, settled: 0, user, isolated: false } };
     return attempts.run(asked, () => new Promise(() => {}));
   };
   expect(run('anna')).toBe(run('anna'));
   expect(() => run('bob')).toThrow(OTHERS);
   // The name stays that user's.
   const response = Buffer.alloc(0);
-  const answer = { number: 1, fingerprint: 0, kind: CommandKind.txn, revision: 2, response, copied: 0 };
-  answers.keep({ name: 'b', number: 1, settled: 0, user: 'anna' }, answer, 1);
+  const answer = {
+    number: 1,
+    fingerprint: 0,
+    kind: CommandKind.txn,
+    revision: 2,
+    response,
+    copied: 0,
+    responseDropped: false,
+  };
+  answers.keep({ name: 'b', number: 1, settled: 0, user: 'anna', isolated: false }, answer, 1);
   expect(() => run('bob', 'b', 2)).toThrow(OTHERS);
 });

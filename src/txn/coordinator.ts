@@ -152,7 +152,8 @@ function answersTo(outcomes: Together['outcomes'], { view }: Routes): DecidedAns
     const { id, fingerprint } = once;
     // I4: a retry will come here throughout the pending move, which therefore need not copy the record.
     const copied = view.table.moving && !dependsOnMove(view, spansOf(request)) ? view.table.version : 0;
-    return [{ id, answer: { number: id.number, fingerprint, kind: CommandKind.txn, copied, ...outcome } }];
+    const answer = { number: id.number, fingerprint, kind: CommandKind.txn, copied, responseDropped: false };
+    return [{ id, answer: { ...answer, ...outcome } }];
   });
 }
 

@@ -45,7 +45,7 @@ it('a put that keeps the lease of its key does so where the coordinator has no c
 
 it('I4: what another user was told there is not for whoever writes under the same name', async () => {
   const request = TxnRequest.encode({ success: [{ requestPut: { key: Buffer.from('k') } }] });
-  const id = { name: 'a', number: 1, settled: 0, user: 'anna' };
+  const id = { name: 'a', number: 1, settled: 0, user: 'anna', isolated: false };
   const freeze = await frozenAfter([[CommandKind.once, OnceWrite.encode({ id, kind: CommandKind.txn, request }), 5]]);
   const askAs = async (user: string) => {
     const once = { id: { ...id, user }, request, fingerprint: 0 };

@@ -61,7 +61,11 @@ it.each([
 it('answers to repeated writes take none from another user, who writes under the same name elsewhere', async () => {
   const [key = ''] = await start(1);
   const numbered = (partition: number, user: string, number: number, settled: number, request: Uint8Array) => {
-    const write = OnceWrite.encode({ id: { name: 'a', number, settled, user }, kind: CommandKind.put, request });
+    const write = OnceWrite.encode({
+      id: { name: 'a', number, settled, user, isolated: false },
+      kind: CommandKind.put,
+      request,
+    });
     return cluster.partition(partition).propose(CommandKind.once, write);
   };
   const annas =
@@ -99,7 +103,9 @@ it('a late duplicate of a write that was settled by a write to a staying key is 
   await cluster.scheduler.advance(LONG_MS);
   expect((await numbered(3, 3, leaving)).error?.message).toBe(errors.writeSettled().message);
   // The record of the write to the staying key was not copied.
-  expect(cluster.partition(3).store.answers.known({ name: 'a', number: 4, settled: 3, user: '' })).toBeUndefined();
+  expect(
+    cluster.partition(3).store.answers.known({ name: 'a', number: 4, settled: 3, user: '', isolated: false }),
+  ).toBeUndefined();
 });
 
 it("a caller's records go in several pages, and each one once", async () => {
@@ -142,7 +148,7 @@ it('answers to repeated writes go before the keys, also those that the coordinat
   const groups = [cluster.partition(1), cluster.partition(2)];
   const first: (number | undefined)[] = [];
   for (const name of names) {
-    const id = { name, number: 0, settled: 0, user: '' };
+    const id = { name, number: 0, settled: 0, user: '', isolated: false };
     const done = track(cluster.transactions.execute(groups, request, LONG_MS, id));
     await cluster.scheduler.settle();
     first.push(done.value?.revision);
@@ -166,7 +172,15 @@ it('answers to repeated writes are known to the coordinator, whose own go with t
   await once(1, 't', request, CommandKind.txn);
   const groups = [cluster.partition(1), cluster.partition(3)];
   const execute = () =>
-    track(cluster.transactions.execute(groups, request, LONG_MS, { name: 't', number: 0, settled: 0, user: '' }));
+    track(
+      cluster.transactions.execute(groups, request, LONG_MS, {
+        name: 't',
+        number: 0,
+        settled: 0,
+        user: '',
+        isolated: false,
+      }),
+    );
   // While keys move it may touch two partitions.
   const split = cluster.edit({ slots: { from: 1, to: 3, all: true } });
   await cluster.scheduler.settle();

@@ -157,7 +157,8 @@ interface Running {
 /** Those that may be repeated (section G of docs/design/rules.md), in one term of the coordinator. */
 export class Attempts {
   readonly #answers: AnswersOfGroup;
-  readonly #running = new Map<string, Running>();
+  /** By idempotency key, which several users may use at once. */
+  readonly #running = new Map<string, Set<Running>>();
 
   constructor(answers: AnswersOfGroup) {
     this.#answers = answers;
@@ -170,15 +171,19 @@ export class Attempts {
     const known = this.#answers.find(id, CommandKind.txn, request);
     if (known !== undefined) return Promise.resolve({ response: known.response, revision: known.revision });
     const name = `${id.number}${id.name}`;
-    const running = this.#running.get(name);
     const fingerprint = fingerprintOf(CommandKind.txn, request);
-    if (running !== undefined) {
-      if (running.fingerprint !== fingerprint || belongsToOther(running.id, id)) throw errors.idempotencyKeyReused();
-      return running.answer;
-    }
+    const all = this.#running.get(name) ?? new Set();
+    const rivals = [...all].filter((other) => !(id.isolated && belongsToOther(other.id, id)));
+    const same = rivals.find((other) => other.fingerprint === fingerprint && !belongsToOther(other.id, id));
+    if (same !== undefined) return same.answer;
+    if (rivals.length > 0) throw errors.idempotencyKeyReused();
     this.#answers.checkRoomFor(id);
-    const answer = execute().finally(() => this.#running.delete(name));
-    this.#running.set(name, { id, fingerprint, answer });
+    const answer = execute().finally(() => {
+      all.delete(running);
+      if (all.size === 0) this.#running.delete(name);
+    });
+    const running: Running = { id, fingerprint, answer };
+    this.#running.set(name, all.add(running));
     return answer;
   }
 }

@@ -99,8 +99,8 @@ export const stateMutants: readonly Mutant[] = [
     patches: [
       {
         file: 'src/mvcc/answers.ts',
-        find: 'if (caller === undefined) return undefined;',
-        replace: 'if (caller === undefined || caller.answers.size >= 0) return undefined;',
+        find: 'if (stored === undefined) continue;',
+        replace: 'if (stored === undefined || caller.answers.size >= 0) continue;',
       },
     ],
     hint: {
