@@ -56,7 +56,7 @@ describe('commands for a partition without a replica here', () => {
 
   it('are refused where they have the name of another user', async () => {
     const answers = new AnswerTable();
-    const id = { name: 'a', number: 1, settled: 0, user: 'anna' };
+    const id = { name: 'a', number: 1, settled: 0, user: 'anna', isolated: false };
     const response = Buffer.alloc(0);
     answers.keep(id, { number: 1, fingerprint: 0, kind: CommandKind.put, revision: 2, response, copied: 0 }, 1);
     const call = leader(() => Promise.resolve(applied(7)), answers);
