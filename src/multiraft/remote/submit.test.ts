@@ -58,7 +58,11 @@ describe('commands for a partition without a replica here', () => {
     const answers = new AnswerTable();
     const id = { name: 'a', number: 1, settled: 0, user: 'anna', isolated: false };
     const response = Buffer.alloc(0);
-    answers.keep(id, { number: 1, fingerprint: 0, kind: CommandKind.put, revision: 2, response, copied: 0 }, 1);
+    answers.keep(
+      id,
+      { number: 1, fingerprint: 0, kind: CommandKind.put, revision: 2, response, copied: 0, responseDropped: false },
+      1,
+    );
     const call = leader(() => Promise.resolve(applied(7)), answers);
     const write = (user: string) => {
       const payload = OnceWrite.encode({ id: { ...id, number: 2, user }, kind: CommandKind.put });
