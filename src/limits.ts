@@ -341,6 +341,8 @@ export const limits = {
   leaseCallsPendingMax: 100_000,
   /** Callers on one node that wait for a lock or a leadership, each kind. */
   turnWaitersMax: 100_000,
+  /** The Lock and Election services each log at most one key that blocks a queue in this time. */
+  foreignKeyLogIntervalMs: 60_000,
   /** Values of a leader that wait for one observer; older ones are passed over. */
   observedEventsMax: 256,
   /** Lease IDs in one message to the leader, and such messages without an answer. */

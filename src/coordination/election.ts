@@ -55,13 +55,17 @@ export function createElectionService(services: CoordinationServices) {
       const snapshot = await newestUnder(services, prefix);
       const kv = await firstCreated(snapshot, prefix);
       if (kv === undefined) throw errors.electionNoLeader();
+      queue.foreignKeys.inspect(prefix, [kv]);
       return { kv, revision: snapshot.revision };
     },
 
     /** The current leader, if there is one, and each change, until `signal` is aborted; then it resolves. */
     async observe(name: Uint8Array, sink: ObserverSink, signal: CallerSignal): Promise<void> {
-      const seen = observe(storeFor(services, signal), candidatePrefix(name), signal);
-      for await (const { kv, revision } of seen) await sink(kv, revision);
+      const prefix = candidatePrefix(name);
+      for await (const { kv, revision } of observe(storeFor(services, signal), prefix, signal)) {
+        queue.foreignKeys.inspect(prefix, [kv]);
+        await sink(kv, revision);
+      }
     },
 
     /** Gives the leadership, or the candidature, up; one that is gone is no error. Throws electionLeaderMissing. */

@@ -6,6 +6,7 @@ import { limits } from '../limits.js';
 import { type Admission, candidateKey, candidatePrefix, exclusive, shared } from '../queue/candidate.js';
 import { createdAt, enter, leave, write, writtenAt } from '../queue/place.js';
 import { type Change, type QueueStore, takeTurn, type View } from '../queue/turn.js';
+import { ForeignKeyLog } from './foreign-keys.js';
 import { type CallerSignal, type CoordinationServices, canceled } from './services.js';
 import { candidatesNow, commit, commitIn, newestUnder, onlyCandidate } from './store.js';
 
@@ -29,11 +30,13 @@ export interface Wish {
 export class Queue {
   readonly services: CoordinationServices;
   readonly kind: 'lock' | 'election';
+  readonly foreignKeys: ForeignKeyLog;
   waiting = 0;
 
   constructor(services: CoordinationServices, kind: Queue['kind']) {
     this.services = services;
     this.kind = kind;
+    this.foreignKeys = new ForeignKeyLog(services.runtime);
   }
 
   /** The first step: a key of one's own among the candidates. A lease that has one keeps its place. Rejects with RpcError. */
@@ -172,6 +175,8 @@ export class Place implements QueueStore {
 
   async change(change: Change, seen: View): Promise<void> {
     this.#mayBeHeld = false;
+    // Only the oldest key is inspected, because a foreign key ends up there and a queue can be long.
+    this.#queue.foreignKeys.inspect(this.#prefix, seen.ahead.slice(-1));
     // Makes the place this call's.
     if (!this.#isOwn) await this.#write();
     if (this.#queue.waiting >= limits.turnWaitersMax) throw errors.tooManyRequests();

@@ -13,7 +13,7 @@ import type { WatchHub } from '../watch/hub.js';
 export interface CoordinationServices {
   readonly config: Pick<NodeConfig, 'maxRequestBytes'>;
   readonly router: Router;
-  readonly runtime: Pick<Runtime, 'clock'>;
+  readonly runtime: Pick<Runtime, 'clock' | 'logger'>;
   readonly rerouting: Pick<Rerouting, 'run'>;
   /** Undefined with one partition. */
   readonly revisions: CurrentRevision | undefined;
