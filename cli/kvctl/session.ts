@@ -2,9 +2,15 @@
 
 import { KVService } from '../../proto/gen/rpc.js';
 import type { Client, Held, Session } from '../../src/client/index.js';
+import { escapeControlCharacters } from '../../src/terminal-text.js';
 import type { Context } from './context.js';
 import { Exit, ExitError } from './exit.js';
 import { anyAbort, untilInterrupted } from './signals.js';
+import { fromUtf8, writeError } from './text.js';
+
+/** Warns that a key which is not a candidate blocks the lock or election. */
+export const onBlocked = (_kv: unknown, explanation: string): void =>
+  writeError(fromUtf8(`Warning: ${escapeControlCharacters(explanation)}\n`));
 
 /** Waits as long as it takes, for servers too, and says so. Throws ExitError for whatever `action` fails with. */
 export async function untilInterrupt(

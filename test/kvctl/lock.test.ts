@@ -48,6 +48,13 @@ test.each([
   expect(await lock('code', '', script)).toEqual({ code, stdout: '', stderr: `Error: ${text}\n` });
 });
 
+test('names a key that blocks the lock without being a candidate', async () => {
+  await client.kv.put('orders/state', 'new');
+  const { code, stderr } = await lock('orders', '--try', 'true');
+  expect(code).toBe(1);
+  expect(stderr).toMatch(/^Warning: the key "orders\/state" blocks the lock or election "orders"/);
+});
+
 test('a program whose lock is lost is told, and what it does then is its own', async () => {
   const running = lock(
     'told',

@@ -2,7 +2,7 @@ import type { Client } from '../../../src/client/index.js';
 import type { Run } from '../commands.js';
 import type { Context } from '../context.js';
 import { Exit, ExitError, refuse } from '../exit.js';
-import { showHeld, underSession, untilInterrupt } from '../session.js';
+import { onBlocked, showHeld, underSession, untilInterrupt } from '../session.js';
 import { toBytes } from '../text.js';
 
 /** Of a candidate's lease (etcd's default for sessions). */
@@ -18,14 +18,17 @@ export const elect: Run = async (context, args) => {
   if (proposal === undefined) await untilInterrupt(context, (client, signal) => observe(context, client, name, signal));
   else
     await underSession(context, SESSION_TTL_SECONDS, async (client, session, signal) => {
-      const leadership = await client.election.campaign(toBytes(name), toBytes(proposal), session, { signal });
+      const leadership = await client.election.campaign(toBytes(name), toBytes(proposal), session, {
+        signal,
+        onBlocked,
+      });
       await showHeld(context, leadership, signal, 'elect: session expired');
     });
 };
 
 async function observe(context: Context, client: Client, name: string, signal: AbortSignal): Promise<void> {
   const printer = await context.printer();
-  for await (const { kv, header } of client.election.observations(toBytes(name), { signal }))
+  for await (const { kv, header } of client.election.observations(toBytes(name), { signal, onBlocked }))
     printer.get({ header, kvs: [kv], more: false, count: 0 });
   if (!signal.aborted) throw new ExitError(Exit.error, 'elect: observer lost');
 }

@@ -4,7 +4,7 @@ import type { Context } from '../context.js';
 import { Exit, ExitError, refuse } from '../exit.js';
 import { Job } from '../job.js';
 import { errorText } from '../rpc-error.js';
-import { showHeld, underSession } from '../session.js';
+import { onBlocked, showHeld, underSession } from '../session.js';
 import { toBytes, writeError } from '../text.js';
 
 interface Options {
@@ -41,8 +41,8 @@ function acquire(
   signal: AbortSignal,
 ): Promise<HeldLock | undefined> {
   const how = tries ? 'tryAcquire' : 'acquire';
-  if (permits > 1) return client.semaphore[how](name, permits, session, { signal });
-  return client.lock[how](name, session, { signal, shared });
+  if (permits > 1) return client.semaphore[how](name, permits, session, { signal, onBlocked });
+  return client.lock[how](name, session, { signal, shared, onBlocked });
 }
 
 /** While the program runs, which ends when the lock is lost. */
