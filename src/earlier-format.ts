@@ -6,11 +6,12 @@ import { ConfigError, CorruptionError, DAMAGE_REMEDY } from './errors.js';
 import { FORMAT_WITH_LEVEL_LOG, identityFileIn, writeFormat } from './identity.js';
 import { separateAll } from './mvcc/blocks.js';
 import { decodeCommand } from './mvcc/command.js';
+import { forgetOwners } from './mvcc/lease-table.js';
 import { LimitTable } from './mvcc/limit-table.js';
 import { forgetIncarnation } from './mvcc/member-table.js';
 import { storedTable } from './mvcc/routing-record.js';
 import { CommandKind } from './mvcc/types.js';
-import { UserTable } from './mvcc/user-table.js';
+import { forgetFence, UserTable } from './mvcc/user-table.js';
 import { EntryType, type LogReader } from './raft/types.js';
 import { keyFileIn } from './runtime/encryption/open.js';
 import type { Runtime } from './runtime/ports.js';
@@ -61,7 +62,9 @@ function obstacleInLog(log: LogReader, appliedIndex: number, commands: readonly 
     for (const { type, data } of log.entries(index, log.lastIndex + 1, READ_BYTES)) {
       index++;
       if (type !== EntryType.normal || data.length === 0) continue;
-      const { kind, payload } = decodeCommand(data);
+      const { kind, payload, fence = 0 } = decodeCommand(data);
+      if (fence > 0)
+        return 'its log has an unapplied write in a newer encoding: start the member, let it catch up, and stop it';
       if (kind === CommandKind.route && RoutingTable.decode(payload).hasMoved) return MOVED;
       if (kind === CommandKind.once && isOfUserNamespace(OnceWrite.decode(payload))) return USER_WRITE;
       if (commands.includes(kind)) continue;
@@ -71,6 +74,15 @@ function obstacleInLog(log: LogReader, appliedIndex: number, commands: readonly 
     }
   }
   return undefined;
+}
+
+async function forgetAuthorization(state: GroupState): Promise<void> {
+  const batch = state.batch();
+  forgetFence(state, batch);
+  await forgetOwners(state, batch);
+  if (batch.length === 0) return;
+  await state.write(batch);
+  await state.sync();
 }
 
 const refusal = (dataDir: string, format: number, obstacle: string): ConfigError =>
@@ -147,7 +159,10 @@ async function convert(
         obstacleInState(group, commands) ?? obstacleInLog(logs[i] as LogReader, group.appliedIndex, commands);
       if (obstacle !== undefined) throw refusal(dataDir, format, obstacle);
     }
-    for (const group of groups) await forgetIncarnation(group);
+    for (const group of groups) {
+      await forgetAuthorization(group);
+      await forgetIncarnation(group);
+    }
     if (format !== FORMAT_WITH_LEVEL_LOG) return;
     // That release has one record for each change, and its log in a LevelDB.
     for (const group of groups) await separateAll(group);

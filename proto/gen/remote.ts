@@ -8,6 +8,7 @@ export interface Submit {
   kind: number;
   payload: Uint8Array;
   waitMs: number;
+  fence: number;
 }
 
 /** Submit as callers write it: whatever is left out is zero. */
@@ -15,18 +16,20 @@ export interface SubmitInit {
   kind?: number | undefined;
   payload?: Uint8Array | undefined;
   waitMs?: number | undefined;
+  fence?: number | undefined;
 }
 
 export const Submit: Codec<Submit, SubmitInit> = {
   name: 'hexkeep.remote.v1.Submit',
-  fields: { kind: 'number', payload: 'bytes', waitMs: 'number' },
+  fields: { kind: 'number', payload: 'bytes', waitMs: 'number', fence: 'number' },
   empty(): Submit {
-    return { kind: 0, payload: EMPTY, waitMs: 0 };
+    return { kind: 0, payload: EMPTY, waitMs: 0, fence: 0 };
   },
   encodeTo(m: SubmitInit, w: Writer): Writer {
     if (m.kind !== undefined && m.kind !== 0) w.uint32(8).uint32(m.kind);
     if (m.payload !== undefined && m.payload.length > 0) w.uint32(18).bytes(m.payload);
     if (m.waitMs !== undefined && m.waitMs !== 0) writeNumber(w.uint32(24), m.waitMs);
+    if (m.fence !== undefined && m.fence !== 0) writeNumber(w.uint32(32), m.fence);
     return w;
   },
   encode(m: SubmitInit): Uint8Array {
@@ -50,8 +53,11 @@ export const Submit: Codec<Submit, SubmitInit> = {
         case 24:
           m.waitMs = readUint64(r);
           break;
+        case 32:
+          m.fence = readUint64(r);
+          break;
         default:
-          skipField(r, tag, [1,2,3]);
+          skipField(r, tag, [1,2,3,4]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.remote.v1.Submit');
@@ -976,6 +982,9 @@ export interface LeaseKeys {
   incarnation: number;
   partitions: number[];
   keys: Uint8Array[];
+  version: number;
+  owner: string;
+  ownerRevision: number;
 }
 
 /** LeaseKeys as callers write it: whatever is left out is zero. */
@@ -984,13 +993,16 @@ export interface LeaseKeysInit {
   incarnation?: number | undefined;
   partitions?: readonly number[] | undefined;
   keys?: readonly Uint8Array[] | undefined;
+  version?: number | undefined;
+  owner?: string | undefined;
+  ownerRevision?: number | undefined;
 }
 
 export const LeaseKeys: Codec<LeaseKeys, LeaseKeysInit> = {
   name: 'hexkeep.remote.v1.LeaseKeys',
-  fields: { exists: 'bool', incarnation: 'number', partitions: ['number'], keys: ['bytes'] },
+  fields: { exists: 'bool', incarnation: 'number', partitions: ['number'], keys: ['bytes'], version: 'number', owner: 'string', ownerRevision: 'number' },
   empty(): LeaseKeys {
-    return { exists: false, incarnation: 0, partitions: [], keys: [] };
+    return { exists: false, incarnation: 0, partitions: [], keys: [], version: 0, owner: '', ownerRevision: 0 };
   },
   encodeTo(m: LeaseKeysInit, w: Writer): Writer {
     if (m.exists === true) w.uint32(8).bool(m.exists);
@@ -1001,6 +1013,9 @@ export const LeaseKeys: Codec<LeaseKeys, LeaseKeysInit> = {
       w.ldelim();
     }
     if (m.keys !== undefined) for (const v of m.keys) w.uint32(34).bytes(v);
+    if (m.version !== undefined && m.version !== 0) writeNumber(w.uint32(40), m.version);
+    if (m.owner !== undefined && m.owner.length > 0) w.uint32(50).string(m.owner);
+    if (m.ownerRevision !== undefined && m.ownerRevision !== 0) writeNumber(w.uint32(56), m.ownerRevision);
     return w;
   },
   encode(m: LeaseKeysInit): Uint8Array {
@@ -1032,8 +1047,17 @@ export const LeaseKeys: Codec<LeaseKeys, LeaseKeysInit> = {
         case 34:
           m.keys.push(r.bytes());
           break;
+        case 40:
+          m.version = readUint64(r);
+          break;
+        case 50:
+          m.owner = r.string();
+          break;
+        case 56:
+          m.ownerRevision = readUint64(r);
+          break;
         default:
-          skipField(r, tag, [1,2,3,4]);
+          skipField(r, tag, [1,2,3,4,5,6,7]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.remote.v1.LeaseKeys');

@@ -227,6 +227,8 @@ export interface SnapshotLease {
   ID: bigint;
   ttl: number;
   ending: boolean;
+  owner: string;
+  ownerRevision: number;
 }
 
 /** SnapshotLease as callers write it: whatever is left out is zero. */
@@ -234,18 +236,22 @@ export interface SnapshotLeaseInit {
   ID?: bigint | undefined;
   ttl?: number | undefined;
   ending?: boolean | undefined;
+  owner?: string | undefined;
+  ownerRevision?: number | undefined;
 }
 
 export const SnapshotLease: Codec<SnapshotLease, SnapshotLeaseInit> = {
   name: 'hexkeep.snapshot.v1.SnapshotLease',
-  fields: { ID: 'bigint', ttl: 'number', ending: 'bool' },
+  fields: { ID: 'bigint', ttl: 'number', ending: 'bool', owner: 'string', ownerRevision: 'number' },
   empty(): SnapshotLease {
-    return { ID: 0n, ttl: 0, ending: false };
+    return { ID: 0n, ttl: 0, ending: false, owner: '', ownerRevision: 0 };
   },
   encodeTo(m: SnapshotLeaseInit, w: Writer): Writer {
     if (m.ID !== undefined && m.ID !== 0n) w.uint32(8).int64(fromSigned(m.ID));
     if (m.ttl !== undefined && m.ttl !== 0) writeNumber(w.uint32(16), m.ttl);
     if (m.ending === true) w.uint32(24).bool(m.ending);
+    if (m.owner !== undefined && m.owner.length > 0) w.uint32(34).string(m.owner);
+    if (m.ownerRevision !== undefined && m.ownerRevision !== 0) writeNumber(w.uint32(40), m.ownerRevision);
     return w;
   },
   encode(m: SnapshotLeaseInit): Uint8Array {
@@ -269,8 +275,14 @@ export const SnapshotLease: Codec<SnapshotLease, SnapshotLeaseInit> = {
         case 24:
           m.ending = r.bool();
           break;
+        case 34:
+          m.owner = r.string();
+          break;
+        case 40:
+          m.ownerRevision = readUint64(r);
+          break;
         default:
-          skipField(r, tag, [1,2,3]);
+          skipField(r, tag, [1,2,3,4,5]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.snapshot.v1.SnapshotLease');

@@ -263,6 +263,7 @@ export interface TxnExecute {
   leases: Uint8Array;
   once: WriteId | undefined;
   routingRank: number;
+  fence: number;
 }
 
 /** TxnExecute as callers write it: whatever is left out is zero. */
@@ -273,13 +274,14 @@ export interface TxnExecuteInit {
   leases?: Uint8Array | undefined;
   once?: WriteIdInit | undefined;
   routingRank?: number | undefined;
+  fence?: number | undefined;
 }
 
 export const TxnExecute: Codec<TxnExecute, TxnExecuteInit> = {
   name: 'hexkeep.txn.v1.TxnExecute',
-  fields: { request: 'bytes', groups: ['number'], waitMs: 'number', leases: 'bytes', once: () => WriteId, routingRank: 'number' },
+  fields: { request: 'bytes', groups: ['number'], waitMs: 'number', leases: 'bytes', once: () => WriteId, routingRank: 'number', fence: 'number' },
   empty(): TxnExecute {
-    return { request: EMPTY, groups: [], waitMs: 0, leases: EMPTY, once: undefined, routingRank: 0 };
+    return { request: EMPTY, groups: [], waitMs: 0, leases: EMPTY, once: undefined, routingRank: 0, fence: 0 };
   },
   encodeTo(m: TxnExecuteInit, w: Writer): Writer {
     if (m.request !== undefined && m.request.length > 0) w.uint32(10).bytes(m.request);
@@ -292,6 +294,7 @@ export const TxnExecute: Codec<TxnExecute, TxnExecuteInit> = {
     if (m.leases !== undefined && m.leases.length > 0) w.uint32(34).bytes(m.leases);
     if (m.once !== undefined) WriteId.encodeTo(m.once, w.uint32(42).fork()).ldelim();
     if (m.routingRank !== undefined && m.routingRank !== 0) writeNumber(w.uint32(48), m.routingRank);
+    if (m.fence !== undefined && m.fence !== 0) writeNumber(w.uint32(56), m.fence);
     return w;
   },
   encode(m: TxnExecuteInit): Uint8Array {
@@ -329,8 +332,11 @@ export const TxnExecute: Codec<TxnExecute, TxnExecuteInit> = {
         case 48:
           m.routingRank = readUint64(r);
           break;
+        case 56:
+          m.fence = readUint64(r);
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6]);
+          skipField(r, tag, [1,2,3,4,5,6,7]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.txn.v1.TxnExecute');
@@ -780,6 +786,7 @@ export interface TxnDecision {
   route: RoutingTable | undefined;
   copied: DecidedAnswer[];
   plannedOn: RoutingStamp | undefined;
+  fenceBelow: number;
 }
 
 /** TxnDecision as callers write it: whatever is left out is zero. */
@@ -792,13 +799,14 @@ export interface TxnDecisionInit {
   route?: RoutingTableInit | undefined;
   copied?: readonly DecidedAnswerInit[] | undefined;
   plannedOn?: RoutingStampInit | undefined;
+  fenceBelow?: number | undefined;
 }
 
 export const TxnDecision: Codec<TxnDecision, TxnDecisionInit> = {
   name: 'hexkeep.txn.v1.TxnDecision',
-  fields: { name: () => TxnName, revision: 'number', parts: [() => TxnPart], leases: 'bytes', answers: [() => DecidedAnswer], route: () => RoutingTable, copied: [() => DecidedAnswer], plannedOn: () => RoutingStamp },
+  fields: { name: () => TxnName, revision: 'number', parts: [() => TxnPart], leases: 'bytes', answers: [() => DecidedAnswer], route: () => RoutingTable, copied: [() => DecidedAnswer], plannedOn: () => RoutingStamp, fenceBelow: 'number' },
   empty(): TxnDecision {
-    return { name: undefined, revision: 0, parts: [], leases: EMPTY, answers: [], route: undefined, copied: [], plannedOn: undefined };
+    return { name: undefined, revision: 0, parts: [], leases: EMPTY, answers: [], route: undefined, copied: [], plannedOn: undefined, fenceBelow: 0 };
   },
   encodeTo(m: TxnDecisionInit, w: Writer): Writer {
     if (m.name !== undefined) TxnName.encodeTo(m.name, w.uint32(10).fork()).ldelim();
@@ -809,6 +817,7 @@ export const TxnDecision: Codec<TxnDecision, TxnDecisionInit> = {
     if (m.route !== undefined) RoutingTable.encodeTo(m.route, w.uint32(50).fork()).ldelim();
     if (m.copied !== undefined) for (const v of m.copied) DecidedAnswer.encodeTo(v, w.uint32(58).fork()).ldelim();
     if (m.plannedOn !== undefined) RoutingStamp.encodeTo(m.plannedOn, w.uint32(66).fork()).ldelim();
+    if (m.fenceBelow !== undefined && m.fenceBelow !== 0) writeNumber(w.uint32(72), m.fenceBelow);
     return w;
   },
   encode(m: TxnDecisionInit): Uint8Array {
@@ -847,8 +856,11 @@ export const TxnDecision: Codec<TxnDecision, TxnDecisionInit> = {
         case 66:
           m.plannedOn = RoutingStamp.decodeFrom(r, r.uint32() + r.pos);
           break;
+        case 72:
+          m.fenceBelow = readUint64(r);
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.txn.v1.TxnDecision');

@@ -1,5 +1,5 @@
 // Generated from proto/users.proto by scripts/generate-codec.mjs. Do not edit.
-import { type Codec, EMPTY, encodeMessage, fromUnsigned, Reader, readUint64, skipField, toUnsigned, type Writer, writeNumber } from '../wire.js';
+import { type Codec, EMPTY, encodeMessage, fromSigned, fromUnsigned, Reader, readUint64, skipField, toSigned, toUnsigned, type Writer, writeNumber } from '../wire.js';
 import { Permission, type PermissionInit } from './permission.js';
 
 export interface UserTable {
@@ -8,6 +8,7 @@ export interface UserTable {
   secret: Uint8Array;
   users: User[];
   roles: Role[];
+  fence: number;
 }
 
 /** UserTable as callers write it: whatever is left out is zero. */
@@ -17,13 +18,14 @@ export interface UserTableInit {
   secret?: Uint8Array | undefined;
   users?: readonly UserInit[] | undefined;
   roles?: readonly RoleInit[] | undefined;
+  fence?: number | undefined;
 }
 
 export const UserTable: Codec<UserTable, UserTableInit> = {
   name: 'hexkeep.users.v1.UserTable',
-  fields: { revision: 'number', enabled: 'bool', secret: 'bytes', users: [() => User], roles: [() => Role] },
+  fields: { revision: 'number', enabled: 'bool', secret: 'bytes', users: [() => User], roles: [() => Role], fence: 'number' },
   empty(): UserTable {
-    return { revision: 0, enabled: false, secret: EMPTY, users: [], roles: [] };
+    return { revision: 0, enabled: false, secret: EMPTY, users: [], roles: [], fence: 0 };
   },
   encodeTo(m: UserTableInit, w: Writer): Writer {
     if (m.revision !== undefined && m.revision !== 0) writeNumber(w.uint32(8), m.revision);
@@ -31,6 +33,7 @@ export const UserTable: Codec<UserTable, UserTableInit> = {
     if (m.secret !== undefined && m.secret.length > 0) w.uint32(26).bytes(m.secret);
     if (m.users !== undefined) for (const v of m.users) User.encodeTo(v, w.uint32(34).fork()).ldelim();
     if (m.roles !== undefined) for (const v of m.roles) Role.encodeTo(v, w.uint32(42).fork()).ldelim();
+    if (m.fence !== undefined && m.fence !== 0) writeNumber(w.uint32(48), m.fence);
     return w;
   },
   encode(m: UserTableInit): Uint8Array {
@@ -60,8 +63,11 @@ export const UserTable: Codec<UserTable, UserTableInit> = {
         case 42:
           m.roles.push(Role.decodeFrom(r, r.uint32() + r.pos));
           break;
+        case 48:
+          m.fence = readUint64(r);
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5]);
+          skipField(r, tag, [1,2,3,4,5,6]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.users.v1.UserTable');
@@ -74,6 +80,7 @@ export interface User {
   password: string;
   roles: string[];
   since: number;
+  restrictedAt: number;
 }
 
 /** User as callers write it: whatever is left out is zero. */
@@ -82,19 +89,21 @@ export interface UserInit {
   password?: string | undefined;
   roles?: readonly string[] | undefined;
   since?: number | undefined;
+  restrictedAt?: number | undefined;
 }
 
 export const User: Codec<User, UserInit> = {
   name: 'hexkeep.users.v1.User',
-  fields: { name: 'string', password: 'string', roles: ['string'], since: 'number' },
+  fields: { name: 'string', password: 'string', roles: ['string'], since: 'number', restrictedAt: 'number' },
   empty(): User {
-    return { name: '', password: '', roles: [], since: 0 };
+    return { name: '', password: '', roles: [], since: 0, restrictedAt: 0 };
   },
   encodeTo(m: UserInit, w: Writer): Writer {
     if (m.name !== undefined && m.name.length > 0) w.uint32(10).string(m.name);
     if (m.password !== undefined && m.password.length > 0) w.uint32(18).string(m.password);
     if (m.roles !== undefined) for (const v of m.roles) w.uint32(26).string(v);
     if (m.since !== undefined && m.since !== 0) writeNumber(w.uint32(32), m.since);
+    if (m.restrictedAt !== undefined && m.restrictedAt !== 0) writeNumber(w.uint32(40), m.restrictedAt);
     return w;
   },
   encode(m: UserInit): Uint8Array {
@@ -121,8 +130,11 @@ export const User: Codec<User, UserInit> = {
         case 32:
           m.since = readUint64(r);
           break;
+        case 40:
+          m.restrictedAt = readUint64(r);
+          break;
         default:
-          skipField(r, tag, [1,2,3,4]);
+          skipField(r, tag, [1,2,3,4,5]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.users.v1.User');
@@ -248,6 +260,214 @@ export const UserChange: Codec<UserChange, UserChangeInit> = {
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.users.v1.UserChange');
+    return m;
+  },
+};
+
+export interface Caller {
+  user: string;
+  since: number;
+  isServer: boolean;
+}
+
+/** Caller as callers write it: whatever is left out is zero. */
+export interface CallerInit {
+  user?: string | undefined;
+  since?: number | undefined;
+  isServer?: boolean | undefined;
+}
+
+export const Caller: Codec<Caller, CallerInit> = {
+  name: 'hexkeep.users.v1.Caller',
+  fields: { user: 'string', since: 'number', isServer: 'bool' },
+  empty(): Caller {
+    return { user: '', since: 0, isServer: false };
+  },
+  encodeTo(m: CallerInit, w: Writer): Writer {
+    if (m.user !== undefined && m.user.length > 0) w.uint32(10).string(m.user);
+    if (m.since !== undefined && m.since !== 0) writeNumber(w.uint32(16), m.since);
+    if (m.isServer === true) w.uint32(24).bool(m.isServer);
+    return w;
+  },
+  encode(m: CallerInit): Uint8Array {
+    return encodeMessage(m, Caller.encodeTo);
+  },
+  decode(bytes: Uint8Array): Caller {
+    return Caller.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): Caller {
+    if (end > r.len) throw new RangeError('truncated hexkeep.users.v1.Caller');
+    const m = Caller.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 10:
+          m.user = r.string();
+          break;
+        case 16:
+          m.since = readUint64(r);
+          break;
+        case 24:
+          m.isServer = r.bool();
+          break;
+        default:
+          skipField(r, tag, [1,2,3]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.users.v1.Caller');
+    return m;
+  },
+};
+
+export interface WithCaller {
+  caller: Caller | undefined;
+}
+
+/** WithCaller as callers write it: whatever is left out is zero. */
+export interface WithCallerInit {
+  caller?: CallerInit | undefined;
+}
+
+export const WithCaller: Codec<WithCaller, WithCallerInit> = {
+  name: 'hexkeep.users.v1.WithCaller',
+  fields: { caller: () => Caller },
+  empty(): WithCaller {
+    return { caller: undefined };
+  },
+  encodeTo(m: WithCallerInit, w: Writer): Writer {
+    if (m.caller !== undefined) Caller.encodeTo(m.caller, w.uint32(8002).fork()).ldelim();
+    return w;
+  },
+  encode(m: WithCallerInit): Uint8Array {
+    return encodeMessage(m, WithCaller.encodeTo);
+  },
+  decode(bytes: Uint8Array): WithCaller {
+    return WithCaller.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): WithCaller {
+    if (end > r.len) throw new RangeError('truncated hexkeep.users.v1.WithCaller');
+    const m = WithCaller.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8002:
+          m.caller = Caller.decodeFrom(r, r.uint32() + r.pos);
+          break;
+        default:
+          skipField(r, tag, [1000]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.users.v1.WithCaller');
+    return m;
+  },
+};
+
+export interface KeyInterval {
+  start: Uint8Array;
+  end: Uint8Array;
+}
+
+/** KeyInterval as callers write it: whatever is left out is zero. */
+export interface KeyIntervalInit {
+  start?: Uint8Array | undefined;
+  end?: Uint8Array | undefined;
+}
+
+export const KeyInterval: Codec<KeyInterval, KeyIntervalInit> = {
+  name: 'hexkeep.users.v1.KeyInterval',
+  fields: { start: 'bytes', end: 'bytes' },
+  empty(): KeyInterval {
+    return { start: EMPTY, end: EMPTY };
+  },
+  encodeTo(m: KeyIntervalInit, w: Writer): Writer {
+    if (m.start !== undefined && m.start.length > 0) w.uint32(10).bytes(m.start);
+    if (m.end !== undefined && m.end.length > 0) w.uint32(18).bytes(m.end);
+    return w;
+  },
+  encode(m: KeyIntervalInit): Uint8Array {
+    return encodeMessage(m, KeyInterval.encodeTo);
+  },
+  decode(bytes: Uint8Array): KeyInterval {
+    return KeyInterval.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): KeyInterval {
+    if (end > r.len) throw new RangeError('truncated hexkeep.users.v1.KeyInterval');
+    const m = KeyInterval.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 10:
+          m.start = r.bytes();
+          break;
+        case 18:
+          m.end = r.bytes();
+          break;
+        default:
+          skipField(r, tag, [1,2]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.users.v1.KeyInterval');
+    return m;
+  },
+};
+
+export interface LeaseCheck {
+  lease: bigint;
+  incarnation: number;
+  version: number;
+  permitted: KeyInterval[];
+}
+
+/** LeaseCheck as callers write it: whatever is left out is zero. */
+export interface LeaseCheckInit {
+  lease?: bigint | undefined;
+  incarnation?: number | undefined;
+  version?: number | undefined;
+  permitted?: readonly KeyIntervalInit[] | undefined;
+}
+
+export const LeaseCheck: Codec<LeaseCheck, LeaseCheckInit> = {
+  name: 'hexkeep.users.v1.LeaseCheck',
+  fields: { lease: 'bigint', incarnation: 'number', version: 'number', permitted: [() => KeyInterval] },
+  empty(): LeaseCheck {
+    return { lease: 0n, incarnation: 0, version: 0, permitted: [] };
+  },
+  encodeTo(m: LeaseCheckInit, w: Writer): Writer {
+    if (m.lease !== undefined && m.lease !== 0n) w.uint32(8).int64(fromSigned(m.lease));
+    if (m.incarnation !== undefined && m.incarnation !== 0) writeNumber(w.uint32(16), m.incarnation);
+    if (m.version !== undefined && m.version !== 0) writeNumber(w.uint32(24), m.version);
+    if (m.permitted !== undefined) for (const v of m.permitted) KeyInterval.encodeTo(v, w.uint32(34).fork()).ldelim();
+    return w;
+  },
+  encode(m: LeaseCheckInit): Uint8Array {
+    return encodeMessage(m, LeaseCheck.encodeTo);
+  },
+  decode(bytes: Uint8Array): LeaseCheck {
+    return LeaseCheck.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): LeaseCheck {
+    if (end > r.len) throw new RangeError('truncated hexkeep.users.v1.LeaseCheck');
+    const m = LeaseCheck.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8:
+          m.lease = toSigned(r.int64());
+          break;
+        case 16:
+          m.incarnation = readUint64(r);
+          break;
+        case 24:
+          m.version = readUint64(r);
+          break;
+        case 34:
+          m.permitted.push(KeyInterval.decodeFrom(r, r.uint32() + r.pos));
+          break;
+        default:
+          skipField(r, tag, [1,2,3,4]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.users.v1.LeaseCheck');
     return m;
   },
 };

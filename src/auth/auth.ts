@@ -1,16 +1,20 @@
 // Who calls, and what he may do: the users of the system group, as this node knows them. The check itself is
 // src/server/interceptor.ts; docs/design/auth.md tells how a change takes effect everywhere at once.
 
-import type { UserChangeInit } from '../../proto/gen/users.js';
+import type { Caller, UserChangeInit } from '../../proto/gen/users.js';
 import { EMPTY } from '../../proto/wire.js';
 import type { NodeConfig } from '../config.js';
 import { errors } from '../errors.js';
+import { type Requester, SERVER } from '../multiraft/requester.js';
 import type { GroupHandle } from '../multiraft/types.js';
 import { refuseUnlessUnderstood } from '../multiraft/understood.js';
+import { withCaller } from '../mvcc/authorization.js';
 import { CommandKind } from '../mvcc/types.js';
 import { encodeUserChange, UserAction, type UserTableView } from '../mvcc/user-table.js';
 import type { NodeId } from '../raft/types.js';
 import type { Runtime } from '../runtime/ports.js';
+import type { CallContext } from '../runtime/rpc.js';
+import { Fences, type Partitions } from './fences.js';
 import { JwtTokens } from './jwt.js';
 import { Passwords, randomBytes } from './passwords.js';
 import { Permits } from './permits.js';
@@ -30,6 +34,8 @@ export interface Identity {
 
 export interface AuthOptions {
   readonly system: GroupHandle;
+  /** Default: the system group is the only partition. */
+  readonly partitions?: Partitions;
   readonly self: NodeId;
   readonly clusterId: bigint;
   readonly config: Pick<NodeConfig, 'electionMs' | 'authToken' | 'clientTls'>;
@@ -46,6 +52,14 @@ export interface OpenCalls {
   lapsed(): void;
 }
 
+/** The context of a request that was admitted for a user. */
+export interface Reauthorizable {
+  /** Checks the request against the current user table. Throws an access error. */
+  reauthorize(): Principal;
+}
+
+const NO_PARTITIONS: Partitions = { groups: [], exists: () => false };
+
 export class Auth {
   /** Whether users count. Everything else here is asked only if they do. */
   enabled = false;
@@ -53,6 +67,7 @@ export class Auth {
   readonly #table: UserTableView;
   readonly #passwords: Passwords;
   readonly #permits: Permits;
+  readonly #fences: Fences;
   readonly #tokens: KnownTokens;
   /** Made when they are asked for. Invariant: as the table has them. */
   #principals = new Map<string, Principal>();
@@ -66,6 +81,7 @@ export class Auth {
     this.#table = system.store.users;
     this.#passwords = new Passwords(runtime);
     this.#permits = new Permits({ system, self, runtime, electionMs: config.electionMs });
+    this.#fences = new Fences(system, options.partitions ?? NO_PARTITIONS, runtime.timers);
     this.#permits.onLapse = () => {
       if (this.enabled && !this.#permits.isValid) this.#open?.lapsed();
     };
@@ -137,6 +153,23 @@ export class Auth {
     return principal?.user.since === user.since ? principal : undefined;
   }
 
+  /** Checks an admitted request again. Undefined: authentication is disabled. Throws an access error. */
+  reauthorize(context: CallContext & Partial<Reauthorizable>): Principal | undefined {
+    if (!this.enabled) return undefined;
+    // It arrived before authentication was enabled.
+    if (context.reauthorize === undefined) throw errors.userEmpty();
+    return context.reauthorize();
+  }
+
+  requesterOf(context: CallContext): Requester {
+    return () => this.reauthorize(context);
+  }
+
+  /** U5: for the log entry of an administrative request. Throws an access error. */
+  callerOf(context: CallContext): Caller {
+    return callerOf(this.requesterOf(context));
+  }
+
   #principal(name: string): Principal | undefined {
     const known = this.#principals.get(name);
     if (known !== undefined) return known;
@@ -173,8 +206,9 @@ export class Auth {
     return this.#table;
   }
 
-  enable(): Promise<void> {
-    return this.change(UserAction.enable, { secret: randomBytes(this.#options.runtime.random, SECRET_BYTES) });
+  enable(requester = SERVER): Promise<void> {
+    const secret = randomBytes(this.#options.runtime.random, SECRET_BYTES);
+    return this.change(UserAction.enable, { secret }, undefined, requester);
   }
 
   /** What is kept of a password; empty where there is to be none. */
@@ -184,15 +218,27 @@ export class Auth {
     return hashedPassword;
   }
 
-  /** Resolves when the change holds at every member that serves. `applied`: it is made, and only waits for them. */
-  async change(action: UserAction, change: Omit<UserChangeInit, 'action'>, applied?: () => void): Promise<void> {
+  /**
+   * Resolves when the change holds at every member that serves, and in every partition. `applied`: it is made, and only waits for
+   * them.
+   */
+  async change(
+    action: UserAction,
+    change: Omit<UserChangeInit, 'action'>,
+    applied?: () => void,
+    requester = SERVER,
+  ): Promise<void> {
     const { system } = this.#options;
     this.#refuseUnlessUnderstood();
     const wasEnabled = this.enabled;
-    const { error } = await system.propose(CommandKind.changeUsers, encodeUserChange(action, change));
+    const fenceBefore = this.#table.fence;
+    const payload = withCaller(encodeUserChange(action, change), callerOf(requester));
+    const { error } = await system.propose(CommandKind.changeUsers, payload);
     if (error !== undefined) throw error;
     applied?.();
     if (wasEnabled || this.enabled) await this.#permits.settle(this.#table.revision);
+    // A repeated AuthEnable changes nothing, but the first one may have timed out here.
+    if (this.#table.fence > fenceBefore || action === UserAction.enable) await this.#fences.raise();
   }
 
   /**
@@ -207,5 +253,11 @@ export class Auth {
 
   close(): void {
     this.#permits.close();
+    this.#fences.close();
   }
+}
+
+function callerOf(requester: Requester): Caller {
+  const user = requester()?.user;
+  return { user: user?.name ?? '', since: user?.since ?? 0, isServer: requester === SERVER };
 }

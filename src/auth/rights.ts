@@ -3,7 +3,8 @@
 import { Type as PermissionType } from '../../proto/gen/permission.js';
 import type { Role, User } from '../../proto/gen/users.js';
 import { toName } from '../bytes.js';
-import { type Interval, intervalOf, NO_END, watchSpan } from '../mvcc/key-range.js';
+import type { Permissions } from '../multiraft/requester.js';
+import { type Interval, intervalOf, isWithin, NO_END, watchSpan } from '../mvcc/key-range.js';
 import { ROOT } from '../mvcc/user-table.js';
 
 export type Access = 'read' | 'write';
@@ -17,17 +18,6 @@ function merged(intervals: readonly Interval[]): readonly Interval[] {
     else if (end > last.end) last.end = end;
   }
   return out;
-}
-
-function within(intervals: readonly Interval[], start: string, end: string): boolean {
-  let [low, high] = [0, intervals.length];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((intervals[middle] as Interval).start <= start) low = middle + 1;
-    else high = middle;
-  }
-  const found = intervals[low - 1];
-  return found !== undefined && start < found.end && end <= found.end;
 }
 
 export class Rights {
@@ -53,20 +43,25 @@ export class Rights {
     const intervals = this.#intervals[access];
     if (intervals.length === 0) return false;
     const start = key.length === 0 ? '\0' : toName(key);
-    if (rangeEnd.length === 0) return within(intervals, start, `${start}\0`);
-    return within(intervals, start, rangeEnd.length === 1 && rangeEnd[0] === 0 ? NO_END : toName(rangeEnd));
+    if (rangeEnd.length === 0) return isWithin(intervals, start, `${start}\0`);
+    return isWithin(intervals, start, rangeEnd.length === 1 && rangeEnd[0] === 0 ? NO_END : toName(rangeEnd));
+  }
+
+  /** Sorted and disjoint. */
+  intervals(access: Access): readonly Interval[] {
+    return this.#intervals[access];
   }
 
   /** Whether these allow all that `others` do. */
   cover(others: Rights): boolean {
     const covers = (access: Access): boolean =>
-      others.#intervals[access].every(({ start, end }) => within(this.#intervals[access], start, end));
+      others.#intervals[access].every(({ start, end }) => isWithin(this.#intervals[access], start, end));
     return covers('read') && covers('write');
   }
 }
 
 /** A user, as he stands in the table now. */
-export class Principal {
+export class Principal implements Permissions {
   readonly user: User;
   readonly isRoot: boolean;
   readonly rights: Rights;
@@ -79,6 +74,10 @@ export class Principal {
 
   may(access: Access, key: Uint8Array, rangeEnd: Uint8Array): boolean {
     return this.isRoot || this.rights.allow(access, key, rangeEnd);
+  }
+
+  intervals(access: Access): readonly Interval[] {
+    return this.rights.intervals(access);
   }
 
   /** Whether he may still do all that he could as `before`, and is the same user with the same password. */

@@ -4,6 +4,7 @@ import type { KeyValue } from '../../proto/gen/kv.js';
 import type { LeaderKey } from '../../proto/gen/v3election.js';
 import { Code, errors, RpcError } from '../errors.js';
 import { limits } from '../limits.js';
+import { SERVER } from '../multiraft/requester.js';
 import { candidatePrefix, exclusive } from '../queue/candidate.js';
 import { type ObservedStore, observe, type Sighting } from '../queue/observe.js';
 import { createdAt, leave, write } from '../queue/place.js';
@@ -30,21 +31,26 @@ export function createElectionService(services: CoordinationServices) {
       leaseAsked: bigint,
       value: Uint8Array,
       signal: CallerSignal,
+      requester = SERVER,
     ): Promise<{ leader: LeaderKey; revision: number }> {
       await services.admit(name.length + value.length);
-      const place = await queue.enter({ name, lease: leaseAsked, admission: exclusive, value });
+      const place = await queue.enter({ name, lease: leaseAsked, admission: exclusive, value, requester });
       await place.turn(signal);
       const { key, lease, createRevision: rev, revision } = place;
       return { leader: { name, key, rev, lease }, revision };
     },
 
     /** A new value without a new election. Throws electionNotLeader, electionLeaderMissing. */
-    async proclaim(leader: LeaderKey | undefined, value: Uint8Array): Promise<{ revision: number }> {
+    async proclaim(
+      leader: LeaderKey | undefined,
+      value: Uint8Array,
+      requester = SERVER,
+    ): Promise<{ revision: number }> {
       if (leader === undefined) throw errors.electionLeaderMissing();
       const { key, rev } = leader;
       await services.admit(value.length);
-      const lease = await sessionLease(services, leader.lease);
-      const { succeeded, revision } = await commit(services, key, write(key, rev, value, lease));
+      const lease = await sessionLease(services, leader.lease, requester);
+      const { succeeded, revision } = await commit(services, key, write(key, rev, value, lease), requester);
       if (!succeeded) throw errors.electionNotLeader();
       return { revision };
     },
@@ -69,10 +75,10 @@ export function createElectionService(services: CoordinationServices) {
     },
 
     /** Gives the leadership, or the candidature, up; one that is gone is no error. Throws electionLeaderMissing. */
-    async resign(leader: LeaderKey | undefined): Promise<{ revision: number }> {
+    async resign(leader: LeaderKey | undefined, requester = SERVER): Promise<{ revision: number }> {
       if (leader === undefined) throw errors.electionLeaderMissing();
       const { key, rev } = leader;
-      const { revision } = await commit(services, key, leave(key, createdAt(rev)));
+      const { revision } = await commit(services, key, leave(key, createdAt(rev)), requester);
       return { revision };
     },
   });

@@ -2,6 +2,7 @@
 
 import { DeleteRangeRequest, RangeRequest } from '../../proto/gen/rpc.js';
 import { errors } from '../errors.js';
+import { authorized, SERVER } from '../multiraft/requester.js';
 import { CommandKind } from '../mvcc/types.js';
 import { type Admission, candidateKey, candidatePrefix, exclusive } from '../queue/candidate.js';
 import { createdAt, leave } from '../queue/place.js';
@@ -39,11 +40,11 @@ export class Locks {
    * Waits until the caller holds the lock. When `signal` is aborted its key is removed. Undefined: it was only tried, and is taken.
    * Throws RpcError: leaseNotFound, sessionExpired when the key vanished meanwhile, heldOtherwise, canceled.
    */
-  async acquire(wish: LockWish, signal: CallerSignal): Promise<HeldLock | undefined> {
+  async acquire(wish: LockWish, signal: CallerSignal, requester = SERVER): Promise<HeldLock | undefined> {
     const { name, admission, onlyTry } = wish;
     await this.#services.admit(name.length);
     if (onlyTry && (await this.#isTaken(wish))) return undefined;
-    const place = await this.#queue.enter({ ...wish, value: admission.value });
+    const place = await this.#queue.enter({ ...wish, value: admission.value, requester });
     const revision = await place.turn(signal, !onlyTry);
     if (revision === undefined) return undefined;
     return { key: place.key, token: place.createRevision, lease: place.lease, revision };
@@ -59,19 +60,21 @@ export class Locks {
   }
 
   /** Removes the key; one that is not there is no error. Throws RpcError: notHolder where somebody else's is there. */
-  async release(key: Uint8Array, token: number): Promise<{ revision: number }> {
-    const { found, revision } = await commit(this.#services, key, leave(key, createdAt(token)));
+  async release(key: Uint8Array, token: number, requester = SERVER): Promise<{ revision: number }> {
+    const { found, revision } = await commit(this.#services, key, leave(key, createdAt(token)), requester);
     if (found !== undefined) throw errors.notHolder();
     return { revision };
   }
 
   /** Whoever holds it (etcd). */
-  async unlock(key: Uint8Array): Promise<{ revision: number }> {
+  async unlock(key: Uint8Array, requester = SERVER): Promise<{ revision: number }> {
     if (key.length === 0) throw errors.emptyKey();
     const { router, rerouting } = this.#services;
     const payload = DeleteRangeRequest.encode({ key });
     return rerouting.run(async () => {
-      const { error, revision } = await router.forKey(key).propose(CommandKind.deleteRange, payload);
+      const { error, revision } = await authorized(router.system, requester, (fence) =>
+        router.forKey(key).propose(CommandKind.deleteRange, payload, undefined, 0, { fence }),
+      );
       if (error !== undefined) throw error;
       return { revision };
     });
@@ -83,10 +86,15 @@ export type LockService = ReturnType<typeof createLockService>;
 /** v3lockpb.Lock. */
 export const createLockService = (locks: Locks) =>
   asEtcdFails({
-    async lock(name: Uint8Array, lease: bigint, signal: CallerSignal): Promise<Pick<HeldLock, 'key' | 'revision'>> {
-      const held = await locks.acquire({ name, lease, admission: exclusive, onlyTry: false }, signal);
+    async lock(
+      name: Uint8Array,
+      lease: bigint,
+      signal: CallerSignal,
+      requester = SERVER,
+    ): Promise<Pick<HeldLock, 'key' | 'revision'>> {
+      const held = await locks.acquire({ name, lease, admission: exclusive, onlyTry: false }, signal, requester);
       const { key, revision } = held as HeldLock;
       return { key, revision };
     },
-    unlock: (key: Uint8Array) => locks.unlock(key),
+    unlock: (key: Uint8Array, requester = SERVER) => locks.unlock(key, requester),
   });

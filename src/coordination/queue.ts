@@ -3,6 +3,7 @@
 import type { KeyValue } from '../../proto/gen/kv.js';
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
+import { type Requester, SERVER } from '../multiraft/requester.js';
 import { type Admission, candidateKey, candidatePrefix, exclusive, shared } from '../queue/candidate.js';
 import { createdAt, enter, leave, write, writtenAt } from '../queue/place.js';
 import { type Change, type QueueStore, takeTurn, type View } from '../queue/turn.js';
@@ -14,8 +15,12 @@ import { candidatesNow, commit, commitIn, newestUnder, onlyCandidate } from './s
 const SESSION_TTL_SECONDS = 60;
 
 /** `lease`, or a fresh one nobody keeps alive when the caller named none (etcd). */
-export async function sessionLease({ lessor }: CoordinationServices, lease: bigint): Promise<bigint> {
-  return lease === 0n ? (await lessor.grant(0n, SESSION_TTL_SECONDS)).id : lease;
+export async function sessionLease(
+  { lessor }: CoordinationServices,
+  lease: bigint,
+  requester: Requester,
+): Promise<bigint> {
+  return lease === 0n ? (await lessor.grant(0n, SESSION_TTL_SECONDS, requester)).id : lease;
 }
 
 export interface Wish {
@@ -24,6 +29,7 @@ export interface Wish {
   readonly lease: bigint;
   readonly admission: Admission;
   readonly value: Uint8Array;
+  readonly requester: Requester;
 }
 
 /** Of all locks of a node, or of all its elections. */
@@ -44,10 +50,16 @@ export class Queue {
     const { router, rerouting } = this.services;
     let { lease } = wish;
     return rerouting.run(async () => {
-      if (lease === 0n) lease = await sessionLease(this.services, lease);
+      if (lease === 0n) lease = await sessionLease(this.services, lease, wish.requester);
       const key = candidateKey(candidatePrefix(wish.name), wish.admission, lease);
       const request = enter(key, wish.value, lease);
-      const { found, revision } = await commitIn(this.services, router.routes.forPut(key), key, request);
+      const { found, revision } = await commitIn(
+        this.services,
+        router.routes.forPut(key),
+        key,
+        request,
+        wish.requester,
+      );
       return new Place(this, { ...wish, lease }, key, revision, found);
     });
   }
@@ -134,10 +146,10 @@ export class Place implements QueueStore {
   }
 
   async #write(): Promise<number> {
-    const { value, lease } = this.#wish;
+    const { value, lease, requester } = this.#wish;
     this.#writtenAt = undefined;
     const request = write(this.key, this.createRevision, value, lease);
-    const { succeeded, revision } = await commit(this.#queue.services, this.key, request);
+    const { succeeded, revision } = await commit(this.#queue.services, this.key, request, requester);
     // Whoever is there now may have come at this very revision: it is not this call's to remove.
     if (!succeeded) throw this.#lost();
     this.#writtenAt = revision;
@@ -147,7 +159,8 @@ export class Place implements QueueStore {
 
   async #leave(): Promise<void> {
     const state = this.#writtenAt === undefined ? createdAt(this.createRevision) : writtenAt(this.#writtenAt);
-    await commit(this.#queue.services, this.key, leave(this.key, state));
+    // Also if the caller has lost its permission: its key would block the others.
+    await commit(this.#queue.services, this.key, leave(this.key, state), SERVER);
   }
 
   async look(): Promise<View> {

@@ -5,6 +5,7 @@ import type { TxnRequestInit } from '../../proto/gen/rpc.js';
 import { RangeRequest, type RangeResponse, SortOrder, SortTarget, TxnRequest } from '../../proto/gen/rpc.js';
 import { errors, invariant } from '../errors.js';
 import { localOrRemote, ReplicaView } from '../multiraft/remote/replica-view.js';
+import { authorized, type Requester } from '../multiraft/requester.js';
 import type { GroupHandle } from '../multiraft/types.js';
 import { CommandKind } from '../mvcc/types.js';
 import type { Routes } from '../placement/types.js';
@@ -104,8 +105,13 @@ export interface Committed {
 }
 
 /** A transaction about one key. Throws RpcError. */
-export const commit = (services: CoordinationServices, key: Uint8Array, request: TxnRequestInit): Promise<Committed> =>
-  services.rerouting.run(() => commitIn(services, services.router.forKey(key), key, request));
+export const commit = (
+  services: CoordinationServices,
+  key: Uint8Array,
+  request: TxnRequestInit,
+  requester: Requester,
+): Promise<Committed> =>
+  services.rerouting.run(() => commitIn(services, services.router.forKey(key), key, request, requester));
 
 /** The same in a group that may not be the key's any more: then it throws misrouted, and nothing has happened. */
 export async function commitIn(
@@ -113,6 +119,7 @@ export async function commitIn(
   group: GroupHandle,
   key: Uint8Array,
   request: TxnRequestInit,
+  requester: Requester,
 ): Promise<Committed> {
   if (key.length === 0) throw errors.emptyKey();
   const payload = TxnRequest.encode(request);
@@ -120,11 +127,8 @@ export async function commitIn(
   const put = request.success?.[0]?.requestPut;
   if (put !== undefined) throttleWrite(router.routes.view, [{ key }], runtime.clock);
   const lease = put?.lease ?? 0n;
-  const { error, response, revision } = await lessor.propose(
-    group,
-    CommandKind.txn,
-    payload,
-    lease === 0n ? [] : [lease],
+  const { error, response, revision } = await authorized(router.system, requester, (fence) =>
+    lessor.propose(group, CommandKind.txn, payload, lease === 0n ? [] : [lease], undefined, fence),
   );
   if (error !== undefined) throw error;
   invariant(response.kind === 'txn', `coordination: a transaction was answered as ${response.kind}`);

@@ -78,7 +78,7 @@ export class Writes {
     if (routes.view.table.throttled) this.#throttle([request]);
     const group = routes.forPut(request.key);
     const command = commandOf(CommandKind.put, context, group, this.#isolatesUsers);
-    return this.#propose(group, command, leasesOfPut(request), leftMs).then((result) => {
+    return this.#propose(group, command, leasesOfPut(request), context, leftMs).then((result) => {
       if (result.error !== undefined) return this.#failed(result.error);
       const { response } = result;
       invariant(response.kind === 'put', 'a put was answered by something else');
@@ -92,11 +92,19 @@ export class Writes {
     group: GroupHandle,
     [kind, payload]: ReturnType<typeof commandOf>,
     leases: readonly bigint[],
+    context: CallContext,
     leftMs: number,
   ): Promise<ApplyResult> {
-    return leases.length === 0
-      ? group.propose(kind, payload, leftMs)
-      : this.#services.lessor.propose(group, kind, payload, leases, leftMs);
+    const fence = this.#fenceFor(context);
+    if (leases.length > 0) return this.#services.lessor.propose(group, kind, payload, leases, leftMs, fence);
+    return fence === 0 ? group.propose(kind, payload, leftMs) : group.propose(kind, payload, leftMs, 0, { fence });
+  }
+
+  /** U6: the request may have waited since it was admitted, so it is checked by the table whose fence it carries. */
+  #fenceFor(context: CallContext): number {
+    const { auth, router } = this.#services;
+    if (auth.enabled) auth.reauthorize(context);
+    return router.system.store.users.fence;
   }
 
   readonly deleteRange = (request: DeleteRangeRequest, context: CallContext, leftMs = timeLeft(context)): Encoded => {
@@ -106,8 +114,8 @@ export class Writes {
     this.#checkSize(context);
     this.#throttle([request]);
     if (others.length > 0) return this.#deleteOver([group, ...others], request, context, leftMs);
-    const [kind, payload] = commandOf(CommandKind.deleteRange, context, group, this.#isolatesUsers);
-    return group.propose(kind, payload, leftMs).then((result) => {
+    const command = commandOf(CommandKind.deleteRange, context, group, this.#isolatesUsers);
+    return this.#propose(group, command, NO_LEASES, context, leftMs).then((result) => {
       if (result.error !== undefined) throw result.error;
       const { response } = result;
       invariant(response.kind === 'deleteRange', 'a delete was answered by something else');
@@ -147,7 +155,7 @@ export class Writes {
     const [group, ...others] = groups as [GroupHandle, ...GroupHandle[]];
     if (others.length > 0) return this.#txnOver(groups, request, context, leftMs);
     const command = commandOf(CommandKind.txn, context, group, this.#isolatesUsers);
-    const propose = (timeoutMs: number) => this.#propose(group, command, leasesOf(request), timeoutMs);
+    const propose = (timeoutMs: number) => this.#propose(group, command, leasesOf(request), context, timeoutMs);
     const { transactions } = this.#services;
     const mayBeBehind = transactions !== undefined && revisionNamed(request) > 0;
     return (mayBeBehind ? this.#atNewestRevision(propose, leftMs) : propose(leftMs)).then((result) => {
@@ -197,7 +205,8 @@ export class Writes {
   #execute(groups: readonly GroupHandle[], request: Uint8Array, context: CallContext, timeoutMs: number, rank = 0) {
     const { transactions } = this.#services;
     invariant(transactions !== undefined, 'several partitions without transactions over them');
-    return transactions.execute(groups, request, timeoutMs, writeIdOf(context, this.#isolatesUsers), rank);
+    const id = writeIdOf(context, this.#isolatesUsers);
+    return transactions.execute(groups, request, timeoutMs, id, rank, this.#fenceFor(context));
   }
 
   /** Whether all members keep idempotency records per user. */
@@ -265,16 +274,32 @@ export class Writes {
 const timeLeft = ({ deadlineMs }: CallContext): number =>
   deadlineMs === undefined ? limits.requestTimeoutMs : Math.min(deadlineMs, limits.requestTimeoutMs);
 
-/** `handle`, run again when it is refused because the routing rules have changed on its way: its caller does not notice. */
-export const rerouted =
-  <Req>(
-    { rerouting }: Pick<NodeServices, 'rerouting'>,
-    handle: (request: Req, context: CallContext, leftMs?: number) => Encoded,
-  ) =>
-  (request: Req, context: CallContext): Encoded => {
+/**
+ * `handle`, run again when it is refused because the routing rules or the permissions have changed on its way. Its caller does not
+ * notice, unless the request is no longer permitted.
+ */
+export function rerouted<Req>(
+  { rerouting, router, runtime }: Pick<NodeServices, 'rerouting' | 'router' | 'runtime'>,
+  handle: (request: Req, context: CallContext, leftMs?: number) => Encoded,
+): (request: Req, context: CallContext) => Encoded {
+  const retry = async (error: unknown, request: Req, context: CallContext): Promise<Awaited<Encoded>> => {
+    const giveUpMs = runtime.clock.monotonicMs() + timeLeft(context);
+    const leftMs = (): number => giveUpMs - runtime.clock.monotonicMs();
+    for (let last = error; ; ) {
+      // U6: this member may not have applied the change yet.
+      if (errors.authRevisionOld.is(last)) await router.system.readIndex(leftMs());
+      try {
+        return await rerouting.run(async (ms) => handle(request, context, ms), Math.max(1, leftMs()));
+      } catch (next) {
+        if (!errors.authRevisionOld.is(next) || leftMs() <= 0) throw next;
+        last = next;
+      }
+    }
+  };
+  return (request, context) => {
     const again = (error: unknown): Encoded => {
-      if (!errors.misrouted.is(error)) throw error;
-      return rerouting.run(async (leftMs) => handle(request, context, leftMs), timeLeft(context));
+      if (!errors.misrouted.is(error) && !errors.authRevisionOld.is(error)) throw error;
+      return retry(error, request, context);
     };
     try {
       const answer = handle(request, context);
@@ -283,6 +308,7 @@ export const rerouted =
       return again(error);
     }
   };
+}
 
 /** The groups of a transaction that has been checked. One that touches nothing belongs to the first. */
 export function groupsOfTxn({ groups, routes }: Router, request: TxnRequest, writes: boolean): readonly GroupHandle[] {

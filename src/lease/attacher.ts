@@ -41,9 +41,11 @@ export class Attacher {
     payload: Uint8Array,
     leases: readonly bigint[],
     timeoutMs: number = limits.requestTimeoutMs,
+    fence = 0,
   ): Promise<ApplyResult> => {
-    if (leases.length === 0 || this.#router.groups.length === 1) return group.propose(kind, payload, timeoutMs);
-    return this.attempt([{ group, leases }], timeoutMs, (leftMs) => group.propose(kind, payload, leftMs));
+    const propose = (leftMs: number): Promise<ApplyResult> => group.propose(kind, payload, leftMs, 0, { fence });
+    if (leases.length === 0 || this.#router.groups.length === 1) return propose(timeoutMs);
+    return this.attempt([{ group, leases }], timeoutMs, propose);
   };
 
   /** The same for what is written to several groups, each with leases of its own. `write` may be called again. */
@@ -80,7 +82,7 @@ export class Attacher {
   async #attachOne(group: GroupHandle, id: bigint, giveUpMs: number): Promise<boolean> {
     const home = this.#router.forLease(id);
     // The stub may be about to be cut: the write is checked when it is applied.
-    while (home !== group && (!group.isHere || group.store.leaseStub(id) === undefined)) {
+    while (home !== group && (!group.isHere || !group.store.acceptsLease(id))) {
       const answer = await this.#callsOf(group).ask(home, id);
       if (answer === ATTACHED) return true;
       if (answer === GONE) return false;

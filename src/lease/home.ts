@@ -5,7 +5,9 @@ import { limits } from '../limits.js';
 import { type LeaderTerm, WhileLeading } from '../multiraft/leadership/leader-term.js';
 import { packNumbers } from '../multiraft/transport/wire.js';
 import { type GroupHandle, type LeaderHandler, PeerMethod } from '../multiraft/types.js';
+import { decodeCheck } from '../mvcc/authorization.js';
 import { decodeLeaseIds, encodeRegistration } from '../mvcc/command.js';
+import { versionOf } from '../mvcc/lease-table.js';
 import { CommandKind, type LeaseRecord } from '../mvcc/types.js';
 import type { Runtime } from '../runtime/ports.js';
 import { Deadlines, type LeaseDeadline } from './deadlines.js';
@@ -66,6 +68,7 @@ export class LeaseHome {
       [PeerMethod.leaseTimeToLive, (body) => this.#timeToLive(body)],
       [PeerMethod.leaseAbandon, (body) => this.#abandon(body)],
       [PeerMethod.leaseRegister, (body) => this.#register(body)],
+      [PeerMethod.leaseReopen, (body) => this.#reopen(body)],
       [PeerMethod.leaseIncarnation, (body) => this.#incarnations(body)],
     ];
     for (const [method, handler] of handlers) group.setLeaderHandler(method, handler);
@@ -189,6 +192,16 @@ export class LeaseHome {
     };
     // F1: what is answered is what came of it when it was applied.
     return packNumbers(...ids.map((id) => outcome(store.lease(id))));
+  }
+
+  /** U7: a version above that of every revocation so far; GONE; or UNDECIDED, while the lease is ending. */
+  async #reopen(body: Uint8Array): Promise<Uint8Array> {
+    const { term } = this.#leading.get();
+    const { id, incarnation } = decodeCheck(body);
+    await term.log(CommandKind.leaseRaiseVersion, body);
+    const lease = this.#group.store.lease(id);
+    if (lease?.incarnation !== incarnation) return packNumbers(GONE);
+    return packNumbers(lease.revoking ? UNDECIDED : versionOf(lease));
   }
 
   /** Per lease its incarnation, or GONE: confirmed after the question came. */

@@ -5,9 +5,9 @@ import { toName } from '../bytes.js';
 import { errors, invariant } from '../errors.js';
 import { limits } from '../limits.js';
 import { ReplicaView } from '../multiraft/remote/replica-view.js';
+import { authorized, type Requester, SERVER } from '../multiraft/requester.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/types.js';
-import { encodeGrant } from '../mvcc/command.js';
-import { isSameTable } from '../mvcc/routing-stamp.js';
+import { encodeGrant, encodeOwnedGrant } from '../mvcc/command.js';
 import { CommandKind, type LeaseLife } from '../mvcc/types.js';
 import type { Router } from '../placement/types.js';
 import type { Runtime, Timers } from '../runtime/ports.js';
@@ -16,6 +16,7 @@ import { type CurrentRevision, newestRevision } from '../txn/read-snapshots.js';
 import { Attacher } from './attacher.js';
 import { byHome, LeaderCalls, pauseBeforeAsking } from './calls.js';
 import { LeaseHome } from './home.js';
+import { asOwner, LeasePermissions } from './lease-permissions.js';
 import { LeasePartition } from './partition.js';
 import { type Abandoned, encodeAbandoned, KEEP_ALIVE_FIGURES, TIME_TO_LIVE_FIGURES, UNDECIDED } from './wire.js';
 
@@ -75,6 +76,9 @@ class NodeLessor {
   readonly #ends: LeaseEndWaiters;
   readonly propose: Attacher['propose'];
   readonly attempt: Attacher['attempt'];
+  readonly inspect: LeasePermissions['inspect'];
+  readonly inspectHere: LeasePermissions['inspectHere'];
+  readonly #permissions: LeasePermissions;
   readonly #partitions: readonly LeasePartition[];
   #closed = false;
 
@@ -89,6 +93,9 @@ class NodeLessor {
     this.propose = propose;
     this.attempt = attempt;
     const partition = (id: number): GroupHandle => this.#homeNumbered(id).group;
+    this.#permissions = new LeasePermissions({ router, runtime, partition, attempt });
+    this.inspect = this.#permissions.inspect;
+    this.inspectHere = this.#permissions.inspectHere;
     const homeIn = (group: GroupHandle): Home => ({
       group,
       home: new LeaseHome({ home: group, partition, runtime, transactions }),
@@ -102,31 +109,43 @@ class NodeLessor {
     this.#partitions = others.map((group) => new LeasePartition(group, router, runtime));
   }
 
-  /** ID 0n: the server picks. TTL below the minimum is raised to it. */
-  async grant(id: bigint, ttlSeconds: number): Promise<{ id: bigint; ttlSeconds: number; revision: number }> {
+  /** ID 0n: the server picks. TTL below the minimum is raised to it. The requester's user becomes the owner. */
+  async grant(
+    id: bigint,
+    ttlSeconds: number,
+    requester = SERVER,
+  ): Promise<{ id: bigint; ttlSeconds: number; revision: number }> {
     if (ttlSeconds > limits.leaseTtlSecondsMax) throw errors.leaseTtlTooLarge();
     const TTL = Math.max(ttlSeconds, this.minTtlSeconds);
-    const granted = await this.#grant(id, CommandKind.leaseGrant, (ID) => LeaseGrantRequest.encode({ ID, TTL }));
-    return { ...granted, ttlSeconds: TTL };
+    return { ...(await this.#grant(id, TTL, CommandKind.leaseGrant, requester)), ttlSeconds: TTL };
   }
 
   /** As `grant`, with a TTL in milliseconds that is not raised. Rejects with leaseTtlTooShort. */
-  grantExactly(id: bigint, ttlMs: number): Promise<{ id: bigint; revision: number }> {
+  grantExactly(id: bigint, ttlMs: number, requester = SERVER): Promise<{ id: bigint; revision: number }> {
     if (ttlMs < limits.leaseTtlMsMin) return Promise.reject(errors.leaseTtlTooShort());
     if (ttlMs > limits.leaseTtlSecondsMax * 1_000) return Promise.reject(errors.leaseTtlTooLarge());
-    return this.#grant(id, CommandKind.leaseGrantExact, (ID) => encodeGrant({ ID, TTL: ttlMs / 1_000 }));
+    return this.#grant(id, ttlMs / 1_000, CommandKind.leaseGrantExact, requester);
   }
 
+  /** `kind`: of the entry if the lease has no owner. */
   async #grant(
     id: bigint,
+    TTL: number,
     kind: CommandKind,
-    encode: (id: bigint) => Uint8Array,
+    requester: Requester,
   ): Promise<{ id: bigint; revision: number }> {
+    const encode = kind === CommandKind.leaseGrant ? LeaseGrantRequest.encode : encodeGrant;
     for (;;) {
       const ID = id === 0n ? this.#pickId() : id;
       const { group, home } = this.#homeOf(ID);
       if (home.count >= limits.leasesMax) throw errors.tooManyRequests();
-      const result = await group.propose(kind, encode(ID));
+      const result = await authorized(this.#router.system, requester, (fence, who) =>
+        who !== undefined && this.#knowsOwners
+          ? group.propose(CommandKind.leaseGrantOwned, encodeOwnedGrant({ ID, TTL }, asOwner(who)), undefined, 0, {
+              fence,
+            })
+          : group.propose(kind, encode({ ID, TTL }), undefined, 0, { fence }),
+      );
       if (result.error === undefined) return { id: ID, revision: result.revision };
       // Another member picked the same ID a moment before.
       if (id === 0n && errors.leaseExists.is(result.error)) continue;
@@ -134,9 +153,21 @@ class NodeLessor {
     }
   }
 
-  async revoke(id: bigint): Promise<{ revision: number }> {
+  /** Whether all members understand owners and checked revocations. */
+  get #knowsOwners(): boolean {
+    return this.#router.system.store.memberTable.incarnation !== 0n;
+  }
+
+  /** Rejects with permissionDenied unless the requester may write all attached keys. */
+  async revoke(id: bigint, requester = SERVER): Promise<{ revision: number }> {
     const { group } = this.#homeOf(id);
-    const result = await group.propose(CommandKind.leaseRevoke, LeaseRevokeRequest.encode({ ID: id }));
+    const result = await authorized(this.#router.system, requester, async (fence, who) => {
+      if (who !== undefined && !who.isRoot) {
+        if (this.#knowsOwners) return this.#permissions.revoke(id, who.intervals('write'), fence);
+        if (!(await this.inspect(id, who.intervals('write'))).isPermitted) throw errors.permissionDenied();
+      }
+      return group.propose(CommandKind.leaseRevoke, LeaseRevokeRequest.encode({ ID: id }), undefined, 0, { fence });
+    });
     if (result.error !== undefined) throw result.error;
     const { response } = result;
     invariant(response.kind === 'leaseRevoke', 'a revocation was answered by something else');
@@ -208,35 +239,16 @@ class NodeLessor {
 
   /** That hang on a lease; none when it does not exist. */
   async keys(id: bigint): Promise<readonly Uint8Array[]> {
-    const { keys, isSpread } = await this.#attached(id);
-    if (!isSpread) return keys;
-    // One may have gone meanwhile to a partition that had answered before: then it is there now.
-    const { keys: now } = await this.#attached(id);
-    return [...new Map([...keys, ...now].map((key) => [toName(key), key])).values()];
+    const parts = await this.#permissions.read(id);
+    const keys = parts.flatMap((part) => part.keys);
+    return parts.length === 1 ? keys : [...new Map(keys.map((key) => [toName(key), key])).values()];
   }
 
-  async #attached(id: bigint): Promise<{ keys: readonly Uint8Array[]; isSpread: boolean }> {
-    const { incarnation, partitions, keys } = await this.#homeOf(id).group.reader.lease(id);
-    const others = await Promise.all(partitions.map((p) => this.#homeNumbered(p).group.reader.lease(id)));
-    const elsewhere = others.flatMap((other) => (other.incarnation === incarnation ? other.keys : []));
-    return { keys: [...keys, ...elsewhere], isSpread: partitions.length > 0 };
-  }
-
-  /**
-   * The same as this node knows it, without asking anybody; undefined: it has no replica of a partition that may hold some, or keys may
-   * be on their way between two.
-   */
-  keysKnownHere(id: bigint): readonly Uint8Array[] | undefined {
-    const { group } = this.#homeOf(id);
-    const partitions = group.store.lease(id)?.partitions ?? [];
-    const groups = [group, ...partitions.map((p) => this.#homeNumbered(p).group)];
-    const { table } = group.store.routing;
-    const isKnown = groups.every((one) => one.isHere && isSameTable(one.store.routing.table, table));
-    return isKnown ? groups.flatMap(({ store }) => store.leaseKeys(id)) : undefined;
-  }
-
-  async list(): Promise<bigint[]> {
-    const ids = await Promise.all(this.#router.inUse.map((group) => group.reader.leaseIds()));
+  /** All leases, or those of one owner. */
+  async list(owner?: string): Promise<bigint[]> {
+    // No lease has an owner yet, and a leader of an earlier release would list all of them.
+    if (owner !== undefined && !this.#knowsOwners) return [];
+    const ids = await Promise.all(this.#router.inUse.map((group) => group.reader.leaseIds(owner)));
     return ids.flat();
   }
 

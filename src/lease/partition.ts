@@ -6,10 +6,12 @@ import { limits } from '../limits.js';
 import { type LeaderTerm, WhileLeading } from '../multiraft/leadership/leader-term.js';
 import { packNumbers, unpackNumbers } from '../multiraft/transport/wire.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/types.js';
+import { encodeCheck } from '../mvcc/authorization.js';
 import { decodeLeaseIds, decodeLives, encodeLeaseIds, encodeLives } from '../mvcc/command.js';
 import { CommandKind, type LeaseLife } from '../mvcc/types.js';
 import type { Router } from '../placement/types.js';
 import type { Runtime } from '../runtime/ports.js';
+import { sleep } from '../runtime/sleep.js';
 import { byHome, HomeCalls, LeaderCalls } from './calls.js';
 import { ATTACHED, encodePartitionIds, GONE, UNDECIDED } from './wire.js';
 
@@ -33,6 +35,7 @@ interface Attempts {
 }
 
 const NOTHING = Buffer.alloc(0);
+const REOPEN_PAUSE_MS = 50;
 
 export class LeasePartition {
   readonly #group: GroupHandle;
@@ -79,12 +82,15 @@ export class LeasePartition {
 
   #attachOne({ term, byLease }: Attempts, id: bigint): Promise<number> {
     const { store } = this.#group;
-    if (store.leaseStub(id) !== undefined) return Promise.resolve(ATTACHED);
+    if (store.acceptsLease(id)) return Promise.resolve(ATTACHED);
     const underWay = byLease.get(id);
     if (underWay !== undefined) return underWay.outcome;
     if (store.leaseStubCount + byLease.size >= limits.leaseStubsMax) return Promise.reject(errors.tooManyRequests());
     const state: Registering = { cancelled: false, stub: undefined };
-    const outcome = this.#register(term, id, state).finally(() => byLease.delete(id));
+    const closed = store.leaseStub(id);
+    const work =
+      closed === undefined ? this.#register(term, id, state) : this.#reopen(term, { id, incarnation: closed });
+    const outcome = work.finally(() => byLease.delete(id));
     byLease.set(id, { state, outcome });
     return outcome;
   }
@@ -99,6 +105,22 @@ export class LeasePartition {
     await state.stub;
     // Cut off again, perhaps.
     return this.#group.store.leaseStub(id) === incarnation ? ATTACHED : UNDECIDED;
+  }
+
+  /** U7: the revocation that closed the stub may have failed. If it is still under way, it has to check this partition again. */
+  async #reopen(term: LeaderTerm, life: LeaseLife): Promise<number> {
+    const { store } = this.#group;
+    // Without the pause, a steady flow of puts could keep a revocation from ever succeeding.
+    await sleep(this.#runtime.timers, REOPEN_PAUSE_MS);
+    if (store.leaseStub(life.id) !== life.incarnation) return UNDECIDED;
+    const body = encodeCheck({ ...life, version: 0, permitted: [] });
+    const response = await this.#router.forLease(life.id).callLeader(PeerMethod.leaseReopen, body);
+    const [version = UNDECIDED] = unpackNumbers(response, 1);
+    if (version === UNDECIDED || term.isOver) return UNDECIDED;
+    // F9: the home has forgotten this life. The next attempt finds out whether the ID was granted again.
+    if (version === GONE) await term.log(CommandKind.leaseCut, encodeLives([life]));
+    else await term.log(CommandKind.leaseReopenStub, encodeCheck({ ...life, version, permitted: [] }));
+    return store.acceptsLease(life.id) ? ATTACHED : UNDECIDED;
   }
 
   // ---- cutting ----
@@ -159,5 +181,9 @@ export class LeasePartition {
     const now = unpackNumbers(body, lives.length);
     const gone = lives.filter(({ incarnation }, i) => now[i] !== incarnation);
     if (gone.length > 0 && !attempts.term.isOver) await this.#cut(attempts, gone);
+    // U7: a revocation that was denied or abandoned leaves closed stubs behind.
+    const { store } = this.#group;
+    const closed = lives.filter(({ id }) => store.leaseStub(id) !== undefined && !store.acceptsLease(id));
+    await Promise.all(closed.map(({ id }) => this.#attachOne(attempts, id)));
   }
 }

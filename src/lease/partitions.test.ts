@@ -208,12 +208,12 @@ describe('ending', () => {
   it('tells keys without asking only where no replica is ahead of another one by keys that move', () => {
     const table = { ...RoutingTable.empty(), version: 1, pending: true, moving: true, step: 1 };
     const { groups } = world.nodes[0]!.router;
-    const known = (steps: readonly number[]): string[] | undefined => {
+    const known = (steps: readonly number[]): boolean | undefined => {
       for (const [i, step] of steps.entries())
         Object.assign(groups[i]!.store, { routing: { table: { ...table, step } } });
-      return lessors[0]!.keysKnownHere(LEASE)?.map(String);
+      return lessors[0]!.inspectHere(LEASE, [{ start: '1', end: '3' }])?.isPermitted;
     };
-    expect(known([1, 1, 1])).toEqual(['1/a', '2/a', '3/a']);
+    expect(known([1, 1, 1])).toBe(false);
     expect(known([1, 2, 1])).toBeUndefined();
   });
 

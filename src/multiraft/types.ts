@@ -34,6 +34,8 @@ export const PeerMethod = {
   /** Of a lease's home: register a partition; which incarnation there is. */
   leaseRegister: 22,
   leaseIncarnation: 23,
+  /** Of a lease's home: a partition wants to reopen its stub. */
+  leaseReopen: 26,
   /** Routing rules: of the system group, a change; of a partition, to follow one. See proto/routing.proto. */
   routingChange: 30,
   routingFollow: 31,
@@ -91,6 +93,8 @@ export interface OpenWork {
 export interface EntryOptions {
   /** What the entry carries, for who has asked for it by himself; such a command waits for no other. */
   readonly revision?: number;
+  /** U6: under which the request was authorized; see requester.ts. */
+  readonly fence?: number;
   /** With `onlyInTerm`: called when it is in this leader's log, before anything else gets behind it. */
   readonly onAppended?: () => void;
 }

@@ -1,21 +1,31 @@
 // Commands as log entries: [kind u8][origin u64 LE][request f64 LE][payload]. The entry of a write whose
-// revision comes from the sequencer has the top bit of the kind set, and [revision f64 LE] before the payload.
+// revision comes from the sequencer has the top bit of the kind set, and [revision f64 LE] before the payload. A command
+// with a fence has the next bit set, and [fence f64 LE] directly before the payload.
 
 import { LeaseGrantRequest } from '../../proto/gen/rpc.js';
 import { asBuffer } from '../bytes.js';
 import { invariant } from '../errors.js';
 import type { NodeId } from '../raft/types.js';
-import { type Command, CommandKind, type LeaseLife } from './types.js';
+import { type Command, CommandKind, type LeaseLife, type LeaseOwner } from './types.js';
 
 const COMMAND_HEAD_BYTES = 17;
 const STAMPED = 0x80;
+const FENCED = 0x40;
 
-export function encodeCommand(kind: CommandKind, origin: NodeId, request: number, payload: Uint8Array): Buffer {
-  const out = Buffer.allocUnsafe(COMMAND_HEAD_BYTES + payload.length);
-  out[0] = kind;
+export function encodeCommand(
+  kind: CommandKind,
+  origin: NodeId,
+  request: number,
+  payload: Uint8Array,
+  fence = 0,
+): Buffer {
+  const headBytes = fence === 0 ? COMMAND_HEAD_BYTES : COMMAND_HEAD_BYTES + 8;
+  const out = Buffer.allocUnsafe(headBytes + payload.length);
+  out[0] = fence === 0 ? kind : kind | FENCED;
   out.writeBigUInt64LE(origin, 1);
   out.writeDoubleLE(request, 9);
-  out.set(payload, COMMAND_HEAD_BYTES);
+  if (fence !== 0) out.writeDoubleLE(fence, COMMAND_HEAD_BYTES);
+  out.set(payload, headBytes);
   return out;
 }
 
@@ -25,6 +35,9 @@ const WRITES: ReadonlySet<number> = new Set([
   CommandKind.txn,
   CommandKind.once,
   CommandKind.leaseRevoke,
+  CommandKind.leaseRevokeChecked,
+  // U7: a prepared transaction may attach a key, so the check waits for it.
+  CommandKind.leaseCloseStub,
   CommandKind.leaseExpire,
   CommandKind.leaseExpireLives,
   CommandKind.leaseForget,
@@ -37,7 +50,7 @@ const WRITES: ReadonlySet<number> = new Set([
 export const isNumbered = (kind: CommandKind): boolean => WRITES.has(kind) && kind !== CommandKind.route;
 
 /** Whether an encoded command has a place in the order of writes, and so takes a revision. */
-export const takesRevision = (data: Uint8Array): boolean => WRITES.has(data[0] as number);
+export const takesRevision = (data: Uint8Array): boolean => WRITES.has((data[0] as number) & ~FENCED);
 
 const BULK: ReadonlySet<number> = new Set([
   CommandKind.put,
@@ -47,7 +60,7 @@ const BULK: ReadonlySet<number> = new Set([
 ]);
 
 /** Whether an encoded command is what clients write: leases, and what keeps the cluster running, go before. */
-export const isBulk = (data: Uint8Array): boolean => isBulkKind(data[0] as number);
+export const isBulk = (data: Uint8Array): boolean => isBulkKind((data[0] as number) & ~FENCED);
 export const isBulkKind = (kind: number): boolean => BULK.has(kind);
 
 /** A copy of an encoded command that carries its revision. */
@@ -66,13 +79,16 @@ export function decodeCommand(data: Uint8Array): Command {
   const bytes = asBuffer(data);
   const first = bytes[0] as number;
   const stamped = (first & STAMPED) !== 0;
-  invariant(!stamped || data.length >= COMMAND_HEAD_BYTES + 8, 'a log entry is too short to carry a revision');
+  const fenced = (first & FENCED) !== 0;
+  const headBytes = COMMAND_HEAD_BYTES + (stamped ? 8 : 0) + (fenced ? 8 : 0);
+  invariant(data.length >= headBytes, 'a log entry is too short to carry a revision or a fence');
   return {
-    kind: (first & ~STAMPED) as CommandKind,
+    kind: (first & ~(STAMPED | FENCED)) as CommandKind,
     origin: bytes.readBigUInt64LE(1),
     request: bytes.readDoubleLE(9),
     revision: stamped ? bytes.readDoubleLE(COMMAND_HEAD_BYTES) : 0,
-    payload: bytes.subarray(COMMAND_HEAD_BYTES + (stamped ? 8 : 0)),
+    fence: fenced ? bytes.readDoubleLE(headBytes - 8) : 0,
+    payload: bytes.subarray(headBytes),
   };
 }
 
@@ -125,12 +141,27 @@ export function encodeGrant({ ID, TTL }: { readonly ID: bigint; readonly TTL: nu
   return out;
 }
 
-/** Of either kind of grant. */
-export function decodeGrant({ kind, payload }: Pick<Command, 'kind' | 'payload'>): { ID: bigint; TTL: number } {
+export interface Grant {
+  readonly ID: bigint;
+  readonly TTL: number;
+  readonly owner?: LeaseOwner;
+}
+
+/** Payload of leaseGrantOwned: that of leaseGrantExact, then [revision f64][name]. */
+export function encodeOwnedGrant(grant: Grant, { name, revision }: LeaseOwner): Buffer {
+  const middle = Buffer.allocUnsafe(8);
+  middle.writeDoubleLE(revision, 0);
+  return Buffer.concat([encodeGrant(grant), middle, Buffer.from(name)]);
+}
+
+/** Of any kind of grant. */
+export function decodeGrant({ kind, payload }: Pick<Command, 'kind' | 'payload'>): Grant {
   if (kind === CommandKind.leaseGrant) return LeaseGrantRequest.decode(payload);
-  invariant(payload.length === 16, 'malformed grant of a lease');
+  const isOwned = kind === CommandKind.leaseGrantOwned;
+  invariant(isOwned ? payload.length > 24 : payload.length === 16, 'malformed grant of a lease');
   const bytes = asBuffer(payload);
-  return { ID: bytes.readBigInt64LE(0), TTL: bytes.readDoubleLE(8) };
+  const grant = { ID: bytes.readBigInt64LE(0), TTL: bytes.readDoubleLE(8) };
+  return isOwned ? { ...grant, owner: { name: bytes.toString('utf8', 24), revision: bytes.readDoubleLE(16) } } : grant;
 }
 
 /** Payload of leaseRegister: [partition u32] before the lives. */

@@ -18,8 +18,9 @@ import { limits } from '../limits.js';
 import type { NodeId } from '../raft/types.js';
 import type { Logger } from '../runtime/ports.js';
 import { once } from './answers.js';
+import { isAdministrative, isFenced } from './authorization.js';
 import { cachedBytes } from './cache.js';
-import { decodeGrant, isNumbered } from './command.js';
+import { decodeGrant, type Grant, isNumbered } from './command.js';
 import { corruptionStopsWrites } from './corrupt-alarm.js';
 import { evaluateTxn, finish } from './evaluate.js';
 import { isSingle } from './key-range.js';
@@ -124,6 +125,9 @@ export class Executor {
       if (revision === 0 && this.#host.sequenced && isNumbered(command.kind) && !registry.routing.numbersItself) {
         throw errors.unnumbered();
       }
+      // U6: a permission was taken away after the request was authorized. Its sender checks it again.
+      if ((command.fence ?? 0) < registry.users.fence && isFenced(command.kind)) throw errors.authRevisionOld();
+      if (isAdministrative(command.kind)) registry.checkCaller(command);
       if (command.kind === CommandKind.once) {
         // Every replica keeps the answer, as if it had been asked itself.
         return once(this.#memory, command, (inner) => this.execute({ ...inner, origin: this.#host.self }));
@@ -156,6 +160,7 @@ export class Executor {
         return this.#compact(CompactionRequest.decode(payload).revision);
       case CommandKind.leaseGrant:
       case CommandKind.leaseGrantExact:
+      case CommandKind.leaseGrantOwned:
         return this.#grant(decodeGrant(command));
       case CommandKind.leaseRevoke:
       case CommandKind.leaseExpire:
@@ -166,7 +171,14 @@ export class Executor {
       case CommandKind.leaseDrop:
       case CommandKind.leaseStub:
       case CommandKind.leaseCut:
+      case CommandKind.leaseRevokeChecked:
+      case CommandKind.leaseCloseStub:
+      case CommandKind.leaseRaiseVersion:
+      case CommandKind.leaseReopenStub:
         return runLeaseCommand(this.#leaseState, command);
+      case CommandKind.raiseFence:
+        registry.users.raiseFence(batch, command.fence ?? 0);
+        return NONE;
       case CommandKind.raiseBound:
         counters.revisionBound = Math.max(counters.revisionBound, Buffer.from(payload).readDoubleLE(0));
         return NONE;
@@ -359,6 +371,7 @@ export class Executor {
     const { answers, txns, registry, batch } = this.#memory;
     // H9: a rejected page leaves no decision, so its participants abort.
     checkStamp(decision.plannedOn, registry.routing.table, this.term);
+    if (decision.fenceBelow > 0 && registry.users.fence >= decision.fenceBelow) throw errors.authRevisionOld();
     answers.keepDecided(decision.answers, this.#index);
     txns.decide({ ...decision, answers: [] });
     if (decision.route !== undefined) registry.routing.change(batch, decision.route);
@@ -414,13 +427,13 @@ export class Executor {
     return { kind: 'compact', physical: this.#host.compacted(revision) };
   }
 
-  #grant({ ID, TTL }: ReturnType<typeof decodeGrant>): Response {
+  #grant({ ID, TTL, owner }: Grant): Response {
     const { leases, batch } = this.#memory;
     this.#refuseWithoutSpace();
     if (leases.get(ID) !== undefined) throw errors.leaseExists();
     if (leases.size >= limits.leasesMax) throw errors.tooManyRequests();
     // F6: the log index of the grant tells this life of the ID from others.
-    leases.grant(batch, ID, TTL, this.#index);
+    leases.grant(batch, ID, TTL, this.#index, owner);
     return { kind: 'leaseGrant', id: ID, ttlSeconds: TTL };
   }
 

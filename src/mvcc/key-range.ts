@@ -53,3 +53,18 @@ export interface Interval {
 }
 
 export const intervalOf = ({ key, end }: KeySpan): Interval => ({ start: key, end: end ?? `${key}\0` });
+
+/** Whether [start, end) lies in one of `intervals`, which are sorted and disjoint. */
+export function isWithin(intervals: readonly Interval[], start: string, end: string): boolean {
+  let [low, high] = [0, intervals.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if ((intervals[middle] as Interval).start <= start) low = middle + 1;
+    else high = middle;
+  }
+  const found = intervals[low - 1];
+  return found !== undefined && start < found.end && end <= found.end;
+}
+
+export const isKeyWithin = (intervals: readonly Interval[], name: string): boolean =>
+  isWithin(intervals, name, `${name}\0`);

@@ -3,8 +3,9 @@
 import { LeaseRevokeRequest } from '../../proto/gen/rpc.js';
 import { errors } from '../errors.js';
 import type { StateBatch } from '../storage/types.js';
+import { type Check, decodeCheck } from './authorization.js';
 import { decodeLeaseIds, decodeLives, decodeRegistration } from './command.js';
-import type { LeaseTable } from './lease-table.js';
+import { type LeaseTable, versionOf } from './lease-table.js';
 import { type ApplyResult, type Command, CommandKind, type LeaseLife, type LeaseRecord } from './types.js';
 
 /** What the commands change. */
@@ -23,6 +24,23 @@ export function runLeaseCommand(state: LeaseState, { kind, payload, revision }: 
   switch (kind) {
     case CommandKind.leaseRevoke:
       return revoke(state, LeaseRevokeRequest.decode(payload).ID, revision);
+    case CommandKind.leaseRevokeChecked:
+      return revokeChecked(state, decodeCheck(payload), revision);
+    case CommandKind.leaseCloseStub: {
+      const check = decodeCheck(payload);
+      if (!state.table.hasStub(check)) throw errors.leaseNotFound();
+      checkKeys(state, check);
+      state.table.closeStub(state.batch(), check, check.version);
+      return NONE;
+    }
+    case CommandKind.leaseRaiseVersion:
+      state.table.raiseVersion(state.batch(), decodeCheck(payload));
+      return NONE;
+    case CommandKind.leaseReopenStub: {
+      const check = decodeCheck(payload);
+      state.table.reopenStub(state.batch(), check, check.version);
+      return NONE;
+    }
     case CommandKind.leaseExpire:
       expire(state, decodeLeaseIds(payload), revision);
       return NONE;
@@ -74,6 +92,19 @@ function revoke(state: LeaseState, id: bigint, revision: number): Response {
   }
   state.table.revoking(state.batch(), lease);
   return { kind: 'leaseRevoke', revoking: lease };
+}
+
+function checkKeys({ table }: LeaseState, { id, permitted }: Check): void {
+  if (table.keyOutside(id, permitted) !== undefined) throw errors.permissionDenied();
+}
+
+/** U7: the sender has closed the stubs of all partitions that the lease had at that version. */
+function revokeChecked(state: LeaseState, check: Check, revision: number): Response {
+  const lease = state.table.get(check.id);
+  if (lease === undefined) throw errors.leaseNotFound();
+  if (lease.incarnation !== check.incarnation || versionOf(lease) !== check.version) throw errors.leaseChanged();
+  checkKeys(state, check);
+  return revoke(state, check.id, revision);
 }
 
 /** Dense revisions: one a lease, as in etcd. From the sequencer there is one, for all. */

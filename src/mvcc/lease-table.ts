@@ -4,7 +4,10 @@
 // of every stub (rule F1), and forgets a lease only when all of them have been cut (F3).
 
 import { fromName, toName } from '../bytes.js';
-import type { StateBatch } from '../storage/types.js';
+import type { GroupState, StateBatch } from '../storage/types.js';
+import { batches } from './feed.js';
+import { type Interval, isKeyWithin, NO_END } from './key-range.js';
+import { KeySet } from './key-set.js';
 import {
   attachmentKey,
   decodeLease,
@@ -13,15 +16,25 @@ import {
   encodeStub,
   leaseKey,
   leaseOfKey,
+  leaseRange,
   NO_PARTITIONS,
   stubKey,
+  stubRange,
 } from './records.js';
-import type { LeaseLife, LeaseObserver, LeaseRecord } from './types.js';
+import type { LeaseLife, LeaseObserver, LeaseOwner, LeaseRecord } from './types.js';
 
 /** What keys can hang on. */
 interface Holder {
   readonly keys: Set<string>;
+  /** The same keys in order, from the first permission check of a large lease on. */
+  sorted?: KeySet;
 }
+
+/** Up to this many keys are checked one by one. */
+const UNSORTED_KEYS_MAX = 32;
+
+/** U7: grows whenever a partition is allowed to accept keys that it did not accept before. */
+export const versionOf = ({ partitions, reopened = 0 }: LeaseRecord): number => partitions.length + reopened;
 
 interface Attached extends Holder {
   record: LeaseRecord;
@@ -29,6 +42,8 @@ interface Attached extends Holder {
 
 interface Stub extends Holder {
   readonly incarnation: number;
+  /** U7: it accepts no keys until the home has a higher version than this. Undefined: it is open. */
+  closedAt: number | undefined;
 }
 
 /** What happened to an attachment since the last write; `born`: it is not on disk. */
@@ -59,7 +74,12 @@ export class LeaseTable {
   /** Whether keys may be attached to it in this group (F1: a put is checked when it is applied). */
   accepts(id: bigint): boolean {
     const lease = this.#leases.get(id);
-    return lease === undefined ? this.#stubs.has(id) : !lease.record.revoking;
+    if (lease !== undefined) return !lease.record.revoking;
+    return this.#stubs.has(id) && !this.isClosed(id);
+  }
+
+  isClosed(id: bigint): boolean {
+    return this.#stubs.get(id)?.closedAt !== undefined;
   }
 
   *all(): Iterable<LeaseRecord> {
@@ -87,6 +107,27 @@ export class LeaseTable {
     return [...(this.#holder(id)?.keys ?? [])].map((key) => fromName(key));
   }
 
+  /**
+   * An attached key that lies in none of `permitted`, which are sorted and disjoint. Once a lease is indexed this takes one search
+   * for each interval, however many keys there are.
+   */
+  keyOutside(id: bigint, permitted: readonly Interval[]): string | undefined {
+    const holder = this.#holder(id);
+    if (holder === undefined) return undefined;
+    if (holder.keys.size <= UNSORTED_KEYS_MAX) return [...holder.keys].find((name) => !isKeyWithin(permitted, name));
+    if (holder.sorted === undefined) {
+      holder.sorted = new KeySet();
+      for (const name of holder.keys) holder.sorted.add(name);
+    }
+    let from = '';
+    for (const { start, end } of permitted) {
+      const [found] = from < start ? holder.sorted.names(from, start, 1) : [];
+      if (found !== undefined || end === NO_END) return found;
+      from = end;
+    }
+    return holder.sorted.names(from, undefined, 1)[0];
+  }
+
   hasKey(id: bigint, name: string): boolean {
     return this.#holder(id)?.keys.has(name) === true;
   }
@@ -95,8 +136,9 @@ export class LeaseTable {
     return this.#leases.get(id) ?? this.#stubs.get(id);
   }
 
-  grant(batch: StateBatch, id: bigint, ttlSeconds: number, incarnation: number): void {
-    const record = { id, ttlSeconds, incarnation, revoking: false, partitions: NO_PARTITIONS };
+  grant(batch: StateBatch, id: bigint, ttlSeconds: number, incarnation: number, owner?: LeaseOwner): void {
+    const plain = { id, ttlSeconds, incarnation, revoking: false, partitions: NO_PARTITIONS };
+    const record = owner === undefined ? plain : { ...plain, owner };
     this.#leases.set(id, { record, keys: new Set() });
     batch.put(leaseKey(id), encodeLease(record));
     for (const observer of this.#observers) observer.granted(record);
@@ -127,6 +169,13 @@ export class LeaseTable {
     this.#change(batch, lease, { partitions: [...lease.record.partitions, partition] });
   }
 
+  /** U7: revocations that have closed stubs before this must check them again. */
+  raiseVersion(batch: StateBatch, life: LeaseLife): void {
+    const lease = this.#living(life);
+    if (lease === undefined || lease.record.revoking) return;
+    this.#change(batch, lease, { reopened: (lease.record.reopened ?? 0) + 1 });
+  }
+
   /** F3: from here on nothing new is attached to it, here or elsewhere. */
   revoking(batch: StateBatch, life: LeaseLife): void {
     const lease = this.#living(life);
@@ -148,13 +197,29 @@ export class LeaseTable {
   /** The stub of an older life stays until it is cut: keys that hang on it are not the new life's. */
   addStub(batch: StateBatch, { id, incarnation }: LeaseLife): void {
     if (this.#stubs.has(id)) return;
-    this.#stubs.set(id, { incarnation, keys: new Set() });
+    this.#stubs.set(id, { incarnation, closedAt: undefined, keys: new Set() });
     batch.put(stubKey(id), encodeStub(incarnation));
   }
 
   /** F6: what was meant for another life is none of this one's. */
   hasStub({ id, incarnation }: LeaseLife): boolean {
     return this.#stubs.get(id)?.incarnation === incarnation;
+  }
+
+  /** `version`: of the lease, as the revocation has read it at the home. */
+  closeStub(batch: StateBatch, { id, incarnation }: LeaseLife, version: number): void {
+    const stub = this.#stubs.get(id);
+    if (stub?.incarnation !== incarnation) return;
+    stub.closedAt = Math.max(stub.closedAt ?? 0, version);
+    batch.put(stubKey(id), encodeStub(incarnation, stub.closedAt));
+  }
+
+  /** No effect if a revocation that knows of `version` has closed the stub since: that one may still succeed. */
+  reopenStub(batch: StateBatch, { id, incarnation }: LeaseLife, version: number): void {
+    const stub = this.#stubs.get(id);
+    if (stub?.incarnation !== incarnation || stub.closedAt === undefined || version <= stub.closedAt) return;
+    stub.closedAt = undefined;
+    batch.put(stubKey(id), encodeStub(incarnation));
   }
 
   /** Its keys must have been deleted, and so detached, before. */
@@ -171,11 +236,14 @@ export class LeaseTable {
   attach(id: bigint, name: string): void {
     const holder = this.#holder(id);
     holder?.keys.add(name);
+    holder?.sorted?.add(name);
     this.#changed(id, name, holder !== undefined);
   }
 
   detach(id: bigint, name: string): void {
-    this.#holder(id)?.keys.delete(name);
+    const holder = this.#holder(id);
+    holder?.keys.delete(name);
+    holder?.sorted?.delete(name);
     this.#changed(id, name, false);
   }
 
@@ -206,7 +274,7 @@ export class LeaseTable {
   }
 
   loadedStub(key: Uint8Array, value: Uint8Array): void {
-    this.#stubs.set(leaseOfKey(key), { incarnation: decodeStub(value), keys: new Set() });
+    this.#stubs.set(leaseOfKey(key), { ...decodeStub(value), keys: new Set() });
   }
 
   /** After all leases and stubs. The record of one that is gone goes with the next write, before its ID can come again. */
@@ -230,3 +298,19 @@ export class LeaseTable {
 
 /** The value of every attachment's record. */
 export const ATTACHED = Buffer.from([1]);
+
+/** For an earlier release, which knows neither owners nor closed stubs. */
+export async function forgetOwners(state: GroupState, batch: StateBatch): Promise<void> {
+  for await (const records of batches(state.iterate(leaseRange))) {
+    for (const [key, record] of records) {
+      const lease = decodeLease(leaseOfKey(key), record);
+      if (lease.reopened !== undefined) batch.put(key, encodeLease({ ...lease, owner: undefined, reopened: 0 }));
+    }
+  }
+  for await (const records of batches(state.iterate(stubRange))) {
+    for (const [key, record] of records) {
+      const { incarnation, closedAt } = decodeStub(record);
+      if (closedAt !== undefined) batch.put(key, encodeStub(incarnation));
+    }
+  }
+}

@@ -59,8 +59,9 @@ export class Memory implements BaseState {
     return this.versions.current(name, true);
   }
 
-  acceptsLease(id: bigint): boolean {
-    return this.leases.accepts(id);
+  acceptsLease(id: bigint, name: string): boolean {
+    // U7: the keys of a closed stub have been checked, so they may be written again.
+    return this.leases.accepts(id) || (this.leases.isClosed(id) && this.leases.hasKey(id, name));
   }
 
   /** To what the disk holds, all at once. `tables` were read from it. */

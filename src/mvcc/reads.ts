@@ -10,6 +10,7 @@ import type { Logger, Timers } from '../runtime/ports.js';
 import type { GroupState } from '../storage/types.js';
 import type { AnswersOfGroup } from './answers.js';
 import { hashState, readHistory } from './history.js';
+import type { Interval } from './key-range.js';
 import { isEmptyRange, isSingle } from './key-range.js';
 import type { LimitTableView } from './limit-table.js';
 import type { MemberTableView } from './member-table.js';
@@ -115,7 +116,7 @@ export class MvccReads {
     return this.memory.registry.hasAlarm(type);
   }
 
-  /** Of the system group. */
+  /** Of the system group; a partition has only its fence. */
   get users(): UserTableView {
     return this.memory.registry.users;
   }
@@ -154,6 +155,11 @@ export class MvccReads {
   /** Keys of this group that are attached to it. */
   leaseKeys(id: bigint): Uint8Array[] {
     return this.memory.leases.keys(id);
+  }
+
+  /** See LeaseTable.keyOutside. */
+  leaseKeyOutside(id: bigint, permitted: readonly Interval[]): string | undefined {
+    return this.memory.leases.keyOutside(id, permitted);
   }
 
   /** Whether a key goes with a lease. Else that lease is another life's than the one which the key names. */

@@ -17,7 +17,7 @@ import { asBuffer } from '../bytes.js';
 import { NO_CONF } from '../raft/conf-change.js';
 import type { ConfState } from '../raft/types.js';
 import type { GroupState, StateBatch, StateSnapshot } from '../storage/types.js';
-import type { LeaseRecord } from './types.js';
+import { type LeaseRecord, ownerOf } from './types.js';
 
 const K = 0x6b;
 const R = 0x72;
@@ -336,14 +336,36 @@ export const NO_PARTITIONS: readonly number[] = [];
 const TTL_BYTES = 8;
 const HEAD_BYTES = TTL_BYTES + 8 + 1;
 
-/** [ttl f64][incarnation f64][revoking u8][partition u32]... */
-export function encodeLease({ ttlSeconds, incarnation, revoking, partitions }: LeaseRecord): Buffer {
-  const out = Buffer.allocUnsafe(HEAD_BYTES + 4 * partitions.length);
+const [REVOKING, EXTENDED] = [1, 2];
+const EXTENSION_BYTES = 8 + 8 + 4;
+
+/**
+ * [ttl f64][incarnation f64][flags u8][extension][partition u32]...
+ * The extension, if its flag is set: [reopened f64][owner's revision f64][length u32][owner's name].
+ */
+export function encodeLease({
+  ttlSeconds,
+  incarnation,
+  revoking,
+  partitions,
+  owner,
+  reopened = 0,
+}: LeaseRecord): Buffer {
+  const isExtended = owner !== undefined || reopened > 0;
+  const nameBytes = Buffer.byteLength(owner?.name ?? '');
+  const headBytes = isExtended ? HEAD_BYTES + EXTENSION_BYTES + nameBytes : HEAD_BYTES;
+  const out = Buffer.allocUnsafe(headBytes + 4 * partitions.length);
   out.writeDoubleLE(ttlSeconds, 0);
   out.writeDoubleLE(incarnation, 8);
-  out[16] = revoking ? 1 : 0;
+  out[16] = (revoking ? REVOKING : 0) | (isExtended ? EXTENDED : 0);
+  if (isExtended) {
+    out.writeDoubleLE(reopened, HEAD_BYTES);
+    out.writeDoubleLE(owner?.revision ?? 0, HEAD_BYTES + 8);
+    out.writeUInt32LE(nameBytes, HEAD_BYTES + 16);
+    out.write(owner?.name ?? '', HEAD_BYTES + EXTENSION_BYTES);
+  }
   partitions.forEach((partition, i) => {
-    out.writeUInt32LE(partition, HEAD_BYTES + 4 * i);
+    out.writeUInt32LE(partition, headBytes + 4 * i);
   });
   return out;
 }
@@ -355,24 +377,38 @@ export function decodeLease(id: bigint, record: Uint8Array): LeaseRecord {
   if (bytes.length === TTL_BYTES) {
     return { id, ttlSeconds, incarnation: FIRST_INCARNATION, revoking: false, partitions: NO_PARTITIONS };
   }
+  const flags = bytes[16] as number;
+  const isExtended = (flags & EXTENDED) !== 0;
+  const headBytes = isExtended ? HEAD_BYTES + EXTENSION_BYTES + bytes.readUInt32LE(HEAD_BYTES + 16) : HEAD_BYTES;
   const partitions: number[] = [];
-  for (let at = HEAD_BYTES; at < bytes.length; at += 4) partitions.push(bytes.readUInt32LE(at));
-  return {
+  for (let at = headBytes; at < bytes.length; at += 4) partitions.push(bytes.readUInt32LE(at));
+  const lease = {
     id,
     ttlSeconds,
     incarnation: bytes.readDoubleLE(8),
-    revoking: bytes[16] === 1,
+    revoking: (flags & REVOKING) !== 0,
     partitions: partitions.length === 0 ? NO_PARTITIONS : partitions,
   };
+  if (!isExtended) return lease;
+  const owner = ownerOf(
+    bytes.toString('utf8', HEAD_BYTES + EXTENSION_BYTES, headBytes),
+    bytes.readDoubleLE(HEAD_BYTES + 8),
+  );
+  return { ...lease, owner, reopened: bytes.readDoubleLE(HEAD_BYTES) };
 }
 
-export function encodeStub(incarnation: number): Buffer {
-  const out = Buffer.allocUnsafe(8);
+/** [incarnation f64], and while the stub is closed (U7) [version f64]. */
+export function encodeStub(incarnation: number, closedAt?: number): Buffer {
+  const out = Buffer.allocUnsafe(closedAt === undefined ? 8 : 16);
   out.writeDoubleLE(incarnation, 0);
+  if (closedAt !== undefined) out.writeDoubleLE(closedAt, 8);
   return out;
 }
 
-export const decodeStub = (record: Uint8Array): number => asBuffer(record).readDoubleLE(0);
+export function decodeStub(record: Uint8Array): { incarnation: number; closedAt: number | undefined } {
+  const bytes = asBuffer(record);
+  return { incarnation: bytes.readDoubleLE(0), closedAt: bytes.length > 8 ? bytes.readDoubleLE(8) : undefined };
+}
 
 // ---- small replicated records: counters with every write, the rest when it changes ----
 

@@ -4,11 +4,12 @@
 import { LimitChange } from '../../proto/gen/limits.js';
 import { FactorSource, type GroupCreation, MemberChange, Placement } from '../../proto/gen/placement.js';
 import { AlarmAction, AlarmMember, type AlarmRequest, AlarmType, Member } from '../../proto/gen/rpc.js';
-import { UserChange } from '../../proto/gen/users.js';
+import { type Caller, UserChange } from '../../proto/gen/users.js';
 import { errors } from '../errors.js';
 import { NO_CONF } from '../raft/conf-change.js';
 import type { ConfState, NodeId } from '../raft/types.js';
 import type { GroupState, StateBatch } from '../storage/types.js';
+import { callerIn, checkAdministrator } from './authorization.js';
 import { LimitTable } from './limit-table.js';
 import { MemberTable } from './member-table.js';
 import { getConf, metaKey, pack, putConf, unpack } from './records.js';
@@ -129,12 +130,23 @@ export class Registry {
     return this.alarms.some((a) => a.alarm === type);
   }
 
+  /** U5. Throws an access error. */
+  checkCaller({ payload }: Command): void {
+    checkAdministrator(this.users, this.#callerIn(payload));
+  }
+
+  /** Members of earlier releases skip the caller, so it counts only once there are none. */
+  #callerIn(payload: Uint8Array): Caller | undefined {
+    return this.members.incarnation === 0n ? undefined : callerIn(payload);
+  }
+
   /** What the log says of members, placement, users and limits. Throws RpcError, having changed nothing, when it can not be. */
   run(batch: StateBatch, { kind, payload }: Command): void {
     if (kind === CommandKind.publishMember) this.members.publish(batch, Member.decode(payload));
     else if (kind === CommandKind.changeMember) this.members.change(batch, MemberChange.decode(payload));
     else if (kind === CommandKind.place) this.#place(batch, Placement.decode(payload));
-    else if (kind === CommandKind.changeUsers) this.users.change(batch, UserChange.decode(payload));
+    else if (kind === CommandKind.changeUsers)
+      this.users.change(batch, UserChange.decode(payload), this.#callerIn(payload) !== undefined);
     else this.limits.change(batch, LimitChange.decode(payload));
   }
 

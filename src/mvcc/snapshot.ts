@@ -130,8 +130,8 @@ export async function* stateAt(view: StateSnapshot, revision: number): AsyncGene
 }
 
 function toLease([key, value]: Entry): SnapshotLease {
-  const { id, ttlSeconds, revoking } = decodeLease(leaseOfKey(key), value);
-  return { ID: id, ttl: ttlSeconds, ending: revoking };
+  const { id, ttlSeconds, revoking, owner } = decodeLease(leaseOfKey(key), value);
+  return { ID: id, ttl: ttlSeconds, ending: revoking, owner: owner?.name ?? '', ownerRevision: owner?.revision ?? 0 };
 }
 
 function toEvent([key, value]: Entry): SnapshotChange {

@@ -110,6 +110,7 @@ describe('a partition’s state', () => {
       answers: [],
       route: undefined,
       plannedOn: undefined,
+      fenceBelow: 0,
       copied: [],
     };
     await replica.apply(CommandKind.txnDecide, TxnDecision.encode(decision));

@@ -52,10 +52,20 @@ export const CommandKind = {
   leaseDrop: 26,
   /** As leaseGrant, with a TTL that need not be whole seconds: encodeGrant. */
   leaseGrantExact: 27,
+  /** As leaseGrantExact, with an owner: encodeOwnedGrant. */
+  leaseGrantOwned: 28,
+  /** U7, at the home: as leaseRevoke, but only if the LeaseCheck (proto/users.proto) holds. */
+  leaseRevokeChecked: 29,
   /** Of the system group: UserChange (proto/users.proto). Releases that know no users stop at it: see Auth.change. */
   changeUsers: 30,
   /** Of the system group: LimitChange (proto/limits.proto). Older releases stop at it, too. */
   changeLimits: 31,
+  /** U6, at a partition: raises its fence to that of this command. No payload. */
+  raiseFence: 32,
+  /** U7, each with a LeaseCheck. At a partition: checks the keys and closes the stub. At the home: raises the version. At a partition again. */
+  leaseCloseStub: 33,
+  leaseRaiseVersion: 34,
+  leaseReopenStub: 35,
   /** Of transactions over partitions (proto/txn.proto): TxnName. */
   txnPrepare: 40,
   /** At the coordinator: TxnDecision. Carries its revision from the start, as txnCommit does. */
@@ -75,6 +85,8 @@ export interface Command {
   readonly request: number;
   /** From the sequencer; 0: the state machine numbers its writes itself, densely. */
   readonly revision: number;
+  /** U6: the system group's fence when the request was authorized. Absent: 0. */
+  readonly fence?: number;
   readonly payload: Uint8Array;
 }
 
@@ -158,6 +170,17 @@ export interface LeaseLife {
   readonly incarnation: number;
 }
 
+/** The user who granted a lease. */
+export interface LeaseOwner {
+  readonly name: string;
+  /** At which the user's password and permissions had last been set or reduced. */
+  readonly revision: number;
+}
+
+/** In records and messages an empty name stands for no owner. */
+export const ownerOf = (name: string, revision: number): LeaseOwner | undefined =>
+  name === '' ? undefined : { name, revision };
+
 /** A lease at its home. */
 export interface LeaseRecord extends LeaseLife {
   readonly ttlSeconds: number;
@@ -165,6 +188,10 @@ export interface LeaseRecord extends LeaseLife {
   readonly revoking: boolean;
   /** IDs of the other groups that may hold keys with it. Invariant: none is added while it is revoking. */
   readonly partitions: readonly number[];
+  /** Absent: it was granted without authentication, or by an earlier release. */
+  readonly owner?: LeaseOwner | undefined;
+  /** U7: how often a partition was allowed to reopen its stub. Absent: never. */
+  readonly reopened?: number;
 }
 
 /** What happened to leases; watched by lease/. */

@@ -1,7 +1,7 @@
 // Who may do what: users, roles, and whether they count. The truth that every node follows; it lives in the system group's
 // state. What is refused, in which order and in which words, is etcd's (auth/store.go).
 
-import { Permission } from '../../proto/gen/permission.js';
+import { Permission, Type as PermissionType } from '../../proto/gen/permission.js';
 import { UserTable as Record, type Role, type User, UserChange, type UserChangeInit } from '../../proto/gen/users.js';
 import { EMPTY } from '../../proto/wire.js';
 import { errors, InvariantViolation } from '../errors.js';
@@ -45,6 +45,11 @@ export interface UserTableView {
   /** Grows with every change; FIRST_REVISION: there was none. */
   readonly revision: number;
   readonly enabled: boolean;
+  /**
+   * U6: commands that were authorized under a lower one are rejected. In the system group it is the revision of the last change
+   * that took a permission away; partitions follow. Invariant: it never decreases, and no partition's exceeds the system group's.
+   */
+  readonly fence: number;
   readonly secret: Uint8Array;
   readonly users: ReadonlyMap<string, User>;
   readonly roles: ReadonlyMap<string, Role>;
@@ -59,6 +64,7 @@ const byPlace = (a: Permission, b: Permission): number => Buffer.compare(a.key, 
 export class UserTable extends Followed implements UserTableView {
   revision = FIRST_REVISION;
   enabled = false;
+  fence = 0;
   secret: Uint8Array = EMPTY;
   /** Records are replaced, never changed: whoever holds one sees by it whether anything is new. */
   users = new Map<string, User>();
@@ -70,7 +76,8 @@ export class UserTable extends Followed implements UserTableView {
     if (this.revision !== before) this.changed();
   }
 
-  #read({ revision, enabled, secret, users, roles }: Record): void {
+  #read({ revision, enabled, fence, secret, users, roles }: Record): void {
+    this.fence = fence;
     this.revision = Math.max(FIRST_REVISION, revision);
     this.enabled = enabled;
     this.secret = secret;
@@ -78,17 +85,57 @@ export class UserTable extends Followed implements UserTableView {
     this.roles = new Map(roles.map((role) => [role.name, role]));
   }
 
-  /** Throws RpcError, having changed nothing, when it can not be. */
-  change(batch: StateBatch, change: UserChange): void {
+  /**
+   * Throws RpcError, having changed nothing, when it can not be. `raisesFence`: false for entries that members of an earlier
+   * release may apply too.
+   */
+  change(batch: StateBatch, change: UserChange, raisesFence = false): void {
+    const restricted = raisesFence ? this.#restrictedBy(change) : [];
     if (!this.#run(change)) return;
     this.revision++;
+    for (const name of restricted) {
+      const user = this.users.get(name);
+      if (user !== undefined) this.#setUser({ ...user, restrictedAt: this.revision });
+    }
+    const restricts = restricted.length > 0 || change.action === UserAction.enable;
+    if (raisesFence && restricts && this.enabled) this.fence = this.revision;
     batch.put(USERS, this.encode());
     this.changed();
   }
 
+  /** The users who may do less after `change`, if it succeeds. */
+  #restrictedBy({ action, user, role, permission }: UserChange): readonly string[] {
+    const holders = (): string[] =>
+      [...this.users.values()].filter(({ roles }) => roles.includes(role)).map(({ name }) => name);
+    switch (action) {
+      case UserAction.deleteUser:
+      case UserAction.changePassword:
+      case UserAction.revokeRole:
+        return [user];
+      case UserAction.deleteRole:
+      case UserAction.revokePermission:
+        return holders();
+      case UserAction.grantPermission: {
+        // It replaces the role's permission for the same range, which may have allowed more.
+        const replaced = permission && this.roles.get(role)?.permissions.find((known) => samePlace(known, permission));
+        const keepsAll = [replaced?.permType, PermissionType.READWRITE].includes(permission?.permType);
+        return replaced === undefined || keepsAll ? [] : holders();
+      }
+      default:
+        return [];
+    }
+  }
+
+  /** Of a partition. */
+  raiseFence(batch: StateBatch, fence: number): void {
+    if (fence <= this.fence) return;
+    this.fence = fence;
+    batch.put(USERS, this.encode());
+  }
+
   encode(): Uint8Array {
-    const { revision, enabled, secret, users, roles } = this;
-    return Record.encode({ revision, enabled, secret, users: [...users.values()], roles: [...roles.values()] });
+    const { revision, enabled, fence, secret, users, roles } = this;
+    return Record.encode({ revision, enabled, fence, secret, users: [...users.values()], roles: [...roles.values()] });
   }
 
   /** False: it was so before. */
@@ -170,7 +217,7 @@ export class UserTable extends Followed implements UserTableView {
     if (name === '') throw errors.userEmpty();
     if (this.users.has(name)) throw errors.userExists();
     this.#refuseTooMany(name);
-    this.#setUser({ name, password, roles: [], since: this.revision + 1 });
+    this.#setUser({ name, password, roles: [], since: this.revision + 1, restrictedAt: 0 });
     return true;
   }
 
@@ -226,6 +273,7 @@ export class UserTable extends Followed implements UserTableView {
 export const usersToKeep = ({ revision, enabled, users, roles }: UserTableView): Record => ({
   revision,
   enabled,
+  fence: 0,
   secret: EMPTY,
   users: [...users.values()],
   roles: [...roles.values()],
@@ -234,6 +282,15 @@ export const usersToKeep = ({ revision, enabled, users, roles }: UserTableView):
 /** Of a cluster that begins with them. */
 export function putFirstUsers(batch: StateBatch, table: Record | undefined): void {
   if (table !== undefined) batch.put(USERS, Record.encode(table));
+}
+
+/** For an earlier release, which would not maintain the fence and the marks of restricted users. */
+export function forgetFence(state: GroupState, batch: StateBatch): void {
+  const record = state.getSync(USERS);
+  if (record === undefined) return;
+  const table = Record.decode(record);
+  const users = table.users.map((user) => ({ ...user, restrictedAt: 0 }));
+  batch.put(USERS, Record.encode({ ...table, fence: 0, users }));
 }
 
 export const encodeUserChange = (action: UserAction, change: Omit<UserChangeInit, 'action'> = {}): Uint8Array =>

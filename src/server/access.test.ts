@@ -8,6 +8,7 @@ import { FakeCaller, FakeContext } from '../../test/fakes/call.js';
 import { FakeNode } from '../../test/fakes/node.js';
 import { REQUESTS } from '../../test/fakes/requests.js';
 import type { NodeConfig } from '../config.js';
+import type { Inspection } from '../lease/lease-permissions.js';
 import { PeerMethod } from '../multiraft/types.js';
 import { CommandKind } from '../mvcc/types.js';
 import { UserAction } from '../mvcc/user-table.js';
@@ -254,6 +255,7 @@ describe('while users count', () => {
     expect((await call.unary('/etcdserverpb.Lease/LeaseTimeToLive', { ID: 5n }, other)).grantedTTL).toBe(10);
     const keeps = call.stream('/etcdserverpb.Lease/LeaseKeepAlive', {}, other);
     keeps.write({ ID: 5n });
+    await node.scheduler.settle();
     expect(keeps.status).toMatchObject({ code: 7 });
     const writer = call.stream('/etcdserverpb.Lease/LeaseKeepAlive', {}, await tokenOf('writer'));
     writer.write({ ID: 5n });
@@ -264,9 +266,9 @@ describe('while users count', () => {
   it('a lease is not renewed by rights that were taken away while its keys were asked for', async () => {
     node.leases.set(5n, 10);
     const { lessor, auth } = node.services;
-    let answer: (keys: Uint8Array[]) => void = () => {};
-    vi.spyOn(lessor, 'keysKnownHere').mockReturnValue(undefined);
-    vi.spyOn(lessor, 'keys').mockReturnValue(
+    let answer: (found: Inspection) => void = () => {};
+    vi.spyOn(lessor, 'inspectHere').mockReturnValue(undefined);
+    vi.spyOn(lessor, 'inspect').mockReturnValue(
       new Promise((resolve) => {
         answer = resolve;
       }),
@@ -275,7 +277,7 @@ describe('while users count', () => {
     const keeps = call.stream('/etcdserverpb.Lease/LeaseKeepAlive', {}, await tokenOf('writer'));
     keeps.write({ ID: 5n });
     await auth.change(UserAction.revokeRole, { user: 'writer', role: 'writer' });
-    answer([b('k')]);
+    answer({ isPermitted: true, owner: undefined });
     await node.scheduler.settle();
     expect(renewed).not.toHaveBeenCalled();
     expect(keeps.status).toMatchObject({ code: 14 });

@@ -1,11 +1,11 @@
 // Whether a caller may do what he asks for, by the table of method-info.ts; and what becomes of calls that are open when users or
 // their rights change (rule U3 of docs/design/rules.md).
 
-import { EMPTY } from '../../proto/wire.js';
-import type { OpenCalls } from '../auth/auth.js';
-import type { Access as KeyAccess, Principal } from '../auth/rights.js';
-import { type ErrorKind, errors } from '../errors.js';
+import type { OpenCalls, Reauthorizable } from '../auth/auth.js';
+import type { Principal } from '../auth/rights.js';
+import { Code, type ErrorKind, errors, toldOf } from '../errors.js';
 import type { NodeServices } from '../kv/services.js';
+import { type Inspection, isUnrestrictedOwner } from '../lease/lease-permissions.js';
 import { limits } from '../limits.js';
 import { type Answer, type CallContext, LongMessage, type UnaryHandler, type UnaryResult } from '../runtime/rpc.js';
 import type { Caller, InterceptedStream } from './interceptor.js';
@@ -26,6 +26,7 @@ export class Access implements OpenCalls {
   readonly #auth: NodeServices['auth'];
   readonly #lessor: NodeServices['lessor'];
   readonly #timers: NodeServices['runtime']['timers'];
+  readonly #protectsStatus: boolean;
   /** All that are open, also while users do not count. */
   readonly streams = new Set<InterceptedStream>();
   /** Calls whose answer is on its way: those that wait for others, and while users count all. */
@@ -34,7 +35,8 @@ export class Access implements OpenCalls {
   #forAll = 0;
   readonly #forAllEnded: (() => void)[] = [];
 
-  constructor({ auth, lessor, runtime }: Pick<NodeServices, 'auth' | 'lessor' | 'runtime'>) {
+  constructor({ auth, config, lessor, runtime }: Pick<NodeServices, 'auth' | 'config' | 'lessor' | 'runtime'>) {
+    this.#protectsStatus = config.authProtectStatus === true;
     this.#timers = runtime.timers;
     this.#auth = auth;
     this.#lessor = lessor;
@@ -44,7 +46,7 @@ export class Access implements OpenCalls {
   /** Who calls; undefined: whoever it is. Throws an access error, and noLeader where this member may not serve. */
   authorize<Req>(method: MethodInfo<Req>, request: Req, caller: Caller, known?: Principal): Principal | undefined {
     const auth = this.#auth;
-    if (!auth.enabled || method.callers === 'everybody') return undefined;
+    if (!auth.enabled || method.callersOf(request, this.#protectsStatus) === 'everybody') return undefined;
     auth.checkPermit();
     const who = known === undefined ? auth.identify(caller) : auth.now(known);
     if (who === undefined) throw errors.invalidAuthToken();
@@ -78,19 +80,24 @@ export class Access implements OpenCalls {
     return undefined;
   }
 
-  /** Throws, or rejects with, permissionDenied. */
+  /**
+   * Rejects with permissionDenied; undefined: this member's replicas allow it. What deletes or shows keys is checked again: a
+   * revocation when it is applied (U7), a list of keys before it is sent.
+   */
   #mayUse(who: Principal, leases: readonly LeaseUse[]): Promise<void> | undefined {
-    const check = (access: KeyAccess, keys: readonly Uint8Array[]): void => {
-      if (!keys.every((key) => who.may(access, key, EMPTY))) throw errors.permissionDenied();
+    const permits = (use: LeaseUse, found: Inspection | undefined): boolean =>
+      found !== undefined &&
+      (found.isPermitted || (use.isOpenToOwner === true && isUnrestrictedOwner(who, found.owner)));
+    // A replica that lags may still have a key that is gone, so only the leaders' state denies.
+    const undecided = leases.filter(
+      (use) => !permits(use, this.#lessor.inspectHere(use.lease, who.intervals(use.access))),
+    );
+    if (undecided.length === 0) return undefined;
+    const check = async (use: LeaseUse): Promise<void> => {
+      if (!permits(use, await this.#lessor.inspect(use.lease, who.intervals(use.access))))
+        throw errors.permissionDenied();
     };
-    const unknown = leases.filter(({ access, lease, isStrict }) => {
-      const keys = isStrict ? undefined : this.#lessor.keysKnownHere(lease);
-      if (keys !== undefined) check(access, keys);
-      return keys === undefined;
-    });
-    if (unknown.length === 0) return undefined;
-    const ask = async ({ access, lease }: LeaseUse): Promise<void> => check(access, await this.#lessor.keys(lease));
-    return Promise.all(unknown.map(ask)).then(() => {});
+    return Promise.all(undecided.map(check)).then(() => {});
   }
 
   // ---- calls with one answer ----
@@ -108,7 +115,15 @@ export class Access implements OpenCalls {
       const now = who && this.#auth.now(who);
       return now !== undefined && allows(now, method, request) && (leases.length === 0 || now.keeps(who as Principal));
     };
-    const call = new RunningCall(context, who?.user.name, isAllowed);
+    const reauthorize = (): Principal => {
+      if (who === undefined) throw errors.userEmpty();
+      const now = this.#auth.now(who);
+      if (now === undefined) throw errors.invalidAuthToken();
+      // Principals are replaced whenever the table changes.
+      if (now !== who && !allows(now, method, request)) throw errors.permissionDenied();
+      return now;
+    };
+    const call = new RunningCall(context, who?.user.name, isAllowed, reauthorize);
     const asked = who === undefined || leases.length === 0 ? undefined : this.#mayUse(who, leases);
     const result =
       asked === undefined
@@ -122,7 +137,8 @@ export class Access implements OpenCalls {
     this.#calls.add(call);
     const answer = result
       .catch((error: unknown) => {
-        call.check();
+        // A write with an open outcome may have taken effect while it was still permitted.
+        if (method.waits || toldOf(error).code !== Code.unavailable) call.check();
         throw error;
       })
       .then((answered) => {
@@ -197,14 +213,15 @@ export class Access implements OpenCalls {
 
 function allows<Req>(who: Principal, method: MethodInfo<Req>, request: Req): boolean {
   if (who.isRoot) return true;
-  if (method.callers === 'root') return method.isOpenTo(who.user, request);
+  if (method.callersOf(request, true) === 'root') return method.isOpenTo(who.user, request);
   return method.keys(request).every(({ access, key, rangeEnd }) => who.may(access, key, rangeEnd));
 }
 
 /** What a handler sees of a call that may be refused while it runs: it is told as of a cancel. */
-class RunningCall extends PassedContext implements CallContext {
+class RunningCall extends PassedContext implements CallContext, Reauthorizable {
   readonly user: string | undefined;
   readonly isAllowed: () => boolean;
+  readonly reauthorize: () => Principal;
   readonly #cancels: ((byCaller: boolean) => void)[] = [];
   #isRefused = false;
   #tookEffect = false;
@@ -212,8 +229,9 @@ class RunningCall extends PassedContext implements CallContext {
   readonly end: Promise<void>;
   ended!: () => void;
 
-  constructor(context: CallContext, user: string | undefined, isAllowed: () => boolean) {
+  constructor(context: CallContext, user: string | undefined, isAllowed: () => boolean, reauthorize: () => Principal) {
     super(context);
+    this.reauthorize = reauthorize;
     this.user = user;
     this.isAllowed = isAllowed;
     this.end = new Promise((resolve) => {

@@ -46,8 +46,8 @@ export type Callers = 'everybody' | 'users' | 'root';
 export interface LeaseUse {
   readonly access: Access;
   readonly lease: bigint;
-  /** Somebody else's keys are at stake: those count that were hung on it a moment ago, too. */
-  readonly isStrict: boolean;
+  /** The user who granted the lease needs no permission for keys that others have attached. */
+  readonly isOpenToOwner?: boolean;
 }
 
 export interface MethodInfo<Req> {
@@ -55,7 +55,10 @@ export interface MethodInfo<Req> {
   readonly isStream: boolean;
   /** A health endpoint, the metrics or a static page rather than an RPC. */
   readonly isPlainHttp?: boolean;
+  /** The widest circle that any request of this method is for. */
   readonly callers: Callers;
+  /** Who may make this request. `protectsStatus`: see NodeConfig.authProtectStatus. */
+  callersOf(request: Req, protectsStatus: boolean): Callers;
   /** Whether `user` may make a call that is for `root` otherwise. */
   isOpenTo(user: User, request: Req): boolean;
   leases(request: Req): readonly LeaseUse[];
@@ -126,13 +129,19 @@ const keysOfRule = ({ rule }: { readonly rule: { readonly prefix: Uint8Array } |
 
 const NO_LEASES: readonly LeaseUse[] = [];
 const noLeases = (): readonly LeaseUse[] => NO_LEASES;
-const uses = (lease: bigint, access: Access = 'write', isStrict = false): readonly LeaseUse[] =>
-  lease === 0n ? NO_LEASES : [{ access, lease, isStrict }];
+const uses = (lease: bigint, access: Access = 'write'): readonly LeaseUse[] =>
+  lease === 0n ? NO_LEASES : [{ access, lease }];
 /** Who hangs a key on a lease must be able to end it (etcd). */
 const leaseOf = ({ lease }: { readonly lease: bigint }): readonly LeaseUse[] => uses(lease);
-const leasesOfTxn = (request: TxnRequest): readonly LeaseUse[] => putsOf(request).flatMap(leaseOf);
+const leasesOfTxn = (request: TxnRequest): readonly LeaseUse[] =>
+  [...new Set(putsOf(request).map(({ lease }) => lease))].flatMap((lease) => uses(lease));
+const renews = (lease: bigint): readonly LeaseUse[] => uses(lease).map((use) => ({ ...use, isOpenToOwner: true }));
+
+/** etcd before 3.5.28 serves these without a login, and Patroni lists the members before it logs in. */
+const statusCallers = (_: unknown, protectsStatus: boolean): Callers => (protectsStatus ? 'users' : 'everybody');
 
 interface More<Req> {
+  readonly callersOf?: MethodInfo<Req>['callersOf'];
   readonly keys?: Keys<Req>;
   readonly learnerServes?: (request: Req) => boolean;
   readonly leases?: (request: Req) => readonly LeaseUse[];
@@ -148,13 +157,20 @@ function row<Req, ReqInit, Res, ResInit>(
   { path, requestStream, responseStream }: MethodDescriptor<Req, ReqInit, Res, ResInit>,
   callers: Callers,
   access: Access,
-  { keys = none, learnerServes = never, leases = noLeases, isOpenTo = never, waits = false }: More<Req> = {},
+  {
+    keys = none,
+    learnerServes = never,
+    leases = noLeases,
+    isOpenTo = never,
+    waits = false,
+    callersOf = () => callers,
+  }: More<Req> = {},
 ): readonly [path: string, info: MethodInfo<never>] {
   const isWrite = (request: Req): boolean =>
     access === 'write' || keys(request).some((named) => named.access === 'write');
   const isStream = requestStream || responseStream;
   const isBulk = BULK.includes(path);
-  return [path, { path, isStream, isBulk, callers, isOpenTo, leases, waits, isWrite, keys, learnerServes }];
+  return [path, { path, isStream, isBulk, callers, callersOf, isOpenTo, leases, waits, isWrite, keys, learnerServes }];
 }
 
 const reflection = ServerReflectionService.serverReflectionInfo;
@@ -171,14 +187,14 @@ const METHODS: ReadonlyMap<string, MethodInfo<never>> = new Map([
     keys: ({ createRequest }) => (createRequest === undefined ? NO_KEYS : readOf(createRequest)),
   }),
   row(LeaseService.leaseGrant, 'users', 'write'),
-  row(LeaseService.leaseRevoke, 'users', 'write', { leases: ({ ID }) => uses(ID, 'write', true) }),
-  row(LeaseService.leaseKeepAlive, 'users', 'write', { leases: ({ ID }) => uses(ID) }),
+  row(LeaseService.leaseRevoke, 'users', 'write', { leases: ({ ID }) => uses(ID) }),
+  row(LeaseService.leaseKeepAlive, 'users', 'write', { leases: ({ ID }) => renews(ID) }),
   row(LeaseService.leaseTimeToLive, 'users', 'read', {
-    leases: ({ ID, keys }) => (keys ? uses(ID, 'read', true) : NO_LEASES),
+    leases: ({ ID, keys }) => (keys ? uses(ID, 'read') : NO_LEASES),
   }),
-  row(LeaseService.leaseLeases, 'root', 'read'),
+  row(LeaseService.leaseLeases, 'users', 'read'),
   row(SessionsService.grant, 'users', 'write'),
-  row(SessionsService.keep, 'users', 'write', { leases: leaseOf }),
+  row(SessionsService.keep, 'users', 'write', { leases: ({ lease }) => renews(lease) }),
   row(LockService.lock, 'users', 'write', { keys: candidates('write'), leases: leaseOf, waits: true }),
   row(LockService.unlock, 'users', 'write', { keys: writeOf }),
   row(LocksService.acquire, 'users', 'write', { keys: candidates('write'), leases: leaseOf, waits: true }),
@@ -191,13 +207,15 @@ const METHODS: ReadonlyMap<string, MethodInfo<never>> = new Map([
   row(ElectionService.leader, 'users', 'read', { keys: candidates('read') }),
   row(ElectionService.observe, 'users', 'read', { keys: candidates('read') }),
   row(ElectionService.resign, 'users', 'write', { keys: keyOfLeader }),
-  row(ClusterService.memberList, 'users', 'read'),
+  row(ClusterService.memberList, 'everybody', 'read', { callersOf: statusCallers }),
   row(ClusterService.memberAdd, 'root', 'write'),
   row(ClusterService.memberRemove, 'root', 'write'),
   row(ClusterService.memberUpdate, 'root', 'write'),
   row(ClusterService.memberPromote, 'root', 'write'),
-  row(MaintenanceService.alarm, 'root', 'write', { isOpenTo: (_, { action }) => action === AlarmAction.GET }),
-  row(MaintenanceService.status, 'users', 'read', { learnerServes: always }),
+  row(MaintenanceService.alarm, 'everybody', 'write', {
+    callersOf: (request, protects) => (request.action === AlarmAction.GET ? statusCallers(request, protects) : 'root'),
+  }),
+  row(MaintenanceService.status, 'everybody', 'read', { learnerServes: always, callersOf: statusCallers }),
   row(MaintenanceService.defragment, 'root', 'write', { waits: true }),
   row(MaintenanceService.hash, 'root', 'read', { keys: everything }),
   row(MaintenanceService.hashKV, 'root', 'read', { keys: everything }),
@@ -282,6 +300,7 @@ export const routeInfo = (path: string): MethodInfo<unknown> => ({
   isPlainHttp: true,
   isBulk: false,
   callers: 'everybody',
+  callersOf: () => 'everybody',
   isOpenTo: never,
   leases: noLeases,
   waits: false,

@@ -93,7 +93,7 @@ export class Transactions {
   /**
    * Executes an encoded TxnRequest that touches `groups`, several: all of it in one revision, or nothing. With `once`, a
    * repetition gets the first answer. Rejects with RpcError: `timeout` and the like where it may have happened.
-   * `routingRank`: of the table by which the caller has attached the request's leases.
+   * `routingRank`: of the table by which the caller has attached the request's leases. `fence`: see rule U6.
    */
   async execute(
     groups: readonly GroupHandle[],
@@ -101,11 +101,12 @@ export class Transactions {
     timeoutMs: number,
     once?: WriteId,
     routingRank = 0,
+    fence = 0,
   ): Promise<{ response: TxnResponse; revision: number }> {
     invariant(groups.length > 1, 'a transaction of one partition was to be coordinated');
     const waitMs = Math.max(1, Math.floor(timeoutMs));
     const answer = await this.#call(
-      { request, groups: groups.map(({ id }) => id), waitMs, once, routingRank },
+      { request, groups: groups.map(({ id }) => id), waitMs, once, routingRank, fence },
       timeoutMs,
     );
     return { response: TxnResponse.decode(answer.response), revision: answer.revision };
@@ -280,6 +281,7 @@ class Coordinator {
     const first = await asked;
     if (txns.some(({ leases }) => leases.length > 0)) return this.#endLeases(batch, txns, first);
     const { routes } = this.#parts.router;
+    const { fence } = this.#parts.system.store.users;
     const here = await this.#atHand(batch, prepared);
     const frozen = await freezeStates(batch.name, txns, here, routes);
     if (first <= frozen.revision) throw errors.timeout();
@@ -292,11 +294,17 @@ class Coordinator {
       frozen.states,
       routes,
       first,
+      fence,
     );
     const answers = answersTo(outcomes, routes);
     // G1: what changed nothing may be repeated as well. A decision without changes comes behind all that was read, too.
     if (changes.size > 0 || answers.length > 0) {
-      await this.#decide(batch, { parts: changes, revision: Math.max(revision, first), answers });
+      await this.#decide(batch, {
+        parts: changes,
+        revision: Math.max(revision, first),
+        answers,
+        fenceBelow: fence + 1,
+      });
     } else {
       await this.#stillLeads();
       this.#abort(batch);

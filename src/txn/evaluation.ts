@@ -162,19 +162,21 @@ function mayBeInOne({ view }: Routes, request: TxnRequest): boolean {
   return found.size === 1 && !found.has(undefined);
 }
 
-/** `states`: of all participants. `first`: the revision of the first change. */
+/** `states`: of all participants. `first`: the revision of the first change. `fence`: the system group's. */
 export async function evaluateTogether(
   txns: readonly WaitingTxn[],
   evaluation: Evaluation,
   states: readonly PartitionState[],
   routes: Routes,
   first: number,
+  fence = 0,
 ): Promise<Together> {
   const outcomes: { txn: WaitingTxn; outcome: TxnAnswer | RpcError }[] = [];
   const effects: Evaluated[] = [];
   const bytes = { changes: 0, answers: 0 };
   for (const [at, txn] of txns.entries()) {
     try {
+      if ((txn.fence ?? 0) < fence) throw errors.authRevisionOld();
       // H7: whoever sent it went by older rules. No partition has newer ones than the system group's leader.
       const groups = groupsOf(routes, txn.request, true);
       if (!groups.every(({ id }) => txn.groups.includes(id))) throw errors.misrouted();

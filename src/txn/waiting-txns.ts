@@ -34,6 +34,8 @@ export interface Decided {
   readonly route?: RoutingTable;
   /** H9: the table that `route` replaces. */
   readonly plannedOn?: RoutingStamp | undefined;
+  /** U6: the decision is rejected unless the system group's fence is below this. */
+  readonly fenceBelow?: number;
   /** Answers to writes whose keys may come to other partitions. */
   readonly copied?: readonly DecidedAnswer[];
 }
@@ -50,6 +52,8 @@ export interface WaitingTxn {
   readonly groups: readonly number[];
   /** Of the table by which its sender attached its leases. 0: not known. */
   readonly routingRank?: number;
+  /** U6: under which the request was authorized. */
+  readonly fence?: number;
   /** What comes after the first of these two is of no effect. */
   answer(answer: TxnAnswer): void;
   fail(error: Error): void;
@@ -72,7 +76,7 @@ export class WaitingTxns {
   }
 
   /** Rejects with tooManyRequests, or with what the coordinator says. */
-  add({ request, leases, groups, waitMs, once: id, routingRank }: TxnExecute): Promise<TxnAnswer> {
+  add({ request, leases, groups, waitMs, once: id, routingRank, fence }: TxnExecute): Promise<TxnAnswer> {
     const bytes = request.length + leases.length;
     if (this.#items.length >= limits.txnsWaitingMax || this.#bytes + bytes > limits.txnsWaitingBytesMax) {
       return Promise.reject(errors.tooManyRequests());
@@ -85,6 +89,7 @@ export class WaitingTxns {
         once: id && { id, fingerprint: fingerprintOf(CommandKind.txn, request), request },
         groups,
         routingRank,
+        fence,
         answer,
         fail,
         bytes,

@@ -116,7 +116,8 @@ export class FakeMember {
   async #propose(kind: CommandKind, payload: Uint8Array, onlyInTerm: number | undefined): Promise<ApplyResult> {
     await new Promise<void>((resolve) => this.host.runtime.timers.defer(resolve));
     const { log, term, leader } = this.#cluster;
-    if (onlyInTerm !== undefined && (leader !== this || term !== onlyInTerm)) throw errors.leaderChanged();
+    if (onlyInTerm !== undefined && onlyInTerm !== 0 && (leader !== this || term !== onlyInTerm))
+      throw errors.leaderChanged();
     const index = log.push({ kind, payload, term }) - 1;
     let result: ApplyResult | undefined;
     for (const member of this.#cluster.members) {

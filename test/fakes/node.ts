@@ -9,6 +9,7 @@ import type { Lessor } from '../../src/lease/lessor.js';
 import { ClosedRevisionTracker } from '../../src/multiraft/replica/closed-revision.js';
 import type { GroupHandle, LeaderHandler, Leadership, PeerMethod } from '../../src/multiraft/types.js';
 import { encodeCommand } from '../../src/mvcc/command.js';
+import { type Interval, isKeyWithin } from '../../src/mvcc/key-range.js';
 import { type MvccStore, openMvcc } from '../../src/mvcc/store.js';
 import type { ApplyResult, CommandKind } from '../../src/mvcc/types.js';
 import { PlacementOperations } from '../../src/placement/operations.js';
@@ -93,7 +94,7 @@ export class FakeNode {
     this.group = here({
       id: 1,
       store,
-      propose: (kind, payload) => this.#propose(kind, payload),
+      propose: (kind, payload, _timeoutMs, _term, entry) => this.#propose(kind, payload, entry?.fence),
       readIndex: async () => {
         this.readIndexes++;
         if (this.broken !== undefined) throw this.broken;
@@ -151,20 +152,25 @@ export class FakeNode {
     };
   }
 
-  async #propose(kind: CommandKind, payload: Uint8Array): Promise<ApplyResult> {
+  async #propose(kind: CommandKind, payload: Uint8Array, fence?: number): Promise<ApplyResult> {
     if (this.broken !== undefined) throw this.broken;
     this.proposed.push(kind);
     const index = ++this.#index;
     const done = new Promise<ApplyResult>((resolve) => this.#results.set(index, resolve));
-    const data = encodeCommand(kind, MEMBER, index, payload);
+    const data = encodeCommand(kind, MEMBER, index, payload, fence);
     await this.store.apply([{ term: this.leadership.term, index, type: EntryType.normal, data }]);
     return done;
   }
 
   #lessor(): Lessor {
+    const inspection = (permitted: readonly Interval[]) => ({
+      isPermitted: isKeyWithin(permitted, 'k'),
+      owner: undefined,
+    });
     return {
       minTtlSeconds: 2,
-      propose: (group, kind, payload, _leases, timeoutMs) => group.propose(kind, payload, timeoutMs),
+      propose: (group, kind, payload, _leases, timeoutMs, fence = 0) =>
+        group.propose(kind, payload, timeoutMs, 0, { fence }),
       attempt: (_wanted, timeoutMs, write) => write(timeoutMs),
       grant: async (id, ttl) => {
         if (this.leases.has(id)) throw errors.leaseExists();
@@ -193,7 +199,8 @@ export class FakeNode {
           : { ttlSeconds: ttl - 1, grantedTtlSeconds: ttl, keys: withKeys ? [Buffer.from('k')] : [] };
       },
       keys: async () => [Buffer.from('k')],
-      keysKnownHere: () => [Buffer.from('k')],
+      inspect: async (_id, permitted) => inspection(permitted),
+      inspectHere: (_id, permitted) => inspection(permitted),
       list: async () => [...this.leases.keys()],
       close: () => {},
     };

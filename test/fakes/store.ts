@@ -19,6 +19,7 @@ import {
 } from '../../proto/gen/rpc.js';
 import { errors, RpcError } from '../../src/errors.js';
 import { decodeGrant } from '../../src/mvcc/command.js';
+import { type Interval, isKeyWithin } from '../../src/mvcc/key-range.js';
 import { type LeaseState, runLeaseCommand } from '../../src/mvcc/lease-commands.js';
 import { LeaseTable } from '../../src/mvcc/lease-table.js';
 import { RoutingRecord } from '../../src/mvcc/routing-record.js';
@@ -63,6 +64,8 @@ export class FakeStore {
   /** Every revision ever, also compacted ones. */
   readonly log: RevisionEvents[] = [];
   readonly current = new Map<string, KeyValue>();
+  readonly users = { fence: 0 };
+  readonly memberTable = { incarnation: 0n };
   readonly #leases = new LeaseTable();
   readonly #leaseState: LeaseState = {
     table: this.#leases,
@@ -107,6 +110,14 @@ export class FakeStore {
     return found.length === 1 ? found[0]?.[1] : undefined;
   }
 
+  leaseKeyOutside(id: bigint, permitted: readonly Interval[]): string | undefined {
+    return this.leaseKeys(id)
+      .map(text)
+      .find((name) => !isKeyWithin(permitted, name));
+  }
+  acceptsLease(id: bigint): boolean {
+    return this.#leases.accepts(id);
+  }
   leaseStub(id: bigint): number | undefined {
     return this.#leases.stub(id);
   }

@@ -15,6 +15,7 @@ import { RangeRequest } from '../../../proto/gen/rpc.js';
 import { PartBlock, type PartBlockInit, ReadPart, type SnapshotBlock } from '../../../proto/gen/snapshot.js';
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
+import { decodeCheck } from '../../mvcc/authorization.js';
 import { encodeLeaseIds } from '../../mvcc/command.js';
 import { weightOfAll } from '../../mvcc/history.js';
 import { rankOf } from '../../mvcc/routing-record.js';
@@ -26,7 +27,7 @@ import type { SeenRevision } from '../seen-revision.js';
 import { packNumbers, unpackNumbers } from '../transport/wire.js';
 import { type GroupHandle, type LeaderHandler, PeerMethod } from '../types.js';
 import { FollowServer } from './follow-server.js';
-import { attachmentsIn, readNow } from './replica-reader.js';
+import { attachmentsIn, leaseIdsIn, readNow } from './replica-reader.js';
 import { atLeader, fromOneReplica, ReplicaView } from './replica-view.js';
 import { serveSubmitted } from './submit.js';
 
@@ -80,12 +81,14 @@ export class ReadServer {
     });
     serve(PeerMethod.leaseKeys, async (body) => {
       await group.readIndex();
-      const { incarnation, partitions, keys } = attachmentsIn(group, Buffer.from(body).readBigInt64LE());
-      return LeaseKeys.encode({ exists: incarnation !== undefined, incarnation, partitions, keys });
+      const permitted = body.length > 8 ? decodeCheck(body.subarray(8)).permitted : undefined;
+      const { owner, ...found } = attachmentsIn(group, Buffer.from(body).readBigInt64LE(), permitted);
+      const exists = found.incarnation !== undefined;
+      return LeaseKeys.encode({ ...found, exists, owner: owner?.name, ownerRevision: owner?.revision });
     });
-    serve(PeerMethod.leaseIds, async () => {
+    serve(PeerMethod.leaseIds, async (body) => {
       await group.readIndex();
-      return encodeLeaseIds(Array.from(group.store.leases(), ({ id }) => id));
+      return encodeLeaseIds(leaseIdsIn(group, body.length === 0 ? undefined : Buffer.from(body).toString()));
     });
   }
 

@@ -10,10 +10,14 @@ import {
   type RevisionEvents as WireEvents,
 } from '../../../proto/gen/remote.js';
 import type { RangeRequest, RangeResponse } from '../../../proto/gen/rpc.js';
+import { fromName } from '../../bytes.js';
 import { errors } from '../../errors.js';
+import { encodeCheck } from '../../mvcc/authorization.js';
 import { decodeLeaseIds, encodeLeaseIds } from '../../mvcc/command.js';
 import { weightOfAll } from '../../mvcc/history.js';
-import type { HashResult, MvccEvent, RevisionEvents } from '../../mvcc/types.js';
+import type { Interval } from '../../mvcc/key-range.js';
+import { versionOf } from '../../mvcc/lease-table.js';
+import { type HashResult, type LeaseOwner, type MvccEvent, ownerOf, type RevisionEvents } from '../../mvcc/types.js';
 import type { NodeId } from '../../raft/types.js';
 import { SeenRevision } from '../seen-revision.js';
 import { packNumbers, unpackNumbers } from '../transport/wire.js';
@@ -33,6 +37,9 @@ export interface LeaseAttachments {
   /** Of a lease at home: the other partitions that may hold keys with it. */
   readonly partitions: readonly number[];
   readonly keys: readonly Uint8Array[];
+  /** Of a lease at home, as well: see versionOf. */
+  readonly version: number;
+  readonly owner: LeaseOwner | undefined;
 }
 
 const NOTHING = Buffer.alloc(0);
@@ -135,23 +142,35 @@ export class ReplicaReader {
     return { hash, compactRevision, hashRevision };
   }
 
-  /** Everything acknowledged before this call. */
-  lease(id: bigint): Promise<LeaseAttachments> {
+  /**
+   * Everything acknowledged before this call. With `permitted` the keys are only a sample: it has a key outside these intervals
+   * if the lease has one.
+   */
+  lease(id: bigint, permitted?: readonly Interval[]): Promise<LeaseAttachments> {
     return this.#either(
-      () => attachmentsIn(this.#group, id),
+      () => attachmentsIn(this.#group, id, permitted),
       async () => {
-        const answer = await this.#group.callLeader(PeerMethod.leaseKeys, encodeLeaseIds([id]));
-        const { exists, incarnation, partitions, keys } = LeaseKeys.decode(answer);
-        return { incarnation: exists ? incarnation : undefined, partitions, keys };
+        // Leaders of earlier releases read only the ID, and respond with all keys.
+        const check = permitted === undefined ? NOTHING : encodeCheck({ id, incarnation: 1, version: 0, permitted });
+        const body = Buffer.concat([encodeLeaseIds([id]), check]);
+        const found = LeaseKeys.decode(await this.#group.callLeader(PeerMethod.leaseKeys, body));
+        const { exists, incarnation, partitions, keys, version, owner, ownerRevision } = found;
+        return {
+          incarnation: exists ? incarnation : undefined,
+          partitions,
+          keys,
+          version,
+          owner: ownerOf(owner, ownerRevision),
+        };
       },
     );
   }
 
-  /** Of all leases that are at home here. */
-  leaseIds(): Promise<bigint[]> {
+  /** Of all leases that are at home here, or only those of `owner`. Leaders of earlier releases ignore `owner`. */
+  leaseIds(owner?: string): Promise<bigint[]> {
     return this.#either(
-      () => Array.from(this.#group.store.leases(), ({ id }) => id),
-      async () => decodeLeaseIds(await this.#group.callLeader(PeerMethod.leaseIds, NOTHING)),
+      () => leaseIdsIn(this.#group, owner),
+      async () => decodeLeaseIds(await this.#group.callLeader(PeerMethod.leaseIds, Buffer.from(owner ?? ''))),
     );
   }
 }
@@ -165,10 +184,24 @@ export async function readNow(group: GroupHandle, request: RangeRequest, closed:
   return { response, revision: Math.max(response.header?.revision ?? 0, revision) };
 }
 
-export function attachmentsIn({ store }: GroupHandle, id: bigint): LeaseAttachments {
+/** `permitted`: as for ReplicaReader.lease. */
+export function attachmentsIn({ store }: GroupHandle, id: bigint, permitted?: readonly Interval[]): LeaseAttachments {
   const lease = store.lease(id);
-  const incarnation = lease?.incarnation ?? store.leaseStub(id);
-  return { incarnation, partitions: lease?.partitions ?? [], keys: store.leaseKeys(id) };
+  const outside = permitted && store.leaseKeyOutside(id, permitted);
+  const sample = outside === undefined ? [] : [fromName(outside)];
+  return {
+    incarnation: lease?.incarnation ?? store.leaseStub(id),
+    partitions: lease?.partitions ?? [],
+    keys: permitted === undefined ? store.leaseKeys(id) : sample,
+    version: lease === undefined ? 0 : versionOf(lease),
+    owner: lease?.owner,
+  };
+}
+
+export function leaseIdsIn({ store }: GroupHandle, owner: string | undefined): bigint[] {
+  const ids: bigint[] = [];
+  for (const lease of store.leases()) if (owner === undefined || lease.owner?.name === owner) ids.push(lease.id);
+  return ids;
 }
 
 /** As MvccStore.history, from the leader. */

@@ -18,7 +18,7 @@ import { type GroupHandle, PeerMethod } from '../types.js';
 
 /** At the leader; the other side is in replica/propose.ts. */
 export function serveSubmitted(group: GroupHandle, all: () => Iterable<GroupHandle>): void {
-  const propose = ({ kind, payload, waitMs }: Submit, roomBytes: number): Promise<ApplyResult> => {
+  const propose = ({ kind, payload, waitMs, fence }: Submit, roomBytes: number): Promise<ApplyResult> => {
     const { store } = group;
     try {
       // Who serves the client does not know how full those are that hold the partition.
@@ -31,7 +31,7 @@ export function serveSubmitted(group: GroupHandle, all: () => Iterable<GroupHand
     } catch (error) {
       return Promise.reject(error);
     }
-    return group.propose(kind as CommandKind, payload, waitMs);
+    return group.propose(kind as CommandKind, payload, waitMs, 0, { fence });
   };
   group.setLeaderHandler(PeerMethod.submit, async (body) =>
     Submitted.encode(toWire(await propose(Submit.decode(body), roomIn(all())))),
@@ -66,6 +66,13 @@ export function outcomesOf(body: Uint8Array, count: number): readonly (ApplyResu
   );
 }
 
+const GROWING: readonly number[] = [
+  CommandKind.put,
+  CommandKind.leaseGrant,
+  CommandKind.leaseGrantExact,
+  CommandKind.leaseGrantOwned,
+];
+
 /** Deletions must work on a full member, also repeatable ones and those in transactions. */
 function grows(kind: number, payload: Uint8Array): boolean {
   if (kind === CommandKind.txn) return hasPut(TxnRequest.decode(payload));
@@ -73,7 +80,7 @@ function grows(kind: number, payload: Uint8Array): boolean {
     const write = OnceWrite.decode(payload);
     return grows(write.kind, write.request);
   }
-  return kind === CommandKind.put || kind === CommandKind.leaseGrant || kind === CommandKind.leaseGrantExact;
+  return GROWING.includes(kind);
 }
 
 function toWire({ index, term, revision, error, response }: ApplyResult): SubmittedInit {

@@ -85,7 +85,7 @@ export class Proposals {
     payload: Uint8Array,
     deadlineMs: number,
     onlyInTerm = 0,
-    { revision = 0, onAppended }: EntryOptions = {},
+    { revision = 0, fence, onAppended }: EntryOptions = {},
   ): Promise<ApplyResult> {
     const { size } = this;
     if (size >= limits.proposalsPendingMax) return Promise.reject(errors.tooManyRequests());
@@ -97,7 +97,7 @@ export class Proposals {
     const request = this.#next++;
     if (onlyInTerm !== 0) this.#hasBound = true;
     return new Promise((resolve, reject) => {
-      const plain = encodeCommand(kind, this.#self, request, payload);
+      const plain = encodeCommand(kind, this.#self, request, payload, fence);
       const data = revision > 0 ? stamp(plain, revision) : plain;
       const pending: Pending = { request, data, deadlineMs, term: 0, onlyInTerm, onAppended, resolve, reject };
       const isHeld = mayWait && (this.#held.length > 0 || this.#room <= 0);
@@ -357,8 +357,8 @@ export class Proposer {
     const { group, leader, proposals, now } = this.#host;
     const nowMs = now();
     const commands = batch.map(({ data, deadlineMs }) => {
-      const { kind, payload } = decodeCommand(data);
-      return { kind, payload, waitMs: Math.max(1, Math.floor(deadlineMs - nowMs)) };
+      const { kind, payload, fence = 0 } = decodeCommand(data);
+      return { kind, payload, fence, waitMs: Math.max(1, Math.floor(deadlineMs - nowMs)) };
     });
     const [method, body] = submitted(commands);
     // Whether it happened can not be found out from here.

@@ -5,7 +5,7 @@ import type { UserChangeInit } from '../../../proto/gen/users.js';
 import type { MethodDescriptor } from '../../../proto/wire.js';
 import { errors } from '../../errors.js';
 import { UserAction } from '../../mvcc/user-table.js';
-import type { RpcMethod } from '../../runtime/rpc.js';
+import type { CallContext, RpcMethod } from '../../runtime/rpc.js';
 import type { Api } from '../api.js';
 import { callSignal } from '../streams.js';
 
@@ -18,6 +18,12 @@ type Change = Omit<UserChangeInit, 'action'>;
 export function createAuthMethods({ interceptor, answers, services }: Api): RpcMethod[] {
   const { auth } = services;
   const done = () => ({ header: answers.headerNow() });
+  /** The caller must be permitted to read the table that it is shown. */
+  const read = async (context: CallContext) => {
+    const table = await auth.read();
+    auth.reauthorize(context);
+    return table;
+  };
   /** A call that changes users or roles. */
   const change = <Req, ReqInit, Res>(
     method: MethodDescriptor<Req, ReqInit, Res, ReturnType<typeof done>>,
@@ -25,7 +31,12 @@ export function createAuthMethods({ interceptor, answers, services }: Api): RpcM
     changeOf: (request: Req) => Change | Promise<Change>,
   ): RpcMethod =>
     interceptor.unary(method, async (request, context) => {
-      await auth.change(action, await changeOf(request), () => interceptor.tookEffect(context));
+      await auth.change(
+        action,
+        await changeOf(request),
+        () => interceptor.tookEffect(context),
+        auth.requesterOf(context),
+      );
       return done();
     });
   /** Before anything is hashed for a name that will be refused. */
@@ -38,13 +49,13 @@ export function createAuthMethods({ interceptor, answers, services }: Api): RpcM
     return perm;
   };
   return [
-    interceptor.unary(AuthService.authEnable, async () => {
-      await auth.enable();
+    interceptor.unary(AuthService.authEnable, async (_, context) => {
+      await auth.enable(auth.requesterOf(context));
       return done();
     }),
     change(AuthService.authDisable, UserAction.disable, () => ({})),
-    interceptor.unary(AuthService.authStatus, async () => {
-      const { enabled, revision } = await auth.read();
+    interceptor.unary(AuthService.authStatus, async (_, context) => {
+      const { enabled, revision } = await read(context);
       return { ...done(), enabled, authRevision: revision };
     }),
     interceptor.unary(AuthService.authenticate, async ({ name, password }, context) => {
@@ -56,13 +67,13 @@ export function createAuthMethods({ interceptor, answers, services }: Api): RpcM
       user: request.name,
       password: await passwordOf(request),
     })),
-    interceptor.unary(AuthService.userGet, async ({ name }) => {
-      const user = (await auth.read()).users.get(name);
+    interceptor.unary(AuthService.userGet, async ({ name }, context) => {
+      const user = (await read(context)).users.get(name);
       if (user === undefined) throw errors.userNotFound();
       return { ...done(), roles: user.roles };
     }),
-    interceptor.unary(AuthService.userList, async () => {
-      const { users } = await auth.read();
+    interceptor.unary(AuthService.userList, async (_, context) => {
+      const { users } = await read(context);
       return { ...done(), users: sorted(users.keys()) };
     }),
     change(AuthService.userDelete, UserAction.deleteUser, ({ name }) => ({ user: name })),
@@ -73,13 +84,13 @@ export function createAuthMethods({ interceptor, answers, services }: Api): RpcM
     change(AuthService.userGrantRole, UserAction.grantRole, ({ user, role }) => ({ user, role })),
     change(AuthService.userRevokeRole, UserAction.revokeRole, ({ name, role }) => ({ user: name, role })),
     change(AuthService.roleAdd, UserAction.addRole, ({ name }) => ({ role: name })),
-    interceptor.unary(AuthService.roleGet, async ({ role: name }) => {
-      const role = (await auth.read()).roles.get(name);
+    interceptor.unary(AuthService.roleGet, async ({ role: name }, context) => {
+      const role = (await read(context)).roles.get(name);
       if (role === undefined) throw errors.roleNotFound();
       return { ...done(), perm: role.permissions };
     }),
-    interceptor.unary(AuthService.roleList, async () => {
-      const { roles } = await auth.read();
+    interceptor.unary(AuthService.roleList, async (_, context) => {
+      const { roles } = await read(context);
       return { ...done(), roles: sorted(roles.keys()) };
     }),
     change(AuthService.roleDelete, UserAction.deleteRole, ({ role }) => ({ role })),

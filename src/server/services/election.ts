@@ -8,7 +8,7 @@ import { callSignal, pacedSend } from '../streams.js';
 
 export function createElectionMethods(api: Api): RpcMethod[] {
   const { interceptor, answers, writes, services } = api;
-  const { router } = services;
+  const { auth, router } = services;
   const elections = createElectionService({ ...services, admit: (bytes) => writes.admit(bytes) });
   const headerFor = (leader: LeaderKey | undefined, revision: number) =>
     answers.header(leader === undefined ? router.system : router.forKey(leader.key), revision);
@@ -16,11 +16,17 @@ export function createElectionMethods(api: Api): RpcMethod[] {
   return [
     interceptor.unary(ElectionService.campaign, async (request, context) => {
       const { name, lease, value } = request;
-      const { leader, revision } = await elections.campaign(name, lease, value, callSignal(context));
+      const { leader, revision } = await elections.campaign(
+        name,
+        lease,
+        value,
+        callSignal(context),
+        auth.requesterOf(context),
+      );
       return { header: headerFor(leader, revision), leader };
     }),
-    interceptor.unary(ElectionService.proclaim, async (request) => {
-      const { revision } = await elections.proclaim(request.leader, request.value);
+    interceptor.unary(ElectionService.proclaim, async (request, context) => {
+      const { revision } = await elections.proclaim(request.leader, request.value, auth.requesterOf(context));
       return { header: headerFor(request.leader, revision) };
     }),
     interceptor.unary(ElectionService.leader, async (request) => {
@@ -40,8 +46,8 @@ export function createElectionMethods(api: Api): RpcMethod[] {
           (error: unknown) => out.fail(error),
         );
     }),
-    interceptor.unary(ElectionService.resign, async (request) => {
-      const { revision } = await elections.resign(request.leader);
+    interceptor.unary(ElectionService.resign, async (request, context) => {
+      const { revision } = await elections.resign(request.leader, auth.requesterOf(context));
       return { header: headerFor(request.leader, revision) };
     }),
   ];

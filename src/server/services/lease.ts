@@ -1,6 +1,8 @@
 // etcdserverpb.Lease.
 
 import { LeaseService } from '../../../proto/gen/rpc.js';
+import { EMPTY } from '../../../proto/wire.js';
+import { errors } from '../../errors.js';
 import { LEASE_COST_BYTES } from '../../kv/writes.js';
 import type { RpcMethod } from '../../runtime/rpc.js';
 import type { Api } from '../api.js';
@@ -8,17 +10,17 @@ import { Unanswered } from '../streams.js';
 
 export function createLeaseMethods(api: Api): RpcMethod[] {
   const { interceptor, answers, writes } = api;
-  const { lessor, router } = api.services;
+  const { auth, lessor, router } = api.services;
   const home = router.system;
 
   return [
-    interceptor.unary(LeaseService.leaseGrant, async (request) => {
+    interceptor.unary(LeaseService.leaseGrant, async (request, context) => {
       await writes.admit(LEASE_COST_BYTES);
-      const lease = await lessor.grant(request.ID, request.TTL);
+      const lease = await lessor.grant(request.ID, request.TTL, auth.requesterOf(context));
       return { header: answers.header(home, answers.newest(lease.revision)), ID: lease.id, TTL: lease.ttlSeconds };
     }),
-    interceptor.unary(LeaseService.leaseRevoke, async (request) => {
-      const { revision } = await lessor.revoke(request.ID);
+    interceptor.unary(LeaseService.leaseRevoke, async (request, context) => {
+      const { revision } = await lessor.revoke(request.ID, auth.requesterOf(context));
       return { header: answers.header(home, answers.newest(revision)) };
     }),
     interceptor.bidi(LeaseService.leaseKeepAlive, (input, out) => {
@@ -30,8 +32,11 @@ export function createLeaseMethods(api: Api): RpcMethod[] {
       });
       input.onEnd(() => unanswered.end());
     }),
-    interceptor.unary(LeaseService.leaseTimeToLive, async (request) => {
+    interceptor.unary(LeaseService.leaseTimeToLive, async (request, context) => {
       const lease = await lessor.timeToLive(request.ID, request.keys);
+      // Keys may have been attached since the request was admitted.
+      const who = auth.reauthorize(context);
+      if (who !== undefined && !lease.keys.every((key) => who.may('read', key, EMPTY))) throw errors.permissionDenied();
       if (lease.ttlSeconds < 0) return { header: answers.headerNow(), ID: request.ID, TTL: -1 };
       return {
         header: answers.headerNow(),
@@ -41,8 +46,9 @@ export function createLeaseMethods(api: Api): RpcMethod[] {
         keys: lease.keys,
       };
     }),
-    interceptor.unary(LeaseService.leaseLeases, async () => {
-      const ids = await lessor.list();
+    interceptor.unary(LeaseService.leaseLeases, async (_, context) => {
+      const who = auth.reauthorize(context);
+      const ids = await lessor.list(who === undefined || who.isRoot ? undefined : who.user.name);
       return { header: answers.headerNow(), leases: ids.map((ID) => ({ ID })) };
     }),
   ];

@@ -15,27 +15,32 @@ function admissionOf(kind: LockKind, count: number): Admission {
 
 export function createLockMethods(api: Api): RpcMethod[] {
   const { interceptor, answers, writes, services } = api;
-  const { router } = services;
+  const { auth, router } = services;
   const locks = new Locks({ ...services, admit: (bytes) => writes.admit(bytes) });
   const service = createLockService(locks);
   return [
     interceptor.unary(LockService.lock, async (request, context) => {
-      const { key, revision } = await service.lock(request.name, request.lease, callSignal(context));
+      const { key, revision } = await service.lock(
+        request.name,
+        request.lease,
+        callSignal(context),
+        auth.requesterOf(context),
+      );
       return answers.encode<LockResponse>(LockResponse, { header: undefined, key }, router.forKey(key), revision);
     }),
-    interceptor.unary(LockService.unlock, async (request) => {
-      const { revision } = await service.unlock(request.key);
+    interceptor.unary(LockService.unlock, async (request, context) => {
+      const { revision } = await service.unlock(request.key, auth.requesterOf(context));
       return answers.message(router.forKey(request.key), revision);
     }),
     interceptor.unary(LocksService.acquire, async ({ name, lease, kind, permits: count, onlyTry }, context) => {
       const wish = { name, lease, admission: admissionOf(kind, count), onlyTry };
-      const held = await locks.acquire(wish, callSignal(context));
+      const held = await locks.acquire(wish, callSignal(context), auth.requesterOf(context));
       if (held === undefined) return { header: answers.headerNow(), acquired: false };
       const { key, token, revision } = held;
       return { header: answers.header(router.forKey(key), revision), acquired: true, key, token, lease: held.lease };
     }),
-    interceptor.unary(LocksService.release, async ({ key, token }) => {
-      const { revision } = await locks.release(key, token);
+    interceptor.unary(LocksService.release, async ({ key, token }, context) => {
+      const { revision } = await locks.release(key, token, auth.requesterOf(context));
       return { header: answers.header(router.forKey(key), revision) };
     }),
   ];

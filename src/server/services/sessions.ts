@@ -2,10 +2,12 @@
 
 import { SessionsService } from '../../../proto/gen/hexkeep.js';
 import { LEASE_COST_BYTES } from '../../kv/writes.js';
+import type { Inspection } from '../../lease/lease-permissions.js';
 import type { Renewal } from '../../lease/lessor.js';
 import type { Abandoned } from '../../lease/wire.js';
-import type { RpcMethod } from '../../runtime/rpc.js';
+import type { CallContext, RpcMethod } from '../../runtime/rpc.js';
 import type { Api } from '../api.js';
+import { InterceptedStream } from '../interceptor.js';
 import { Unanswered } from '../streams.js';
 
 /** A lease that lives as long as a stream. */
@@ -20,19 +22,32 @@ interface Held {
 
 export function createSessionMethods(api: Api): RpcMethod[] {
   const { interceptor, answers, writes } = api;
-  const { lessor, router, runtime } = api.services;
-  const abandon = (leases: Iterable<Held>): void => {
+  const { auth, lessor, router, runtime } = api.services;
+  const abandon = (leases: Iterable<Held>, context: CallContext): void => {
     const nowMs = runtime.clock.monotonicMs();
     const word = ({ id, renewal, graceMs, count, firstAtMs }: Held): Abandoned => {
       return { id, renewal, graceMs, run: { count, ms: nowMs - firstAtMs } };
     };
-    lessor.abandon(Array.from(leases, word));
+    const abandoned = Array.from(leases, word);
+    const who = context instanceof InterceptedStream ? context.caller : undefined;
+    if (who === undefined || who.isRoot) return lessor.abandon(abandoned);
+    // Cutting a lease short deletes its keys, including those attached after this stream was checked.
+    const mayShorten = ({ owner, isPermitted }: Inspection): boolean =>
+      owner === undefined ? isPermitted : owner.name === who.user.name;
+    const writable = who.intervals('write');
+    const inspected = abandoned.map(async (one) => {
+      // Without a result the lease lasts for its TTL.
+      const found =
+        lessor.inspectHere(one.id, writable) ?? (await lessor.inspect(one.id, writable).catch(() => undefined));
+      return found !== undefined && mayShorten(found) ? [one] : [];
+    });
+    void Promise.all(inspected).then((permitted) => lessor.abandon(permitted.flat()));
   };
 
   return [
-    interceptor.unary(SessionsService.grant, async ({ ttlMs, lease }) => {
+    interceptor.unary(SessionsService.grant, async ({ ttlMs, lease }, context) => {
       await writes.admit(LEASE_COST_BYTES);
-      const granted = await lessor.grantExactly(lease, ttlMs);
+      const granted = await lessor.grantExactly(lease, ttlMs, auth.requesterOf(context));
       return { header: answers.header(router.system, answers.newest(granted.revision)), lease: granted.id, ttlMs };
     }),
     interceptor.bidi(SessionsService.keep, (input, out, context) => {
@@ -53,13 +68,13 @@ export function createSessionMethods(api: Api): RpcMethod[] {
       const endLate = (last: Held): void => {
         if (held.get(last.id)?.renewal !== last.renewal - 1) return;
         held.set(last.id, last);
-        abandon([last]);
+        abandon([last], context);
       };
       context.onCancel((byCaller) => {
         unanswered.end();
         // What this side gives up for a reason of its own says nothing about the holder.
         isGone = byCaller;
-        if (isGone) abandon(held.values());
+        if (isGone) abandon(held.values(), context);
       });
       input.onMessage(({ lease, graceMs }) => {
         unanswered.add(lessor.renew(lease), (renewal) => {

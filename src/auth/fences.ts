@@ -1,0 +1,66 @@
+// Carries the system group's fence to the partitions (rule U6 of docs/design/rules.md). Behind that entry a partition rejects every
+// write that was authorized before the change of permissions, however long it was queued and whether or not its caller still waits.
+
+import { EMPTY } from '../../proto/wire.js';
+import { type LeaderTerm, WhileLeading } from '../multiraft/leadership/leader-term.js';
+import type { GroupHandle } from '../multiraft/types.js';
+import { CommandKind } from '../mvcc/types.js';
+import type { Timers } from '../runtime/ports.js';
+import { sleep } from '../runtime/sleep.js';
+
+const RETRY_MS = 100;
+
+export interface Partitions {
+  readonly groups: readonly GroupHandle[];
+  /** Whether the partition's group has been created, according to this member's replica of the system group. */
+  readonly exists: (id: number) => boolean;
+}
+
+export class Fences {
+  readonly #system: GroupHandle;
+  readonly #partitions: Partitions;
+  readonly #timers: Timers;
+  readonly #leading: readonly WhileLeading<() => void>[];
+
+  constructor(system: GroupHandle, { groups, exists }: Partitions, timers: Timers) {
+    this.#system = system;
+    this.#partitions = { groups: groups.filter((group) => group !== system), exists };
+    this.#timers = timers;
+    this.#leading = this.#partitions.groups.map((group) => new WhileLeading(group, (term) => this.#lead(group, term)));
+    system.store.users.onChange(() => {
+      for (const leading of this.#leading) leading.now?.();
+    });
+  }
+
+  /** Resolves when every partition has applied the system group's current fence. Rejects with RpcError. */
+  async raise(): Promise<void> {
+    const { groups, exists } = this.#partitions;
+    if (groups.length === 0) return;
+    const { fence } = this.#system.store.users;
+    // A group that is created after this read gets the fence from its first leader, before it has keys.
+    await this.#system.readIndex();
+    const behind = groups.filter(({ id, store }) => exists(id) && store.users.fence < fence);
+    await Promise.all(behind.map((group) => group.propose(CommandKind.raiseFence, EMPTY, undefined, 0, { fence })));
+  }
+
+  /** Each leader also follows by itself: its partition may be new, or have been unavailable when the change was made. */
+  #lead(group: GroupHandle, term: LeaderTerm): () => void {
+    const { users } = this.#system.store;
+    let isBusy = false;
+    const follow = async (): Promise<void> => {
+      if (isBusy) return;
+      isBusy = true;
+      while (!term.isOver && group.store.users.fence < users.fence) {
+        const logged = term.log(CommandKind.raiseFence, EMPTY, undefined, { fence: users.fence });
+        await logged.catch(() => sleep(this.#timers, RETRY_MS));
+      }
+      isBusy = false;
+    };
+    void follow();
+    return () => void follow();
+  }
+
+  close(): void {
+    for (const leading of this.#leading) leading.close();
+  }
+}

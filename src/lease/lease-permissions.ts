@@ -1,0 +1,120 @@
+// What a user may do with a lease, whose keys may lie in several partitions (rule U7 of docs/design/rules.md).
+
+import { toName } from '../bytes.js';
+import { errors } from '../errors.js';
+import { limits } from '../limits.js';
+import { attachmentsIn, type LeaseAttachments } from '../multiraft/remote/replica-reader.js';
+import type { Permissions } from '../multiraft/requester.js';
+import type { GroupHandle } from '../multiraft/types.js';
+import { encodeCheck } from '../mvcc/authorization.js';
+import { type Interval, isKeyWithin } from '../mvcc/key-range.js';
+import { isSameTable } from '../mvcc/routing-stamp.js';
+import { type ApplyResult, CommandKind, type LeaseOwner } from '../mvcc/types.js';
+import type { Router } from '../placement/types.js';
+import type { Runtime } from '../runtime/ports.js';
+import type { Attacher } from './attacher.js';
+import { pauseBeforeAsking } from './calls.js';
+
+export interface Inspection {
+  /** Whether all attached keys lie in the intervals that were given. True for a lease that does not exist. */
+  readonly isPermitted: boolean;
+  readonly owner: LeaseOwner | undefined;
+}
+
+/** The owner of a lease that this user grants now. */
+export const asOwner = ({ user }: Permissions): LeaseOwner => ({
+  name: user.name,
+  revision: Math.max(user.since, user.restrictedAt),
+});
+
+/** Whether the user granted the lease, and has neither lost a permission nor had the password changed since. */
+export function isUnrestrictedOwner(who: Permissions, owner: LeaseOwner | undefined): boolean {
+  const { name, revision } = asOwner(who);
+  return owner?.name === name && owner.revision === revision;
+}
+
+const inspectionOf = (parts: readonly LeaseAttachments[], permitted: readonly Interval[]): Inspection => ({
+  isPermitted: parts.every(({ keys }) => keys.every((key) => isKeyWithin(permitted, toName(key)))),
+  owner: parts[0]?.owner,
+});
+
+export interface LeasePermissionsParts {
+  readonly router: Router;
+  readonly runtime: Pick<Runtime, 'clock' | 'timers'>;
+  readonly partition: (id: number) => GroupHandle;
+  readonly attempt: Attacher['attempt'];
+}
+
+export class LeasePermissions {
+  readonly #parts: LeasePermissionsParts;
+
+  constructor(parts: LeasePermissionsParts) {
+    this.#parts = parts;
+  }
+
+  /** What the home holds of a lease, then what the other partitions do. `permitted`: as for ReplicaReader.lease. */
+  async read(id: bigint, permitted?: readonly Interval[]): Promise<readonly LeaseAttachments[]> {
+    const first = await this.#readOnce(id, permitted);
+    // A key may have moved meanwhile to a partition that had already responded. The second pass finds it there.
+    return first[0]?.partitions.length === 0 ? first : [...first, ...(await this.#readOnce(id, permitted))];
+  }
+
+  async #readOnce(id: bigint, permitted: readonly Interval[] | undefined): Promise<readonly LeaseAttachments[]> {
+    const { router, partition } = this.#parts;
+    const home = await router.forLease(id).reader.lease(id, permitted);
+    const others = await Promise.all(home.partitions.map((p) => partition(p).reader.lease(id, permitted)));
+    return [home, ...others.filter(({ incarnation }) => incarnation === home.incarnation)];
+  }
+
+  /** Sees every key that was acknowledged before this call. */
+  readonly inspect = async (id: bigint, permitted: readonly Interval[]): Promise<Inspection> =>
+    inspectionOf(await this.read(id, permitted), permitted);
+
+  /**
+   * The same from this member's replicas, which may lag. Undefined: they do not know the lease, one is missing, or keys may be on
+   * their way between two of them.
+   */
+  readonly inspectHere = (id: bigint, permitted: readonly Interval[]): Inspection | undefined => {
+    const home = this.#parts.router.forLease(id);
+    const lease = home.store.lease(id);
+    if (lease === undefined) return undefined;
+    const groups = [home, ...lease.partitions.map(this.#parts.partition)];
+    const { table } = home.store.routing;
+    if (!groups.every((one) => one.isHere && isSameTable(one.store.routing.table, table))) return undefined;
+    return inspectionOf(
+      groups.map((group) => attachmentsIn(group, id, permitted)),
+      permitted,
+    );
+  };
+
+  /**
+   * Revokes the lease if all its keys lie in `permitted` at that place in the log. Resolves to the result of the home's entry, or to
+   * that of the entry which refused.
+   */
+  async revoke(id: bigint, permitted: readonly Interval[], fence: number): Promise<ApplyResult> {
+    const { router, runtime, partition } = this.#parts;
+    const home = router.forLease(id);
+    const giveUpMs = runtime.clock.monotonicMs() + limits.requestTimeoutMs;
+    for (;;) {
+      const { incarnation = 0, version, partitions } = await home.reader.lease(id, permitted);
+      const check = encodeCheck({ id, incarnation, version, permitted });
+      const closed = await Promise.all(partitions.map((p) => this.#closeStub(partition(p), id, check, fence)));
+      const refused = closed.find(({ error }) => error !== undefined && !errors.leaseNotFound.is(error));
+      if (refused !== undefined) return refused;
+      if (closed.every(({ error }) => error === undefined)) {
+        const result = await home.propose(CommandKind.leaseRevokeChecked, check, undefined, 0, { fence });
+        if (!errors.leaseChanged.is(result.error)) return result;
+      }
+      await pauseBeforeAsking(runtime, giveUpMs);
+    }
+  }
+
+  /** F1: a registered partition may lack its stub, and only a stub can be closed. It gets one for the next attempt. */
+  async #closeStub(group: GroupHandle, id: bigint, check: Uint8Array, fence: number): Promise<ApplyResult> {
+    const result = await group.propose(CommandKind.leaseCloseStub, check, undefined, 0, { fence });
+    if (errors.leaseNotFound.is(result.error)) {
+      await this.#parts.attempt([{ group, leases: [id] }], limits.requestTimeoutMs, async () => ({ error: undefined }));
+    }
+    return result;
+  }
+}

@@ -1,0 +1,37 @@
+// Proposals on behalf of a client. Each attempt is authorized by the current user table and carries that table's fence (rule U6 of
+// docs/design/rules.md).
+
+import type { User } from '../../proto/gen/users.js';
+import { errors, type RpcError } from '../errors.js';
+import type { Interval } from '../mvcc/key-range.js';
+import type { GroupHandle } from './types.js';
+
+/** A user with the permissions of all roles. */
+export interface Permissions {
+  readonly user: User;
+  readonly isRoot: boolean;
+  /** Sorted and disjoint. They do not restrict the root role. */
+  intervals(access: 'read' | 'write'): readonly Interval[];
+}
+
+/** Checks a request against the current user table. Throws an access error. Undefined: no user restricts the request. */
+export type Requester = () => Permissions | undefined;
+
+/** For what a member does by itself. */
+export const SERVER: Requester = () => undefined;
+
+/** Runs `attempt`, and again whenever the fence has rejected it, which has no effect. Rejects if the request is no longer permitted. */
+export async function authorized<T extends { readonly error: RpcError | undefined }>(
+  system: Pick<GroupHandle, 'store' | 'readIndex'>,
+  requester: Requester,
+  attempt: (fence: number, who: Permissions | undefined) => Promise<T>,
+): Promise<T> {
+  for (;;) {
+    const who = requester();
+    const { fence } = system.store.users;
+    const result = await attempt(fence, who);
+    if (!errors.authRevisionOld.is(result.error)) return result;
+    await system.readIndex();
+    if (system.store.users.fence === fence) return result;
+  }
+}
