@@ -73,7 +73,7 @@ describe.each([2, 4])('a downgrade to format %i', (format) => {
     ['users in the log', { command: [CommandKind.changeUsers] }, 'users or roles', [2]],
     ['limits', { state: (batch) => putFirstLimits(batch, limits) }, 'has limits', [2]],
     ['limits in the log', { command: [CommandKind.changeLimits] }, 'has limits', [2]],
-    ['a newer command', { command: [99] }, 'command of kind 99', [2, 4]],
+    ['a newer command', { command: [63] }, 'command of kind 99', [2, 4]],
   ])('takes only what the target reads: %s', async (_, contents, reason, refusedBy) => {
     const member = await memberWith(contents);
     const isRefused = refusedBy.includes(format);

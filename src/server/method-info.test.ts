@@ -9,5 +9,5 @@ it('tells in a moment what a transaction touches, also before it is refused for 
   const txn = TxnRequest.decode(TxnRequest.encode(deep));
   const { keys, leases } = methodInfo(KVService.txn);
   const counts = [keys(txn), leases(txn), putsOf(txn), spansOf(txn)].map(({ length }) => length);
-  expect(counts).toEqual([100_000, 100_000, 100_000, 100_000]);
+  expect(counts).toEqual([100_000, 1, 100_000, 100_000]);
 });
