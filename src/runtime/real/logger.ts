@@ -1,6 +1,7 @@
 // Structured logs over pino: one JSON object a line.
 
 import pino from 'pino';
+import { escapeControlCharacters } from '../../terminal-text.js';
 import type { LogFields, Logger } from '../ports.js';
 import { LogOutput, type LogSink } from './log-output.js';
 
@@ -40,8 +41,11 @@ class PinoLogger implements Logger {
 export function consoleLine(line: string): string {
   const { time, level, msg, ...rest } = JSON.parse(line) as Record<string, unknown>;
   const fields = Object.keys(rest).length === 0 ? [] : [JSON.stringify(rest)];
-  return `${[time, level, msg, ...fields].join('\t')}\n`;
+  return `${[time, level, msg, ...fields].map((part) => escapeControlCharacters(String(part ?? ''))).join('\t')}\n`;
 }
+
+/** JSON escapes C0 only. Files and pipes get the same treatment as a terminal, because `tail` shows them on one. */
+const jsonLine = (line: string): string => `${escapeControlCharacters(line.trimEnd())}\n`;
 
 /** `destination`: a file's path, or the number of an open descriptor (1 stdout, 2 stderr), or an open sink. */
 export function createLogger(
@@ -56,6 +60,6 @@ export function createLogger(
     formatters: { level: (label: string) => ({ level: label }) },
   };
   const output = typeof destination === 'object' ? destination : new LogOutput(destination);
-  const stream = format === 'json' ? output : { write: (line: string) => output.write(consoleLine(line)) };
-  return new PinoLogger(pino(options, stream));
+  const formatted = format === 'json' ? jsonLine : consoleLine;
+  return new PinoLogger(pino(options, { write: (line: string) => output.write(formatted(line)) }));
 }
