@@ -52,6 +52,12 @@ const INCARNATION = 1;
 /** Of a lease that ended while the snapshot was taken: it ends as soon as there is a leader. */
 const ENDED: Pick<SnapshotLease, 'ttl' | 'ending'> = { ttl: 1, ending: true };
 
+/**
+ * Added to the revision of the user table. A JWT names the revision at which it was issued, and the former cluster may have gone
+ * beyond the snapshot's. This also ends tokens without an `epoch` claim: those of earlier releases and of other issuers.
+ */
+const AUTH_REVISION_BUMP = 1_000_000_000;
+
 const notEmpty = (flag: string, path: string): ConfigError =>
   new ConfigError(`${flag} "${path}" is not empty: choose another --${flag}, or move it away`);
 
@@ -131,7 +137,7 @@ async function fill(
     const restored = await withStores(folder, runtime, async ({ log, state }) => {
       const filling = new Filling(options, state);
       const figures = await filling.run(head, blocks);
-      const identity = foundingIdentity(options, originOf(file, options));
+      const identity = foundingIdentity(options, originOf(file, head, options));
       for (const group of filling.groups) await beginLog(log, group, identity);
       return { identity, ...figures };
     });
@@ -160,7 +166,7 @@ async function withStores<T>(folder: string, runtime: Runtime, use: (stores: Sto
  * What keeps the new cluster's IDs apart from those of the old one, and from those of members that were made from another
  * file or in another way: they would hold something else at the same place of the log.
  */
-function originOf(file: SnapshotReader, options: RestoreOptions): string {
+function originOf(file: SnapshotReader, head: SnapshotHead, options: RestoreOptions): string {
   const { partitions, grows, routingRules = [], bumpRevision, markCompacted } = options;
   const how = JSON.stringify([
     partitions,
@@ -168,6 +174,8 @@ function originOf(file: SnapshotReader, options: RestoreOptions): string {
     bumpRevision,
     markCompacted,
     ...(grows === true ? ['grows'] : []),
+    // Earlier releases restore users without the bump.
+    ...(head.users === undefined ? [] : [AUTH_REVISION_BUMP]),
   ]);
   return createHash('sha256').update(file.digest).update(how).digest('hex').slice(0, 32);
 }
@@ -259,7 +267,8 @@ class Filling {
     const several = this.#options.partitions > 1;
     const system = several ? [new HistoryWriter(await this.#state.openGroup(SYSTEM_GROUP))] : [];
     const all = [...system, ...this.#writers];
-    all[0]?.addAccess(head.users, head.limits);
+    const users = head.users && { ...head.users, revision: head.users.revision + AUTH_REVISION_BUMP };
+    all[0]?.addAccess(users, head.limits);
     let keys = 0;
     for (const writer of all) {
       writer.addRouting(this.#table);

@@ -1,9 +1,12 @@
-import { generateKeyPairSync } from 'node:crypto';
+import { generateKeyPairSync, randomBytes } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { jwtVerify, SignJWT } from 'jose';
 import { afterAll, describe, expect, it } from 'vitest';
-import { authToken } from './auth-token.js';
+import { JwtTokens } from '../../src/auth/jwt.js';
+import type { JwtSigner } from '../../src/config.js';
+import { authToken, authTokenWarnings } from './auth-token.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'auth-token-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
@@ -11,6 +14,10 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 const PAIRS = {
   rsa: generateKeyPairSync('rsa', { modulusLength: 2048 }),
   ec: generateKeyPairSync('ec', { namedCurve: 'P-256' }),
+  p384: generateKeyPairSync('ec', { namedCurve: 'P-384' }),
+  p521: generateKeyPairSync('ec', { namedCurve: 'P-521' }),
+  other: generateKeyPairSync('ec', { namedCurve: 'P-256' }),
+  small: generateKeyPairSync('rsa', { modulusLength: 1024 }),
   ed: generateKeyPairSync('ed25519'),
 };
 for (const [name, { publicKey, privateKey }] of Object.entries(PAIRS)) {
@@ -18,6 +25,9 @@ for (const [name, { publicKey, privateKey }] of Object.entries(PAIRS)) {
   writeFileSync(join(folder, `${name}.key`), privateKey.export({ type: 'pkcs8', format: 'pem' }));
 }
 writeFileSync(join(folder, 'secret'), 'quiet');
+const SECRET = randomBytes(64);
+writeFileSync(join(folder, 'long.key'), SECRET);
+writeFileSync(join(folder, 'medium.key'), SECRET.subarray(0, 32));
 const at = (text: string): string => text.replaceAll('@', `${folder}/`);
 
 describe('--auth-token', () => {
@@ -38,21 +48,63 @@ describe('--auth-token', () => {
     expect([jwt?.verify('a.c', signature), jwt?.verify('a.b', signature.subarray(1))]).toEqual([false, false]);
   });
 
+  it.each([
+    ...['256', '384', '512'].flatMap((bits) => [
+      [`HS${bits}`, 'long'],
+      [`RS${bits}`, 'rsa'],
+      [`PS${bits}`, 'rsa'],
+    ]),
+    ['ES256', 'ec'],
+    ['ES384', 'p384'],
+    ['ES512', 'p521'],
+    ['EdDSA', 'ed'],
+  ])('%s starts without a warning, and exchanges tokens with jose', async (alg, name) => {
+    const text = at(
+      `jwt,sign-method=${alg},priv-key=@${name}.key,pub-key=,ttl=,aud=urn:kv,iss=https://id.example/?a=b`,
+    );
+    expect(authTokenWarnings(text)).toEqual([]);
+    const { privateKey = SECRET, publicKey = SECRET } = PAIRS[name as keyof typeof PAIRS] ?? {};
+    const signer = authToken(text, 300).jwt as JwtSigner;
+    const tokens = new JwtTokens({ revision: 5, secret: SECRET }, signer, 60_000, Date.now);
+    const ours = tokens.issue({ name: 'zoë', password: '', roles: [], since: 1 });
+    expect((await jwtVerify(ours, publicKey)).payload).toMatchObject({ username: 'zoë', revision: 5 });
+    const claims = { username: 'zoë', revision: 5, aud: 'urn:kv', iss: 'https://id.example/?a=b' };
+    const theirs = await new SignJWT(claims).setProtectedHeader({ alg }).setExpirationTime('1m').sign(privateKey);
+    expect(tokens.open(theirs)).toMatchObject({ name: 'zoë', revision: 5 });
+  });
+
+  it.each([
+    ['HS256,priv-key=@secret', 'HS256 needs at least 32 bytes, but priv-key has 5'],
+    ['HS512,priv-key=@medium.key', 'HS512 needs at least 64 bytes, but priv-key has 32'],
+    ['RS256,priv-key=@small.key', 'RS256 needs at least 2048 bits, but the key has 1024'],
+    ['PS256,pub-key=@small.pub', 'PS256 needs at least 2048 bits'],
+    ['ES256,priv-key=@p384.key', 'ES256 needs P-256, but the key uses secp384r1'],
+    ['ES256,priv-key=@ec.key,pub-key=@other.pub', 'pub-key does not belong to priv-key'],
+    ['HS256,priv-key=@medium.key,bits=3', 'the unknown option "bits" is ignored'],
+  ])('%s starts with a warning', (options, warning) => {
+    expect(authTokenWarnings(at(`jwt,sign-method=${options}`))).toEqual([expect.stringContaining(warning)]);
+  });
+
+  it('ignores options of simple, as etcd does, and warns', () => {
+    expect(authToken('simple,ttl=5m', 7)).toEqual({ ttlSeconds: 7 });
+    expect(authTokenWarnings('simple,ttl=5m')).toEqual([expect.stringContaining('"simple" takes no options')]);
+  });
+
   it('only checks tokens without a private key', () => {
     expect(authToken(at('jwt,sign-method=RS256,pub-key=@rsa.pub'), 300).jwt?.sign).toBeUndefined();
   });
 
   it.each([
     ['odd', '"odd" is no kind of token'],
-    ['simple,ttl=5m', '"simple" takes no options'],
     ['jwt', 'jwt needs a sign-method'],
     ['jwt,sign-method=none', '"none" is no sign-method'],
     ['jwt,sign-method=RS256', 'needs a priv-key'],
     ['jwt,sign-method=RS256,priv-key=@none', 'ENOENT'],
     ['jwt,sign-method=RS256,priv-key=@secret', 'no key in PEM'],
     ['jwt,sign-method=RS256,priv-key=@ec.key', 'needs a key of another kind: rsa'],
-    ['jwt,sign-method=RS256,priv-key=@rsa.key,ttl=0', 'longer than nothing'],
-    ['jwt,bits=3', '"bits=3" is no option of jwt'],
+    ['jwt,sign-method=RS256,priv-key=@rsa.key,ttl=0', 'ttl must be positive'],
+    ['jwt,bits', '"bits" is not of the form name=value'],
+    ['jwt,sign-method=HS256,priv-key=@long.key,aud=', 'aud is empty'],
   ])('%s is refused', (text, reason) => {
     expect(() => authToken(at(text), 300)).toThrow(reason);
   });

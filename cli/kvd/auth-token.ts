@@ -32,29 +32,61 @@ const ALGORITHMS: ReadonlyMap<string, Algorithm> = new Map([
   ]),
   ['EdDSA', { key: 'ed25519', hash: null }],
 ]);
-const OPTIONS = ['pub-key', 'priv-key', 'sign-method', 'ttl'];
+/** RFC 7518, 3.3 and 3.5. */
+const RSA_BITS_MIN = 2_048;
+/** RFC 7518, 3.4: the curve of each method, as the RFC and as OpenSSL name it. */
+const CURVES: ReadonlyMap<string, readonly [name: string, openssl: string]> = new Map([
+  ['ES256', ['P-256', 'prime256v1']],
+  ['ES384', ['P-384', 'secp384r1']],
+  ['ES512', ['P-521', 'secp521r1']],
+]);
+const OPTIONS = ['pub-key', 'priv-key', 'sign-method', 'ttl', 'aud', 'iss'];
+
+type Warn = (message: string) => void;
 
 const fail = (what: string): never => {
   throw new ConfigError(`--auth-token: ${what}`);
 };
 
-/** `simple`, or `jwt` and its options. Throws ConfigError, also for a key that does not fit. */
-export function authToken(text: string, ttlSeconds: number): NonNullable<NodeConfig['authToken']> {
+/**
+ * `simple`, or `jwt` and its options. Throws ConfigError, also for a key of the wrong kind. `warn` receives weak keys and ignored
+ * options, with which etcd or an earlier release starts.
+ */
+export function authToken(
+  text: string,
+  ttlSeconds: number,
+  warn: Warn = () => {},
+): NonNullable<NodeConfig['authToken']> {
+  const note: Warn = (message) => warn(`--auth-token: ${message}`);
   const [kind = '', ...rest] = text.split(',');
-  if (kind === 'simple' || kind === '') return rest.length === 0 ? { ttlSeconds } : fail(`"simple" takes no options`);
+  if (kind === 'simple' || kind === '') {
+    if (rest.length > 0) note('"simple" takes no options, so they are ignored; its lifetime is --auth-token-ttl');
+    return { ttlSeconds };
+  }
   if (kind !== 'jwt') return fail(`"${kind}" is no kind of token: write simple, or jwt and its options`);
   const options = new Map<string, string>();
   for (const option of rest) {
-    const [, name = '', value = ''] = /^([^=]*)=(.*)$/s.exec(option) ?? [];
-    if (!OPTIONS.includes(name)) fail(`"${option}" is no option of jwt: there are ${OPTIONS.join(', ')}`);
-    options.set(name, value);
+    const [, name = '', value = ''] =
+      /^([^=]*)=(.*)$/s.exec(option) ?? fail(`"${option}" is not of the form name=value`);
+    if (!OPTIONS.includes(name)) note(`the unknown option "${name}" is ignored; jwt has ${OPTIONS.join(', ')}`);
+    // As in etcd, an empty option is absent. An unset variable must not turn a check off, though.
+    else if (value !== '') options.set(name, value);
+    else if (name === 'aud' || name === 'iss') fail(`${name} is empty`);
   }
   const ttlMs = parseDuration('auth-token', options.get('ttl') ?? JWT_TTL);
-  if (ttlMs <= 0) fail('a ttl is longer than nothing');
-  return { ttlSeconds: ttlMs / 1_000, jwt: signerOf(options) };
+  if (ttlMs <= 0) fail('ttl must be positive');
+  const jwt = { ...signerOf(options, note), audience: options.get('aud'), issuer: options.get('iss') };
+  return { ttlSeconds: ttlMs / 1_000, jwt };
 }
 
-function signerOf(options: ReadonlyMap<string, string>): JwtSigner {
+/** The warnings of `authToken` alone. Throws ConfigError. */
+export function authTokenWarnings(text: string): string[] {
+  const warnings: string[] = [];
+  authToken(text, 1, (warning) => warnings.push(warning));
+  return warnings;
+}
+
+function signerOf(options: ReadonlyMap<string, string>, warn: Warn): JwtSigner {
   const name = options.get('sign-method') ?? fail('jwt needs a sign-method, such as RS256');
   const algorithm =
     ALGORITHMS.get(name) ?? fail(`"${name}" is no sign-method: there are ${[...ALGORITHMS.keys()].join(', ')}`);
@@ -68,16 +100,23 @@ function signerOf(options: ReadonlyMap<string, string>): JwtSigner {
     }
   };
   const [secret, open] = [read('priv-key'), read('pub-key')];
-  if (algorithm.key === 'secret') return hmacSigner(name, algorithm, secret ?? fail(`${name} needs a priv-key`));
-  return keySigner(name, algorithm, secret, open);
+  if (algorithm.key === 'secret') return hmacSigner(name, algorithm, secret ?? fail(`${name} needs a priv-key`), warn);
+  return keySigner(name, algorithm, warn, secret, open);
 }
 
-function hmacSigner(algorithm: string, { hash }: Algorithm, secret: Buffer): JwtSigner {
+function hmacSigner(algorithm: string, { hash }: Algorithm, secret: Buffer, warn: Warn): JwtSigner {
   if (secret.length === 0) fail('priv-key: the file is empty');
   const mac = (text: string): Buffer =>
     createHmac(hash as string, secret)
       .update(text)
       .digest();
+  // RFC 7518, 3.2: at least as long as the hash.
+  const bytesMin = mac('').length;
+  if (secret.length < bytesMin) {
+    warn(
+      `weak key: ${algorithm} needs at least ${bytesMin} bytes, but priv-key has ${secret.length}, so tokens may be forged; create one with "openssl rand ${bytesMin}"`,
+    );
+  }
   return {
     algorithm,
     sign: mac,
@@ -88,7 +127,18 @@ function hmacSigner(algorithm: string, { hash }: Algorithm, secret: Buffer): Jwt
   };
 }
 
-function keySigner(name: string, { key, hash }: Algorithm, secret?: Buffer, open?: Buffer): JwtSigner {
+function checkStrength(name: string, key: KeyObject, warn: Warn): void {
+  const { modulusLength = RSA_BITS_MIN, namedCurve } = key.asymmetricKeyDetails ?? {};
+  if (modulusLength < RSA_BITS_MIN)
+    warn(
+      `weak key: ${name} needs at least ${RSA_BITS_MIN} bits, but the key has ${modulusLength}, so tokens may be forged`,
+    );
+  const [curve, openssl] = CURVES.get(name) ?? [];
+  if (curve !== undefined && namedCurve !== openssl)
+    warn(`wrong curve: ${name} needs ${curve}, but the key uses ${namedCurve}, so other programs refuse its tokens`);
+}
+
+function keySigner(name: string, { key, hash }: Algorithm, warn: Warn, secret?: Buffer, open?: Buffer): JwtSigner {
   const load = (option: string, make: () => KeyObject): KeyObject => {
     let made: KeyObject;
     try {
@@ -103,6 +153,9 @@ function keySigner(name: string, { key, hash }: Algorithm, secret?: Buffer, open
     open === undefined
       ? createPublicKey(privateKey ?? fail(`${name} needs a priv-key, or a pub-key where others make the tokens`))
       : load('pub-key', () => createPublicKey(open));
+  checkStrength(name, publicKey, warn);
+  if (privateKey !== undefined && !createPublicKey(privateKey).equals(publicKey))
+    warn('pub-key does not belong to priv-key, so this member refuses the tokens that it issues');
   // JWTs have both numbers of an ECDSA signature as they are, without ASN.1.
   const form = {
     ...(key === 'ec' && { dsaEncoding: 'ieee-p1363' as const }),
