@@ -3,6 +3,8 @@ import { Type as PermissionType } from '../../../proto/gen/permission.js';
 import { FakeCaller } from '../../../test/fakes/call.js';
 import { FakeNode } from '../../../test/fakes/node.js';
 import { REQUESTS } from '../../../test/fakes/requests.js';
+import { errors } from '../../errors.js';
+import { limits } from '../../limits.js';
 import { UserAction } from '../../mvcc/user-table.js';
 import type { HttpRequest } from '../../runtime/rpc.js';
 import { createApi } from '../api.js';
@@ -76,6 +78,9 @@ describe('a record tells', () => {
         method: '/etcdserverpb.KV/Txn',
         reads: [{ key: 'c' }],
         writes: [{ key: 'k' }, { prefix: 'a/' }],
+        succeeded: true,
+        puts: [{ key: 'k' }],
+        revision: 3,
         code: 'OK',
       },
       { verb: 'write', method: PUT, writes: [{ key: '' }], code: 'InvalidArgument' },
@@ -170,8 +175,29 @@ describe('a record tells', () => {
     const call = audited();
     const success = Array.from({ length: 200 }, (_, i) => ({ requestRange: { key: b(`${i}`.padEnd(5_000, 'x')) } }));
     await call.refusal('/etcdserverpb.KV/Txn', { success, failure: [{ requestPut: { key } }] });
-    expect(lines[0]?.length).toBeLessThan(150_000);
-    expect(records()).toMatchObject([{ moreRanges: 73 }]);
+    expect(lines[0]?.length).toBeLessThan(2_000);
+    expect(records()).toMatchObject([{ writes: [{ key: 'k' }], moreRanges: 199 }]);
+  });
+
+  it('a bounded part of every field of every refused RPC', async () => {
+    await addUser('root', 'r');
+    // Each of these characters takes six bytes in JSON: 12 KiB for a range, which may be both read and written.
+    const text = '\u0001'.repeat(20_000);
+    const bytes = b(text);
+    const span = { key: bytes, rangeEnd: bytes };
+    const long = { ...span, perm: span, user: text, role: text, version: text, peerURLs: Array(200).fill(text) };
+    const rows = createMethods(createApi(node.services));
+    let count = 0;
+    for (const [path, [, request]] of Object.entries(REQUESTS)) {
+      const { name } = rows.find((row) => row.path === path)?.request.empty() ?? {};
+      const named = { ...request, ...long, name: typeof name === 'string' ? text : bytes };
+      await audited('verb=all')
+        .unary(path, { ...named, compare: Array(20).fill(span) })
+        .catch(() => {});
+      count += lines.length;
+      for (const line of lines.splice(0)) expect(Buffer.byteLength(line), path).toBeLessThan(26 * 1024);
+    }
+    expect(count).toBeGreaterThan(40);
   });
 
   it('never a value, a password or a token', async () => {
@@ -193,5 +219,100 @@ describe('a record tells', () => {
     }
     expect(lines.length).toBeGreaterThan(40);
     expect(lines.filter((line) => line.includes(secret) || line.includes(b(secret).toString('base64')))).toEqual([]);
+  });
+});
+
+describe('the deletions in a record', () => {
+  const TXN = '/etcdserverpb.KV/Txn';
+  const remove = (name: string): object => ({ requestDeleteRange: { key: b(name) } });
+  const never = [{ key: b('none'), version: 7 }];
+
+  async function holding(...names: string[]): Promise<FakeCaller> {
+    const call = audited();
+    for (const name of names) await call.unary(PUT, { key: b(name) });
+    lines = [];
+    return call;
+  }
+
+  it('have their count and revision, and are absent if the range was empty', async () => {
+    const call = await holding('a/1', 'a/2');
+    for (let i = 0; i < 2; i++) await call.unary('/etcdserverpb.KV/DeleteRange', { key: b('a/'), rangeEnd: b('a0') });
+    const [first, second] = records();
+    expect(first).toMatchObject({ deleted: [{ prefix: 'a/', count: 2 }], revision: 4 });
+    expect(second).not.toHaveProperty('deleted');
+  });
+
+  it('are those of the executed branches, at every depth', async () => {
+    const call = await holding('a', 'b', 'c', 'd', 'e');
+    const inner = { compare: never, success: [remove('c')], failure: [remove('d'), { requestPut: { key } }] };
+    const failure = [{ requestRange: { key } }, { requestTxn: { success: [{ requestTxn: inner }] } }, remove('b')];
+    await call.unary(TXN, { compare: never, success: [remove('a')], failure: [...failure, remove('absent')] });
+    const deleted = ['d', 'b'].map((name) => ({ key: name, count: 1 }));
+    expect(records()).toMatchObject([{ succeeded: false, puts: [{ key: 'k' }], deleted }]);
+  });
+
+  it('are complete, however many comparisons and long keys there are', async () => {
+    node = await FakeNode.create({ maxRequestBytes: 1_000_000 });
+    const names = Array.from({ length: 100 }, (_, i) => `${i}`.padEnd(1_000, 'x'));
+    const call = await holding(...names);
+    await call.unary(TXN, { compare: Array(128).fill({ key, version: 0 }), success: names.map(remove) });
+    for (const line of lines) expect(line.length).toBeLessThan(3 * limits.auditListBytesMax);
+    const all = lines.map((line) => JSON.parse(line));
+    expect(all.flatMap(({ deleted }) => deleted)).toEqual(names.map((name) => ({ key: name, count: 1 })));
+    expect(all.at(-1)).toMatchObject({ commonName: 'client', method: TXN, continued: true, revision: 102 });
+  });
+});
+
+describe('a flood of refused requests', () => {
+  const LOGIN = '/etcdserverpb.Auth/Authenticate';
+  const parsed = () => lines.map((line) => JSON.parse(line));
+  const total = (): number => parsed().reduce((sum, { folded = 1 }) => sum + folded, 0);
+
+  it('by one user is folded and counted, and hides neither other users nor changes', async () => {
+    await addUser('root', 'r');
+    const [anna, bob] = [await addUser('anna', 'a'), await addUser('bob', 'b')];
+    const call = audited();
+    for (let i = 0; i < 2_000; i++) await call.refusal(i % 2 === 0 ? PUT : RANGE, { key: b(`x${i}`) }, anna);
+    await node.scheduler.advance(1_000);
+    expect(total()).toBe(2_000);
+    expect(lines.join('').length).toBeLessThan(limits.auditRefusalBytesMax + 500);
+    const { requests, ...summary } = parsed().at(-1);
+    expect(summary).toEqual({ user: 'anna', folded: 2_001 - lines.length });
+    expect(requests).toContainEqual({ method: PUT, code: 'PermissionDenied', count: expect.any(Number) });
+
+    lines = [];
+    await call.refusal(PUT, { key: b('x') }, bob);
+    await call.unary(PUT, { key: b('a1') }, anna);
+    node.broken = errors.timeout();
+    await call.refusal('/etcdserverpb.KV/DeleteRange', { key: b('a1') }, anna);
+    node.broken = undefined;
+    expect(records()).toMatchObject([
+      { user: 'bob', code: 'PermissionDenied' },
+      { user: 'anna', code: 'OK' },
+      { user: 'anna', code: 'Unavailable', writes: [{ key: 'a1' }] },
+    ]);
+
+    await call.refusal(PUT, { key: b('x') }, anna);
+    await node.scheduler.advance(limits.auditRefusalWindowMs);
+    await call.refusal(PUT, { key: b('y') }, anna);
+    expect(parsed()).toMatchObject([{ folded: 1 }, { writes: [{ key: 'y' }] }]);
+  });
+
+  it('of logins counts against their address, and shows which existing user was tried', async () => {
+    await addUser('root', 'r');
+    const anna = await addUser('anna', 'a');
+    const call = audited();
+    for (let i = 0; i < 50; i++) await call.refusal(LOGIN, { name: `${i}`.padEnd(900, '\u0001'), password: 'x' });
+    for (let i = 0; i < 3; i++) await call.refusal(LOGIN, { name: 'anna', password: 'x' });
+    await call.refusal(PUT, { key }, anna);
+    await call.unary(LOGIN, { name: 'anna', password: 'anna' });
+    await node.scheduler.advance(1_000);
+    expect(total()).toBe(55);
+    expect(lines.join('').length).toBeLessThan(limits.auditRefusalBytesMax + 1_000);
+    expect(parsed().slice(-3)).toMatchObject([
+      { user: 'anna', code: 'PermissionDenied' },
+      { user: 'anna', method: LOGIN, code: 'OK' },
+      { address: '192.0.2.1', requests: [{ method: LOGIN }, { login: 'anna', count: 3 }] },
+    ]);
   });
 });

@@ -1,5 +1,7 @@
-// The audit log: who asked for what, and what came of it. docs/guide/security.md tells what a record has.
+// The audit log: who requested what, and with which outcome. docs/guide/security.md lists the fields of a record.
 
+import { AuthService } from '../../../proto/gen/auth.js';
+import { KVService } from '../../../proto/gen/rpc.js';
 import type { Principal } from '../../auth/rights.js';
 import { Code, toldOf } from '../../errors.js';
 import type { NodeServices } from '../../kv/services.js';
@@ -8,62 +10,142 @@ import { isAccessError } from '../access.js';
 import type { Caller } from '../interceptor.js';
 import type { MethodInfo } from '../method-info.js';
 import { verbOf } from '../verbs.js';
+import { AppliedDeletions, type LeaseEnd } from './applied-deletions.js';
+import { effectsOf } from './effects.js';
 import { AuditFilter } from './filter.js';
-import { recordOf } from './record.js';
+import { type Audited, type Effects, recordsOf } from './record.js';
+import { Refusals } from './refusals.js';
+
+/** The `method` of a record that no request at this member caused. */
+const LEASE_END = 'LeaseEnd';
+
+/** A request that fails with one of these codes has changed nothing. After others, such as a timeout, it may still take effect. */
+const REFUSAL_CODES: ReadonlySet<number> = new Set([
+  Code.invalidArgument,
+  Code.notFound,
+  Code.alreadyExists,
+  Code.permissionDenied,
+  Code.resourceExhausted,
+  Code.failedPrecondition,
+  Code.outOfRange,
+  Code.unimplemented,
+  Code.unauthenticated,
+]);
+
+/** Whether a write that was admitted and then failed is known to have changed nothing. */
+function isRefusal(path: string, code: number): boolean {
+  // There may have been no capacity for the response to a deletion that took effect.
+  const mayDelete = path === KVService.deleteRange.path || path === KVService.txn.path;
+  return REFUSAL_CODES.has(code) && !(mayDelete && code === Code.resourceExhausted);
+}
+
+type Services = Pick<NodeServices, 'auth' | 'runtime' | 'router'>;
 
 export class Audit {
-  readonly #services: Pick<NodeServices, 'auth' | 'runtime'>;
+  readonly #services: Services;
   readonly #file: RecordFile;
   readonly #filter: AuditFilter;
+  readonly #refusals: Refusals;
+  /** Undefined: the filter excludes writes. */
+  readonly #deletions: AppliedDeletions | undefined;
 
-  constructor(services: Pick<NodeServices, 'auth' | 'runtime'>, file: RecordFile, filter: string) {
+  constructor(services: Services, file: RecordFile, filter: string) {
     this.#services = services;
     this.#file = file;
     this.#filter = new AuditFilter(filter);
+    this.#refusals = new Refusals(file, services.runtime.timers);
+    this.#deletions = this.#filter.verbs.has('write')
+      ? new AppliedDeletions(services.router, (end) => this.#recordLeaseEnd(end))
+      : undefined;
   }
 
   /**
-   * Does what `serve` does. Who may not do what he asks for is recorded whatever verbs are chosen. `known`: as which he has called
-   * on this stream before.
+   * Runs `serve` and records its outcome. A denied request is recorded whichever verbs the filter selects. `known`: the user who sent
+   * earlier messages on this stream.
    */
   run<Req, Res>(method: MethodInfo<Req>, request: Req, caller: Caller, serve: () => Res, known?: Principal): Res {
     const { clock } = this.#services.runtime;
+    const { path } = method;
     const verb = verbOf(method, request);
     const isChosen = this.#filter.verbs.has(verb);
-    // Now: afterwards there may be no such user any more.
+    // Before the request runs, because it may delete its own user.
     const nameOf = (): string | undefined => known?.user.name ?? this.#userOf(method, request, caller);
     const user = isChosen ? nameOf() : undefined;
     const startedMs = clock.monotonicMs();
-    const write = (code: number, by = user): void => {
-      const keys = method.keys(request);
+    const tracked = this.#deletions?.track(path, request);
+    const audited = (code: number, by: string | undefined, effects?: Effects): Audited => {
       const { peer, commonName } = caller;
-      if (!this.#filter.matches(by ?? commonName ?? '', keys)) return;
-      const tookMs = clock.monotonicMs() - startedMs;
-      this.#file.write(
-        recordOf({ user: by, commonName, peer, verb, method: method.path, keys, request, code, tookMs }),
-      );
+      const [keys, tookMs] = [method.keys(request), clock.monotonicMs() - startedMs];
+      return { user: by, commonName, peer, verb, method: path, keys, request, code, tookMs, effects };
     };
-    const failed = (error: unknown): void => {
-      if (isChosen) write(toldOf(error).code);
-      else if (isAccessError(error)) write(toldOf(error).code, nameOf());
+    const succeeded = (response: unknown): void => {
+      if (!isChosen) return;
+      // Health checks and pages need no login, so they can be a flood, too.
+      if (method.callers === 'everybody' && verb !== 'auth') return this.#recordRefusal(audited(Code.ok, user));
+      if (verb !== 'write') return this.#record(audited(Code.ok, user));
+      if (tracked === undefined) return this.#record(audited(Code.ok, user, effectsOf(path, request, response)));
+      const record = audited(Code.ok, user);
+      this.#record({ ...record, effects: tracked.succeeded(response, this.#recorderOf(record)) });
+    };
+    const failed = (error: unknown, wasAdmitted = true): void => {
+      tracked?.failed();
+      if (!isChosen && !isAccessError(error)) return;
+      const record = audited(toldOf(error).code, isChosen ? user : nameOf());
+      // Invariant: a request that may have changed something is never folded, or a flood could hide it.
+      if (wasAdmitted && method.isWrite(request) && !isRefusal(path, record.code)) this.#record(record);
+      else this.#recordRefusal(record);
     };
     let result: Res;
     try {
       result = serve();
     } catch (error) {
-      failed(error);
+      failed(error, false);
       throw error;
     }
-    if (result instanceof Promise) result.then(() => isChosen && write(Code.ok), failed);
-    else if (isChosen) write(Code.ok);
+    if (result instanceof Promise) result.then(succeeded, failed);
+    else succeeded(result);
     return result;
   }
 
-  /** While users count. Of a login: who it is for, whether he is let in or not. */
-  #userOf<Req>({ callers }: MethodInfo<Req>, request: Req, caller: Caller): string | undefined {
+  /** Writes the summaries of folded requests. Call it before the file is closed. */
+  close(): void {
+    this.#refusals.close();
+  }
+
+  /** The result is kept for a while, so it is made here, where it holds neither the call nor its connection. */
+  #recorderOf(record: Audited): (effects: Effects) => void {
+    return (effects) => this.#record({ ...record, effects });
+  }
+
+  #matches({ user, commonName, keys, effects }: Audited): boolean {
+    // A revocation names no keys; it touches those that it deleted.
+    return this.#filter.matches(user ?? commonName ?? '', keys.length > 0 ? keys : (effects?.deleted ?? keys));
+  }
+
+  #record(audited: Audited): void {
+    if (this.#matches(audited)) for (const record of recordsOf(audited)) this.#file.write(record);
+  }
+
+  #recordRefusal(audited: Audited): void {
+    if (!this.#matches(audited)) return;
+    const { user, peer = '', method, code } = audited;
+    const isLogin = method === AuthService.authenticate.path;
+    const exists = isLogin && this.#services.router.system.store.users.users.has(user ?? '');
+    const refusal = { user: isLogin ? undefined : user, peer, method, code, login: exists ? user : undefined };
+    this.#refusals.add(refusal, () => recordsOf({ ...audited, isRefused: true })[0] as string);
+  }
+
+  #recordLeaseEnd(effects: LeaseEnd): void {
+    const request = { ID: effects.lease };
+    this.#record({ verb: 'write', method: LEASE_END, keys: [], request, code: Code.ok, effects });
+  }
+
+  /** Only when authentication is enabled. For a login it is the name that was given, whether the login succeeds or not. */
+  #userOf<Req>({ callers, path }: MethodInfo<Req>, request: Req, caller: Caller): string | undefined {
     const { auth } = this.#services;
     if (!auth.enabled) return undefined;
-    if (callers === 'everybody') return (request as { readonly name?: string }).name;
+    if (path === AuthService.authenticate.path) return (request as { readonly name: string }).name;
+    if (callers === 'everybody') return undefined;
     try {
       return auth.identify(caller).user.name;
     } catch {

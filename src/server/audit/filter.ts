@@ -2,8 +2,8 @@
 
 import { overlaps, prefixEnd } from '../../../proto/slots.js';
 import { ConfigError } from '../../errors.js';
-import type { KeyRange } from '../method-info.js';
 import { VERBS, type Verb } from '../verbs.js';
+import type { Span } from './record.js';
 
 /** A value, and the name of the term that it begins. */
 const ITEM = /([\s,]*)(?:([A-Za-z]+)(!?=)|(?![A-Za-z]+!?=))("(?:[^"\\]|\\.)*"|[^\s,"]+)/y;
@@ -61,7 +61,7 @@ function verbsOf(text: string, names: readonly string[]): Verb[] {
   });
 }
 
-const isUnder = (prefix: Uint8Array, { key, rangeEnd }: KeyRange): boolean => {
+const isUnder = (prefix: Uint8Array, { key, rangeEnd }: Span): boolean => {
   if (Buffer.compare(key.subarray(0, prefix.length), prefix) !== 0) return false;
   const end = prefixEnd(prefix);
   const isToLast = rangeEnd.length === 1 && rangeEnd[0] === 0;
@@ -89,7 +89,7 @@ export class AuditFilter {
   }
 
   /** Whatever its verb. `user`: or whom a certificate names; empty: nobody knows. */
-  matches(user: string, keys: readonly KeyRange[]): boolean {
+  matches(user: string, keys: readonly Span[]): boolean {
     if (this.#users.length > 0 && !this.#users.includes(user)) return false;
     if (this.#otherUsers.includes(user)) return false;
     const prefixes = this.#prefixes;

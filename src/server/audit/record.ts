@@ -8,29 +8,56 @@ import { isSingle, isToLast } from '../../mvcc/key-range.js';
 import type { KeyRange } from '../method-info.js';
 import type { Verb } from '../verbs.js';
 
+export type Span = Pick<KeyRange, 'key' | 'rangeEnd'>;
+
+export interface Deletion extends Span {
+  /** Keys deleted in the range; undefined: this member can not tell whether the key existed. */
+  readonly count: number | undefined;
+}
+
+/** What a successful request changed. */
+export interface Effects {
+  readonly revision?: number | undefined;
+  /** Of a transaction: its outermost comparison held. */
+  readonly succeeded?: boolean;
+  readonly puts?: readonly Span[];
+  readonly deleted?: readonly Deletion[];
+  /** Fields of the response that belong to the target, such as a lease ID that the server chose. */
+  readonly target?: object;
+}
+
+/** The fields of a caller are absent in the record of a lease's end. */
 export interface Audited {
-  readonly user: string | undefined;
-  readonly commonName: string | undefined;
+  readonly user?: string | undefined;
+  readonly commonName?: string | undefined;
   /** `host:port`. */
-  readonly peer: string;
+  readonly peer?: string;
   readonly verb: Verb;
   readonly method: string;
   readonly keys: readonly KeyRange[];
   readonly request: unknown;
   readonly code: number;
-  readonly tookMs: number;
+  readonly tookMs?: number;
+  /** It is known to have changed nothing, so it gets less space. */
+  readonly isRefused?: boolean;
+  readonly effects?: Effects | undefined;
 }
 
-const shortened = (text: string): string =>
-  text.length > limits.auditKeyCharactersMax ? `${text.slice(0, limits.auditKeyCharactersMax)}…` : text;
+const shortened = (text: string, charactersMax: number): string =>
+  text.length > charactersMax ? `${text.slice(0, charactersMax)}…` : text;
 
-/** `name` with the text, or `nameBase64` for what is none. */
-const named = (name: string, bytes: Uint8Array): object =>
-  isUtf8(bytes)
-    ? { [name]: shortened(Buffer.from(bytes).toString()) }
-    : { [`${name}Base64`]: shortened(Buffer.from(bytes).toString('base64')) };
+export const shortName = (name: string | undefined): string | undefined =>
+  name && shortened(name, limits.auditNameCharactersMax);
 
-type Span = Pick<KeyRange, 'key' | 'rangeEnd'>;
+/** `name` with the text, or `nameBase64` for bytes that are not UTF-8. */
+function named(name: string, bytes: Uint8Array): object {
+  const charactersMax = limits.auditKeyCharactersMax;
+  // No character takes more than four bytes, so this is enough to fill the field and to see that more follows.
+  const start = Buffer.from(bytes.subarray(0, 4 * (charactersMax + 1)));
+  return isUtf8(bytes)
+    ? { [name]: shortened(start.toString(), charactersMax) }
+    : { [`${name}Base64`]: shortened(start.toString('base64'), charactersMax) };
+}
 
 /** `key`, `prefix`, or `from` with or without `to`. */
 function rangeText({ key, rangeEnd }: Span): object {
@@ -48,6 +75,7 @@ const NUMBERS = [
   ...['rate', 'burst', 'keys', 'bytes', 'leasesMax', 'watches'],
 ];
 const IDS = ['ID', 'lease', 'memberID', 'targetID', 'fromMember', 'toMember'];
+const PEER_URLS_MAX = 8;
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -65,7 +93,7 @@ function targetOf(kind: string, request: Fields): object | undefined {
   const told: Record<string, unknown> = {};
   for (const field of texts) {
     const value = request[field];
-    if (typeof value === 'string' && value !== '') told[field] = shortened(value);
+    if (typeof value === 'string' && value !== '') told[field] = shortName(value);
   }
   for (const field of numbers) {
     const value = request[field];
@@ -77,7 +105,10 @@ function targetOf(kind: string, request: Fields): object | undefined {
   }
   const { peerURLs } = request;
   // Somebody may have written a password into one.
-  if (Array.isArray(peerURLs)) told['peerURLs'] = peerURLs.map((url) => shortened(String(url).replace(/^.*@/, '')));
+  if (Array.isArray(peerURLs))
+    told['peerURLs'] = peerURLs
+      .slice(0, PEER_URLS_MAX)
+      .map((url: string) => shortName(url.slice(url.lastIndexOf('@') + 1)));
   return Object.keys(told).length === 0 ? undefined : told;
 }
 
@@ -100,28 +131,92 @@ const PLAIN = /^[ -~]*$/;
 const escaped = (text: string): string =>
   Array.from({ length: text.length }, (_, i) => `\\u${text.charCodeAt(i).toString(16).padStart(4, '0')}`).join('');
 
-export function recordOf({ commonName, keys, request, code, tookMs, ...rest }: Audited): string {
-  const some = keys.slice(0, limits.auditRangesMax);
-  const of = (access: KeyRange['access']): object[] | undefined => {
-    const ranges = some.filter((range) => range.access === access).map(rangeText);
-    return ranges.length === 0 ? undefined : ranges;
-  };
-  const record = {
-    user: rest.user,
-    commonName,
-    address: rest.peer,
-    verb: rest.verb,
-    method: rest.method,
-    reads: of('read'),
-    writes: of('write'),
-    moreRanges: keys.length > some.length ? keys.length - some.length : undefined,
-    target: isLimit(request)
-      ? targetOf(`${rest.method} limit`, request.limit)
-      : targetOf(rest.method, request as Fields),
-    permission: permissionOf(request as Fields),
-    code: CODE_NAMES[code] ?? String(code),
-    ms: Math.round(tookMs * 1_000) / 1_000,
-  };
-  const text = JSON.stringify(record);
+export function jsonOf(value: object): string {
+  const text = JSON.stringify(value);
   return PLAIN.test(text) ? text : text.replace(HIDDEN, escaped);
 }
+
+/** Turns items into lists of bounded length and size, one list after another. */
+class Lists<Item> {
+  readonly #items: readonly Item[];
+  readonly #textOf: (item: Item) => object;
+  #next = 0;
+
+  constructor(items: readonly Item[], textOf: (item: Item) => object) {
+    this.#items = items;
+    this.#textOf = textOf;
+  }
+
+  get left(): number {
+    return this.#items.length - this.#next;
+  }
+
+  /** At least one item, if any is left. */
+  take(bytesMax: number, countMax: number = limits.auditRangesMax): object[] | undefined {
+    const list: object[] = [];
+    for (let bytes = 0; this.left > 0 && list.length < countMax; this.#next++) {
+      const text = this.#textOf(this.#items[this.#next] as Item);
+      // The usual list has one item, and needs no measuring.
+      if (this.#items.length > 1) bytes += Buffer.byteLength(jsonOf(text)) + 1;
+      if (bytes > bytesMax && list.length > 0) break;
+      list.push(text);
+    }
+    return list.length === 0 ? undefined : list;
+  }
+}
+
+const deletionText = (deletion: Deletion): object => ({ ...rangeText(deletion), count: deletion.count });
+
+/** One record, followed by `continued` ones if the deletions do not fit. Invariant: every field has a bounded size. */
+export function recordsOf(audited: Audited): string[] {
+  const { verb, method, keys, request, code, tookMs, effects = {} } = audited;
+  const bytesMax = audited.isRefused === true ? limits.auditRefusedListBytesMax : limits.auditListBytesMax;
+  const listsOf = (access: KeyRange['access']): Lists<Span> =>
+    new Lists<Span>(
+      keys.filter((range) => range.access === access),
+      rangeText,
+    );
+  const [writes, reads] = [listsOf('write'), listsOf('read')];
+  // Writes first: comparisons must not push them out.
+  const written = writes.take(bytesMax);
+  const puts = new Lists(effects.puts ?? [], rangeText);
+  const deleted = new Lists(effects.deleted ?? [], deletionText);
+  const user = shortName(audited.user);
+  const commonName = shortName(audited.commonName);
+  const address = audited.peer;
+  const asked = isLimit(request) ? targetOf(`${method} limit`, request.limit) : targetOf(method, request as Fields);
+  const target = effects.target ? { ...asked, ...targetOf(`${method} response`, effects.target as Fields) } : asked;
+  const { revision, succeeded } = effects;
+  const first = jsonOf({
+    user,
+    commonName,
+    address,
+    verb,
+    method,
+    reads: reads.take(bytesMax, limits.auditRangesMax - (written?.length ?? 0)),
+    writes: written,
+    moreRanges: reads.left + writes.left || undefined,
+    target,
+    permission: permissionOf(request as Fields),
+    succeeded,
+    puts: puts.take(bytesMax),
+    morePuts: puts.left || undefined,
+    deleted: deleted.take(bytesMax),
+    revision,
+    code: codeName(code),
+    ms: tookMs && Math.round(tookMs * 1_000) / 1_000,
+  });
+  const records = [first];
+  for (let bytes = 0; deleted.left > 0; ) {
+    const isLast = bytes >= limits.auditDeletedBytesMax;
+    const rest = isLast ? { moreDeleted: deleted.left } : { deleted: deleted.take(bytesMax) };
+    const caller = { user, commonName, address, verb, method };
+    const record = jsonOf({ ...caller, target, continued: true, ...rest, revision, code: codeName(code) });
+    records.push(record);
+    if (isLast) break;
+    bytes += Buffer.byteLength(record);
+  }
+  return records;
+}
+
+export const codeName = (code: number): string => CODE_NAMES[code] ?? String(code);

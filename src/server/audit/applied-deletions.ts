@@ -1,0 +1,157 @@
+// Deletions that no response reports: the keys of a lease that ended, and the key of an unlock or resignation. They are taken from
+// the events of this member's replicas, and matched with the requests in flight here.
+
+import { LocksService } from '../../../proto/gen/hexkeep.js';
+import { type LeaseRevokeRequest, LeaseRevokeResponse, LeaseService } from '../../../proto/gen/rpc.js';
+import { ElectionService, type ResignRequest } from '../../../proto/gen/v3election.js';
+import { LockService, type UnlockRequest } from '../../../proto/gen/v3lock.js';
+import { EMPTY } from '../../../proto/wire.js';
+import { toName } from '../../bytes.js';
+import { limits } from '../../limits.js';
+import { type RevisionEvents, SUB_BY_KEY } from '../../mvcc/types.js';
+import type { Router } from '../../placement/types.js';
+import { decoded } from './effects.js';
+import type { Deletion, Effects } from './record.js';
+
+/** Keys that one partition deleted because their lease ended. */
+export interface LeaseEnd {
+  readonly lease: bigint;
+  readonly revision: number;
+  readonly deleted: Deletion[];
+}
+
+/** A request in flight. Exactly one of the two methods must be called, once. */
+export interface Tracked {
+  /** `recordLate` receives deletions of this request that a replica here applies after the response. */
+  succeeded(response: unknown, recordLate: (effects: Effects) => void): Effects;
+  failed(): void;
+}
+
+/** Invariant: it is recorded exactly once, by the first revocation that succeeds, or without a user when all have failed. */
+interface HeldEnd extends LeaseEnd {
+  /** Revocations that were in flight when it was applied, and still are. */
+  candidates: number;
+  isRecorded: boolean;
+}
+
+interface Revocation {
+  /** Of its response: no deletion that it caused has a higher one (C2). */
+  readonly revision: number;
+  readonly record: (effects: Effects) => void;
+}
+
+/** All of these responses have the header as field 1, and no other field. */
+const revisionOf = (response: unknown): number => decoded(LeaseRevokeResponse, response).header?.revision ?? 0;
+
+/** Adds a new list to those under `key`; returns it, and the function that removes it. */
+function register<Key, Item>(lists: Map<Key, Set<Item[]>>, key: Key): readonly [list: Item[], remove: () => void] {
+  const list: Item[] = [];
+  const all = lists.get(key) ?? new Set();
+  lists.set(key, all.add(list));
+  return [list, () => void (all.delete(list) && all.size === 0 && lists.delete(key))];
+}
+
+export class AppliedDeletions {
+  readonly #router: Router;
+  readonly #recordEnd: (end: LeaseEnd) => void;
+  /** By lease: what each revocation in flight has seen. */
+  readonly #revoking = new Map<bigint, Set<HeldEnd[]>>();
+  /** By lease, oldest first. */
+  readonly #revoked = new Map<bigint, Revocation>();
+  /** By key: the revisions at which each release in flight has seen it deleted. */
+  readonly #releasing = new Map<string, Set<number[]>>();
+
+  /** `recordEnd` receives the ends of leases that no request at this member caused. */
+  constructor(router: Router, recordEnd: (end: LeaseEnd) => void) {
+    this.#router = router;
+    this.#recordEnd = recordEnd;
+    for (const { store } of router.groups) store.onEvents((events) => this.#applied(events));
+  }
+
+  /** Undefined: the method deletes no keys in this way. */
+  track(path: string, request: unknown): Tracked | undefined {
+    switch (path) {
+      case LeaseService.leaseRevoke.path:
+        return this.#trackRevocation((request as LeaseRevokeRequest).ID);
+      case LockService.unlock.path:
+      case LocksService.release.path:
+        return this.#trackRelease((request as UnlockRequest).key);
+      case ElectionService.resign.path:
+        return this.#trackRelease((request as ResignRequest).leader?.key ?? EMPTY);
+      default:
+        return undefined;
+    }
+  }
+
+  #trackRevocation(lease: bigint): Tracked {
+    const [ends, remove] = register(this.#revoking, lease);
+    return {
+      succeeded: (response, record) => {
+        remove();
+        const revision = revisionOf(response);
+        // A later end belongs to a new lease with the same ID.
+        const own = ends.filter((end) => !end.isRecorded && end.revision <= revision);
+        for (const end of own) end.isRecorded = true;
+        this.#release(ends);
+        this.#remember(lease, { revision, record });
+        return { revision: own.at(-1)?.revision ?? revision, deleted: own.flatMap(({ deleted }) => deleted) };
+      },
+      failed: () => {
+        remove();
+        this.#release(ends);
+      },
+    };
+  }
+
+  #release(ends: readonly HeldEnd[]): void {
+    for (const end of ends) if (--end.candidates === 0 && !end.isRecorded) this.#recordEnd(end);
+  }
+
+  #remember(lease: bigint, revocation: Revocation): void {
+    this.#revoked.delete(lease);
+    const [oldest] = this.#revoked.keys();
+    if (oldest !== undefined && this.#revoked.size >= limits.auditRevocationsKeptMax) this.#revoked.delete(oldest);
+    this.#revoked.set(lease, revocation);
+  }
+
+  #trackRelease(key: Uint8Array): Tracked {
+    const [revisions, remove] = register(this.#releasing, toName(key));
+    return {
+      succeeded: (response) => {
+        remove();
+        const revision = revisionOf(response);
+        if (revisions.includes(revision)) return { revision, deleted: [{ key, rangeEnd: EMPTY, count: 1 }] };
+        const { isHere, store } = this.#router.forKey(key);
+        const isKnown = isHere && store.revision >= revision;
+        return { revision, deleted: isKnown ? [] : [{ key, rangeEnd: EMPTY, count: undefined }] };
+      },
+      failed: remove,
+    };
+  }
+
+  #applied({ revision, events }: RevisionEvents): void {
+    let ends: Map<bigint, LeaseEnd> | undefined;
+    for (const { type, sub, kv, prev } of events) {
+      if (type !== 'delete') continue;
+      // Only the end of a lease places its deletions by key.
+      if (sub >= SUB_BY_KEY && prev !== undefined) {
+        ends ??= new Map();
+        const end = ends.get(prev.lease) ?? { lease: prev.lease, revision, deleted: [] };
+        ends.set(prev.lease, end);
+        end.deleted.push({ key: kv.key, rangeEnd: EMPTY, count: 1 });
+      } else if (this.#releasing.size > 0) {
+        for (const revisions of this.#releasing.get(toName(kv.key)) ?? []) revisions.push(revision);
+      }
+    }
+    for (const end of ends?.values() ?? []) this.#ended(end);
+  }
+
+  #ended(end: LeaseEnd): void {
+    const revoked = this.#revoked.get(end.lease);
+    if (revoked !== undefined && end.revision <= revoked.revision) return revoked.record(end);
+    const inFlight = this.#revoking.get(end.lease);
+    if (inFlight === undefined) return this.#recordEnd(end);
+    const held = { ...end, candidates: inFlight.size, isRecorded: false };
+    for (const ends of inFlight) ends.push(held);
+  }
+}

@@ -1,0 +1,119 @@
+// Bounds what refused requests add to the audit log, so that a flood of them can not rotate other records away.
+
+import { limits } from '../../limits.js';
+import type { RecordFile, Timer, Timers } from '../../runtime/ports.js';
+import { codeName, jsonOf, shortName } from './record.js';
+
+/** A flood is reported after this time, and again at the end of the window. */
+const FIRST_SUMMARY_MS = 1_000;
+
+export interface Refusal {
+  /** The authenticated user; never a name that a login only claims. */
+  readonly user: string | undefined;
+  /** `host:port`. */
+  readonly peer: string;
+  readonly method: string;
+  readonly code: number;
+  /** The existing user whose password was tried. */
+  readonly login: string | undefined;
+}
+
+interface Kind {
+  readonly method: string;
+  readonly code: string;
+  readonly login: string | undefined;
+  count: number;
+}
+
+/** One caller's part of a window. */
+interface Share {
+  readonly caller: { readonly user?: string | undefined; readonly address?: string };
+  /** Of its records. Once it reaches the bound, the rest of the window is folded. */
+  bytes: number;
+  /** Since the last summary. Invariant: every refusal is either recorded or counted here. */
+  folded: number;
+  readonly kinds: Map<string, Kind>;
+  firstSummary?: Timer;
+}
+
+/** Stands for the addresses that found no share of their own. */
+const OTHERS = '*';
+
+export class Refusals {
+  readonly #file: Pick<RecordFile, 'write'>;
+  readonly #timers: Pick<Timers, 'after'>;
+  /** By name; bounded by the user table. */
+  readonly #users = new Map<string, Share>();
+  /** By host. */
+  readonly #anonymous = new Map<string, Share>();
+  #window: Timer | undefined;
+  #isClosed = false;
+
+  constructor(file: Pick<RecordFile, 'write'>, timers: Pick<Timers, 'after'>) {
+    this.#file = file;
+    this.#timers = timers;
+  }
+
+  /** `record` is not called for a request that is folded. */
+  add(refusal: Refusal, record: () => string): void {
+    if (this.#isClosed) return this.#file.write(record());
+    this.#window ??= this.#timers.after(limits.auditRefusalWindowMs, () => this.#endWindow());
+    const share = this.#shareOf(refusal);
+    if (share.bytes < limits.auditRefusalBytesMax) {
+      const text = record();
+      const isFirst = share.bytes === 0;
+      share.bytes += Buffer.byteLength(text);
+      if (isFirst || share.bytes <= limits.auditRefusalBytesMax) return this.#file.write(text);
+    }
+    this.#fold(share, refusal);
+  }
+
+  #shareOf({ user, peer }: Refusal): Share {
+    const host = peer.replace(/:\d+$/, '');
+    const hasOwn = this.#anonymous.has(host) || this.#anonymous.size < limits.auditAnonymousCallersMax;
+    const [shares, name] = user === undefined ? [this.#anonymous, hasOwn ? host : OTHERS] : [this.#users, user];
+    let share = shares.get(name);
+    if (share === undefined) {
+      const caller = user === undefined ? { address: name } : { user: shortName(user) };
+      share = { caller, bytes: 0, folded: 0, kinds: new Map() };
+      shares.set(name, share);
+    }
+    return share;
+  }
+
+  #fold(share: Share, { method, code, login }: Refusal): void {
+    share.folded++;
+    share.firstSummary ??= this.#timers.after(FIRST_SUMMARY_MS, () => this.#summarize(share));
+    const name = `${method} ${code} ${login ?? ''}`;
+    const kind = share.kinds.get(name);
+    if (kind !== undefined) kind.count++;
+    else if (share.kinds.size < limits.auditSummaryKindsMax)
+      share.kinds.set(name, { method, code: codeName(code), login: shortName(login), count: 1 });
+  }
+
+  #summarize(share: Share): void {
+    const { caller, folded, kinds } = share;
+    if (folded === 0) return;
+    this.#file.write(jsonOf({ ...caller, folded, requests: [...kinds.values()] }));
+    share.folded = 0;
+    kinds.clear();
+  }
+
+  #endWindow(): void {
+    this.#window?.cancel();
+    this.#window = undefined;
+    for (const shares of [this.#users, this.#anonymous]) {
+      for (const share of shares.values()) {
+        share.firstSummary?.cancel();
+        this.#summarize(share);
+      }
+      shares.clear();
+    }
+  }
+
+  /** Writes the open summaries, and leaves no timer. */
+  close(): void {
+    this.#isClosed = true;
+    this.#endWindow();
+  }
+}
