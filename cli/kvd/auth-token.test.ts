@@ -6,7 +6,7 @@ import { jwtVerify, SignJWT } from 'jose';
 import { afterAll, describe, expect, it } from 'vitest';
 import { JwtTokens } from '../../src/auth/jwt.js';
 import type { JwtSigner } from '../../src/config.js';
-import { authToken, authTokenWarnings } from './auth-token.js';
+import { authToken } from './auth-token.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'auth-token-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
@@ -29,6 +29,12 @@ const SECRET = randomBytes(64);
 writeFileSync(join(folder, 'long.key'), SECRET);
 writeFileSync(join(folder, 'medium.key'), SECRET.subarray(0, 32));
 const at = (text: string): string => text.replaceAll('@', `${folder}/`);
+
+function authTokenWarnings(text: string): string[] {
+  const warnings: string[] = [];
+  authToken(text, 300, (warning) => warnings.push(warning));
+  return warnings;
+}
 
 describe('--auth-token', () => {
   it('simple lasts as long as it is told', () => {

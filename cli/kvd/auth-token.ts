@@ -79,13 +79,6 @@ export function authToken(
   return { ttlSeconds: ttlMs / 1_000, jwt };
 }
 
-/** The warnings of `authToken` alone. Throws ConfigError. */
-export function authTokenWarnings(text: string): string[] {
-  const warnings: string[] = [];
-  authToken(text, 1, (warning) => warnings.push(warning));
-  return warnings;
-}
-
 function signerOf(options: ReadonlyMap<string, string>, warn: Warn): JwtSigner {
   const name = options.get('sign-method') ?? fail('jwt needs a sign-method, such as RS256');
   const algorithm =
