@@ -72,7 +72,7 @@ describe('--auth-token', () => {
     const { privateKey = SECRET, publicKey = SECRET } = PAIRS[name as keyof typeof PAIRS] ?? {};
     const signer = authToken(text, 300).jwt as JwtSigner;
     const tokens = new JwtTokens({ revision: 5, secret: SECRET }, signer, 60_000, Date.now);
-    const ours = tokens.issue({ name: 'zoë', password: '', roles: [], since: 1 });
+    const ours = tokens.issue({ name: 'zoë' });
     expect((await jwtVerify(ours, publicKey)).payload).toMatchObject({ username: 'zoë', revision: 5 });
     const claims = { username: 'zoë', revision: 5, aud: 'urn:kv', iss: 'https://id.example/?a=b' };
     const theirs = await new SignJWT(claims).setProtectedHeader({ alg }).setExpirationTime('1m').sign(privateKey);

@@ -9,7 +9,7 @@ import { KnownTokens } from './tokens.js';
 const KEY = Buffer.alloc(32, 'k');
 const NOW = 1_000_000;
 const CLAIMS = { username: 'bob', revision: 5, exp: NOW + 60 };
-const BOB = { name: 'bob', password: '', roles: [], since: 1 };
+const BOB = { name: 'bob' };
 
 type Origin = Pick<JwtSigner, 'audience' | 'issuer'>;
 

@@ -68,7 +68,7 @@ export class JwtTokens implements Tokens {
     this.#cluster = cluster;
   }
 
-  issue({ name }: User): string {
+  issue({ name }: Pick<User, 'name'>): string {
     const { algorithm, sign } = this.#signer;
     if (sign === undefined)
       throw new RpcError(
