@@ -1,14 +1,19 @@
 // kvctl certs: a CA in a folder, and the certificates that it signs. One that is made again replaces the one before: running
-// servers take it over.
+// servers reload it. The replaced certificate stays valid, so it is kept for a later revocation.
 
 import { X509Certificate } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { type Command, InvalidArgumentError } from 'commander';
 import type { CertificateRequest, Issued } from '../../src/runtime/real/tls/issue.js';
+import { Revocations, revocableOf } from '../../src/runtime/real/tls/revocations.js';
+import { Certificate } from '../../src/tls/certificate.js';
+import { chainIn, privateKeyIn } from '../../src/tls/pem.js';
 
 const DAY_MS = 86_400_000;
 const DEFAULT_FOLDER = 'certs';
+/** Inside that folder. It holds certificates only, never their keys. */
+const REPLACED_FOLDER = 'replaced';
 const CA_DAYS = '3650';
 const DAYS = '365';
 /** Clocks differ a little. */
@@ -55,11 +60,70 @@ function save(folder: string, name: string, { cert, key }: Issued): { readonly c
 
 function authorityIn(folder: string, name: Authority): Issued {
   try {
-    const read = (file: string): string => readFileSync(join(folder, file), 'utf8');
-    return { cert: read(`${name}.pem`), key: read(`${name}-key.pem`) };
+    const cert = chainIn(readFileSync(join(folder, `${name}.pem`)));
+    const key = privateKeyIn(readFileSync(join(folder, `${name}-key.pem`)));
+    if (cert !== undefined && typeof key === 'object') return { cert, key: key.pem };
   } catch {
     throw new Error(`there is no CA in ${folder}: make one with "kvctl certs ca", or name its folder with --dir`);
   }
+  throw new Error(
+    `${name}.pem and ${name}-key.pem in ${folder} must hold a certificate and its unencrypted key in PEM`,
+  );
+}
+
+/** In PEM or DER. Undefined if the file holds none; throws if it cannot be read. */
+function certificateAt(path: string): Certificate | undefined {
+  const file = readFileSync(path);
+  try {
+    return new Certificate(new X509Certificate(chainIn(file) ?? file).raw);
+  } catch {
+    return undefined;
+  }
+}
+
+/** Copies a certificate that is about to be replaced. */
+function keepReplaced(folder: string, name: string): void {
+  const path = join(folder, `${name}.pem`);
+  const certificate = existsSync(path) ? certificateAt(path) : undefined;
+  if (certificate === undefined) return;
+  const copy = join(folder, REPLACED_FOLDER, `${name}-${certificate.serialNumber}.pem`);
+  mkdirSync(join(folder, REPLACED_FOLDER), { recursive: true });
+  replace(copy, certificate.x509.toString(), 0o644);
+}
+
+const listOf = (folder: string, name: Authority): string =>
+  join(folder, name === 'peer-ca' ? 'peer-revoked.pem' : 'revoked.pem');
+
+function revocationsOf(folder: string, name: Authority): Revocations {
+  const list = listOf(folder, name);
+  try {
+    return existsSync(list) ? Revocations.parse(readFileSync(list)) : new Revocations();
+  } catch (error) {
+    throw new Error(`${list} cannot be read as a revocation list: ${(error as Error).message}`);
+  }
+}
+
+/** The replaced certificates with the issuer and subject of `like` that are neither expired nor revoked. */
+function stillValid(folder: string, like: Certificate, revoked: Revocations): string[] {
+  const replaced = join(folder, REPLACED_FOLDER);
+  const names = existsSync(replaced) ? readdirSync(replaced).filter((name) => name.endsWith('.pem')) : [];
+  return names
+    .map((name) => join(replaced, name))
+    .filter((path) => {
+      const old = certificateAt(path);
+      if (old === undefined || old.notAfterMs < Date.now()) return false;
+      const isAlike =
+        old.issuer.encoded.equals(like.issuer.encoded) && old.subject.encoded.equals(like.subject.encoded);
+      return isAlike && revoked.refusalOf([revocableOf(old)]) === undefined;
+    });
+}
+
+/** Printed to the standard error, because scripts read the standard output. */
+function warnStillValid(folder: string, like: Certificate, revoked: Revocations): void {
+  for (const path of stillValid(folder, like, revoked))
+    process.stderr.write(
+      `A replaced certificate is still valid. To revoke it: kvctl certs revoke --dir ${folder} ${path}\n`,
+    );
 }
 
 const say = (text: string): void => void process.stdout.write(text);
@@ -76,9 +140,13 @@ async function make(
   const hosts = kind === 'client' ? [] : names;
   const usages = ({ server: ['server'], peer: ['server', 'client'], client: ['client'] } as const)[kind];
   const request = { commonName, hosts, usages, ...validity(days) };
-  const made = issue(request, authorityIn(dir, kind === 'peer' ? 'peer-ca' : 'ca'));
+  const authority = kind === 'peer' ? 'peer-ca' : 'ca';
+  const made = issue(request, authorityIn(dir, authority));
+  const revoked = revocationsOf(dir, authority);
+  keepReplaced(dir, `${kind}-${commonName}`);
   const files = save(dir, `${kind}-${commonName}`, made);
   say(`${files.cert}, valid until ${day(request.notAfter)}${hosts.length > 0 ? `, for ${hosts.join(', ')}` : ''}\n`);
+  warnStillValid(dir, new Certificate(new X509Certificate(made.cert).raw), revoked);
   return files;
 }
 
@@ -136,20 +204,22 @@ export function registerCerts(program: Command): void {
     .description('adds certificates to the list of those that are revoked')
     .argument('<file...>')
     .action(async (files: string[], { dir, days }: Options) => {
-      const { revoke, revokedIn } = await import('../../src/runtime/real/tls/issue.js');
+      const { revoke } = await import('../../src/runtime/real/tls/issue.js');
+      const done = new Map<string, readonly [Authority, Certificate]>();
       for (const file of files) {
-        const certificate = new X509Certificate(readFileSync(file));
+        const certificate = certificateAt(file);
+        if (certificate === undefined) throw new Error(`${file} holds no certificate`);
         const name = (['ca', 'peer-ca'] as const).find((each) =>
-          certificate.verify(new X509Certificate(authorityIn(dir, each).cert).publicKey),
+          certificate.x509.verify(new X509Certificate(authorityIn(dir, each).cert).publicKey),
         );
         if (name === undefined) throw new Error(`${basename(file)} was signed by no CA in ${dir}`);
-        const isPeer = name === 'peer-ca';
-        const list = join(dir, isPeer ? 'peer-revoked.pem' : 'revoked.pem');
-        const before = existsSync(list) ? revokedIn(readFileSync(list)) : [];
+        const list = listOf(dir, name);
         const { notBefore, notAfter } = validity(days);
-        const serials = new Set([...before, certificate.serialNumber]);
+        const serials = new Set([...revocationsOf(dir, name).serialNumbers, certificate.serialNumber]);
         replace(list, revoke(serials, authorityIn(dir, name), notBefore, notAfter), 0o644);
-        say(`${file} is revoked where ${isPeer ? '--peer-crl-file' : '--client-crl-file'} is ${list}\n`);
+        say(`${file} is revoked where ${name === 'peer-ca' ? '--peer-crl-file' : '--client-crl-file'} is ${list}\n`);
+        done.set(`${name} ${certificate.title}`, [name, certificate]);
       }
+      for (const [name, certificate] of done.values()) warnStillValid(dir, certificate, revocationsOf(dir, name));
     });
 }

@@ -1,8 +1,9 @@
 // Why a server can not be asked, for people: gRPC tells no more than that the time is over.
 
 import * as http from 'node:http';
-import * as https from 'node:https';
+import { connect } from 'node:net';
 import { parseEndpoint } from '../../src/client/connection/endpoints.js';
+import { createSecurer } from '../../src/client/connection/secure.js';
 import type { TlsOptions } from '../../src/client/index.js';
 import { socketHostOf } from '../../src/config.js';
 import { tlsTrouble } from '../../src/errors.js';
@@ -46,11 +47,8 @@ function failureText(error: NodeJS.ErrnoException & { readonly rawPacket?: Buffe
 export function asker(address: string, tls: TlsOptions | undefined): Ask {
   const [, host = '', port = ''] = /^\[?(.*?)\]?:(\d+)$/.exec(address) ?? [];
   const socketPath = address.startsWith('unix:') ? address.slice('unix:'.length) : undefined;
-  const target = socketPath === undefined ? { host, port } : { socketPath, host: socketHostOf(socketPath) };
-  const { ca, cert, key, insecureSkipVerify = false } = tls ?? {};
-  const pem = (text: string | Uint8Array | undefined): Buffer | undefined =>
-    text === undefined ? undefined : Buffer.from(text);
-  const secure = { ca: pem(ca), cert: pem(cert), key: pem(key), rejectUnauthorized: !insecureSkipVerify };
+  const target = socketPath === undefined ? { host, port: Number(port) } : { path: socketPath };
+  const name = socketPath === undefined ? host : socketHostOf(socketPath);
   return (path) =>
     new Promise((resolve, reject) => {
       let connected = false;
@@ -61,13 +59,18 @@ export function asker(address: string, tls: TlsOptions | undefined): Ask {
           : 'the host does not answer';
         reject(new Error(signal.aborted ? late : failureText(error)));
       };
-      const onConnect = (): void => {
-        connected = true;
+      const secure = tls && createSecurer(tls, tls.serverName ?? name, ['http/1.1']);
+      const createConnection: http.RequestOptions['createConnection'] = (_, onOpen) => {
+        const socket = connect({ ...target, signal }).on('error', fail);
+        socket.once('connect', () => {
+          connected = true;
+          if (secure === undefined) onOpen(null, socket);
+          else secure(socket).then((verified) => onOpen(null, verified), fail);
+        });
+        return undefined;
       };
-      const options = { ...target, path, signal, agent: false };
-      const request = tls === undefined ? http.get(options) : https.get({ ...options, ...secure });
+      const request = http.get({ host: name, port, path, signal, createConnection });
       request.on('error', fail);
-      request.on('socket', (socket) => socket.once('connect', onConnect));
       request.on('response', (response) => {
         let body = '';
         response.on('error', fail);

@@ -25,11 +25,24 @@ import { ElectionService } from '../../proto/gen/v3election.js';
 import { LockService } from '../../proto/gen/v3lock.js';
 import type { MethodDescriptor } from '../../proto/wire.js';
 import { checkMessage } from './arguments.js';
+import type { TlsOptions } from './connection/environment.js';
+import { createCredentials } from './connection/secure.js';
 import { resolveGuards } from './guard.js';
 import { messageWithToJson } from './json.js';
 
+export type { TlsOptions };
 /** The grpc-js that these clients are made with: take credentials, metadata and status codes from here. */
 export { grpc };
+
+/**
+ * Credentials that accept the same certificates as etcd's clients, where `grpc.credentials.createSsl` applies OpenSSL's rules.
+ * The server's certificate must be for `tls.serverName`, a host name or an IP address. Throws TypeError for unusable
+ * certificates and keys.
+ */
+export function tlsCredentials(tls: TlsOptions & { readonly serverName: string }): grpc.ChannelCredentials {
+  if (typeof tls.serverName !== 'string') throw new TypeError('tls.serverName: give the host of the server');
+  return createCredentials(tls, tls.serverName);
+}
 
 export interface UnaryMethod<Req, Res> {
   (request: Req, metadata: grpc.Metadata, callback: grpc.requestCallback<Res>): grpc.ClientUnaryCall;

@@ -1,50 +1,107 @@
-// What encrypted connections are made with, and what is wrong with it.
+// Encrypted connections of a client: checks its TLS options, and verifies servers by the rules of src/tls.
 
-import { checkServerIdentity } from 'node:tls';
+import type { Socket } from 'node:net';
+import { createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
 import * as grpc from '@grpc/grpc-js';
+import { connectVerified } from '../../tls/connect.js';
+import { chainIn, privateKeyIn } from '../../tls/pem.js';
+import { grpcStore, systemStore } from '../../tls/system-store.js';
+import { TrustStore } from '../../tls/trust-store.js';
 import type { TlsOptions } from './environment.js';
-
-const pem = (text: string | Uint8Array | undefined): Buffer | null => (text === undefined ? null : Buffer.from(text));
-
-const holds = (what: string, text: Buffer | null): boolean => text === null || text.includes(`-----BEGIN ${what}`);
-
-/** How OpenSSL says it. */
-const PROBLEMS: readonly (readonly [RegExp, string])[] = [
-  [/key values mismatch|key type mismatch/, 'tls.key: it does not belong to the certificate in tls.cert'],
-  [
-    /bad decrypt|bad password|interrupted or cancelled/,
-    'tls.key: it is encrypted: write it without a password (openssl pkey -in KEY -out NEW)',
-  ],
-];
 
 /** The name of a file in the place of what it holds is a common mistake. */
 const hintFor = (given: string | Uint8Array | undefined): string =>
   typeof given === 'string' && /^[^\n]+\.\w+$/.test(given) ? ': give what is in the file, not its name' : '';
 
-/** The first thing that is wrong; undefined: nothing that can be told without a connection. */
-function problemOf({ ca, cert, key }: TlsOptions): string | undefined {
-  if (!holds('CERTIFICATE', pem(ca))) return `tls.ca: it holds no certificate in PEM${hintFor(ca)}`;
-  if (!holds('CERTIFICATE', pem(cert))) return `tls.cert: it holds no certificate in PEM${hintFor(cert)}`;
-  if (cert !== undefined && key === undefined) return 'tls.cert needs its key: give tls.key, too';
-  if (key !== undefined && cert === undefined) return 'tls.key needs its certificate: give tls.cert, too';
-  if (key !== undefined && pem(key)?.includes('PRIVATE KEY-----') !== true)
-    return `tls.key: it holds no private key in PEM${hintFor(key)}`;
-  return undefined;
+function ownPair({ cert, key }: TlsOptions): { readonly cert?: string; readonly key?: string } {
+  if (cert === undefined) {
+    if (key === undefined) return {};
+    throw new TypeError('tls.key needs its certificate: give tls.cert, too');
+  }
+  const chain = chainIn(cert);
+  if (chain === undefined) throw new TypeError(`tls.cert: it holds no certificate in PEM${hintFor(cert)}`);
+  if (key === undefined) throw new TypeError('tls.cert needs its key: give tls.key, too');
+  const found = privateKeyIn(key);
+  if (found === 'missing') throw new TypeError(`tls.key: it holds no private key in PEM${hintFor(key)}`);
+  if (found === 'encrypted')
+    throw new TypeError('tls.key: it is encrypted: write it without a password (openssl pkey -in KEY -out NEW)');
+  return { cert: chain, key: found.pem };
 }
 
-/** Undefined options: not encrypted. `name`: whose certificate the server has to have. Throws TypeError for certificates and keys that are none. */
-export function createCredentials(tls: TlsOptions | undefined, name: string): grpc.ChannelCredentials {
-  if (tls === undefined) return grpc.credentials.createInsecure();
-  const problem = problemOf(tls);
-  if (problem !== undefined) throw new TypeError(problem);
+/** Undefined: the system's store applies. */
+function trustOf({ ca }: TlsOptions): TrustStore | undefined {
+  if (ca === undefined) return grpcStore();
+  const trust = TrustStore.fromPem(ca);
+  if (trust.isEmpty) throw new TypeError(`tls.ca: it holds no certificate in PEM${hintFor(ca)}`);
+  return trust;
+}
+
+function contextOf(tls: TlsOptions, trust: TrustStore | undefined): SecureContext {
+  const pair = ownPair(tls);
   try {
-    return grpc.credentials.createSsl(pem(tls.ca), pem(tls.key), pem(tls.cert), {
-      rejectUnauthorized: tls.insecureSkipVerify !== true,
-      checkServerIdentity: (_, certificate) => checkServerIdentity(name, certificate),
-    });
+    // OpenSSL needs the CAs only to complete the client's own chain.
+    const ca = pair.cert === undefined ? [] : (trust?.forOpenSsl() ?? []);
+    return createSecureContext({ ...pair, ca, ciphers: process.env['GRPC_SSL_CIPHER_SUITES'] });
   } catch (error) {
     const { message } = error as Error;
-    const [, known] = PROBLEMS.find(([pattern]) => pattern.test(message)) ?? [];
-    throw new TypeError(known ?? `tls: the certificates or the key can not be used: ${message}`);
+    throw new TypeError(
+      /key values mismatch|key type mismatch/.test(message)
+        ? 'tls.key: it does not belong to the certificate in tls.cert'
+        : `tls: the certificates or the key can not be used: ${message}`,
+    );
   }
+}
+
+/** Encrypts a connection. Resolves once the server is verified; nothing is sent before that. */
+export type Securer = (socket: Socket) => Promise<TLSSocket>;
+
+/** `host`: the server's certificate must be for it. Throws TypeError for unusable certificates and keys. */
+export function createSecurer(tls: TlsOptions, host: string, protocols: readonly string[]): Securer {
+  const given = trustOf(tls);
+  const secureContext = contextOf(tls, given);
+  const isSkipped = tls.insecureSkipVerify === true;
+  return (socket) =>
+    new Promise((resolve, reject) => {
+      const trust = isSkipped ? 'anyone' : (given ?? systemStore());
+      connectVerified({ socket, host, secureContext, protocols, trust }, resolve)
+        .on('error', reject)
+        .once('close', () => reject(new Error('the connection was closed during the TLS handshake')));
+    });
+}
+
+/** The credentials of grpc-js cannot accept a chain that OpenSSL rejects, so these use its connector interface instead. */
+class VerifyingCredentials extends grpc.ChannelCredentials {
+  readonly #secure: Securer;
+
+  constructor(secure: Securer) {
+    super();
+    this.#secure = secure;
+  }
+
+  _isSecure(): boolean {
+    return true;
+  }
+
+  _equals(other: grpc.ChannelCredentials): boolean {
+    return other === this;
+  }
+
+  _createSecureConnector(
+    _target: unknown,
+    _options: unknown,
+    callCredentials = grpc.CallCredentials.createEmpty(),
+  ): grpc.experimental.SecureConnector {
+    return {
+      connect: async (socket) => ({ socket: await this.#secure(socket), secure: true }),
+      waitForReady: () => Promise.resolve(),
+      getCallCredentials: () => callCredentials,
+      destroy() {},
+    };
+  }
+}
+
+/** Undefined options: not encrypted. `name`: the server's certificate must be for it. Throws TypeError for unusable certificates and keys. */
+export function createCredentials(tls: TlsOptions | undefined, name: string): grpc.ChannelCredentials {
+  if (tls === undefined) return grpc.credentials.createInsecure();
+  return new VerifyingCredentials(createSecurer(tls, name, ['h2']));
 }

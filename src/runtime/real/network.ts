@@ -2,7 +2,6 @@
 
 import { lookup } from 'node:dns/promises';
 import { connect, createServer, isIP, type Server, type Socket } from 'node:net';
-import { type ConnectionOptions, checkServerIdentity, connect as connectSecurely } from 'node:tls';
 import { hostAndPort, hostOf, isSecure, socketHostOf, socketPathOf } from '../../config.js';
 import { ConfigError, tlsTrouble } from '../../errors.js';
 import { limits } from '../../limits.js';
@@ -13,7 +12,7 @@ import { CallingLink } from './peers/calling.js';
 import { LOOK_MS, type PeerLink } from './peers/link.js';
 import { connectThrough, proxyFor } from './peers/proxy.js';
 import { every } from './timers.js';
-import { disallowed } from './tls/callers.js';
+import { secureToPeer } from './tls/dial.js';
 import { createDoor, type Door, RefusalLog } from './tls/door.js';
 import type { TlsIdentity } from './tls/identity.js';
 import { listenOnUnixSocket, pipeName } from './unix-socket.js';
@@ -210,44 +209,24 @@ export class GrpcNetwork implements Network {
   #secure(raw: Socket, address: string, link: CallingLink): void {
     const path = socketPathOf(address);
     const host = path === undefined ? hostOf(hostAndPort(address)) : socketHostOf(path);
-    const socket = connectSecurely({
-      ...this.#credentials(host),
-      socket: raw,
-      ALPNProtocols: ['h2'],
-      // TLS names hosts only.
-      ...(isIP(host) === 0 && { servername: host }),
-    });
     let isSecured = false;
     const lost = (error: Failure): void => {
       // Who refuses a certificate only hangs up.
       if (!link.isClosed && !link.isAnswered) this.#explain(address, isSecured ? undefined : error);
       link.fail(error.message);
     };
-    socket.on('error', lost);
-    socket.once('secureConnect', () => {
-      isSecured = true;
-      socket.once('end', () => lost({ message: 'closed by the other side' }));
-      if (this.#tls !== undefined) {
-        const { identity, logger } = this.#tls;
-        identity.connections.add(socket, logger, (reason) => this.#refused?.add(address, reason));
-      }
-      link.open(socket);
-    });
-    link.await(socket);
-  }
-
-  #credentials(host: string): ConnectionOptions {
-    // Without a certificate of its own a member trusts whom the machine does.
-    if (this.#tls === undefined) return {};
-    const { identity, logger } = this.#tls;
-    return {
-      secureContext: identity.client(logger),
-      rejectUnauthorized: identity.config.selfMade === undefined,
-      checkServerIdentity: (_, certificate) => {
-        const reason = disallowed(certificate, identity);
-        return checkServerIdentity(host, certificate) ?? (reason === undefined ? undefined : new Error(reason));
+    const socket = secureToPeer(raw, {
+      host,
+      tls: this.#tls,
+      onVerified: (verified) => {
+        isSecured = true;
+        verified.once('end', () => lost({ message: 'closed by the other side' }));
+        link.open(verified);
       },
-    };
+      onRevoked: (reason) => this.#refused?.add(address, reason),
+    });
+    socket.on('error', lost);
+    link.await(socket);
   }
 
   /** A connection that certificates prevent is tried again and again: nobody would hear why it fails. */

@@ -5,7 +5,7 @@ import type { Socket } from 'node:net';
 import { createServer, type TLSSocket } from 'node:tls';
 import { hostOf } from '../../../config.js';
 import type { Logger } from '../../ports.js';
-import { commonNameOf, refusalOf } from './callers.js';
+import { type Admission, verifyCaller } from './callers.js';
 import type { TlsIdentity } from './identity.js';
 
 /** A caller that has not proved who it is after this is given up. */
@@ -74,7 +74,8 @@ export interface Door {
   close(): void;
 }
 
-const unreadable = (): string => 'its certificate can not be read: get a new one';
+const ANONYMOUS: Admission = { commonName: undefined, revocables: [] };
+const unreadable = (): Admission => ({ refusal: 'its certificate can not be read: get a new one' });
 const nameOf = ({ remoteAddress, remotePort = 0 }: Socket): string =>
   // Whoever has hung up by now is no longer known.
   remoteAddress === undefined
@@ -88,8 +89,10 @@ export function createDoor({ identity, logger, caller, protocols, onConnection }
   const requestCert = selfMade === undefined && (clientCertAuth || trustedCaFile !== undefined);
   /** In their handshake, by their callers. */
   const pending = new Map<string, Socket>();
-  // A session that is taken up again would not have its certificate looked at.
-  const secureOptions = requestCert ? { secureOptions: constants.SSL_OP_NO_TICKET } : {};
+  // Resuming a session would skip verification, and renegotiating could replace the verified certificate.
+  const secureOptions = requestCert
+    ? { secureOptions: constants.SSL_OP_NO_TICKET | constants.SSL_OP_NO_RENEGOTIATION }
+    : {};
   let context = identity.server(logger);
   const server = createServer({
     ...context,
@@ -104,15 +107,12 @@ export function createDoor({ identity, logger, caller, protocols, onConnection }
     const from = nameOf(socket);
     pending.delete(from);
     socket.on('error', () => socket.destroy());
-    // Before anything is waited for: a caller who hangs up meanwhile has none any more.
-    const certificate = socket.getPeerCertificate();
-    // What can not be looked at lets nobody in.
-    const refusal = requestCert ? await refusalOf(socket, identity).catch(unreadable) : undefined;
+    // Invariant: nothing reads from the socket until the verdict is known. OpenSSL's own verdict is ignored.
+    const admission = requestCert ? await verifyCaller(socket, identity).catch(unreadable) : ANONYMOUS;
+    const { refusal } = admission;
     if (refusal !== undefined) refused.add(from, refusal);
-    const isKnown = clientCertAuth && requestCert && refusal === undefined;
-    const commonName = isKnown ? commonNameOf(certificate) : undefined;
-    if (requestCert && refusal === undefined)
-      identity.connections.add(socket, logger, (reason) => refused.add(from, reason));
+    else identity.connections.add(socket, admission.revocables, logger, (reason) => refused.add(from, reason));
+    const commonName = clientCertAuth && refusal === undefined ? admission.commonName : undefined;
     if (!socket.destroyed) onConnection(socket, { commonName, refusal });
   };
   server.on('secureConnection', (socket) => void admit(socket));

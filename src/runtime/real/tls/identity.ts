@@ -2,21 +2,26 @@
 
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
-import { isIP } from 'node:net';
 import { dirname, isAbsolute } from 'node:path';
 import { createSecureContext, type SecureContext, type SecureContextOptions } from 'node:tls';
 import type { TlsConfig } from '../../../config.js';
 import { ConfigError } from '../../../errors.js';
+import { Certificate } from '../../../tls/certificate.js';
+import { isForHost } from '../../../tls/hosts.js';
+import { chainIn, privateKeyIn } from '../../../tls/pem.js';
+import { systemStore } from '../../../tls/system-store.js';
+import { TrustStore } from '../../../tls/trust-store.js';
 import type { Logger } from '../../ports.js';
 import { OpenConnections } from './open-connections.js';
+import { Revocations } from './revocations.js';
 
 const DAY_MS = 86_400_000;
 /** Before a certificate expires, its file is warned of for so long whenever it is read. */
 const EXPIRES_SOON_MS = 14 * DAY_MS;
 
 interface Pair {
-  readonly cert: Buffer;
-  readonly key: Buffer;
+  readonly cert: string;
+  readonly key: string;
 }
 
 /** What the files hold. */
@@ -24,13 +29,11 @@ interface Contents {
   readonly server: Pair;
   /** Shown by this side where it is the caller. */
   readonly client: Pair;
-  readonly ca: Buffer | undefined;
-  /** Serial numbers. */
-  readonly revoked: ReadonlySet<string>;
+  /** Undefined: the system's store applies. */
+  readonly trust: TrustStore | undefined;
+  readonly revoked: Revocations;
   readonly warnings: readonly string[];
 }
-
-type Revoked = (list: Buffer) => ReadonlySet<string>;
 
 function read(path: string, what: string): Buffer {
   try {
@@ -43,32 +46,59 @@ function read(path: string, what: string): Buffer {
   }
 }
 
-function certificateIn(path: string, pem: Buffer, what = 'certificate'): X509Certificate {
+function noCertificate(what: string, path: string, file: Buffer): ConfigError {
+  const instead = privateKeyIn(file) === 'missing' ? '' : ', but a private key';
+  return new ConfigError(`${what} ${path}: it holds no certificate in PEM${instead}`);
+}
+
+function certificateIn(path: string): { readonly pem: string; readonly certificate: X509Certificate } {
+  const file = read(path, 'certificate');
+  const pem = chainIn(file) ?? '';
   try {
-    return new X509Certificate(pem);
+    return { pem, certificate: new X509Certificate(pem) };
   } catch {
-    const instead = /-----BEGIN [A-Z ]*PRIVATE KEY-----/.test(pem.toString('latin1')) ? ', but a private key' : '';
-    throw new ConfigError(`${what} ${path}: it holds no certificate in PEM${instead}`);
+    throw noCertificate('certificate', path, file);
   }
 }
 
-function keyIn(path: string, pem: Buffer): KeyObject {
-  if (/ENCRYPTED/.test(pem.toString('latin1'))) {
+function keyIn(path: string): { readonly pem: string; readonly key: KeyObject } {
+  const found = privateKeyIn(read(path, 'key'));
+  if (found === 'encrypted') {
     throw new ConfigError(
       `key ${path}: it is encrypted, and nobody is there to give the password: write it without one (openssl pkey -in ${path} -out NEW)`,
     );
   }
+  const pem = found === 'missing' ? '' : found.pem;
   try {
-    return createPrivateKey(pem);
+    return { pem, key: createPrivateKey(pem) };
   } catch {
     throw new ConfigError(`key ${path}: it holds no private key in PEM`);
   }
 }
 
+function trustIn(path: string, warnings: string[]): TrustStore {
+  const file = read(path, 'trusted CA');
+  const trust = TrustStore.fromPem(file);
+  if (trust.isEmpty) throw noCertificate('trusted CA', path, file);
+  if (trust.skipped > 0)
+    warnings.push(`trusted CA ${path}: ignoring ${trust.skipped} damaged or distrusted certificates`);
+  return trust;
+}
+
+function revocationsIn(path: string): Revocations {
+  const file = read(path, 'revocation list');
+  try {
+    return Revocations.parse(file);
+  } catch {
+    throw new ConfigError(`revocation list ${path}: it holds none in PEM or DER`);
+  }
+}
+
 function pairIn(certFile: string, keyFile: string, warnings: string[]): Pair {
-  const pair = { cert: read(certFile, 'certificate'), key: read(keyFile, 'key') };
-  const certificate = certificateIn(certFile, pair.cert);
-  if (!certificate.checkPrivateKey(keyIn(keyFile, pair.key))) {
+  const { pem: cert, certificate } = certificateIn(certFile);
+  const { pem, key } = keyIn(keyFile);
+  const pair = { cert, key: pem };
+  if (!certificate.checkPrivateKey(key)) {
     throw new ConfigError(`key ${keyFile}: it does not belong to the certificate in ${certFile}`);
   }
   const leftMs = Date.parse(certificate.validTo) - Date.now();
@@ -83,38 +113,32 @@ function pairIn(certFile: string, keyFile: string, warnings: string[]): Pair {
   return pair;
 }
 
-const isFor = (certificate: X509Certificate, host: string): boolean =>
-  (isIP(host) === 0 ? certificate.checkHost(host) : certificate.checkIP(host)) !== undefined;
-
-function contentsOf(config: TlsConfig, revokedIn: Revoked): Contents {
+function contentsOf(config: TlsConfig): Contents {
   const { certFile, keyFile, ownHosts = [], clientCertFile, clientKeyFile, trustedCaFile, crlFile } = config;
   const warnings: string[] = [];
   const server = pairIn(certFile, keyFile, warnings);
-  const certificate = new X509Certificate(server.cert);
-  for (const host of ownHosts.filter((own) => !isFor(certificate, own)))
+  const certificate = Certificate.parse(new X509Certificate(server.cert).raw);
+  for (const host of ownHosts.filter((own) => certificate === undefined || !isForHost(certificate, own)))
     warnings.push(
       `certificate ${certFile} is not for ${host}, where others are told to reach this member: they refuse it`,
     );
   const hasOther = clientCertFile !== undefined && clientKeyFile !== undefined;
-  const ca = trustedCaFile === undefined ? undefined : read(trustedCaFile, 'trusted CA');
-  if (trustedCaFile !== undefined && ca !== undefined) certificateIn(trustedCaFile, ca, 'trusted CA');
-  let revoked: ReadonlySet<string> = new Set();
-  if (crlFile !== undefined) {
-    const list = read(crlFile, 'revocation list');
-    try {
-      revoked = revokedIn(list);
-    } catch {
-      throw new ConfigError(`revocation list ${crlFile}: it holds none in PEM or DER`);
-    }
-  }
-  return { server, client: hasOther ? pairIn(clientCertFile, clientKeyFile, warnings) : server, ca, revoked, warnings };
+  const trust = trustedCaFile === undefined ? undefined : trustIn(trustedCaFile, warnings);
+  const revoked = crlFile === undefined ? new Revocations() : revocationsIn(crlFile);
+  return {
+    server,
+    client: hasOther ? pairIn(clientCertFile, clientKeyFile, warnings) : server,
+    trust,
+    revoked,
+    warnings,
+  };
 }
 
 /** One that has expired is made anew. */
 async function makeFor({ certFile, keyFile }: TlsConfig, { hosts, years }: NonNullable<TlsConfig['selfMade']>) {
   const now = new Date();
   if (existsSync(certFile) && existsSync(keyFile)) {
-    if (Date.parse(certificateIn(certFile, read(certFile, 'certificate')).validTo) > now.getTime()) return;
+    if (Date.parse(certificateIn(certFile).certificate.validTo) > now.getTime()) return;
   }
   const notAfter = new Date(now.getTime() + years * 365 * DAY_MS);
   const { issue } = await import('./issue.js');
@@ -139,7 +163,6 @@ async function makeFor({ certFile, keyFile }: TlsConfig, { hosts, years }: NonNu
 export class TlsIdentity {
   readonly config: TlsConfig;
   readonly connections = new OpenConnections(this);
-  readonly #revokedIn: Revoked;
   readonly #files: readonly string[];
   /** Of the files that were read last. */
   #stamp: string;
@@ -148,9 +171,8 @@ export class TlsIdentity {
   #client: SecureContext | undefined;
   #isWarned = false;
 
-  private constructor(config: TlsConfig, revokedIn: Revoked) {
+  private constructor(config: TlsConfig) {
     this.config = config;
-    this.#revokedIn = revokedIn;
     const { certFile, keyFile, clientCertFile, clientKeyFile, trustedCaFile, crlFile } = config;
     const files = [certFile, keyFile, clientCertFile, clientKeyFile, trustedCaFile, crlFile];
     this.#files = files.filter((file) => file !== undefined);
@@ -161,8 +183,12 @@ export class TlsIdentity {
   /** Rejects with ConfigError, which names the file and what is wrong with it. */
   static async open(config: TlsConfig): Promise<TlsIdentity> {
     if (config.selfMade !== undefined) await makeFor(config, config.selfMade);
-    const none: Revoked = () => new Set();
-    return new TlsIdentity(config, config.crlFile === undefined ? none : (await import('./issue.js')).revokedIn);
+    return new TlsIdentity(config);
+  }
+
+  /** The anchors for the certificates of clients and peers, as of the last call of `server` or `client`. */
+  get trust(): TrustStore {
+    return this.#contents.trust ?? systemStore();
   }
 
   /** For a server. The same object until a file changes. */
@@ -179,28 +205,28 @@ export class TlsIdentity {
     return this.#client;
   }
 
-  /** Serial numbers, as X509Certificate writes them. With a logger as the file has them now; the same object until it changes. */
-  revoked(logger?: Logger): ReadonlySet<string> {
+  /** With a logger, changed files are reloaded first. The same object until a file changes. */
+  revoked(logger?: Logger): Revocations {
     if (logger !== undefined) this.#refresh(logger);
     return this.#contents.revoked;
   }
 
   /** Throws ConfigError unless all of it can be used. */
   #read(): Contents {
-    const contents = contentsOf(this.config, this.#revokedIn);
+    const contents = contentsOf(this.config);
     for (const pair of new Set([contents.server, contents.client])) this.#options(pair, contents);
     return contents;
   }
 
   /** Throws ConfigError for what OpenSSL does not take, such as a key that is too short. */
-  #options({ cert, key }: Pair, { ca } = this.#contents): SecureContextOptions {
+  #options({ cert, key }: Pair, { trust } = this.#contents): SecureContextOptions {
     const { minVersion = 'TLSv1.2', maxVersion = 'TLSv1.3', ciphers } = this.config;
     const options: SecureContextOptions = {
       cert,
       key,
       minVersion,
       maxVersion,
-      ...(ca !== undefined && { ca }),
+      ca: trust?.forOpenSsl() ?? [],
       ...(ciphers !== undefined && { ciphers: ciphers.join(':') }),
     };
     try {

@@ -6,7 +6,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type CertificateRequest, type Issued, issue, revoke, revokedIn } from './issue.js';
+import { type CertificateRequest, type Issued, issue, revoke } from './issue.js';
+import { Revocations } from './revocations.js';
+
+const revokedIn = (list: Buffer): ReadonlySet<string> => new Set(Revocations.parse(list).serialNumbers);
 
 const DAY_MS = 86_400_000;
 const day = (n: number): Date => new Date(Date.now() + n * DAY_MS);

@@ -1,4 +1,4 @@
-// Makes certificates and revocation lists, and reads the latter. Whoever needs that imports this file when it does: the library
+// Makes certificates and revocation lists. Import this file on demand: the library
 // behind it takes as long to load as a good part of the server.
 
 import { createHash, createPrivateKey, generateKeyPairSync, randomBytes, sign, X509Certificate } from 'node:crypto';
@@ -39,6 +39,7 @@ import {
   Validity,
   Version,
 } from '@peculiar/asn1-x509';
+import { toPem } from '../../../tls/pem.js';
 
 /** Object identifiers of X.520 and RFC 5758. */
 const COMMON_NAME = '2.5.4.3';
@@ -67,14 +68,6 @@ export interface CertificateRequest {
 const toDer = (value: unknown): Buffer => Buffer.from(AsnConvert.serialize(value));
 /** With memory of its own, as the library wants it. */
 const bytesOf = (bytes: Uint8Array): ArrayBuffer => Uint8Array.from(bytes).buffer;
-
-function toPem(label: string, value: unknown): string {
-  const lines =
-    toDer(value)
-      .toString('base64')
-      .match(/.{1,64}/g) ?? [];
-  return `-----BEGIN ${label}-----\n${lines.join('\n')}\n-----END ${label}-----\n`;
-}
 
 const attribute = (type: string, utf8String: string): RelativeDistinguishedName =>
   new RelativeDistinguishedName([new AttributeTypeAndValue({ type, value: new AttributeValue({ utf8String }) })]);
@@ -162,7 +155,7 @@ export function issue(request: CertificateRequest, issuer?: Issued): Issued {
   });
   const signatureValue = signatureOf(tbsCertificate, issuer?.key ?? privateKey);
   const cert = new Certificate({ tbsCertificate, signatureAlgorithm: SIGNED_AS, signatureValue });
-  return { cert: toPem('CERTIFICATE', cert), key: privateKey };
+  return { cert: toPem('CERTIFICATE', toDer(cert)), key: privateKey };
 }
 
 /** A list in PEM of certificates that `issuer` no longer stands for, by their serial numbers as X509Certificate writes them. */
@@ -184,7 +177,7 @@ export function revoke(serials: Iterable<string>, issuer: Issued, thisUpdate: Da
     ...(revokedCertificates.length > 0 && { revokedCertificates }),
   });
   const signature = signatureOf(tbsCertList, issuer.key);
-  return toPem('X509 CRL', new CertificateList({ tbsCertList, signatureAlgorithm: SIGNED_AS, signature }));
+  return toPem('X509 CRL', toDer(new CertificateList({ tbsCertList, signatureAlgorithm: SIGNED_AS, signature })));
 }
 
 /** With a zero before it where it would be taken for a negative number. */
@@ -192,21 +185,3 @@ const serialBytes = (text: string): ArrayBuffer => {
   const bytes = Buffer.from(text.padStart(text.length + (text.length % 2), '0'), 'hex');
   return bytesOf((bytes[0] ?? 0) < 0x80 ? bytes : Buffer.concat([Buffer.of(0), bytes]));
 };
-
-/** As X509Certificate writes it: whole bytes, none of them a leading zero. */
-const serialText = (bytes: ArrayBuffer): string =>
-  Buffer.from(bytes)
-    .toString('hex')
-    .replace(/^(?:00)+(?=.)/, '')
-    .toUpperCase();
-
-/** The serial numbers in a revocation list in DER, or in all that a file in PEM has. Throws when it is none. */
-export function revokedIn(list: Buffer): ReadonlySet<string> {
-  const inPem = list.toString('latin1').matchAll(/-----BEGIN X509 CRL-----([\s\S]+?)-----END/g);
-  const lists = Array.from(inPem, ([, base64 = '']) => Buffer.from(base64, 'base64'));
-  const serialsIn = (der: Buffer): string[] => {
-    const { revokedCertificates = [] } = AsnConvert.parse(bytesOf(der), CertificateList).tbsCertList;
-    return revokedCertificates.map(({ userCertificate }) => serialText(userCertificate));
-  };
-  return new Set((lists.length === 0 ? [list] : lists).flatMap(serialsIn));
-}

@@ -3,13 +3,13 @@
 import type { TLSSocket } from 'node:tls';
 import type { Logger, Timer } from '../../ports.js';
 import { every } from '../timers.js';
-import { revocationOf, type SignedBy, signersOf } from './callers.js';
 import type { TlsIdentity } from './identity.js';
+import type { Revocable, Revocations } from './revocations.js';
 
 const LOOK_MS = 1_000;
 
 interface Open {
-  readonly certificates: readonly SignedBy[];
+  readonly certificates: readonly Revocable[];
   readonly onRevoked: (reason: string) => void;
 }
 
@@ -18,7 +18,7 @@ export class OpenConnections {
   readonly #identity: TlsIdentity;
   readonly #open = new Map<TLSSocket, Open>();
   /** By which all were looked at. */
-  #revoked: ReadonlySet<string> | undefined;
+  #revoked: Revocations | undefined;
   #looks: Timer | undefined;
 
   constructor(identity: TlsIdentity) {
@@ -26,10 +26,14 @@ export class OpenConnections {
   }
 
   /** One that was let in just now. `onRevoked` is told why it ends. */
-  add(socket: TLSSocket, logger: Logger, onRevoked: (reason: string) => void): void {
-    // Without a list nothing is ever revoked.
-    if (this.#identity.config.crlFile === undefined || socket.destroyed) return;
-    this.#open.set(socket, { certificates: signersOf(socket.getPeerCertificate(true)), onRevoked });
+  add(
+    socket: TLSSocket,
+    certificates: readonly Revocable[],
+    logger: Logger,
+    onRevoked: (reason: string) => void,
+  ): void {
+    if (certificates.length === 0 || socket.destroyed) return;
+    this.#open.set(socket, { certificates, onRevoked });
     this.#looks ??= every(LOOK_MS, () => this.#look(logger));
     socket.once('close', () => {
       this.#open.delete(socket);
@@ -48,9 +52,9 @@ export class OpenConnections {
     for (const socket of this.#open.keys()) this.#check(socket, revoked);
   }
 
-  #check(socket: TLSSocket, revoked: ReadonlySet<string>): void {
+  #check(socket: TLSSocket, revoked: Revocations): void {
     const { certificates = [], onRevoked } = this.#open.get(socket) ?? {};
-    const reason = revocationOf(certificates, revoked);
+    const reason = revoked.refusalOf(certificates);
     if (reason === undefined) return;
     onRevoked?.(reason);
     socket.destroy();

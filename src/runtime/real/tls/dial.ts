@@ -1,0 +1,42 @@
+// The calling side of TLS between members.
+
+import type { Socket } from 'node:net';
+import { createSecureContext, type TLSSocket } from 'node:tls';
+import { connectVerified } from '../../../tls/connect.js';
+import { systemStore } from '../../../tls/system-store.js';
+import type { Logger } from '../../ports.js';
+import { admissionOf } from './callers.js';
+import type { TlsIdentity } from './identity.js';
+
+export interface DialOptions {
+  /** The other member's certificate must be for it. */
+  readonly host: string;
+  /** Undefined: this member has no certificate, and trusts the system's CAs. */
+  readonly tls: { readonly identity: TlsIdentity; readonly logger: Logger } | undefined;
+  /** The socket may be used from now on. */
+  onVerified(socket: TLSSocket): void;
+  /** Called before the connection is closed because a certificate of the other member was revoked. */
+  onRevoked(reason: string): void;
+}
+
+/** Encrypts `socket`. The returned socket emits an error if the other member is refused. */
+export function secureToPeer(socket: Socket, { host, tls, onVerified, onRevoked }: DialOptions): TLSSocket {
+  const common = { socket, host, protocols: ['h2'] };
+  if (tls === undefined)
+    return connectVerified(
+      { ...common, secureContext: createSecureContext({ ca: [] }), trust: systemStore() },
+      onVerified,
+    );
+  const { identity, logger } = tls;
+  // This reloads changed files, so it comes before the trust store is taken.
+  const secureContext = identity.client(logger);
+  const trust = identity.config.selfMade === undefined ? identity.trust : 'anyone';
+  return connectVerified({ ...common, secureContext, trust }, (secured, peer) => {
+    if (peer !== undefined) {
+      const admission = admissionOf(peer, identity);
+      if (admission.refusal !== undefined) throw new Error(admission.refusal);
+      identity.connections.add(secured, admission.revocables, logger, onRevoked);
+    }
+    onVerified(secured);
+  });
+}

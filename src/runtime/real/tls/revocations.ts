@@ -1,0 +1,93 @@
+// Certificate revocation lists (RFC 5280, section 5). An entry names a certificate by issuer and serial number.
+
+import { attributesOf, type Certificate, serialOf } from '../../../tls/certificate.js';
+import { childrenOf, type Element, expectTag, firstElement, malformed, oidOf, Tag } from '../../../tls/der.js';
+import type { Peer } from '../../../tls/peer.js';
+import { pemBlocks } from '../../../tls/pem.js';
+import type { TrustStore } from '../../../tls/trust-store.js';
+
+/** CN, serialNumber, C, L, ST, street, O, OU and postalCode. */
+const COMPARED_ATTRIBUTES = /^2\.5\.4\.(?:3|5|6|7|8|9|10|11|17)$/;
+/** The entry extension with which an indirect list names another issuer. */
+const CERTIFICATE_ISSUER = '2.5.29.29';
+const ANY_ISSUER = '*';
+
+/**
+ * Tools that are written in Go encode the issuer of a list anew: they change string types and order, and drop uncommon
+ * attributes. A missed match would admit a revoked certificate, so names are compared loosely.
+ */
+const issuerKeyOf = (name: Element): string =>
+  JSON.stringify(
+    attributesOf(name)
+      .filter(([oid]) => COMPARED_ATTRIBUTES.test(oid))
+      .map(([oid, value]) => `${oid}=${value.trim().replace(/\s+/g, ' ').toLowerCase()}`)
+      .sort(),
+  );
+
+/** What is kept of a certificate while its connection is open. */
+export interface Revocable {
+  readonly issuer: string;
+  readonly serialNumber: string;
+  readonly title: string;
+}
+
+export const revocableOf = ({ issuer, serialNumber, title }: Certificate): Revocable => ({
+  issuer: issuerKeyOf(issuer),
+  serialNumber,
+  title,
+});
+
+/** The leaf and every CA above it, sent or trusted, also above the anchor: revoking any of them revokes the leaf. */
+export function revocablesOf({ leaf, intermediates }: Peer, trust: TrustStore): Revocable[] {
+  const reached = new Set([leaf]);
+  for (const at of reached) {
+    for (const issuer of [...trust.issuersOf(at), ...intermediates])
+      if (!reached.has(issuer) && at.namesAsIssuer(issuer) && at.isSignedBy(issuer)) reached.add(issuer);
+  }
+  return [...reached].map(revocableOf);
+}
+
+export class Revocations {
+  /** By serial number. */
+  readonly #issuers = new Map<string, string[]>();
+
+  /** Reads one list in DER, or all lists in PEM. Throws if there is none or one is damaged. */
+  static parse(file: Buffer): Revocations {
+    const revocations = new Revocations();
+    const lists = pemBlocks(file).filter(({ label }) => label === 'X509 CRL');
+    for (const { der } of lists.length === 0 ? [{ der: file }] : lists) {
+      if (der === undefined) throw malformed();
+      revocations.#add(der);
+    }
+    return revocations;
+  }
+
+  get serialNumbers(): readonly string[] {
+    return [...this.#issuers.keys()];
+  }
+
+  /** Why these certificates are refused; undefined if none of them is revoked. */
+  refusalOf(certificates: readonly Revocable[]): string | undefined {
+    const found = certificates.find(({ issuer, serialNumber }) =>
+      this.#issuers.get(serialNumber)?.some((listed) => listed === issuer || listed === ANY_ISSUER),
+    );
+    return found && `${found.title} is revoked: get a new one`;
+  }
+
+  #add(der: Buffer): void {
+    const fields = childrenOf(childrenOf(firstElement(der))[0]);
+    if (fields[0]?.tag === Tag.integer) fields.shift();
+    const [, name, thisUpdate, ...rest] = fields;
+    // This field tells a list from a certificate.
+    if (thisUpdate?.tag !== Tag.utcTime) expectTag(thisUpdate, Tag.generalizedTime);
+    let issuer = issuerKeyOf(expectTag(name, Tag.sequence));
+    for (const entry of rest.filter(({ tag }) => tag === Tag.sequence).flatMap((list) => childrenOf(list))) {
+      const [serial, , extensions] = childrenOf(entry);
+      const ids = extensions === undefined ? [] : childrenOf(extensions).map((each) => oidOf(childrenOf(each)[0]));
+      // From here on the entries are those of other CAs. They match by serial number alone, as all entries do in etcd.
+      if (ids.includes(CERTIFICATE_ISSUER)) issuer = ANY_ISSUER;
+      const serialNumber = serialOf(serial);
+      this.#issuers.set(serialNumber, [...(this.#issuers.get(serialNumber) ?? []), issuer]);
+    }
+  }
+}

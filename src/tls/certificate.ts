@@ -1,0 +1,248 @@
+// The fields of an X.509 certificate (RFC 5280, section 4) that verification needs. OpenSSL checks the signatures.
+
+import { X509Certificate } from 'node:crypto';
+import {
+  childrenOf,
+  countOf,
+  type Element,
+  expectTag,
+  field,
+  firstElement,
+  malformed,
+  oidOf,
+  Tag,
+  textOf,
+  timeOf,
+} from './der.js';
+
+/** Subject alternative names, or the subtrees of a name constraint. There an address is followed by its mask. */
+export interface Names {
+  readonly dns: readonly string[];
+  readonly ip: readonly Buffer[];
+  readonly email: readonly string[];
+  readonly uri: readonly string[];
+}
+
+export interface NameConstraints {
+  readonly permitted: Names;
+  readonly excluded: Names;
+}
+
+const COMMON_NAME = '2.5.4.3';
+const Extension = {
+  keyUsage: '2.5.29.15',
+  subjectAltName: '2.5.29.17',
+  basicConstraints: '2.5.29.19',
+  nameConstraints: '2.5.29.30',
+  policyConstraints: '2.5.29.36',
+  extendedKeyUsage: '2.5.29.37',
+} as const;
+
+/** Extensions that may be critical and restrict nothing. Policies matter only where a CA requires an explicit one. */
+const INFORMATIONAL = [
+  '1.3.6.1.5.5.7.1.1', // authorityInfoAccess
+  '2.5.29.14', // subjectKeyIdentifier
+  '2.5.29.31', // cRLDistributionPoints
+  '2.5.29.32', // certificatePolicies
+  '2.5.29.33', // policyMappings
+  '2.5.29.35', // authorityKeyIdentifier
+  '2.5.29.54', // inhibitAnyPolicy
+];
+const REQUIRE_EXPLICIT_POLICY = 0x80;
+const KEY_CERT_SIGN = 0x04;
+const NameTag = { email: 0x81, dns: 0x82, uri: 0x86, ip: 0x87 } as const;
+const isKnownName = ({ tag }: Element): boolean => Object.values<number>(NameTag).includes(tag);
+
+const RSA_PSS = '1.2.840.113549.1.1.10';
+/** RSA and ECDSA with SHA-256, SHA-384 or SHA-512, and Ed25519. */
+const STRONG_SIGNATURE = /^(?:1\.2\.840\.113549\.1\.1\.1[123]|1\.2\.840\.10045\.4\.3\.[234]|1\.3\.101\.112)$/;
+const STRONG_HASH = /^2\.16\.840\.1\.101\.3\.4\.2\.[123]$/;
+const CURVES = ['secp224r1', 'prime256v1', 'secp384r1', 'secp521r1'];
+const RSA_BITS_MIN = 1024;
+
+function isStrongSignature(algorithm: Element | undefined): boolean {
+  const [id, parameters] = childrenOf(algorithm);
+  if (oidOf(id) !== RSA_PSS) return STRONG_SIGNATURE.test(oidOf(id));
+  // Without this field the hash is SHA-1.
+  const hash = childrenOf(parameters).find(({ tag }) => tag === field(0));
+  return hash !== undefined && STRONG_HASH.test(oidOf(childrenOf(firstElement(hash.content))[0]));
+}
+
+function namesOf(elements: readonly Element[], ipBytes: readonly number[]): Names {
+  const of = (tag: number): Buffer[] => elements.filter((each) => each.tag === tag).map(({ content }) => content);
+  const ascii = (bytes: Buffer): string => {
+    if (bytes.some((byte) => byte >= 0x80)) throw malformed();
+    return bytes.toString('latin1');
+  };
+  const ip = of(NameTag.ip);
+  if (ip.some(({ length }) => !ipBytes.includes(length))) throw malformed();
+  return { ip, dns: of(NameTag.dns).map(ascii), email: of(NameTag.email).map(ascii), uri: of(NameTag.uri).map(ascii) };
+}
+
+/** The attributes of a distinguished name whose values are strings. */
+export function attributesOf(name: Element): (readonly [oid: string, value: string])[] {
+  return childrenOf(name)
+    .flatMap((set) => childrenOf(set, Tag.set))
+    .flatMap((attribute) => {
+      const [type, value] = childrenOf(attribute);
+      const text = value && textOf(value);
+      return text === undefined ? [] : [[oidOf(type), text] as const];
+    });
+}
+
+/** The last one counts, as in Go. */
+export const commonNameOf = (name: Element): string | undefined =>
+  attributesOf(name).findLast(([oid]) => oid === COMMON_NAME)?.[1];
+
+/** Upper-case hexadecimal digits of whole bytes, without leading zero bytes. */
+export const serialOf = (element: Element | undefined): string =>
+  expectTag(element, Tag.integer)
+    .content.toString('hex')
+    .replace(/^(?:00)+(?=.)/, '')
+    .toUpperCase();
+
+export class Certificate {
+  readonly der: Buffer;
+  readonly version: number;
+  readonly serialNumber: string;
+  readonly issuer: Element;
+  readonly subject: Element;
+  readonly commonName: string | undefined;
+  readonly notBeforeMs: number;
+  readonly notAfterMs: number;
+  readonly publicKeyInfo: Buffer;
+  readonly hasStrongSignature: boolean;
+  names: Names = { dns: [], ip: [], email: [], uri: [] };
+  /** Undefined without basic constraints. */
+  isCa: boolean | undefined;
+  /** How many intermediates may follow it. */
+  pathLengthMax = Number.POSITIVE_INFINITY;
+  /** False if it has key usages and keyCertSign is not among them. */
+  maySignCertificates = true;
+  /** Object identifiers. An empty list allows every purpose. */
+  extendedKeyUsages: readonly string[] = [];
+  nameConstraints: NameConstraints | undefined;
+  /** The identifier of a critical extension that this class does not enforce. */
+  unhandledExtension: string | undefined;
+  #x509: X509Certificate | undefined;
+
+  /** Throws if `der` does not begin with a well-formed certificate. */
+  constructor(der: Buffer) {
+    const whole = firstElement(der);
+    const [signed, algorithm] = childrenOf(whole);
+    const fields = childrenOf(signed);
+    const version = fields[0]?.tag === field(0) ? fields.shift() : undefined;
+    const [serial, , issuer, validity, subject, publicKeyInfo, ...optional] = fields;
+    const [notBefore, notAfter] = childrenOf(validity);
+    this.der = whole.encoded;
+    this.version = version === undefined ? 1 : countOf(firstElement(version.content)) + 1;
+    this.serialNumber = serialOf(serial);
+    this.issuer = expectTag(issuer, Tag.sequence);
+    this.subject = expectTag(subject, Tag.sequence);
+    this.commonName = commonNameOf(this.subject);
+    this.notBeforeMs = timeOf(notBefore);
+    this.notAfterMs = timeOf(notAfter);
+    this.publicKeyInfo = expectTag(publicKeyInfo, Tag.sequence).encoded;
+    this.hasStrongSignature = isStrongSignature(algorithm);
+    const extensions = optional.find(({ tag }) => tag === field(3));
+    if (this.version > 3) throw malformed();
+    if (extensions !== undefined && this.version === 3) this.#readExtensions(firstElement(extensions.content));
+  }
+
+  /** Undefined if `der` is malformed. */
+  static parse(der: Buffer): Certificate | undefined {
+    try {
+      return new Certificate(der);
+    } catch {
+      return undefined;
+    }
+  }
+
+  /** Created on demand: OpenSSL is slow to decode a certificate, and a system's store has hundreds. May throw. */
+  get x509(): X509Certificate {
+    this.#x509 ??= new X509Certificate(this.der);
+    return this.#x509;
+  }
+
+  /** Names it in a message. */
+  get title(): string {
+    const name = this.commonName ?? this.names.dns[0];
+    return name === undefined ? `the certificate number ${this.serialNumber}` : `the certificate "${name}"`;
+  }
+
+  get hasSupportedKey(): boolean {
+    try {
+      const { asymmetricKeyType: type, asymmetricKeyDetails: details } = this.x509.publicKey;
+      if (type === 'rsa') return (details?.modulusLength ?? 0) >= RSA_BITS_MIN;
+      return type === 'ed25519' || (type === 'ec' && CURVES.includes(details?.namedCurve ?? ''));
+    } catch {
+      return false;
+    }
+  }
+
+  /** Compares the encoded names, as Go does. */
+  namesAsIssuer(other: Certificate): boolean {
+    return this.issuer.encoded.equals(other.subject.encoded);
+  }
+
+  /** Checks the signature only, not whether `issuer` may sign. */
+  isSignedBy(issuer: Certificate): boolean {
+    try {
+      return this.x509.verify(issuer.x509.publicKey);
+    } catch {
+      return false;
+    }
+  }
+
+  #readExtensions(list: Element): void {
+    const seen = new Set<string>();
+    for (const extension of childrenOf(list)) {
+      const [id, ...rest] = childrenOf(extension);
+      const oid = oidOf(id);
+      if (seen.has(oid)) throw malformed();
+      seen.add(oid);
+      const isCritical = rest[0]?.tag === Tag.boolean && rest[0].content[0] !== 0;
+      const isHandled = this.#readExtension(oid, expectTag(rest.at(-1), Tag.octetString).content);
+      if (isCritical && !isHandled) this.unhandledExtension ??= oid;
+    }
+  }
+
+  /** Returns whether everything that the extension demands is enforced. */
+  #readExtension(oid: string, value: Buffer): boolean {
+    const members = (): Element[] => childrenOf(firstElement(value));
+    switch (oid) {
+      case Extension.keyUsage: {
+        const bits = expectTag(firstElement(value), Tag.bitString).content.subarray(1);
+        this.maySignCertificates = bits.every((byte) => byte === 0) || ((bits[0] ?? 0) & KEY_CERT_SIGN) !== 0;
+        return true;
+      }
+      case Extension.basicConstraints: {
+        const parts = members();
+        this.isCa = parts[0]?.tag === Tag.boolean && parts.shift()?.content[0] === 0xff;
+        if (parts.length > 0) this.pathLengthMax = countOf(parts[0]);
+        return true;
+      }
+      case Extension.subjectAltName:
+        this.names = namesOf(members(), [4, 16]);
+        return members().some(isKnownName);
+      case Extension.extendedKeyUsage:
+        this.extendedKeyUsages = members().map(oidOf);
+        return true;
+      case Extension.nameConstraints: {
+        const [permitted = [], excluded = []] = [field(0), field(1)].map((wanted) =>
+          members()
+            .filter(({ tag }) => tag === wanted)
+            .flatMap((subtrees) => childrenOf(subtrees, wanted))
+            .map((subtree) => firstElement(expectTag(subtree, Tag.sequence).content)),
+        );
+        if (permitted.length + excluded.length === 0) throw malformed();
+        this.nameConstraints = { permitted: namesOf(permitted, [8, 32]), excluded: namesOf(excluded, [8, 32]) };
+        return [...permitted, ...excluded].every(isKnownName);
+      }
+      case Extension.policyConstraints:
+        return members().every(({ tag }) => tag !== REQUIRE_EXPLICIT_POLICY);
+      default:
+        return INFORMATIONAL.includes(oid);
+    }
+  }
+}

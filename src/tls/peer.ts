@@ -1,0 +1,95 @@
+// Verifies the certificates that the other side of a TLS connection has sent.
+
+import { createHash } from 'node:crypto';
+import type { DetailedPeerCertificate, TLSSocket } from 'node:tls';
+import { Certificate } from './certificate.js';
+import type { TrustStore } from './trust-store.js';
+import { type Rejection, type VerifyOptions, verifyChain } from './verify.js';
+
+const INTERMEDIATES_MAX = 32;
+/** How much memory a process may lose by reading full lists; see `FullLists`. */
+const LEAKED_BYTES_MAX = 32 << 20;
+/** An estimate of what OpenSSL allocates for a certificate, with our copy. */
+const leakedBytesOf = (der: Buffer): number => 4_096 + 4 * der.length;
+/** A client that retries with a rejected chain has its full list read at most this often. */
+const REREAD_MS = 60_000;
+
+export interface Peer {
+  readonly leaf: Certificate;
+  readonly intermediates: readonly Certificate[];
+  /** Undefined if the chain is valid. */
+  readonly rejection: Rejection | undefined;
+}
+
+const parseAll = (ders: readonly Buffer[]): Certificate[] =>
+  ders.slice(0, INTERMEDIATES_MAX).flatMap((der) => Certificate.parse(der) ?? []);
+
+/** The leaf and the one path that Node links above it. It omits duplicates of a CA, and some that were sent out of order. */
+function linkedPath(socket: TLSSocket): Buffer[] {
+  const seen = new Set<Partial<DetailedPeerCertificate>>();
+  let at: Partial<DetailedPeerCertificate> | null | undefined = socket.getPeerCertificate(true);
+  for (; at && !seen.has(at); at = at.issuerCertificate) seen.add(at);
+  return [...seen].flatMap(({ raw }) => raw ?? []);
+}
+
+/**
+ * Only `getPeerX509Certificate` returns everything that was sent. It can be called once per connection, and Node never frees
+ * the intermediates that it returns. Unauthenticated callers must not exhaust the memory that way, so it is the last resort,
+ * its result is kept per leaf, and the total is bounded. Past the bound, a new chain must be sent in order.
+ */
+export class FullLists {
+  readonly #byLeaf = new Map<string, { readonly ders: readonly Buffer[]; readonly readMs: number }>();
+  /** Also bounds `#byLeaf`, whose entries are all counted here. */
+  #bytesLeft: number;
+
+  constructor(bytesMax = LEAKED_BYTES_MAX) {
+    this.#bytesLeft = bytesMax;
+  }
+
+  /** Yields the intermediates that came with this leaf before, then those of this connection. */
+  *candidates(socket: TLSSocket, leaf: Certificate, nowMs: number): Generator<readonly Buffer[]> {
+    const key = createHash('sha256').update(leaf.der).digest('base64');
+    const known = this.#byLeaf.get(key);
+    if (known !== undefined) yield known.ders;
+    if (this.#bytesLeft <= 0 || (known !== undefined && Math.abs(nowMs - known.readMs) < REREAD_MS)) return;
+    const ders: Buffer[] = [];
+    for (let at = socket.getPeerX509Certificate()?.issuerCertificate; at; at = at.issuerCertificate) ders.push(at.raw);
+    if (ders.length === 0) return;
+    for (const der of ders) this.#bytesLeft -= leakedBytesOf(der);
+    this.#byLeaf.set(key, { ders, readMs: nowMs });
+    yield ders;
+  }
+}
+
+const fullListsOfProcess = new FullLists();
+
+/**
+ * Call it once, directly after the handshake; afterwards the socket may no longer report its peer's certificates. Returns
+ * undefined if the other side has sent none. Throws if its certificate is malformed.
+ */
+export function verifyPeer(
+  socket: TLSSocket,
+  trust: TrustStore,
+  purpose: VerifyOptions['purpose'],
+  fullLists = fullListsOfProcess,
+): Peer | undefined {
+  // A resumed session shows a certificate from an earlier handshake, without its chain.
+  if (socket.isSessionReused()) return undefined;
+  const [first, ...linked] = linkedPath(socket);
+  if (first === undefined) return undefined;
+  const leaf = new Certificate(first);
+  const options = { trust, purpose, nowMs: Date.now() };
+  const attempt = (ders: readonly Buffer[]): Peer => {
+    const intermediates = parseAll(ders);
+    return { leaf, intermediates, rejection: verifyChain(leaf, intermediates, options) };
+  };
+  let peer = attempt(linked);
+  const { rejection } = peer;
+  // Other intermediates cannot repair a fault of the leaf itself.
+  if (rejection === undefined || (rejection.certificate === leaf && rejection.kind !== 'untrusted')) return peer;
+  for (const ders of fullLists.candidates(socket, leaf, options.nowMs)) {
+    peer = attempt(ders);
+    if (peer.rejection === undefined) break;
+  }
+  return peer;
+}

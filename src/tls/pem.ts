@@ -1,0 +1,59 @@
+// Reads PEM as editors and shells write it: UTF-8 or UTF-16, with byte-order marks, CRLF, and text between the blocks.
+
+export interface PemBlock {
+  /** The words after BEGIN. */
+  readonly label: string;
+  /** Undefined if the block is truncated, has headers or is not base64. */
+  readonly der: Buffer | undefined;
+  readonly isEncrypted: boolean;
+}
+
+/** PEM is ASCII. Dropping NUL and all other characters decodes UTF-16 of either byte order, even in concatenated files. */
+function asciiOf(input: string | Uint8Array): string {
+  const text = typeof input === 'string' ? input : Buffer.from(input).toString('latin1');
+  return text.replaceAll('\0', '').replace(/[\u0080-\uffff]/g, '');
+}
+
+/** A block begins at the start of a line, so one that is commented out is ignored, or directly after another block. */
+const BEGIN = /(?<=^|^-----END [A-Z0-9 ]+-----)-----BEGIN /m;
+
+export function pemBlocks(input: string | Uint8Array): PemBlock[] {
+  const [, ...parts] = `\n${asciiOf(input)}`.split(BEGIN);
+  return parts.map((part) => {
+    const label = /^[A-Z0-9 ]*(?=-----)/.exec(part)?.[0] ?? '';
+    const end = part.indexOf(`-----END ${label}-----`);
+    const body = end < 0 ? '' : part.slice(label.length + '-----'.length, end).replace(/\s/g, '');
+    return {
+      label,
+      der: /^[A-Za-z0-9+/]+={0,2}$/.test(body) ? Buffer.from(body, 'base64') : undefined,
+      isEncrypted: label.startsWith('ENCRYPTED') || body.startsWith('Proc-Type:4,ENCRYPTED'),
+    };
+  });
+}
+
+export function toPem(label: string, der: Buffer): string {
+  const lines = der.toString('base64').match(/.{1,64}/g) ?? [];
+  return `-----BEGIN ${label}-----\n${lines.join('\n')}\n-----END ${label}-----\n`;
+}
+
+/** The first private key, in the form that OpenSSL reads. */
+export function privateKeyIn(input: string | Uint8Array): { readonly pem: string } | 'encrypted' | 'missing' {
+  const block = pemBlocks(input).find(({ label }) => label.endsWith('PRIVATE KEY'));
+  if (block?.isEncrypted === true) return 'encrypted';
+  return block?.der === undefined ? 'missing' : { pem: toPem(block.label, block.der) };
+}
+
+export const isCertificateBlock = ({ label }: PemBlock): boolean => /^(?:TRUSTED |X509 )?CERTIFICATE$/.test(label);
+
+/**
+ * A certificate and the intermediates after it, in the form that OpenSSL reads. Undefined if there is none or one is damaged:
+ * skipping a block could put a CA in the place of the leaf.
+ */
+export function chainIn(input: string | Uint8Array): string | undefined {
+  let chain: string | undefined;
+  for (const { label, der } of pemBlocks(input).filter(isCertificateBlock)) {
+    if (der === undefined) return undefined;
+    chain = (chain ?? '') + toPem(label, der);
+  }
+  return chain;
+}

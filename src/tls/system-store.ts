@@ -1,0 +1,84 @@
+// The CAs that the machine trusts, from the places where Go looks for them.
+
+import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { delimiter, join } from 'node:path';
+import tls from 'node:tls';
+import { pemBlocks } from './pem.js';
+import { TrustStore } from './trust-store.js';
+
+export interface StoreLocations {
+  /** The first of these that can be read counts. */
+  readonly bundles: readonly string[];
+  /** Every file in each of these counts. */
+  readonly directories: readonly string[];
+}
+
+const USUAL: StoreLocations = {
+  bundles: [
+    '/etc/ssl/certs/ca-certificates.crt',
+    '/etc/pki/tls/certs/ca-bundle.crt',
+    '/etc/ssl/ca-bundle.pem',
+    '/etc/pki/tls/cacert.pem',
+    '/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem',
+    '/etc/ssl/cert.pem',
+    '/usr/local/etc/ssl/cert.pem',
+  ],
+  directories: ['/etc/ssl/certs', '/etc/pki/tls/certs'],
+};
+
+/** Returns the content, or nothing if the path is not a readable file. */
+function contentOf(path: string): Buffer[] {
+  try {
+    return statSync(path).isFile() ? [readFileSync(path)] : [];
+  } catch {
+    return [];
+  }
+}
+
+function filesIn(directory: string): string[] {
+  try {
+    return readdirSync(directory).map((name) => join(directory, name));
+  } catch {
+    return [];
+  }
+}
+
+/** The store of macOS or Windows, which Node can read from 22.15 on. */
+function platformCertificates(): readonly string[] {
+  const { getCACertificates } = tls as { getCACertificates?: (type: 'system') => string[] };
+  return ['darwin', 'win32'].includes(process.platform) ? (getCACertificates?.('system') ?? []) : [];
+}
+
+/**
+ * SSL_CERT_FILE replaces the usual bundles, SSL_CERT_DIR the usual directories, and NODE_EXTRA_CA_CERTS adds a file. Node's
+ * built-in roots stand in on a machine without a store, unless one of the first two variables is set.
+ */
+export function loadSystemStore(env: Readonly<Record<string, string | undefined>>, usual = USUAL): TrustStore {
+  const { SSL_CERT_FILE: file = '', SSL_CERT_DIR: directories = '', NODE_EXTRA_CA_CERTS: extra = '' } = env;
+  // Stores keep distrusted CAs, too, in blocks of other types.
+  const blocksIn = (contents: readonly (string | Buffer)[]) =>
+    contents.flatMap(pemBlocks).filter(({ label }) => label === 'CERTIFICATE');
+  const found = blocksIn([
+    ...(file === '' ? usual.bundles : [file]).flatMap(contentOf).slice(0, 1),
+    ...(directories === '' ? usual.directories : directories.split(delimiter)).flatMap(filesIn).flatMap(contentOf),
+  ]);
+  const defaults =
+    file === '' && directories === ''
+      ? [...platformCertificates(), ...(found.length === 0 ? tls.rootCertificates : [])]
+      : [];
+  return new TrustStore([...found, ...blocksIn([...defaults, ...contentOf(extra)])]);
+}
+
+let loaded: TrustStore | undefined;
+
+/** Read once in a process, at first use. */
+export function systemStore(): TrustStore {
+  loaded ??= loadSystemStore(process.env);
+  return loaded;
+}
+
+/** The CAs that replace the system's for gRPC clients, if the environment names a file. Throws if it cannot be read. */
+export function grpcStore(): TrustStore | undefined {
+  const { GRPC_DEFAULT_SSL_ROOTS_FILE_PATH: file = '' } = process.env;
+  return file === '' ? undefined : TrustStore.fromPem(readFileSync(file));
+}

@@ -1,0 +1,95 @@
+// Certificates with arbitrary extensions, keys and faults, which `issue` refuses to make.
+
+import { createPublicKey, generateKeyPairSync, type KeyObject, sign } from 'node:crypto';
+import { AsnConvert, OctetString } from '@peculiar/asn1-schema';
+import * as asn from '@peculiar/asn1-x509';
+import { toPem } from '../../src/tls/pem.js';
+import { day } from './certificates.js';
+
+export interface Made {
+  readonly name: string;
+  readonly pem: string;
+  readonly key: KeyObject;
+  readonly serial: number;
+}
+
+export interface Spec {
+  readonly name: string;
+  /** Default: it signs itself. */
+  readonly by?: Made | undefined;
+  readonly key?: KeyObject;
+  /** From 0x100 to 0x7fff. */
+  readonly serial?: number;
+  /** Days from now. */
+  readonly valid?: readonly [from: number, until: number];
+  readonly hash?: 'sha1' | 'sha256';
+  /** Of extensions with one identifier, the last counts. Without any, the certificate is of version 1. */
+  readonly extensions: readonly asn.Extension[];
+}
+
+const der = (value: unknown): Buffer => Buffer.from(AsnConvert.serialize(value));
+const own = (bytes: Uint8Array): ArrayBuffer => Uint8Array.from(bytes).buffer;
+
+export const extension = (extnID: string, value: unknown, critical = false): asn.Extension =>
+  new asn.Extension({ extnID, critical, extnValue: new OctetString(der(value)) });
+
+export const basic = (cA: boolean, pathLenConstraint?: number): asn.Extension =>
+  extension(
+    asn.id_ce_basicConstraints,
+    new asn.BasicConstraints({ cA, ...(pathLenConstraint !== undefined && { pathLenConstraint }) }),
+    true,
+  );
+export const keyUsage = (flags: number): asn.Extension => extension(asn.id_ce_keyUsage, new asn.KeyUsage(flags), true);
+export const purposes = (...oids: string[]): asn.Extension =>
+  extension(asn.id_ce_extKeyUsage, new asn.ExtendedKeyUsage(oids));
+
+type Name = Partial<asn.GeneralName>;
+export const altNames = (...names: Name[]): asn.Extension =>
+  extension(asn.id_ce_subjectAltName, new asn.SubjectAlternativeName(names.map((name) => new asn.GeneralName(name))));
+export const constraints = (kind: 'permittedSubtrees' | 'excludedSubtrees', ...names: Name[]): asn.Extension => {
+  const subtrees = names.map((name) => new asn.GeneralSubtree({ base: new asn.GeneralName(name) }));
+  const value = new asn.NameConstraints({ [kind]: new asn.GeneralSubtrees(subtrees) });
+  return extension(asn.id_ce_nameConstraints, value, true);
+};
+
+export const nameOf = (utf8String: string): asn.Name =>
+  new asn.Name([
+    new asn.RelativeDistinguishedName([
+      new asn.AttributeTypeAndValue({ type: '2.5.4.3', value: new asn.AttributeValue({ utf8String }) }),
+    ]),
+  ]);
+
+const ALGORITHMS: Readonly<Record<string, string>> = {
+  'ec sha1': '1.2.840.10045.4.1',
+  'ec sha256': '1.2.840.10045.4.3.2',
+  'rsa sha256': '1.2.840.113549.1.1.11',
+  'ed25519 sha256': '1.3.101.112',
+};
+
+export const newKey = (namedCurve = 'P-256'): KeyObject => generateKeyPairSync('ec', { namedCurve }).privateKey;
+export const keyPem = ({ key }: Made): string => String(key.export({ type: 'pkcs8', format: 'pem' }));
+export const bundle = (certificates: readonly Made[]): string => certificates.map(({ pem }) => pem).join('');
+
+export function make(spec: Spec): Made {
+  const { name, by, key = newKey(), serial = 0x1000, valid = [-1, 1], hash = 'sha256' } = spec;
+  const signer = by?.key ?? key;
+  const type = signer.asymmetricKeyType;
+  const signatureAlgorithm = new asn.AlgorithmIdentifier({
+    algorithm: ALGORITHMS[`${type} ${hash}`] as string,
+    ...(type === 'rsa' && { parameters: null }),
+  });
+  const extensions = [...new Map(spec.extensions.map((each) => [each.extnID, each])).values()];
+  const publicKey = createPublicKey(key).export({ type: 'spki', format: 'der' });
+  const tbsCertificate = new asn.TBSCertificate({
+    serialNumber: own(Uint8Array.of(serial >> 8, serial & 0xff)),
+    signature: signatureAlgorithm,
+    issuer: nameOf(by?.name ?? name),
+    validity: new asn.Validity({ notBefore: day(valid[0]), notAfter: day(valid[1]) }),
+    subject: nameOf(name),
+    subjectPublicKeyInfo: AsnConvert.parse(own(publicKey), asn.SubjectPublicKeyInfo),
+    ...(extensions.length > 0 && { version: asn.Version.v3, extensions: new asn.Extensions(extensions) }),
+  });
+  const signatureValue = own(sign(type === 'ed25519' ? null : hash, der(tbsCertificate), signer));
+  const pem = toPem('CERTIFICATE', der(new asn.Certificate({ tbsCertificate, signatureAlgorithm, signatureValue })));
+  return { name, pem, key, serial };
+}

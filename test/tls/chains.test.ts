@@ -1,0 +1,138 @@
+// One table of certificate chains, shown to etcd and etcdctl and to every place where Hexkeep verifies one.
+// Needs: etcd, etcdctl
+
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { get } from 'node:https';
+import type { AddressInfo } from 'node:net';
+import { createServer, type Server } from 'node:tls';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { Client } from '../../src/client/index.js';
+import type { Logger } from '../../src/runtime/ports.js';
+import { GrpcNetwork } from '../../src/runtime/real/network.js';
+import { TlsIdentity } from '../../src/runtime/real/tls/identity.js';
+import { type CertificateFiles, TestAuthority } from '../fakes/certificates.js';
+import { bundle, keyPem } from '../fakes/chains.js';
+import { Cluster } from '../harness/cluster.js';
+import { cleanEnvironment } from '../harness/programs.js';
+import { KVCTL } from '../kvctl/run.js';
+import { CHAINS, type Chain } from './chain-table.js';
+
+const logger: Logger = { debug() {}, info() {}, warn() {}, error() {}, child: () => logger };
+let authority: TestAuthority;
+let member: CertificateFiles;
+let trusted: string;
+let trustedCaFile: string;
+beforeAll(() => {
+  authority = new TestAuthority();
+  member = authority.issue('member');
+  trusted = authority.ca.cert + bundle(CHAINS.flatMap((chain) => chain.trusted));
+  trustedCaFile = authority.write('trusted.pem', trusted);
+});
+afterAll(() => authority.remove());
+
+/** At its usual security level, OpenSSL refuses to send a certificate that is signed with SHA-1. */
+const showing = ({ sent }: Chain) => ({ cert: bundle(sent), key: keyPem(sent[0]), ciphers: 'DEFAULT:@SECLEVEL=0' });
+
+/** The titles of the chains whose verdict differs from the table. */
+const wrong = (side: 'client' | 'server', verdicts: readonly boolean[]): string[] =>
+  CHAINS.filter(({ accepted }, i) => verdicts[i] !== [side, 'both'].includes(accepted)).map(({ title }) => title);
+
+describe.each(['etcd', 'hexkeep'] as const)('%s as the server', (kind) => {
+  let cluster: Cluster;
+  beforeAll(async () => {
+    const flags = ['', 'peer-'].flatMap((prefix) => [
+      `--${prefix}cert-file=${member.certFile}`,
+      `--${prefix}key-file=${member.keyFile}`,
+      `--${prefix}trusted-ca-file=${trustedCaFile}`,
+      `--${prefix}client-cert-auth`,
+    ]);
+    cluster = await Cluster.start({ kind, scheme: 'https', size: 1, flags });
+  }, 90_000);
+  afterAll(() => cluster?.close());
+
+  it('admits the clients that the table says', async () => {
+    const verdicts: boolean[] = [];
+    for (const chain of CHAINS) {
+      const options = { ...showing(chain), ca: [], rejectUnauthorized: false, agent: false };
+      const request = get(`https://${cluster.endpoints[0]}/version`, options);
+      const [response] = await once(request, 'response').catch(() => []);
+      verdicts.push(response?.statusCode === 200);
+      request.on('error', () => {}).destroy();
+    }
+    expect(wrong('client', verdicts)).toEqual([]);
+  });
+});
+
+/**
+ * Starts a server for each chain and lets `call` connect to them. A chain counts as accepted if the caller sends a single byte
+ * after the handshake, and as rejected if it disconnects without one. `call` returns what ends it.
+ */
+async function verdictsOf(call: (endpoints: readonly string[]) => () => unknown): Promise<boolean[]> {
+  const servers: Server[] = CHAINS.map((chain) => createServer({ ...showing(chain), ca: [], ALPNProtocols: ['h2'] }));
+  const verdicts = servers.map(
+    (server) =>
+      new Promise<boolean>((resolve) => {
+        server.on('tlsClientError', () => resolve(false));
+        server.on('secureConnection', (socket) => {
+          socket.on('error', () => {});
+          socket.on('data', () => resolve(true)).on('close', () => resolve(false));
+        });
+      }),
+  );
+  await Promise.all(servers.map((server) => once(server.listen(0, '127.0.0.1'), 'listening')));
+  // Callers retry. One connection to each server is enough.
+  for (const server of servers) server.once('connection', () => server.close());
+  const end = call(servers.map((server) => `https://127.0.0.1:${(server.address() as AddressInfo).port}`));
+  try {
+    return await Promise.all(verdicts);
+  } finally {
+    await end();
+  }
+}
+
+describe('servers are accepted as the table says, and the others receive nothing', () => {
+  it.each([
+    ['etcdctl', 'etcdctl', []],
+    ['kvctl', process.execPath, [KVCTL]],
+  ])('by %s', async (_, program, before) => {
+    const verdicts = await verdictsOf((endpoints) => {
+      const flags = [
+        `--endpoints=${endpoints}`,
+        `--cacert=${trustedCaFile}`,
+        '--dial-timeout=30s',
+        '--command-timeout=30s',
+      ];
+      const child = spawn(program, [...before, ...flags, 'endpoint', 'health'], {
+        env: cleanEnvironment(),
+        stdio: 'ignore',
+      });
+      const exited = once(child, 'exit');
+      return () => child.kill('SIGKILL') && exited;
+    });
+    expect(wrong('server', verdicts)).toEqual([]);
+  });
+
+  it('by the client library, which has a password to send', async () => {
+    const verdicts = await verdictsOf((endpoints) => {
+      const credentials = { username: 'alice', password: 'secret' };
+      const clients = endpoints.map(
+        (endpoint) =>
+          new Client({ endpoints: [endpoint], tls: { ca: trusted }, credentials, connectTimeoutMs: 30_000 }),
+      );
+      for (const client of clients) client.kv.get('k').catch(() => {});
+      return () => clients.map((client) => client.close());
+    });
+    expect(wrong('server', verdicts)).toEqual([]);
+  });
+
+  it('by a member', async () => {
+    const identity = await TlsIdentity.open({ ...member, trustedCaFile });
+    const network = new GrpcNetwork({ tls: { identity, logger }, silenceMs: 30_000 });
+    const verdicts = await verdictsOf((endpoints) => {
+      const links = endpoints.map((endpoint) => network.dial(endpoint));
+      return () => links.map((link) => link.close());
+    });
+    expect(wrong('server', verdicts)).toEqual([]);
+  });
+});
