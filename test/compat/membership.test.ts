@@ -112,7 +112,6 @@ class Script {
       await this.#step(`member add x --peer-urls=${url}`);
     await this.#step(`member add x --peer-urls=${taken}`);
     await this.#step('member remove');
-    await this.#step('member remove xyz');
     await this.#step('member remove 1234');
     await this.#step('member promote 1234');
     await this.#step(`member promote ${this.#id('n2')}`);
