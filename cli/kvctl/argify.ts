@@ -2,6 +2,7 @@
 
 import { Exit, ExitError } from './exit.js';
 import { unquote } from './go-format.js';
+import type { Warn } from './text.js';
 
 const WORD = /"(?:[^"\\]|\\[^\n])*"|'[^']*'|[^'"\t\n\f\r ][^\t\n\f\r ]*[^'"\t\n\f\r ]?/g;
 
@@ -9,7 +10,8 @@ const WORD = /"(?:[^"\\]|\\[^\n])*"|'[^']*'|[^'"\t\n\f\r ][^\t\n\f\r ]*[^'"\t\n\
  * Splits a line. A word in double quotes is unquoted as Go does it; one in single quotes is taken as
  * it is (etcdctl 3.4 cuts such words at a wrong place). Throws ExitError.
  */
-export function argify(line: string): string[] {
+export function argify(line: string, warn: Warn = () => undefined): string[] {
+  if (/['"]/.test(line.replace(WORD, ''))) warn('a quote is never closed; it is ignored, as in etcdctl');
   return (line.match(WORD) ?? []).map((word) => {
     if (word.startsWith("'")) return word.slice(1, -1);
     if (!word.startsWith('"')) return word;

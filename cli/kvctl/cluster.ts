@@ -7,6 +7,7 @@ import { type Command, InvalidArgumentError } from 'commander';
 import { errors } from '../../src/errors.js';
 import { pause } from '../../src/timer.js';
 import { isHealthy, LocalCluster } from './cluster/local-cluster.js';
+import { fromUtf8, write } from './text.js';
 
 const DEFAULT_FOLDER = '.hexkeep';
 const DEFAULT_LINES = 20;
@@ -81,7 +82,7 @@ export function registerCluster(program: Command): void {
     .action((name: string, options: DirOption & { lines: number }) => {
       const member = LocalCluster.open(resolve(options.dir)).member(name);
       const lines = readFileSync(member.logFile, 'utf8').trimEnd().split('\n');
-      process.stdout.write(`${lines.slice(-options.lines).join('\n')}\n`);
+      write(fromUtf8(`${lines.slice(-options.lines).join('\n')}\n`));
     });
   withDir(cluster.command('kill'))
     .description('kills a member with SIGKILL, as a crash would')

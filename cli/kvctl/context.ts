@@ -4,23 +4,17 @@ import type { MethodDescriptor } from '../../proto/wire.js';
 import type { Connection } from '../../src/client/connection/connection.js';
 import type { CallMetadata } from '../../src/client/connection/environment.js';
 import type { CallKind, ConnectionOptions } from '../../src/client/connection/options.js';
-import type { Client, Credentials, Session } from '../../src/client/index.js';
+import type { Client, Credentials, Session, TlsOptions } from '../../src/client/index.js';
 import { errors } from '../../src/errors.js';
 import { startTimer } from '../../src/timer.js';
+import { withChannelFlags } from './channel-flags.js';
 import { Exit, ExitError, refuse } from './exit.js';
 import type { GlobalOptions } from './flag.js';
 import { credentials, tlsOptions } from './identity.js';
 import type { Printer } from './printers/printer.js';
 import { errorText, isLate } from './rpc-error.js';
-import { fromUtf8, writeError } from './text.js';
-
-const NO_DISCOVERY = 'discovery is not supported in this version: give --endpoints';
-
-/** Each unsupported global flag: what makes it refused, and why. */
-const REFUSED: readonly (readonly [string, (options: GlobalOptions) => boolean, string])[] = [
-  ['discovery-srv', (o) => o.discoverySrv !== '', NO_DISCOVERY],
-  ['discovery-srv-name', (o) => o.discoverySrvName !== '', NO_DISCOVERY],
-];
+import { anyAbort } from './signals.js';
+import { fromUtf8, inline, warn, writeError } from './text.js';
 
 /** Waiting without end, as far as a timer can: 24 days. */
 const FOREVER_MS = 2 ** 31 - 1;
@@ -47,8 +41,11 @@ export class Context {
   readonly env: NodeJS.ProcessEnv;
   readonly #options: Readonly<Record<string, unknown>>;
   readonly #open: { close(): void }[] = [];
+  /** Aborted with the RpcError that keeps watches from working for good. */
+  readonly #fatal = new AbortController();
   #printer: Printer | undefined;
   #asked: Promise<Connection> | undefined;
+  #discovered: Promise<readonly string[]> | undefined;
   /** Asked for once. */
   #credentials: Promise<Credentials | undefined> | undefined;
 
@@ -69,6 +66,19 @@ export class Context {
     return this.#options as T;
   }
 
+  /** A context for a second cluster, with some global flags replaced. It is closed with this one. */
+  forCluster(flags: Partial<GlobalOptions>): Context {
+    const dash = { before: this.beforeDash, seen: this.hasDash };
+    return this.#keep(() => new Context({ ...this.#options, ...flags }, this.env, dash));
+  }
+
+  /** The endpoints that --discovery-srv finds, or else --endpoints. Throws ExitError. */
+  async endpoints(): Promise<readonly string[]> {
+    if (this.global.discoverySrv === '') return this.global.endpoints;
+    this.#discovered ??= import('./discovery.js').then(({ discoverEndpoints }) => discoverEndpoints(this.global, warn));
+    return this.#discovered;
+  }
+
   /** Throws ExitError for a format that does not exist. */
   async printer(): Promise<Printer> {
     if (this.#printer === undefined) {
@@ -80,17 +90,17 @@ export class Context {
   }
 
   /** For unary calls: of these endpoints, by default those of `--endpoints`. Throws ExitError. */
-  async connection(endpoints: readonly string[] = this.global.endpoints): Promise<Connection> {
+  async connection(endpoints?: readonly string[]): Promise<Connection> {
     await this.#check();
     const { EndpointsConnection } = await import('../../src/client/connection/connection.js');
-    const settings = await this.#settings(endpoints, this.global.commandTimeout);
+    const settings = await this.#settings(endpoints ?? (await this.endpoints()), this.global.commandTimeout);
     return this.#keep(() => new EndpointsConnection(settings));
   }
 
   /** The whole client library. Throws ExitError. */
-  async client(): Promise<Client> {
+  async client(options: Pick<ConnectionOptions, 'pipelining'> = {}): Promise<Client> {
     await this.#check();
-    return this.#client(this.global.commandTimeout);
+    return this.#client(this.global.commandTimeout, options);
   }
 
   /** One that waits as long as it takes. */
@@ -99,24 +109,30 @@ export class Context {
     return this.#client(FOREVER_MS);
   }
 
-  async #client(callTimeoutMs: number): Promise<Client> {
+  async #client(callTimeoutMs: number, options: Partial<ConnectionOptions> = {}): Promise<Client> {
     const { Client } = await import('../../src/client/index.js');
-    const settings = await this.#settings(this.global.endpoints, callTimeoutMs);
-    return this.#keep(() => new Client(settings));
+    const settings = await this.#settings(await this.endpoints(), callTimeoutMs);
+    return this.#keep(() => new Client({ ...settings, ...options }));
   }
 
   async #check(): Promise<void> {
-    for (const [flag, isRefused, reason] of REFUSED) if (isRefused(this.global)) refuse(`--${flag}: ${reason}`);
+    const { authJwtToken, maxRecvBytes, maxRequestBytes } = this.global;
+    if (maxRecvBytes < 0 || maxRequestBytes < 0) refuse('--max-recv-bytes and --max-request-bytes must be 0 or more');
+    if (/[^!-~]/.test(authJwtToken))
+      refuse('--auth-jwt-token contains whitespace, a byte-order mark or another character that no token has');
     await this.printer();
   }
 
   async #settings(endpoints: readonly string[], callTimeoutMs: number): Promise<ConnectionOptions> {
-    const { dialTimeout, keepaliveTime, keepaliveTimeout } = this.global;
-    const tls = tlsOptions(this.global, endpoints);
-    this.#credentials ??= credentials(this.global);
+    const { authJwtToken, dialTimeout, keepaliveTime, keepaliveTimeout } = this.global;
+    const { grpcEnvironment } = await import('../../src/client/connection/grpc-environment.js');
+    const tls = this.#tls(endpoints);
+    // A token takes precedence over --user, as in etcdctl.
+    if (authJwtToken === '') this.#credentials ??= credentials(this.global);
     const who = await this.#credentials;
     return {
       endpoints,
+      environment: withChannelFlags(grpcEnvironment, this.global, (error) => this.#fatal.abort(error)),
       callTimeoutMs,
       // A command makes few calls, mostly one.
       pipelining: false,
@@ -126,6 +142,13 @@ export class Context {
       ...(tls !== undefined && { tls }),
       ...(who !== undefined && { credentials: who }),
     };
+  }
+
+  /** DNS responses can be forged, so with --insecure-discovery=false a certificate must be valid for the domain itself. */
+  #tls(endpoints: readonly string[]): TlsOptions | undefined {
+    const { discoverySrv, insecureDiscovery } = this.global;
+    const tls = tlsOptions(this.global, endpoints);
+    return discoverySrv === '' || insecureDiscovery ? tls : { ...tls, serverName: discoverySrv };
   }
 
   #keep<T extends { close(): void }>(open: () => T): T {
@@ -138,6 +161,15 @@ export class Context {
         (error as Error).message.replace(/tls\.(ca|cert|key)\b/g, (_, name) => `--${name === 'ca' ? 'cacert' : name}`),
       );
     }
+  }
+
+  /** Waits for `work`, which reads a watch. Throws ExitError if the watch can never be opened or read. */
+  async whileWatching<T>(work: Promise<T>): Promise<T> {
+    const failed = anyAbort(this.#fatal.signal).then((): never => {
+      const error: unknown = this.#fatal.signal.reason;
+      throw new ExitError(errors.authFailed.is(error) ? Exit.badConnection : Exit.error, errorText(error));
+    });
+    return Promise.race([work, failed]);
   }
 
   /** One call to any of `--endpoints`. */
@@ -171,7 +203,8 @@ export class Context {
 
   /** Why a call failed, as a byte string; where nobody has answered, with each address and what is wrong with it. */
   async reason(error: unknown): Promise<string> {
-    return isLate(error) ? `${errorText(error)}: ${fromUtf8((await this.#look()).text)}` : errorText(error);
+    const cause = isLate(error) ? `: ${fromUtf8((await this.#look()).text)}` : '';
+    return inline(errorText(error) + cause, process.stderr);
   }
 
   /** As `reason`, of a call to this endpoint alone. */
@@ -182,7 +215,10 @@ export class Context {
   }
 
   async #look(): Promise<{ readonly text: string; readonly isHopeless: boolean }> {
-    const all = this.global.endpoints.map(async (endpoint) => ({ endpoint, trouble: await this.#troubleAt(endpoint) }));
+    const all = (await this.endpoints()).map(async (endpoint) => ({
+      endpoint,
+      trouble: await this.#troubleAt(endpoint),
+    }));
     const looked = await Promise.all(all);
     const troubled = looked.filter(({ trouble }) => trouble !== undefined);
     const told = troubled.length > 0 ? troubled : looked;

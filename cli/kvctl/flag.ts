@@ -46,6 +46,7 @@ export const switchFlag = (title: string, help: string, letter?: string): Flag =
   new Flag(title, 'bool', 'false', help, letter);
 
 export const GLOBAL_FLAGS: readonly Flag[] = [
+  new Flag('auth-jwt-token', 'string', '', 'authenticate with this token instead of --user'),
   new Flag('cacert', 'string', '', 'verify certificates of TLS-enabled secure servers using this CA bundle'),
   new Flag('cert', 'string', '', 'identify secure client using this TLS certificate file'),
   new Flag('command-timeout', 'duration', '5s', 'timeout for short running command (excluding dial timeout)'),
@@ -64,6 +65,8 @@ export const GLOBAL_FLAGS: readonly Flag[] = [
   new Flag('keepalive-time', 'duration', '2s', 'keepalive time for client connections'),
   new Flag('keepalive-timeout', 'duration', '6s', 'keepalive timeout for client connections'),
   new Flag('key', 'string', '', 'identify secure client using this TLS key file'),
+  new Flag('max-recv-bytes', 'int', '0', 'fail if a response is larger than this; 0 sets no limit'),
+  new Flag('max-request-bytes', 'int', '0', 'do not send a request larger than this; 0 leaves the limit to the server'),
   new Flag(
     'password',
     'string',
@@ -75,6 +78,7 @@ export const GLOBAL_FLAGS: readonly Flag[] = [
 ];
 
 export interface GlobalOptions {
+  readonly authJwtToken: string;
   readonly cacert: string;
   readonly cert: string;
   readonly commandTimeout: number;
@@ -90,6 +94,8 @@ export interface GlobalOptions {
   readonly keepaliveTime: number;
   readonly keepaliveTimeout: number;
   readonly key: string;
+  readonly maxRecvBytes: number;
+  readonly maxRequestBytes: number;
   readonly password: string;
   readonly user: string;
   readonly writeOut: string;

@@ -15,6 +15,7 @@ const OWN_SUMMARIES: readonly (readonly [string, string])[] = [
   ['certs peer', 'Makes a certificate with which a member talks to others'],
   ['certs revoke', 'Lists certificates as revoked'],
   ['certs server', 'Makes a certificate with which a member serves clients'],
+  ['cluster add', 'Starts one more member of a local cluster'],
   ['cluster down', 'Stops every member of a local cluster'],
   ['cluster kill', 'Kills a member of a local cluster'],
   ['cluster logs', "Prints the end of a member's log"],

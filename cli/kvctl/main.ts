@@ -1,6 +1,7 @@
 // The program: finds the command, reads its flags as etcdctl does, runs it, ends with etcdctl's codes.
 
 import type { Command } from 'commander';
+import { RpcError } from '../../src/errors.js';
 import { canonical, type ParsedFlags, parseFlags, takesNext, UsageError } from './cobra.js';
 import { COMMANDS, type CommandSpec, GROUPS, type GroupSpec, REFUSED } from './commands.js';
 import { Context } from './context.js';
@@ -9,6 +10,7 @@ import { Exit, ExitError, refuse, refuseFormat, SilentExit } from './exit.js';
 import { GLOBAL_FLAGS } from './flag.js';
 import { commandHelp, groupHelp, rootHelp } from './help.js';
 import { createProgram, flagsOf, groupOf } from './program.js';
+import { errorText } from './rpc-error.js';
 import { unknownCommand } from './suggest.js';
 import { fromUtf8, rawArguments, write, writeError } from './text.js';
 
@@ -167,12 +169,19 @@ function fromUtf8IfWide(message: string): string {
   return /[^\0-\xff]/.test(message) ? fromUtf8(message) : message;
 }
 
+/** A background request that the server refuses ends the program like any other. Other rejections are bugs and keep their stack. */
+function onUnhandledRejection(error: unknown): void {
+  if (!(error instanceof RpcError)) throw error;
+  process.exit(report(new ExitError(Exit.error, errorText(error)), undefined));
+}
+
 /** Runs the program; resolves with its exit code. */
 export async function main(argv: readonly string[], env: NodeJS.ProcessEnv): Promise<number> {
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
     // Whoever read the output has seen enough.
     process.exit(error.code === 'EPIPE' ? Exit.ok : Exit.error);
   });
+  process.off('unhandledRejection', onUnhandledRejection).on('unhandledRejection', onUnhandledRejection);
   const args = rawArguments(argv);
   let found: Found | undefined;
   try {

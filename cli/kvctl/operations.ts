@@ -10,13 +10,18 @@ import {
 import { Exit, ExitError, refuse } from './exit.js';
 import { parseInt64, quote, type SyntaxProblem } from './go-format.js';
 import { keyRange } from './key-range.js';
-import { readStdin, toBytes } from './text.js';
+import { toBytes, type Warn } from './text.js';
 
 export interface GetOptions {
   readonly consistency: string;
+  readonly countOnly: boolean;
   readonly fromKey: boolean;
   readonly keysOnly: boolean;
   readonly limit: number;
+  readonly maxCreateRev: number;
+  readonly maxModRev: number;
+  readonly minCreateRev: number;
+  readonly minModRev: number;
   /** In ms. */
   readonly maxStaleness: number;
   readonly order: string;
@@ -56,18 +61,35 @@ const TARGETS: Readonly<Record<string, SortTarget>> = {
   VERSION: SortTarget.VERSION,
 };
 
+/** Reads --consistency. Throws ExitError. */
+export function isSerializable(consistency: string): boolean {
+  if (consistency !== 's' && consistency !== 'l')
+    throw new ExitError(Exit.badFeature, `unknown consistency flag ${quote(consistency)}`);
+  return consistency === 's';
+}
+
+/** `get` and `put` use two arguments. More usually mean that a key or value with spaces lacks its quotes. */
+function warnOfExtraArguments(args: readonly string[], warn: Warn): void {
+  const extra = args.length - 2;
+  if (extra <= 0) return;
+  const count = extra === 1 ? '1 extra argument is' : `${extra} extra arguments are`;
+  warn(`${count} ignored, as in etcdctl; put quotes around a key or value that contains spaces`);
+}
+
 /** Throws ExitError. */
-export function getRequest(args: readonly string[], options: GetOptions): RangeRequestInit {
+export function getRequest(args: readonly string[], options: GetOptions, warn: Warn): RangeRequestInit {
   const [key, end] = args;
   if (key === undefined) refuse('get command needs one argument as key and an optional argument as range_end');
   if (options.prefix && options.fromKey) refuse(EITHER);
-  if (options.consistency !== 's' && options.consistency !== 'l')
-    throw new ExitError(Exit.badFeature, `unknown consistency flag ${quote(options.consistency)}`);
+  if (options.keysOnly && options.countOnly)
+    refuse('`--keys-only` and `--count-only` cannot be set at the same time, choose one');
+  const serializable = isSerializable(options.consistency);
   if (end !== undefined && (options.prefix || options.fromKey)) refuse(ONE_ARGUMENT);
   const sortOrder = ORDERS[options.order.toUpperCase()];
   if (sortOrder === undefined) throw new ExitError(Exit.badFeature, `bad sort order ${options.order}`);
   const sortTarget = TARGETS[options.sortBy.toUpperCase()];
   if (sortTarget === undefined) throw new ExitError(Exit.badFeature, `bad sort target ${options.sortBy}`);
+  warnOfExtraArguments(args, warn);
   const plain = sortTarget === SortTarget.KEY && sortOrder === SortOrder.ASCEND;
   return {
     ...keyRange(key, end, options),
@@ -76,13 +98,23 @@ export function getRequest(args: readonly string[], options: GetOptions): RangeR
     // This is the order that answers come in anyway; asked for, it would cost the server a sort.
     sortOrder: plain ? SortOrder.NONE : sortOrder,
     sortTarget,
-    serializable: options.consistency === 's',
+    serializable,
+    countOnly: options.countOnly,
+    minCreateRevision: Math.max(0, options.minCreateRev),
+    maxCreateRevision: Math.max(0, options.maxCreateRev),
+    minModRevision: Math.max(0, options.minModRev),
+    maxModRevision: Math.max(0, options.maxModRev),
     keysOnly: options.keysOnly,
   };
 }
 
 /** Reads the value from the standard input if it is not among the arguments. Throws ExitError. */
-export function putRequest(args: readonly string[], options: PutOptions, stdin = readStdin): PutRequestInit {
+export function putRequest(
+  args: readonly string[],
+  options: PutOptions,
+  stdin: () => string,
+  warn: Warn,
+): PutRequestInit {
   const [key, given] = args;
   const missing = 'put command needs 1 argument and input from stdin or 2 arguments';
   if (key === undefined) refuse(missing);
@@ -90,6 +122,7 @@ export function putRequest(args: readonly string[], options: PutOptions, stdin =
     refuse("put command needs only 1 argument when 'ignore-value' is set");
   const value = options.ignoreValue ? '' : (given ?? stdin());
   if (given === undefined && !options.ignoreValue && value === '') refuse(missing);
+  warnOfExtraArguments(args, warn);
   return {
     key: toBytes(key),
     value: toBytes(value),

@@ -51,8 +51,8 @@ export const PARTITION_COMMANDS: readonly CommandSpec[] = [
     description:
       'Where that makes members uneven, another partition moves the other way. What is moved stays there until\n"partition balance" is called, or the member leaves or is down for long.',
     flags: [
-      new Flag('from', 'string', '', 'ID of the member that is to vote no more'),
-      new Flag('to', 'string', '', 'ID of the member that is to vote instead'),
+      new Flag('from', 'string', '', 'name or ID of the member that gives up its replica'),
+      new Flag('to', 'string', '', 'name or ID of the member that receives the replica'),
     ],
     refusesProtobuf: true,
     load: async () => (await import('./commands/partition.js')).move,

@@ -44,7 +44,7 @@ function failureText(error: NodeJS.ErrnoException & { readonly rawPacket?: Buffe
 }
 
 /** Rejects with an Error whose message is the reason. */
-export function asker(address: string, tls: TlsOptions | undefined): Ask {
+export function asker(address: string, tls: TlsOptions | undefined, bodyBytesMax = ANSWER_BYTES_MAX): Ask {
   const [, host = '', port = ''] = /^\[?(.*?)\]?:(\d+)$/.exec(address) ?? [];
   const socketPath = address.startsWith('unix:') ? address.slice('unix:'.length) : undefined;
   const target = socketPath === undefined ? { host, port: Number(port) } : { path: socketPath };
@@ -76,7 +76,7 @@ export function asker(address: string, tls: TlsOptions | undefined): Ask {
         response.on('error', fail);
         response.on('data', (chunk: Buffer) => {
           body += chunk.toString('latin1');
-          if (body.length > ANSWER_BYTES_MAX) response.destroy();
+          if (body.length > bodyBytesMax) response.destroy();
         });
         response.on('close', () => resolve({ status: response.statusCode, body }));
       });

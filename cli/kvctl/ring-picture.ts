@@ -1,6 +1,7 @@
 // The ring of partitions for a terminal, with who holds what beside it.
 
 import type { PartitionRingResponse, RingPartition } from '../../proto/gen/hexkeep.js';
+import { escapeControlCharacters } from '../../src/terminal-text.js';
 
 const WIDTH = 33;
 const HEIGHT = 15;
@@ -54,7 +55,9 @@ function drawCircle(partitions: readonly RingPartition[]): string[] {
 }
 
 function matrix({ members, partitions }: PartitionRingResponse): string[] {
-  const names = members.map((m) => (m.name === '' ? m.memberId.toString(16).slice(0, 6) : m.name));
+  const names = members.map((m) =>
+    m.name === '' ? m.memberId.toString(16).slice(0, 6) : escapeControlCharacters(m.name),
+  );
   const widths = names.map((name) => Math.max([...name].length, 2));
   const row = (first: string, cells: readonly string[]): string =>
     `${first.padEnd(10)} ${cells.map((cell, i) => cell.padEnd(widths[i] as number)).join('  ')}`.trimEnd();
@@ -79,7 +82,7 @@ function matrix({ members, partitions }: PartitionRingResponse): string[] {
     lines.push(
       row(
         'zone',
-        members.map((m) => m.zone),
+        members.map((m) => escapeControlCharacters(m.zone)),
       ),
     );
   if (members.some((m) => m.down))

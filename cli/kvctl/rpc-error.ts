@@ -28,6 +28,11 @@ export const isLate = (error: unknown): boolean =>
   (error.code === Code.deadlineExceeded ||
     (error.code === Code.unavailable && error.retryable && !/^(etcdserver|hexkeep): /.test(error.message)));
 
+/** The caller is not allowed to make the request, so a retry cannot help. */
+export const isRefusal = (error: unknown): boolean =>
+  error instanceof RpcError &&
+  [Code.permissionDenied, Code.unauthenticated, Code.invalidArgument].some((code) => code === error.code);
+
 /** What servers say that do not know a method, and what that means. */
 const MISSING: readonly (readonly [RegExp, string])[] = [
   [/hexkeep\.v1/, 'only Hexkeep can do that, and this server is another one, or older'],

@@ -6,14 +6,16 @@ import {
   CompareTarget,
   type RangeRequestInit,
   type RequestOpInit,
+  type TxnRequestInit,
 } from '../../proto/gen/rpc.js';
 import { argify } from './argify.js';
 import { optionsOf, parseFlags, UsageError } from './cobra.js';
 import { COMMANDS } from './commands.js';
 import { Exit, ExitError } from './exit.js';
 import { parseInt64, quote, unquote } from './go-format.js';
+import type { LineReader } from './input.js';
 import { type DelOptions, delRequest, type GetOptions, getRequest, type PutOptions, putRequest } from './operations.js';
-import { toBytes } from './text.js';
+import { toBytes, type Warn } from './text.js';
 
 const invalid = (message: string): ExitError => new ExitError(Exit.invalidInput, message);
 
@@ -49,11 +51,11 @@ const SPACE = '[ \\t\\r]';
 const COMPARISON = new RegExp(`^${SPACE}*${QUOTED}(?:\\)${SPACE}+([^ \\t\\r\\n]+)(?:${SPACE}+${QUOTED})?)?`);
 
 /** `mod("key") > "0"`. Throws ExitError. */
-export function parseComparison(line: string): CompareInit {
+export function parseComparison(line: string, warn: Warn = () => undefined): CompareInit {
   const at = line.indexOf('(');
   if (at < 0) throw invalid(`malformed comparison: ${line}`);
   const target = line.slice(0, at);
-  const [, quotedKey, operator = '', quotedValue] = COMPARISON.exec(line.slice(at + 1)) ?? [];
+  const [parsed = '', quotedKey, operator = '', quotedValue] = COMPARISON.exec(line.slice(at + 1)) ?? [];
   const key = unquote(quotedKey ?? '');
   const operand = unquote(quotedValue ?? '');
   if (key === undefined || operand === undefined || quotedKey === undefined || quotedValue === undefined) {
@@ -64,6 +66,8 @@ export function parseComparison(line: string): CompareInit {
   if (build === undefined) throw invalid(`malformed comparison: ${line} (unknown target ${target})`);
   const result = Object.hasOwn(RESULTS, operator) ? RESULTS[operator] : undefined;
   if (result === undefined) throw invalid(`malformed comparison: ${line} (unknown operator ${operator})`);
+  if (at + 1 + parsed.length < line.length)
+    warn('the text after the comparison is ignored, as in etcdctl; write one comparison per line');
   try {
     return { key: toBytes(key), result, ...build(operand) };
   } catch {
@@ -71,15 +75,21 @@ export function parseComparison(line: string): CompareInit {
   }
 }
 
-function getInTxn(positionals: readonly string[], options: GetOptions): RangeRequestInit {
+function getInTxn(positionals: readonly string[], options: GetOptions, warn: Warn): RangeRequestInit {
   if (options.maxStaleness !== 0)
     throw invalid('--max-staleness is for whole requests, not for a get in a transaction');
-  return getRequest(positionals, options);
+  return getRequest(positionals, options, warn);
+}
+
+/** True if a bracket or double quote in `word` is still open at its end, as in the first word of `{"n": 1}`. */
+function isUnbalanced(word: string): boolean {
+  const count = (characters: RegExp): number => word.match(characters)?.length ?? 0;
+  return count(/[[{(]/g) > count(/[\]})]/g) || count(/"/g) % 2 === 1;
 }
 
 /** `get KEY`, `put KEY VALUE` or `del KEY` with their flags. Throws ExitError. */
-export function parseOperation(line: string): RequestOpInit {
-  const words = argify(line);
+export function parseOperation(line: string, warn: Warn = () => undefined): RequestOpInit {
+  const words = argify(line, warn);
   const [name, ...rest] = words;
   if (words.length < 2) throw invalid(`invalid txn compare request: ${line}`);
   const spec = COMMANDS.find((each) => each.path === name);
@@ -88,12 +98,51 @@ export function parseOperation(line: string): RequestOpInit {
   try {
     const { given, positionals } = parseFlags(spec.flags, rest);
     const options: unknown = optionsOf(spec.flags, given);
-    if (name === 'get') return { requestRange: getInTxn(positionals, options as GetOptions) };
+    if (name === 'get') return { requestRange: getInTxn(positionals, options as GetOptions, warn) };
     if (name === 'del') return { requestDeleteRange: delRequest(positionals, options as DelOptions) };
+    // etcdctl stores the first word of an unquoted value. Half of a JSON document is never what a script means to store.
+    const [, value = '', ...extra] = positionals;
+    if (extra.length > 0 && isUnbalanced(value))
+      throw invalid(
+        `invalid txn request: ${line} (the value would end at its first space; put single quotes around it)`,
+      );
     // The standard input is where the transaction itself comes from.
-    return { requestPut: putRequest(positionals, options as PutOptions, () => '') };
+    return { requestPut: putRequest(positionals, options as PutOptions, () => '', warn) };
   } catch (error) {
     if (error instanceof UsageError) throw invalid(`invalid txn request: ${line}`);
     throw error;
   }
+}
+
+/** `String.trim` would also remove the byte 0xa0, which ends UTF-8 characters such as "à". */
+const trimAscii = (text: string): string => text.replace(/^[ \t-\r]+|(?<![ \t-\r])[ \t-\r]+$/g, '');
+
+/**
+ * Reads comparisons, success requests and failure requests, each ended by an empty line. A script that ends early may be
+ * truncated, so it is refused. Throws ExitError.
+ */
+export async function readTxn(lines: LineReader, prompt: (text: string) => void, warn: Warn): Promise<TxnRequestInit> {
+  let lineNumber = 0;
+  const warnAtLine: Warn = (message) => warn(`line ${lineNumber}: ${message}`);
+  async function readSection<T>(name: string, hint: string, parse: (line: string, warn: Warn) => T): Promise<T[]> {
+    prompt(`${name}${hint}:`);
+    const parsed: T[] = [];
+    for (;;) {
+      const next = await lines.next();
+      if (next === undefined) {
+        const layout = 'compares, success requests and failure requests must each be followed by an empty line';
+        throw invalid(`EOF: the script ends within its ${name}, and nothing was executed; ${layout}`);
+      }
+      lineNumber++;
+      const line = trimAscii(next);
+      if (line === '') return parsed;
+      parsed.push(parse(line, warnAtLine));
+    }
+  }
+  const compare = await readSection('compares', '', parseComparison);
+  const success = await readSection('success requests', ' (get, put, del)', parseOperation);
+  const failure = await readSection('failure requests', ' (get, put, del)', parseOperation);
+  if (trimAscii(lines.unread) !== '')
+    warnAtLine('the third empty line ends the transaction; the text after it is ignored, as in etcdctl');
+  return { compare, success, failure };
 }

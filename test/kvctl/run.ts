@@ -20,6 +20,8 @@ export interface RunOptions {
   readonly until?: RegExp;
   /** As `until`, on the standard error. */
   readonly untilError?: RegExp;
+  /** The command gets SIGINT when this aborts. */
+  readonly signal?: AbortSignal;
   /** For a command that runs as long as the test that started it. */
   readonly isLasting?: boolean;
 }
@@ -48,6 +50,7 @@ export function run(tool: Tool, args: readonly string[], options: RunOptions = {
     let stdout = '';
     let stderr = '';
     const timer = options.isLasting ? undefined : setTimeout(() => child.kill('SIGKILL'), RUN_MS_MAX);
+    options.signal?.addEventListener('abort', () => child.kill('SIGINT'));
     let isInterrupted = false;
     const interruptAt = (pattern: RegExp | undefined, text: string): void => {
       if (isInterrupted || pattern?.test(text) !== true) return;
@@ -75,13 +78,15 @@ export function run(tool: Tool, args: readonly string[], options: RunOptions = {
 
 /** etcdctl's own log lines, which kvctl does not write. */
 const LOG_LINE = /^(\{"level":"|WARNING: |INFO: )/;
+/** kvctl warns of input that etcdctl misreads silently; input.test.ts checks these warnings. */
+const INPUT_WARNING = /^Warning: .*, as in etcdctl/;
 const STAMP = /^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d\.\d{6} /;
 
 /** The messages for people: without log lines, times, and the program's name. */
 export function messages(stderr: string): string {
   return stderr
     .split('\n')
-    .filter((line) => !LOG_LINE.test(line))
+    .filter((line) => !LOG_LINE.test(line) && !INPUT_WARNING.test(line))
     .map((line) => line.replace(STAMP, ''))
     .join('\n')
     .replaceAll('etcdctl', 'kvctl');
@@ -92,9 +97,10 @@ export function comparable(text: string): string {
   return (
     text
       .replaceAll('etcdctl', 'kvctl')
-      // What only ours can do.
-      .replace(/^ +--(kill-after=|max-staleness=|permits=|shared\[|try\[).*\n/gm, '')
-      .replace(/^DESCRIPTION:\n\tWith a command, the lock [\s\S]*?\n\n/m, '')
+      // Help has its own wording and more flags; help.test.ts checks it.
+      .replace(/^NAME:\n\t(.*?) - [\s\S]*/m, '<help of $1>')
+      // kvctl adds the cause to these errors.
+      .replace(/^(Error: EOF): .*/m, '$1')
       .replace(/(context deadline exceeded): [^")\n]+/g, '$1')
       .replace(/127\.0\.0\.1:\d+/g, '<address>')
       .replace(/\b\d+(\.\d+)?(ms|\xc2\xb5s|s)\b(?!\))/g, '<time>')

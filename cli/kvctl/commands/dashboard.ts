@@ -6,9 +6,10 @@ import { asker } from '../reach.js';
 import { write } from '../text.js';
 
 /** Where the first member that answers has its dashboard. */
-export const dashboard: Run = async ({ global }) => {
+export const dashboard: Run = async (context) => {
+  const { global } = context;
   let reason = '';
-  for (const endpoint of global.endpoints) {
+  for (const endpoint of await context.endpoints()) {
     const { address, tls } = parseEndpoint(endpoint, tlsOptions(global, [endpoint]));
     try {
       const { status } = await asker(address, tls)('/ui');

@@ -1,7 +1,7 @@
 import { MaintenanceService } from '../../../proto/gen/rpc.js';
 import type { Run } from '../commands.js';
 import { Exit, refuse, SilentExit } from '../exit.js';
-import { fromUtf8, write, writeError } from '../text.js';
+import { write, writeError } from '../text.js';
 import { endpointsOf } from './endpoints.js';
 
 export const defrag: Run = async (context) => {
@@ -15,9 +15,7 @@ export const defrag: Run = async (context) => {
       write(`Finished defragmenting etcd member[${endpoint}]\n`);
     } catch (error) {
       failed = true;
-      writeError(
-        `Failed to defragment etcd member[${endpoint}] (${fromUtf8(await context.reasonAt(endpoint, error))})\n`,
-      );
+      writeError(`Failed to defragment etcd member[${endpoint}] (${await context.reasonAt(endpoint, error)})\n`);
     }
   }
   if (failed) throw new SilentExit(Exit.error);

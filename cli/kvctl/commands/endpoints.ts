@@ -6,7 +6,7 @@ import { Exit, ExitError } from '../exit.js';
 
 /** Those of `--endpoints`; with `--cluster` the client URLs of every member. */
 export async function endpointsOf(context: Context): Promise<readonly string[]> {
-  if (!context.options<{ cluster: boolean }>().cluster) return context.global.endpoints;
+  if (!context.options<{ cluster: boolean }>().cluster) return context.endpoints();
   const { members } = await context.ask(ClusterService.memberList, {}, 'read', {
     text: (reason) => `failed to fetch endpoints from etcd cluster member list: ${reason}`,
   });

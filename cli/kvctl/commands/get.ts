@@ -3,10 +3,11 @@ import { stalenessMetadata } from '../../../src/client/connection/options.js';
 import type { Run } from '../commands.js';
 import { refuse } from '../exit.js';
 import { type GetOptions, getRequest } from '../operations.js';
+import { warn, write } from '../text.js';
 
 export const get: Run = async (context, args) => {
   const options = context.options<GetOptions>();
-  const request = getRequest(args, options);
+  const request = getRequest(args, options, warn);
   if (options.maxStaleness < 0) refuse('--max-staleness is negative');
   const metadata = stalenessMetadata({ maxStalenessMs: Math.floor(options.maxStaleness) });
   const response = await context.ask(KVService.range, request, 'read', { metadata });
@@ -16,5 +17,7 @@ export const get: Run = async (context, args) => {
     if (!(printer instanceof SimplePrinter)) refuse('print-value-only is only for `--write-out=simple`');
     printer.valueOnly = true;
   }
-  printer.get(response);
+  // etcdctl refuses --count-only in the simple format, where it would print nothing.
+  if (options.countOnly && context.global.writeOut === 'simple') write(`${response.count}\n`);
+  else printer.get(response);
 };

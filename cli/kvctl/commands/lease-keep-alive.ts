@@ -2,6 +2,7 @@ import { pause } from '../../../src/timer.js';
 import type { Run } from '../commands.js';
 import { Exit, ExitError } from '../exit.js';
 import { hex16 } from '../go-format.js';
+import { isRefusal } from '../rpc-error.js';
 import { write } from '../text.js';
 import { leaseArgument } from './lease.js';
 
@@ -31,6 +32,7 @@ export const keepAlive: Run = async (context, args) => {
     } catch (error) {
       if (error instanceof ExitError) throw error;
       if (once) throw new ExitError(Exit.badConnection, await context.reason(error));
+      if (isRefusal(error)) throw new ExitError(Exit.error, await context.reason(error));
       if (performance.now() < endsAtMs) continue;
       if (!isRenewed) throw new ExitError(Exit.error, await context.reason(error));
       break;

@@ -3,7 +3,9 @@ import { ClusterService, KVService } from '../../../proto/gen/rpc.js';
 import type { Run } from '../commands.js';
 import type { Context } from '../context.js';
 import { Exit, ExitError, onlyArgument, refuse } from '../exit.js';
-import { parseUint64, quote } from '../go-format.js';
+import { quote } from '../go-format.js';
+import { resolveMemberId } from '../member-id.js';
+import { isSerializable } from '../operations.js';
 import { fromUtf8, toUtf8, write } from '../text.js';
 import { toleranceText } from './member-tolerance.js';
 
@@ -15,14 +17,8 @@ interface AddOptions extends UrlOptions {
   readonly learner: boolean;
 }
 
-function memberIdOf(args: readonly string[]): bigint {
-  const id = onlyArgument(args, 'member ID is not provided');
-  try {
-    return parseUint64(id, 16);
-  } catch {
-    return refuse(`bad member ID arg (strconv.ParseUint: parsing ${quote(id)}: invalid syntax), expecting ID in Hex`);
-  }
-}
+const memberIdOf = (context: Context, args: readonly string[]): Promise<bigint> =>
+  resolveMemberId(context, onlyArgument(args, 'member ID is not provided'));
 
 function peerUrlsOf(context: Context): string[] {
   const { peerUrls } = context.options<UrlOptions>();
@@ -50,7 +46,8 @@ function checkPeerUrl(url: string): void {
 }
 
 export const list: Run = async (context) => {
-  const response = await context.ask(ClusterService.memberList, {}, 'read');
+  const linearizable = !isSerializable(context.options<{ consistency: string }>().consistency);
+  const response = await context.ask(ClusterService.memberList, { linearizable }, 'read');
   (await context.printer()).memberList(response);
 };
 
@@ -91,7 +88,7 @@ async function printStart(context: Context, name: string, id: bigint, peerURLs: 
 }
 
 export const remove: Run = async (context, args) => {
-  const ID = memberIdOf(args);
+  const ID = await memberIdOf(context, args);
   // What it holds moves to others first, and goes on to move when nobody waits.
   const text = (reason: string): string =>
     /deadline exceeded|timed out/.test(reason)
@@ -102,14 +99,14 @@ export const remove: Run = async (context, args) => {
 };
 
 export const update: Run = async (context, args) => {
-  const ID = memberIdOf(args);
+  const ID = await memberIdOf(context, args);
   const peerURLs = peerUrlsOf(context);
   const response = await context.ask(ClusterService.memberUpdate, { ID, peerURLs }, 'write');
   (await context.printer()).memberChange({ change: 'update', id: ID, response });
 };
 
 export const promote: Run = async (context, args) => {
-  const ID = memberIdOf(args);
+  const ID = await memberIdOf(context, args);
   const response = await context.ask(ClusterService.memberPromote, { ID }, 'write');
   (await context.printer()).memberChange({ change: 'promote', id: ID, response });
 };

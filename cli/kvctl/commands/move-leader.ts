@@ -2,25 +2,20 @@ import { MaintenanceService } from '../../../proto/gen/rpc.js';
 import type { Connection } from '../../../src/client/connection/connection.js';
 import type { Run } from '../commands.js';
 import { onlyArgument, refuse } from '../exit.js';
-import { parseUint64, type SyntaxProblem } from '../go-format.js';
+import { resolveMemberId } from '../member-id.js';
 
 export const moveLeader: Run = async (context, args) => {
-  const text = onlyArgument(args, 'move-leader command needs 1 argument');
-  let targetID: bigint;
-  try {
-    targetID = parseUint64(text, 16);
-  } catch (error) {
-    refuse((error as SyntaxProblem).message);
-  }
+  const targetID = await resolveMemberId(context, onlyArgument(args, 'move-leader command needs 1 argument'));
+  const endpoints = await context.endpoints();
   let leader: { connection: Connection; id: bigint } | undefined;
-  for (const endpoint of context.global.endpoints) {
+  for (const endpoint of endpoints) {
     const connection = await context.connection([endpoint]);
     const status = await context.call(connection, MaintenanceService.status, {}, 'read');
     if (status.header?.memberId !== status.leader) continue;
     leader = { connection, id: status.leader };
     break;
   }
-  if (leader === undefined) refuse(`no leader endpoint given at [${context.global.endpoints.join(' ')}]`);
+  if (leader === undefined) refuse(`no leader endpoint given at [${endpoints.join(' ')}]`);
   const response = await context.call(leader.connection, MaintenanceService.moveLeader, { targetID }, 'write');
   (await context.printer()).moveLeader(leader.id, targetID, response);
 };

@@ -3,7 +3,7 @@ import { SYSTEM_GROUP } from '../../../proto/slots.js';
 import type { Run } from '../commands.js';
 import type { Context } from '../context.js';
 import { refuse } from '../exit.js';
-import { parseUint64 } from '../go-format.js';
+import { resolveMemberId } from '../member-id.js';
 import { ringPicture } from '../ring-picture.js';
 import { toBytes, write } from '../text.js';
 import { tellMove, untilMoved } from './moving-keys.js';
@@ -46,15 +46,6 @@ function numberOf(command: string, args: readonly string[]): number {
   if (text === undefined || others.length > 0) return refuse(`${command} command needs one argument: the partition`);
   if (!/^\d{1,9}$/.test(text)) return refuse(`${command}: "${text}" is no partition: write its number`);
   return Number(text);
-}
-
-function memberIdOf(flag: string, text: string): bigint {
-  if (text === '') return refuse(`--${flag} is missing: write a member's ID, in hexadecimal as "member list" shows it`);
-  try {
-    return parseUint64(text, 16);
-  } catch {
-    return refuse(`--${flag}: "${text}" is no member's ID: write it in hexadecimal, as "member list" shows it`);
-  }
 }
 
 function noMore(command: string, args: readonly string[]): void {
@@ -103,8 +94,10 @@ export const ring: Run = async (context, args) => {
 export const move: Run = async (context, args) => {
   const partition = numberOf('partition move', args);
   const options = context.options<{ readonly from: string; readonly to: string }>();
-  const fromMember = memberIdOf('from', options.from);
-  const toMember = memberIdOf('to', options.to);
+  for (const flag of ['from', 'to'] as const)
+    if (options[flag] === '') refuse(`--${flag} is missing: give a member's name or ID, as "member list" shows them`);
+  const fromMember = await resolveMemberId(context, options.from);
+  const toMember = await resolveMemberId(context, options.to);
   const request = { partition, fromMember, toMember };
   const response = await context.ask(PartitionsService.move, request, 'write');
   const records = [

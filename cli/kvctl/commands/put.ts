@@ -1,9 +1,11 @@
 import { KVService } from '../../../proto/gen/rpc.js';
 import type { Run } from '../commands.js';
+import { parseValue, readStdin } from '../input.js';
 import { type PutOptions, putRequest } from '../operations.js';
+import { warn } from '../text.js';
 
 export const put: Run = async (context, args) => {
-  const request = putRequest(args, context.options<PutOptions>());
+  const request = putRequest(args, context.options<PutOptions>(), () => parseValue(readStdin(), warn), warn);
   const response = await context.ask(KVService.put, request, 'write');
   (await context.printer()).put(response);
 };

@@ -6,7 +6,7 @@ import type { Run } from '../commands.js';
 import type { Context } from '../context.js';
 import { onlyArgument, refuse } from '../exit.js';
 import { type KeyRange, keyRange } from '../key-range.js';
-import { fromBytes, fromUtf8, toBytes, toUtf8 } from '../text.js';
+import { fromBytes, fromUtf8, inline, toBytes, toUtf8 } from '../text.js';
 
 interface RangeOptions {
   readonly fromKey: boolean;
@@ -34,7 +34,8 @@ export const remove: Run = async (context, args) => {
 
 export const list: Run = async (context, args) => {
   if (args.length > 0) refuse('role list command requires no arguments');
-  const lines = ({ roles }: AuthRoleListResponse): string => roles.map((role) => `${fromUtf8(role)}\n`).join('');
+  const lines = ({ roles }: AuthRoleListResponse): string =>
+    roles.map((role) => `${inline(fromUtf8(role))}\n`).join('');
   await askAndPrint(context, AuthService.roleList, {}, 'read', lines);
 };
 
@@ -51,10 +52,10 @@ export const printRole = (context: Context, role: string): Promise<void> =>
     const without = (type: PermissionType): string =>
       perm
         .filter(({ permType }) => permType !== type)
-        .map((permission) => `\t${keysIn(permission)}\n`)
+        .map((permission) => `\t${inline(keysIn(permission))}\n`)
         .join('');
     const [reads, writes] = [without(PermissionType.WRITE), without(PermissionType.READ)];
-    return `Role ${fromUtf8(role)}\nKV Read:\n${reads}KV Write:\n${writes}`;
+    return `Role ${inline(fromUtf8(role))}\nKV Read:\n${reads}KV Write:\n${writes}`;
   });
 
 export const get: Run = (context, args) => printRole(context, nameOf(args, 'get'));

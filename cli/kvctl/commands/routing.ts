@@ -114,8 +114,8 @@ async function checkRule(context: Context, rule: RoutingRule): Promise<void> {
   const count = `${more ? 'at least ' : ''}${keys} ${keys === 1 ? 'key' : 'keys'}`;
   const moves = keys === 0 ? [] : [`, and moves ${count}, such as "`, example, '"'];
   const possible = ['the rule "', ...partsOf(rule), '" can be added', ...moves];
-  const picture = new KeyText(...(refused === '' ? possible : [refused]), '\n');
-  (await context.printer()).report({ header, title: 'rules', records: [record], picture });
+  const picture = new KeyText(...(refused === '' ? possible : [refused]));
+  (await context.printer()).report({ header, title: 'rules', records: [record], picture, isMessage: true });
   if (more) writeError('There was no time to look at all keys: --command-timeout gives it longer\n');
   if (refused !== '') throw new SilentExit(Exit.error);
 }

@@ -51,7 +51,7 @@ class Verified {
 export const save: Run = async (context, args) => {
   const [name] = args;
   if (name === undefined || args.length !== 1) refuse('snapshot save expects one argument');
-  const { endpoints } = context.global;
+  const endpoints = await context.endpoints();
   const client = await context.client();
   if (endpoints.length !== 1)
     throw new ExitError(

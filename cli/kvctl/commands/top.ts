@@ -1,6 +1,6 @@
 import { type Partition, PartitionsService } from '../../../proto/gen/hexkeep.js';
 import type { Member } from '../../../proto/gen/rpc.js';
-import { type Client, Code, RpcError } from '../../../src/client/index.js';
+import { type Client, Code, RpcError, type Watcher } from '../../../src/client/index.js';
 import { startTimer } from '../../../src/timer.js';
 import type { Run } from '../commands.js';
 import type { Context } from '../context.js';
@@ -27,6 +27,9 @@ const ENTER = '\x1b[?1049h\x1b[?25l';
 const LEAVE = '\x1b[?25h\x1b[?1049l';
 const REDRAW = '\x1b[H\x1b[J';
 
+/** Sends one of the sequences above, which `write` would escape. */
+const control = (sequence: string): void => void process.stdout.write(sequence);
+
 /** How the cluster is, again and again, until `q`; once where the output is no terminal. */
 export const top: Run = async (context, args) => {
   if (args.length > 0) refuse('top command accepts no arguments');
@@ -39,17 +42,18 @@ export const top: Run = async (context, args) => {
     await pause(everyMs, stop);
     return print(context, await view.look());
   }
-  write(ENTER);
+  control(ENTER);
   try {
     for (;;) {
       await pause(everyMs, stop);
       if (stop.aborted) break;
       const seen = await view.look();
       const { rows = 24 } = process.stdout;
-      write(`${REDRAW}${fromUtf8(picture(seen, rows))}\n${new Date().toLocaleTimeString()}  q: quit`);
+      control(REDRAW);
+      write(`${fromUtf8(picture(seen, rows))}\n${new Date().toLocaleTimeString()}  q: quit`);
     }
   } finally {
-    write(LEAVE);
+    control(LEAVE);
   }
 };
 
@@ -112,6 +116,8 @@ class View {
   readonly #context: Context;
   readonly #client: Client;
   readonly #prefixes: Prefixes | undefined;
+  /** Why the watch for --prefixes ended; the next `look` reports it. */
+  #watchFailure: unknown;
   #before: Sample = { atMs: 0, members: [] };
   #partitionsBefore: readonly Partition[] = [];
 
@@ -125,7 +131,16 @@ class View {
   async begin(): Promise<void> {
     this.#before = await sample((await this.#members()).map(polled));
     this.#partitionsBefore = await this.#partitions();
-    if (this.#prefixes !== undefined) void this.#count(this.#prefixes);
+    if (this.#prefixes === undefined) return;
+    const watcher = this.#client.watch.prefix('');
+    this.#context.whileWatching(this.#count(watcher, this.#prefixes)).catch((error: unknown) => {
+      this.#watchFailure = error;
+    });
+    await this.#context.whileWatching(watcher.ready).catch((error: unknown) => this.#failPrefixes(error));
+  }
+
+  async #failPrefixes(error: unknown): Promise<never> {
+    throw new ExitError(Exit.error, `--prefixes cannot watch all keys: ${await this.#context.reason(error)}`);
   }
 
   async #members(): Promise<readonly Member[]> {
@@ -145,13 +160,14 @@ class View {
     }
   }
 
-  async #count(prefixes: Prefixes): Promise<void> {
-    for await (const { events } of this.#client.watch.prefix('')) {
+  async #count(watcher: Watcher, prefixes: Prefixes): Promise<void> {
+    for await (const { events } of watcher) {
       for (const { kv } of events) if (kv !== undefined) prefixes.add(fromBytes(kv.key));
     }
   }
 
   async look(): Promise<Seen> {
+    if (this.#watchFailure !== undefined) await this.#failPrefixes(this.#watchFailure);
     const [members, partitions] = await Promise.all([this.#members(), this.#partitions()]);
     const after = await sample(members.map(polled));
     const seconds = Math.max(1e-3, (after.atMs - this.#before.atMs) / 1_000);

@@ -3,7 +3,8 @@ import { askAndPrint } from '../access.js';
 import type { Run } from '../commands.js';
 import { onlyArgument, refuse } from '../exit.js';
 import { askNewPassword } from '../identity.js';
-import { fromUtf8, readStdin, toUtf8, write } from '../text.js';
+import { parsePassword, readStdin } from '../input.js';
+import { fromUtf8, inline, toUtf8, warn, write } from '../text.js';
 import { printRole } from './role.js';
 
 interface PasswordOptions {
@@ -20,7 +21,7 @@ const argumentOf = (args: readonly string[], command: string): string =>
 
 /** From a terminal, typed twice; or the first word of the standard input. `name`: a byte string. */
 const passwordOf = async (name: string, { interactive }: PasswordOptions): Promise<string> =>
-  interactive ? askNewPassword(name) : toUtf8(/^[ \t]*(\S*)/.exec(readStdin())?.[1] ?? '');
+  interactive ? askNewPassword(name) : parsePassword(readStdin(), warn);
 
 export const add: Run = async (context, args) => {
   const given = argumentOf(args, 'add');
@@ -34,6 +35,7 @@ export const add: Run = async (context, args) => {
     name = given.slice(0, colon);
     password = toUtf8(given.slice(colon + 1));
     if (name === '') refuse('empty user name is not allowed');
+    if (password === '') warn('nothing follows the colon, so the password is empty, as in etcdctl');
   }
   password ??= await passwordOf(name, options);
   const request = { name: toUtf8(name), password, options: { noPassword } };
@@ -62,14 +64,15 @@ export const get: Run = async (context, args) => {
     AuthService.userGet,
     request,
     'read',
-    ({ roles }) => `User: ${name}\nRoles:${roles.map((role) => ` ${fromUtf8(role)}`).join('')}\n`,
+    ({ roles }) => `User: ${name}\nRoles:${roles.map((role) => ` ${inline(fromUtf8(role))}`).join('')}\n`,
     true,
   );
 };
 
 export const list: Run = async (context, args) => {
   if (args.length > 0) refuse('user list command requires no arguments');
-  const lines = ({ users }: AuthUserListResponse): string => users.map((user) => `${fromUtf8(user)}\n`).join('');
+  const lines = ({ users }: AuthUserListResponse): string =>
+    users.map((user) => `${inline(fromUtf8(user))}\n`).join('');
   await askAndPrint(context, AuthService.userList, {}, 'read', lines, true);
 };
 

@@ -6,10 +6,10 @@ import { COMMANDS, type Run } from '../commands.js';
 import type { Context } from '../context.js';
 import { Exit, ExitError, refuse, SilentExit } from '../exit.js';
 import { quote } from '../go-format.js';
+import { LineReader } from '../input.js';
 import { keyRange } from '../key-range.js';
-import { stdinLines } from '../line-reader.js';
 import { startProgram } from '../spawn.js';
-import { fromBytes, toUtf8, write, writeError } from '../text.js';
+import { fromBytes, toUtf8, warn, write, writeError } from '../text.js';
 import {
   WatchArgumentsError,
   type WatchEnvironment,
@@ -21,6 +21,7 @@ import {
 interface WatchFlags {
   readonly prefix: boolean;
   readonly prevKv: boolean;
+  readonly progressNotify: boolean;
   readonly rev: number;
 }
 
@@ -30,7 +31,7 @@ export const watch: Run = async (context, positionals) => {
     env = watchEnvironment(context.env);
     const flags = context.options<WatchFlags & { interactive: boolean }>();
     if (flags.interactive) {
-      await interactive(context, env);
+      await context.whileWatching(interactive(context, env));
       return;
     }
     const beforeDash = context.hasDash ? context.beforeDash : undefined;
@@ -39,7 +40,7 @@ export const watch: Run = async (context, positionals) => {
     const alone = context.tellWhileAlone();
     const watcher = open(client, target, flags);
     void watcher.ready.then(alone.cancel, () => undefined);
-    await print(context, watcher, target.command);
+    await context.whileWatching(print(context, watcher, target.command));
   } catch (error) {
     if (error instanceof WatchArgumentsError) refuse(error.message);
     throw error;
@@ -52,9 +53,10 @@ function open(client: Client, { watched }: WatchTarget, flags: WatchFlags): Watc
   const [key = '', end] = watched;
   if (watched.length === 2 && flags.prefix)
     throw new WatchArgumentsError('`range_end` and `--prefix` are mutually exclusive');
-  // A third word is ignored, and then the second one too (etcdctl).
+  if (watched.length > 2)
+    warn('all arguments but the first are ignored, as in etcdctl; put quotes around a key that contains spaces');
   const range = keyRange(key, watched.length === 2 ? end : undefined, { prefix: flags.prefix, fromKey: false });
-  const options = { startRevision: flags.rev, prevKv: flags.prevKv };
+  const options = { startRevision: flags.rev, prevKv: flags.prevKv, progressNotify: flags.progressNotify };
   return range.rangeEnd === undefined
     ? client.watch.key(range.key, options)
     : client.watch.range(range.key, range.rangeEnd, options);
@@ -117,11 +119,11 @@ async function interactive(context: Context, env: WatchEnvironment): Promise<voi
   const failed = new Promise<never>((_resolve, reject) => {
     fail = reject;
   });
-  const lines = stdinLines();
+  const lines = new LineReader();
   for (;;) {
-    const { value: line, done } = await Promise.race([lines.next(), failed]);
-    if (done === true) throw new ExitError(Exit.invalidInput, 'Error reading watch request line: EOF');
-    const words = argify(line);
+    const line = await Promise.race([lines.next(), failed]);
+    if (line === undefined) throw new ExitError(Exit.invalidInput, 'Error reading watch request line: EOF');
+    const words = argify(line, warn);
     if (words[0] === undefined) writeError(`Invalid command: ${line} (watch and progress supported)\n`);
     else if (words[0] === 'progress') last?.requestProgress();
     else if (words[0] !== 'watch') writeError(`Invalid command ${line} (only support watch)\n`);

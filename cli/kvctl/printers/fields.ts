@@ -17,7 +17,7 @@ import type {
   TxnResponse,
 } from '../../../proto/gen/rpc.js';
 import { formatDuration, quote } from '../go-format.js';
-import { fromBytes, fromUtf8, write } from '../text.js';
+import { fromBytes, fromUtf8, inline, write } from '../text.js';
 import {
   type AccessOutput,
   type EndpointHash,
@@ -152,7 +152,7 @@ export class FieldsPrinter extends Unsupported {
       line('Endpoint', quote(endpoint));
       line('Health', healthy);
       line('Took', formatDuration(tookMs));
-      line('Error', fromUtf8(error));
+      line('Error', inline(error));
       write('\n');
     }
   }
@@ -229,6 +229,7 @@ export class FieldsPrinter extends Unsupported {
       line('Key', quotedBytes(key));
       line('RangeEnd', quotedBytes(rangeEnd));
     }
+    if (response.version !== undefined) line('Version', quoted(response.version));
     if (response.roles !== undefined) line('Roles', response.roles.map(quoted).join(' '));
     if (response.enabled !== undefined) line('Enabled', response.enabled);
     if (response.authRevision !== undefined) line('AuthRevision', response.authRevision);

@@ -55,9 +55,9 @@ const flag = (value: boolean): Json | undefined => (value ? 'true' : undefined);
 const bytes = (value: Uint8Array): Json | undefined => (value.length === 0 ? undefined : base64(value));
 const list = (items: readonly Json[]): Json | undefined => (items.length === 0 ? undefined : array(items));
 
-const headerMembers = (h: ResponseHeader | undefined): Member[] => [
-  ['cluster_id', number(h?.clusterId ?? 0n)],
-  ['member_id', number(h?.memberId ?? 0n)],
+const headerMembers = (h: ResponseHeader | undefined, id: (value: bigint) => Json | undefined = number): Member[] => [
+  ['cluster_id', id(h?.clusterId ?? 0n)],
+  ['member_id', id(h?.memberId ?? 0n)],
   ['revision', number(h?.revision ?? 0)],
   ['raft_term', number(h?.raftTerm ?? 0)],
 ];
@@ -77,9 +77,11 @@ function reportMember([name, value]: ReportRecord[number]): Member {
   return [name, typeof value === 'object' ? list(value.map(String)) : number(value)];
 }
 
-const memberOf = (member: ClusterMember): Json =>
+const hexId = (id: bigint): Json => `"${id.toString(16)}"`;
+
+const memberOf = (member: ClusterMember, id: (value: bigint) => Json | undefined = number): Json =>
   object(
-    ['ID', number(member.ID)],
+    ['ID', id(member.ID)],
     ['name', member.name === '' ? undefined : string(member.name)],
     ['peerURLs', list(member.peerURLs.map(string))],
     ['clientURLs', list(member.clientURLs.map(string))],
@@ -120,6 +122,13 @@ function opJson(op: ResponseOp): Json {
 const print = (json: Json): void => write(`${fromUtf8(json)}\n`);
 
 export class JsonPrinter implements Printer {
+  /** --hex: `member list` prints IDs as hexadecimal strings, which JSON parsers do not round. */
+  readonly #hex: boolean;
+
+  constructor(hex: boolean) {
+    this.#hex = hex;
+  }
+
   get(response: RangeResponse): void {
     print(range(response));
   }
@@ -189,13 +198,15 @@ export class JsonPrinter implements Printer {
   }
 
   memberList({ header: h, members }: MemberListResponse): void {
-    print(object(header(h), ['members', list(members.map(memberOf))]));
+    const id = this.#hex ? hexId : number;
+    const items = members.map((member) => memberOf(member, id));
+    print(object(['header', h && object(...headerMembers(h, id))], ['members', list(items)]));
   }
 
   memberChange({ change, response }: MemberChangeOutput): void {
     const { header: h, members } = response;
     const added = change === 'add' && response.member !== undefined ? memberOf(response.member) : undefined;
-    print(object(header(h), ['member', added], ['members', list(members.map(memberOf))]));
+    print(object(header(h), ['member', added], ['members', list(members.map((member) => memberOf(member)))]));
   }
 
   partitionList({ header: h, partitions, keyMove }: PartitionListResponse): void {
@@ -242,7 +253,7 @@ export class JsonPrinter implements Printer {
         ['endpoint', ofByteString(endpoint)],
         ['health', String(healthy)],
         ['took', ofByteString(formatDuration(tookMs))],
-        ['error', error === '' ? undefined : string(error)],
+        ['error', error === '' ? undefined : ofByteString(error)],
       ),
     );
     print(array(items));
@@ -297,7 +308,7 @@ export class JsonPrinter implements Printer {
   }
 
   access({ response }: AccessOutput): void {
-    const { header: h, roles = [], users = [], perm = [], enabled = false, authRevision = 0 } = response;
+    const { header: h, roles = [], users = [], perm = [], enabled = false, authRevision = 0, version } = response;
     const permission = ({ permType, key, rangeEnd }: Permission): Json =>
       object(['permType', number(permType)], ['key', bytes(key)], ['range_end', bytes(rangeEnd)]);
     print(
@@ -305,6 +316,7 @@ export class JsonPrinter implements Printer {
         header(h),
         ['enabled', flag(enabled)],
         ['authRevision', number(authRevision)],
+        ['version', version === undefined ? undefined : string(version)],
         ['roles', list(roles.map(string))],
         ['users', list(users.map(string))],
         ['perm', list(perm.map(permission))],

@@ -31,7 +31,7 @@ export interface EndpointHealth {
   readonly endpoint: string;
   readonly healthy: boolean;
   readonly tookMs: number;
-  /** Empty: none. */
+  /** A byte string; empty if there is no error. */
   readonly error: string;
 }
 
@@ -71,6 +71,7 @@ export interface AccessOutput {
     readonly perm?: readonly Permission[];
     readonly enabled?: boolean;
     readonly authRevision?: number;
+    readonly version?: string;
   };
   readonly encoded: Uint8Array;
   /** etcdctl has no words for it in that format. */
@@ -198,7 +199,7 @@ export async function createPrinter(format: string, hex: boolean): Promise<Print
     case 'fields':
       return new (await import('./fields.js')).FieldsPrinter();
     case 'json':
-      return new (await import('./json.js')).JsonPrinter();
+      return new (await import('./json.js')).JsonPrinter(hex);
     case 'table':
       return new (await import('./table.js')).TablePrinter();
     case 'protobuf':

@@ -34,6 +34,8 @@ export interface Report extends ReportList {
   readonly more?: readonly ReportList[];
   /** What the simple format prints instead. */
   readonly picture?: string | KeyText;
+  /** `picture` is one sentence without a newline. It is no data for scripts, so it is escaped in a pipe too. */
+  readonly isMessage?: boolean;
 }
 
 /** As in a row of a table, as a byte string: IDs in hexadecimal. */

@@ -26,12 +26,7 @@ export const memberRows = ({ members }: MemberListResponse): Rows => ({
 
 export const healthRows = (list: readonly EndpointHealth[]): Rows => ({
   head: ['endpoint', 'health', 'took', 'error'],
-  rows: list.map(({ endpoint, healthy, tookMs, error }) => [
-    endpoint,
-    String(healthy),
-    formatDuration(tookMs),
-    fromUtf8(error),
-  ]),
+  rows: list.map(({ endpoint, healthy, tookMs, error }) => [endpoint, String(healthy), formatDuration(tookMs), error]),
 });
 
 export const statusRows = (list: readonly EndpointStatus[]): Rows => ({

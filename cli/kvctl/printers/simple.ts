@@ -18,7 +18,7 @@ import {
   type TxnResponse,
 } from '../../../proto/gen/rpc.js';
 import { formatDuration, hex16 } from '../go-format.js';
-import { fromBytes, fromUtf8, hexOf, write, writeError } from '../text.js';
+import { escapeBytes, fromBytes, hexOf, inline, write, writeError } from '../text.js';
 import type {
   AccessOutput,
   EndpointHash,
@@ -42,9 +42,11 @@ export class SimplePrinter implements Printer {
   }
 
   readonly #bytes = (bytes: Uint8Array): string => (this.#hex ? hexOf(bytes) : fromBytes(bytes));
+  /** Values keep their line breaks on a terminal; keys do not. */
+  readonly #key = (key: Uint8Array): string => inline(this.#bytes(key));
 
   #kv(kv: KeyValue): string {
-    const key = this.valueOnly ? '' : `${this.#bytes(kv.key)}\n`;
+    const key = this.valueOnly ? '' : `${this.#key(kv.key)}\n`;
     return `${key}${this.#bytes(kv.value)}\n`;
   }
 
@@ -107,7 +109,7 @@ export class SimplePrinter implements Printer {
       write(`lease ${hex16(ID)} already expired\n`);
       return;
     }
-    const attached = withKeys ? `, attached keys([${keys.map(fromBytes).join(' ')}])` : '';
+    const attached = withKeys ? `, attached keys([${inline(keys.map(fromBytes).join(' '))}])` : '';
     write(`lease ${hex16(ID)} granted with TTL(${grantedTTL}s), remaining(${TTL}s)${attached}\n`);
   }
 
@@ -123,7 +125,7 @@ export class SimplePrinter implements Printer {
   }
 
   #rows({ rows }: Rows): void {
-    for (const row of rows) write(`${row.join(', ')}\n`);
+    for (const row of rows) write(`${inline(row.join(', '))}\n`);
   }
 
   memberList(response: MemberListResponse): void {
@@ -143,7 +145,7 @@ export class SimplePrinter implements Printer {
       writeError(
         error === ''
           ? `${endpoint} is healthy: successfully committed proposal: took = ${formatDuration(tookMs)}\n`
-          : `${endpoint} is unhealthy: failed to commit proposal: ${fromUtf8(error)}\n`,
+          : `${endpoint} is unhealthy: failed to commit proposal: ${inline(error, process.stderr)}\n`,
       );
     }
   }
@@ -161,12 +163,16 @@ export class SimplePrinter implements Printer {
   }
 
   partitionWhere(key: string, response: LocateResponse): void {
-    this.#rows(whereRows(key, response, this.#bytes));
+    this.#rows(whereRows(key, response, this.#key));
   }
 
-  report({ records, picture }: Report): void {
-    if (picture !== undefined) write(cell(picture, this.#bytes));
-    else for (const record of records) write(`${record.map(([, value]) => cell(value, this.#bytes)).join(', ')}\n`);
+  report({ records, picture, isMessage = false }: Report): void {
+    if (picture === undefined) {
+      this.#rows({ head: [], rows: records.map((record) => record.map(([, value]) => cell(value, this.#key))) });
+      return;
+    }
+    const text = cell(picture, this.#key);
+    write(isMessage ? `${escapeBytes(text)}\n` : text);
   }
 
   access({ text }: AccessOutput): void {

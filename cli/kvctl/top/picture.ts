@@ -1,7 +1,9 @@
 // What is seen of it.
 
 import Table from 'cli-table3';
+import { escapeControlCharacters } from '../../../src/terminal-text.js';
 import { quote } from '../go-format.js';
+import { toUtf8 } from '../text.js';
 import type { MemberRow } from './rows.js';
 
 export interface PartitionRow {
@@ -26,7 +28,7 @@ function table(head: readonly string[], rows: readonly (readonly string[])[]): s
   const style = { head: [], border: [], compact: true };
   const colAligns = head.map((_, i) => (i === 0 ? 'left' : 'right') as 'left' | 'right');
   const out = new Table({ head: [...head], colAligns, style });
-  for (const row of rows) out.push([...row]);
+  for (const row of rows) out.push(row.map(escapeControlCharacters));
   return out.toString();
 }
 
@@ -53,7 +55,7 @@ export function picture({ members, partitions, prefixes }: Seen, rows: number): 
     ),
   ];
   if (prefixes !== undefined) {
-    const shown = prefixes.map(([prefix, rate]) => [quote(prefix), fine(rate)]);
+    const shown = prefixes.map(([prefix, rate]) => [toUtf8(quote(prefix)), fine(rate)]);
     parts.push(table(['prefix', 'changes/s'], shown.length > 0 ? shown : [['(none changed)', '']]));
   }
   if (partitions.length > 0) {

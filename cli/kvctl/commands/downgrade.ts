@@ -1,0 +1,28 @@
+// `downgrade validate|enable|cancel`: etcd's procedure for returning a cluster to its previous minor version.
+
+import { DowngradeAction, MaintenanceService } from '../../../proto/gen/rpc.js';
+import { askAndPrint } from '../access.js';
+import type { Run } from '../commands.js';
+import { refuse } from '../exit.js';
+import { fromUtf8, toUtf8 } from '../text.js';
+
+const ACTIONS = {
+  validate: DowngradeAction.VALIDATE,
+  enable: DowngradeAction.ENABLE,
+  cancel: DowngradeAction.CANCEL,
+} as const;
+
+export const downgrade =
+  (step: keyof typeof ACTIONS): Run =>
+  async (context, args) => {
+    const [target = ''] = args;
+    if (args.length > (step === 'cancel' ? 0 : 1)) refuse('too many arguments');
+    if (step !== 'cancel' && target === '') refuse(`downgrade ${step} needs the target version, such as 3.5`);
+    await askAndPrint(
+      context,
+      MaintenanceService.downgrade,
+      { action: ACTIONS[step], version: toUtf8(target) },
+      'write',
+      ({ version }) => `Downgrade ${step} success, cluster version ${fromUtf8(version)}\n`,
+    );
+  };

@@ -1,0 +1,127 @@
+// `make-mirror`: copies keys to another cluster, then applies every later change to it.
+
+import { type Event, EventType } from '../../../proto/gen/kv.js';
+import { KVService, type RequestOpInit } from '../../../proto/gen/rpc.js';
+import type { Run } from '../commands.js';
+import type { Context } from '../context.js';
+import { Exit, ExitError, onlyArgument, refuse } from '../exit.js';
+import { keyRange } from '../key-range.js';
+import { toBytes, write } from '../text.js';
+
+interface MirrorOptions {
+  readonly destCacert: string;
+  readonly destCert: string;
+  readonly destInsecureTransport: boolean;
+  readonly destKey: string;
+  readonly destPassword: string;
+  readonly destPrefix: string;
+  readonly destUser: string;
+  readonly maxTxnOps: number;
+  readonly noDestPrefix: boolean;
+  readonly prefix: string;
+  readonly rev: number;
+}
+
+const PAGE_KEYS = 1_000;
+const REPORT_INTERVAL_MS = 30_000;
+
+/** Splits events into transactions: one per revision, and more where a revision has over `opsMax` events. */
+export function groupByRevision(events: readonly Event[], opsMax: number): Event[][] {
+  const groups: Event[][] = [];
+  for (const event of events) {
+    const last = groups.at(-1);
+    const fits = last !== undefined && last.length < opsMax && last[0]?.kv?.modRevision === event.kv?.modRevision;
+    if (fits) last.push(event);
+    else groups.push([event]);
+  }
+  return groups;
+}
+
+class Mirror {
+  /** Keys written or deleted at the destination so far. */
+  changes = 0;
+  readonly #source: Context;
+  readonly #destination: Context;
+  readonly #options: MirrorOptions;
+
+  constructor(source: Context, destination: Context, options: MirrorOptions) {
+    this.#source = source;
+    this.#destination = destination;
+    this.#options = options;
+  }
+
+  #destinationKey(key: Uint8Array): Uint8Array {
+    const { prefix, destPrefix, noDestPrefix } = this.#options;
+    if (destPrefix === '' && !noDestPrefix) return key;
+    return Buffer.concat([toBytes(destPrefix), key.subarray(prefix.length)]);
+  }
+
+  /** Copies the keys as they are at one revision, and returns that revision. */
+  async copyKeys(): Promise<number> {
+    let { key, rangeEnd } = keyRange(this.#options.prefix, undefined, { prefix: true, fromKey: false });
+    let revision = 0;
+    for (;;) {
+      const page = await this.#source.ask(KVService.range, { key, rangeEnd, revision, limit: PAGE_KEYS }, 'read');
+      revision ||= page.header?.revision ?? 0;
+      for (const kv of page.kvs) {
+        const request = { key: this.#destinationKey(kv.key), value: kv.value };
+        await this.#destination.ask(KVService.put, request, 'write', AT_DESTINATION);
+        this.changes++;
+      }
+      const last = page.kvs.at(-1);
+      if (!page.more || last === undefined) return revision;
+      key = Buffer.concat([last.key, Buffer.of(0)]);
+    }
+  }
+
+  /** Returns only if the source ends the watch. */
+  async follow(startRevision: number): Promise<void> {
+    const client = await this.#source.client();
+    for await (const { events } of client.watch.prefix(toBytes(this.#options.prefix), { startRevision })) {
+      for (const group of groupByRevision(events, this.#options.maxTxnOps)) {
+        const success = group.flatMap(({ type, kv }): RequestOpInit[] => {
+          if (kv === undefined) return [];
+          const key = this.#destinationKey(kv.key);
+          return [type === EventType.PUT ? { requestPut: { key, value: kv.value } } : { requestDeleteRange: { key } }];
+        });
+        await this.#destination.ask(KVService.txn, { success }, 'write', AT_DESTINATION);
+        this.changes += success.length;
+      }
+    }
+  }
+}
+
+const AT_DESTINATION = { text: (reason: string): string => `destination: ${reason}` };
+
+export const makeMirror: Run = async (context, args) => {
+  const endpoint = onlyArgument(args, 'make-mirror needs one argument: an endpoint of the destination cluster');
+  const options = context.options<MirrorOptions>();
+  if (options.noDestPrefix && options.destPrefix !== '') refuse('use either --dest-prefix or --no-dest-prefix');
+  if (options.maxTxnOps < 1) refuse('--max-txn-ops must be 1 or more');
+  if (options.destUser === '' && options.destPassword !== '') refuse('--dest-password needs --dest-user');
+  // None of the source's credentials may reach the destination.
+  const destination = context.forCluster({
+    endpoints: [endpoint],
+    discoverySrv: '',
+    authJwtToken: '',
+    user: options.destUser,
+    password: options.destPassword,
+    cacert: options.destCacert,
+    cert: options.destCert,
+    key: options.destKey,
+    insecureTransport: options.destInsecureTransport,
+    insecureSkipTlsVerify: false,
+  });
+  const mirror = new Mirror(context, destination, options);
+  const report = setInterval(() => write(`${mirror.changes}\n`), REPORT_INTERVAL_MS);
+  try {
+    // Revision 1 is the empty store, so --rev=1 asks for everything, which a copy provides even after a compaction.
+    const startRevision = options.rev > 1 ? options.rev : (await mirror.copyKeys()) + 1;
+    await context.whileWatching(mirror.follow(startRevision));
+  } catch (error) {
+    throw error instanceof ExitError ? error : new ExitError(Exit.error, await context.reason(error));
+  } finally {
+    clearInterval(report);
+  }
+  throw new ExitError(Exit.error, 'the source cluster ended the watch');
+};

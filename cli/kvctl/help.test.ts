@@ -1,0 +1,80 @@
+import { expect, test } from 'vitest';
+import { COMMANDS } from './commands.js';
+import { GLOBAL_FLAGS } from './flag.js';
+import { commandHelp, rootHelp } from './help.js';
+import { flagsOf, groupOf } from './program.js';
+
+const CHECK_FLAGS = 'auto-compact auto-defrag load prefix';
+
+/** The commands of etcdctl 3.6 and their flags. */
+const ETCDCTL: Readonly<Record<string, string>> = {
+  'alarm disarm': '',
+  'alarm list': '',
+  'auth disable': '',
+  'auth enable': '',
+  'auth status': '',
+  'check datascale': CHECK_FLAGS,
+  'check perf': CHECK_FLAGS,
+  compaction: 'physical',
+  'completion bash': '',
+  'completion fish': '',
+  'completion zsh': '',
+  defrag: 'cluster',
+  del: 'from-key prefix prev-kv range',
+  'downgrade cancel': '',
+  'downgrade enable': '',
+  'downgrade validate': '',
+  elect: 'listen',
+  'endpoint hashkv': 'cluster rev',
+  'endpoint health': 'cluster',
+  'endpoint status': 'cluster',
+  get: 'consistency count-only from-key keys-only limit max-create-rev max-mod-rev min-create-rev min-mod-rev order prefix print-value-only rev sort-by',
+  'lease grant': '',
+  'lease keep-alive': 'once',
+  'lease list': '',
+  'lease revoke': '',
+  'lease timetolive': 'keys',
+  lock: 'ttl',
+  'make-mirror':
+    'dest-cacert dest-cert dest-insecure-transport dest-key dest-password dest-prefix dest-user max-txn-ops no-dest-prefix prefix rev',
+  'member add': 'learner peer-urls',
+  'member list': 'consistency',
+  'member promote': '',
+  'member remove': '',
+  'member update': 'peer-urls',
+  'move-leader': '',
+  put: 'ignore-lease ignore-value lease prev-kv',
+  'role add': '',
+  'role delete': '',
+  'role get': '',
+  'role grant-permission': 'from-key prefix',
+  'role list': '',
+  'role revoke-permission': 'from-key prefix',
+  'snapshot save': '',
+  txn: 'interactive',
+  'user add': 'interactive new-user-password no-password',
+  'user delete': '',
+  'user get': 'detail',
+  'user grant-role': '',
+  'user list': '',
+  'user passwd': 'interactive',
+  'user revoke-role': '',
+  version: '',
+  watch: 'interactive prefix prev-kv progress-notify rev',
+};
+const ETCDCTL_GLOBAL =
+  'auth-jwt-token cacert cert command-timeout debug dial-timeout discovery-srv discovery-srv-name endpoints hex ' +
+  'insecure-discovery insecure-skip-tls-verify insecure-transport keepalive-time keepalive-timeout key max-recv-bytes ' +
+  'max-request-bytes password user write-out';
+
+test.each(Object.entries(ETCDCTL))('%s takes and documents the flags of etcdctl 3.6', (path, own) => {
+  const spec = COMMANDS.find((each) => each.path === path);
+  if (spec === undefined) throw new Error(`kvctl has no command ${path}`);
+  const names = `${own} ${ETCDCTL_GLOBAL}`.trim().split(' ');
+  expect([...flagsOf(spec), ...GLOBAL_FLAGS].map(({ title }) => title)).toEqual(expect.arrayContaining(names));
+  for (const name of names) expect(commandHelp(spec, groupOf(spec))).toMatch(new RegExp(`--${name}[=[]`));
+});
+
+test('--help lists every command', () => {
+  for (const path of [...COMMANDS.map((spec) => spec.path), 'cluster add']) expect(rootHelp()).toContain(`\t${path}\t`);
+});

@@ -1,0 +1,95 @@
+// Reads standard input: scripts, passwords and values, whichever editor or shell wrote them.
+
+import { isUtf8 } from 'node:buffer';
+import { readFileSync } from 'node:fs';
+import { decodeTextFile, detectEncoding, hasBomOrUtf16 } from '../../src/text-file.js';
+import { refuse } from './exit.js';
+import { fromBytes, fromUtf8, type Warn } from './text.js';
+
+/** UTF-8, UTF-16LE and UTF-16BE, as byte strings. */
+const UTF8_BOM = '\xef\xbb\xbf';
+const BOMS = [UTF8_BOM, '\xff\xfe', '\xfe\xff'];
+
+/** Returns all of standard input; empty if it is closed. */
+export function readStdin(): Buffer {
+  try {
+    return readFileSync(0);
+  } catch {
+    return Buffer.alloc(0);
+  }
+}
+
+/** Returns a value as a byte string. Values may be binary, so a byte-order mark is reported and never removed. */
+export function parseValue(bytes: Uint8Array, warn: Warn): string {
+  const value = fromBytes(bytes);
+  const bom = BOMS.find((each) => value.startsWith(each));
+  if (bom !== undefined) {
+    const encoding = bom === UTF8_BOM ? 'UTF-8' : 'UTF-16';
+    warn(`the value starts with a ${encoding} byte-order mark; it is stored byte for byte, as in etcdctl`);
+  }
+  return value;
+}
+
+/** Returns the password in a file: its first word. Throws ExitError if there is none. Messages never quote the input. */
+export function parsePassword(bytes: Uint8Array, warn: Warn): string {
+  const text = decodeTextFile(bytes);
+  const isValid = detectEncoding(bytes) === 'utf-8' ? isUtf8(bytes) : !/[\0\ufffd]/.test(text);
+  if (!isValid) refuse('the password on standard input is not valid UTF-8 or UTF-16; save the file as UTF-8');
+  const [, password = '', rest = ''] = /^[^\S\r\n]*(\S*)(.*)$/s.exec(text) ?? [];
+  if (password === '')
+    refuse('the first line of standard input has no password; "user add --no-password" creates a user without one');
+  if (hasBomOrUtf16(bytes)) warn('standard input has a byte-order mark or is UTF-16; the password is its decoded text');
+  if (rest.trim() !== '')
+    warn('only the first word of standard input is the password, as in etcdctl; the rest is ignored');
+  return password;
+}
+
+/** Converts a stream of text to byte strings without a byte-order mark. UTF-16 becomes UTF-8; other bytes pass unchanged. */
+async function* decodeChunks(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string, void> {
+  let head = Buffer.alloc(0);
+  let decode: ((chunk: Uint8Array) => string) | undefined;
+  for await (const chunk of chunks) {
+    if (decode !== undefined) {
+      yield decode(chunk);
+      continue;
+    }
+    head = Buffer.concat([head, chunk]);
+    const start = fromBytes(head);
+    // Wait only for the rest of a byte-order mark: a single newline typed at a prompt must be delivered at once.
+    if (BOMS.some((bom) => bom.length > start.length && bom.startsWith(start))) continue;
+    const encoding = detectEncoding(head);
+    const decoder = new TextDecoder(encoding);
+    decode = encoding === 'utf-8' ? fromBytes : (bytes) => fromUtf8(decoder.decode(bytes, { stream: true }));
+    yield start.startsWith(UTF8_BOM) ? start.slice(UTF8_BOM.length) : decode(head);
+  }
+}
+
+/** Delivers the lines of a script as byte strings, as they arrive. */
+export class LineReader {
+  readonly #chunks: AsyncIterator<string, void>;
+  #unread = '';
+
+  constructor(chunks: AsyncIterable<Uint8Array> = process.stdin) {
+    this.#chunks = decodeChunks(chunks);
+  }
+
+  /** Text that has arrived and that `next` has not returned. */
+  get unread(): string {
+    return this.#unread;
+  }
+
+  /** Returns a line without its newline, or undefined at the end of input. Text after the last newline stays in `unread`. */
+  async next(): Promise<string | undefined> {
+    let end = this.#unread.indexOf('\n');
+    while (end < 0) {
+      const chunk = await this.#chunks.next();
+      if (chunk.done === true) return undefined;
+      const inChunk = chunk.value.indexOf('\n');
+      if (inChunk >= 0) end = this.#unread.length + inChunk;
+      this.#unread += chunk.value;
+    }
+    const line = this.#unread.slice(0, end);
+    this.#unread = this.#unread.slice(end + 1);
+    return line;
+  }
+}
