@@ -1,6 +1,7 @@
 import { createHmac } from 'node:crypto';
 import { jwtVerify } from 'jose';
 import { describe, expect, it } from 'vitest';
+import { User } from '../../proto/gen/users.js';
 import type { JwtSigner } from '../config.js';
 import { errors } from '../errors.js';
 import { type JwtCluster, JwtTokens } from './jwt.js';
@@ -9,7 +10,7 @@ import { KnownTokens } from './tokens.js';
 const KEY = Buffer.alloc(32, 'k');
 const NOW = 1_000_000;
 const CLAIMS = { username: 'bob', revision: 5, exp: NOW + 60 };
-const BOB = { name: 'bob' };
+const BOB = { ...User.empty(), name: 'bob' };
 
 type Origin = Pick<JwtSigner, 'audience' | 'issuer'>;
 
