@@ -88,10 +88,11 @@ export class Auth {
     const { ttlSeconds = TOKEN_TTL_SECONDS, jwt } = config.authToken ?? {};
     const nowMs = (): number => this.#permits.nowMs;
     const ttlMs = ttlSeconds * 1_000;
+    const isUpgrading = (): boolean => system.store.memberTable.incarnation === 0n;
     const tokens =
       jwt === undefined
         ? new SimpleTokens(this.#table, clusterId, ttlMs, nowMs)
-        : new JwtTokens(this.#table, jwt, ttlMs, nowMs);
+        : new JwtTokens(this.#table, jwt, ttlMs, nowMs, { logger: runtime.logger, isUpgrading });
     this.#tokens = new KnownTokens(tokens, ttlMs, nowMs);
     this.#table.onChange(() => this.#changed());
     this.#changed();

@@ -62,6 +62,7 @@ export async function startServer(
   const fronts: Front[] = [];
   const close = async (graceMs: number): Promise<void> => {
     await Promise.all(fronts.map((front) => front.close(graceMs)));
+    audit?.close();
   };
   const listen = async (
     urls: readonly string[],
