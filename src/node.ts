@@ -221,6 +221,7 @@ class RunningNode implements Node {
     const auth = part(
       new Auth({
         system,
+        partitions: { groups, exists: (partition): boolean => placement.existing.has(partition) },
         self,
         clusterId,
         config,

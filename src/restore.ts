@@ -16,6 +16,7 @@ import { limits } from './limits.js';
 import { firstConf } from './multiraft/replica/open.js';
 import { firstTable } from './mvcc/routing-record.js';
 import { HistoryWriter } from './mvcc/snapshot.js';
+import { ownerOf } from './mvcc/types.js';
 import { parseRules } from './placement/rules.js';
 import { keyFileIn, openDisk } from './runtime/encryption/open.js';
 import type { Runtime } from './runtime/ports.js';
@@ -50,7 +51,7 @@ const BEGINNING = { index: 1, term: 1 };
 /** Of every restored lease: no grant will stand at the first index of a log (F6). */
 const INCARNATION = 1;
 /** Of a lease that ended while the snapshot was taken: it ends as soon as there is a leader. */
-const ENDED: Pick<SnapshotLease, 'ttl' | 'ending'> = { ttl: 1, ending: true };
+const ENDED: Omit<SnapshotLease, 'ID'> = { ttl: 1, ending: true, owner: '', ownerRevision: 0 };
 
 /**
  * Added to the revision of the user table. A JWT names the revision at which it was issued, and the former cluster may have gone
@@ -197,7 +198,7 @@ class Filling {
   readonly #table: RoutingTable | undefined;
   readonly #slots: SlotMap;
   readonly #writers: HistoryWriter[] = [];
-  readonly #leases = new Map<bigint, Pick<SnapshotLease, 'ttl' | 'ending'>>();
+  readonly #leases = new Map<bigint, Omit<SnapshotLease, 'ID'>>();
 
   constructor(options: RestoreOptions, state: StateStore) {
     this.#options = options;
@@ -220,7 +221,7 @@ class Filling {
       this.#writers.push(new HistoryWriter(await this.#state.openGroup(partition)));
     }
     for await (const block of blocks) {
-      for (const { ID, ttl, ending } of block.leases) this.#leases.set(ID, { ttl, ending });
+      for (const lease of block.leases) this.#leases.set(lease.ID, lease);
       for (const event of block.events) {
         await this.#writer(this.#slots.partitionOf(event.kv?.key ?? Buffer.alloc(0))).add(event);
       }
@@ -243,11 +244,12 @@ class Filling {
       }
     }
     for (const [id, all] of holders) {
-      const { ttl, ending } = this.#leases.get(id) ?? ENDED;
+      const { ttl, ending, owner, ownerRevision } = this.#leases.get(id) ?? ENDED;
       const home = homeOfLease(id, this.#table?.leaseHomes || this.#writers.length);
       const partitions = [...all].filter((partition) => partition !== home);
       const life = { id, incarnation: INCARNATION };
-      await this.#writer(home).addLease({ ...life, ttlSeconds: ttl, revoking: ending, partitions });
+      const lease = { ...life, ttlSeconds: ttl, revoking: ending, partitions, owner: ownerOf(owner, ownerRevision) };
+      await this.#writer(home).addLease(lease);
       for (const partition of partitions) await this.#writer(partition).addStub(life);
     }
   }

@@ -22,7 +22,7 @@ const DONE: Compacted = { physical: async () => {} };
 
 /**
  * Resolves when history below `revision` is gone for every reader. Throws RpcError: compacted, futureRevision.
- * `raw`: the request as it came, if it did.
+ * `raw`: the encoded request with its caller, if a client made it.
  */
 export async function compact(services: Services, revision: number, raw?: Uint8Array): Promise<Compacted> {
   const { router, revisions } = services;

@@ -3,9 +3,11 @@
 
 import { MemberChange } from '../../proto/gen/placement.js';
 import type { Member, MemberInit } from '../../proto/gen/rpc.js';
+import type { Caller } from '../../proto/gen/users.js';
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/types.js';
+import { callerIn, withCaller } from '../mvcc/authorization.js';
 import { encodeMemberChange, MemberAction } from '../mvcc/member-table.js';
 import { CommandKind } from '../mvcc/types.js';
 import { membersOf } from '../raft/conf-change.js';
@@ -42,32 +44,34 @@ export class Membership {
 
   constructor(options: MembershipOptions) {
     this.#options = options;
-    options.system.setLeaderHandler(PeerMethod.changeMember, (body) => this.#serve(MemberChange.decode(body)));
+    options.system.setLeaderHandler(PeerMethod.changeMember, (body) =>
+      this.#serve(MemberChange.decode(body), callerIn(body)),
+    );
   }
 
   // ---- where the client asks ----
 
   /** Resolves when the member is in the table and in the system group, where it learns at first. */
-  async add(member: Member): Promise<void> {
-    await this.#change(MemberAction.add, member);
+  async add(member: Member, caller?: Caller): Promise<void> {
+    await this.#change(MemberAction.add, member, caller);
     await this.#until(() => this.#members.has(member.ID) && membersOf(this.#store.confState).has(member.ID));
   }
 
-  async update(id: NodeId, peerURLs: readonly string[]): Promise<void> {
-    await this.#change(MemberAction.update, { ID: id, peerURLs: [...peerURLs] });
+  async update(id: NodeId, peerURLs: readonly string[], caller?: Caller): Promise<void> {
+    await this.#change(MemberAction.update, { ID: id, peerURLs: [...peerURLs] }, caller);
     const same = (urls: readonly string[]): boolean => urls.join(',') === peerURLs.join(',');
     await this.#until(() => same(this.#members.get(id)?.peerURLs ?? peerURLs));
   }
 
   /** Resolves when the member's vote counts. */
-  async promote(id: NodeId): Promise<void> {
-    await this.#change(MemberAction.promote, { ID: id });
+  async promote(id: NodeId, caller?: Caller): Promise<void> {
+    await this.#change(MemberAction.promote, { ID: id }, caller);
     await this.#until(() => this.#options.votes(id) || this.#store.memberTable.removed.has(id));
   }
 
   /** Resolves when no group has the member any more. */
-  async remove(id: NodeId): Promise<void> {
-    await this.#change(MemberAction.leave, { ID: id });
+  async remove(id: NodeId, caller?: Caller): Promise<void> {
+    await this.#change(MemberAction.leave, { ID: id }, caller);
     // One that removes itself may never see its own end.
     const gone = (): boolean => this.#store.memberTable.removed.has(id) || this.#ended;
     await this.#until(gone);
@@ -78,9 +82,10 @@ export class Membership {
     this.#ended = true;
   }
 
-  async #change(action: MemberAction, member: MemberInit): Promise<void> {
+  async #change(action: MemberAction, member: MemberInit, caller: Caller | undefined): Promise<void> {
     const { learnersMax } = this.#options;
-    await this.#options.system.callLeader(PeerMethod.changeMember, encodeMemberChange(action, member, { learnersMax }));
+    const body = withCaller(encodeMemberChange(action, member, { learnersMax }), caller);
+    await this.#options.system.callLeader(PeerMethod.changeMember, body);
   }
 
   async #until(holds: () => boolean): Promise<void> {
@@ -97,13 +102,13 @@ export class Membership {
 
   // ---- at the leader ----
 
-  #serve(change: MemberChange): Promise<Uint8Array> {
-    const work = this.#tail.then(() => this.#decide(change));
+  #serve(change: MemberChange, caller: Caller | undefined): Promise<Uint8Array> {
+    const work = this.#tail.then(() => this.#decide(change, caller));
     this.#tail = work.catch(() => {});
     return work;
   }
 
-  async #decide({ action, member, learnersMax }: MemberChange): Promise<Uint8Array> {
+  async #decide({ action, member, learnersMax }: MemberChange, caller: Caller | undefined): Promise<Uint8Array> {
     if (member === undefined) throw errors.memberNotFound();
     const { system } = this.#options;
     const { ready, term } = system.leadership;
@@ -113,7 +118,7 @@ export class Membership {
     this.#check(action as MemberAction, member);
     if (action === MemberAction.promote && !(await this.#options.hasCaughtUp(member.ID)))
       throw errors.learnerNotReady();
-    const payload = encodeMemberChange(action as MemberAction, member, { learnersMax });
+    const payload = withCaller(encodeMemberChange(action as MemberAction, member, { learnersMax }), caller);
     const { error } = await system.propose(CommandKind.changeMember, payload, limits.requestTimeoutMs, term);
     if (error !== undefined) throw error;
     this.#options.kick();

@@ -13,8 +13,10 @@ import {
   type PartitionShowResponseInit,
 } from '../../proto/gen/hexkeep.js';
 import { Placement, type PlacementInit } from '../../proto/gen/placement.js';
+import type { Caller } from '../../proto/gen/users.js';
 import { Code, errors, RpcError } from '../errors.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/types.js';
+import { callerIn, withCaller } from '../mvcc/authorization.js';
 import { CommandKind } from '../mvcc/types.js';
 import { membersOf, NO_CONF } from '../raft/conf-change.js';
 import type { ConfState, NodeId } from '../raft/types.js';
@@ -56,10 +58,10 @@ export class PlacementOperations {
     const { system, groups } = options;
     system.setLeaderHandler(PeerMethod.placementRing, () => PartitionRingResponse.encode(this.#ring()));
     system.setLeaderHandler(PeerMethod.placementMove, async (body) =>
-      PartitionMoveResponse.encode({ wanted: await this.#move(PartitionMoveRequest.decode(body)) }),
+      PartitionMoveResponse.encode({ wanted: await this.#move(PartitionMoveRequest.decode(body), callerIn(body)) }),
     );
     system.setLeaderHandler(PeerMethod.placementBalance, async (body) =>
-      PartitionBalanceResponse.encode(await this.#balance(PartitionBalanceRequest.decode(body))),
+      PartitionBalanceResponse.encode(await this.#balance(PartitionBalanceRequest.decode(body), callerIn(body))),
     );
     for (const group of groups) {
       group.setLeaderHandler(PeerMethod.replicas, () => PartitionShowResponse.encode(this.#replicas(group)));
@@ -80,13 +82,13 @@ export class PlacementOperations {
     return PartitionShowResponse.decode(await group.callLeader(PeerMethod.replicas, NOTHING));
   }
 
-  async move(request: PartitionMoveRequest): Promise<PartitionMoveResponse> {
-    const body = PartitionMoveRequest.encode(request);
+  async move(request: PartitionMoveRequest, caller?: Caller): Promise<PartitionMoveResponse> {
+    const body = withCaller(PartitionMoveRequest.encode(request), caller);
     return PartitionMoveResponse.decode(await this.#options.system.callLeader(PeerMethod.placementMove, body));
   }
 
-  async balance(request: PartitionBalanceRequestInit): Promise<PartitionBalanceResponse> {
-    const body = PartitionBalanceRequest.encode(request);
+  async balance(request: PartitionBalanceRequestInit, caller?: Caller): Promise<PartitionBalanceResponse> {
+    const body = withCaller(PartitionBalanceRequest.encode(request), caller);
     return PartitionBalanceResponse.decode(await this.#options.system.callLeader(PeerMethod.placementBalance, body));
   }
 
@@ -174,7 +176,10 @@ export class PlacementOperations {
     return driver;
   }
 
-  async #move({ partition, fromMember, toMember }: PartitionMoveRequest): Promise<NodeId[]> {
+  async #move(
+    { partition, fromMember, toMember }: PartitionMoveRequest,
+    caller: Caller | undefined,
+  ): Promise<NodeId[]> {
     const driver = this.#driver();
     const { system } = this.#options;
     const group = this.#group(partition);
@@ -199,7 +204,7 @@ export class PlacementOperations {
     this.#checkComer(partition, wanted, toMember);
     const voters = wanted.map((id) => (id === fromMember ? toMember : id)).sort((a, b) => (a < b ? -1 : 1));
     this.#checkStays(driver, partition, voters);
-    await this.#write({ partitions: [{ partition, voters, pinned: true }] });
+    await this.#write({ partitions: [{ partition, voters, pinned: true }] }, caller);
     return voters;
   }
 
@@ -233,7 +238,7 @@ export class PlacementOperations {
     );
   }
 
-  async #balance(request: PartitionBalanceRequest): Promise<PartitionBalanceResponseInit> {
+  async #balance(request: PartitionBalanceRequest, caller: Caller | undefined): Promise<PartitionBalanceResponseInit> {
     const { replicationFactor } = request;
     const { placement } = this.#options.system.store;
     const driver = this.#driver();
@@ -251,7 +256,7 @@ export class PlacementOperations {
       voters: [...(table.voters.get(partition) ?? [])],
       pinned: false,
     }));
-    if (change !== undefined || unpinned.length > 0) await this.#write({ ...change, partitions: unpinned });
+    if (change !== undefined || unpinned.length > 0) await this.#write({ ...change, partitions: unpinned }, caller);
     let toMove = 0;
     for (const [partition, ids] of this.#targets(driver, placement.replicationFactor)) {
       const wanted = table.voters.get(partition) ?? [];
@@ -276,11 +281,11 @@ export class PlacementOperations {
     return followingMembers();
   }
 
-  async #write(change: PlacementInit): Promise<void> {
+  async #write(change: PlacementInit, caller: Caller | undefined): Promise<void> {
     const { system } = this.#options;
     const { error } = await system.propose(
       CommandKind.place,
-      Placement.encode(change),
+      withCaller(Placement.encode(change), caller),
       undefined,
       system.leadership.term,
     );

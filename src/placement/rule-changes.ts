@@ -24,6 +24,7 @@ import {
   type RoutingTableInit,
   type SlotMove,
 } from '../../proto/gen/routing.js';
+import type { Caller } from '../../proto/gen/users.js';
 import { FIRST_PARTITION } from '../../proto/slots.js';
 import { EMPTY } from '../../proto/wire.js';
 import { errors, invariant } from '../errors.js';
@@ -32,6 +33,7 @@ import { type LeaderTerm, WhileLeading } from '../multiraft/leadership/leader-te
 import { fromOneReplica, ReplicaView } from '../multiraft/remote/replica-view.js';
 import { packNumbers } from '../multiraft/transport/wire.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/types.js';
+import { callerIn, checkAdministrator, withCaller } from '../mvcc/authorization.js';
 import { isFirstTable, Numbering, rankOf } from '../mvcc/routing-record.js';
 import { checkStamp, stampForLog, stampOf } from '../mvcc/routing-stamp.js';
 import { CommandKind } from '../mvcc/types.js';
@@ -98,7 +100,8 @@ export class RuleChanges {
     const { system } = options;
     system.setLeaderHandler(PeerMethod.routingChange, async (body) => {
       const edit = RoutingEdit.decode(body);
-      return RoutingEdited.encode(await this.#inTurn(this.#leading.get(), (term) => this.#change(edit, term)));
+      const change = (term: LeaderTerm) => this.#change(edit, term, callerIn(body));
+      return RoutingEdited.encode(await this.#inTurn(this.#leading.get(), change));
     });
     this.#leading = new WhileLeading(system, (term) => this.#begin(term));
   }
@@ -131,9 +134,11 @@ export class RuleChanges {
     return done;
   }
 
-  async #change(edit: RoutingEdit, term: LeaderTerm): Promise<RoutingEditedInit> {
+  async #change(edit: RoutingEdit, term: LeaderTerm, caller: Caller | undefined): Promise<RoutingEditedInit> {
     if (edit.settle) return { table: await this.#settle(term) };
     const { groups, system, mover } = this.#options;
+    // U5: the entry that begins the change is checked when it is applied. This spares the preparations.
+    if (caller !== undefined) checkAdministrator(system.store.users, caller);
     const { slots } = edit;
     const knowsHow = !edit.first && mover?.isPossible() === true;
     if (slots !== undefined && groups.length === 1) throw errors.onePartition();
@@ -165,12 +170,12 @@ export class RuleChanges {
     const past = stillToBeRead(table, found);
     if (past.length >= limits.routingPastMax) throw errors.tooManyRuleChanges();
     if (!canMove) {
-      await this.#write(table, pending, term);
+      await this.#write(table, pending, term, caller);
       return this.#decide(pending, term);
     }
     const holdersKnown = table.holdersKnown || mover?.tellsHolders() === true;
     const begun = { ...pending, past, holdersKnown, step: 0, moved: EMPTY, keysMoved: 0, hasMoved: true };
-    await this.#write(table, begun, term);
+    await this.#write(table, begun, term, caller);
     const what = slots && { from: slots.from, to: slots.to, slots: slots.all ? 'all' : 'half' };
     this.#options.runtime.logger.info(what ?? { rules: formatRules(next) }, 'moving keys between partitions');
     await this.#follow(begun, term);
@@ -336,12 +341,12 @@ export class RuleChanges {
   }
 
   /** H9: replaces `before` by `table`. Rejects with stalePlan if `before` is not the current table when the entry is applied. */
-  #write(before: RoutingTable, table: RoutingTableInit, term: LeaderTerm): Promise<void> {
+  #write(before: RoutingTable, table: RoutingTableInit, term: LeaderTerm, caller?: Caller): Promise<void> {
     const { routing, memberTable } = this.#options.system.store;
     const stamp = stampOf(before, term.number);
     checkStamp(stamp, routing.table, term.number);
     const entry = RoutingTable.encode({ ...table, plannedOn: stampForLog(stamp, memberTable) });
-    return this.#log(CommandKind.route, entry, term);
+    return this.#log(CommandKind.route, withCaller(entry, caller), term);
   }
 
   /** Until it is there: nobody else would go on with a change that has begun, and writes wait for it. */

@@ -39,7 +39,7 @@ function newMemberId({ clusterId, runtime }: NodeServices, urls: readonly string
 
 export function createClusterMethods(api: Api): RpcMethod[] {
   const { interceptor, answers, services } = api;
-  const { membership, router } = services;
+  const { auth, membership, router } = services;
   const { system } = router;
   // etcd gives no revision here.
   const now = () => ({ header: answers.header(system, 0), members: listMembers(services) });
@@ -48,22 +48,22 @@ export function createClusterMethods(api: Api): RpcMethod[] {
       if (request.linearizable) await system.readIndex();
       return now();
     }),
-    interceptor.unary(ClusterService.memberAdd, async ({ peerURLs, isLearner }) => {
+    interceptor.unary(ClusterService.memberAdd, async ({ peerURLs, isLearner }, context) => {
       const urls = checkedUrls(peerURLs);
       const member = { ...Member.empty(), ID: newMemberId(services, urls), peerURLs: urls, isLearner };
-      await membership.add(member);
+      await membership.add(member, auth.callerOf(context));
       return { ...now(), member };
     }),
-    interceptor.unary(ClusterService.memberRemove, async ({ ID }) => {
-      await membership.remove(ID);
+    interceptor.unary(ClusterService.memberRemove, async ({ ID }, context) => {
+      await membership.remove(ID, auth.callerOf(context));
       return now();
     }),
-    interceptor.unary(ClusterService.memberUpdate, async ({ ID, peerURLs }) => {
-      await membership.update(ID, checkedUrls(peerURLs));
+    interceptor.unary(ClusterService.memberUpdate, async ({ ID, peerURLs }, context) => {
+      await membership.update(ID, checkedUrls(peerURLs), auth.callerOf(context));
       return now();
     }),
-    interceptor.unary(ClusterService.memberPromote, async ({ ID }) => {
-      await membership.promote(ID);
+    interceptor.unary(ClusterService.memberPromote, async ({ ID }, context) => {
+      await membership.promote(ID, auth.callerOf(context));
       return now();
     }),
   ];

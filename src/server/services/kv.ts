@@ -1,8 +1,9 @@
 // etcdserverpb.KV.
 
-import { CompactionResponse, KVService } from '../../../proto/gen/rpc.js';
+import { CompactionRequest, CompactionResponse, KVService } from '../../../proto/gen/rpc.js';
 import { compact } from '../../kv/compaction.js';
 import { rerouted } from '../../kv/writes.js';
+import { withCaller } from '../../mvcc/authorization.js';
 import type { RpcMethod } from '../../runtime/rpc.js';
 import type { Api } from '../api.js';
 import { whileWanted } from '../streams.js';
@@ -13,7 +14,8 @@ export const createKvMethods = ({ interceptor, services, answers, reads, writes 
   interceptor.unary(KVService.deleteRange, rerouted(services, writes.deleteRange)),
   interceptor.unary(KVService.txn, rerouted(services, writes.txn)),
   interceptor.unary(KVService.compact, async ({ revision, physical }, context) => {
-    const compacted = await compact(services, revision, context.raw);
+    const payload = withCaller(CompactionRequest.encode({ revision }), services.auth.callerOf(context));
+    const compacted = await compact(services, revision, payload);
     if (physical) await whileWanted(compacted.physical(), context);
     return CompactionResponse.encode({ header: answers.headerNow() });
   }),

@@ -5,8 +5,9 @@ import { LimitChange, type LimitChangeInit } from '../../../proto/gen/limits.js'
 import { plainAddress } from '../../config.js';
 import { Code, errors, RpcError } from '../../errors.js';
 import { refuseUnlessUnderstood } from '../../multiraft/understood.js';
+import { withCaller } from '../../mvcc/authorization.js';
 import { CommandKind } from '../../mvcc/types.js';
-import type { RpcMethod } from '../../runtime/rpc.js';
+import type { CallContext, RpcMethod } from '../../runtime/rpc.js';
 import type { Api } from '../api.js';
 import { decodeLimit, encodeLimit, hasQuota, LIMITED_VERBS } from '../limits/call-limits.js';
 
@@ -46,10 +47,11 @@ function problemOf(limit: Limit): string | undefined {
 
 export function createLimitMethods({ interceptor, answers, services }: Api): RpcMethod[] {
   const { system } = services.router;
-  const change = async (init: LimitChangeInit) => {
+  const change = async (init: LimitChangeInit, context: CallContext) => {
     if (system.store.limits.revision === 0)
       refuseUnlessUnderstood(system, services.memberId, 'limits', (member) => services.understands(member));
-    const { error } = await system.propose(CommandKind.changeLimits, LimitChange.encode(init));
+    const payload = withCaller(LimitChange.encode(init), services.auth.callerOf(context));
+    const { error } = await system.propose(CommandKind.changeLimits, payload);
     if (error !== undefined) throw error;
     return { header: answers.headerNow() };
   };
@@ -58,11 +60,11 @@ export function createLimitMethods({ interceptor, answers, services }: Api): Rpc
     return system.store.limits.limits.map(({ limit }) => decodeLimit(limit));
   };
   return [
-    interceptor.unary(LimitsService.set, ({ limit = Limit.empty() }) => {
+    interceptor.unary(LimitsService.set, ({ limit = Limit.empty() }, context) => {
       const problem = problemOf(limit);
       if (problem !== undefined) throw new RpcError(Code.invalidArgument, `hexkeep: ${problem}`);
       const address = addressOf(limit.address) ?? '';
-      return change({ name: limit.name, limit: encodeLimit({ ...limit, address }) });
+      return change({ name: limit.name, limit: encodeLimit({ ...limit, address }) }, context);
     }),
     interceptor.unary(LimitsService.get, async ({ name }) => {
       const limit = (await read()).find((known) => known.name === name);
@@ -73,6 +75,6 @@ export function createLimitMethods({ interceptor, answers, services }: Api): Rpc
       const limits = await read();
       return { header: answers.headerNow(), limits };
     }),
-    interceptor.unary(LimitsService.delete, ({ name }) => change({ name })),
+    interceptor.unary(LimitsService.delete, ({ name }, context) => change({ name }, context)),
   ];
 }

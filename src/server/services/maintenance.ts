@@ -4,7 +4,7 @@ import { crc32 } from 'node:zlib';
 import {
   AlarmAction,
   type AlarmMember,
-  type AlarmRequest,
+  AlarmRequest,
   AlarmType,
   DowngradeAction,
   MaintenanceService,
@@ -14,6 +14,7 @@ import { errors } from '../../errors.js';
 import type { NodeServices } from '../../kv/services.js';
 import { SnapshotService } from '../../kv/snapshot/serve.js';
 import type { GroupHandle } from '../../multiraft/types.js';
+import { withCaller } from '../../mvcc/authorization.js';
 import { CommandKind, type HashResult } from '../../mvcc/types.js';
 import { overHolders } from '../../placement/router.js';
 import type { CallContext, RpcMethod } from '../../runtime/rpc.js';
@@ -67,7 +68,8 @@ export function createMaintenanceMethods(api: Api): RpcMethod[] {
       await system.readIndex();
       return system.store.alarms.filter((a) => request.alarm === AlarmType.NONE || a.alarm === request.alarm);
     }
-    const result = await system.propose(CommandKind.alarm, context.raw);
+    const payload = withCaller(AlarmRequest.encode(request), services.auth.callerOf(context));
+    const result = await system.propose(CommandKind.alarm, payload);
     if (result.error !== undefined) throw result.error;
     return result.response.kind === 'alarm' ? result.response.alarms : [];
   }

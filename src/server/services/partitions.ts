@@ -62,12 +62,12 @@ export function createPartitionMethods(api: Api): RpcMethod[] {
       const partitions = (ring.partitions ?? []).map((one) => ({ ...one, slots: view.slots.slotsOf(one.number ?? 0) }));
       return { ...ring, partitions, keyMove: moveUnderWay(view), header: answers.headerNow() };
     }),
-    interceptor.unary(PartitionsService.move, async (request) => ({
-      ...(await placement.move(request)),
+    interceptor.unary(PartitionsService.move, async (request, context) => ({
+      ...(await placement.move(request, services.auth.callerOf(context))),
       header: answers.headerNow(),
     })),
-    interceptor.unary(PartitionsService.balance, async (request) => ({
-      ...(await placement.balance(request)),
+    interceptor.unary(PartitionsService.balance, async (request, context) => ({
+      ...(await placement.balance(request, services.auth.callerOf(context))),
       header: answers.headerNow(),
     })),
     interceptor.unary(PartitionsService.list, async () => {

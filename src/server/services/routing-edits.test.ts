@@ -13,6 +13,7 @@ import { CommandKind } from '../../mvcc/types.js';
 import { parseRule } from '../../placement/rules.js';
 import { RoutingEdits } from './routing-edits.js';
 
+const auth = { callerOf: () => ({ user: '', since: 0, isServer: false }) };
 const SPLIT = { slots: { from: 1, to: 2 } };
 
 /** With this many ms until the deadline. */
@@ -31,7 +32,11 @@ it.each([
     return Promise.reject(errors.keysMoving());
   };
   const store = { routing: { onChange: () => {} } };
-  const edits = new RoutingEdits({ router: { system: { callLeader, store } }, runtime } as unknown as NodeServices);
+  const edits = new RoutingEdits({
+    auth,
+    router: { system: { callLeader, store } },
+    runtime,
+  } as unknown as NodeServices);
   const context = contextOf();
   const refused = edits.ask(SPLIT, noWait, context).catch((error: Error) => error);
   await scheduler.advance(500);
@@ -53,7 +58,7 @@ describe('near the deadline', () => {
       return Promise.reject(refusal);
     };
     const system = { callLeader, store: { routing: { onChange: () => {} } } };
-    const services = { router: { system }, runtime: scheduler.host().runtime } as unknown as NodeServices;
+    const services = { auth, router: { system }, runtime: scheduler.host().runtime } as unknown as NodeServices;
     const outcome = track(new RoutingEdits(services).ask(request, false, contextOf(deadlineMs)));
     await scheduler.advance(deadlineMs);
     return { error: outcome.error, leastMs: Math.min(...timeoutsMs) };
@@ -79,7 +84,7 @@ describe('whoever asks for a change learns what becomes of it', () => {
   const start = async (): Promise<void> => {
     cluster = await MovingCluster.start();
     const { router } = cluster;
-    edits = new RoutingEdits({ router, runtime: cluster.scheduler.host().runtime } as unknown as NodeServices);
+    edits = new RoutingEdits({ auth, router, runtime: cluster.scheduler.host().runtime } as unknown as NodeServices);
     await cluster.fill(250);
   };
   const ask = (request: RoutingEditInit, noWait: boolean, deadlineMs?: number) => {

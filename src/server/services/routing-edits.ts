@@ -6,6 +6,7 @@ import { errors } from '../../errors.js';
 import type { NodeServices } from '../../kv/services.js';
 import { limits } from '../../limits.js';
 import { PeerMethod } from '../../multiraft/types.js';
+import { withCaller } from '../../mvcc/authorization.js';
 import { countKeysInTheWay, type KeysCounted } from '../../placement/keys-in-the-way.js';
 import { sameRules } from '../../placement/rules.js';
 import type { CallContext } from '../../runtime/rpc.js';
@@ -26,11 +27,11 @@ export interface Outcome {
 const OPEN = [errors.timeout, errors.timeoutConnectionLost, errors.leaderChanged];
 
 export class RoutingEdits {
-  readonly #services: Pick<NodeServices, 'router' | 'runtime'>;
+  readonly #services: Pick<NodeServices, 'auth' | 'router' | 'runtime'>;
   /** Called with every table that the system group has. */
   readonly #followers = new Set<() => void>();
 
-  constructor(services: Pick<NodeServices, 'router' | 'runtime'>) {
+  constructor(services: Pick<NodeServices, 'auth' | 'router' | 'runtime'>) {
     this.#services = services;
     services.router.system.store.routing.onChange(() => {
       for (const follow of this.#followers) follow();
@@ -44,7 +45,9 @@ export class RoutingEdits {
   async ask(request: RoutingEditInit, noWait: boolean, context: CallContext): Promise<RoutingEdited> {
     // To make what an attempt with an open outcome has made would be refused, or make more of it.
     const once = request.remove !== undefined || request.slots !== undefined;
-    const body = RoutingEdit.encode(request);
+    // Counting changes nothing, and is not only for root.
+    const caller = request.countsOnly === true ? undefined : this.#services.auth.callerOf(context);
+    const body = withCaller(RoutingEdit.encode(request), caller);
     const { system } = this.#services.router;
     const leftMs = this.#patience(context);
     for (;;) {
