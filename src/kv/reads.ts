@@ -1,8 +1,16 @@
 // Ranges, and transactions that only read, over the whole cluster: checked, routed, read as of one revision, answered.
 
-import { type RangeRequest, type TxnRequest, TxnResponse } from '../../proto/gen/rpc.js';
+import {
+  type RangeRequest,
+  type RangeResponse,
+  SortOrder,
+  SortTarget,
+  type TxnRequest,
+  TxnResponse,
+} from '../../proto/gen/rpc.js';
 import { MAX_STALENESS_MS } from '../../proto/metadata.js';
 import { errors, invariant } from '../errors.js';
+import { limits } from '../limits.js';
 import type { ReadAnswer } from '../multiraft/remote/replica-reader.js';
 import { ReplicaView } from '../multiraft/remote/replica-view.js';
 import type { GroupHandle } from '../multiraft/types.js';
@@ -14,12 +22,18 @@ import { revisionNamed } from '../txn/evaluation.js';
 import { atNewest, LINEARIZABLE, type ReadSnapshot, ReadSnapshots, SERIALIZABLE } from '../txn/read-snapshots.js';
 import type { Answers, Encoded } from './answers.js';
 import { evaluateReads, isSerializable, readAt } from './read-txn.js';
+import { rangeBytesMax, unknownResponses } from './response-bounds.js';
 import type { NodeServices } from './services.js';
 import { type GroupsBy, ShownRevisions } from './shown-revisions.js';
-import { bounded } from './txn-reads.js';
+import { bounded, bytesOf, rangesOf } from './txn-reads.js';
 import { groupsOfTxn, WHOLE_NUMBER } from './writes.js';
 
 const shownBy = ({ revision }: ReadAnswer): number => revision;
+
+/** A scan that is encoded as it goes holds about this much of the range. */
+const SCAN_BYTES = 2 * 1024 * 1024;
+const isInKeyOrder = ({ sortTarget, sortOrder }: RangeRequest): boolean =>
+  sortTarget === SortTarget.KEY && sortOrder !== SortOrder.DESCEND;
 
 /** Each rejects with misrouted where the routing rules have changed meanwhile. */
 export class Reads {
@@ -27,6 +41,9 @@ export class Reads {
   readonly #answers: Answers;
   readonly #snapshots: ReadSnapshots;
   readonly #shown = new ShownRevisions();
+  #unknownResponses: ReturnType<typeof unknownResponses> | undefined;
+  /** Memory that was granted to a call for a value which it then reads again. */
+  readonly #grantedBytes = new WeakMap<CallContext, number>();
 
   constructor(services: NodeServices, answers: Answers) {
     this.#services = services;
@@ -58,10 +75,34 @@ export class Reads {
     }
     const groupsBy: GroupsBy = (by) => by.forRange(request.key, request.rangeEnd, request.revision);
     const snapshot = () => this.#snapshot(routes, groups, ageMsMax, request.revision, groupsBy);
-    return readAt(snapshot, (now) => now.range(request)).then(({ response, revision }) =>
-      this.#answers.range(response, group, revision, context),
-    );
+    const read = (now: ReadSnapshot) =>
+      this.#inTurn(context, [request], async () =>
+        this.#answer(await now.range(request), group, now.revision, context),
+      );
+    return readAt(snapshot, read).then(({ response }) => response);
   };
+
+  /** Runs `read`, which holds all of `ranges` in memory before any of it is charged. */
+  #inTurn<T>(
+    context: CallContext,
+    ranges: readonly RangeRequest[],
+    read: () => Promise<T>,
+    bytesMax = Number.POSITIVE_INFINITY,
+  ): Promise<T> {
+    const { memory } = context;
+    if (memory === undefined) return read();
+    const bytes = ranges.reduce((sum, range) => sum + rangeBytesMax(this.#services, range), 0);
+    if (bytes <= limits.largeMessageBytes) return read();
+    this.#unknownResponses ??= unknownResponses(memory.budget);
+    return this.#unknownResponses(memory, Math.min(bytes, bytesMax), context, read);
+  }
+
+  /** Several keys are charged while they are encoded; a single one is charged here. */
+  #answer(response: RangeResponse, group: GroupHandle, revision: number, context: CallContext): Encoded {
+    const answer = (): Encoded => this.#answers.range(response, group, revision, context);
+    const bytes = response.kvs.length === 1 ? bytesOf(response) : 0;
+    return (bytes > limits.largeMessageBytes ? context.memory?.grow(bytes)?.then(answer) : undefined) ?? answer();
+  }
 
   /** Linearizable, by this member's replica: its leader tells up to where that must have applied the log. */
   #confirmed(
@@ -92,17 +133,44 @@ export class Reads {
     // Taken before the read: the answer must show everything at or below the header's revision.
     const revision = Math.max(closed, store.revision);
     const fast = store.rangeFast(request);
-    if (fast !== undefined) return this.#answers.range(fast, group, revision, context);
-    return this.#answers.rangeFrom((take) => store.range(request, take), group, revision, context);
+    if (fast !== undefined) {
+      const granted = fast.kvs.length === 1 ? this.#chargeValue(fast, context) : undefined;
+      // The value is not kept while the call waits: a thousand calls may each have read another one.
+      if (granted !== undefined) return granted.then(() => this.range(request, context));
+      return this.#answers.range(fast, group, revision, context);
+    }
+    const { routes } = this.#services.router;
+    const replica = ReplicaView.of(group);
+    let hasWaited = false;
+    const scan = async () => {
+      if (hasWaited) this.#checkRoutes(routes);
+      if (hasWaited && replica?.isGone !== false) throw errors.misrouted();
+      return this.#answers.rangeFrom((take) => store.range(request, take), group, revision, context);
+    };
+    const answer = isInKeyOrder(request)
+      ? this.#inTurn(context, [request], scan, SCAN_BYTES)
+      : this.#inTurn(context, [request], scan);
+    hasWaited = true;
+    return answer;
+  }
+
+  #chargeValue(found: RangeResponse, context: CallContext): Promise<void> | undefined {
+    const bytes = bytesOf(found);
+    if (bytes <= limits.largeMessageBytes) return undefined;
+    const missing = bytes - (this.#grantedBytes.get(context) ?? 0);
+    if (missing <= 0) return undefined;
+    return context.memory?.grow(missing)?.then(() => void this.#grantedBytes.set(context, bytes));
   }
 
   /** By the partition's leader: this member has no replica. */
-  async #elsewhere(group: GroupHandle, request: RangeRequest, routes: Routes, ageMsMax: number, context: CallContext) {
+  #elsewhere(group: GroupHandle, request: RangeRequest, routes: Routes, ageMsMax: number, context: CallContext) {
     const read = () => group.reader.range(request);
-    const { response, revision } = await atNewest(this.#services.revisions, read, shownBy);
-    this.#checkRoutes(routes);
-    if (ageMsMax !== LINEARIZABLE) this.#shown.note(routes, [group], revision);
-    return this.#answers.range(response, group, revision, context);
+    return this.#inTurn(context, [request], async () => {
+      const { response, revision } = await atNewest(this.#services.revisions, read, shownBy);
+      this.#checkRoutes(routes);
+      if (ageMsMax !== LINEARIZABLE) this.#shown.note(routes, [group], revision);
+      return this.#answer(response, group, revision, context);
+    });
   }
 
   /** H5: the groups that were asked have applied what they knew when they were asked, and with it other rules. */
@@ -119,8 +187,12 @@ export class Reads {
     const ageMsMax = ageMsMaxOf(isSerializable(request), context);
     const groupsBy: GroupsBy = (by) => groupsOf(by, request, false);
     const snapshot = () => this.#snapshot(routes, groups, ageMsMax, revisionNamed(request), groupsBy);
-    const { response, revision } = await readAt(snapshot, (now) => evaluateReads(bounded(router, now), request));
-    return this.#answers.encode(TxnResponse, response, groups[0] as GroupHandle, revision);
+    const read = (now: ReadSnapshot) =>
+      this.#inTurn(context, rangesOf(request), async () => {
+        const response = await evaluateReads(bounded(router, now, context.memory), request);
+        return this.#answers.encode(TxnResponse, response, groups[0] as GroupHandle, now.revision);
+      });
+    return (await readAt(snapshot, read)).response;
   }
 
   /** As ReadSnapshots.of, also while routing rules change; by `routes` the keys lie in `groups`. */

@@ -10,6 +10,7 @@ import type { GroupHandle } from '../multiraft/types.js';
 import { isSingle } from '../mvcc/key-range.js';
 import { type Span, spansOf } from '../mvcc/requests.js';
 import type { Router } from '../placement/types.js';
+import type { MemoryHold } from '../runtime/memory-budget.js';
 import type { ReadSnapshot } from '../txn/read-snapshots.js';
 
 /** Ranges and keys of which nobody asks how long they are: programs have fewer, and the answer would take time. */
@@ -18,8 +19,19 @@ const KEYS_FREE = 400;
 /** What it takes to read nothing. */
 const READ_BYTES = 1_024;
 
-const bytesOf = ({ kvs }: RangeResponse): number =>
+/** The objects of a key-value. */
+const KV_BYTES = 300;
+
+export const bytesOf = ({ kvs }: RangeResponse): number =>
   kvs.reduce((sum, { key, value }) => sum + key.length + value.length, READ_BYTES);
+
+/** What a transaction may read: its conditions, and the ranges of both branches. */
+export const rangesOf = ({ compare, success, failure }: TxnRequest): RangeRequest[] => [
+  ...compare.map(({ key, rangeEnd }) => ({ ...RangeRequest.empty(), key, rangeEnd })),
+  ...[...success, ...failure].flatMap(({ requestRange, requestTxn }) =>
+    requestTxn ? rangesOf(requestTxn) : (requestRange ?? []),
+  ),
+];
 
 /** Of all that this member holds. */
 const storedBytes = ({ groups }: Pick<Router, 'groups'>): number =>
@@ -65,15 +77,20 @@ async function lengthIn({ isHere, store, reader }: GroupHandle, range: RangeRequ
   }
 }
 
-/** Of one that only reads: `snapshot`, which throws readsTooMuch where the answer would become too long. */
-export function bounded(router: Router, snapshot: ReadSnapshot): ReadSnapshot {
+/**
+ * Of one that only reads: `snapshot`, which throws readsTooMuch where the answer would become too long. `memory` is charged
+ * with what is read, and with its encoding.
+ */
+export function bounded(router: Router, snapshot: ReadSnapshot, memory?: MemoryHold): ReadSnapshot {
   let left = Math.max(limits.longAnswersBytesMax, storedBytes(router));
   return {
     revision: snapshot.revision,
     async range(request) {
       const found = await snapshot.range(request);
-      left -= bytesOf(found);
+      const bytes = bytesOf(found);
+      left -= bytes;
       if (left < 0) throw errors.readsTooMuch();
+      await memory?.grow(2 * bytes + KV_BYTES * found.kvs.length);
       return found;
     },
   };

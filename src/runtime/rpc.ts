@@ -155,6 +155,8 @@ export interface HttpRequest {
    * with `isLast` shortly before the connection is cut, for the others.
    */
   onStop(fn: (isLast: boolean) => void): void;
+  /** Resolves when the last byte of the response has left, or the caller has gone. */
+  readonly over?: Promise<void>;
 }
 
 /** A body that is written piece by piece. */

@@ -79,6 +79,22 @@ export class Interceptor {
     return who;
   }
 
+  /** Before a large request of an unknown caller is read: throws if `method` is not for such callers. `empty` stands for it. */
+  authorizeUnread<Req>(method: MethodInfo<Req>, empty: Req, caller: Caller): void {
+    try {
+      this.#access.authorize(method, empty, caller);
+    } catch (error) {
+      this.refuseUnread(method, empty, caller, error);
+    }
+  }
+
+  /** Throws `error`, and records the refusal of a request that was not decoded. */
+  refuseUnread<Req>(method: MethodInfo<Req>, empty: Req, caller: Caller, error: unknown): never {
+    return this.#audited(method, empty, caller, (): never => {
+      throw error;
+    });
+  }
+
   #checkServes(method: MethodInfo<never>): void {
     // The listeners hold such requests back; this covers one on a connection that began with plain HTTP.
     if (!this.#health.hasJoined && !method.isPlainHttp) throw errors.noLeader();

@@ -1,7 +1,10 @@
 // The method table of the client port.
 
+import type { MemoryBudget } from '../runtime/memory-budget.js';
 import type { CallObserver, RpcMethod } from '../runtime/rpc.js';
 import type { Api } from './api.js';
+import { createPipelineGate } from './memory/gate.js';
+import { Metering } from './memory/metering.js';
 import { createPipelineMethod } from './pipeline.js';
 import { createAuthMethods } from './services/auth.js';
 import { createClusterMethods } from './services/cluster.js';
@@ -19,8 +22,11 @@ import { createRoutingMethods } from './services/routing.js';
 import { createSessionMethods } from './services/sessions.js';
 import { createWatchMethods } from './services/watch.js';
 
-/** Every RPC that a node answers to clients. `observer`: of those that do not come alone, and so are not seen by the front. */
-export function createMethods(api: Api, observer?: CallObserver): RpcMethod[] {
+/**
+ * Every RPC that a node answers to clients. `observer`: of those that do not come alone, and so are not seen by the front.
+ * `budget`: what they are charged to; default: nothing.
+ */
+export function createMethods(api: Api, observer?: CallObserver, budget?: MemoryBudget): RpcMethod[] {
   const methods = [
     ...createKvMethods(api),
     ...createWatchMethods(api),
@@ -38,5 +44,10 @@ export function createMethods(api: Api, observer?: CallObserver): RpcMethod[] {
     ...createDescribeMethods(api),
     ...createReflectionMethods(api),
   ];
-  return [...methods, createPipelineMethod(methods, api.services.runtime, observer)];
+  const { runtime } = api.services;
+  if (budget === undefined) return [...methods, createPipelineMethod(methods, runtime, observer)];
+  const metering = new Metering(api, budget);
+  const metered = methods.map((method) => metering.meter(method));
+  const pipeline = createPipelineMethod(metered, runtime, observer);
+  return [...metered, { ...pipeline, gate: createPipelineGate(budget, pipeline) }];
 }

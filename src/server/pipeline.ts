@@ -7,8 +7,9 @@ import {
   type PipelineResponseInit,
   PipelineService,
 } from '../../proto/gen/hexkeep.js';
-import { Code, errors, toldOf } from '../errors.js';
+import { Code, errors, toldOf, truncated } from '../errors.js';
 import { limits } from '../limits.js';
+import type { MemoryHold } from '../runtime/memory-budget.js';
 import type { Runtime, Timer } from '../runtime/ports.js';
 import {
   type CallContext,
@@ -55,6 +56,11 @@ class Pipeline {
   readonly #open = new Map<number, OpenCall>();
   #answers: PipelinedAnswerInit[] = [];
   #answerBytes = 0;
+  /** Of the calls whose large responses are in `#answers`, and of those whose responses the transport has not passed on. */
+  readonly #answerHolds: MemoryHold[] = [];
+  readonly #unsentHolds: MemoryHold[] = [];
+  /** A call waits for memory, and those behind it with it. */
+  #awaitsMemory = false;
   #flushes = false;
   /** The caller does not read as fast as it asks. */
   #isCongested = false;
@@ -85,6 +91,7 @@ class Pipeline {
     context.onCancel((byCaller) => this.#cut(byCaller));
     out.onDrain(() => {
       this.#isCongested = false;
+      releaseAll(this.#unsentHolds);
       this.#pace();
     });
     input.onMessage((message) => {
@@ -134,7 +141,7 @@ class Pipeline {
     const { served, runtime, observer } = this.#shared;
     const method = served.get(path);
     if (method === undefined) {
-      this.#answer({ number, code: Code.unimplemented, error: `${path} is no unary method of this server` });
+      this.#answer({ number, code: Code.unimplemented, error: truncated(`${path} is no unary method of this server`) });
       return;
     }
     observer?.started(method);
@@ -143,14 +150,20 @@ class Pipeline {
       this.#open.delete(number);
       observer?.finished(method, Code.canceled);
     });
+    const memory = method.gate?.open(call);
+    call.memory = memory;
     this.#open.set(number, call);
     if (endsAtMs !== undefined) this.#expiry ??= runtime.timers.every(limits.pipelineExpireMs, () => this.#expire());
     const finish = (code: Code, answer: PipelinedAnswerInit): void => {
-      if (this.#open.get(number) !== call) return;
-      this.#open.delete(number);
-      observer?.finished(method, code);
-      this.#answer(answer);
+      if (this.#open.get(number) === call) {
+        this.#open.delete(number);
+        observer?.finished(method, code);
+        this.#answer(answer, memory);
+        memory?.close();
+      }
+      memory?.release();
     };
+    memory?.retain();
     const succeed = (result: unknown): void => {
       const response = encodeAnswer(method, result);
       finish(Code.ok, { number, response });
@@ -159,21 +172,52 @@ class Pipeline {
       const { code, message } = toldOf(error);
       finish(code, { number, code, error: message });
     };
-    try {
-      const result = method.handler(decodeRequest(method, request), call);
+    const run = (): void => {
+      const result = method.handler(decodeRequest(method, call.raw), call);
       if (result instanceof Promise) result.then(succeed).catch(fail);
       else succeed(result);
+    };
+    try {
+      const granted = this.#charge(method, call, metadata);
+      if (granted === undefined) return run();
+      this.#awaitsMemory = true;
+      void granted
+        .then(run)
+        .catch(fail)
+        .finally(() => {
+          this.#awaitsMemory = false;
+          this.#pace();
+        });
     } catch (error) {
       fail(error);
     }
   }
 
+  /** Undefined: the call has its memory. */
+  #charge(
+    { gate, isBulk }: UnaryMethod,
+    call: OpenCall,
+    metadata: PipelinedCall['metadata'],
+  ): Promise<void> | undefined {
+    if (gate === undefined) return undefined;
+    // A call that may last must not keep the whole message that it came in.
+    if (isBulk !== true) call.raw = Buffer.from(call.raw);
+    let bytes = limits.callOverheadBytes + call.raw.length + gate.measure(call, call.raw);
+    for (const { name, value } of metadata) bytes += METADATA_ENTRY_BYTES + name.length + value.length;
+    return call.memory?.reserve(bytes);
+  }
+
   /** Those that are ready in one turn of the event loop share a message. */
-  #answer(answer: PipelinedAnswerInit): void {
+  #answer(answer: PipelinedAnswerInit, memory?: MemoryHold): void {
     const bytes = answer.response?.length ?? 0;
     if (this.#answerBytes > 0 && this.#answerBytes + bytes > limits.pipelineMessageBytes) this.#flush();
     this.#answers.push(answer);
     this.#answerBytes += bytes;
+    if (memory !== undefined && bytes > limits.largeMessageBytes) {
+      memory.add(Math.max(0, bytes - memory.bytes));
+      memory.retain();
+      this.#answerHolds.push(memory);
+    }
     if (this.#flushes) return;
     this.#flushes = true;
     this.#shared.runtime.timers.defer(() => {
@@ -190,10 +234,12 @@ class Pipeline {
     this.#answers = [];
     this.#answerBytes = 0;
     if (!this.#out.send({ answers })) this.#isCongested = true;
+    if (this.#isCongested && !this.#isOver) this.#unsentHolds.push(...this.#answerHolds.splice(0));
+    else releaseAll(this.#answerHolds);
   }
 
   get #pauses(): boolean {
-    return this.#isCongested || this.#yields || this.#open.size >= limits.pipelinedCallsMax;
+    return this.#isCongested || this.#awaitsMemory || this.#yields || this.#open.size >= limits.pipelinedCallsMax;
   }
 
   #pace(): void {
@@ -234,12 +280,21 @@ class Pipeline {
   #finish(): void {
     this.#isOver = true;
     this.#inbox.length = 0;
+    releaseAll(this.#answerHolds);
+    releaseAll(this.#unsentHolds);
     this.#expiry?.cancel();
   }
 }
 
+const METADATA_ENTRY_BYTES = 128;
+
+function releaseAll(holds: MemoryHold[]): void {
+  for (const hold of holds.splice(0)) hold.release();
+}
+
 class OpenCall implements CallContext {
-  readonly raw: Uint8Array;
+  raw: Uint8Array;
+  memory: MemoryHold | undefined;
   readonly peer: string;
   readonly commonName: string | undefined;
   readonly endsAtMs: number | undefined;
@@ -283,6 +338,7 @@ class OpenCall implements CallContext {
   /** Before its handler has answered. */
   end(byCaller: boolean): void {
     this.#onEnd();
+    this.memory?.close();
     for (const fn of this.#cancels ?? []) fn(byCaller);
   }
 }

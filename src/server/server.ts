@@ -3,6 +3,7 @@
 import { addressOf } from '../config.js';
 import type { NodeServices } from '../kv/services.js';
 import { limits } from '../limits.js';
+import { defaultBudgetBytes, MemoryBudget } from '../runtime/memory-budget.js';
 import type { RecordFile } from '../runtime/ports.js';
 import type { CallObserver, Front, FrontOptions, HttpRoutes } from '../runtime/rpc.js';
 import { createApi } from './api.js';
@@ -53,9 +54,11 @@ export async function startServer(
   const audit = auditFile && new Audit(services, auditFile, config.auditFilter ?? '');
   const api = createApi(services, audit, health);
   observer.limits?.(api.interceptor.limits.refused);
-  const methods = createMethods(api, observer);
+  const budget = new MemoryBudget(config.memoryBudgetBytes ?? defaultBudgetBytes(runtime.memory), runtime.timers);
+  observer.memory?.(budget);
+  const methods = createMethods(api, observer, budget);
   const plain = createHttpRoutes(api, metrics);
-  const gateway = createGatewayRoutes(methods, { runtime, receiveBytesMax, observer });
+  const gateway = createGatewayRoutes(methods, { runtime, receiveBytesMax, observer, budget });
   const served = jsonGateway ? heldRoutes(boundedRoutes(gateway, callsPerConnectionMax), health) : [];
   const http = withOriginPolicy(new Map([...plain, ...served, ...createPageRoutes(api, pages)]), config);
 
@@ -69,7 +72,7 @@ export async function startServer(
     options: Pick<FrontOptions, 'methods' | 'http' | 'callsPerConnectionMax' | 'observer' | 'grpcAfter'>,
   ) => {
     const { logger } = runtime;
-    const front = await createFront({ ...options, listen: urls.map(addressOf), tls, logger, receiveBytesMax });
+    const front = await createFront({ ...options, listen: urls.map(addressOf), tls, logger, receiveBytesMax, budget });
     fronts.push(front);
     return front;
   };

@@ -3,6 +3,8 @@
 import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import { FRAME_HEADER_BYTES, FrameType, frame, H2Code, PREFACE } from '../../src/runtime/http2/frames.js';
+import { MemoryBudget } from '../../src/runtime/memory-budget.js';
+import { realTimers } from '../../src/runtime/real/runtime.js';
 import type { RpcMethod } from '../../src/runtime/rpc.js';
 import { ReadingTurns } from '../../src/server/http2/backlog.js';
 import { Connection } from '../../src/server/http2/connection.js';
@@ -42,7 +44,11 @@ export class H2Caller {
   readonly #connection: Connection;
   #rest: Buffer = Buffer.alloc(0);
 
-  constructor(methods: readonly RpcMethod[], receiveBytesMax = 64 * 1024) {
+  constructor(
+    methods: readonly RpcMethod[],
+    receiveBytesMax = 64 * 1024,
+    budget = new MemoryBudget(2 ** 30, realTimers),
+  ) {
     const socket = new Duplex({
       read() {},
       write: (chunk, _encoding, done) => {
@@ -66,17 +72,16 @@ export class H2Caller {
       turns: new Turns(),
       reading: new ReadingTurns(),
       now: () => this.nowMs,
-      heldBytes: 0,
-      unsentBytes: 0,
+      budget,
     };
     this.#connection = new Connection(this.#socket as unknown as Socket, this.#shared, () => {
       this.isClosed = true;
     });
   }
 
-  /** Of messages that have not come whole. */
+  /** Of the memory budget. */
   get heldBytes(): number {
-    return this.#shared.heldBytes;
+    return this.#shared.budget.bytes;
   }
 
   /** Whether the server reads what this side sends. */
@@ -88,11 +93,6 @@ export class H2Caller {
   set reads(reads: boolean) {
     this.#reads = reads;
     if (reads) this.#goOn?.();
-  }
-
-  /** Of short answers that it has not taken. */
-  get unsentBytes(): number {
-    return this.#shared.unsentBytes;
   }
 
   /** The preface, an empty SETTINGS frame, and what follows. */

@@ -3,6 +3,7 @@
 import { EMPTY } from '../../../proto/wire.js';
 import { Code, errors, RpcError, toldOf } from '../../errors.js';
 import { limits } from '../../limits.js';
+import type { MemoryBudget, MemoryHold } from '../../runtime/memory-budget.js';
 import type { Runtime, Timer } from '../../runtime/ports.js';
 import {
   type CallContext,
@@ -18,6 +19,7 @@ import {
   type ServerStream,
 } from '../../runtime/rpc.js';
 import { parseTimeout } from '../http2/head.js';
+import { messageTooLarge } from '../http2/request-reader.js';
 import { readJson } from './json.js';
 import { JsonPieces } from './json-pieces.js';
 import { encodeJson } from './message-reader.js';
@@ -31,9 +33,12 @@ export interface GatewayShared {
   /** Of a request as gRPC carries it. */
   readonly receiveBytesMax: number;
   readonly observer: CallObserver | undefined;
-  /** Of requests that have come in part. */
-  heldBytes: number;
+  readonly budget: MemoryBudget;
 }
+
+/** Parsing takes this for each object, list and element of JSON, and this many times the text. */
+const JSON_ITEM_BYTES = 128;
+const JSON_COPIES = 3;
 
 /** A method that the gateway has. */
 export interface GatewayMethod {
@@ -47,6 +52,7 @@ export class GatewayCall implements CallContext, ServerStream<unknown>, ClientSt
   readonly metadata: ReadonlyMap<string, string>;
   readonly peer: string;
   readonly commonName = undefined;
+  readonly memory: MemoryHold;
   raw: Uint8Array = EMPTY;
   readonly #shared: GatewayShared;
   readonly #served: GatewayMethod;
@@ -68,6 +74,8 @@ export class GatewayCall implements CallContext, ServerStream<unknown>, ClientSt
   // Its requests.
   #onMessage: ((message: unknown) => void) | undefined;
   #onEnd: (() => void) | undefined;
+  /** Charged for the message that was read last. */
+  #messageBytes = 0;
   #isPaused = false;
   #wake: (() => void) | undefined;
 
@@ -87,6 +95,7 @@ export class GatewayCall implements CallContext, ServerStream<unknown>, ClientSt
     this.#respond = respond;
     this.metadata = metadataOf(request);
     this.peer = request.peer;
+    this.memory = served.method.gate?.open(this) ?? shared.budget.forAddress(this.peer);
   }
 
   get deadlineMs(): number | undefined {
@@ -110,13 +119,16 @@ export class GatewayCall implements CallContext, ServerStream<unknown>, ClientSt
       if (isLast || method.kind === 'bidi') this.#giveUp(errors.stopped());
     });
     const messages = this.#messages();
+    this.memory.retain();
     this.#serve(messages)
       // It may hold a message that has come in part.
       .finally(() => messages.return(undefined))
-      .catch((error: unknown) => this.#giveUp(error));
+      .catch((error: unknown) => this.#giveUp(error))
+      .finally(() => this.memory.release());
   }
 
   async #serve(messages: AsyncGenerator<Uint8Array, undefined>): Promise<void> {
+    if (!this.memory.take(limits.streamOverheadBytes)) throw this.memory.budget.refusal();
     this.#keepDeadline();
     const first = await messages.next();
     if (this.#isOver) return;
@@ -127,6 +139,7 @@ export class GatewayCall implements CallContext, ServerStream<unknown>, ClientSt
         await this.#readiness();
         if (this.#isOver) return;
         this.#onMessage?.(decodeRequest(method, next.value));
+        this.memory.add(-this.#messageBytes);
       }
       await this.#readiness();
       if (!this.#isOver) this.#onEnd?.();
@@ -146,39 +159,42 @@ export class GatewayCall implements CallContext, ServerStream<unknown>, ClientSt
   async *#messages(): AsyncGenerator<Uint8Array, undefined> {
     const shared = this.#shared;
     const pieces = new JsonPieces();
+    const { memory } = this;
+    const max = shared.receiveBytesMax * limits.jsonBytesPerByte;
     let held = 0;
-    const hold = (bytes: number): void => {
-      shared.heldBytes += bytes - held;
-      held = bytes;
-    };
-    try {
-      for await (const chunk of this.#request.body) {
-        const texts = pieces.push(Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length));
-        hold(pieces.bytes);
-        for (const text of texts) yield this.#encoded(text);
-        const max = shared.receiveBytesMax * limits.jsonBytesPerByte;
-        if (held > max) {
-          throw new RpcError(
-            Code.resourceExhausted,
-            `a request has at most ${max} bytes of JSON: --max-request-bytes allows more`,
-          );
-        }
-        if (shared.heldBytes > limits.requestsAssemblingBytesMax) {
-          throw new RpcError(Code.resourceExhausted, 'too many requests are being received at once');
-        }
+    for await (const chunk of this.#request.body) {
+      if (held + chunk.length > limits.largeMessageBytes && held <= limits.largeMessageBytes) {
+        // The length of the message is not known yet, only that it is large.
+        this.#served.method.gate?.announce(this, limits.largeMessageBytes + 1);
       }
-    } finally {
-      hold(0);
+      await memory.grow(chunk.length);
+      const texts = pieces.push(Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length));
+      for (const text of texts) yield await this.#encoded(text, pieces.takeItems());
+      memory.add(pieces.bytes - held - chunk.length);
+      held = pieces.bytes;
+      if (held > max) {
+        throw new RpcError(
+          Code.resourceExhausted,
+          `a request has at most ${max} bytes of JSON: --max-request-bytes allows more`,
+        );
+      }
     }
     const rest = pieces.rest();
-    if (rest !== undefined) yield this.#encoded(rest);
+    if (rest !== undefined) yield await this.#encoded(rest, pieces.takeItems());
   }
 
-  #encoded(text: string): Uint8Array {
+  /** Charges the message and its decoded form. */
+  async #encoded(text: string, items: number): Promise<Uint8Array> {
     const { observer, receiveBytesMax } = this.#shared;
+    const { memory } = this;
+    const parsingBytes = JSON_COPIES * text.length + JSON_ITEM_BYTES * items;
+    await memory.grow(parsingBytes);
     const encoded = encodeJson(this.#served.request, parsed(text));
-    if (encoded.length > receiveBytesMax) throw tooLarge(encoded.length, receiveBytesMax);
+    if (encoded.length > receiveBytesMax) throw messageTooLarge(encoded.length, receiveBytesMax);
     observer?.received(encoded.length);
+    this.#messageBytes = encoded.length + (this.#served.method.gate?.measure(this, encoded) ?? 0);
+    if (this.#messageBytes > parsingBytes) await memory.grow(this.#messageBytes - parsingBytes);
+    else memory.add(this.#messageBytes - parsingBytes);
     return encoded;
   }
 
@@ -218,6 +234,8 @@ export class GatewayCall implements CallContext, ServerStream<unknown>, ClientSt
       return jsonOfPieces(type, response.pieces);
     }
     const encoded = encodeAnswer(method, response);
+    // The response of a write was not charged in advance.
+    if (method.kind === 'unary') this.memory.add(Math.max(0, encoded.length - this.memory.bytes));
     this.#shared.observer?.sent(encoded.length);
     return jsonOf(type, encoded);
   }
@@ -339,14 +357,18 @@ export class GatewayCall implements CallContext, ServerStream<unknown>, ClientSt
   #finish(code: Code): void {
     this.#isOver = true;
     this.#long?.release();
+    // The response may stay in the transport's buffers for as long as the caller likes.
+    const { over } = this.#request;
+    if (over !== undefined) {
+      this.memory.retain();
+      void over.then(() => this.memory.release());
+    }
+    this.memory.close();
     this.#expiry?.cancel();
     this.#wake?.();
     this.#shared.observer?.finished(this.#served.method, code);
   }
 }
-
-const tooLarge = (bytes: number, max: number): RpcError =>
-  new RpcError(Code.resourceExhausted, `grpc: received message larger than max (${bytes} vs. ${max})`);
 
 function parsed(text: string): ReturnType<typeof readJson> {
   try {

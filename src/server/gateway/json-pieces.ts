@@ -1,6 +1,7 @@
 // Where each value ends in JSON that comes in pieces: several may stand in one request, and a stream of them has no end.
 
 const QUOTE = 0x22;
+const COMMA = 0x2c;
 const BACKSLASH = 0x5c;
 const isSpace = (byte: number): boolean => byte === 0x20 || byte === 0x0a || byte === 0x0d || byte === 0x09;
 const isOpening = (byte: number): boolean => byte === 0x7b || byte === 0x5b;
@@ -15,10 +16,18 @@ export class JsonPieces {
   #inString = false;
   #isEscaped = false;
   #hasBegun = false;
+  #items = 0;
 
   /** Bytes that are held. */
   get bytes(): number {
     return this.#bytes;
+  }
+
+  /** About how many objects, lists and elements were seen since the last call. */
+  takeItems(): number {
+    const items = this.#items;
+    this.#items = 0;
+    return items;
   }
 
   /** Texts of the values that end in `chunk`. */
@@ -42,6 +51,7 @@ export class JsonPieces {
         continue;
       }
       this.#hasBegun = true;
+      if (byte === COMMA || isOpening(byte)) this.#items++;
       if (byte === QUOTE) this.#inString = true;
       else if (isOpening(byte)) this.#depth++;
       else if (isClosing(byte) && --this.#depth <= 0) cut(at + 1);

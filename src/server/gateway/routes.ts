@@ -1,5 +1,6 @@
 // etcd's JSON gateway: every RPC as a POST with JSON, on the client port. Streams answer with a line for each message.
 
+import { defaultBudgetBytes, MemoryBudget } from '../../runtime/memory-budget.js';
 import type { Runtime } from '../../runtime/ports.js';
 import type { CallObserver, HttpRequest, HttpResponse, HttpRoutes, RpcMethod } from '../../runtime/rpc.js';
 import { methodNotAllowed } from '../http.js';
@@ -13,12 +14,15 @@ export interface GatewayOptions {
   /** A request that is longer, as gRPC would carry it, is refused. */
   readonly receiveBytesMax: number;
   readonly observer?: CallObserver;
+  /** Default: one of its own. */
+  readonly budget?: MemoryBudget;
 }
 
 /** Routes of all of `methods` that the gateway has. */
 export function createGatewayRoutes(methods: readonly RpcMethod[], options: GatewayOptions): HttpRoutes {
   const { runtime, receiveBytesMax, observer } = options;
-  const shared: GatewayShared = { runtime, receiveBytesMax, observer, heldBytes: 0 };
+  const budget = options.budget ?? new MemoryBudget(defaultBudgetBytes(undefined), runtime.timers);
+  const shared: GatewayShared = { runtime, receiveBytesMax, observer, budget };
   const routes = new Map<string, (request: HttpRequest) => Promise<HttpResponse>>();
   for (const method of methods) {
     let served: GatewayMethod | undefined;

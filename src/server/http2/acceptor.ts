@@ -1,5 +1,6 @@
 // gRPC over HTTP/2 without a server library.
 
+import type { MemoryBudget } from '../../runtime/memory-budget.js';
 import type { Timer } from '../../runtime/ports.js';
 import { realTimers } from '../../runtime/real/runtime.js';
 import type { FrontOptions } from '../../runtime/rpc.js';
@@ -13,7 +14,7 @@ import { Turns } from './stream.js';
 /** How often deadlines are looked at. Callers keep their own time: this only frees what nobody waits for. */
 const EXPIRE_INTERVAL_MS = 50;
 
-export function createGrpcAcceptor(options: FrontOptions): Acceptor {
+export function createGrpcAcceptor(options: FrontOptions, budget: MemoryBudget): Acceptor {
   const shared: ServerShared = {
     methods: new Map(options.methods.map((method) => [method.path, method])),
     services: new Set(options.methods.map((method) => method.path.slice(1, method.path.lastIndexOf('/')))),
@@ -22,8 +23,7 @@ export function createGrpcAcceptor(options: FrontOptions): Acceptor {
     receiveBytesMax: options.receiveBytesMax,
     callsPerConnectionMax: options.callsPerConnectionMax,
     now: () => performance.now(),
-    heldBytes: 0,
-    unsentBytes: 0,
+    budget,
     turns: new Turns(),
     reading: new ReadingTurns(),
   };

@@ -42,10 +42,8 @@ function connect() {
     },
   };
   const pings: number[] = [];
-  const backlog = new Backlog(
-    socket as unknown as Socket,
-    { reading: new ReadingTurns(), now: () => nowMs, unsentBytes: 0 },
-    () => pings.push(nowMs),
+  const backlog = new Backlog(socket as unknown as Socket, { reading: new ReadingTurns(), now: () => nowMs }, () =>
+    pings.push(nowMs),
   );
   return { socket, pings, backlog };
 }
@@ -225,16 +223,4 @@ describe('a backlog', () => {
     for (const fn of later.splice(0)) fn();
     expect(socket.isPaused).toBe(true);
   });
-});
-
-it('who leaves his answers unread is kept out where that is too much, and nobody else', () => {
-  const shared = { reading: new ReadingTurns(), now: () => 0, unsentBytes: 0 };
-  const [one, other] = [1, 2].map(() => new Backlog({} as Socket, shared, () => {})) as [Backlog, Backlog];
-  const states = (): boolean[] => [one.isUnread, other.isUnread];
-  one.unsent(limits.longAnswersBytesMax);
-  expect(states()).toEqual([false, false]);
-  other.unsent(1_000);
-  expect(states()).toEqual([true, false]);
-  one.unsent(-limits.longAnswersBytesMax);
-  expect(states()).toEqual([false, false]);
 });

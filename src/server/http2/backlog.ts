@@ -60,9 +60,6 @@ export class ReadingTurns {
   };
 }
 
-/** A caller that leaves less unread is not kept out for what others leave. */
-const UNSENT_BYTES_MIN = 1024 * 1024;
-
 /** Of one connection. */
 export class Backlog {
   /** What is read now has waited for so long at least. */
@@ -71,8 +68,6 @@ export class Backlog {
   readonly #turns: ReadingTurns;
   readonly #ping: () => void;
   readonly #now: () => number;
-  readonly #shared: Pick<ServerShared, 'unsentBytes'>;
-  #unsentBytes = 0;
   readonly #readBytes: number;
   /** When those were sent that are not answered. */
   readonly #pings: number[] = [];
@@ -88,9 +83,8 @@ export class Backlog {
   /** Calls that are worked on, of those that may be refused. */
   #open = 0;
 
-  constructor(socket: Socket, shared: Pick<ServerShared, 'reading' | 'now' | 'unsentBytes'>, ping: () => void) {
+  constructor(socket: Socket, shared: Pick<ServerShared, 'reading' | 'now'>, ping: () => void) {
     this.#now = shared.now;
-    this.#shared = shared;
     this.#socket = socket;
     this.#turns = shared.reading;
     this.#ping = ping;
@@ -113,17 +107,6 @@ export class Backlog {
       this.#ping();
     }
     this.#turns.take(this.#socket, nowMs);
-  }
-
-  /** So much more, or less, of short answers waits for the caller to take it. */
-  unsent(bytes: number): void {
-    this.#unsentBytes += bytes;
-    this.#shared.unsentBytes += bytes;
-  }
-
-  /** Whoever asks on without taking his answers would fill the memory. */
-  get isUnread(): boolean {
-    return this.#unsentBytes > UNSENT_BYTES_MIN && this.#shared.unsentBytes > limits.longAnswersBytesMax;
   }
 
   pinged(): void {

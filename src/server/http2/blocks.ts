@@ -1,6 +1,6 @@
 // Header blocks of answers: what a response begins and ends with.
 
-import type { RpcError } from '../../errors.js';
+import { type RpcError, truncated } from '../../errors.js';
 import { type Header, integer, lengthPrefixed, literal, TABLE_BYTES_DEFAULT } from '../../runtime/http2/hpack.js';
 
 /** `grpc-message`: UTF-8, all but printable ASCII as %XX, and so `%` itself. */
@@ -39,7 +39,7 @@ const OK_INDEXED = Buffer.concat([Buffer.from([0x40]), lengthPrefixed('grpc-stat
 function errorBlock(code: number, message: string, withHead: boolean, extra: readonly Header[]): Buffer {
   const parts: Buffer[] = withHead ? [Buffer.from([STATUS_200]), CONTENT_TYPE_PLAIN] : [];
   parts.push(literal('grpc-status', String(code)));
-  if (message !== '') parts.push(literal('grpc-message', encodeMessage(message)));
+  if (message !== '') parts.push(literal('grpc-message', encodeMessage(truncated(message))));
   for (const [name, value] of extra) parts.push(literal(name, value));
   return Buffer.concat(parts);
 }

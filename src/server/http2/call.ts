@@ -1,7 +1,9 @@
 // One gRPC call on an HTTP/2 stream: context, both directions, and how it ends.
 
-import { Code, errors, isOverloaded, retryAfterMs, toldOf } from '../../errors.js';
+import { Code, errors, isOverloaded, RpcError, retryAfterMs, toldOf } from '../../errors.js';
+import { limits } from '../../limits.js';
 import { MESSAGE_HEADER_BYTES } from '../../runtime/http2/messages.js';
+import type { MemoryHold } from '../../runtime/memory-budget.js';
 import {
   type CallContext,
   type ClientStream,
@@ -14,6 +16,7 @@ import {
 import { PUSHBACK, type ResponseBlocks } from './blocks.js';
 import type { Connection } from './connection.js';
 import { type RequestHead, readMetadata } from './head.js';
+import { BUFFER_OVERHEAD_BYTES, messageTooLarge, RequestReader, type RequestSink } from './request-reader.js';
 import { Stream } from './stream.js';
 
 /** Its length has 32 bits. */
@@ -25,12 +28,18 @@ const metadataOf = new WeakMap<RequestHead, ReadonlyMap<string, string>>();
 type Trailers = (blocks: ResponseBlocks, withHead: boolean) => Buffer;
 const OK_TRAILERS: Trailers = (blocks, withHead) => (withHead ? blocks.error(Code.ok, '', true) : blocks.ok());
 
+function pushbackOf(code: Code, message: string): readonly (readonly [string, string])[] {
+  const afterMs = code === Code.resourceExhausted ? retryAfterMs(message) : undefined;
+  return afterMs === undefined ? [] : [[PUSHBACK, String(afterMs)]];
+}
+
 /**
  * States: open; ended (the handler answered; queued bytes and trailers may still wait for the
  * caller's window); over (nothing more will be sent; the connection has forgotten it).
  */
-export class Call extends Stream implements CallContext, ServerStream<unknown>, ClientStream<unknown> {
+export class Call extends Stream implements CallContext, ServerStream<unknown>, ClientStream<unknown>, RequestSink {
   readonly method: RpcMethod;
+  readonly memory: MemoryHold;
   raw: Uint8Array = NO_BYTES;
   override readonly deadlineAt: number | undefined;
 
@@ -40,25 +49,22 @@ export class Call extends Stream implements CallContext, ServerStream<unknown>, 
   #cancelled: 'caller' | 'server' | undefined;
   #trailers: Trailers = OK_TRAILERS;
   #onDrain: (() => void) | undefined;
-  /** The answer, while it goes out. */
-  #long: LongMessage | undefined;
-  /** What of the others was seen to wait for the caller. */
-  #unsentBytes = 0;
+  /** Of a long response, while it goes out. */
+  #releaseLong: (() => void) | undefined;
+  /** What the call held when its handler began. */
+  #requestBytes = 0;
 
-  // Receiving: a message that has not come whole.
-  #prefix: Buffer | undefined;
-  #prefixSize = 0;
-  #message: Buffer | undefined;
-  #messageSize = 0;
+  readonly #reader = new RequestReader(this);
   #gotMessage = false;
 
   // Receiving a stream.
   #onMessage: ((message: unknown) => void) | undefined;
   #onEnd: (() => void) | undefined;
   #inbox: Uint8Array[] = [];
-  /** Of whole messages that no handler has taken yet, and how much of that the connection counts as held. */
-  #untakenBytes = 0;
-  #heldBytes = 0;
+  /** Charged for messages that were delivered to a handler which has paused since: it may still have them. */
+  #deliveredBytes = 0;
+  /** Granted for decoding the first message of the inbox; a promise while the budget has not decided. */
+  #decoding: number | Promise<void> | undefined;
   #paused = false;
   #endSeen = false;
 
@@ -68,6 +74,7 @@ export class Call extends Stream implements CallContext, ServerStream<unknown>, 
     const { timeoutMs } = head;
     this.deadlineAt = timeoutMs === undefined ? undefined : connection.now() + timeoutMs - connection.backlog.waitedMs;
     connection.backlog.began(method);
+    this.memory = method.gate?.open(this) ?? connection.memoryBudget.forAddress(connection.peer);
   }
 
   // ---- CallContext ----
@@ -103,8 +110,12 @@ export class Call extends Stream implements CallContext, ServerStream<unknown>, 
 
   /** A stream's handler starts now, another's once it has its message. */
   override start(): void {
-    if (this.method.kind === 'bidi') {
-      const { handler } = this.method;
+    const overhead = this.method.kind === 'unary' ? limits.callOverheadBytes : limits.streamOverheadBytes;
+    if (!this.memory.take(overhead + this.head.heldBytes)) this.refused(this.memory.budget.refusal());
+    else if (this.method.kind === 'bidi') {
+      const { handler, drains } = this.method;
+      // Such a stream carries many calls.
+      if (drains === true) this.enlargeWindow(this.connection.receiveBytesMax);
       this.#guard(() => handler(this, this, this));
     }
   }
@@ -112,22 +123,33 @@ export class Call extends Stream implements CallContext, ServerStream<unknown>, 
   remoteEnd(): void {
     if (this.remoteEnded) return;
     this.remoteEnded = true;
+    if (!this.#reader.isWaiting) this.#requestEnded();
+  }
+
+  #requestEnded(): void {
     if (this.#ended) return;
-    if (this.#message !== undefined || this.#prefixSize > 0) {
+    if (this.#reader.isInsideMessage) {
       this.refuse(Code.internal, 'the request ended inside a message');
     } else if (this.method.kind === 'bidi') {
       this.#endSeen = true;
       this.#deliver();
     } else if (!this.#gotMessage) this.refuse(Code.internal, 'the request has no message');
     else {
-      this.#untakenBytes = 0;
-      this.#hold();
-      this.#run();
+      try {
+        const bytes = this.method.gate?.measure(this, this.raw) ?? 0;
+        const granted = bytes === 0 ? undefined : this.memory.grow(bytes);
+        if (granted === undefined) this.#run();
+        else granted.then(() => this.#run()).catch((error: unknown) => this.refused(error));
+      } catch (error) {
+        this.refused(error);
+      }
     }
   }
 
   #run(): void {
     const { method } = this;
+    if (this.#ended) return;
+    this.#requestBytes = this.memory.bytes;
     if (method.kind === 'serverStream') {
       this.#guard(() => method.handler(decodeRequest(this.method, this.raw), this, this));
       return;
@@ -135,8 +157,10 @@ export class Call extends Stream implements CallContext, ServerStream<unknown>, 
     if (method.kind !== 'unary') return;
     try {
       const result = method.handler(decodeRequest(this.method, this.raw), this);
-      if (result instanceof Promise) result.then(this.#succeed, this.#failed);
-      else this.#succeed(result);
+      if (result instanceof Promise) {
+        this.memory.retain();
+        result.then(this.#resolved, this.#rejected);
+      } else this.#succeed(result);
     } catch (error) {
       this.fail(error);
     }
@@ -150,7 +174,17 @@ export class Call extends Stream implements CallContext, ServerStream<unknown>, 
     }
   }
 
-  readonly #succeed = (result: unknown): void => {
+  readonly #resolved = (result: unknown): void => {
+    this.#succeed(result);
+    this.memory.release();
+  };
+
+  readonly #rejected = (error: unknown): void => {
+    this.fail(error);
+    this.memory.release();
+  };
+
+  #succeed(result: unknown): void {
     if (result instanceof LongMessage) {
       this.#succeedLong(result);
       return;
@@ -167,9 +201,19 @@ export class Call extends Stream implements CallContext, ServerStream<unknown>, 
     this.connection.observer?.sent(bytes.length);
     if (this.connection.answer(this, bytes)) return;
     // It does not fit into the caller's window, or a frame, as a whole.
-    this.#say(bytes);
+    this.#respond(bytes.length, [bytes]);
+  }
+
+  /** The queue takes the place of what the handler was granted for the response, and returns it piece by piece. */
+  #respond(bytes: number, pieces: readonly Uint8Array[]): void {
+    const grantedBytes = this.memory.bytes - this.#requestBytes;
+    // They would keep the handler's references to the pieces alive.
+    this.#cancels = undefined;
+    this.#sayHeader(bytes);
+    for (const piece of pieces) this.enqueue(piece);
+    this.memory.add(-grantedBytes);
     this.#finish(OK_TRAILERS);
-  };
+  }
 
   #succeedLong(message: LongMessage): void {
     if (message.bytes > MESSAGE_BYTES_MAX) {
@@ -182,13 +226,9 @@ export class Call extends Stream implements CallContext, ServerStream<unknown>, 
       return;
     }
     this.connection.observer?.sent(message.bytes);
-    this.#long = message;
-    this.#sayHeader(message.bytes);
-    for (const piece of message.pieces) this.enqueue(piece);
-    this.#finish(OK_TRAILERS);
+    this.#releaseLong = message.release;
+    this.#respond(message.bytes, message.pieces);
   }
-
-  readonly #failed = (error: unknown): void => this.fail(error);
 
   // ---- ServerStream ----
 
@@ -198,7 +238,6 @@ export class Call extends Stream implements CallContext, ServerStream<unknown>, 
     this.connection.observer?.sent(bytes.length);
     this.#say(bytes);
     this.connection.send(this);
-    this.#countUnsent();
     if (!this.isSending && !this.connection.congested) return true;
     this.connection.waiting.add(this);
     return false;
@@ -214,8 +253,7 @@ export class Call extends Stream implements CallContext, ServerStream<unknown>, 
 
   fail(error: unknown): void {
     const { code, message } = toldOf(error);
-    const afterMs = code === Code.resourceExhausted ? retryAfterMs(message) : undefined;
-    const extra = afterMs === undefined ? [] : [[PUSHBACK, String(afterMs)] as const];
+    const extra = pushbackOf(code, message);
     const overloaded = isOverloaded(error) ? error : undefined;
     if (overloaded !== undefined) this.connection.backlog.overloaded();
     if (!this.#end(code)) return;
@@ -230,17 +268,14 @@ export class Call extends Stream implements CallContext, ServerStream<unknown>, 
   refuse(code: Code, message: string, extra: readonly (readonly [string, string])[] = []): void {
     if (!this.#end(code)) return;
     this.dropQueue();
-    this.#releaseMessage();
     this.#finish((blocks, withHead) => blocks.error(code, message, withHead, extra));
     this.#runCancels('server');
   }
 
   cancel(): void {
     this.dropQueue();
-    this.#countUnsent();
-    this.#long?.release();
+    this.#releaseLong?.();
     this.isComplete = false;
-    this.#releaseMessage();
     if (this.#end(Code.canceled)) this.#runCancels('caller');
   }
 
@@ -256,8 +291,7 @@ export class Call extends Stream implements CallContext, ServerStream<unknown>, 
     if (this.#ended) return false;
     this.#ended = true;
     this.#inbox = [];
-    this.#untakenBytes = 0;
-    this.#hold();
+    this.#reader.stop();
     this.connection.backlog.ended(this.method);
     this.connection.observer?.finished(this.method, code);
     return true;
@@ -281,14 +315,6 @@ export class Call extends Stream implements CallContext, ServerStream<unknown>, 
     this.#trailers = trailers;
     this.isComplete = true;
     this.connection.send(this);
-    this.#countUnsent();
-  }
-
-  /** Long answers are counted where they are made. */
-  #countUnsent(): void {
-    const bytes = this.#long === undefined ? this.queuedBytes : 0;
-    if (bytes !== this.#unsentBytes) this.connection.backlog.unsent(bytes - this.#unsentBytes);
-    this.#unsentBytes = bytes;
   }
 
   protected headBlock(): Buffer {
@@ -296,8 +322,7 @@ export class Call extends Stream implements CallContext, ServerStream<unknown>, 
   }
 
   protected sendEnd(withHead: boolean): void {
-    this.#long?.release();
-    this.#countUnsent();
+    this.#releaseLong?.();
     this.connection.sendHeaders(this.id, this.#trailers(this.connection.blocks, withHead), true);
   }
 
@@ -310,96 +335,50 @@ export class Call extends Stream implements CallContext, ServerStream<unknown>, 
   // ---- receiving ----
 
   data(payload: Buffer): void {
-    for (let at = 0; at < payload.length && !this.#ended; ) {
-      if (this.#message !== undefined) at = this.#fill(this.#message, payload, at);
-      else if (this.#prefixSize === 0 && payload.length - at >= MESSAGE_HEADER_BYTES) {
-        at = this.#begin(payload, at, payload, at + MESSAGE_HEADER_BYTES);
-      } else at = this.#fillPrefix(payload, at);
-    }
+    this.#reader.read(payload);
   }
 
-  #fillPrefix(payload: Buffer, at: number): number {
-    this.#prefix ??= Buffer.allocUnsafe(MESSAGE_HEADER_BYTES);
-    const size = Math.min(MESSAGE_HEADER_BYTES - this.#prefixSize, payload.length - at);
-    payload.copy(this.#prefix, this.#prefixSize, at, at + size);
-    this.#prefixSize += size;
-    if (this.#prefixSize < MESSAGE_HEADER_BYTES) return at + size;
-    this.#prefixSize = 0;
-    return this.#begin(this.#prefix, 0, payload, at + size);
-  }
-
-  /** A message begins at `payload[at]`, its header is at `header[headerAt]`. Returns the position behind it. */
-  #begin(header: Buffer, headerAt: number, payload: Buffer, at: number): number {
-    if (header[headerAt] !== 0) {
-      this.#refuseCompressed();
-      return payload.length;
-    }
-    const length = header.readUInt32BE(headerAt + 1);
+  announced(isCompressed: boolean, bytes: number): void {
     const max = this.connection.receiveBytesMax;
-    if (length > max) {
-      this.refuse(Code.resourceExhausted, `grpc: received message larger than max (${length} vs. ${max})`);
-      return payload.length;
-    }
-    if (payload.length - at >= length) {
-      this.#received(payload.subarray(at, at + length));
-      return at + length;
-    }
-    if (!this.connection.holdBytes(length)) {
-      this.refuse(Code.resourceExhausted, 'too many requests are being received at once');
-      return payload.length;
-    }
-    this.#message = Buffer.allocUnsafeSlow(length);
-    this.#messageSize = 0;
-    return at;
+    if (isCompressed) throw this.#compressionError();
+    if (bytes > max) throw messageTooLarge(bytes, max);
+    if (bytes > limits.largeMessageBytes) this.method.gate?.announce(this, bytes);
   }
 
-  #refuseCompressed(): void {
+  #compressionError(): RpcError {
     const { encoding } = this.head;
-    if (encoding === '' || encoding === 'identity') {
-      this.refuse(Code.internal, 'grpc: compressed flag set with identity or empty encoding');
-    } else {
-      this.refuse(Code.unimplemented, `grpc: Decompressor is not installed for grpc-encoding "${encoding}"`, [
-        ['grpc-accept-encoding', 'identity'],
-      ]);
-    }
+    return encoding === '' || encoding === 'identity'
+      ? new RpcError(Code.internal, 'grpc: compressed flag set with identity or empty encoding')
+      : new RpcError(Code.unimplemented, `grpc: Decompressor is not installed for grpc-encoding "${encoding}"`);
   }
 
-  #fill(message: Buffer, payload: Buffer, at: number): number {
-    const size = Math.min(message.length - this.#messageSize, payload.length - at);
-    payload.copy(message, this.#messageSize, at, at + size);
-    this.#messageSize += size;
-    if (this.#messageSize === message.length) {
-      this.#releaseMessage();
-      this.#received(message);
-    }
-    return at + size;
+  refused(error: unknown): void {
+    const { code, message } = toldOf(error);
+    this.refuse(
+      code,
+      message,
+      code === Code.unimplemented ? [['grpc-accept-encoding', 'identity']] : pushbackOf(code, message),
+    );
   }
 
-  #releaseMessage(): void {
-    if (this.#message !== undefined) this.connection.holdBytes(-this.#message.length);
-    this.#message = undefined;
+  resumed(): void {
+    if (this.remoteEnded) this.#requestEnded();
+    else this.returnWindow(0);
   }
 
-  /** What waits for its handler, or for the end of its request, is bounded for all callers together. */
-  #hold(): void {
-    const bytes = this.#untakenBytes - this.#heldBytes;
-    if (bytes === 0) return;
-    if (this.connection.holdBytes(bytes)) this.#heldBytes = this.#untakenBytes;
-    else this.refuse(Code.resourceExhausted, 'too many requests are being received at once');
-  }
-
-  #received(message: Buffer): void {
+  received(message: Buffer): void {
     this.connection.observer?.received(message.length);
-    if (this.method.kind === 'bidi') {
+    const { method } = this;
+    if (method.kind === 'bidi') {
       if (this.#endSeen) return;
       this.#inbox.push(message);
-      this.#untakenBytes += message.length;
       this.#deliver();
     } else if (this.#gotMessage) this.refuse(Code.internal, 'the request has more than one message');
     else {
       this.#gotMessage = true;
-      this.raw = message;
-      this.#untakenBytes = message.length;
+      // A call that may last must not keep the whole buffer that its request was read into.
+      const isBrief = method.kind === 'unary' && method.isBulk === true;
+      this.raw = isBrief || message.length === message.buffer.byteLength ? message : Buffer.from(message);
     }
   }
 
@@ -412,7 +391,6 @@ export class Call extends Stream implements CallContext, ServerStream<unknown>, 
   /** What the caller sends from now on is not read. */
   #drain(): void {
     this.#inbox = [];
-    this.#untakenBytes = 0;
     this.#endSeen = true;
     this.#paused = false;
     this.#deliver();
@@ -440,31 +418,46 @@ export class Call extends Stream implements CallContext, ServerStream<unknown>, 
   }
 
   #deliver(): void {
-    while (this.#onMessage !== undefined && !this.#paused && !this.#ended) {
-      const raw = this.#inbox.shift();
-      if (raw === undefined) break;
-      this.#untakenBytes -= raw.length;
+    while (!this.#paused && !this.#ended) {
+      this.memory.add(-this.#deliveredBytes);
+      this.#deliveredBytes = 0;
+      const onMessage = this.#onMessage;
+      const [raw] = this.#inbox;
+      if (onMessage === undefined || raw === undefined) break;
       let message: unknown;
       try {
+        this.#decoding ??= this.#chargeDecoding(raw);
+        if (typeof this.#decoding !== 'number') break;
         message = decodeRequest(this.method, raw);
       } catch (error) {
-        const { code, message: text } = toldOf(error);
-        this.refuse(code, text);
+        this.refused(error);
         return;
       }
-      const onMessage = this.#onMessage;
+      this.#inbox.shift();
+      this.#deliveredBytes = raw.length + BUFFER_OVERHEAD_BYTES + this.#decoding;
+      this.#decoding = undefined;
       this.#guard(() => onMessage(message));
     }
-    this.#hold();
     if (!this.#endSeen || this.#paused || this.#ended || this.#inbox.length > 0 || this.#onEnd === undefined) return;
     const onEnd = this.#onEnd;
     this.#onEnd = undefined;
     this.#guard(onEnd);
   }
 
+  #chargeDecoding(raw: Uint8Array): number | Promise<void> {
+    const bytes = this.method.gate?.measure(this, raw) ?? 0;
+    const granted = bytes === 0 ? undefined : this.memory.grow(bytes);
+    const resume = (): void => {
+      this.#decoding = bytes;
+      this.#deliver();
+      this.returnWindow(0);
+    };
+    return granted?.then(resume, (error: unknown) => this.refused(error)) ?? bytes;
+  }
+
   /** Not before the handler has taken the messages in them. */
   override returnWindow(bytes: number): void {
-    this.#hold();
-    super.returnWindow(bytes, this.#paused || this.#ended);
+    const isWaiting = this.#reader.isWaiting || this.#decoding !== undefined;
+    super.returnWindow(bytes, this.#paused || this.#ended || isWaiting);
   }
 }

@@ -13,7 +13,10 @@ import {
   uint32,
   WINDOW_MAX,
 } from '../../runtime/http2/frames.js';
+import { MemoryBudget } from '../../runtime/memory-budget.js';
+import { realTimers } from '../../runtime/real/runtime.js';
 import { type BidiHandler, type CallContext, LongMessage, type RpcMethod } from '../../runtime/rpc.js';
+import { BUFFER_OVERHEAD_BYTES } from './request-reader.js';
 
 const codecs = { request: KeyValue, response: KeyValue };
 const METHODS: readonly RpcMethod[] = [
@@ -260,7 +263,7 @@ it('a call that has waited to be read has less time left, or is refused; those t
   caller.leave();
 });
 
-it('what waits for the end of its request, or for its handler, is held with all that has come in part', async () => {
+it('what waits for the end of its request, or for its handler, is charged to the memory budget', async () => {
   let resume = (): void => {};
   const slow: RpcMethod = {
     kind: 'bidi',
@@ -272,23 +275,42 @@ it('what waits for the end of its request, or for its handler, is held with all 
       resume = () => input.resume();
     },
   };
-  const caller = new H2Caller([...METHODS, slow], limits.requestsAssemblingBytesMax).begin();
+  const caller = new H2Caller([...METHODS, slow]).begin();
   // Of a long head, too.
   const long = Array.from({ length: 9 }, (_, i): [string, string] => [`x-${i}`, 'x'.repeat(120)]);
   caller.send(begin(9, [...HEAD, ...long]));
-  expect(caller.heldBytes).toBeGreaterThan(1_080);
+  expect(caller.heldBytes).toBeGreaterThan(limits.callOverheadBytes + 1_080);
   caller.send(frame(rstStream, 0, 9, uint32(8)));
   expect(caller.heldBytes).toBe(0);
   caller.send(begin(11), say(11, MESSAGE, 0), begin(13, [[':path', '/t.S/Slow'], ...without(':path')]));
-  expect(caller.heldBytes).toBe(3);
+  const message = 3 + BUFFER_OVERHEAD_BYTES;
+  expect(caller.heldBytes).toBe(limits.callOverheadBytes + limits.streamOverheadBytes + message);
   caller.send(say(13), say(11, NONE));
-  expect(caller.heldBytes).toBe(3);
+  expect(caller.heldBytes).toBe(limits.streamOverheadBytes + message);
   resume();
-  expect(caller.heldBytes).toBe(0);
-  const all = Buffer.concat([Buffer.from([0]), uint32(limits.requestsAssemblingBytesMax)]);
-  caller.send(begin(15), say(15, all, 0), begin(17), say(17, MESSAGE, 0));
-  expect((await caller.heard()).slice(-2)).toEqual(['headers 17', 'rstStream 17 noError']);
+  expect(caller.heldBytes).toBe(limits.streamOverheadBytes);
   caller.leave();
+});
+
+it('the window for a large request opens only when the budget has memory for it, and small requests pass it', async () => {
+  const caller = new H2Caller(METHODS, 2_000_000, new MemoryBudget(5_000_000, realTimers)).begin();
+  const header = Buffer.concat([Buffer.from([0]), uint32(2_000_000)]);
+  const widened = async (): Promise<number[]> => {
+    await caller.heard();
+    return caller.frames
+      .filter(({ type, stream }) => type === FrameType.windowUpdate && stream > 0)
+      .map(({ stream }) => stream);
+  };
+  // The first is within the share, and the second has the overdraft.
+  for (const stream of [1, 3, 5]) caller.send(begin(stream), say(stream, header, 0));
+  caller.send(begin(7), say(7));
+  expect(await widened()).toEqual([1, 3]);
+  expect(await caller.heard()).toEqual(['headers 7', 'data 7', 'headers 7']);
+  caller.send(frame(rstStream, 0, 1, uint32(8)));
+  expect(await widened()).toEqual([1, 3, 5]);
+  caller.leave();
+  await caller.heard();
+  expect(caller.heldBytes).toBe(0);
 });
 
 /** Windows without end. */
@@ -312,12 +334,13 @@ it('nothing more is read from a caller who asks without end, until he reads the 
 it('short answers are counted while they wait for their caller', async () => {
   const caller = new H2Caller(METHODS).begin(set(Setting.initialWindowSize, 0), begin(1), say(1), begin(3), say(3));
   await caller.heard();
-  expect(caller.unsentBytes).toBe(2 * MESSAGE.length);
+  const each = limits.callOverheadBytes + 3 + BUFFER_OVERHEAD_BYTES + MESSAGE.length;
+  expect(caller.heldBytes).toBe(2 * each);
   caller.send(widen(1, 100));
   await caller.heard();
-  expect(caller.unsentBytes).toBe(MESSAGE.length);
+  expect(caller.heldBytes).toBe(each);
   caller.send(frame(rstStream, 0, 3, uint32(8)));
-  expect(caller.unsentBytes).toBe(0);
+  expect(caller.heldBytes).toBe(0);
 });
 
 describe('a long answer', () => {

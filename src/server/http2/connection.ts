@@ -25,6 +25,7 @@ import {
 import { HpackError } from '../../runtime/http2/hpack.js';
 import { MESSAGE_HEADER_BYTES } from '../../runtime/http2/messages.js';
 import { Output } from '../../runtime/http2/output.js';
+import type { MemoryBudget } from '../../runtime/memory-budget.js';
 import type { CallObserver, RpcMethod } from '../../runtime/rpc.js';
 import { Backlog } from './backlog.js';
 import { ResponseBlocks } from './blocks.js';
@@ -43,7 +44,6 @@ export class Connection implements FrameHandler {
   readonly blocks = new ResponseBlocks();
   readonly output: Output;
   readonly backlog: Backlog;
-  readonly streamWindow: number;
   readonly commonName: string | undefined;
   readonly peer: string;
   /** Initial window of new streams, as the caller announced it. */
@@ -81,8 +81,6 @@ export class Connection implements FrameHandler {
     this.#heads = new HeadReader(shared.methods);
     this.output = new Output(socket);
     this.backlog = new Backlog(socket, shared, () => this.output.frame(FrameType.ping, 0, 0, Buffer.alloc(8)));
-    // A whole message fits, so that a unary call never waits for us.
-    this.streamWindow = Math.max(WINDOW_DEFAULT, shared.receiveBytesMax + MESSAGE_HEADER_BYTES);
     socket.on('data', (chunk: Buffer) => this.receive(chunk));
     socket.on('drain', () => this.#drained());
     socket.on('error', () => socket.destroy());
@@ -94,7 +92,8 @@ export class Connection implements FrameHandler {
     });
     const { callsPerConnectionMax: callsMax } = shared;
     const told: (readonly [id: number, value: number])[] = [
-      [Setting.initialWindowSize, this.streamWindow],
+      // Small, so that a large request can be kept waiting at its caller.
+      [Setting.initialWindowSize, WINDOW_DEFAULT],
       [Setting.maxHeaderListSize, HEADER_BLOCK_BYTES_MAX],
     ];
     if (callsMax !== undefined) told.push([Setting.maxConcurrentStreams, callsMax]);
@@ -118,11 +117,8 @@ export class Connection implements FrameHandler {
     return this.#shared.now();
   }
 
-  /** Counts bytes of unfinished requests; false if there would be too many. */
-  holdBytes(bytes: number): boolean {
-    if (bytes > 0 && this.#shared.heldBytes + bytes > limits.requestsAssemblingBytesMax) return false;
-    this.#shared.heldBytes += bytes;
-    return true;
+  get memoryBudget(): MemoryBudget {
+    return this.#shared.budget;
   }
 
   // ---- receiving ----
@@ -198,7 +194,7 @@ export class Connection implements FrameHandler {
   #begin(id: number, block: Buffer, isLast: boolean): void {
     const head = this.#heads.read(block);
     const callsMax = this.#shared.callsPerConnectionMax ?? limits.callsPerConnectionMax;
-    if (this.#goingAway || this.backlog.isUnread || this.#streams.size >= callsMax) {
+    if (this.#goingAway || this.#streams.size >= callsMax) {
       this.#cutOff(id, H2Code.refusedStream, isLast);
     } else if (head === undefined || (isLast && (head.contentLength ?? 0) > 0)) {
       this.#cutOff(id, H2Code.protocolError, isLast);
@@ -209,7 +205,7 @@ export class Connection implements FrameHandler {
     const { method } = head;
     const { answering, refusal, services } = this.#shared;
     if (!head.isGrpc) {
-      if (this.#holdHead(id, head, isLast)) this.#start(new HttpStream(this, id, head, answering), isLast);
+      this.#start(new HttpStream(this, id, head, answering), isLast);
     } else if (refusal !== undefined || method === undefined || Number.isNaN(head.timeoutMs)) {
       let [code, text]: readonly [Code, string] = [Code.internal, 'malformed grpc-timeout'];
       if (refusal !== undefined) [code, text] = [Code.unauthenticated, refusal];
@@ -217,19 +213,12 @@ export class Connection implements FrameHandler {
       this.sendHeaders(id, this.blocks.error(code, text, true), true);
       if (!isLast) this.#cutOff(id, H2Code.noError, false);
     } else if (this.backlog.refuses(method, head.timeoutMs)) this.#refuse(id, method, isLast);
-    else if (this.#holdHead(id, head, isLast)) {
+    else {
       const call = new Call(this, id, head, method);
       if (call.deadlineAt !== undefined) this.#deadlines++;
       this.observer?.started(method);
       this.#start(call, isLast);
     }
-  }
-
-  /** False: it is refused. */
-  #holdHead(id: number, { heldBytes }: RequestHead, isLast: boolean): boolean {
-    if (heldBytes === 0 || this.holdBytes(heldBytes)) return true;
-    this.#cutOff(id, H2Code.refusedStream, isLast);
-    return false;
   }
 
   /** At the least cost: there are many. */
@@ -433,7 +422,7 @@ export class Connection implements FrameHandler {
 
   #forget(stream: Stream): void {
     if (!this.#streams.delete(stream.id)) return;
-    this.holdBytes(-stream.head.heldBytes);
+    stream.memory.close();
     this.#sending.delete(stream);
     this.waiting.delete(stream);
     if (stream.deadlineAt !== undefined) this.#deadlines--;

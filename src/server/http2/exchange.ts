@@ -84,5 +84,6 @@ export const answeringBy =
       query: url.searchParams,
       onClose: (fn) => exchange.onClose(fn),
       onStop: (fn) => exchange.onStop(fn),
+      over: exchange.over,
     });
   };

@@ -2,6 +2,8 @@
 
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
+import { toldOf } from '../../errors.js';
+import type { MemoryBudget } from '../../runtime/memory-budget.js';
 import type { HttpResponse, HttpRoutes } from '../../runtime/rpc.js';
 import { type Answering, answeringBy, type Carrier, Exchange, plain } from './exchange.js';
 import type { Acceptor } from './front.js';
@@ -37,7 +39,7 @@ function carry(request: IncomingMessage, response: ServerResponse): Carrier {
     answer,
     fail: (error) => {
       if (response.headersSent) response.destroy();
-      else answer(plain(500, `${error instanceof Error ? error.message : String(error)}\n`));
+      else answer(plain(500, `${toldOf(error).message}\n`));
     },
     onClose: (fn) => {
       response.once('finish', () => request.resume());
@@ -65,7 +67,7 @@ class HttpAcceptor implements Acceptor {
   readonly #connections = new Map<Socket, Connection>();
   #isClosing = false;
 
-  constructor(routes: HttpRoutes, bodyBytesMax: number) {
+  constructor(routes: HttpRoutes, bodyBytesMax: number, budget: MemoryBudget) {
     this.#answering = answeringBy(routes);
     this.#server = createServer({ noDelay: true, keepAliveTimeout: 0 }, (request, response) => {
       void this.#serve(request, request.method, carry(request, response));
@@ -74,7 +76,7 @@ class HttpAcceptor implements Acceptor {
       if (socket.writable) socket.end('HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n');
       else socket.destroy();
     });
-    const acceptWebSocket = createWebSocketAcceptor(bodyBytesMax);
+    const acceptWebSocket = createWebSocketAcceptor(bodyBytesMax, budget);
     this.#server.on('upgrade', (request, socket, head) => {
       if (!isWebSocket(request)) this.#begin(socket as Socket, withoutUpgrade(request, head));
       // Whoever opens one can not choose a method; everything that takes messages is a POST.
@@ -159,5 +161,5 @@ class HttpAcceptor implements Acceptor {
 }
 
 /** `bodyBytesMax`: of one message on a WebSocket; a route bounds what it reads of other bodies. */
-export const createHttpAcceptor = (routes: HttpRoutes, bodyBytesMax: number): Acceptor =>
-  new HttpAcceptor(routes, bodyBytesMax);
+export const createHttpAcceptor = (routes: HttpRoutes, bodyBytesMax: number, budget: MemoryBudget): Acceptor =>
+  new HttpAcceptor(routes, bodyBytesMax, budget);

@@ -4,6 +4,8 @@ import { Duplex } from 'node:stream';
 import { status } from '@grpc/grpc-js';
 import { describe, expect, it, vi } from 'vitest';
 import { KeyValue } from '../../../proto/gen/kv.js';
+import { MemoryBudget } from '../../runtime/memory-budget.js';
+import { realTimers } from '../../runtime/real/runtime.js';
 import { createFront, splitAddress } from './front.js';
 import { createHttpAcceptor } from './front-http.js';
 import { call, client, failure, serve, served, unary } from './testing/front.js';
@@ -62,7 +64,11 @@ describe('one port, two protocols', () => {
       go = resolve;
     });
     const plain = { status: 200, headers: {}, body: 'x' };
-    const acceptor = createHttpAcceptor(new Map([['/', () => held.then(() => plain)]]), 1);
+    const acceptor = createHttpAcceptor(
+      new Map([['/', () => held.then(() => plain)]]),
+      1,
+      new MemoryBudget(2 ** 30, realTimers),
+    );
     let text = '';
     const socket = new Duplex({
       read() {},

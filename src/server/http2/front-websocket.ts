@@ -3,6 +3,7 @@
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { createWebSocketStream, type WebSocket, WebSocketServer } from 'ws';
+import type { MemoryBudget, MemoryHold } from '../../runtime/memory-budget.js';
 import type { HttpResponse } from '../../runtime/rpc.js';
 import type { Carrier } from './exchange.js';
 
@@ -30,12 +31,39 @@ export type AcceptWebSocket = (
   serve: (carrier: Carrier) => void,
 ) => void;
 
-export function createWebSocketAcceptor(messageBytesMax: number): AcceptWebSocket {
+export function createWebSocketAcceptor(messageBytesMax: number, budget: MemoryBudget): AcceptWebSocket {
   const server = new WebSocketServer({ noServer: true, maxPayload: messageBytesMax });
   return (request, socket, head, serve) => {
-    server.handleUpgrade(request, socket, head, (webSocket) => serve(carry(webSocket)));
+    server.handleUpgrade(request, socket, head, (webSocket) => {
+      chargeFrames(webSocket, socket, budget.forAddress(peerOf(request)));
+      serve(carry(webSocket));
+    });
   };
 }
+
+const peerOf = ({ socket }: IncomingMessage): string => `${socket.remoteAddress}:${socket.remotePort}`;
+
+/** RFC 6455's registry of close codes: try again later. */
+const TRY_AGAIN_LATER = 1013;
+
+/** `ws` keeps a message until it is complete; only then does the route see it and charge it to its call. */
+function chargeFrames(webSocket: WebSocket, socket: Duplex, memory: MemoryHold): void {
+  const onData = ({ length }: Buffer): void => {
+    if (memory.take(length)) return;
+    socket.off('data', onData);
+    webSocket.close(TRY_AGAIN_LATER, memory.budget.refusal().message);
+    webSocket.terminate();
+  };
+  socket.prependListener('data', onData);
+  webSocket.on('message', () => memory.add(-memory.bytes));
+  // Control frames are not kept. One between the fragments of a message returns only its own bytes.
+  const onControl = ({ length }: Buffer): void => memory.add(-Math.min(memory.bytes, length + CONTROL_HEADER_BYTES));
+  webSocket.on('ping', onControl).on('pong', onControl);
+  socket.once('close', () => memory.close());
+}
+
+/** Of a client's frame: two bytes and the mask. */
+const CONTROL_HEADER_BYTES = 6;
 
 function carry(webSocket: WebSocket): Carrier {
   const stream = createWebSocketStream(webSocket, { decodeStrings: false });

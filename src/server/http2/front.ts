@@ -4,7 +4,9 @@ import { createServer, type Server, type Socket } from 'node:net';
 import { hostAndPort, isSecure, socketPathOf } from '../../config.js';
 import { ConfigError } from '../../errors.js';
 import { limits } from '../../limits.js';
+import { defaultBudgetBytes, MemoryBudget } from '../../runtime/memory-budget.js';
 import type { Timer } from '../../runtime/ports.js';
+import { processMemory } from '../../runtime/real/process-memory.js';
 import { realTimers } from '../../runtime/real/runtime.js';
 import { createDoor, type Door } from '../../runtime/real/tls/door.js';
 import { TlsIdentity } from '../../runtime/real/tls/identity.js';
@@ -135,8 +137,9 @@ async function openDoor(
  * by default that of the process.
  */
 export async function createFront(options: FrontOptions, connections = connectionsOfProcess()): Promise<Front> {
-  const grpc = createGrpcAcceptor(options);
-  const http = createHttpAcceptor(options.http, options.receiveBytesMax * limits.jsonBytesPerByte);
+  const budget = options.budget ?? new MemoryBudget(defaultBudgetBytes(processMemory()), realTimers);
+  const grpc = createGrpcAcceptor(options, budget);
+  const http = createHttpAcceptor(options.http, options.receiveBytesMax * limits.jsonBytesPerByte, budget);
   const servers: Server[] = [];
   const http2 = options.grpcAfter === undefined ? grpc : new HeldConnections(grpc, options.grpcAfter);
   const acceptors = [http2, http];

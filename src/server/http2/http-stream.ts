@@ -1,6 +1,8 @@
 // Plain HTTP on a stream of HTTP/2: what browsers and curl speak on an encrypted connection.
 
-import { Code } from '../../errors.js';
+import { Code, toldOf } from '../../errors.js';
+import { limits } from '../../limits.js';
+import type { MemoryHold } from '../../runtime/memory-budget.js';
 import type { HttpResponse } from '../../runtime/rpc.js';
 import type { Connection } from './connection.js';
 import { type Answering, Exchange, plain } from './exchange.js';
@@ -70,10 +72,12 @@ class Body implements AsyncIterable<Uint8Array> {
 }
 
 export class HttpStream extends Stream {
+  /** For what the stream buffers. A route charges its own call. */
+  readonly memory: MemoryHold;
   readonly #answering: Answering;
   readonly #exchange = new Exchange(this);
   readonly #body = new Body((bytes) => {
-    this.connection.holdBytes(-bytes);
+    this.memory.add(-bytes);
     this.returnWindow(0);
   });
   #response: HttpResponse | undefined;
@@ -82,9 +86,11 @@ export class HttpStream extends Stream {
   constructor(connection: Connection, id: number, head: RequestHead, answering: Answering) {
     super(connection, id, head);
     this.#answering = answering;
+    this.memory = connection.memoryBudget.forAddress(connection.peer);
   }
 
   override start(): void {
+    if (!this.#take(limits.streamOverheadBytes + this.head.heldBytes)) return;
     const { httpMethod: method, path: target } = this.head;
     const { peer } = this.connection;
     const request = { method, target, headers: headersOf(this.head), body: this.#body, peer };
@@ -97,8 +103,14 @@ export class HttpStream extends Stream {
 
   data(payload: Buffer): void {
     if (payload.length === 0 || this.#response !== undefined) return;
-    if (this.connection.holdBytes(payload.length)) this.#body.add(payload);
-    else this.refuse(Code.resourceExhausted, 'too many requests are being received at once');
+    if (this.#take(payload.length)) this.#body.add(payload);
+  }
+
+  /** False: the request is refused. */
+  #take(bytes: number): boolean {
+    if (this.memory.take(bytes)) return true;
+    this.refuse(Code.resourceExhausted, this.memory.budget.refusal().message);
+    return false;
   }
 
   remoteEnd(): void {
@@ -154,8 +166,7 @@ export class HttpStream extends Stream {
 
   /** The answer can not be given, or not to its end. */
   fail(error: unknown): void {
-    if (this.#response === undefined)
-      this.#answer(plain(500, `${error instanceof Error ? error.message : String(error)}\n`));
+    if (this.#response === undefined) this.#answer(plain(500, `${toldOf(error).message}\n`));
     else if (!this.#exchange.isOver) this.connection.breakOff(this);
   }
 
@@ -189,8 +200,8 @@ export class HttpStream extends Stream {
   }
 
   /** What has no end of its own says its last words. */
-  refuse(_code: Code, message: string): void {
+  refuse(code: Code, message: string): void {
     this.#exchange.stop(true);
-    if (this.#response === undefined) this.#answer(plain(503, `${message}\n`));
+    if (this.#response === undefined) this.#answer(plain(code === Code.resourceExhausted ? 429 : 503, `${message}\n`));
   }
 }

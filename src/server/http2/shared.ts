@@ -1,5 +1,6 @@
 // What all connections of a front share.
 
+import type { MemoryBudget } from '../../runtime/memory-budget.js';
 import type { CallObserver, RpcMethod } from '../../runtime/rpc.js';
 import type { ReadingTurns } from './backlog.js';
 import type { Answering } from './exchange.js';
@@ -20,8 +21,5 @@ export interface ServerShared {
   readonly reading: ReadingTurns;
   /** Monotonic milliseconds. */
   now(): number;
-  /** Bytes of messages that have not come whole, of all connections. */
-  heldBytes: number;
-  /** Of short answers that wait for their callers, of all connections. */
-  unsentBytes: number;
+  readonly budget: MemoryBudget;
 }

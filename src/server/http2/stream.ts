@@ -1,7 +1,8 @@
 // A stream of a connection: it keeps what does not fit into its caller's window, and takes turns with the others.
 
 import type { Code } from '../../errors.js';
-import { FRAME_BYTES_MAX } from '../../runtime/http2/frames.js';
+import { FRAME_BYTES_MAX, WINDOW_DEFAULT } from '../../runtime/http2/frames.js';
+import type { MemoryHold } from '../../runtime/memory-budget.js';
 import type { Connection } from './connection.js';
 import type { RequestHead } from './head.js';
 
@@ -9,12 +10,14 @@ import type { RequestHead } from './head.js';
 export abstract class Stream {
   readonly id: number;
   readonly head: RequestHead;
+  /** The connection closes it when it forgets the stream. */
+  abstract readonly memory: MemoryHold;
   /** Of the connection's clock; undefined: none. */
   readonly deadlineAt: number | undefined = undefined;
   /** Bytes of DATA that the caller still takes on this stream. Below zero after it has lowered its windows. */
   sendWindow: number;
   /** Bytes of DATA that the caller may still send. */
-  receiveWindow: number;
+  receiveWindow = WINDOW_DEFAULT;
   /** The caller's last byte is here. */
   remoteEnded = false;
   protected readonly connection: Connection;
@@ -23,7 +26,9 @@ export abstract class Stream {
 
   /** Bytes of the body that were announced and have not come. */
   #announced: number | undefined;
-  /** Bytes taken from the caller's window and not given back. */
+  /** Invariant: `receiveWindow` and `#unreturned` add up to it between frames. */
+  #windowBytes = WINDOW_DEFAULT;
+  /** Bytes taken from the caller's window and not given back; below zero after `expect`. */
   #unreturned = 0;
   #headSent = false;
   // What waits for the caller's window, and how much of queue[0] is already sent.
@@ -36,7 +41,6 @@ export abstract class Stream {
     this.id = id;
     this.head = head;
     this.sendWindow = connection.peerWindow;
-    this.receiveWindow = connection.streamWindow;
     this.#announced = head.contentLength;
   }
 
@@ -70,10 +74,25 @@ export abstract class Stream {
   /** `bytes` of the caller's window are used up. They are given back in large steps, and not while `isHeld`. */
   returnWindow(bytes: number, isHeld = false): void {
     this.#unreturned += bytes;
-    if (isHeld || this.remoteEnded || this.#unreturned < this.connection.streamWindow / 2) return;
-    this.receiveWindow += this.#unreturned;
-    this.connection.sendWindowUpdate(this.id, this.#unreturned);
-    this.#unreturned = 0;
+    if (isHeld || this.remoteEnded || this.#unreturned < this.#windowBytes / 2) return;
+    this.#openWindow(this.#unreturned);
+  }
+
+  /** Lets the caller send `bytes` more without waiting for this side. */
+  expect(bytes: number): void {
+    if (bytes > this.receiveWindow && !this.remoteEnded) this.#openWindow(bytes - this.receiveWindow);
+  }
+
+  protected enlargeWindow(bytes: number): void {
+    this.#windowBytes += bytes;
+    this.#unreturned += bytes;
+    this.#openWindow(bytes);
+  }
+
+  #openWindow(bytes: number): void {
+    this.receiveWindow += bytes;
+    this.#unreturned -= bytes;
+    this.connection.sendWindowUpdate(this.id, bytes);
   }
 
   // ---- sending ----
@@ -82,18 +101,17 @@ export abstract class Stream {
     return this.#queuedBytes > 0;
   }
 
-  protected get queuedBytes(): number {
-    return this.#queuedBytes;
-  }
-
+  /** The bytes are charged to `memory` until the last of them is sent. */
   protected enqueue(bytes: Uint8Array): void {
     if (bytes.length === 0) return;
     this.#queue.push(bytes);
     this.#queuedBytes += bytes.length;
+    this.memory.add(bytes.length);
   }
 
   /** Bytes already begun in a frame are never in the queue: a frame is handed on whole. */
   protected dropQueue(): void {
+    this.memory.add(-this.#queuedBytes - this.#queueAt);
     this.#queue = [];
     this.#queueAt = 0;
     this.#queuedBytes = 0;
@@ -132,6 +150,7 @@ export abstract class Stream {
       this.#queueAt += size;
       if (this.#queueAt === part.length) {
         this.#queue.shift();
+        this.memory.add(-part.length);
         this.#queueAt = 0;
       }
     }

@@ -1,0 +1,32 @@
+// Responses whose size is unknown until they have been read: the worst case decides how many are produced at a time.
+
+import type { MemoryBudget, MemoryHold } from '../runtime/memory-budget.js';
+import type { CallContext } from '../runtime/rpc.js';
+import { Turnstile } from '../runtime/turnstile.js';
+import type { NodeServices } from './services.js';
+
+/** However large the data, one caller may have this many in progress. */
+const CONCURRENT_MIN = 3;
+
+interface Span {
+  readonly rangeEnd?: Uint8Array | undefined;
+  readonly limit?: number;
+  readonly countOnly?: boolean;
+}
+
+/** The most that a read of `span` can return. The size of a partition without a replica here is unknown. */
+export function rangeBytesMax({ router, config }: NodeServices, { rangeEnd, limit = 0, countOnly }: Span): number {
+  if (countOnly === true) return 0;
+  let stored = 0;
+  for (const { isHere, store } of router.inUse) stored += isHere ? store.sizeBytes : config.maxRequestBytes;
+  const keys = rangeEnd === undefined || rangeEnd.length === 0 ? 1 : limit;
+  return keys > 0 ? Math.min(stored, keys * config.maxRequestBytes) : stored;
+}
+
+/** Returns a function that runs `work`, which may produce up to `bytes`, when there is capacity for that. */
+export function unknownResponses({ bytesMax }: MemoryBudget) {
+  const capacity = Math.floor(bytesMax / 2);
+  const turnstile = new Turnstile(capacity);
+  return <T>({ account }: MemoryHold, bytes: number, context: CallContext, work: () => T | Promise<T>): Promise<T> =>
+    turnstile.run(account, Math.max(1, Math.floor(Math.min(bytes, capacity / CONCURRENT_MIN))), context, work);
+}

@@ -1,0 +1,78 @@
+// Whose account a call is charged to, and which requests are refused before they are received or decoded.
+
+import { KVService } from '../../../proto/gen/rpc.js';
+import { errors } from '../../errors.js';
+import { limits } from '../../limits.js';
+import type { MemoryBudget, MemoryHold } from '../../runtime/memory-budget.js';
+import type { CallOrigin, RequestGate, RpcMethod } from '../../runtime/rpc.js';
+import type { Api } from '../api.js';
+import { methodInfo } from '../method-info.js';
+import { survey } from './message-size.js';
+
+/** What a shorter message decodes to is part of the overhead of its call. */
+const SURVEYED_BYTES_MIN = 256;
+/** Handlers other than those of KV derive keys and names from their request, and may keep them. */
+const COPIES = 3;
+
+function userOf({ services: { auth } }: Api, origin: CallOrigin): string | undefined {
+  // An exception costs more than the rest of a refusal.
+  const { metadata, commonName } = origin;
+  if (!metadata.has('token') && !metadata.has('authorization') && commonName === undefined) return undefined;
+  try {
+    return auth.identify(origin).user.name;
+  } catch {
+    return undefined;
+  }
+}
+
+export function createGate(api: Api, budget: MemoryBudget, method: RpcMethod): RequestGate {
+  const { interceptor, services } = api;
+  const { auth, config } = services;
+  const { path, request: codec, kind } = method;
+  const info = methodInfo({ ...method, requestStream: false, responseStream: false });
+  const isPlainWrite = path === KVService.put.path || path === KVService.deleteRange.path;
+  const isFlat = isPlainWrite || path === KVService.range.path;
+  const copies = info.isBulk || kind === 'bidi' ? 0 : COPIES;
+  const refuse = (origin: CallOrigin, error: Error): never =>
+    interceptor.refuseUnread(info, codec.empty(), origin, error);
+
+  const announce = (origin: CallOrigin, bytes: number): void => {
+    if (bytes > limits.largeMessageBytes && auth.enabled && userOf(api, origin) === undefined) {
+      // A stream outlives the token that opened it.
+      const wasUser = kind === 'bidi' && users.has(origin);
+      if (!wasUser) interceptor.authorizeUnread(info, codec.empty(), origin);
+    }
+    if (isPlainWrite && bytes > Math.max(config.maxRequestBytes, limits.largeMessageBytes)) {
+      refuse(origin, errors.requestTooLarge());
+    }
+  };
+  const users = new WeakSet<CallOrigin>();
+
+  return {
+    open(origin): MemoryHold {
+      if (!auth.enabled) return budget.forAddress(origin.peer);
+      const user = userOf(api, origin);
+      if (user === undefined) return budget.forAddress(origin.peer, true);
+      if (kind === 'bidi') users.add(origin);
+      return budget.forUser(user);
+    },
+    announce,
+    measure(origin, raw) {
+      const isLarge = raw.length > limits.largeMessageBytes;
+      if (isLarge) announce(origin, raw.length);
+      if (isFlat || raw.length < SURVEYED_BYTES_MIN) return 0;
+      const { decodedBytes, txnOps, hasWrite } = survey(codec, raw);
+      // Short requests get their errors in etcd's order, from the handler.
+      if (isLarge && txnOps > config.maxTxnOps) refuse(origin, errors.tooManyOps());
+      if (isLarge && hasWrite && raw.length > config.maxRequestBytes) refuse(origin, errors.requestTooLarge());
+      return decodedBytes + copies * raw.length;
+    },
+  };
+}
+
+/** The calls of a pipeline carry their own tokens and pass their own gates. Its messages are charged to the address. */
+export const createPipelineGate = (budget: MemoryBudget, { request }: RpcMethod): RequestGate => ({
+  open: ({ peer }) => budget.forAddress(peer),
+  announce() {},
+  measure: (_origin, raw) => (raw.length < SURVEYED_BYTES_MIN ? 0 : survey(request, raw).decodedBytes),
+});

@@ -1,0 +1,92 @@
+// The responses of a stream: a large one is encoded only when the memory budget has granted it.
+
+import { limits } from '../../limits.js';
+import type { MemoryHold } from '../../runtime/memory-budget.js';
+import type { CallContext, ServerStream } from '../../runtime/rpc.js';
+import { encodedBytes } from './message-size.js';
+
+/** While a response waits for memory, the handler sees a full stream. Responses keep their order. */
+export class MeteredStream implements ServerStream<unknown> {
+  readonly #out: ServerStream<unknown>;
+  readonly #memory: MemoryHold;
+  readonly #giveUp: (error: unknown) => void;
+  /** The first of them waits for memory. */
+  #queue: unknown[] = [];
+  /** Granted for responses that the transport has not passed on yet. */
+  #heldBytes = 0;
+  #onDrain = (): void => {};
+  #endsAfterQueue = false;
+  #isOver = false;
+
+  /** `onFailure` tells the handler that this side has ended the stream. */
+  constructor(out: ServerStream<unknown>, memory: MemoryHold, context: CallContext, onFailure: () => void) {
+    this.#out = out;
+    this.#memory = memory;
+    this.#giveUp = (error) => {
+      if (this.#isOver) return;
+      this.fail(error);
+      onFailure();
+    };
+    context.onCancel(() => this.#drop());
+    out.onDrain(() => {
+      this.#release();
+      if (this.#queue.length === 0) this.#onDrain();
+    });
+  }
+
+  send(response: unknown): boolean {
+    if (this.#isOver) return true;
+    if (this.#queue.length > 0) {
+      this.#queue.push(response);
+      return false;
+    }
+    const bytes = response instanceof Uint8Array ? 0 : encodedBytes(response);
+    if (bytes <= limits.largeMessageBytes) return this.#out.send(response);
+    const granted = this.#memory.grow(bytes);
+    if (granted === undefined) return this.#pass(response, bytes);
+    this.#queue.push(response);
+    granted.then(() => this.#resume(bytes)).catch(this.#giveUp);
+    return false;
+  }
+
+  #pass(response: unknown, bytes: number): boolean {
+    this.#heldBytes += bytes;
+    const hasRoom = this.#out.send(response);
+    if (hasRoom) this.#release();
+    return hasRoom;
+  }
+
+  #resume(bytes: number): void {
+    if (this.#isOver) return;
+    const [first, ...rest] = this.#queue.splice(0);
+    let hasRoom = this.#pass(first, bytes);
+    for (const response of rest) hasRoom = this.send(response);
+    if (this.#queue.length > 0) return;
+    if (this.#endsAfterQueue) this.end();
+    else if (hasRoom) this.#onDrain();
+  }
+
+  #release(): void {
+    this.#memory.add(-this.#heldBytes);
+    this.#heldBytes = 0;
+  }
+
+  #drop(): void {
+    this.#isOver = true;
+    this.#queue = [];
+  }
+
+  onDrain(fn: () => void): void {
+    this.#onDrain = fn;
+  }
+
+  end(): void {
+    if (this.#queue.length > 0) this.#endsAfterQueue = true;
+    else this.#out.end();
+  }
+
+  fail(error: unknown): void {
+    this.#drop();
+    this.#out.fail(error);
+  }
+}

@@ -1,0 +1,148 @@
+// Puts the method table under the memory budget: each method gets a gate, large responses wait for memory, and work whose cost
+// is not in its request runs a few at a time.
+
+import { AuthService } from '../../../proto/gen/auth.js';
+import { KVService, type TxnRequest } from '../../../proto/gen/rpc.js';
+import { rangeBytesMax, unknownResponses } from '../../kv/response-bounds.js';
+import { limits } from '../../limits.js';
+import type { MemoryBudget } from '../../runtime/memory-budget.js';
+import { type CallContext, LongMessage, type RpcMethod, type ServerStream } from '../../runtime/rpc.js';
+import { Turnstile } from '../../runtime/turnstile.js';
+import type { Api } from '../api.js';
+import { type MethodInfo, methodInfo } from '../method-info.js';
+import { PassedContext } from '../passed-context.js';
+import { createGate } from './gate.js';
+import { encodedBytes } from './message-size.js';
+import { MeteredStream } from './metered-stream.js';
+
+type Handler = (request: never, context: CallContext) => unknown;
+
+export class Metering {
+  readonly #api: Api;
+  readonly #budget: MemoryBudget;
+  readonly #largeWrites = new Turnstile(limits.largeWritesBytesMax);
+  /** One caller can not fill the queue of password hashes. */
+  readonly #logins = new Turnstile(2 * limits.passwordHashesMax, limits.passwordHashesWaitingMax);
+  readonly #readingWrites: ReturnType<typeof unknownResponses>;
+
+  constructor(api: Api, budget: MemoryBudget) {
+    this.#api = api;
+    this.#budget = budget;
+    this.#readingWrites = unknownResponses(budget);
+  }
+
+  /** `method`: behind the interceptor, so that permissions are checked after any wait here. */
+  meter(method: RpcMethod): RpcMethod {
+    const gate = createGate(this.#api, this.#budget, method);
+    switch (method.kind) {
+      case 'unary':
+        return { ...method, gate, handler: this.#unary(method) as typeof method.handler };
+      case 'serverStream': {
+        const handler: typeof method.handler = (request, out, context) =>
+          method.handler(request, ...metered(out, context));
+        return { ...method, gate, handler };
+      }
+      case 'bidi': {
+        const handler: typeof method.handler = (input, out, context) => method.handler(input, ...metered(out, context));
+        return { ...method, gate, handler };
+      }
+    }
+  }
+
+  #unary(method: Extract<RpcMethod, { kind: 'unary' }>): Handler {
+    const { path, handler } = method;
+    if (path === KVService.range.path) return handler;
+    if (path === AuthService.authenticate.path) {
+      return (request, context) =>
+        context.memory === undefined
+          ? handler(request, context)
+          : this.#logins.run(context.memory.account, 1, context, () => handler(request, context));
+    }
+    const info: MethodInfo<never> = methodInfo({ ...method, requestStream: false, responseStream: false });
+    return this.#paced(info, info.isBulk ? this.#bounded(path, handler) : chargingResponse(info, handler));
+  }
+
+  /** A burst of large writes would fill the Raft log's queues, which heartbeats and all other writes share. */
+  #paced(info: MethodInfo<never>, handler: Handler): Handler {
+    const { timers } = this.#api.services.runtime;
+    return (request, context) => {
+      const { raw, memory } = context;
+      if (raw.length <= limits.largeMessageBytes || memory === undefined || !info.isWrite(request)) {
+        return handler(request, context);
+      }
+      return this.#largeWrites.run(memory.account, raw.length, context, async (leave) => {
+        const timer = info.waits ? timers.after(limits.largeWriteWaitingMs, leave) : undefined;
+        try {
+          return await handler(request, context);
+        } finally {
+          timer?.cancel();
+        }
+      });
+    };
+  }
+
+  /** The response of a write comes into being when the write is applied, and can not wait for memory then. */
+  #bounded(path: string, handler: Handler): Handler {
+    const isTxn = path === KVService.txn.path;
+    const { services } = this.#api;
+    const ofPrevious = ({ prevKv, rangeEnd }: { prevKv: boolean; rangeEnd?: Uint8Array }): number =>
+      prevKv ? rangeBytesMax(services, { rangeEnd }) : 0;
+    const ofTxn = ({ success, failure }: TxnRequest, found: { writes: boolean }): number => {
+      const branches = [success, failure].map((ops) =>
+        ops.reduce((sum, { requestRange, requestPut, requestDeleteRange, requestTxn }) => {
+          const write = requestPut ?? requestDeleteRange;
+          if (write !== undefined) found.writes = true;
+          if (requestTxn !== undefined) return sum + ofTxn(requestTxn, found);
+          return sum + (requestRange ? rangeBytesMax(services, requestRange) : write ? ofPrevious(write) : 0);
+        }, 0),
+      );
+      return Math.max(...branches);
+    };
+    return (request, context) => {
+      const { memory } = context;
+      // A transaction that only reads is bounded where it is evaluated.
+      const found = { writes: !isTxn };
+      const bytes = isTxn ? ofTxn(request, found) : ofPrevious(request);
+      if (bytes <= limits.largeMessageBytes || !found.writes || memory === undefined) return handler(request, context);
+      return this.#readingWrites(memory, bytes, context, () => {
+        // Waits while the caller's unsent responses fill its share.
+        const granted = memory.grow(1);
+        return granted === undefined ? handler(request, context) : granted.then(() => handler(request, context));
+      });
+    };
+  }
+}
+
+/** A response that is made of the member's state costs little until it is encoded. That of a write is never refused. */
+function chargingResponse(info: MethodInfo<never>, handler: Handler): Handler {
+  return (request, context) => {
+    const result = handler(request, context);
+    const { memory } = context;
+    if (memory === undefined || info.isWrite(request)) return result;
+    const charge = (response: unknown): unknown => {
+      const bytes = response instanceof Uint8Array || response instanceof LongMessage ? 0 : encodedBytes(response);
+      return (bytes > limits.largeMessageBytes ? memory.grow(bytes)?.then(() => response) : undefined) ?? response;
+    };
+    return result instanceof Promise ? result.then(charge) : charge(result);
+  };
+}
+
+/** A context whose handler also hears when its stream was ended for lack of memory. */
+class MeteredContext extends PassedContext implements CallContext {
+  readonly #cancels: ((byCaller: boolean) => void)[] = [];
+
+  onCancel(fn: (byCaller: boolean) => void): void {
+    this.#cancels.push(fn);
+    this.context.onCancel(fn);
+  }
+
+  cancel(): void {
+    for (const fn of this.#cancels.splice(0)) fn(false);
+  }
+}
+
+function metered(out: ServerStream<unknown>, context: CallContext): [ServerStream<unknown>, CallContext] {
+  if (context.memory === undefined) return [out, context];
+  const passed = new MeteredContext(context);
+  return [new MeteredStream(out, context.memory, context, () => passed.cancel()), passed];
+}
