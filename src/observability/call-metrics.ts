@@ -4,6 +4,7 @@ import { Counter } from 'prom-client';
 import { CODE_NAMES } from '../errors.js';
 import type { MemoryBudget } from '../runtime/memory-budget.js';
 import type { CallObserver, ConnectionCounts, RpcMethod } from '../runtime/rpc.js';
+import { HIDDEN_NAME } from '../server/limits/visibility.js';
 import type { Sources } from './sources.js';
 
 const TYPE_NAMES = { unary: 'unary', serverStream: 'server_stream', bidi: 'bidi_stream' } as const;
@@ -17,10 +18,12 @@ interface Counts {
 export class CallMetrics implements CallObserver {
   readonly #counts = new Map<RpcMethod, Counts>();
   readonly #sources: Sources;
+  readonly #hidesLimitNames: () => boolean;
   #receivedBytes = 0;
   #sentBytes = 0;
 
-  constructor(sources: Sources) {
+  constructor(sources: Sources, hidesLimitNames: () => boolean = () => false) {
+    this.#hidesLimitNames = hidesLimitNames;
     this.#sources = sources;
     const registers = [sources.registry];
     const labelNames = ['grpc_type', 'grpc_service', 'grpc_method'] as const;
@@ -99,11 +102,8 @@ export class CallMetrics implements CallObserver {
   }
 
   limits(refused: ReadonlyMap<string, number>): void {
-    this.#sources.counters(
-      'hexkeep_limited_requests_total',
-      'Requests that a limit has refused.',
-      'limit',
-      () => refused,
+    this.#sources.counters('hexkeep_limited_requests_total', 'Requests that a limit has refused.', 'limit', () =>
+      this.#hidesLimitNames() ? [[HIDDEN_NAME, [...refused.values()].reduce((a, b) => a + b, 0)]] : refused,
     );
   }
 

@@ -9,6 +9,7 @@ import type { KeysInUse } from '../runtime/encryption/open.js';
 import type { RecordFile } from '../runtime/ports.js';
 import type { CallObserver } from '../runtime/rpc.js';
 import { Health } from '../server/health.js';
+import { hidesTenantNames } from '../server/limits/visibility.js';
 import { minorOf, reportedBy, VERSION } from '../version.js';
 import { CallMetrics } from './call-metrics.js';
 import { addDivergenceMetrics } from './divergence-metrics.js';
@@ -225,7 +226,7 @@ export function createMetrics(services: NodeServices, options: MetricsOptions = 
   if (options.process ?? true) addProcessMetrics(registry);
 
   return {
-    observer: new CallMetrics(sources),
+    observer: new CallMetrics(sources, () => hidesTenantNames(services)),
     contentType: registry.contentType,
     text: () => registry.metrics(),
     healthChecked(ok) {

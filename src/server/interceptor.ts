@@ -122,12 +122,12 @@ export class Interceptor {
     // Turning users on can not wait for itself.
     const isAwaited = method.callers !== 'everybody' && !isAboutUsers(descriptor);
     const ofAll = isAwaited ? this.#access.runForAll : <Res>(result: Res): Res => result;
-    const serve: UnaryHandler<Req, ResInit> = (message, context) => {
+    const serve = this.limits.reserving<Req, ResInit>((message, context) => {
       const who = this.admit(method, message, context);
       if (who === undefined && !method.waits) return ofAll(handler(message, context));
       const result = this.#access.run(method, message, context, who, handler);
       return method.waits && result instanceof Promise ? result.then(this.#unlessQuarantined) : result;
-    };
+    });
     return {
       kind: 'unary',
       ...descriptor,

@@ -209,7 +209,7 @@ test('limit: what is set is listed as it was written, and deleted', async () => 
   const full = await kvctl('limit set cells prefix=cells/ keys=1');
   expect(full.stderr).toBe('There are 1 keys already: none can be added\n');
   await kvctl('limit set cells prefix=cells/ keys=10 bytes=2KiB');
-  expect((await kvctl('limit list')).stdout).toBe(`${other.stdout}${one}`);
+  expect((await kvctl('limit list')).stdout).toBe(`${other.stdout.trim()}  # used: keys=1 bytes=8 history=37\n${one}`);
   expect((await kvctl('limit get crawler')).stdout).toBe(one);
   for (const name of ['crawler', 'cells']) expect((await kvctl(`limit delete ${name}`)).code).toBe(0);
   expect((await kvctl('limit list')).stdout).toBe('');

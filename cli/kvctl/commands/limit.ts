@@ -1,5 +1,5 @@
 import { AuthService } from '../../../proto/gen/auth.js';
-import { Limit, LimitEach, LimitsService } from '../../../proto/gen/hexkeep.js';
+import { Limit, LimitEach, LimitsService, type LimitUsage } from '../../../proto/gen/hexkeep.js';
 import { KVService } from '../../../proto/gen/rpc.js';
 import { prefixEnd } from '../../../src/client/bytes.js';
 import type { Run } from '../commands.js';
@@ -17,6 +17,7 @@ const NUMBERS = {
   burst: 'burst',
   keys: 'keys',
   bytes: 'bytes',
+  history: 'historyBytes',
   leases: 'leasesMax',
   watches: 'watches',
 } as const;
@@ -37,8 +38,9 @@ function termOf(written: string): Partial<Limit> {
       `limit set: there is no '${term}': a limit has user, address, verb, prefix, each, ${Object.keys(NUMBERS).join(', ')}`,
     );
   const [, digits, unit = ''] = /^(\d{1,12})([KMG]iB)?$/.exec(value) ?? [];
-  if (digits === undefined || (unit !== '' && term !== 'bytes'))
-    return refuse(`limit set: ${term}=${value}: write a whole number${term === 'bytes' ? ', such as 64MiB' : ''}`);
+  const isSize = term === 'bytes' || term === 'history';
+  if (digits === undefined || (unit !== '' && !isSize))
+    return refuse(`limit set: ${term}=${value}: write a whole number${isSize ? ', such as 64MiB' : ''}`);
   return { [NUMBERS[term]]: Number(digits) * (UNITS[unit] ?? 1) };
 }
 
@@ -57,12 +59,44 @@ function termsOf(limit: Limit): ReportRecord {
   ];
 }
 
-async function print(context: Context, limits: readonly Limit[]): Promise<void> {
-  const records = limits.map(termsOf);
-  const lines = records.map((record) => {
-    const [[, name], ...terms] = record as [ReportRecord[number], ...ReportRecord[number][]];
+/** A shell comment, so that the line can still be pasted behind `limit set`. */
+function usageComment(limit: Limit, usage: LimitUsage | undefined): string {
+  if (usage === undefined) return '';
+  const figures = [
+    ['keys', usage.keys, limit.keys],
+    ['bytes', usage.bytes, limit.bytes],
+    ['history', usage.historyBytes, limit.historyBytes + limit.bytes],
+    ['leases', usage.leaseCount, limit.leasesMax],
+    ['watches', usage.watches, limit.watches],
+  ] as const;
+  const used = figures.filter(([, , allowed]) => allowed > 0).map(([term, value]) => `${term}=${value}`);
+  const parts = [
+    ...(used.length > 0 ? [`used${usage.incomplete ? ' at least' : ''}: ${used.join(' ')}`] : []),
+    ...(usage.refused > 0 ? [`refused by this member: ${usage.refused}`] : []),
+  ];
+  return parts.length === 0 ? '' : `  # ${parts.join('; ')}`;
+}
+
+const usageFields = (usage: LimitUsage | undefined): ReportRecord =>
+  usage === undefined
+    ? []
+    : [
+        ['usedKeys', usage.keys],
+        ['usedBytes', usage.bytes],
+        ['usedHistory', usage.historyBytes],
+        ['usedLeases', usage.leaseCount],
+        ['usedWatches', usage.watches],
+        ['refused', usage.refused],
+        ['incomplete', usage.incomplete],
+      ];
+
+/** `usage` is in the order of `limits`. Earlier releases send none. */
+async function print(context: Context, limits: readonly Limit[], usage: readonly LimitUsage[] = []): Promise<void> {
+  const records = limits.map((limit, i) => [...termsOf(limit), ...usageFields(usage[i])]);
+  const lines = limits.map((limit, i) => {
+    const [[, name], ...terms] = termsOf(limit) as [ReportRecord[number], ...ReportRecord[number][]];
     const given = terms.filter(([, value]) => value !== '' && value !== 0);
-    return `${[name, ...given.map(([term, value]) => `${term}=${value}`)].join(' ')}\n`;
+    return `${[name, ...given.map(([term, value]) => `${term}=${value}`)].join(' ')}${usageComment(limit, usage[i])}\n`;
   });
   (await context.printer()).report({ header: undefined, title: 'limits', records, picture: lines.join('') });
 }
@@ -72,10 +106,17 @@ export const set: Run = async (context, args) => {
   if (name === undefined || terms.length === 0) return refuse(`limit set needs a name and terms, ${EXAMPLE}`);
   const limit: Limit = Object.assign(Limit.empty(), { name: toUtf8(name) }, ...terms.map(termOf));
   await context.ask(LimitsService.set, { limit }, 'write');
+  if (limit.historyBytes > 0) await checkHistoryKept(context, limit);
   await print(context, [limit]);
   if (limit.user !== '') await warnOfStranger(context, limit.user);
   if (limit.keys > 0) await warnOfFull(context, limit);
 };
+
+/** A server of an earlier release silently drops the term. */
+async function checkHistoryKept(context: Context, { name }: Limit): Promise<void> {
+  const { usage } = await context.ask(LimitsService.get, { name }, 'read');
+  if (usage === undefined) refuse('limit set: this server does not know history=, and has set the limit without it');
+}
 
 /** Whoever adds a key would be the first to notice. */
 async function warnOfFull(context: Context, { prefix, keys }: Limit): Promise<void> {
@@ -93,13 +134,14 @@ async function warnOfStranger(context: Context, user: string): Promise<void> {
 
 export const get: Run = async (context, args) => {
   const name = toUtf8(onlyArgument(args, 'limit get needs one argument: the name of the limit'));
-  const { limit } = await context.ask(LimitsService.get, { name }, 'read');
-  await print(context, limit === undefined ? [] : [limit]);
+  const { limit, usage } = await context.ask(LimitsService.get, { name }, 'read');
+  await print(context, limit === undefined ? [] : [limit], usage === undefined ? [] : [usage]);
 };
 
 export const list: Run = async (context, args) => {
   if (args.length > 0) refuse('limit list accepts no arguments');
-  await print(context, (await context.ask(LimitsService.list, {}, 'read')).limits);
+  const { limits, usage } = await context.ask(LimitsService.list, {}, 'read');
+  await print(context, limits, usage);
 };
 
 export const remove: Run = async (context, args) => {

@@ -141,6 +141,18 @@ describe('a limit', () => {
     admit(AuthService.userAdd);
   });
 
+  it.each([LimitEach.TOGETHER, LimitEach.USER])(
+    'for a user applies to logins under that name (each: %i)',
+    async (each) => {
+      await set({ name: 'guesses', user: 'anna', verb: 'auth', rate: 1, each });
+      const login = (name: string, peer: string) => () =>
+        api.interceptor.admit(methodInfo(AuthService.authenticate), { name, password: '' }, from(peer));
+      expect(login('anna', '10.0.0.1:1')).not.toThrow();
+      expect(login('anna', '10.0.0.2:1')).toThrow('allows 1 requests a second');
+      expect(login('bob', '10.0.0.1:1')).not.toThrow();
+    },
+  );
+
   it.each<[LimitInit, string]>([
     [{ name: '', rate: 1 }, 'the name of a limit'],
     [{ name: 'a\nb', rate: 1 }, 'the name of a limit'],
@@ -151,6 +163,13 @@ describe('a limit', () => {
     [{ name: 'a', rate: 1, address: '10.0.0.256' }, 'is an IP address'],
     [{ name: 'a', rate: 1, address: '10.0.0.01' }, 'is an IP address'],
     [{ name: 'a', keys: 1, prefix: b('k'), each: LimitEach.USER }, 'burst and each are for a rate'],
+    [{ name: 'a', rate: 1, verb: 'auth', prefix: b('k') }, 'no effect: requests with verb=auth name no keys'],
+    [{ name: 'a', keys: 1, verb: 'renew', prefix: b('k') }, 'no effect: requests with verb=renew name no keys'],
+    [{ name: 'a', rate: 1, keys: 1, verb: 'read', prefix: b('k') }, 'no effect: keys, bytes, history and leases'],
+    [{ name: 'a', watches: 1, verb: 'write', prefix: b('k') }, 'no effect: a watch is a read'],
+    [{ name: 'a', rate: 1, address: '0.0.0.0' }, 'no effect: no caller has the address'],
+    [{ name: 'a', rate: 1, address: '0::0' }, 'no effect: no caller has the address'],
+    [{ name: 'a', historyBytes: 1, prefix: b('k') }, 'finish the upgrade first'],
     [{ name: 'a', rate: 1, each: 7 as LimitEach }, 'for each user'],
   ])('%j can not be', async (limit, reason) => {
     expect(await call.refusal('/hexkeep.v1.Limits/Set', { limit })).toContain(reason);

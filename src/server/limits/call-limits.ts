@@ -1,17 +1,21 @@
 // Which limits a request has to keep, and whether it does (docs/design/limits.md). Each member counts what it is asked itself.
 
-import { Limit, LimitEach } from '../../../proto/gen/hexkeep.js';
+import { type AuthenticateRequest, AuthService } from '../../../proto/gen/auth.js';
+import { Limit, LimitEach, type LimitUsageInit } from '../../../proto/gen/hexkeep.js';
 import type { NamedLimit } from '../../../proto/gen/limits.js';
 import { overlaps } from '../../../proto/slots.js';
 import type { Principal } from '../../auth/rights.js';
 import { hostOf, plainAddress } from '../../config.js';
 import { errors } from '../../errors.js';
 import type { NodeServices } from '../../kv/services.js';
+import type { UnaryHandler } from '../../runtime/rpc.js';
 import type { Caller } from '../interceptor.js';
 import type { MethodInfo } from '../method-info.js';
 import { type Verb, verbOf } from '../verbs.js';
-import { Quotas } from './quotas.js';
+import { type Claim, limitsWrites, Quotas } from './quotas.js';
 import { Rate } from './rate.js';
+import type { Release } from './reservations.js';
+import { HIDDEN_NAME, hidesTenantNames } from './visibility.js';
 
 /** What a limit is for that names no verb. Leases go on. */
 const VERBS_DEFAULT: readonly Verb[] = ['read', 'write'];
@@ -33,7 +37,7 @@ export function decodeLimit(bytes: Uint8Array): Limit {
   return limit.rate === ANY_RATE ? { ...limit, rate: 0 } : limit;
 }
 
-export const hasQuota = ({ keys, bytes, leasesMax, watches }: Limit): boolean => keys + bytes + leasesMax + watches > 0;
+export const hasQuota = (limit: Limit): boolean => limitsWrites(limit) || limit.watches > 0;
 
 function ruleOf({ name, limit }: NamedLimit): Rule {
   const terms = decodeLimit(limit);
@@ -48,20 +52,23 @@ function ruleOf({ name, limit }: NamedLimit): Rule {
   };
 }
 
+type Services = Pick<NodeServices, 'config' | 'router' | 'runtime' | 'watch'>;
+
 export class CallLimits {
   /** Whether there are any: nothing else costs anything without. */
   isActive = false;
   /** Requests, by the name of the limit that has refused them. */
   readonly refused = new Map<string, number>();
-  readonly #clock: NodeServices['runtime']['clock'];
+  readonly #services: Services;
   readonly #quotas: Quotas;
   #rules: readonly Rule[] = [];
+  /** The reservations of the request that `reserving` is serving. Defined only until its handler returns. */
+  #held: Release[] | undefined;
 
-  constructor(services: Pick<NodeServices, 'router' | 'runtime' | 'watch'>) {
-    const { router, runtime } = services;
-    this.#clock = runtime.clock;
+  constructor(services: Services) {
+    this.#services = services;
     this.#quotas = new Quotas(services);
-    const table = router.system.store.limits;
+    const table = services.router.system.store.limits;
     const follow = (): void => {
       // One that stays as it was keeps its counts.
       const before = new Map(this.#rules.map((rule) => [rule.name, rule]));
@@ -78,6 +85,36 @@ export class CallLimits {
     follow();
   }
 
+  /** All limits in the order of their names, with what counts against each. */
+  usage(only?: string): Promise<{ limit: Limit; usage: LimitUsageInit }[]> {
+    const describe = async ({ name, terms }: Rule) => ({
+      limit: terms,
+      usage: { ...(await this.#quotas.usageOf(terms)), name, refused: this.refused.get(name) ?? 0 },
+    });
+    return Promise.all(this.#rules.filter(({ name }) => (only ?? name) === name).map(describe));
+  }
+
+  /** Wraps a handler that calls `take` before it returns. What the request may add counts against quotas until it has ended. */
+  reserving<Req, Res>(serve: UnaryHandler<Req, Res>): UnaryHandler<Req, Res> {
+    return (request, context) => {
+      if (!this.isActive) return serve(request, context);
+      const held: Release[] = [];
+      const release = (): void => {
+        for (const one of held) one();
+      };
+      let result: ReturnType<typeof serve> | undefined;
+      this.#held = held;
+      try {
+        result = serve(request, context);
+        return result;
+      } finally {
+        this.#held = undefined;
+        if (held.length > 0 && result instanceof Promise) result.then(release, release);
+        else release();
+      }
+    };
+  }
+
   /** Throws, and counts nothing, if `request` is more than is allowed. */
   take<Req>(method: MethodInfo<Req>, request: Req, { peer, commonName }: Caller, who: Principal | undefined): void {
     // Whoever operates the cluster is never kept out, whatever verb a limit is for.
@@ -85,27 +122,37 @@ export class CallLimits {
     const verb = verbOf(method, request);
     // Health and the like. A login costs more than most of what follows it.
     if (method.callers === 'everybody' && verb !== 'auth') return;
-    const nowMs = this.#clock.monotonicMs();
+    const nowMs = this.#services.runtime.clock.monotonicMs();
     const user = who?.user.name ?? commonName ?? '';
+    // A login has no user yet. A limit for a user applies to the logins under that name.
+    const login = method.path === AuthService.authenticate.path ? (request as AuthenticateRequest).name : undefined;
     let known: string | undefined;
     const address = (): string => {
       known ??= plainAddress(hostOf(peer));
       return known;
     };
     const kept: [rate: Rate, caller: string][] = [];
+    const claims: Claim[] = [];
     for (const rule of this.#rules) {
       const { terms, verbs, rate } = rule;
       if (!verbs.includes(verb)) continue;
-      if ((terms.user !== '' && terms.user !== user) || (terms.address !== '' && terms.address !== address())) continue;
+      if (terms.user !== '' && terms.user !== user && terms.user !== login) continue;
+      if (terms.address !== '' && terms.address !== address()) continue;
       const { prefix } = terms;
       if (prefix.length > 0 && !method.keys(request).some(({ key, rangeEnd }) => overlaps(prefix, key, rangeEnd)))
         continue;
-      const byName = terms.each === LimitEach.USER && user !== '';
-      const caller = byName ? `user ${user}` : terms.each === LimitEach.TOGETHER ? '' : address();
+      // The name in a login is the caller's choice. A bucket for each would let a caller escape the limit by changing names.
+      const name = terms.user || user;
+      const byName = terms.each === LimitEach.USER && name !== '';
+      const caller = byName ? `user ${name}` : terms.each === LimitEach.TOGETHER ? '' : address();
       try {
         const waitMs = rate?.waitMs(caller, nowMs) ?? 0;
-        if (waitMs > 0) throw errors.limited(terms.name, `${terms.rate} requests a second`, Math.ceil(waitMs));
-        if (rule.hasQuota) this.#quotas.check(terms, method, request);
+        if (waitMs > 0) {
+          const shown = who === undefined && hidesTenantNames(this.#services) ? HIDDEN_NAME : terms.name;
+          throw errors.limited(shown, `${terms.rate} requests a second`, Math.ceil(waitMs));
+        }
+        const claim = rule.hasQuota ? this.#quotas.check(terms, method, request) : undefined;
+        if (claim !== undefined) claims.push(claim);
       } catch (error) {
         this.refused.set(terms.name, (this.refused.get(terms.name) ?? 0) + 1);
         throw error;
@@ -113,5 +160,6 @@ export class CallLimits {
       if (rate !== undefined) kept.push([rate, caller]);
     }
     for (const [rate, caller] of kept) rate.take(caller, nowMs);
+    if (claims.length > 0) this.#held?.push(this.#quotas.reserve(claims, method.path, request));
   }
 }

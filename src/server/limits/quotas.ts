@@ -1,91 +1,157 @@
-// Quotas below a prefix: what would add to what is there is refused where that is as much as allowed, or more. Nothing is ever
-// deleted for them.
+// Quotas below a prefix. A request is refused if it may exceed one; nothing is ever deleted for them.
 
-import { type Limit, LocksService } from '../../../proto/gen/hexkeep.js';
-import {
-  KVService,
-  type PutRequest,
-  type TxnRequest,
-  type WatchRequest,
-  WatchService,
-} from '../../../proto/gen/rpc.js';
-import { type CampaignRequest, ElectionService, type ProclaimRequest } from '../../../proto/gen/v3election.js';
-import { LockService } from '../../../proto/gen/v3lock.js';
-import { overlaps } from '../../../proto/slots.js';
-import { EMPTY } from '../../../proto/wire.js';
+import type { Limit, LimitUsageInit } from '../../../proto/gen/hexkeep.js';
+import type { KeyValue } from '../../../proto/gen/kv.js';
+import { type WatchRequest, WatchService } from '../../../proto/gen/rpc.js';
 import { toName } from '../../bytes.js';
 import { errors } from '../../errors.js';
 import type { NodeServices } from '../../kv/services.js';
-import { putsOf } from '../../mvcc/requests.js';
-import { candidatePrefix } from '../../queue/candidate.js';
+import { limits } from '../../limits.js';
+import type { GroupHandle } from '../../multiraft/types.js';
+import { roomIn } from '../../mvcc/requests.js';
+import { within } from '../../runtime/within.js';
 import type { MethodInfo } from '../method-info.js';
+import { type Additions, additionsOf, candidatePrefixOf } from './additions.js';
+import { CandidateReservations, type Release, Reserved } from './reservations.js';
 import { Usage } from './usage.js';
-
-type Addition = Pick<PutRequest, 'key' | 'lease'>;
-
-const CANDIDATES: readonly string[] = [LockService.lock.path, LocksService.acquire.path, ElectionService.campaign.path];
-
-/** Keys that a request may add. */
-function additionsOf(path: string, request: unknown): readonly Addition[] {
-  if (path === KVService.put.path) return [request as PutRequest];
-  if (path === KVService.txn.path) return putsOf(request as TxnRequest);
-  if (path === ElectionService.proclaim.path) {
-    const { leader } = request as ProclaimRequest;
-    return leader === undefined ? [] : [leader];
-  }
-  if (!CANDIDATES.includes(path)) return [];
-  const { name, lease } = request as Pick<CampaignRequest, 'name' | 'lease'>;
-  return [{ key: candidatePrefix(name), lease }];
-}
 
 /** How long a count of watches is good. */
 const WATCHES_FRESH_MS = 1_000;
+/** Without `historyBytes`, a prefix's history may be this many times the member's free space: alone, three quarters of all. */
+const HISTORY_PER_FREE_BYTE = 3;
+
+const countsHistory = ({ bytes, historyBytes }: Limit): boolean => bytes + historyBytes > 0;
+export const limitsWrites = (limit: Limit): boolean => limit.keys + limit.leasesMax > 0 || countsHistory(limit);
+
+/** A request that a limit has accepted, and what it may add. */
+export type Claim = readonly [limit: Limit, additions: Additions];
 
 export class Quotas {
   readonly #services: Pick<NodeServices, 'router' | 'runtime' | 'watch'>;
   readonly #usage: Usage;
+  readonly #candidates: CandidateReservations;
+  readonly #reserved = new WeakMap<Limit, Reserved>();
+  /** All that take space on this member. */
+  readonly #groups: readonly GroupHandle[];
   /** Below a prefix, with those that were let in since they were counted. */
   readonly #watches = new Map<string, { countedMs: number; count: number }>();
 
   constructor(services: Pick<NodeServices, 'router' | 'runtime' | 'watch'>) {
     this.#services = services;
-    this.#usage = new Usage(services);
+    this.#candidates = new CandidateReservations(services.runtime.timers);
+    this.#usage = new Usage(services, this.#candidates.follow);
+    this.#groups = [...new Set([services.router.system, ...services.router.groups])];
   }
 
-  follow(limits: readonly Limit[]): void {
-    const counted = limits.filter(({ keys, bytes, leasesMax }) => keys + bytes + leasesMax > 0);
-    this.#usage.follow(new Set(counted.map(({ prefix }) => toName(prefix))));
+  follow(all: readonly Limit[]): void {
+    const prefixesOf = (some: readonly Limit[]): Set<string> => new Set(some.map(({ prefix }) => toName(prefix)));
+    this.#usage.follow(prefixesOf(all.filter(limitsWrites)), prefixesOf(all.filter(countsHistory)));
     this.#watches.clear();
   }
 
-  /** Throws quotaReached. */
-  check<Req>(limit: Limit, { path }: MethodInfo<Req>, request: Req): void {
-    const { prefix, watches } = limit;
+  /** Throws if the request may exceed the quota. Undefined: it adds nothing that has to be reserved. */
+  check<Req>(limit: Limit, { path }: MethodInfo<Req>, request: Req): Claim | undefined {
     if (path === WatchService.watch.path) {
       const isNew = (request as WatchRequest).createRequest !== undefined;
-      if (watches > 0 && isNew) this.#addWatch(limit);
-      return;
+      if (limit.watches > 0 && isNew) this.#addWatch(limit);
+      return undefined;
     }
-    for (const addition of additionsOf(path, request))
-      if (overlaps(prefix, addition.key, EMPTY)) this.#checkAddition(limit, addition);
+    const additions = limitsWrites(limit) ? additionsOf(path, request, limit.prefix, this.#current) : undefined;
+    if (additions === undefined) return undefined;
+    this.#checkAdditions(limit, additions);
+    return [limit, additions];
   }
 
-  #checkAddition({ name, prefix, keys, bytes, leasesMax }: Limit, { key, lease }: Addition): void {
+  /** Counts the claims of one request as used until the result is called. */
+  reserve(claims: readonly Claim[], path: string, request: unknown): Release {
+    const releases = claims.map(([limit, additions]) => this.#reservedOf(limit).add(additions));
+    const release = (): void => {
+      for (const one of releases) one();
+    };
+    const prefix = candidatePrefixOf(path, request);
+    return prefix === undefined ? release : this.#candidates.add(prefix, release);
+  }
+
+  async usageOf(limit: Limit): Promise<LimitUsageInit> {
+    const { prefix } = limit;
+    const { runtime, watch } = this.#services;
+    const watches = limit.watches > 0 ? watch.countBelow(toName(prefix)) : 0;
+    if (!limitsWrites(limit)) return { watches };
+    // A count that takes longer is reported as incomplete.
+    await within(this.#usage.refresh(prefix), limits.quotaUsageWaitMs, runtime.timers).catch(() => {});
+    const { keys, bytes, leases, historyBytes } = this.#usage.of(prefix);
+    return {
+      keys: limit.keys > 0 ? keys : 0,
+      bytes: limit.bytes > 0 ? bytes : 0,
+      leaseCount: limit.leasesMax > 0 ? leases - this.#usage.repeatedLeases(prefix) : 0,
+      historyBytes: countsHistory(limit) ? historyBytes : 0,
+      watches,
+      incomplete: !this.#usage.isComplete(prefix),
+    };
+  }
+
+  #reservedOf(limit: Limit): Reserved {
+    let reserved = this.#reserved.get(limit);
+    if (reserved === undefined) {
+      reserved = new Reserved();
+      this.#reserved.set(limit, reserved);
+    }
+    return reserved;
+  }
+
+  /** Keys and leases never exceed their quota. Bytes and history may exceed it by one put. */
+  #checkAdditions(limit: Limit, added: Additions): void {
+    const { name, prefix } = limit;
     const usage = this.#usage.of(prefix);
-    if (bytes > 0 && usage.bytes >= bytes)
-      throw errors.quotaReached(name, bytes, 'bytes of keys and values', usage.bytes);
-    if (keys > 0 && usage.keys >= keys && !this.#isThere(key))
-      throw errors.quotaReached(name, keys, 'keys', usage.keys);
-    if (leasesMax === 0 || lease === 0n || usage.leases < leasesMax) return;
-    if (!this.#usage.hasLease(prefix, lease))
-      throw errors.quotaReached(name, leasesMax, 'leases with keys', usage.leases);
+    const reserved = this.#reservedOf(limit);
+    /** The quota that only requests in flight would fill. They may fail or add less, so the caller should retry. */
+    let contended: string | undefined;
+    const check = (allowed: number, what: string, used: number, own: number, all: number, slack = 0): void => {
+      if (used >= allowed) throw errors.quotaReached(name, allowed, what, used);
+      if (used + own > allowed + slack) throw errors.quotaExceeded(name, allowed, what, used, own);
+      if (used + all > allowed + slack) contended = `${allowed} ${what}`;
+    };
+    if (limit.bytes > 0) {
+      const all = reserved.bytes + added.bytes;
+      check(
+        limit.bytes,
+        'bytes of keys and values',
+        usage.bytes,
+        added.bytes,
+        all,
+        Math.max(0, added.largestBytes - 1),
+      );
+    }
+    if (limit.keys > 0 && added.keys > 0) check(limit.keys, 'keys', usage.keys, added.keys, reserved.keysWith(added));
+    if (limit.leasesMax > 0) {
+      for (const lease of added.leases) if (this.#usage.hasLease(prefix, lease)) added.leases.delete(lease);
+      const [own, all] = [added.leases.size + added.grantedLeases, reserved.leasesWith(added)];
+      const isClose = own > 0 && usage.leases + all > limit.leasesMax;
+      if (isClose)
+        check(limit.leasesMax, 'leases with keys', usage.leases - this.#usage.repeatedLeases(prefix), own, all);
+    }
+    if (countsHistory(limit)) {
+      const used = limit.historyBytes > 0 ? usage.historyBytes : usage.localHistoryBytes;
+      const allowed = limit.historyBytes || Math.max(limit.bytes, this.#historyShareBytes(used));
+      if (used >= allowed) throw errors.historyQuotaReached(name, allowed, used);
+      const all = reserved.historyBytes + added.historyBytes;
+      check(allowed, 'bytes of history', used, added.historyBytes, all, added.largestHistoryBytes - 1);
+    }
+    if (contended === undefined) return;
+    throw errors.limited(name, `${contended}, and writes in flight may use the rest`, limits.quotaRetryMs);
   }
 
-  /** As far as this member knows. */
-  #isThere(key: Uint8Array): boolean {
-    const { isHere, store } = this.#services.router.forKey(key);
-    return isHere && store.current(toName(key)) !== null;
+  /** The size that a history of `usedBytes` may grow to on this member. Infinite without a space quota. */
+  #historyShareBytes(usedBytes: number): number {
+    const availableBytes = usedBytes + Math.max(0, roomIn(this.#groups));
+    return Math.floor((availableBytes * HISTORY_PER_FREE_BYTE) / (HISTORY_PER_FREE_BYTE + 1));
   }
+
+  /** A key in a partition without a local replica counts as new. */
+  readonly #current = (key: Uint8Array): KeyValue | undefined => {
+    const { isHere, store } = this.#services.router.forKey(key);
+    return isHere ? store.current(toName(key))?.kv : undefined;
+  };
 
   #addWatch({ name, prefix, watches }: Limit): void {
     const nowMs = this.#services.runtime.clock.monotonicMs();

@@ -1,6 +1,7 @@
 import { afterEach, expect, it } from 'vitest';
 import { MovingCluster } from '../../../test/fakes/moving-cluster.js';
 import { limits } from '../../limits.js';
+import { packNumbers } from '../../multiraft/transport/wire.js';
 import type { Runtime } from '../../runtime/ports.js';
 import { Usage } from './usage.js';
 
@@ -38,6 +39,44 @@ it('counts keys that move between partitions once, without reading them again', 
   expect([...counts]).toEqual([count]);
   expect(usage.of(prefix).keys).toBe(count);
   expect(scans).toBe(0);
+});
+
+it('keeps counting the history that a merge leaves behind, and does not count the move as history', async () => {
+  cluster = await MovingCluster.start();
+  const { router, scheduler } = cluster;
+  await cluster.fill(20);
+  const usage = new Usage({ router, runtime: scheduler.host().runtime as Runtime });
+  const prefix = Buffer.from('k');
+  usage.follow(new Set(['k']), new Set(['k']));
+  await usage.refresh(prefix);
+  const before = usage.of(prefix);
+  expect(before.historyBytes).toBe(before.bytes + 20 * 29);
+  cluster.edit({ slots: { from: 1, to: 3, all: true } });
+  await scheduler.advance(10_000);
+  expect(router.routes.view.owners).not.toContain(1);
+  expect(usage.of(prefix)).toEqual(before);
+});
+
+it.each([
+  [[2, 30, 1], 0],
+  [[2, 30, 1, 400], 400],
+])('asks the leader of a partition without a local replica, which responds %j', async (numbers, historyBytes) => {
+  cluster = await MovingCluster.start();
+  const { router, scheduler } = cluster;
+  const callLeader = async () => packNumbers(...numbers);
+  const group = cluster.partition(1);
+  Object.defineProperties(group, {
+    isHere: { value: false },
+    leadership: { value: { ...group.leadership, isLeader: false } },
+    callLeader: { value: callLeader },
+  });
+  const usage = new Usage({ router, runtime: scheduler.host().runtime as Runtime });
+  const prefix = Buffer.from('k');
+  usage.follow(new Set(['k']), new Set(['k']));
+  expect(usage.isComplete(prefix)).toBe(false);
+  await usage.refresh(prefix);
+  expect(usage.of(prefix)).toEqual({ keys: 2, bytes: 30, leases: 1, historyBytes, localHistoryBytes: 0 });
+  expect(usage.isComplete(prefix)).toBe(true);
 });
 
 it.each([1, 3])(

@@ -1,5 +1,5 @@
-// How much lies below prefixes that have a quota: keys, their bytes, and the leases on which they hang. Partitions with a copy
-// here are counted once, and from then on by their changes; the leaders of others are asked.
+// How much lies below prefixes that have a quota: keys, their bytes, their leases and their history. Partitions with a local
+// replica are counted once, and from then on by their changes. For the others, the leader is asked.
 
 import type { KeyValue } from '../../../proto/gen/kv.js';
 import { prefixEnd } from '../../../proto/slots.js';
@@ -9,18 +9,23 @@ import { ReplicaView } from '../../multiraft/remote/replica-view.js';
 import { packNumbers, unpackNumbers } from '../../multiraft/transport/wire.js';
 import { type GroupHandle, PeerMethod } from '../../multiraft/types.js';
 import type { RevisionEvents } from '../../mvcc/types.js';
+import { HistoryUsage } from './history-usage.js';
 
 /** An answer of another member counts for so long. */
 const FRESH_MS = 1_000;
 const TO_LAST = Buffer.of(0);
 
-interface Counts {
+export interface Counts {
   readonly keys: number;
   readonly bytes: number;
+  /** A lease counts once for each partition in which it has keys. */
   readonly leases: number;
+  readonly historyBytes: number;
 }
 
-class Tally implements Counts {
+const NOTHING: Counts = { keys: 0, bytes: 0, leases: 0, historyBytes: 0 };
+
+class Tally {
   keys = 0;
   bytes = 0;
   /** How many keys hang on each. */
@@ -49,8 +54,13 @@ class Counted {
   /** The replica that `shown` was counted from. */
   #replica: ReplicaView | undefined;
   /** What the leader says, where there is no copy here. */
-  told: Counts = this.shown;
+  told: Counts | undefined;
   #askedMs = Number.NEGATIVE_INFINITY;
+  #asking: Promise<void> = Promise.resolve();
+  /** Undefined: no limit needs it. */
+  history: HistoryUsage | undefined;
+  /** The newest scans of keys and of history. They never reject. */
+  readonly scans = { keys: Promise.resolve(), history: Promise.resolve() };
 
   constructor(name: string) {
     this.prefix = fromName(name);
@@ -59,6 +69,20 @@ class Counted {
   /** Whether `shown` was counted from the replica that this node has now. */
   get isLocal(): boolean {
     return this.#replica?.isGone === false;
+  }
+
+  get local(): Counts {
+    const { keys, bytes, leases } = this.shown;
+    return { keys, bytes, leases, historyBytes: this.history?.bytes ?? 0 };
+  }
+
+  get isComplete(): boolean {
+    return this.isLocal ? this.history?.isComplete !== false : this.told !== undefined;
+  }
+
+  setHistory(history: HistoryUsage | undefined): void {
+    if (this.history !== undefined) this.history.isAbandoned = true;
+    this.history = history;
   }
 
   async count(group: GroupHandle): Promise<void> {
@@ -87,83 +111,163 @@ class Counted {
     }
   }
 
-  async ask(group: GroupHandle, nowMs: number): Promise<void> {
-    if (nowMs - this.#askedMs < FRESH_MS) return;
+  /** Resolves when `told` is fresh, or the leader has failed to respond. */
+  ask(group: GroupHandle, nowMs: number): Promise<void> {
+    if (nowMs - this.#askedMs < FRESH_MS) return this.#asking;
     this.#askedMs = nowMs;
-    const answer = await group.callLeader(PeerMethod.usage, this.prefix);
-    const [keys = 0, bytes = 0, leases = 0] = unpackNumbers(answer, 3);
-    this.told = { keys, bytes, leases };
+    this.#asking = group
+      .callLeader(PeerMethod.usage, this.prefix)
+      .then((response) => {
+        // Earlier releases send three numbers.
+        const [keys = 0, bytes = 0, leases = 0, historyBytes = 0] = unpackNumbers(
+          response,
+          response.length > 24 ? 4 : 3,
+        );
+        this.told = { keys, bytes, leases, historyBytes };
+      })
+      .catch(ignore);
+    return this.#asking;
   }
 }
 
 /** Of a count that comes to nothing: the store is being closed, or nobody leads. It is made again. */
 const ignore = (): void => {};
 
+/** Replaces the history counts of these prefixes, with one scan for all of them. */
+function countHistory(group: GroupHandle, all: readonly Counted[]): void {
+  const histories = all.map((one) => new HistoryUsage(one.prefix));
+  const replica = ReplicaView.of(group);
+  const scan = replica === undefined ? undefined : HistoryUsage.scan(replica, histories).catch(ignore);
+  for (const [i, one] of all.entries()) {
+    one.setHistory(histories[i]);
+    one.scans.history = scan ?? Promise.resolve();
+  }
+}
+
 export class Usage {
   readonly #services: Pick<NodeServices, 'router' | 'runtime'>;
   /** By prefix (bytes.ts), of each group. */
   readonly #counted = new Map<GroupHandle, Map<string, Counted>>();
+  readonly #onEvents: (events: RevisionEvents) => void;
 
-  constructor(services: Pick<NodeServices, 'router' | 'runtime'>) {
+  /** `onEvents` is called with each change after it has been counted. */
+  constructor(services: Pick<NodeServices, 'router' | 'runtime'>, onEvents: (events: RevisionEvents) => void = ignore) {
     this.#services = services;
-    for (const group of services.router.groups) {
+    this.#onEvents = onEvents;
+    const { groups, system } = services.router;
+    for (const group of groups) {
       group.setLeaderHandler(PeerMethod.usage, (prefix) => {
-        const { keys, bytes, leases } = this.#counted.get(group)?.get(toName(prefix))?.shown ?? new Tally();
-        return packNumbers(keys, bytes, leases);
+        const { keys, bytes, leases, historyBytes } = this.#counted.get(group)?.get(toName(prefix))?.local ?? NOTHING;
+        // Earlier releases reject a fourth number.
+        const isUpgraded = system.store.memberTable.incarnation !== 0n;
+        return isUpgraded ? packNumbers(keys, bytes, leases, historyBytes) : packNumbers(keys, bytes, leases);
       });
     }
   }
 
-  /** From now on these are counted, and no others. */
-  follow(prefixes: ReadonlySet<string>): void {
+  /** From now on these are counted, and no others. `withHistory`: those of them whose history is counted too. */
+  follow(prefixes: ReadonlySet<string>, withHistory: ReadonlySet<string> = new Set()): void {
     if (prefixes.size > 0 && this.#counted.size === 0) this.#start();
     for (const [group, counted] of this.#counted) {
-      for (const name of counted.keys()) if (!prefixes.has(name)) counted.delete(name);
-      for (const name of prefixes) {
-        if (counted.has(name)) continue;
-        const one = new Counted(name);
-        counted.set(name, one);
-        one.count(group).catch(ignore);
+      for (const [name, one] of counted) {
+        if (!withHistory.has(name)) one.setHistory(undefined);
+        if (!prefixes.has(name)) counted.delete(name);
       }
+      const unscanned: Counted[] = [];
+      for (const name of prefixes) {
+        let one = counted.get(name);
+        if (one === undefined) {
+          one = new Counted(name);
+          counted.set(name, one);
+          one.scans.keys = one.count(group).catch(ignore);
+        }
+        if (withHistory.has(name) && one.history === undefined) unscanned.push(one);
+      }
+      countHistory(group, unscanned);
     }
   }
 
   #start(): void {
-    const { router } = this.#services;
-    const recount = (group: GroupHandle): void => {
-      for (const one of this.#counted.get(group)?.values() ?? []) one.count(group).catch(ignore);
-    };
-    for (const group of router.groups) {
+    for (const group of this.#services.router.groups) {
       const counted = new Map<string, Counted>();
       this.#counted.set(group, counted);
-      const follow = (events: RevisionEvents): void => {
-        for (const one of counted.values()) one.follow(events);
+      const recount = (): void => {
+        const all = [...counted.values()];
+        for (const one of all) one.scans.keys = one.count(group).catch(ignore);
+        const withHistory = all.filter(({ history }) => history !== undefined);
+        countHistory(group, withHistory);
       };
-      group.store.onEvents(follow);
+      group.store.onEvents((events) => {
+        for (const one of counted.values()) {
+          one.follow(events);
+          one.history?.follow(events);
+        }
+        this.#onEvents(events);
+      });
       // Invariant: a tally is what its replica holds now, so tallies that began at different pages of a move still add up.
-      group.store.onKeysMoved(follow);
-      group.store.onReset(() => recount(group));
-      group.onMoved(() => recount(group));
+      group.store.onKeysMoved((events) => {
+        for (const one of counted.values()) one.follow(events);
+      });
+      group.store.onCompact((revision) => {
+        for (const one of counted.values()) one.history?.compact(revision);
+      });
+      group.store.onReset(recount);
+      group.onMoved(recount);
     }
   }
 
-  /** Of all partitions. */
-  of(prefix: Uint8Array): Counts {
+  /** The counts of a prefix in the partitions that own keys, and in local replicas, which keep history after a merge. */
+  #partsOf(prefix: Uint8Array): [group: GroupHandle, one: Counted, isOwner: boolean][] {
     const name = toName(prefix);
-    const nowMs = this.#services.runtime.clock.monotonicMs();
-    const sum = { keys: 0, bytes: 0, leases: 0 };
     const { owners } = this.#services.router.routes.view;
+    const parts: [GroupHandle, Counted, boolean][] = [];
     for (const [group, counted] of this.#counted) {
-      if (!owners.includes(group.id)) continue;
       const one = counted.get(name);
-      if (one === undefined) continue;
-      if (!one.isLocal) one.ask(group, nowMs).catch(ignore);
-      const { keys, bytes, leases } = one.isLocal ? one.shown : one.told;
+      const isOwner = owners.includes(group.id);
+      if (one !== undefined && (isOwner || one.isLocal)) parts.push([group, one, isOwner]);
+    }
+    return parts;
+  }
+
+  /** Of all partitions. `localHistoryBytes`: the part of the history that takes space on this member. */
+  of(prefix: Uint8Array): Counts & { readonly localHistoryBytes: number } {
+    const nowMs = this.#services.runtime.clock.monotonicMs();
+    const sum = { keys: 0, bytes: 0, leases: 0, historyBytes: 0, localHistoryBytes: 0 };
+    for (const [group, one, isOwner] of this.#partsOf(prefix)) {
+      const { isLocal } = one;
+      if (!isLocal) void one.ask(group, nowMs);
+      const { keys, bytes, leases, historyBytes } = isLocal ? one.local : (one.told ?? NOTHING);
+      sum.historyBytes += historyBytes;
+      if (isLocal) sum.localHistoryBytes += historyBytes;
+      if (!isOwner) continue;
       sum.keys += keys;
       sum.bytes += bytes;
       sum.leases += leases;
     }
     return sum;
+  }
+
+  /** How often `of` counts a lease again because it has keys in several local replicas. Takes time for each lease. */
+  repeatedLeases(prefix: Uint8Array): number {
+    const tallies = this.#partsOf(prefix).flatMap(([, one, isOwner]) => (isOwner && one.isLocal ? [one.shown] : []));
+    if (tallies.length < 2) return 0;
+    const all = tallies.flatMap(({ byLease }) => [...byLease.keys()]);
+    return all.length - new Set(all).size;
+  }
+
+  /** Resolves when running scans have ended and the leaders of other partitions have responded or failed. */
+  async refresh(prefix: Uint8Array): Promise<void> {
+    const { clock } = this.#services.runtime;
+    await Promise.all(
+      this.#partsOf(prefix).map(async ([group, one]) => {
+        await Promise.all(Object.values(one.scans));
+        if (!one.isLocal) await one.ask(group, clock.monotonicMs());
+      }),
+    );
+  }
+
+  isComplete(prefix: Uint8Array): boolean {
+    return this.#partsOf(prefix).every(([, one]) => one.isComplete);
   }
 
   /** Whether a key below `prefix` is known here to hang on it. */

@@ -3,15 +3,18 @@
 import { type RoutesResponseInit, ServerService } from '../../../proto/gen/hexkeep.js';
 import { IDEMPOTENCY_CAPABILITY, PIPELINE_CAPABILITY, ROUTES_CAPABILITY } from '../../../proto/metadata.js';
 import { FIRST_PARTITION } from '../../../proto/slots.js';
-import type { RpcMethod } from '../../runtime/rpc.js';
+import type { CallContext, RpcMethod } from '../../runtime/rpc.js';
 import { VERSION } from '../../version.js';
 import type { Api } from '../api.js';
+import { visibleRules } from '../limits/visibility.js';
 
-export function createDescribeMethods({ interceptor, services: { router } }: Api): RpcMethod[] {
+export function createDescribeMethods({ interceptor, services }: Api): RpcMethod[] {
+  const { router } = services;
   const capabilities = [IDEMPOTENCY_CAPABILITY, PIPELINE_CAPABILITY, ROUTES_CAPABILITY];
   const described = { version: VERSION, capabilities };
-  const routes = (): RoutesResponseInit => {
-    const { rules, slots } = router.routes.view.table;
+  const routes = (_request: unknown, context: CallContext): RoutesResponseInit => {
+    const { slots, rules: all } = router.routes.view.table;
+    const rules = visibleRules(services, context, all);
     // With the same version, a change is pending first and then in force.
     const rulesVersion = router.routes.view.rank;
     const leads = router.groups.flatMap(({ leadership }, i) => (leadership.isLeader ? [i + FIRST_PARTITION] : []));

@@ -9,10 +9,12 @@ import { withCaller } from '../../mvcc/authorization.js';
 import { CommandKind } from '../../mvcc/types.js';
 import type { CallContext, RpcMethod } from '../../runtime/rpc.js';
 import type { Api } from '../api.js';
-import { decodeLimit, encodeLimit, hasQuota, LIMITED_VERBS } from '../limits/call-limits.js';
+import { encodeLimit, hasQuota, LIMITED_VERBS } from '../limits/call-limits.js';
+import { limitsWrites } from '../limits/quotas.js';
 
 const NAME = /^[\w./-]{1,64}$/;
 const ADDRESS = /^(?:\d{1,3}(?:\.\d{1,3}){3}|[\da-f]*:[\da-f]*:[\da-f:.]*)$/i;
+const UNSPECIFIED_ADDRESSES: readonly string[] = ['0.0.0.0', '::'];
 const RATE_MAX = 1_000_000;
 
 /** As connections have it, which know one form of each; undefined: it is none. */
@@ -38,10 +40,25 @@ function problemOf(limit: Limit): string | undefined {
   if (!Object.values(LimitEach).some((known) => known === each)) return 'a limit is for each user, or each address';
   if (rate > RATE_MAX || burst > RATE_MAX) return `a limit has a rate from 1 to ${RATE_MAX} requests a second`;
   if (rate === 0 && !hasQuota(limit))
-    return 'a limit allows a number of requests a second, keys, bytes, leases or watches';
+    return 'a limit allows a number of requests a second, keys, bytes, history, leases or watches';
   if (rate === 0 && (burst > 0 || each !== LimitEach.TOGETHER))
     return 'burst and each are for a rate: quotas hold for all callers together';
-  if (hasQuota(limit) && prefix.length === 0) return 'a quota for keys, bytes, leases or watches needs a prefix';
+  if (hasQuota(limit) && prefix.length === 0)
+    return 'a quota for keys, bytes, history, leases or watches needs a prefix';
+  const reason = whyIneffective(limit);
+  return reason && `this limit would have no effect: ${reason}`;
+}
+
+/** Undefined: every term of the limit can refuse some request. */
+function whyIneffective(limit: Limit): string | undefined {
+  const { verb, prefix, address, watches } = limit;
+  if ((verb === 'auth' || verb === 'renew') && prefix.length > 0)
+    return `requests with verb=${verb} name no keys, so none matches the prefix`;
+  if (verb === 'read' && limitsWrites(limit))
+    return 'keys, bytes, history and leases limit writes, but it has verb=read';
+  if (verb === 'write' && watches > 0) return 'a watch is a read, but it has verb=write';
+  if (UNSPECIFIED_ADDRESSES.includes(addressOf(address) ?? ''))
+    return `no caller has the address ${address}; leave the address out to match all callers`;
   return undefined;
 }
 
@@ -55,25 +72,31 @@ export function createLimitMethods({ interceptor, answers, services }: Api): Rpc
     if (error !== undefined) throw error;
     return { header: answers.headerNow() };
   };
-  const read = async (): Promise<Limit[]> => {
+  const read = async (name?: string) => {
     await system.readIndex();
-    return system.store.limits.limits.map(({ limit }) => decodeLimit(limit));
+    return interceptor.limits.usage(name);
   };
   return [
     interceptor.unary(LimitsService.set, ({ limit = Limit.empty() }, context) => {
       const problem = problemOf(limit);
       if (problem !== undefined) throw new RpcError(Code.invalidArgument, `hexkeep: ${problem}`);
+      // Members of earlier releases would ignore it.
+      if (limit.historyBytes > 0 && system.store.memberTable.incarnation === 0n) throw errors.historyQuotaUnsupported();
       const address = addressOf(limit.address) ?? '';
       return change({ name: limit.name, limit: encodeLimit({ ...limit, address }) }, context);
     }),
     interceptor.unary(LimitsService.get, async ({ name }) => {
-      const limit = (await read()).find((known) => known.name === name);
-      if (limit === undefined) throw errors.limitNotFound();
-      return { header: answers.headerNow(), limit };
+      const [found] = await read(name);
+      if (found === undefined) throw errors.limitNotFound();
+      return { header: answers.headerNow(), ...found };
     }),
     interceptor.unary(LimitsService.list, async () => {
-      const limits = await read();
-      return { header: answers.headerNow(), limits };
+      const all = await read();
+      return {
+        header: answers.headerNow(),
+        limits: all.map(({ limit }) => limit),
+        usage: all.map(({ usage }) => usage),
+      };
     }),
     interceptor.unary(LimitsService.delete, ({ name }, context) => change({ name }, context)),
   ];

@@ -9,6 +9,7 @@ import { moveUnderWay } from '../../placement/key-move.js';
 import { askStanding, confOf } from '../../placement/standings.js';
 import type { CallContext, RpcMethod } from '../../runtime/rpc.js';
 import type { Api } from '../api.js';
+import { mayLocate } from '../limits/visibility.js';
 import { RoutingEdits } from './routing-edits.js';
 
 export function createPartitionMethods(api: Api): RpcMethod[] {
@@ -75,8 +76,9 @@ export function createPartitionMethods(api: Api): RpcMethod[] {
       const keyMove = moveUnderWay(router.routes.view);
       return { header: answers.headerNow(), partitions: await Promise.all(all.map(describe)), keyMove };
     }),
-    interceptor.unary(PartitionsService.locate, async ({ key }) => {
+    interceptor.unary(PartitionsService.locate, async ({ key }, context) => {
       if (key.length === 0) throw errors.emptyKey();
+      if (!mayLocate(services, context, key)) throw errors.permissionDenied();
       const group = router.forKey(key);
       const { leaderMemberId } = group.isHere ? { leaderMemberId: group.leadership.leader } : await heard(group);
       const location = router.routes.view.slots.locate(key);

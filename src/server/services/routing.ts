@@ -7,6 +7,7 @@ import { limits } from '../../limits.js';
 import { formatRule } from '../../placement/rules.js';
 import type { CallContext, RpcMethod } from '../../runtime/rpc.js';
 import type { Api } from '../api.js';
+import { visibleRules } from '../limits/visibility.js';
 import { RoutingEdits } from './routing-edits.js';
 
 /**
@@ -28,10 +29,16 @@ export function createRoutingMethods(api: Api): RpcMethod[] {
   const { system } = services.router;
   const edits = new RoutingEdits(services);
   return [
-    interceptor.unary(RoutingService.list, async () => {
+    interceptor.unary(RoutingService.list, async (_request, context) => {
       await system.readIndex();
       const { rules, version, pending, keysMoved } = system.store.routing.table;
-      return { header: answers.headerNow(), rules, version, pending, keysMoved };
+      return {
+        header: answers.headerNow(),
+        rules: visibleRules(services, context, rules),
+        version,
+        pending,
+        keysMoved,
+      };
     }),
     interceptor.unary(RoutingService.check, async ({ rule: add }, context) => {
       if (add === undefined) throw errors.noRoutingRule();

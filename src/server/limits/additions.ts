@@ -1,0 +1,118 @@
+// What a request may add below a prefix: keys, bytes, history and leases.
+
+import { type LockAcquireRequest, LockKind, LocksService } from '../../../proto/gen/hexkeep.js';
+import { KeyValue } from '../../../proto/gen/kv.js';
+import { KVService, type PutRequest, type RequestOp, type TxnRequest } from '../../../proto/gen/rpc.js';
+import { type CampaignRequest, ElectionService, type ProclaimRequest } from '../../../proto/gen/v3election.js';
+import { LockService } from '../../../proto/gen/v3lock.js';
+import { overlaps } from '../../../proto/slots.js';
+import { EMPTY } from '../../../proto/wire.js';
+import { toName } from '../../bytes.js';
+import { changeBytes } from '../../mvcc/records.js';
+import { candidateKey, candidatePrefix, exclusive, shared } from '../../queue/candidate.js';
+
+/** A put that a request may execute. */
+interface Put extends Pick<PutRequest, 'key' | 'value' | 'lease'> {
+  readonly ignoreValue?: boolean;
+  /** The server grants a lease for it. */
+  readonly grantsLease?: boolean;
+  /** `key` is a placeholder: the real key ends with the ID of that lease. */
+  readonly isUnnamed?: boolean;
+}
+
+/** Upper bounds for whichever branches of a transaction are executed. Deletions are not subtracted. */
+export interface Amounts {
+  keys: number;
+  bytes: number;
+  historyBytes: number;
+}
+
+export interface Additions extends Amounts {
+  /** What the largest single put contributes to `bytes` and to `historyBytes`. */
+  largestBytes: number;
+  largestHistoryBytes: number;
+  /** Names of the keys that do not exist yet, and IDs of the leases, of all branches. */
+  readonly newKeys: Set<string>;
+  readonly leases: Set<bigint>;
+  /** Keys and leases whose names are not known yet. */
+  unnamedKeys: number;
+  grantedLeases: number;
+}
+
+const CANDIDATES: ReadonlySet<string> = new Set([
+  LockService.lock.path,
+  LocksService.acquire.path,
+  ElectionService.campaign.path,
+]);
+/** Has the longest name that a granted lease can have. */
+const LONGEST_LEASE = 2n ** 63n - 1n;
+const RECORD_BYTES = changeBytes({ type: 'put', kv: KeyValue.empty() });
+
+/** For a request that waits for a lock or a leadership: the prefix of the key that it creates before it waits. */
+export const candidatePrefixOf = (path: string, request: unknown): Buffer | undefined =>
+  CANDIDATES.has(path) ? candidatePrefix((request as CampaignRequest).name) : undefined;
+
+function singlePutOf(path: string, request: unknown): Put | undefined {
+  if (path === KVService.put.path) return request as PutRequest;
+  if (path === ElectionService.proclaim.path) {
+    const { leader, value } = request as ProclaimRequest;
+    return leader && { key: leader.key, value, lease: leader.lease, grantsLease: leader.lease === 0n };
+  }
+  const prefix = candidatePrefixOf(path, request);
+  if (prefix === undefined) return undefined;
+  const { lease = 0n, value = EMPTY, kind } = request as Partial<CampaignRequest & LockAcquireRequest>;
+  const key = candidateKey(prefix, kind === LockKind.SHARED ? shared : exclusive, lease || LONGEST_LEASE);
+  return { key, value, lease, grantsLease: lease === 0n, isUnnamed: lease === 0n };
+}
+
+/** Undefined: the request writes no key below `prefix`. `current` returns a key's present version, if this member knows one. */
+export function additionsOf(
+  path: string,
+  request: unknown,
+  prefix: Uint8Array,
+  current: (key: Uint8Array) => KeyValue | undefined,
+): Additions | undefined {
+  const all = {
+    largestBytes: 0,
+    largestHistoryBytes: 0,
+    newKeys: new Set<string>(),
+    leases: new Set<bigint>(),
+    unnamedKeys: 0,
+    grantedLeases: 0,
+  };
+  const addPut = ({ key, value, lease, ignoreValue, grantsLease, isUnnamed }: Put, to: Amounts): void => {
+    if (!overlaps(prefix, key, EMPTY)) return;
+    const old = isUnnamed ? undefined : current(key);
+    const size = key.length + (ignoreValue ? (old?.value.length ?? 0) : value.length);
+    const growth = Math.max(0, size - (old === undefined ? 0 : key.length + old.value.length));
+    to.bytes += growth;
+    to.historyBytes += RECORD_BYTES + size;
+    all.largestBytes = Math.max(all.largestBytes, growth);
+    all.largestHistoryBytes = Math.max(all.largestHistoryBytes, RECORD_BYTES + size);
+    if (grantsLease) all.grantedLeases++;
+    else if (lease !== 0n) all.leases.add(lease);
+    if (old !== undefined) return;
+    to.keys++;
+    if (isUnnamed) all.unnamedKeys++;
+    else all.newKeys.add(toName(key));
+  };
+  const ofBranch = (ops: readonly RequestOp[]): Amounts => {
+    const sum = { keys: 0, bytes: 0, historyBytes: 0 };
+    for (const { requestPut, requestTxn } of ops) {
+      if (requestPut !== undefined) addPut(requestPut, sum);
+      else if (requestTxn !== undefined) addTxn(requestTxn, sum);
+    }
+    return sum;
+  };
+  const addTxn = ({ success, failure }: TxnRequest, to: Amounts): void => {
+    const [one, other] = [ofBranch(success), ofBranch(failure)];
+    to.keys += Math.max(one.keys, other.keys);
+    to.bytes += Math.max(one.bytes, other.bytes);
+    to.historyBytes += Math.max(one.historyBytes, other.historyBytes);
+  };
+  const sum = { keys: 0, bytes: 0, historyBytes: 0 };
+  const put = singlePutOf(path, request);
+  if (put !== undefined) addPut(put, sum);
+  else if (path === KVService.txn.path) addTxn(request as TxnRequest, sum);
+  return sum.historyBytes === 0 ? undefined : Object.assign(all, sum);
+}

@@ -1,0 +1,93 @@
+// Bytes of history below a prefix in one replica: all changes since the last compaction, measured as the space quota measures them.
+
+import { overlaps } from '../../../proto/slots.js';
+import { EMPTY } from '../../../proto/wire.js';
+import { errors } from '../../errors.js';
+import { limits } from '../../limits.js';
+import type { ReplicaView } from '../../multiraft/remote/replica-view.js';
+import { changeBytes } from '../../mvcc/records.js';
+import type { RevisionEvents } from '../../mvcc/types.js';
+
+/** A bucket is closed when it holds this fraction of the total, so the number of buckets grows with the logarithm of the total. */
+const BUCKET_FRACTION = 1 / 256;
+
+/** Bytes by revision. Invariant: `bytes` is never below the exact sum, and exceeds it by less than one bucket. */
+export class Ledger {
+  bytes = 0;
+  /** In revision order. */
+  #buckets: { lastRevision: number; bytes: number }[] = [];
+
+  add(revision: number, bytes: number): void {
+    const last = this.#buckets.at(-1);
+    if (last === undefined || last.bytes >= this.bytes * BUCKET_FRACTION) {
+      this.#buckets.push({ lastRevision: revision, bytes });
+    } else {
+      last.lastRevision = revision;
+      last.bytes += bytes;
+    }
+    this.bytes += bytes;
+  }
+
+  compact(revision: number): void {
+    this.#buckets = this.#buckets.filter(({ lastRevision }) => lastRevision > revision);
+    this.bytes = this.#buckets.reduce((sum, { bytes }) => sum + bytes, 0);
+  }
+}
+
+function record(ledger: Ledger, prefix: Uint8Array, { revision, events }: RevisionEvents): void {
+  let bytes = 0;
+  for (const event of events) if (overlaps(prefix, event.kv.key, EMPTY)) bytes += changeBytes(event);
+  if (bytes > 0) ledger.add(revision, bytes);
+}
+
+export class HistoryUsage {
+  readonly #prefix: Uint8Array;
+  /** Changes up to the revision at which counting began, and those after it. */
+  readonly #scanned = new Ledger();
+  readonly #followed = new Ledger();
+  /** False while the scan runs, and after it has failed. */
+  isComplete = false;
+  /** Nobody reads it any more. */
+  isAbandoned = false;
+
+  constructor(prefix: Uint8Array) {
+    this.#prefix = prefix;
+  }
+
+  get bytes(): number {
+    return this.#scanned.bytes + this.#followed.bytes;
+  }
+
+  follow(events: RevisionEvents): void {
+    record(this.#followed, this.#prefix, events);
+  }
+
+  compact(revision: number): void {
+    this.#scanned.compact(revision);
+    this.#followed.compact(revision);
+  }
+
+  /**
+   * Reads the replica's history once for all prefixes. Call it in the event-loop tick from which `follow` receives every change.
+   * Rejects with replicaGone.
+   */
+  static async scan(replica: ReplicaView, all: readonly HistoryUsage[]): Promise<void> {
+    const last = replica.store.revision;
+    for (let next = 1; all.some(({ isAbandoned }) => !isAbandoned); ) {
+      const from = Math.max(next, replica.store.compactRevision + 1);
+      if (from > last) break;
+      try {
+        const page = await replica.read((store) => store.history(from, last, limits.rangeBatchKeys, false));
+        const { compactRevision } = replica.store;
+        for (const events of page) {
+          if (events.revision > compactRevision) for (const one of all) record(one.#scanned, one.#prefix, events);
+        }
+        next = (page.at(-1)?.revision ?? last) + 1;
+      } catch (error) {
+        // The next page begins behind the new compaction revision.
+        if (!errors.compacted.is(error)) throw error;
+      }
+    }
+    for (const one of all) one.isComplete = true;
+  }
+}

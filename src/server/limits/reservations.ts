@@ -1,0 +1,97 @@
+// What requests in flight at this member may still add below a prefix. Without it, all requests of a burst would be checked
+// against the same usage.
+
+import { toName } from '../../bytes.js';
+import { limits } from '../../limits.js';
+import type { RevisionEvents } from '../../mvcc/types.js';
+import type { Timers } from '../../runtime/ports.js';
+import type { Additions } from './additions.js';
+
+/** Ends a reservation. Further calls have no effect. */
+export type Release = () => void;
+
+function adjust<T>(counts: Map<T, number>, items: Iterable<T>, sign: 1 | -1): void {
+  for (const item of items) {
+    const count = (counts.get(item) ?? 0) + sign;
+    if (count === 0) counts.delete(item);
+    else counts.set(item, count);
+  }
+}
+
+/** Of one limit. Invariant: everything is zero or empty when all reservations have been released. */
+export class Reserved {
+  bytes = 0;
+  historyBytes = 0;
+  #unnamedKeys = 0;
+  #grantedLeases = 0;
+  /** The number of requests that may add each. Requests that race to create one key reserve one key. */
+  readonly #keys = new Map<string, number>();
+  readonly #leases = new Map<bigint, number>();
+
+  /** How many keys the requests in flight and this one may add together. */
+  keysWith({ keys, newKeys, unnamedKeys }: Additions): number {
+    let others = unnamedKeys;
+    for (const name of newKeys) if (!this.#keys.has(name)) others++;
+    return this.#keys.size + this.#unnamedKeys + Math.min(keys, others);
+  }
+
+  leasesWith({ leases, grantedLeases }: Additions): number {
+    let others = grantedLeases;
+    for (const lease of leases) if (!this.#leases.has(lease)) others++;
+    return this.#leases.size + this.#grantedLeases + others;
+  }
+
+  add(additions: Additions): Release {
+    let isHeld = true;
+    this.#count(additions, 1);
+    return () => {
+      if (isHeld) this.#count(additions, -1);
+      isHeld = false;
+    };
+  }
+
+  #count(additions: Additions, sign: 1 | -1): void {
+    this.bytes += sign * additions.bytes;
+    this.historyBytes += sign * additions.historyBytes;
+    this.#unnamedKeys += sign * additions.unnamedKeys;
+    this.#grantedLeases += sign * additions.grantedLeases;
+    adjust(this.#keys, additions.newKeys, sign);
+    adjust(this.#leases, additions.leases, sign);
+  }
+}
+
+/** A request for a lock or a leadership goes on waiting after its key is counted, so its reservation ends earlier than it does. */
+export class CandidateReservations {
+  readonly #timers: Pick<Timers, 'after'>;
+  /** By the name of the candidates' prefix, oldest first. */
+  readonly #waiting = new Map<string, Set<Release>>();
+
+  constructor(timers: Pick<Timers, 'after'>) {
+    this.#timers = timers;
+  }
+
+  /** Calls `release` when a candidate's key is written below `prefix`, or after a time: the partition may have no replica here. */
+  add(prefix: Uint8Array, release: Release): Release {
+    const name = toName(prefix);
+    const waiting = this.#waiting.get(name) ?? new Set();
+    const end: Release = () => {
+      if (!waiting.delete(end)) return;
+      if (waiting.size === 0) this.#waiting.delete(name);
+      timer.cancel();
+      release();
+    };
+    const timer = this.#timers.after(limits.quotaReservationMsMax, end);
+    this.#waiting.set(name, waiting.add(end));
+    return end;
+  }
+
+  readonly follow = ({ events }: RevisionEvents): void => {
+    if (this.#waiting.size === 0) return;
+    for (const { type, kv } of events) {
+      if (type !== 'put') continue;
+      const name = toName(kv.key);
+      const [oldest] = this.#waiting.get(name.slice(0, name.lastIndexOf('/') + 1)) ?? [];
+      oldest?.();
+    }
+  };
+}

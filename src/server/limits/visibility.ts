@@ -1,0 +1,46 @@
+// Prefixes and limit names tell who else uses a cluster. When authentication is enabled, a caller sees only those that concern it,
+// unless the operator has set --expose-tenant-names.
+
+import type { RoutingRule } from '../../../proto/gen/hexkeep.js';
+import type { Permission } from '../../../proto/gen/permission.js';
+import { overlaps } from '../../../proto/slots.js';
+import { EMPTY } from '../../../proto/wire.js';
+import { Principal } from '../../auth/rights.js';
+import type { NodeServices } from '../../kv/services.js';
+import type { CallContext } from '../../runtime/rpc.js';
+
+type Services = Pick<NodeServices, 'config' | 'router'>;
+type Viewer = Pick<CallContext, 'user'>;
+
+/** Stands for the name of a limit in what anonymous callers receive. No limit can have this name. */
+export const HIDDEN_NAME = '(hidden)';
+
+export const hidesTenantNames = ({ config, router }: Services): boolean =>
+  config.exposeTenantNames !== true && router.system.store.users.enabled;
+
+function principalOf({ router }: Services, { user = '' }: Viewer): Principal | undefined {
+  const { users, roles } = router.system.store.users;
+  const found = users.get(user);
+  return found && new Principal(found, roles);
+}
+
+/** The rules that apply to a key for which the caller has a permission. They suffice to route all of its requests. */
+export function visibleRules(
+  services: Services,
+  viewer: Viewer,
+  rules: readonly RoutingRule[],
+): readonly RoutingRule[] {
+  if (!hidesTenantNames(services)) return rules;
+  const who = principalOf(services, viewer);
+  if (who?.isRoot === true) return rules;
+  const { roles } = services.router.system.store.users;
+  const permissions: Permission[] = (who?.user.roles ?? []).flatMap((role) => roles.get(role)?.permissions ?? []);
+  return rules.filter(({ prefix }) => permissions.some(({ key, rangeEnd }) => overlaps(prefix, key, rangeEnd)));
+}
+
+/** A key's slot shows which rule applies to it, so a caller could otherwise probe for other teams' rules. */
+export function mayLocate(services: Services, viewer: Viewer, key: Uint8Array): boolean {
+  if (!hidesTenantNames(services)) return true;
+  const who = principalOf(services, viewer);
+  return who !== undefined && (who.may('read', key, EMPTY) || who.may('write', key, EMPTY));
+}
