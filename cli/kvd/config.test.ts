@@ -15,6 +15,8 @@ describe('toNodeConfig', () => {
       dataDir: 'default.etcd',
       authToken: { ttlSeconds: 300 },
       auditFilter: '',
+      exposeTenantNames: false,
+      authProtectStatus: false,
       clusterToken: 'etcd-cluster',
       initialCluster: [{ name: 'default', peerUrls: ['http://localhost:2380'] }],
       initialClusterState: 'new',
@@ -144,7 +146,8 @@ describe('toNodeConfig', () => {
     [['--listen-peer-urls=http://127.0.0.1:99999'], 'URL address does not have the form "host:port"'],
     [['--listen-peer-urls=http://127.0.0.1:1/p'], 'URL must not contain a path'],
     [['--listen-peer-urls=http://:1'], 'URL has no host'],
-    [['--listen-peer-urls=unix://x:1'], 'unix sockets are not supported'],
+    [['--listen-peer-urls=unix://'], 'URL does not name a socket file'],
+    [['--listen-peer-urls=unixs://x:1'], 'cannot listen on unixs://x:1: there is no certificate'],
     [['--listen-peer-urls='], '--listen-peer-urls needs at least one URL'],
     [['--listen-metrics-urls=http://m:1'], '--listen-metrics-urls: expected IP'],
     [['--reported-version=3.3.1'], '--reported-version: "3.3.1" is no release of etcd from 3.4 on'],
@@ -176,11 +179,9 @@ describe('toNodeConfig', () => {
       '--initial-advertise-peer-urls has http://1.1.1.1:1 but missing from --initial-cluster=default=http://localhost:2380',
     ],
     [['--auto-compaction-mode=weekly'], '--auto-compaction-mode: unknown mode "weekly"'],
-    [['--auto-compaction-mode=revision', '--auto-compaction-retention=5m'], 'is not a number of revisions'],
     [['--auto-compaction-retention=soon'], '--auto-compaction-retention: "soon" is not a duration'],
     [['--audit-log-filter=verb=read'], '--audit-log-filter needs --audit-log FILE'],
     [['--audit-log=a', '--audit-log-filter=verb=put'], "there is no verb 'put'"],
-    [['--watch-progress-notify-interval=1ms'], 'the shortest interval is 100ms'],
   ])('refuses %j', (args, message) => {
     expect(() => config(...args)).toThrow(message);
     expect(() => config(...args)).toThrow(ConfigError);
@@ -190,14 +191,13 @@ describe('toNodeConfig', () => {
 describe('toLogSettings', () => {
   const log = (...args: string[]) => toLogSettings(parseArguments(args).settings);
   it('reads level and output', () => {
-    expect(log()).toEqual({ level: 'info', output: 'stderr', format: 'json' });
-    expect(log('--debug', '--log-output=stdout')).toEqual({ level: 'debug', output: 'stdout', format: 'json' });
+    expect(log()).toEqual({ level: 'info', outputs: ['stderr'], format: 'json' });
+    expect(log('--debug', '--log-output=stdout')).toEqual({ level: 'debug', outputs: ['stdout'], format: 'json' });
     expect(log('--log-format=console', '--log-outputs=/var/log/x')).toMatchObject({
-      output: { file: '/var/log/x' },
+      outputs: [{ file: '/var/log/x' }],
       format: 'console',
     });
     expect(() => log('--log-level=loud')).toThrow('--log-level: unknown level "loud"');
-    expect(() => log('--log-outputs=stdout,/var/log/x')).toThrow('the path of one file');
     expect(() => log('--log-format=xml')).toThrow('--log-format: unknown format "xml"');
   });
 });

@@ -1,10 +1,12 @@
 // From settings to what a node is started with.
 
 import { relative } from 'node:path';
-import type { AutoCompaction, InitialMember, NodeConfig } from '../../src/config.js';
+import { type AutoCompaction, type InitialMember, isSecure, type NodeConfig, socketPathOf } from '../../src/config.js';
 import { ConfigError } from '../../src/errors.js';
 import { limits } from '../../src/limits.js';
 import { formatRule, parseRules } from '../../src/placement/rules.js';
+import type { LogDestination } from '../../src/runtime/real/log-output.js';
+import type { LogRotation } from '../../src/runtime/real/log-rotation.js';
 import type { RotatingFileOptions } from '../../src/runtime/real/record-file.js';
 import { AuditFilter } from '../../src/server/audit/filter.js';
 import { authToken } from './auth-token.js';
@@ -12,29 +14,39 @@ import { corruptionCheckOf } from './corruption-check.js';
 import { parseDuration } from './duration.js';
 import { encryptionOf, encryptionWarnings } from './encryption-key.js';
 import { flagByName } from './flags.js';
-import type { Settings } from './settings.js';
+import { parseLogOutputs, parseLogRotation } from './log-settings.js';
+import { checkOwnUrls } from './own-urls.js';
+import { noWarnings, type Settings, type Warn } from './settings.js';
 import { tlsOf, tlsWarnings } from './tls.js';
 import { checkBindUrls, parseUrls } from './urls.js';
 
 const ELECTION_MS_MAX = 50_000;
+const PROGRESS_INTERVAL_MS_MIN = 100;
 const HOUR_MS = 3_600_000;
 const MIB = 1024 * 1024;
 const UINT32_MAX = 2 ** 32 - 1;
 /** The oldest release whose API this server has, 3.MINOR. */
 const MINOR_MIN = 4;
 const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'panic', 'fatal'] as const;
+const LOG_LEVEL_ALIASES: ReadonlyMap<string, string> = new Map([
+  ['warning', 'warn'],
+  ['dpanic', 'panic'],
+]);
 export type LogLevel = (typeof LOG_LEVELS)[number];
 
 export interface LogSettings {
   readonly level: LogLevel;
-  readonly output: 'stdout' | 'stderr' | { readonly file: string };
+  readonly outputs: readonly LogDestination[];
+  readonly rotation: LogRotation | undefined;
   readonly format: 'json' | 'console';
 }
 
 class Reader {
   readonly #settings: Settings;
+  readonly warn: Warn;
 
-  constructor(settings: Settings) {
+  constructor(settings: Settings, warn = noWarnings) {
+    this.warn = warn;
     this.#settings = settings;
   }
 
@@ -44,6 +56,12 @@ class Reader {
 
   text(name: string): string {
     return this.#settings.get(name) ?? flagByName.get(name)?.default ?? '';
+  }
+
+  /** For flags where etcd takes an empty value or 0 to mean the default. */
+  textOrDefault(name: string): string {
+    const text = this.text(name);
+    return text === '' || text === '0' ? (flagByName.get(name)?.default ?? '') : text;
   }
 
   number(name: string): number {
@@ -68,6 +86,10 @@ class Reader {
 /** Folders of the data directory whose files the server creates and removes by names that a WAL directory uses too. */
 const RESERVED = /^(?:member[/\\](?:state|lock|log\.encrypted)|spool)(?:\.encrypted)?(?:[/\\]|$)/;
 
+/** An empty value means the default, as in etcd, unless an earlier release has put data where that value leads. */
+const dataDirOf = (given: string | undefined, name: string, hasData: (dataDir: string) => boolean): string =>
+  given === undefined || (given === '' && !hasData('')) ? `${name}.etcd` : given;
+
 function walDirOf(read: Reader, dataDir: string): string | undefined {
   const walDir = read.text('wal-dir');
   if (walDir === '') return undefined;
@@ -81,8 +103,12 @@ function walDirOf(read: Reader, dataDir: string): string | undefined {
  * Throws ConfigError, one line, for whatever does not fit together. `hasData`: whether a member has its data in a folder
  * already; as with etcd, what the cluster began with is no matter then.
  */
-export function toNodeConfig(settings: Settings, hasData: (dataDir: string) => boolean = () => false): NodeConfig {
-  const read = new Reader(settings);
+export function toNodeConfig(
+  settings: Settings,
+  hasData: (dataDir: string) => boolean = () => false,
+  warn = noWarnings,
+): NodeConfig {
+  const read = new Reader(settings, warn);
   const name = read.text('name');
   if (name === '') throw new ConfigError('--name must not be empty');
   const listenPeerUrls = bindUrls(read, 'listen-peer-urls');
@@ -91,7 +117,7 @@ export function toNodeConfig(settings: Settings, hasData: (dataDir: string) => b
     throw new ConfigError('--advertise-client-urls is required when --listen-client-urls is set explicitly');
   }
   const advertisePeerUrls = some(read, 'initial-advertise-peer-urls');
-  const dataDir = read.has('data-dir') ? read.text('data-dir') : `${name}.etcd`;
+  const dataDir = dataDirOf(settings.get('data-dir'), name, hasData);
   const initialCluster = hasData(dataDir)
     ? formerMembers(read, name, advertisePeerUrls)
     : members(read, name, advertisePeerUrls);
@@ -115,11 +141,13 @@ export function toNodeConfig(settings: Settings, hasData: (dataDir: string) => b
     listenClientHttpUrls,
     listenMetricsUrls,
     jsonGateway: read.bool('enable-grpc-gateway'),
+    corsOrigins: allowList(read, 'cors', (origin) => origin.replace(/\/$/, '')),
+    hostWhitelist: allowList(read, 'host-whitelist', (host) => whitelisted(read, host)),
     callsPerConnectionMax: callsMax(read),
     reportedVersion: release(read.text('reported-version')),
     ...timing(read),
     preVote: read.bool('pre-vote'),
-    snapshotCount: read.atLeast('snapshot-count', 1),
+    snapshotCount: positive(read, 'snapshot-count'),
     catchUpEntries: read.atLeast('snapshot-catchup-entries', 0),
     quotaBytes: read.number('quota-backend-bytes'),
     ...partitions(read),
@@ -136,9 +164,9 @@ export function toNodeConfig(settings: Settings, hasData: (dataDir: string) => b
     maxTxnOps: read.atLeast('max-txn-ops', 1),
     maxRequestBytes: read.atLeast('max-request-bytes', 1),
     memoryBudgetBytes: memoryBudget(read),
-    autoCompaction: autoCompaction(read.text('auto-compaction-mode'), read.text('auto-compaction-retention')),
+    autoCompaction: autoCompaction(read),
     watchProgressIntervalMs: progressInterval(read),
-    authToken: authToken(read.text('auth-token'), read.atLeast('auth-token-ttl', 1)),
+    authToken: authToken(read.text('auth-token'), positive(read, 'auth-token-ttl')),
     authProtectStatus: read.bool('auth-protect-status'),
     ...corruptionCheckOf(settings),
     auditFilter: auditFilter(read),
@@ -157,22 +185,53 @@ function replicationFactor(read: Reader, members: number): Pick<NodeConfig, 'rep
   return { replicationFactor: factor };
 }
 
+/** 0 means the default, as in etcd. */
+const positive = (read: Reader, name: string): number => read.atLeast(name, 0) || Number(read.textOrDefault(name));
+
+/** In lower case. Undefined allows everything. */
+function allowList(read: Reader, name: string, normalize: (item: string) => string): string[] | undefined {
+  const items = read
+    .text(name)
+    .toLowerCase()
+    .split(',')
+    .map((item) => item.trim())
+    .filter((item) => item !== '');
+  if (items.length === 0 || items.includes('*')) return undefined;
+  for (const item of items) {
+    if (item.includes('*')) read.warn(`--${name}: "${item}" matches nothing: patterns are not supported`);
+    else if (name === 'cors' && item !== 'null' && !/^[^/]+:\/\/[^/]+\/?$/.test(item)) {
+      read.warn(`--cors: "${item}" matches nothing: write an origin, such as https://example.com:8443`);
+    }
+  }
+  return items.map(normalize);
+}
+
+function whitelisted(read: Reader, host: string): string {
+  if (/\/|^[^:]*:\d+$|\]:/.test(host))
+    read.warn(`--host-whitelist: "${host}" matches nothing: write it without scheme and port`);
+  return host.replace(/^\[(.*)\]$/, '$1');
+}
+
 function some(read: Reader, name: string): string[] {
   const urls = read.urls(name);
   if (urls.length === 0) throw new ConfigError(`--${name} needs at least one URL`);
   return urls;
 }
 
+/** Every TCP listener on port 0 gets a port of its own, so those are not repeats. */
+const withoutRepeats = (urls: readonly string[]): string[] =>
+  urls.filter((url, i) => urls.indexOf(url) === i || /^http.*:0$/.test(url));
+
 function bindUrls(read: Reader, name: string): string[] {
   const urls = some(read, name);
   checkBindUrls(name, urls);
-  return urls;
+  return withoutRepeats(urls);
 }
 
 function moreUrls(read: Reader, name: string): string[] {
   const urls = read.urls(name);
   checkBindUrls(name, urls);
-  return urls;
+  return withoutRepeats(urls);
 }
 
 /** 0 selects the default. */
@@ -222,9 +281,12 @@ function clusterState(text: string): 'new' | 'existing' {
 }
 
 function progressInterval(read: Reader): number {
-  const ms = parseDuration('watch-progress-notify-interval', read.text('watch-progress-notify-interval'));
-  if (ms < 100) throw new ConfigError('--watch-progress-notify-interval: the shortest interval is 100ms');
-  return ms;
+  const name = 'watch-progress-notify-interval';
+  const ms = parseDuration(name, read.text(name));
+  if (ms === 0) return parseDuration(name, flagByName.get(name)?.default ?? '');
+  if (ms < PROGRESS_INTERVAL_MS_MIN)
+    read.warn(`--${name} is raised to the shortest interval, ${PROGRESS_INTERVAL_MS_MIN}ms`);
+  return Math.max(ms, PROGRESS_INTERVAL_MS_MIN);
 }
 
 /** Of a member with data: only the flags that it began with tell whom else, and any others are no mistake. */
@@ -238,8 +300,9 @@ function formerMembers(read: Reader, name: string, advertisePeerUrls: readonly s
 
 /** `name=URL,name=URL`: a name that comes twice has two URLs. */
 function members(read: Reader, name: string, advertisePeerUrls: readonly string[]): InitialMember[] {
-  // Unless it is written, the cluster is this member alone.
-  if (!read.has('initial-cluster')) return [{ name, peerUrls: advertisePeerUrls }];
+  // By default the cluster is this member alone. As in etcd, that includes the default value under another --name.
+  const isLeftover = name !== 'default' && read.text('initial-cluster') === flagByName.get('initial-cluster')?.default;
+  if (!read.has('initial-cluster') || isLeftover) return [{ name, peerUrls: advertisePeerUrls }];
   const byName = new Map<string, string[]>();
   for (const part of read.text('initial-cluster').split(',')) {
     const pair = part.trim();
@@ -266,23 +329,12 @@ function checkMembers(all: readonly InitialMember[], name: string, advertised: r
       `couldn't find local name "${name}" in the initial cluster configuration: add ${name}=<peer URL> to --initial-cluster, or correct --name`,
     );
   }
-  const missing = own.peerUrls.find((url) => !advertised.includes(url));
-  if (missing !== undefined) {
-    throw new ConfigError(
-      `--initial-cluster has ${name}=${missing} but missing from --initial-advertise-peer-urls=${advertised.join(',')}`,
-    );
-  }
-  const extra = advertised.find((url) => !own.peerUrls.includes(url));
-  if (extra !== undefined) {
-    throw new ConfigError(
-      `--initial-advertise-peer-urls has ${extra} but missing from --initial-cluster=${all
-        .flatMap((member) => member.peerUrls.map((url) => `${member.name}=${url}`))
-        .join(',')}`,
-    );
-  }
+  checkOwnUrls({ name, initialCluster: all, advertisePeerUrls: advertised });
 }
 
-function autoCompaction(mode: string, retention: string): AutoCompaction {
+function autoCompaction(read: Reader): AutoCompaction {
+  const mode = read.textOrDefault('auto-compaction-mode');
+  const retention = read.textOrDefault('auto-compaction-retention');
   if (mode !== 'periodic' && mode !== 'revision') {
     throw new ConfigError(`--auto-compaction-mode: unknown mode "${mode}": write periodic or revision`);
   }
@@ -291,10 +343,14 @@ function autoCompaction(mode: string, retention: string): AutoCompaction {
     if (count === 0) return { mode: 'off' };
     return mode === 'revision' ? { mode, retention: count } : { mode, retentionMs: count * HOUR_MS };
   }
-  if (mode === 'revision') {
-    throw new ConfigError(`--auto-compaction-retention: "${retention}" is not a number of revisions`);
-  }
   const retentionMs = parseDuration('auto-compaction-retention', retention);
+  if (mode === 'revision') {
+    // etcd takes the nanoseconds for revisions, and so never compacts.
+    read.warn(
+      `--auto-compaction-retention: "${retention}" is not a number of revisions, so history is never compacted: write a number, or --auto-compaction-mode=periodic`,
+    );
+    return { mode: 'off' };
+  }
   return retentionMs > 0 ? { mode, retentionMs } : { mode: 'off' };
 }
 
@@ -324,40 +380,54 @@ export function securityWarnings(settings: Settings, config: NodeConfig): string
     { prefix: '', urls: listenClientUrls },
     { prefix: 'peer-', urls: listenPeerUrls },
   ] as const;
-  const open = listenPeerUrls.filter((url) => url.startsWith('http:') || !asksPeers(config));
+  const open = listenPeerUrls.filter(
+    (url) => socketPathOf(url) === undefined && (!isSecure(url) || !asksPeers(config)),
+  );
   const danger = `whoever reaches ${open.join(', ')} can read and change everything: give members certificates (--peer-cert-file, --peer-trusted-ca-file), or let only members reach it`;
-  const unserved = listenClientUrls.every((url) => url.startsWith('https:'))
+  const unserved = listenClientUrls.every(isSecure)
     ? config.advertiseClientUrls.filter((url) => url.startsWith('http:'))
     : [];
   const plain = unserved.map(
     (url) => `--advertise-client-urls: ${url} is where clients are served with TLS only: write https://`,
   );
+  const unchecked = ports.flatMap(({ prefix, urls }) =>
+    urls
+      .filter((url) => url.startsWith('unix:') && read.bool(`${prefix}client-cert-auth`))
+      .map(
+        (url) =>
+          `--${prefix}client-cert-auth is ignored for ${url}: only the permissions of the socket file restrict access`,
+      ),
+  );
   const key = encryptionWarnings(read, dataDir);
-  return [...ports.flatMap((port) => tlsWarnings(read, port)), ...plain, ...key, ...(open.length > 0 ? [danger] : [])];
+  return [
+    ...ports.flatMap((port) => tlsWarnings(read, port)),
+    ...plain,
+    ...unchecked,
+    ...key,
+    ...(open.length > 0 ? [danger] : []),
+  ];
 }
 
 const asksPeers = ({ peerTls }: NodeConfig): boolean =>
   peerTls?.clientCertAuth === true || peerTls?.trustedCaFile !== undefined;
 
 /** How to log. Throws ConfigError. */
-export function toLogSettings(settings: Settings): LogSettings {
+export function toLogSettings(settings: Settings, warn = noWarnings): LogSettings {
   const read = new Reader(settings);
-  const level = read.text('log-level');
+  const given = read.textOrDefault('log-level').toLowerCase();
+  const level = LOG_LEVEL_ALIASES.get(given) ?? given;
   if (!(LOG_LEVELS as readonly string[]).includes(level)) {
     throw new ConfigError(`--log-level: unknown level "${level}": write one of ${LOG_LEVELS.join(', ')}`);
   }
-  const format = read.text('log-format');
+  const format = read.textOrDefault('log-format');
   if (format !== 'json' && format !== 'console') {
     throw new ConfigError(`--log-format: unknown format "${format}": write json or console`);
   }
-  return { level: level as LogLevel, output: logOutput(read.text('log-outputs')), format };
-}
-
-function logOutput(text: string): LogSettings['output'] {
-  if (text === 'default' || text === 'stderr') return 'stderr';
-  if (text === 'stdout') return 'stdout';
-  if (/^(\.{0,2}\/)[^,]+$/.test(text)) return { file: text };
-  throw new ConfigError(
-    `--log-outputs: "${text}" is not supported: write default, stderr, stdout, or the path of one file`,
-  );
+  const outputs = parseLogOutputs(read.text('log-outputs'));
+  const rotates = read.bool('enable-log-rotation');
+  if (rotates && outputs.every((output) => typeof output === 'string')) {
+    warn('--enable-log-rotation is ignored: --log-outputs names no file');
+  }
+  const rotation = rotates ? parseLogRotation(read.text('log-rotation-config-json'), warn) : undefined;
+  return { level: level as LogLevel, outputs, rotation, format };
 }

@@ -10,6 +10,7 @@ const [HEX, BASE64] = [KEY.toString('hex'), KEY.toString('base64')];
 const read = (content: string | Buffer): readonly Buffer[] => keysIn(Buffer.from(content as string), 'FILE');
 
 const flags = (values: Record<string, string>) => ({
+  has: (name: string) => name in values,
   text: (name: string) => values[name] ?? '',
   bool: (name: string) => values[name] === 'true',
 });
@@ -21,9 +22,25 @@ describe('an encryption key', () => {
     ['in hex', HEX],
     ['in capital hex, with a line end', `${HEX.toUpperCase()}\r\n`],
     ['in base64', `${BASE64}\n`],
+    ['after a byte-order mark', `\uFEFF${HEX}\r\n`],
+    ['in UTF-16, as PowerShell writes it', Buffer.from(`\uFEFF${BASE64}\r\n`, 'utf16le')],
+    ['in big-endian UTF-16', Buffer.from(HEX, 'utf16le').swap16()],
+    ['between empty lines', `\n${HEX}\r\r`],
     ['in base64 for URLs', KEY.toString('base64url')],
   ])('is taken %s', (_form, content) => {
     expect(read(content)).toEqual([KEY]);
+  });
+
+  it.each([[[0xef, 0xbb, 0xbf]], [[0xff, 0xfe]], [[65, 0]]])('of raw bytes that start with %j keeps them', (start) => {
+    const key = Buffer.concat([Buffer.from(start), KEY]).subarray(0, 32);
+    expect(read(key)).toEqual([key]);
+  });
+
+  it('that is named by an empty value causes a warning', () => {
+    const empty = { 'encryption-key-file': '' };
+    expect(encryptionWarnings(flags(empty), 'data')).toEqual([expect.stringContaining('NOT encrypted')]);
+    expect(encryptionWarnings(flags({ ...empty, 'encryption-key-command': 'cat key' }), 'data')).toEqual([]);
+    expect(encryptionWarnings(flags({}), 'data')).toEqual([]);
   });
 
   it('comes before former ones', () => {

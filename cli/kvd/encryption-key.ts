@@ -7,6 +7,7 @@ import { relative, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import type { EncryptionConfig } from '../../src/config.js';
 import { ConfigError } from '../../src/errors.js';
+import { decodeTextFile } from '../../src/text-file.js';
 import type { Reader } from './tls.js';
 
 const KEY_BYTES = 32;
@@ -40,17 +41,20 @@ function troubleIn(text: string): string {
  * show what it holds.
  */
 export function keysIn(content: Buffer, from: string): readonly Buffer[] {
-  const text = content.toString('latin1');
-  const lines = text.split(/\r?\n/).map((line) => line.trim());
-  while (lines.length > 1 && lines.at(-1) === '') lines.pop();
-  const keys = lines.map(decoded);
-  if (keys.every((key) => key !== undefined)) return keys;
-  const raw = text.length === KEY_BYTES ? text : text.replace(/\r?\n$/, '');
+  const bytes = content.toString('latin1');
+  const text = /^[\s!-~]*$/.test(bytes) ? bytes : decodeTextFile(content);
+  const lines = text
+    .trimEnd()
+    .split(/\r\n?|\n/)
+    .map((line) => line.trim());
+  const keys = lines.filter((line) => line !== '').map(decoded);
+  if (keys.length > 0 && keys.every((key) => key !== undefined)) return keys;
+  const raw = bytes.length === KEY_BYTES ? bytes : bytes.replace(/\r?\n$/, '');
   // Half a key in hex is as long as a whole one.
   if (raw.length === KEY_BYTES && !/^[0-9a-f]+$/i.test(raw)) return [Buffer.from(raw, 'latin1')];
   if (/[^\t\n\r -~]/.test(text))
-    throw new ConfigError(`${from}: it holds ${text.length} bytes, and a key has ${KEY_BYTES}: ${HOW}`);
-  const at = keys.indexOf(undefined);
+    throw new ConfigError(`${from}: it holds ${content.length} bytes, and a key has ${KEY_BYTES}: ${HOW}`);
+  const at = lines.findIndex((line) => line !== '' && decoded(line) === undefined);
   const line = lines.length > 1 ? `, line ${at + 1}` : '';
   throw new ConfigError(`${from}${line}: ${troubleIn(lines[at] ?? '')}: ${HOW}`);
 }
@@ -102,9 +106,17 @@ export function encryptionOf(read: Pick<Reader, 'text' | 'bool'>): EncryptionCon
 }
 
 /** A key that protects less than it seems to. */
-export function encryptionWarnings(read: Pick<Reader, 'text'>, dataDir: string): string[] {
+export function encryptionWarnings(
+  read: Pick<Reader, 'text'> & { has(name: string): boolean },
+  dataDir: string,
+): string[] {
   const file = read.text('encryption-key-file');
-  if (file === '') return [];
+  if (file === '') {
+    // Typically a variable that was not set when the command line or the file was made.
+    const empty = ['encryption-key-file', 'encryption-key-command'].find((name) => read.has(name));
+    if (empty === undefined || read.text('encryption-key-command') !== '') return [];
+    return [`--${empty} is empty, so data on disk is NOT encrypted: give it a value, or remove the setting`];
+  }
   const warnings: string[] = [];
   if (!relative(dataDir, file).startsWith('..')) {
     warnings.push(`--encryption-key-file: ${file} lies beside the data: who gets hold of that has the key, too`);

@@ -15,11 +15,13 @@ const REMEDIES: Readonly<Record<string, string>> = {
 
 const oneLine = (text: string): string => text.replace(/\s*\n\s*/g, ' ').trim();
 
-/** Ends in a newline; more than one line only when `debug` asks for the stack. */
-export function fatalLine(error: unknown, debug: boolean): string {
+/** Ends in a newline; more than one line only when `debug` asks for the stack. `hints` are possible causes of a ConfigError. */
+export function fatalLine(error: unknown, debug: boolean, hints: readonly string[] = []): string {
   const message = oneLine(error instanceof Error ? error.message : String(error));
   const stack = debug && error instanceof Error && error.stack !== undefined ? `${error.stack}\n` : '';
   const known = error instanceof ConfigError || error instanceof CorruptionError || error instanceof RemovedError;
+  if (error instanceof ConfigError && hints.length > 0)
+    return `kvd: ${message} (${oneLine(hints.join('; '))})\n${stack}`;
   if (known) return `kvd: ${message}\n${stack}`;
   const code = systemCodeOf(error);
   const remedy = code === undefined ? undefined : REMEDIES[code];

@@ -15,16 +15,16 @@ export interface Flag {
   readonly help: string;
   /**
    * used: changes what the server does. accepted: has no effect here and needs none, so that a
-   * command line for etcd works. refused: any value but the default (or one of `harmless`) stops the start.
+   * command line for etcd works. ignored: asks for a feature that a member can run without, so any value but the
+   * default logs a warning. refused: any value but the default stops the start.
    */
-  readonly effect: 'used' | 'accepted' | 'refused';
-  /** Values of a refused flag that ask for nothing. */
-  readonly harmless?: readonly string[];
-  /** For refused: why, and what to do. */
+  readonly effect: 'used' | 'accepted' | 'ignored' | 'refused';
+  /** For ignored and refused: why, and what to do. */
   readonly reason?: string;
 }
 
 type Row = readonly [name: string, kind: FlagKind, fallback: string, help: string];
+type Unsupported = readonly [name: string, kind: FlagKind, fallback: string];
 
 const used = (group: string, rows: readonly Row[]): Flag[] =>
   rows.map(([name, kind, fallback, help]) => ({ name, kind, default: fallback, group, help, effect: 'used' }));
@@ -32,20 +32,18 @@ const used = (group: string, rows: readonly Row[]): Flag[] =>
 const accepted = (group: string, rows: readonly Row[]): Flag[] =>
   rows.map(([name, kind, fallback, help]) => ({ name, kind, default: fallback, group, help, effect: 'accepted' }));
 
-const refused = (group: string, reason: string, rows: readonly Row[], harmless: readonly string[] = []): Flag[] =>
-  rows.map(([name, kind, fallback, help]) => ({
+const unsupported = (effect: 'ignored' | 'refused', reason: string, rows: readonly Unsupported[]): Flag[] =>
+  rows.map(([name, kind, fallback]) => ({
     name,
     kind,
     default: fallback,
-    group,
-    help,
-    effect: 'refused',
+    group: REFUSED,
+    help: `${effect}: ${reason}`,
+    effect,
     reason,
-    harmless,
   }));
 
 const NO_DISCOVERY = 'discovery is not supported in this version: list the members in --initial-cluster';
-const NO_ROTATION = 'log files are not rotated by this server: use logrotate with copytruncate';
 const NO_TRACING = 'traces are not exported in this version';
 const NO_V2 = 'the v2 API and its proxy are not part of this server';
 
@@ -73,9 +71,16 @@ export const FLAGS: readonly Flag[] = [
       'http://localhost:2380',
       'URLs to listen on for other members, separated by commas.',
     ],
-    ['listen-client-urls', 'string', 'http://localhost:2379', 'URLs to listen on for clients: gRPC and HTTP.'],
+    [
+      'listen-client-urls',
+      'string',
+      'http://localhost:2379',
+      'URLs to listen on for clients (gRPC and HTTP): http://, https://, unix:// or unixs://.',
+    ],
     ['listen-client-http-urls', 'string', '', 'URLs for HTTP alone; --listen-client-urls is for gRPC alone then.'],
     ['enable-grpc-gateway', 'bool', 'true', 'Serve the JSON gateway below /v3/.'],
+    ['cors', 'string', '*', 'Origins whose web pages may read HTTP responses, separated by commas; * allows all.'],
+    ['host-whitelist', 'string', '*', 'Host names that HTTP requests without TLS may be addressed to; * allows all.'],
     [
       'max-concurrent-streams',
       'int',
@@ -213,6 +218,7 @@ export const FLAGS: readonly Flag[] = [
     ],
     ['trusted-ca-file', 'string', '', 'CAs that sign the certificates of clients; they need one if this is given.'],
     ['client-crl-file', 'string', '', 'Certificates of clients that are revoked, in PEM or DER.'],
+    ['client-cert-allowed-cn', 'string', '', 'Common names, one of which a client certificate must have.'],
     ['client-cert-allowed-hostname', 'string', '', 'Hosts for one of which the certificate of a client has to be.'],
     ['auto-tls', 'bool', 'false', 'Make a certificate for clients: it encrypts, and proves nothing.'],
     ['peer-cert-file', 'string', '', 'Certificate for the other members, in PEM.'],
@@ -268,11 +274,13 @@ export const FLAGS: readonly Flag[] = [
   ]),
   ...used(MONITORING, [
     ['log-level', 'string', 'info', 'debug, info, warn, error, panic or fatal.'],
+    ['log-outputs', 'string', 'default', "'stderr' (the default), 'stdout' or file paths, separated by commas."],
+    ['enable-log-rotation', 'bool', 'false', 'Rotate the files in --log-outputs by size.'],
     [
-      'log-outputs',
+      'log-rotation-config-json',
       'string',
-      'default',
-      "'default' and 'stderr' write to stderr, 'stdout' to stdout, a path to a file.",
+      '',
+      'JSON: maxsize (MiB, 100), maxage (days), maxbackups, localtime, compress.',
     ],
     ['log-format', 'string', 'json', "'json' writes an object a line, 'console' text with tabs."],
     ['debug', 'bool', 'false', 'The same as --log-level=debug.'],
@@ -336,7 +344,8 @@ export const FLAGS: readonly Flag[] = [
     ['metrics', 'string', 'basic', 'All metrics are always exported.'],
     ['logger', 'string', 'zap', '--log-format chooses the form of the log.'],
     ['log-package-levels', 'string', '', 'There is one level for everything.'],
-    ['log-rotation-config-json', 'string', '', 'Counts with --enable-log-rotation only.'],
+    ['disable-log-sampling', 'bool', 'false', 'The log is not sampled.'],
+    ['experimental-wait-cluster-ready-timeout', 'duration', '5s', 'Health endpoints are served from the start.'],
     ['warning-apply-duration', 'duration', '100ms', 'Slow requests show in the metrics.'],
     ['warning-unary-request-duration', 'duration', '300ms', 'As above.'],
     ['distributed-tracing-address', 'string', 'localhost:4317', 'Counts with --enable-distributed-tracing only.'],
@@ -366,48 +375,36 @@ export const FLAGS: readonly Flag[] = [
     ['discovery-insecure-transport', 'bool', 'true', 'As above.'],
     ['discovery-insecure-skip-tls-verify', 'bool', 'false', 'As above.'],
   ]),
-  ...refused(
-    REFUSED,
-    'requests are not restricted by origin or host name in this version',
-    [
-      ['cors', 'string', '*', 'Only *.'],
-      ['host-whitelist', 'string', '*', 'Only *.'],
-    ],
-    [''],
-  ),
-  ...refused(
-    REFUSED,
-    NO_DISCOVERY,
-    [
-      ['discovery', 'string', '', NO_DISCOVERY],
-      ['discovery-fallback', 'string', 'proxy', NO_DISCOVERY],
-      ['discovery-proxy', 'string', '', NO_DISCOVERY],
-      ['discovery-srv', 'string', '', NO_DISCOVERY],
-      ['discovery-srv-name', 'string', '', NO_DISCOVERY],
-      ['discovery-token', 'string', '', NO_DISCOVERY],
-      ['discovery-endpoints', 'string', '', NO_DISCOVERY],
-      ['discovery-cert', 'string', '', NO_DISCOVERY],
-      ['discovery-key', 'string', '', NO_DISCOVERY],
-      ['discovery-cacert', 'string', '', NO_DISCOVERY],
-      ['discovery-user', 'string', '', NO_DISCOVERY],
-      ['discovery-password', 'string', '', NO_DISCOVERY],
-    ],
-    ['exit'],
-  ),
-  ...refused(REFUSED, NO_V2, [
-    ['enable-v2', 'bool', 'false', NO_V2],
-    ['enable-v2v3', 'string', '', NO_V2],
-    ['proxy', 'string', 'off', NO_V2],
-    ['proxy-failure-wait', 'int', '5000', NO_V2],
-    ['proxy-refresh-interval', 'int', '30000', NO_V2],
-    ['proxy-dial-timeout', 'int', '1000', NO_V2],
-    ['proxy-write-timeout', 'int', '5000', NO_V2],
-    ['proxy-read-timeout', 'int', '0', NO_V2],
+  ...unsupported('refused', NO_DISCOVERY, [
+    ['discovery', 'string', ''],
+    ['discovery-srv', 'string', ''],
+    ['discovery-token', 'string', ''],
+    ['discovery-endpoints', 'string', ''],
   ]),
-  ...refused(REFUSED, NO_ROTATION, [['enable-log-rotation', 'bool', 'false', NO_ROTATION]]),
-  ...refused(REFUSED, NO_TRACING, [['enable-distributed-tracing', 'bool', 'false', NO_TRACING]]),
-  ...refused(REFUSED, 'a majority that is lost can not be replaced by force in this version', [
-    ['force-new-cluster', 'bool', 'false', 'A majority that is lost can not be replaced by force in this version.'],
+  ...unsupported('ignored', NO_DISCOVERY, [
+    ['discovery-fallback', 'string', 'proxy'],
+    ['discovery-proxy', 'string', ''],
+    ['discovery-srv-name', 'string', ''],
+    ['discovery-cert', 'string', ''],
+    ['discovery-key', 'string', ''],
+    ['discovery-cacert', 'string', ''],
+    ['discovery-user', 'string', ''],
+    ['discovery-password', 'string', ''],
+  ]),
+  // A process that is meant to be a proxy must not start a cluster of its own.
+  ...unsupported('refused', NO_V2, [['proxy', 'string', 'off']]),
+  ...unsupported('ignored', NO_V2, [
+    ['enable-v2', 'bool', 'false'],
+    ['enable-v2v3', 'string', ''],
+    ['proxy-failure-wait', 'int', '5000'],
+    ['proxy-refresh-interval', 'int', '30000'],
+    ['proxy-dial-timeout', 'int', '1000'],
+    ['proxy-write-timeout', 'int', '5000'],
+    ['proxy-read-timeout', 'int', '0'],
+  ]),
+  ...unsupported('ignored', NO_TRACING, [['enable-distributed-tracing', 'bool', 'false']]),
+  ...unsupported('refused', 'a majority that is lost can not be replaced by force in this version', [
+    ['force-new-cluster', 'bool', 'false'],
   ]),
 ];
 
@@ -439,6 +436,8 @@ const GROWN_UP = [
 export const ALIASES: Readonly<Record<string, string>> = {
   ...Object.fromEntries(GROWN_UP.map((name) => [`experimental-${name}`, name])),
   'log-output': 'log-outputs',
+  'snapshot-catch-up-entries': 'snapshot-catchup-entries',
+  'experimental-snapshot-catch-up-entries': 'snapshot-catchup-entries',
 };
 
 /** Flags of the first releases, which etcd takes and ignores. */
@@ -454,6 +453,8 @@ export const OBSOLETE: ReadonlySet<string> = new Set([
   'peer-election-timeout',
   'retry-interval',
   'snapshot',
+  'test.coverprofile',
+  'test.outputdir',
   'v',
   'vv',
 ]);

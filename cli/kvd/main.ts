@@ -1,7 +1,7 @@
 // The server program: settings, a node on the real runtime, signals, exit codes.
 
 import { existsSync, readFileSync } from 'node:fs';
-import type { NodeConfig } from '../../src/config.js';
+import { isSecure, type NodeConfig } from '../../src/config.js';
 import { ConfigError } from '../../src/errors.js';
 import { identityFileIn } from '../../src/identity.js';
 import { limits } from '../../src/limits.js';
@@ -15,31 +15,34 @@ import { securityWarnings, toAuditSettings, toLogSettings, toNodeConfig } from '
 import { fatalLine } from './fatal.js';
 import { textOf } from './file-text.js';
 import { helpText, versionText } from './help.js';
+import { checkResolvedOwnUrls } from './own-urls.js';
 import { pages } from './pages.js';
-import { parseArguments, parseConfigFile, parseEnvironment, type Settings } from './settings.js';
+import { expandPath, expandPaths } from './paths.js';
+import { parseArguments, parseConfigFile, parseEnvironment, type Settings, type Warn } from './settings.js';
+import { notifyReady } from './systemd.js';
 
 /** Exit codes: 0 after a clean stop, 1 for a wrong configuration and for everything that stopped the node. */
 const OK = 0;
 const FAILED = 1;
 
-function readConfigFile(path: string): Settings {
+function readConfigFile(path: string, warn: Warn): Settings {
   let bytes: Uint8Array;
   try {
     bytes = readFileSync(path);
   } catch (error) {
     throw new ConfigError(`configuration file ${path} cannot be read: ${(error as Error).message}`);
   }
-  return parseConfigFile(path, textOf(path, bytes));
+  return parseConfigFile(path, textOf(path, bytes), warn);
 }
 
 /** The command line wins over the environment; a configuration file stands alone. */
-function gather(flags: Settings, env: NodeJS.ProcessEnv, warnings: string[]): Settings {
+function gather(flags: Settings, env: NodeJS.ProcessEnv, warn: Warn): Settings {
   const path = flags.get('config-file') || env['ETCD_CONFIG_FILE'];
   if (path !== undefined && path !== '') {
-    if (flags.size > 1) warnings.push(`all flags but --config-file are ignored: ${path} is the configuration`);
-    return readConfigFile(path);
+    if (flags.size > 1) warn(`all flags but --config-file are ignored: ${path} is the configuration`);
+    return readConfigFile(expandPath('config-file', path, env['HOME'], warn), warn);
   }
-  return new Map([...parseEnvironment(env, (message) => warnings.push(message)), ...flags]);
+  return new Map([...parseEnvironment(env, warn), ...flags]);
 }
 
 /** Resolves with the first SIGTERM or SIGINT; the second ends the process at once. */
@@ -64,27 +67,33 @@ async function checkClientTls({ clientTls, ...config }: NodeConfig): Promise<voi
     ...(config.listenMetricsUrls ?? []),
   ];
   const isUsed = clientTls !== undefined && clientTls.selfMade === undefined;
-  if (isUsed && urls.some((url) => url.startsWith('https:'))) await TlsIdentity.open(clientTls);
+  if (isUsed && urls.some(isSecure)) await TlsIdentity.open(clientTls);
 }
 
-async function serve(settings: Settings, warnings: readonly string[]): Promise<void> {
-  const config = toNodeConfig(settings, (dataDir) => existsSync(identityFileIn(dataDir)));
-  const log = toLogSettings(settings);
+const hasData = (dataDir: string): boolean => existsSync(identityFileIn(dataDir));
+
+/** `warnings` is emptied once the log has them. */
+async function serve(settings: Settings, env: NodeJS.ProcessEnv, warnings: string[]): Promise<void> {
+  const warn: Warn = (message) => warnings.push(message);
+  const config = toNodeConfig(settings, hasData, warn);
+  const log = toLogSettings(settings, warn);
   const audit = toAuditSettings(settings);
+  if (!hasData(config.dataDir)) await checkResolvedOwnUrls(config);
   const signalled = untilSignal();
   await checkClientTls(config);
   await lowerMergingThread();
   const runtime = createRealRuntime({
     isProxied: process.env['grpc_proxy'] !== undefined,
     logLevel: log.level,
-    logDestination: log.output,
+    logDestination: log.outputs,
+    logRotation: log.rotation,
     logFormat: log.format,
     electionMs: config.electionMs,
     peerTls: config.peerTls && (await TlsIdentity.open(config.peerTls)),
     unsafeNoFsync: config.unsafeNoFsync,
   });
   const { logger } = runtime;
-  for (const warning of [...warnings, ...securityWarnings(settings, config)]) logger.warn({}, warning);
+  for (const warning of [...warnings.splice(0), ...securityWarnings(settings, config)]) logger.warn({}, warning);
   if (config.unsafeNoFsync) logger.warn({}, '--unsafe-no-fsync: acknowledged writes are lost when the machine stops');
   const waitingBytesMax = limits.auditWaitingBytesMax;
   const auditFile = audit && (await RotatingFile.open({ ...audit, waitingBytesMax, logger }));
@@ -94,6 +103,11 @@ async function serve(settings: Settings, warnings: readonly string[]): Promise<v
     await node?.stop();
   });
   node = await startNode(config, runtime, { createFront, pages: pages(), auditFile });
+  // If the node never becomes ready, `stopped` reports why.
+  node.ready.then(
+    () => notifyReady(env, logger),
+    () => {},
+  );
   const reason = await Promise.race([
     node.stopped,
     // A node that could not join is stopped by itself: `stopped` tells why.
@@ -107,8 +121,10 @@ async function serve(settings: Settings, warnings: readonly string[]): Promise<v
 /** Runs the program; resolves with its exit code. */
 export async function main(args: readonly string[], env: NodeJS.ProcessEnv): Promise<number> {
   let debug = false;
+  const warnings: string[] = [];
+  const warn: Warn = (message) => warnings.push(message);
   try {
-    const { request, settings: flags } = parseArguments(args);
+    const { request, settings: flags } = parseArguments(args, warn);
     if (request.kind === 'help') {
       process.stdout.write(helpText());
       return OK;
@@ -117,8 +133,7 @@ export async function main(args: readonly string[], env: NodeJS.ProcessEnv): Pro
       process.stdout.write(versionText());
       return OK;
     }
-    const warnings: string[] = [];
-    const settings = gather(flags, env, warnings);
+    const settings = expandPaths(gather(flags, env, warn), env['HOME'], warn);
     debug = settings.get('log-level') === 'debug';
     const crash = (error: unknown): void => {
       process.stderr.write(fatalLine(error, debug));
@@ -126,10 +141,16 @@ export async function main(args: readonly string[], env: NodeJS.ProcessEnv): Pro
     };
     process.on('uncaughtException', crash);
     process.on('unhandledRejection', crash);
-    await serve(settings, warnings);
+    await serve(settings, env, warnings);
     return OK;
   } catch (error) {
-    process.stderr.write(fatalLine(error, debug));
+    process.stderr.write(
+      fatalLine(
+        error,
+        debug,
+        warnings.filter((warning) => warning.includes('unknown key')),
+      ),
+    );
     return FAILED;
   }
 }

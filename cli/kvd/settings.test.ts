@@ -48,11 +48,6 @@ describe('parseArguments', () => {
     [['--pre-vote=maybe'], '--pre-vote: "maybe" is not a boolean: write true or false'],
     [['--snapshot-count=many'], '--snapshot-count: "many" is not a whole number'],
     [
-      ['--enable-log-rotation'],
-      '--enable-log-rotation: log files are not rotated by this server: use logrotate with copytruncate',
-    ],
-    [['--enable-v2'], '--enable-v2: the v2 API and its proxy are not part of this server'],
-    [
       ['--discovery=http://d'],
       '--discovery: discovery is not supported in this version: list the members in --initial-cluster',
     ],
@@ -97,9 +92,7 @@ describe('parseEnvironment', () => {
 
   it('names the variable that is wrong', () => {
     expect(() => parseEnvironment({ ETCD_PRE_VOTE: 'si' }, () => {})).toThrow('ETCD_PRE_VOTE: "si" is not a boolean');
-    expect(() => parseEnvironment({ ETCD_ENABLE_LOG_ROTATION: 'true' }, () => {})).toThrow(
-      /^ETCD_ENABLE_LOG_ROTATION: /,
-    );
+    expect(() => parseEnvironment({ ETCD_FORCE_NEW_CLUSTER: 'true' }, () => {})).toThrow(/^ETCD_FORCE_NEW_CLUSTER: /);
   });
 });
 
@@ -129,6 +122,7 @@ peer-transport-security:
       'pre-vote': 'true',
       'auto-compaction-retention': '1',
       'listen-client-urls': 'http://127.0.0.1:1,http://127.0.0.1:2',
+      'advertise-client-urls': 'http://localhost:2379',
       'log-outputs': 'stderr',
       'log-level': 'debug',
       'cert-file': 'server.pem',
@@ -141,17 +135,11 @@ peer-transport-security:
   });
 
   it.each([
-    ['nmae: x', 'configuration file k.yml: unknown key "nmae"; did you mean "name"?'],
-    ['config-file: x', 'configuration file k.yml: unknown key "config-file"'],
     ['- a', 'configuration file k.yml: it must be a mapping'],
     ['a: [', 'configuration file k.yml: '],
     ['name: {a: 1}', 'configuration file: name is not a plain value'],
     ['pre-vote: maybe', 'configuration file k.yml: pre-vote: "maybe" is not a boolean'],
-    ['enable-log-rotation: true', 'configuration file k.yml: enable-log-rotation: '],
-    [
-      'client-transport-security:\n  cret-file: c',
-      'unknown key "client-transport-security.cret-file"; did you mean "client-transport-security.cert-file"?',
-    ],
+    ['discovery-config:\n  endpoints: [a]', 'k.yml: discovery-config.endpoints: discovery is not supported'],
     ['peer-transport-security: 5', 'peer-transport-security must be a mapping'],
   ])('refuses %j', (text, message) => expect(() => file(text)).toThrow(message));
 });
@@ -164,7 +152,7 @@ describe("etcd's flags", () => {
   it("start the server with the values of etcd's own example", () => {
     const settings = parseConfigFile('etcd.conf.yml', EXAMPLE);
     expect(toNodeConfig(settings)).toMatchObject({ name: 'default', autoCompaction: { retentionMs: 3_600_000 } });
-    expect(toLogSettings(settings)).toEqual({ level: 'debug', output: 'stderr', format: 'json' });
+    expect(toLogSettings(settings)).toEqual({ level: 'debug', outputs: ['stderr'], format: 'json' });
   });
 });
 

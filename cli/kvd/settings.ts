@@ -1,13 +1,25 @@
 // Where the values of the flags come from: the command line, else the environment, else the default;
 // or a configuration file alone (etcd's rule).
 
-import { parse } from 'yaml';
 import { ConfigError } from '../../src/errors.js';
-import { envName, FLAGS, type Flag, type FlagKind, findFlag, OBSOLETE } from './flags.js';
+import { envName, FLAGS, type Flag, findFlag, OBSOLETE } from './flags.js';
 import { nearest } from './nearest.js';
+import { parseYaml, type Yaml } from './yaml.js';
 
 /** What the user gave, by flag name. What is absent has its default. */
 export type Settings = ReadonlyMap<string, string>;
+
+/** Receives a warning about a setting. The log does not exist yet when settings are read. */
+export type Warn = (message: string) => void;
+
+export const noWarnings: Warn = () => {};
+
+/** Larger numbers, such as the largest int64 for "no limit", are reduced to this one, which is exact as a double. */
+const INT_MAX = 999_999_999_999_999n;
+/** Go's integers: with a sign, a prefix for the base, and underscores. */
+const INT = /^([+-]?)(\d[\d_]*|0x[\da-f][\da-f_]*|0o[0-7][0-7_]*|0b[01][01_]*)$/i;
+/** For these flags an empty value is kept, because it deserves a warning. Otherwise it means that the flag is not set. */
+const KEPT_IF_EMPTY = new Set(['encryption-key-file', 'encryption-key-command']);
 
 const TRUE = new Set(['1', 't', 'T', 'true', 'TRUE', 'True']);
 const FALSE = new Set(['0', 'f', 'F', 'false', 'FALSE', 'False']);
@@ -30,39 +42,48 @@ function unknownFlag(name: string): ConfigError {
   );
 }
 
+function wholeNumber(value: string, where: string): string {
+  const [, sign, digits] = INT.exec(value) ?? [];
+  if (digits === undefined) throw new ConfigError(`${where}: "${value}" is not a whole number`);
+  const magnitude = BigInt(digits.replaceAll('_', ''));
+  return `${sign === '-' ? '-' : ''}${magnitude > INT_MAX ? INT_MAX : magnitude}`;
+}
+
 /** Checks the form of a value, so that the error names the place where it was written. */
 function checked(flag: Flag, value: string, where: string): string {
-  if (flag.kind === 'bool' && !TRUE.has(value) && !FALSE.has(value)) {
-    throw new ConfigError(`${where}: "${value}" is not a boolean: write true or false`);
-  }
-  if (flag.kind === 'int' && !/^-?\d{1,15}$/.test(value)) {
-    throw new ConfigError(`${where}: "${value}" is not a whole number`);
-  }
+  if (flag.kind === 'int') return wholeNumber(value, where);
   if (flag.kind === 'int or auto' && !/^(auto|\d{1,15})$/i.test(value)) {
     throw new ConfigError(`${where}: "${value}" is neither a whole number nor auto`);
   }
-  if (flag.kind === 'bool') return String(TRUE.has(value));
-  if (flag.effect === 'refused' && value !== flag.default && value !== '' && !flag.harmless?.includes(value)) {
-    throw new ConfigError(`${where}: ${flag.reason}`);
-  }
-  return value;
+  if (flag.kind !== 'bool') return value;
+  if (TRUE.has(value) || FALSE.has(value)) return String(TRUE.has(value));
+  throw new ConfigError(`${where}: "${value}" is not a boolean: write true or false`);
 }
 
-function refuseIfTrue(flag: Flag, value: string, where: string): void {
-  if (flag.kind === 'bool' && flag.effect === 'refused' && value === 'true') {
-    throw new ConfigError(`${where}: ${flag.reason}`);
-  }
-}
-
-function put(settings: Map<string, string>, flag: Flag, value: string, where: string): void {
+/** `written`: the value as the user wrote it. */
+function put(
+  settings: Map<string, string>,
+  flag: Flag,
+  value: string,
+  where: string,
+  warn: Warn,
+  written = value,
+): void {
   const clean = checked(flag, value, where);
-  refuseIfTrue(flag, clean, where);
+  // Earlier releases read it as decimal, and their settings must keep their meaning.
+  if (flag.kind === 'int' && /^0+[1-7][0-7]+$/.test(written)) {
+    warn(`${where}: ${written} is read as ${clean}, while etcd reads it as octal: remove the leading zero`);
+  }
+  if (clean !== flag.default && clean !== '') {
+    if (flag.effect === 'refused') throw new ConfigError(`${where}: ${flag.reason}`);
+    if (flag.effect === 'ignored') warn(`${where} is ignored: ${flag.reason}`);
+  }
   if (flag.name !== 'debug') settings.set(flag.name, clean);
   else if (clean === 'true') settings.set('log-level', 'debug');
 }
 
 /** Reads `--flag=value`, `--flag value`, the same with one dash, and `--flag` for booleans (Go's forms). */
-export function parseArguments(args: readonly string[]): CommandLine {
+export function parseArguments(args: readonly string[], warn = noWarnings): CommandLine {
   const settings = new Map<string, string>();
   for (let i = 0; i < args.length; i++) {
     const arg = args[i] ?? '';
@@ -71,7 +92,10 @@ export function parseArguments(args: readonly string[]): CommandLine {
     const name = match[1] ?? '';
     if (name === 'help' || name === 'h') return { request: { kind: 'help' }, settings };
     if (name === 'version') return { request: { kind: 'version' }, settings };
-    if (OBSOLETE.has(name)) continue;
+    if (OBSOLETE.has(name)) {
+      warn(`--${name} is obsolete and ignored`);
+      continue;
+    }
     const flag = findFlag(name);
     if (flag === undefined) throw unknownFlag(name);
     let value = match[2];
@@ -81,22 +105,21 @@ export function parseArguments(args: readonly string[]): CommandLine {
       value = args[i];
       if (value === undefined) throw new ConfigError(`--${flag.name} needs a value`);
     }
-    put(settings, flag, value, `--${name}`);
+    put(settings, flag, value, `--${name}`, warn);
   }
   return { request: { kind: 'start' }, settings };
 }
 
 /** ETCD_* variables; `warn` hears of those that no flag has (etcd ignores them too). */
-export function parseEnvironment(env: NodeJS.ProcessEnv, warn: (message: string) => void): Settings {
+export function parseEnvironment(env: NodeJS.ProcessEnv, warn: Warn): Settings {
   const settings = new Map<string, string>();
   const known = new Map(FLAGS.map((flag) => [envName(flag.name), flag]));
   for (const [name, value] of Object.entries(env)) {
     if (!name.startsWith('ETCD_') || value === undefined) continue;
     const alias = name.slice('ETCD_'.length).toLowerCase().replaceAll('_', '-');
     const flag = known.get(name) ?? findFlag(alias);
-    // An empty variable counts as not set.
-    if (flag !== undefined && value !== '') put(settings, flag, value, name);
-    else if (flag === undefined) warn(`unrecognized environment variable ${name}`);
+    if (flag === undefined) warn(`unrecognized environment variable ${name}`);
+    else if (value !== '' || KEPT_IF_EMPTY.has(flag.name)) put(settings, flag, value, name, warn);
   }
   return settings;
 }
@@ -111,6 +134,7 @@ const SECTIONS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     'auto-tls': 'auto-tls',
     'client-cert-file': 'client-cert-file',
     'client-key-file': 'client-key-file',
+    'allowed-cn': 'client-cert-allowed-cn',
     'allowed-hostname': 'client-cert-allowed-hostname',
   },
   'peer-transport-security': {
@@ -125,71 +149,116 @@ const SECTIONS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     'allowed-hostname': 'peer-cert-allowed-hostname',
     'skip-client-san-verification': 'peer-skip-client-san-verification',
   },
+  'discovery-config': { endpoints: 'discovery-endpoints', token: 'discovery-token' },
   'socket-options': { 'reuse-port': 'socket-reuse-port', 'reuse-address': 'socket-reuse-address' },
 };
 
-/** A list within a list is none: it may hold itself. */
-function scalar(key: string, value: unknown, kind?: FlagKind, isItem = false): string | undefined {
-  if (value === null || value === undefined) return undefined;
-  // etcd's files have durations as Go keeps them.
-  if (kind === 'duration' && typeof value === 'number') return `${value}ns`;
+/** The booleans that YAML 1.1 has beyond true and false. */
+const YES = /^(?:y|yes|on)$/i;
+const NO = /^(?:n|no|off)$/i;
+/** A duration below this, written without a unit, was hardly meant as nanoseconds. */
+const PLAUSIBLE_NS_MIN = 1_000_000;
+
+/** A list becomes its items, separated by commas. A list within a list is refused: it may hold itself. */
+function scalar(key: string, value: unknown, isItem = false): string {
+  if (value === null || value === undefined) return '';
   if (typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean') return String(value);
-  if (Array.isArray(value) && !isItem) return value.map((item) => scalar(key, item, undefined, true) ?? '').join(',');
+  if (Array.isArray(value) && !isItem) return value.map((item) => scalar(key, item, true)).join(',');
   throw new ConfigError(`configuration file: ${key} is not a plain value`);
 }
 
-/** The settings of a YAML file. Throws ConfigError with the key that is wrong. */
-export function parseConfigFile(path: string, text: string): Settings {
-  let document: unknown;
-  try {
-    document = parse(text);
-  } catch (error) {
-    const [first = ''] = (error as Error).message.split('\n');
-    throw new ConfigError(`configuration file ${path}: ${first}`);
-  }
-  const settings = new Map<string, string>();
-  if (document === null || document === undefined) return settings;
-  if (typeof document !== 'object' || Array.isArray(document)) {
-    throw new ConfigError(`configuration file ${path}: it must be a mapping of flag names to values`);
-  }
-  for (const [key, value] of Object.entries(document)) {
-    const section = Object.hasOwn(SECTIONS, key) ? SECTIONS[key] : undefined;
-    if (section !== undefined) readSection(settings, path, key, section, value);
-    else readKey(settings, path, key, findFlag(key), value);
-  }
-  return settings;
-}
+/** The entries of a mapping. */
+const entriesOf = ({ values, written }: Yaml): [key: string, value: Yaml][] =>
+  Object.entries(values ?? {}).map(([key, value]) => [
+    key,
+    { values: value, written: (written as Record<string, unknown>)[key] },
+  ]);
 
-function readKey(
-  settings: Map<string, string>,
-  path: string,
-  key: string,
-  flag: Flag | undefined,
-  value: unknown,
-  known = [...FLAGS.map((f) => f.name), ...Object.keys(SECTIONS)],
-): void {
-  if (flag === undefined || flag.name === 'config-file') {
-    const hint = nearest(key, known);
-    throw new ConfigError(
-      `configuration file ${path}: unknown key "${key}"${hint === undefined ? '' : `; did you mean "${hint}"?`}`,
+class FileReader {
+  readonly settings = new Map<string, string>();
+  readonly #where: string;
+  readonly #warn: Warn;
+
+  constructor(where: string, warn: Warn) {
+    this.#where = where;
+    this.#warn = warn;
+  }
+
+  /** Keys match in any case, as in etcd. */
+  read(key: string, value: Yaml): void {
+    const name = key.toLowerCase();
+    const section = Object.hasOwn(SECTIONS, name) ? SECTIONS[name] : undefined;
+    if (section === undefined) {
+      const flag = name === 'config-file' ? undefined : findFlag(name);
+      if (flag === undefined) this.#ignore(key, [...FLAGS.map((f) => f.name), ...Object.keys(SECTIONS)]);
+      else this.#set(key, flag, value);
+      return;
+    }
+    if (typeof value.values !== 'object' || Array.isArray(value.values)) {
+      throw new ConfigError(`${this.#where}: ${key} must be a mapping`);
+    }
+    const flags = new Map(Object.entries(section));
+    for (const [inner, each] of entriesOf(value)) {
+      const flag = findFlag(flags.get(inner.toLowerCase()) ?? '');
+      if (flag === undefined)
+        this.#ignore(
+          `${key}.${inner}`,
+          [...flags.keys()].map((known) => `${name}.${known}`),
+        );
+      else this.#set(`${key}.${inner}`, flag, each);
+    }
+  }
+
+  #ignore(key: string, known: readonly string[]): void {
+    const hint = nearest(
+      key,
+      known.filter((name) => name !== key),
+    );
+    this.#warn(
+      `${this.#where}: unknown key "${key}" is ignored${hint === undefined ? '' : `; did you mean "${hint}"?`}`,
     );
   }
-  const given = scalar(key, value, flag.kind);
-  if (given !== undefined && given !== '') put(settings, flag, given, `configuration file ${path}: ${key}`);
+
+  #set(key: string, flag: Flag, { values: value, written }: Yaml): void {
+    const where = `${this.#where}: ${key}`;
+    let given = scalar(key, value);
+    const text = scalar(key, written);
+    if (flag.kind === 'bool' && (YES.test(given) || NO.test(given))) given = String(YES.test(given));
+    else if (flag.kind === 'duration' && typeof value === 'number') {
+      // etcd's files have durations as Go keeps them.
+      given = `${value}ns`;
+      if (value > 0 && value < PLAUSIBLE_NS_MIN)
+        this.#warn(`${where}: ${text} is read as nanoseconds: add a unit, as in ${text}s`);
+    } else if (flag.name === 'zone') given = text;
+    else if (flag.kind === 'string' && given !== text) {
+      // Names, tokens and paths identify existing data, so they keep the reading of etcd and of earlier releases.
+      this.#warn(`${where}: ${text} is read as "${given}": put the value that you mean in quotes`);
+    }
+    if (given !== '' || KEPT_IF_EMPTY.has(flag.name)) put(this.settings, flag, given, where, this.#warn, text);
+  }
 }
 
-function readSection(
-  settings: Map<string, string>,
-  path: string,
-  name: string,
-  keys: Readonly<Record<string, string>>,
-  value: unknown,
-): void {
-  if (value === null || value === undefined) return;
-  if (typeof value !== 'object') throw new ConfigError(`configuration file ${path}: ${name} must be a mapping`);
-  const known = Object.keys(keys).map((key) => `${name}.${key}`);
-  for (const [key, inner] of Object.entries(value)) {
-    const flag = Object.hasOwn(keys, key) ? keys[key] : undefined;
-    readKey(settings, path, `${name}.${key}`, flag === undefined ? undefined : findFlag(flag), inner, known);
+/** The settings of a YAML file. Throws ConfigError with the key that is wrong. */
+export function parseConfigFile(path: string, text: string, warn = noWarnings): Settings {
+  const where = `configuration file ${path}`;
+  let yaml: Yaml;
+  try {
+    yaml = parseYaml(text, (message) => warn(`${where}: ${message}`));
+  } catch (error) {
+    const [first = ''] = (error as Error).message.split('\n');
+    throw new ConfigError(`${where}: ${first}`);
   }
+  if (typeof yaml.values !== 'object' || Array.isArray(yaml.values)) {
+    throw new ConfigError(`${where}: it must be a mapping of flag names to values`);
+  }
+  const reader = new FileReader(where, warn);
+  for (const [key, value] of entriesOf(yaml)) reader.read(key, value);
+  const { settings } = reader;
+  // etcd requires this setting on a command line, but not in a file.
+  if (settings.has('listen-client-urls') && !settings.has('advertise-client-urls')) {
+    const fallback = findFlag('advertise-client-urls')?.default ?? '';
+    warn(`${where}: advertise-client-urls is not set, so clients are told to connect to ${fallback}`);
+    settings.set('advertise-client-urls', fallback);
+  }
+  return settings;
 }

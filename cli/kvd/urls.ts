@@ -1,6 +1,7 @@
 // URLs on the command line, checked as etcd checks them.
 
 import { isIP } from 'node:net';
+import { socketPathOf } from '../../src/config.js';
 import { ConfigError } from '../../src/errors.js';
 
 /** Splits at commas and checks each. An empty text gives none. */
@@ -12,16 +13,22 @@ export function parseUrls(flag: string, text: string): string[] {
   return urls.map((url) => checkUrl(flag, url));
 }
 
-/** Returns the URL as `http://host:port` or `https://host:port`. Throws ConfigError naming `flag`. */
+/** Returns the URL as `http://host:port`, `https://host:port`, `unix://path` or `unixs://path`. Throws ConfigError naming `flag`. */
 export function checkUrl(flag: string, text: string): string {
   const fail = (what: string): never => {
     throw new ConfigError(`--${flag}: ${what}: ${text}`);
   };
+  // etcd's forms are unix://relative, unix:///absolute and unix:/absolute.
+  const [, unix, path = ''] = /^(unixs?):(?:\/\/|(?=\/))(.*)$/is.exec(text) ?? [];
+  if (unix !== undefined) {
+    if (!/^[^\0]*[^\0/]$/.test(path)) return fail('URL does not name a socket file, write unix:///PATH');
+    return `${unix.toLowerCase()}://${path}`;
+  }
   const match = /^([A-Za-z][A-Za-z0-9+.-]*):\/\/([^/?#]*)(.*)$/s.exec(text);
   if (match === null) return fail('not a URL, write http://HOST:PORT');
-  const [, scheme = '', host = '', rest = ''] = match;
-  if (scheme === 'unix' || scheme === 'unixs') return fail('unix sockets are not supported, write http://HOST:PORT');
-  if (scheme !== 'http' && scheme !== 'https') return fail('URL scheme must be http or https');
+  const [, written = '', host = '', rest = ''] = match;
+  const scheme = written.toLowerCase();
+  if (scheme !== 'http' && scheme !== 'https') return fail('URL scheme must be http, https, unix, or unixs');
   const port = /:(\d{1,5})$/.exec(host)?.[1];
   if (port === undefined || Number(port) > 65_535) return fail('URL address does not have the form "host:port"');
   if (rest !== '' && rest !== '/') return fail('URL must not contain a path');
@@ -37,6 +44,7 @@ function hostOf(address: string): string {
 /** A name may mean several addresses, or another machine: only IP addresses and `localhost` can be bound. */
 export function checkBindUrls(flag: string, urls: readonly string[]): void {
   for (const url of urls) {
+    if (socketPathOf(url) !== undefined) continue;
     const host = hostOf(url.replace(/^https?:\/\//, ''));
     if (host !== 'localhost' && isIP(host) === 0) {
       throw new ConfigError(`--${flag}: expected IP in URL for binding (${url})`);

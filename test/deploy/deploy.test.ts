@@ -167,6 +167,13 @@ describe('Dockerfile', () => {
   });
 });
 
+describe('deploy/hexkeep.service', () => {
+  it('waits for the notification that a child process of kvd sends', () => {
+    const lines = read('deploy/hexkeep.service').split('\n');
+    expect(lines).toEqual(expect.arrayContaining(['Type=notify', 'NotifyAccess=all', 'TimeoutStartSec=infinity']));
+  });
+});
+
 describe('deploy/kvd.yml', () => {
   it('is a configuration of one member of three', () => {
     const config = toNodeConfig(parseConfigFile('deploy/kvd.yml', read('deploy/kvd.yml')));

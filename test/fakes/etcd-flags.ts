@@ -29,6 +29,7 @@ export const RELEASES: Readonly<Record<string, string>> = {
     'experimental-compaction-sleep-interval experimental-downgrade-check-time experimental-memory-mlock ' +
     'experimental-txn-mode-write-with-shared-buffer experimental-bootstrap-defrag-threshold-megabytes ' +
     'experimental-stop-grpc-service-on-defrag experimental-warning-unary-request-duration experimental-max-learners ' +
+    'experimental-wait-cluster-ready-timeout ' +
     'experimental-snapshot-catchup-entries experimental-set-member-localaddr unsafe-no-fsync',
   '3.6':
     'feature-gates log-format discovery-token discovery-endpoints discovery-dial-timeout discovery-request-timeout ' +

@@ -62,7 +62,7 @@ describe('wrong configuration', () => {
     ['an unknown flag', ['--data-dri=x'], /data-dri.*data-dir/],
     ['a flag without a number', ['--heartbeat-interval=soon'], /heartbeat-interval/],
     ['a bad URL', ['--listen-client-urls=127.0.0.1'], /listen-client-urls.*http/],
-    ['a flag that cannot be honoured', ['--enable-log-rotation'], /enable-log-rotation/],
+    ['a flag that cannot be honoured', ['--discovery-srv=example.invalid'], /discovery-srv/],
     ['timeouts that do not fit', ['--heartbeat-interval=1000', '--election-timeout=1500'], /election-timeout/],
     ['an initial cluster without this member', ['--initial-cluster=other=http://127.0.0.1:1'], /initial.cluster/],
   ])('%s', async (_, flags, says) => {
@@ -70,12 +70,14 @@ describe('wrong configuration', () => {
     expect(await refusal(member, { flags })).toMatch(says);
   });
 
-  it('an unknown key in the configuration file', async () => {
+  it('a wrong value in the configuration file, with the unknown keys before it', async () => {
     const { cluster, member } = await single(false);
     mkdirSync(cluster.folder, { recursive: true });
     const file = join(cluster.folder, 'kvd.yaml');
-    writeFileSync(file, 'name: n1\ndata-dri: x\n');
-    expect(await refusal(member, { flags: [`--config-file=${file}`] })).toMatch(/kvd\.yaml.*data-dri/);
+    writeFileSync(file, 'name: n1\ndata-dri: x\nelection-timeout: soon\n');
+    expect(await refusal(member, { flags: [`--config-file=${file}`] })).toMatch(
+      /kvd\.yaml: election-timeout.*data-dri/,
+    );
   });
 });
 

@@ -1,23 +1,56 @@
 // Where log lines go. An output that takes nothing, as a file on a full disk or a pipe that nobody reads, must
 // not stop the server: lines wait for it, and those that find too many before them are dropped and counted.
 
-import { openSync, writeSync } from 'node:fs';
+import { closeSync, fstatSync, mkdirSync, openSync, writeSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { startTimer } from '../../timer.js';
+import { LogBackups, type LogRotation } from './log-rotation.js';
 import { explainIo } from './store-errors.js';
 
 const WAITING_BYTES_MAX = 256 * 1024;
 const RETRY_MS = 250;
+/** As etcd creates a file that it rotates. */
+const ROTATED_MODE = 0o600;
+
+export type LogDestination = 'stdout' | 'stderr' | { readonly file: string };
 
 /** Node writes warnings of its own to these streams, and an error that nobody hears ends the process. */
 const ignore = (): void => {};
+
+const warning = (fields: object, msg: string): string =>
+  `${JSON.stringify({ level: 'warn', time: new Date().toISOString(), ...fields, msg })}\n`;
 
 export interface LogSink {
   /** Takes one whole line. Never throws. */
   write(line: string): void;
 }
 
+/** Writes every line to all destinations; one that is stuck does not hold up the others. Throws ConfigError. */
+export function openLogOutputs(destinations: readonly LogDestination[], rotation?: LogRotation): LogSink {
+  const outputs = destinations.map(
+    (to) => new LogOutput(to === 'stdout' ? 1 : to === 'stderr' ? 2 : to.file, rotation),
+  );
+  return {
+    write(line) {
+      for (const output of outputs) output.write(line);
+    },
+  };
+}
+
+interface Rotating {
+  readonly path: string;
+  readonly bytesMax: number;
+  readonly backups: LogBackups;
+  /** Written to the open file, or since the last rotation that failed. */
+  bytes: number;
+}
+
 export class LogOutput implements LogSink {
-  readonly #file: number;
+  #file: number;
+  /** Only for a regular file: a device or a pipe must never be renamed. */
+  readonly #rotating: Rotating | undefined;
+  /** Part of the first waiting line has been written, so the rest belongs in the same file. */
+  #isMidLine = false;
   /** Lines, and the rest of the one that was written in part. */
   readonly #waiting: Buffer[] = [];
   #waitingBytes = 0;
@@ -26,10 +59,22 @@ export class LogOutput implements LogSink {
   #retry: ReturnType<typeof startTimer> | undefined;
 
   /** `destination`: a file's path, or the number of an open descriptor. Throws ConfigError. */
-  constructor(destination: string | number) {
+  constructor(destination: string | number, rotation?: LogRotation) {
     for (const stream of [process.stdout, process.stderr]) stream.off('error', ignore).on('error', ignore);
     try {
-      this.#file = typeof destination === 'number' ? destination : openSync(destination, 'a');
+      if (typeof destination === 'number' || rotation === undefined) {
+        this.#file = typeof destination === 'number' ? destination : openSync(destination, 'a');
+        return;
+      }
+      mkdirSync(dirname(destination), { recursive: true });
+      this.#file = openSync(destination, 'a', ROTATED_MODE);
+      const found = fstatSync(this.#file);
+      if (!found.isFile()) return;
+      const backups = new LogBackups(destination, rotation, ({ message }) =>
+        this.write(warning({ error: message }, 'failed to remove or compress rotated log files')),
+      );
+      this.#rotating = { path: destination, bytesMax: rotation.bytesMax, backups, bytes: found.size };
+      backups.clean();
     } catch (error) {
       throw explainIo(String(destination), (error as Error).message);
     }
@@ -54,7 +99,10 @@ export class LogOutput implements LogSink {
     this.#retry = undefined;
     process.off('exit', this.#flush);
     for (let line = this.#waiting[0]; line !== undefined; line = this.#waiting[0]) {
+      if (!this.#isMidLine) this.#rotateBefore(line);
       const written = this.#take(line);
+      if (this.#rotating !== undefined) this.#rotating.bytes += written;
+      if (written > 0) this.#isMidLine = written < line.length;
       this.#waitingBytes -= written;
       if (written < line.length) {
         this.#waiting[0] = line.subarray(written);
@@ -68,6 +116,23 @@ export class LogOutput implements LogSink {
     }
   };
 
+  /** If the rotation fails, logging continues in the open file, and the next attempt follows after another `bytesMax`. */
+  #rotateBefore(line: Buffer): void {
+    const rotating = this.#rotating;
+    if (rotating === undefined || rotating.bytes === 0 || rotating.bytes + line.length <= rotating.bytesMax) return;
+    rotating.bytes = 0;
+    try {
+      const former = this.#file;
+      rotating.backups.rotate();
+      this.#file = openSync(rotating.path, 'a', fstatSync(former).mode & 0o777);
+      closeSync(former);
+      rotating.backups.clean();
+    } catch (error) {
+      // Not queued: a queued line could start the next rotation, and so on without end.
+      this.#take(Buffer.from(warning({ error: (error as Error).message }, 'failed to rotate the log file')));
+    }
+  }
+
   /** How many bytes the output takes; none of them for whatever reason: nobody could be told. */
   #take(bytes: Buffer): number {
     try {
@@ -80,7 +145,6 @@ export class LogOutput implements LogSink {
   #told(): Buffer {
     const dropped = this.#dropped;
     this.#dropped = 0;
-    const line = { level: 'warn', time: new Date().toISOString(), dropped, msg: 'the log output took no more lines' };
-    return Buffer.from(`${JSON.stringify(line)}\n`);
+    return Buffer.from(warning({ dropped }, 'the log output took no more lines'));
   }
 }

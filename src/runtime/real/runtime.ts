@@ -6,6 +6,8 @@ import { startTimer } from '../../timer.js';
 import type { Clock, Random, Runtime, Scrypt, Timers } from '../ports.js';
 import { RealDisk } from './disk.js';
 import { EventLoop } from './event-loop.js';
+import { type LogDestination, openLogOutputs } from './log-output.js';
+import type { LogRotation } from './log-rotation.js';
 import { createLogger, type LogFormat, type LogLevel } from './logger.js';
 import { GrpcNetwork } from './network.js';
 import { processMemory } from './process-memory.js';
@@ -44,7 +46,9 @@ export const realTimers: Timers = {
 
 export interface RealRuntimeOptions {
   readonly logLevel: LogLevel | 'panic';
-  readonly logDestination: 'stdout' | 'stderr' | { readonly file: string };
+  readonly logDestination: LogDestination | readonly LogDestination[];
+  /** For the files among the destinations. Default: none. */
+  readonly logRotation?: LogRotation | undefined;
   /** Default json. */
   readonly logFormat?: LogFormat;
   /** A peer that does not answer for so long is lost. Default 1 s, which is the least. */
@@ -59,7 +63,7 @@ export interface RealRuntimeOptions {
 
 export function createRealRuntime(options: RealRuntimeOptions): Runtime {
   const { logLevel, logDestination } = options;
-  const destination = logDestination === 'stdout' ? 1 : logDestination === 'stderr' ? 2 : logDestination.file;
+  const destination = openLogOutputs([logDestination].flat(), options.logRotation);
   const logger = createLogger(logLevel === 'panic' ? 'fatal' : logLevel, destination, options.logFormat);
   const workload = new EventLoop();
   return {

@@ -1,0 +1,37 @@
+// Paths that were written for a shell, in places that no shell reads: a configuration file, a unit, `--flag=~/x`.
+
+import { existsSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import type { Settings, Warn } from './settings.js';
+
+const isPathFlag = (name: string): boolean => /-(?:dir|file)$|^audit-log$/.test(name);
+
+/**
+ * Replaces a leading `~` with `home`. etcd and earlier releases take it literally and create a directory named `~`.
+ * Where that path exists it stays in use, so that no member loses sight of its data.
+ */
+export function expandPath(flag: string, path: string, home: string | undefined, warn: Warn): string {
+  if (!/^(?:~|\$[{A-Za-z])/.test(path)) return path;
+  if (/^~(?:\/|$)/.test(path) && home !== undefined && home !== '' && !existsSync(path)) {
+    return join(home, path.slice(1));
+  }
+  warn(`--${flag}: "${path}" is taken literally, as ${resolve(path)}: write an absolute path`);
+  return path;
+}
+
+export function expandPaths(settings: Settings, home: string | undefined, warn: Warn): Settings {
+  const expanded = new Map(settings);
+  for (const [name, value] of settings) {
+    const expand = (path: string): string => expandPath(name, path, home, warn);
+    if (isPathFlag(name)) expanded.set(name, expand(value));
+    else if (name === 'log-outputs')
+      expanded.set(
+        name,
+        value
+          .split(/\s*,\s*/)
+          .map(expand)
+          .join(','),
+      );
+  }
+  return expanded;
+}

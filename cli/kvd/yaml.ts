@@ -1,0 +1,41 @@
+// Parses a configuration file as leniently as etcd does, and keeps how each value was written.
+
+import { isScalar, parseAllDocuments, visit } from 'yaml';
+
+/** Merge keys (`<<`) belong to YAML 1.1, which etcd reads. Of a repeated key the last value counts. */
+const OPTIONS = { uniqueKeys: false, merge: true, logLevel: 'error' } as const;
+
+export interface Yaml {
+  /** With numbers, booleans and nulls as YAML 1.2 resolves them. */
+  readonly values: unknown;
+  /** The same structure, with every scalar as its text. */
+  readonly written: unknown;
+}
+
+/** Throws the parser's error. */
+export function parseYaml(text: string, warn: (message: string) => void): Yaml {
+  const [document, ...others] = parseAllDocuments(text, OPTIONS);
+  if (document === undefined) return { values: null, written: null };
+  const [error] = document.errors;
+  if (error !== undefined) throw error;
+  if (others.some(({ contents }) => contents !== null && !(isScalar(contents) && contents.value === null))) {
+    warn('everything after the first YAML document is ignored: remove the line "---"');
+  }
+  visit(document, {
+    Map(_, { items }) {
+      const seen = new Set<unknown>();
+      for (const { key } of items) {
+        if (!isScalar(key)) continue;
+        if (seen.has(key.value)) warn(`the key "${String(key.value)}" is repeated; its last value is used`);
+        seen.add(key.value);
+      }
+    },
+  });
+  const values: unknown = document.toJS();
+  visit(document, {
+    Scalar(role, node) {
+      if (role !== 'key' && node.value !== null && node.source !== undefined) node.value = node.source;
+    },
+  });
+  return { values, written: document.toJS() };
+}
