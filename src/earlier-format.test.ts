@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { OnceWrite } from '../proto/gen/answers.js';
 import { LimitTable } from '../proto/gen/limits.js';
 import { RoutingTable } from '../proto/gen/routing.js';
 import { UserTable } from '../proto/gen/users.js';
@@ -62,6 +63,9 @@ async function memberWith({ grows = false, command = [CommandKind.put], state: f
 
 const users = UserTable.decode(UserTable.encode({ users: [{ name: 'root' }] }));
 const limits = LimitTable.decode(LimitTable.encode({ limits: [{}] }));
+const writeOf = (user: string): Contents => ({
+  command: [CommandKind.once, OnceWrite.encode({ id: { name: 'a', user, isolated: true } })],
+});
 
 describe.each([2, 4])('a downgrade to format %i', (format) => {
   it.each<[what: string, contents: Contents, reason: string, formats: readonly number[]]>([
@@ -73,6 +77,8 @@ describe.each([2, 4])('a downgrade to format %i', (format) => {
     ['users in the log', { command: [CommandKind.changeUsers] }, 'users or roles', [2]],
     ['limits', { state: (batch) => putFirstLimits(batch, limits) }, 'has limits', [2]],
     ['limits in the log', { command: [CommandKind.changeLimits] }, 'has limits', [2]],
+    ['an anonymous idempotency key in the log', writeOf(''), '', []],
+    ["a user's idempotency key in the log", writeOf('anna'), 'stop it cleanly', [2, 4]],
     ['a newer command', { command: [63] }, 'command of kind 99', [2, 4]],
   ])('takes only what the target reads: %s', async (_, contents, reason, refusedBy) => {
     const member = await memberWith(contents);
