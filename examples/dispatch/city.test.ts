@@ -7,19 +7,19 @@ import { demandAt, rideStream } from './rides.js';
 
 const cells = cityCells(80);
 
-it('covers the city with cells whose centres are inside of it', () => {
+it('covers the city with cells whose centres are inside it', () => {
   expect(cityCells(500).length).toBeGreaterThan(60);
   expect(new Set(cells).size).toBe(80);
   for (const cell of cells) {
     const [latitude, longitude] = cellToLatLng(cell);
     expect(isInside({ latitude, longitude })).toBe(true);
   }
-  // St. Stephen's Cathedral is in the innermost cell or next to it; the airport is out of town.
+  // St. Stephen's Cathedral is in or next to the innermost cell, and the airport is outside the city.
   expect(cellAt(CENTRE, new Set(cells.slice(0, 7)))).toBeDefined();
   expect(isInside({ latitude: 48.1103, longitude: 16.5697 })).toBe(false);
 });
 
-it('has thousands of cells of two resolutions, each place in one of them', () => {
+it('supports thousands of cells in two resolutions, with each place in exactly one', () => {
   const many = cityCells(2_000);
   expect(Math.abs(many.length - 2_000)).toBeLessThan(7);
   expect(new Set(many).size).toBe(many.length);
@@ -36,13 +36,13 @@ it('has thousands of cells of two resolutions, each place in one of them', () =>
   }
 });
 
-it('has two rush hours, and a day whose mean is 1', () => {
+it('models demand with two rush hours and a daily mean of 1', () => {
   const day = Array.from({ length: 1_000 }, (_, i) => demandAt(i / 1_000));
   expect(day.reduce((a, b) => a + b, 0) / day.length).toBeCloseTo(1, 1);
   expect(Math.max(...day)).toBeGreaterThan(2.5 * Math.min(...day));
 });
 
-it('asks for the same rides under the same seed, all of them in the city', () => {
+it('generates the same rides for the same seed, all inside the city', () => {
   const take = (seed: number) => {
     const stream = rideStream(seed, new Set(cells));
     return Array.from({ length: 200 }, () => stream.next().value);
@@ -56,7 +56,7 @@ it('asks for the same rides under the same seed, all of them in the city', () =>
   }
 });
 
-it('spreads cells over dispatchers, and moves only those of one that is gone', () => {
+it('spreads cells over dispatchers, and reassigns only those of a removed dispatcher', () => {
   const all = ['a', 'b', 'c', 'd', 'e'];
   const first = (cell: string, names: string[]) => candidatesFor(cell, names, 3)[0] as string;
   const counts = all.map((name) => cells.filter((cell) => first(cell, all) === name).length);
@@ -75,7 +75,7 @@ it('spreads thousands of cells evenly', () => {
   for (const candidates of spread.values()) expect(new Set(candidates).size).toBe(3);
 });
 
-it('takes percentiles', () => {
+it('computes percentiles', () => {
   const numbers = Array.from({ length: 100 }, (_, i) => 100 - i);
   expect([0, 0.5, 0.99, 1].map((q) => percentile(numbers, q))).toEqual([1, 50, 99, 100]);
   expect(percentile([], 0.5)).toBeNaN();

@@ -1,4 +1,4 @@
-// Vienna: its outline, drawn by hand to about a kilometre, and the H3 cells that cover it.
+// The outline of Vienna, accurate to about a kilometre, and the H3 cells that cover it.
 
 import {
   cellToBoundary,
@@ -33,18 +33,18 @@ const OUTLINE: [number, number][] = [
   [48.292, 16.462],
 ];
 
-/** Of the coarsest cells: H3's 7, about 5 square kilometres. */
+/** The coarsest H3 resolution in use. Its cells cover about 5 square kilometres. */
 const COARSEST = 7;
-/** Finer than any cell: a place is in the cell that holds its cell of this resolution. */
+/** A resolution finer than that of any cell. Places are indexed at it and then mapped to a parent cell. */
 const FINEST = 10;
 
 /** St. Stephen's Cathedral. */
 export const CENTRE: Place = { latitude: 48.2085, longitude: 16.3731 };
 
 /**
- * About `count` cells of the city, those nearest to the centre first, in a fixed order. Up to as many as the coarsest resolution has,
- * they are its innermost ones; more cover the city whole, and are of two resolutions: the inner ones, where most rides
- * begin, are finer.
+ * Returns about `count` cells, ordered by distance from the centre. A small count selects the innermost cells of the
+ * coarsest resolution. A larger one covers the whole city in two resolutions, with finer cells in the centre, where
+ * most rides start.
  */
 export function cityCells(count: number): string[] {
   let resolution = COARSEST;
@@ -69,11 +69,11 @@ function cellsOf(resolution: number): string[] {
   return polygonToCells(OUTLINE, resolution).sort((a, b) => fromCentre(a) - fromCentre(b) || (a < b ? -1 : 1));
 }
 
-/** The cell of this resolution that a place is in. */
+/** Returns the cell of this resolution that contains a place. */
 const cellOf = ({ latitude, longitude }: Place, resolution: number): string =>
   cellToParent(latLngToCell(latitude, longitude, FINEST), resolution);
 
-/** The one of `cells` that a place is in. */
+/** Returns the member of `cells` that contains a place, if there is one. */
 export function cellAt(place: Place, cells: ReadonlySet<string>): string | undefined {
   for (let resolution = FINEST - 1; resolution >= COARSEST; resolution--) {
     const cell = cellOf(place, resolution);
@@ -89,7 +89,7 @@ const UNITS_A_DEGREE = 100_000;
 /** A degree of longitude is shorter than one of latitude. */
 const LONGITUDE_SCALE = Math.cos((CENTRE.latitude * Math.PI) / 180);
 
-/** The corners of a cell on a flat map, north above. */
+/** Projects the corners of a cell onto a flat map with north at the top. */
 export const outlineOf = (cell: string): Point[] =>
   cellToBoundary(cell).map(([latitude, longitude]) => [
     Math.round(longitude * LONGITUDE_SCALE * UNITS_A_DEGREE),
@@ -108,7 +108,7 @@ export function isInside(place: Place): boolean {
   return inside;
 }
 
-/** Smallest box around the outline: [south, north, west, east]. */
+/** The bounding box of the outline: [south, north, west, east]. */
 export const BOX = [
   Math.min(...OUTLINE.map(([lat]) => lat)),
   Math.max(...OUTLINE.map(([lat]) => lat)),

@@ -1,4 +1,5 @@
-// One run: cluster, dispatchers, rides, faults, proof, and cleaning up whatever became of it.
+// One run of the demo: it starts the cluster and the dispatchers, requests rides, injects faults, verifies the history,
+// and cleans up.
 
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -24,29 +25,29 @@ import { demandAt, generator, type Ride, rideStream } from './rides.js';
 import { ringOf, ringTable } from './ring.js';
 import { Screen } from './screen.js';
 
-/** Quiet time around each fault, so that its effects are told from those of the next. */
+/** The pause between faults, which keeps their effects apart. */
 const FAULT_GAP_MS = 3_000;
-/** The last fault begins no later than that before the end. */
+/** No fault starts within this time of the end of the run. */
 const LAST_FAULT_MS = 6_000;
 const SETTLE_MS = 30_000;
-/** At the start, when all dispatchers stand for all of their cells at once. */
+/** Extra time per cell at startup, when all dispatchers campaign for all their cells at once. */
 const SETTLE_MS_A_CELL = 60;
 const POLL_MS = 100;
-/** The store grows from the first tenth of a run on. So long before its end no partition is split any more... */
+/** The cluster starts to grow after this fraction of the run. No split starts within `LAST_SPLIT_MS` of the end. */
 const GROWTH_BEGINS = 0.1;
 const LAST_SPLIT_MS = 8_000;
-/** ...and what has begun may take so long after it. */
+/** How long a split or join in progress may continue after the end of the run. */
 const GROWTH_MS = 60_000;
 const RING_EVERY_MS = 2_000;
 const REVOKE_MS = 500;
 const POSITIONS_EVERY_MS = 500;
-/** For each ride a second in the mean. A ride takes four seconds, and in the rush hours there are twice as many. */
+/** Drivers for each ride per second of the mean rate. A ride takes four seconds, and rush hours double the rate. */
 const DRIVERS_PER_RATE = 16;
 
-async function waitFor(what: string, patienceMs: number, holds: () => boolean): Promise<void> {
-  const deadline = performance.now() + patienceMs;
+async function waitFor(what: string, timeoutMs: number, holds: () => boolean): Promise<void> {
+  const deadline = performance.now() + timeoutMs;
   while (!holds()) {
-    if (performance.now() > deadline) throw new Error(`waited ${patienceMs / 1_000} s in vain: ${what}`);
+    if (performance.now() > deadline) throw new Error(`timed out after ${timeoutMs / 1_000} s waiting until ${what}`);
     await pause(POLL_MS);
   }
 }
@@ -61,18 +62,18 @@ export class Demo {
   readonly #map: CityMap;
   readonly #lines = new CityLines();
   readonly #random: () => number;
-  /** Requests that the store has confirmed. */
+  /** The ride requests whose writes the cluster has acknowledged. */
   readonly #stored = new Set<string>();
-  /** Nodes of our own that serve, or did. */
+  /** The nodes that the demo has started and that have become ready. */
   readonly #nodes = new Set<string>();
-  /** Where the store kept the cells when the rides began; undefined: it does not tell. */
+  /** The placement of the cells when the rides started. Undefined if the server does not report partitions. */
   #before: readonly Holding[] | undefined;
-  #ringLooks: NodeJS.Timeout | undefined;
+  #ringPoll: NodeJS.Timeout | undefined;
   #folder: string | undefined;
   #cluster: LocalCluster | undefined;
   #client: Client | undefined;
   #fleet: Fleet | undefined;
-  #phones: NodeJS.Timeout | undefined;
+  #positionTimer: NodeJS.Timeout | undefined;
   #cleaning: Promise<void> | undefined;
 
   constructor(options: Options) {
@@ -85,20 +86,20 @@ export class Demo {
     this.#map = new CityMap(this.#cells, this.#dispatchers, (cell) => this.#observer.leaderOf(cell));
   }
 
-  /** True when the claim was proven. */
+  /** Resolves to true if the history passes verification. */
   async run(): Promise<boolean> {
     const map = await this.#map.listen(this.#options.mapPort);
     const endpoints = await this.#endpoints();
     const client = new Client({ endpoints });
     this.#client = client;
     const { header, count } = await client.kv.prefix('', { countOnly: true });
-    if (count > 0) throw new ConfigError('the demo proves its claim from the whole history: give it an empty cluster');
+    if (count > 0) throw new ConfigError('the demo needs an empty cluster, because it verifies the whole history');
     const from = (header?.revision ?? 0) + 1;
-    // Should it break, nothing more is counted, and the waits below end the run.
+    // If the watch fails, the observer stops counting, and the waits below time out and end the run.
     const following = this.#observer
       .follow(client, from)
       .catch((error: Error) => this.#screen.say(`watch: ${error.message}`));
-    const fleet = await this.#hire(client, endpoints);
+    const fleet = await this.#startDispatchers(client, endpoints);
     this.#screen.say(
       `${this.#cells.length} cells of Vienna, ${fleet.names.length} dispatchers, ${this.#drivers.count} drivers, ${endpoints.length} nodes`,
     );
@@ -114,7 +115,7 @@ export class Demo {
       client,
       'where the store keeps the cells when the rides begin (each partition has a leader of its own):',
     );
-    this.#ringLooks = setInterval(() => void this.#ring(client), RING_EVERY_MS);
+    this.#ringPoll = setInterval(() => void this.#ring(client), RING_EVERY_MS);
     await this.#traffic(client, fleet);
     await waitFor('every ride is over', SETTLE_MS, () => this.#observer.finished >= this.#observer.rides);
     await this.#showRing(client, 'where it keeps them now that all rides are over:');
@@ -138,8 +139,8 @@ export class Demo {
     this.#folder = mkdtempSync(join(tmpdir(), 'hexkeep-demo-'));
     this.#screen.say(`starting ${nodes} nodes in ${this.#folder}`);
     const rules = `--routing-rules=${ROUTING_RULES.join(',')}`;
-    // Nodes join while others are broken, which a cluster in earnest refuses.
-    // With three replicas, the nodes that join take load off the others. By default, up to five would all hold everything.
+    // Nodes join while others are down, which the strict reconfiguration check would refuse. The replication factor is
+    // 3 so that new nodes take load off the others; by default, up to five nodes all hold every partition.
     const factor = `--replication-factor=${Math.min(3, nodes)}`;
     const flags = [`--partitions=${partitions}`, factor, rules, '--strict-reconfig-check=false'];
     const cluster = await LocalCluster.create(this.#folder, { nodes, basePort: 0, flags });
@@ -155,7 +156,7 @@ export class Demo {
     return cluster.endpoints;
   }
 
-  /** Where the store keeps the cells now; the map is told, too. */
+  /** Reads the current placement of the cells and sends it to the map. */
   async #ring(client: Client): Promise<readonly Holding[] | undefined> {
     const now = await ringOf(client, this.#cells).then(
       ({ holdings }) => holdings,
@@ -168,7 +169,7 @@ export class Demo {
   async #showRing(client: Client, title: string): Promise<readonly Holding[] | undefined> {
     const deadline = performance.now() + SETTLE_MS;
     let ring = await this.#ring(client);
-    // Ours tells, unless a node that was killed a moment ago has led it.
+    // The demo's own cluster always reports partitions, but may be electing a leader after a kill, so this retries.
     while (ring === undefined && this.#cluster !== undefined && performance.now() < deadline) {
       await pause(POLL_MS);
       ring = await this.#ring(client);
@@ -179,27 +180,29 @@ export class Demo {
     return ring;
   }
 
-  /** Starts the dispatchers, and tells them where drivers are from now on. */
-  async #hire(client: Client, endpoints: readonly string[]): Promise<Fleet> {
+  /** Starts the dispatchers and the periodic broadcast of driver positions. */
+  async #startDispatchers(client: Client, endpoints: readonly string[]): Promise<Fleet> {
     const names = this.#dispatchers;
     for (const name of names) await this.#lines.connect(name);
     const session = { ttlSeconds: this.#options.ttl, graceMs: this.#options.grace };
     const fleet = new Fleet({
       ...{ names, endpoints: this.#lines.between(endpoints), session, cells: this.#cells },
       environmentOf: (name) => this.#lines.environment(name),
-      ended: (lease) => void this.#giveUp(client, lease),
+      ended: (lease) => void this.#revokeLease(client, lease),
     });
     this.#fleet = fleet;
     await fleet.start();
-    this.#phones = setInterval(() => fleet.tell(this.#drivers.positions(performance.now())), POSITIONS_EVERY_MS);
+    this.#positionTimer = setInterval(() => fleet.tell(this.#drivers.positions(performance.now())), POSITIONS_EVERY_MS);
     return fleet;
   }
 
-  /** Of a dispatcher whose process has ended: nobody need wait for that lease. It ends by itself where this does not work. */
-  async #giveUp(client: Client, lease: bigint): Promise<void> {
+  /**
+   * Revokes the lease of a dispatcher that has exited, to speed up failover. If that fails, the lease expires anyway.
+   */
+  async #revokeLease(client: Client, lease: bigint): Promise<void> {
     const deadline = performance.now() + this.#options.ttl * 1_000;
     while (performance.now() < deadline) {
-      // The node that is asked may be down, too.
+      // The timeout is short because the node that receives the request may be down too.
       const isOver = await client.lease.revoke(lease, { timeoutMs: REVOKE_MS }).then(
         () => true,
         (error: RpcError) => error.code === Code.notFound,
@@ -209,7 +212,7 @@ export class Demo {
     }
   }
 
-  /** Rides at a steady rate, and one fault after the other. */
+  /** Requests rides for the duration of the run, while faults are injected and the cluster grows. */
   async #traffic(client: Client, fleet: Fleet): Promise<void> {
     const { seconds, seed, rate } = this.#options;
     const began = performance.now();
@@ -217,16 +220,16 @@ export class Demo {
     const faults = this.#faults(end - LAST_FAULT_MS, fleet);
     const growth = this.#grow(client, fleet, began, end);
     const stream = rideStream(seed, new Set(this.#cells));
-    const asked: Promise<void>[] = [];
+    const requests: Promise<void>[] = [];
     let failure: unknown;
-    // Not only at the end: a fault that fails, as when everything is being stopped, ends the run.
+    // A failure to inject a fault, for example during shutdown, must end the run immediately.
     faults.catch((error) => {
       failure ??= error;
     });
     for (let dueMs = began; performance.now() < end; ) {
       if (failure !== undefined) throw failure;
-      const ride = this.#ask(client, stream.next().value);
-      asked.push(ride);
+      const ride = this.#requestRide(client, stream.next().value);
+      requests.push(ride);
       ride.catch((error) => {
         failure ??= error;
       });
@@ -240,11 +243,11 @@ export class Demo {
       await pause(dueMs - now);
     }
     await faults;
-    await Promise.all(asked);
+    await Promise.all(requests);
     await growth;
   }
 
-  /** Never rejects: what is to be proven holds however far it comes. */
+  /** Grows the cluster. It never rejects, because the verification does not depend on the growth completing. */
   async #grow(client: Client, fleet: Fleet, began: number, end: number): Promise<void> {
     const [cluster, { join }] = [this.#cluster, this.#options];
     if (cluster === undefined || join === 0) return;
@@ -259,11 +262,11 @@ export class Demo {
     });
     await growth
       .run(join, end - LAST_SPLIT_MS)
-      .catch((error: Error) => say(`the store has not grown as it was to: ${error.message}`));
+      .catch((error: Error) => say(`growing the cluster failed: ${error.message}`));
   }
 
-  /** A request is repeated until it is stored; the condition makes the repetition harmless. */
-  async #ask(client: Client, ride: Ride): Promise<void> {
+  /** Retries a ride request until it is stored. The comparison makes the retries idempotent. */
+  async #requestRide(client: Client, ride: Ride): Promise<void> {
     const key = rideKey(ride.cell, ride.id);
     const deadline = performance.now() + SETTLE_MS;
     for (;;) {
@@ -297,15 +300,15 @@ export class Demo {
     const { faultEvery } = this.#options;
     const overlaps = faultEvery !== undefined;
     const gapMs = overlaps ? faultEvery * 1_000 : FAULT_GAP_MS;
-    const under: Promise<void>[] = [];
+    const inProgress: Promise<void>[] = [];
     await pause(FAULT_GAP_MS);
     for (let i = 0; performance.now() < until; i++) {
       const fault = inject(FAULTS[i % FAULTS.length] as Fault, scene);
-      if (overlaps) under.push(fault);
+      if (overlaps) inProgress.push(fault);
       else await fault;
       await pause(gapMs);
     }
-    await Promise.all(under);
+    await Promise.all(inProgress);
   }
 
   async #leadingNode(): Promise<string | undefined> {
@@ -314,12 +317,12 @@ export class Demo {
     return members.find((m) => m.ID === status.leader)?.name;
   }
 
-  /** The last complaints of the dispatchers, for the case that a run fails. */
+  /** The most recent errors of the dispatchers, which are printed if the run fails. */
   get troubles(): readonly string[] {
     return this.#fleet?.troubles ?? [];
   }
 
-  /** Ends every process and removes every file, however far the run came. May be called again. */
+  /** Stops all processes and removes all files, at any stage of the run. It is idempotent. */
   cleanUp(): Promise<void> {
     this.#cleaning ??= this.#clean();
     return this.#cleaning;
@@ -327,8 +330,8 @@ export class Demo {
 
   async #clean(): Promise<void> {
     this.#screen.clear();
-    clearInterval(this.#phones);
-    clearInterval(this.#ringLooks);
+    clearInterval(this.#positionTimer);
+    clearInterval(this.#ringPoll);
     await this.#fleet?.stop();
     this.#client?.close();
     await this.#map.close();

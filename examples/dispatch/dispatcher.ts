@@ -1,6 +1,6 @@
-// One dispatcher, a process of its own: stands for its cells, and assigns the rides of those that it
-// leads. Every assignment is a transaction guarded by the leader's token, so that a dispatcher that
-// lost its cell without noticing (a long pause, say) can not assign anything any more.
+// A dispatcher process. It campaigns for its cells and assigns the rides of those that it leads. Every assignment is a
+// transaction guarded by the fencing token, so a dispatcher that has lost a cell without noticing, for example during a
+// long pause, cannot assign rides there.
 
 import {
   Client,
@@ -27,19 +27,19 @@ import type { Arrival, FromDispatcher, Positions, Stand, Start, ToDispatcher } f
 import { Nearby } from './nearby.js';
 import type { Ride } from './rides.js';
 
-/** Cells that it enters the queues of at the same time: one that does more at once may be too busy to keep its session. */
-const ENTERING_MAX = 8;
+/** The number of elections joined concurrently. With more, the process may be too busy to renew its session. */
+const CONCURRENT_CAMPAIGNS_MAX = 8;
 const RETRY_MS = 100;
-/** Choosing a driver takes time: a pause in the middle of it is what makes a write stale. */
+/** The simulated time to choose a driver. A pause during this time is what produces a stale write. */
 const MATCHING_MS = 120;
 
-/** How often a standby that leads looks whether somebody who is to lead rather has come back. */
+/** How often a standby that leads a cell checks whether a preferred dispatcher has returned. */
 const HAND_BACK_EVERY_MS = 4_000;
-/** Added to it for each cell that it leads, so that many cells cost no more than some. */
+/** Added to that interval for each cell that the dispatcher leads, which bounds the total rate of checks. */
 const HAND_BACK_MS_A_CELL = 100;
 
 const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
-const tell = (message: FromDispatcher): void => {
+const report = (message: FromDispatcher): void => {
   process.send?.(message);
 };
 
@@ -51,11 +51,11 @@ class Dispatcher {
   readonly #led = new Map<string, Leadership>();
   /** Rides that are being assigned, by cell. */
   readonly #busy = new Map<string, Set<string>>();
-  /** Rides whose end is being written. */
+  /** The rides whose completion is being written. */
   readonly #ending = new Set<string>();
   readonly #nearby = new Nearby();
   readonly #mayStandBy: Promise<void>;
-  /** Everybody stands for the cells that it is to lead. */
+  /** Called when all dispatchers have campaigned for their preferred cells, which allows standby campaigns to start. */
   standBy: () => void = () => {};
 
   constructor({ name, endpoints, session, cells }: Start) {
@@ -74,7 +74,7 @@ class Dispatcher {
       try {
         await this.#serve(await this.#session());
       } catch (error) {
-        this.#trouble('session', error);
+        this.#reportError('session', error);
       }
       await pause(RETRY_MS);
     }
@@ -83,53 +83,53 @@ class Dispatcher {
   #session(): Promise<Session> {
     const { lease } = this.#client;
     const { ttlSeconds, graceMs } = this.#times;
-    // Every write is guarded: this clock need not tell when another one may lead.
+    // Every write is guarded, so the session does not need to expire by the local clock.
     return lease.session(ttlSeconds, { graceMs, guarded: true }).catch((error: RpcError) => {
-      // etcd has none that end with their connection.
+      // etcd does not support `graceMs`.
       if (error.code === Code.unimplemented) return lease.session(ttlSeconds, { guarded: true });
       throw error;
     });
   }
 
-  #trouble(what: string, error: unknown): void {
-    tell({ type: 'trouble', text: `${this.#name}: ${what}: ${error instanceof Error ? error.message : error}` });
+  #reportError(what: string, error: unknown): void {
+    report({ type: 'trouble', text: `${this.#name}: ${what}: ${error instanceof Error ? error.message : error}` });
   }
 
-  /** Stands for every cell under one session, until that is lost: first for those that it is to lead. */
+  /** Campaigns for all cells under one session, preferred cells first, and resolves when the session is lost. */
   async #serve(session: Session): Promise<void> {
     const { signal } = session;
-    tell({ type: 'session', lease: session.lease.toString(16) });
+    report({ type: 'session', lease: session.lease.toString(16) });
     const isLost = new Promise<void>((lost) => {
       if (signal.aborted) lost();
       else signal.addEventListener('abort', () => lost(), { once: true });
     });
-    await this.#standForAll((stand) => stand.before.length === 0, session);
-    if (!signal.aborted) tell({ type: 'standing' });
+    await this.#campaignForAll((stand) => stand.before.length === 0, session);
+    if (!signal.aborted) report({ type: 'standing' });
     await Promise.race([this.#mayStandBy, isLost]);
-    await this.#standForAll((stand) => stand.before.length > 0, session);
+    await this.#campaignForAll((stand) => stand.before.length > 0, session);
     await isLost;
-    this.#trouble('session', signal.reason);
+    this.#reportError('session', signal.reason);
     this.#led.clear();
   }
 
-  /** Resolves when it is in the queue of each of these cells. */
-  async #standForAll(which: (stand: Stand) => boolean, session: Session): Promise<void> {
+  /** Resolves when the dispatcher is a candidate for each of the selected cells. */
+  async #campaignForAll(which: (stand: Stand) => boolean, session: Session): Promise<void> {
     const left = this.#stands.filter(which);
     const enterNext = async (): Promise<void> => {
       for (let stand = left.pop(); stand !== undefined && !session.signal.aborted; stand = left.pop()) {
         await this.#enter(stand, session);
       }
     };
-    await Promise.all(Array.from({ length: ENTERING_MAX }, enterNext));
+    await Promise.all(Array.from({ length: CONCURRENT_CAMPAIGNS_MAX }, enterNext));
   }
 
   #enter(stand: Stand, session: Session): Promise<void> {
     return new Promise((resolve) => {
-      void this.#stand(stand, session, resolve).finally(resolve);
+      void this.#campaign(stand, session, resolve).finally(resolve);
     });
   }
 
-  async #stand({ cell, before }: Stand, session: Session, onQueued: () => void): Promise<void> {
+  async #campaign({ cell, before }: Stand, session: Session, onQueued: () => void): Promise<void> {
     while (!session.signal.aborted) {
       try {
         const leadership = await this.#client.election.campaign(electionName(cell), this.#name, session, { onQueued });
@@ -139,15 +139,15 @@ class Dispatcher {
         await this.#handBack(cell, before, leadership);
       } catch (error) {
         if (session.signal.aborted) return;
-        this.#trouble(`cell ${cell}`, error);
+        this.#reportError(`cell ${cell}`, error);
         await pause(RETRY_MS);
       }
     }
   }
 
   /**
-   * Leads until one of `before` waits in the queue, and nothing is under way; then resigns, to stand again at the end. So cells
-   * are spread as they were meant to be soon after everybody is back.
+   * Leads until a dispatcher from `before` is a candidate and no assignment is in progress. It then resigns, and the
+   * caller rejoins at the end of the queue. This restores the intended distribution of cells after a fault.
    */
   async #handBack(cell: string, before: readonly string[], leadership: Leadership): Promise<void> {
     while (leadership.held) {
@@ -161,7 +161,7 @@ class Dispatcher {
     }
   }
 
-  /** Assigns the rides of a cell as long as it leads: those that wait already, and those that come. */
+  /** Assigns the pending and new rides of a cell for as long as the dispatcher leads it. */
   async #lead(cell: string, leadership: Leadership): Promise<void> {
     const { signal } = leadership;
     while (leadership.held) {
@@ -173,7 +173,7 @@ class Dispatcher {
         }
       } catch (error) {
         if (!leadership.held) return;
-        this.#trouble(`rides of ${cell}`, error);
+        this.#reportError(`rides of ${cell}`, error);
         await pause(RETRY_MS);
       }
     }
@@ -196,7 +196,7 @@ class Dispatcher {
     }
   }
 
-  /** True when it should be tried again. */
+  /** Resolves to true if the assignment should be retried. */
   async #tryAssign({ cell, id, pickup }: Ride): Promise<boolean> {
     const leadership = this.#led.get(cell);
     if (leadership === undefined) return false;
@@ -206,7 +206,7 @@ class Dispatcher {
     const assignment: Assignment = { ...this.#signature(leadership), driver };
     const key = assignedKey(cell, id);
     try {
-      // Deliberately without a look at `leadership.held`: the guard alone has to do.
+      // This deliberately does not check `leadership.held`, to show that the guard alone is sufficient.
       const { succeeded, responses } = await this.#client.kv
         .txn()
         .if(leadership.guard(), when.missing(key), when.missing(driverKey(driver)))
@@ -215,15 +215,17 @@ class Dispatcher {
         .commit();
       if (succeeded || this.#isRefused(leadership, cell, id, responses[0]?.responseRange?.kvs[0])) return false;
       if (responses[1]?.responseRange?.kvs[0] !== undefined) return false;
-      tell({ type: 'taken', driver });
+      report({ type: 'taken', driver });
       return true;
     } catch {
-      // The outcome is open; the guard and the condition make the repetition harmless.
+      // The outcome is unknown. The comparisons make a retry safe.
       return true;
     }
   }
 
-  /** A driver goes on saying that a ride is over, until that is written: so whoever leads the cell by then writes it. */
+  /**
+   * Records the completion of a ride. The driver repeats the report until it is recorded, so a new leader can do it.
+   */
   async #finish({ cell, ride, driver }: Arrival): Promise<void> {
     const leadership = this.#led.get(cell);
     if (leadership === undefined || this.#ending.has(ride)) return;
@@ -237,7 +239,7 @@ class Dispatcher {
         .commit();
       if (!succeeded) this.#isRefused(leadership, cell, ride, responses[0]?.responseRange?.kvs[0]);
     } catch (error) {
-      this.#trouble(`end of ${ride}`, error);
+      this.#reportError(`end of ${ride}`, error);
     } finally {
       this.#ending.delete(ride);
     }
@@ -247,10 +249,13 @@ class Dispatcher {
     return { dispatcher: this.#name, token };
   }
 
-  /** Whether a write changed nothing because another one leads now; tells it. `now`: the leader's key as it is. */
+  /**
+   * Returns whether a write failed because the leadership is lost, and reports that. `now` is the current state of this
+   * dispatcher's election key.
+   */
   #isRefused({ token }: Leadership, cell: string, ride: string, now: KeyValue | undefined): boolean {
     if (now?.createRevision === token) return false;
-    tell({ type: 'refused', dispatcher: this.#name, cell, ride, token });
+    report({ type: 'refused', dispatcher: this.#name, cell, ride, token });
     return true;
   }
 
@@ -274,7 +279,7 @@ process.on('message', (message: ToDispatcher) => {
   dispatcher = new Dispatcher(message);
   void dispatcher.run();
 });
-tell({ type: 'ready' });
-// The parent is gone: nobody would ever end this process.
+report({ type: 'ready' });
+// Exits when the parent is gone, because nothing else would stop this process.
 process.on('disconnect', () => process.exit(0));
 process.on('error', () => process.exit(0));

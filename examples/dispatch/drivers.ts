@@ -1,20 +1,21 @@
-// The drivers of the city. Where they are is in nobody's store: they tell the dispatchers, as phones would, twice a second.
+// Simulates the drivers. Their positions are not stored in the cluster: they are sent to the dispatchers twice a
+// second, as phones would send them.
 
 import type { Arrival, Positions } from './messages.js';
 import { distance, type Place } from './place.js';
 import { generator, Places, type Ride } from './rides.js';
 
-/** A day is as long as a run, so cars are fast: from one end of the city to the other in some seconds. */
+/** A run simulates a whole day, so a car crosses the city in seconds. */
 const DEGREES_PER_SECOND = 0.03;
 
-/** On the way somewhere, at a steady pace. */
+/** A driver who moves in a straight line at constant speed. */
 class Driver {
   readonly id: string;
   #from: Place;
   #to: Place;
   #beganMs: number;
   #arrivesMs: number;
-  /** What it drives at the moment. */
+  /** The driver's current ride. */
   ride: Ride | undefined;
 
   constructor(id: string, at: Place, nowMs: number) {
@@ -39,7 +40,7 @@ class Driver {
     return nowMs >= this.#arrivesMs;
   }
 
-  /** By way of `via`, which is passed on: a ride is told from its end only. */
+  /** Starts driving to `to`. The detour through `via` only adds travel time; the position moves in a straight line. */
   drive(to: Place, nowMs: number, via: Place = to): void {
     this.#from = this.at(nowMs);
     this.#to = to;
@@ -65,12 +66,12 @@ export class Drivers {
     return this.#drivers.size;
   }
 
-  /** Those on the way to a customer, or with one. */
+  /** The number of drivers who have a ride. */
   get busy(): number {
     return [...this.#drivers.values()].filter(({ ride }) => ride !== undefined).length;
   }
 
-  /** A dispatcher gave a ride to a driver. */
+  /** Called when a dispatcher has assigned a ride to a driver. */
   assigned(id: string, ride: Ride, nowMs: number): void {
     const driver = this.#drivers.get(id);
     if (driver === undefined) return;
@@ -78,13 +79,13 @@ export class Drivers {
     driver.drive(ride.dropOff, nowMs, ride.pickup);
   }
 
-  /** A dispatcher took note that a ride is over. */
+  /** Called when a dispatcher has recorded the completion of a driver's ride. */
   finished(id: string): void {
     const driver = this.#drivers.get(id);
     if (driver !== undefined) driver.ride = undefined;
   }
 
-  /** What all of them say now. Who has arrived says so until somebody has taken note. */
+  /** Returns the current reports of all drivers. An arrival is repeated until a dispatcher has recorded it. */
   positions(nowMs: number): Positions {
     const free: Positions['free'][number][] = [];
     const arrived: Arrival[] = [];

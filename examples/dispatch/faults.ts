@@ -1,4 +1,4 @@
-// The faults of a run, one after the other, and what each of them hit.
+// Injects the faults of a run and reports what they affected.
 
 import type { LocalCluster } from '../../cli/kvctl/cluster/local-cluster.js';
 import { pause } from '../../src/timer.js';
@@ -6,10 +6,10 @@ import type { Fleet } from './fleet.js';
 import type { CityLines } from './lines.js';
 import type { Observer } from './observer.js';
 
-/** How long a dispatcher stands still, or is cut off: longer than its lease. */
+/** How long a dispatcher is paused or partitioned. This is longer than the default TTL of its lease. */
 const AWAY_MS = 5_000;
 const NODE_DOWN_MS = 3_000;
-/** A ride of the victim's cells comes long before that. */
+/** The longest wait for a ride in the victim's cells. One usually arrives much sooner. */
 const RIDE_WAIT_MS = 2_000;
 
 export const FAULTS = [
@@ -26,20 +26,20 @@ export type Fault = (typeof FAULTS)[number];
 export interface Scene {
   readonly fleet: Fleet;
   readonly observer: Observer;
-  /** Undefined: the cluster is not ours to break. */
+  /** Undefined for an external cluster, whose nodes the demo leaves alone. */
   readonly cluster: LocalCluster | undefined;
-  /** Names of its members that may be broken: those that have served. */
+  /** The names of the members that have become ready. Only they are targets of faults. */
   readonly nodes: ReadonlySet<string>;
   readonly lines: CityLines;
-  /** Name of the member that leads the store. */
+  /** Returns the name of the cluster's leader. */
   readonly leader: () => Promise<string | undefined>;
   readonly say: (line: string) => void;
   readonly random: () => number;
-  /** A node is down, stands still or is cut off: another one would be a majority. */
+  /** A node is down, paused or partitioned. A fault on a second node could lose quorum. */
   nodeIsAway: boolean;
 }
 
-/** Runs one fault; resolves when what it broke is on its way back. */
+/** Injects one fault, and resolves when the recovery from it has started. */
 export async function inject(fault: Fault, scene: Scene): Promise<void> {
   if (fault === 'kill a dispatcher') return killDispatcher(scene);
   if (fault === 'pause a dispatcher') return pauseDispatcher(scene);
@@ -60,7 +60,7 @@ export async function inject(fault: Fault, scene: Scene): Promise<void> {
 
 const pick = <T>(list: readonly T[], random: () => number): T | undefined => list[Math.floor(random() * list.length)];
 
-/** A dispatcher that runs and leads. */
+/** Picks a running dispatcher that leads at least one cell. */
 const pickDispatcher = (scene: Scene): string | undefined =>
   pick(
     scene.fleet.running.filter((name) => scene.observer.cellsOf(name).length > 0),
@@ -78,21 +78,21 @@ async function killDispatcher(scene: Scene): Promise<void> {
 async function pauseDispatcher(scene: Scene): Promise<void> {
   const name = pickDispatcher(scene);
   if (name === undefined) return;
-  // In the middle of an assignment: when it wakes it will write as if nothing had happened.
+  // Pauses the dispatcher during an assignment, so that it attempts a stale write when it resumes.
   await Promise.race([scene.observer.nextRideOf(name), pause(RIDE_WAIT_MS)]);
   const cells = scene.observer.faultAt(name, 'dispatcher paused');
   scene.fleet.signal(name, 'SIGSTOP');
-  scene.say(`paused ${name} for ${AWAY_MS / 1_000} s: ${cells} cells without a leader, and it will not know`);
+  scene.say(`paused ${name} for ${AWAY_MS / 1_000} s: ${cells} cells without a leader`);
   await pause(AWAY_MS);
   const refused = scene.fleet.refused;
   const backMs = performance.now();
   scene.fleet.signal(name, 'SIGCONT');
   await pause(1_000);
   scene.observer.backSince(name, backMs);
-  scene.say(`${name} woke; ${scene.fleet.refused - refused} of its writes came too late and were refused`);
+  scene.say(`${name} resumed; ${scene.fleet.refused - refused} of its writes were stale and were refused`);
 }
 
-/** Drivers reach it still; the store does not. */
+/** Partitions a dispatcher from the cluster. It still receives the drivers' reports. */
 async function cutOffDispatcher(scene: Scene): Promise<void> {
   const name = pickDispatcher(scene);
   if (name === undefined) return;
@@ -106,7 +106,7 @@ async function cutOffDispatcher(scene: Scene): Promise<void> {
   scene.observer.backSince(name, backMs);
 }
 
-/** From the other nodes and from dispatchers. */
+/** Partitions a node from the other nodes and from the dispatchers. */
 async function cutOffNode(name: string, scene: Scene): Promise<void> {
   scene.observer.nodeFault('node cut off');
   const heal = await scene.lines.cutOff(name);

@@ -1,4 +1,4 @@
-// The dispatcher processes, and what they report.
+// Supervises the dispatcher processes and collects their reports.
 
 import { type ChildProcess, fork } from 'node:child_process';
 import { availableParallelism } from 'node:os';
@@ -7,11 +7,11 @@ import { fileURLToPath } from 'node:url';
 import { spreadCells } from './keys.js';
 import type { FromDispatcher, Positions, SessionTimes, Stand, ToDispatcher } from './messages.js';
 
-/** Candidates of a cell: the preferred dispatcher and two standbys. */
+/** Each cell has three candidates: the preferred dispatcher and two standbys. */
 const CANDIDATES = 3;
 const RESTART_MS = 3_000;
-const TROUBLES_MAX = 20;
-/** Reports of positions that a dispatcher has not read: one that stands still misses the next. */
+const ERRORS_MAX = 20;
+/** The limit on position reports queued for a dispatcher. A paused dispatcher misses further reports. */
 const UNREAD_MAX = 2;
 
 interface Member {
@@ -22,33 +22,33 @@ interface Member {
 
 interface FleetOptions {
   readonly names: readonly string[];
-  /** Of the store. */
+  /** The endpoints of the cluster. */
   readonly endpoints: readonly string[];
   readonly session: SessionTimes;
   readonly cells: readonly string[];
-  /** What is in the environment of a dispatcher, beside that of this process. */
+  /** Returns the additional environment variables of a dispatcher. */
   readonly environmentOf: (name: string) => NodeJS.ProcessEnv;
-  /** The process that held this lease is gone. */
+  /** Called when the process that held this lease has exited. */
   readonly ended: (lease: bigint) => void;
 }
 
 export class Fleet {
   readonly names: readonly string[];
-  /** Of the store, for dispatchers that start from now on. */
+  /** The cluster endpoints that newly started dispatchers receive. */
   endpoints: readonly string[];
   readonly #session: SessionTimes;
   readonly #candidates: ReadonlyMap<string, readonly string[]>;
   readonly #environmentOf: FleetOptions['environmentOf'];
   readonly #ended: FleetOptions['ended'];
   readonly #processes = new Map<string, Member>();
-  /** Those that have stood for the cells that they are to lead, now or before. */
+  /** The dispatchers that have campaigned for their preferred cells at least once. */
   readonly #standing = new Set<string>();
   #stopped = false;
-  /** Writes of former leaders that the store refused. */
+  /** The number of writes by former leaders that the cluster has rejected. */
   refused = 0;
-  /** How often two cells wanted one driver. */
+  /** How often two cells chose the same driver. */
   contended = 0;
-  /** The last few complaints of dispatchers, each once. */
+  /** The most recent distinct errors of the dispatchers. */
   readonly troubles: string[] = [];
 
   constructor({ names, endpoints, session, cells, environmentOf, ended }: FleetOptions) {
@@ -60,41 +60,41 @@ export class Fleet {
     this.#ended = ended;
   }
 
-  /** Resolves when all of them are at work: none begins before the last one's process runs. */
+  /** Starts all processes. They begin to campaign only when all of them are running. */
   async start(): Promise<void> {
     const left = [...this.names];
     const launchNext = async (): Promise<void> => {
       for (let name = left.shift(); name !== undefined; name = left.shift()) await this.#launch(name);
     };
-    // All at once they would keep the nodes from the processors.
+    // Starting all processes at once would starve the nodes of CPU time.
     await Promise.all(Array.from({ length: availableParallelism() }, launchNext));
     for (const name of this.names) this.#begin(name);
   }
 
-  /** Resolves when the process waits to be told what to do. */
+  /** Resolves when the process is ready for its start message, or has exited. */
   #launch(name: string): Promise<void> {
     const program = join(dirname(fileURLToPath(import.meta.url)), 'dispatcher.js');
     const env = { ...process.env, ...this.#environmentOf(name) };
-    // Linux shares processors among sessions first: in that of the demo, all dispatchers together would have one share.
+    // Linux divides CPU time among sessions first. Without `detached`, all dispatchers would share the demo's portion.
     const child = fork(program, [], { stdio: ['ignore', 'ignore', 'inherit', 'ipc'], env, detached: true });
     const member: Member = { child, unread: 0, lease: undefined };
     child.on('message', (message: FromDispatcher) => {
       if (message.type === 'ready') return;
-      if (message.type === 'standing') return this.#stands(name);
+      if (message.type === 'standing') return this.#onCampaigning(name);
       if (message.type === 'session') {
         member.lease = BigInt(`0x${message.lease}`);
         return;
       }
       if (message.type === 'refused') this.refused++;
       else if (message.type === 'taken') this.contended++;
-      else this.#complains(message.text);
+      else this.#recordError(message.text);
     });
     child.on('exit', () => {
       this.#processes.delete(name);
       if (this.#stopped) return;
-      // As a supervisor would: whoever sees a process end need not leave its lease to time.
+      // Like a supervisor, the demo revokes the lease of a process that has exited instead of waiting for it to expire.
       if (member.lease !== undefined) this.#ended(member.lease);
-      // Until it is back its standbys lead.
+      // The standbys lead its cells until it has restarted.
       setTimeout(() => void this.#replace(name), RESTART_MS).unref();
     });
     this.#processes.set(name, member);
@@ -104,8 +104,8 @@ export class Fleet {
     });
   }
 
-  /** Standbys wait until every cell has whom it is to have. */
-  #stands(name: string): void {
+  /** Allows standby campaigns only after every cell has its preferred candidate. */
+  #onCampaigning(name: string): void {
     const wasOpen = this.#standing.size === this.names.length;
     this.#standing.add(name);
     if (this.#standing.size < this.names.length) return;
@@ -115,14 +115,14 @@ export class Fleet {
 
   #send(name: string, message: ToDispatcher): void {
     const child = this.#processes.get(name)?.child;
-    // An error means that the process is ending.
+    // A send error means that the process is exiting.
     if (child?.connected === true) child.send(message, () => {});
   }
 
-  #complains(text: string): void {
+  #recordError(text: string): void {
     const before = this.troubles.indexOf(text);
     if (before >= 0) this.troubles.splice(before, 1);
-    if (this.troubles.push(text) > TROUBLES_MAX) this.troubles.shift();
+    if (this.troubles.push(text) > ERRORS_MAX) this.troubles.shift();
   }
 
   async #replace(name: string): Promise<void> {
@@ -136,12 +136,12 @@ export class Fleet {
     this.#send(name, { type: 'start', name, endpoints, session, cells });
   }
 
-  /** Tells every dispatcher where drivers are. */
+  /** Sends the drivers' positions to every dispatcher. */
   tell(positions: Positions): void {
     for (const member of this.#processes.values()) {
       if (!member.child.connected || member.unread >= UNREAD_MAX) continue;
       member.unread++;
-      // An error means that the process is ending.
+      // A send error means that the process is exiting.
       member.child.send(positions, () => member.unread--);
     }
   }
@@ -153,12 +153,12 @@ export class Fleet {
     });
   }
 
-  /** Leaders and standbys when all dispatchers stand for their cells. */
+  /** The total number of leaders and standbys when all dispatchers are running. */
   get candidacies(): number {
     return [...this.#candidates.values()].reduce((sum, names) => sum + names.length, 0);
   }
 
-  /** Names of those whose process lives. */
+  /** The names of the dispatchers whose processes are running. */
   get running(): string[] {
     return [...this.#processes.keys()];
   }

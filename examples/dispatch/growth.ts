@@ -1,5 +1,5 @@
-// The store grows while rides are dispatched: nodes join it, and partitions are split until there is one for each node.
-// A cluster does that by itself, too, when a leader has been busy for some time: a run is too short for that.
+// Grows the cluster while rides are dispatched: nodes join, and partitions are split until there is one per node. A
+// cluster also splits busy partitions automatically, but a run is too short for that.
 
 import type { LocalCluster, LocalMember } from '../../cli/kvctl/cluster/local-cluster.js';
 import { PartitionsService, RoutingService } from '../../proto/gen/hexkeep.js';
@@ -15,10 +15,10 @@ export interface GrowthOptions {
   readonly client: Client;
   readonly lines: CityLines;
   readonly cells: readonly string[];
-  /** By the monotonic clock. Nodes are killed meanwhile, and the machine may be busy: what fails is tried again until then. */
+  /** Failed steps are retried until this monotonic time, because nodes are being killed and the machine may be busy. */
   readonly deadlineMs: number;
   readonly say: (line: string) => void;
-  /** A node serves that did not before. */
+  /** Called when a new node is ready. */
   readonly joined: (node: LocalMember) => void;
 }
 
@@ -30,16 +30,16 @@ export class Growth {
   }
 
   /**
-   * `nodes`: how many join. `untilMs`: when the last split begins, by the monotonic clock; there is one at least. Rejects when it
-   * took too long.
+   * Adds `nodes` nodes and splits partitions, at least once. No further split starts after the monotonic time
+   * `untilMs`. Rejects if the deadline passes.
    */
   async run(nodes: number, untilMs: number): Promise<void> {
-    // Before they come: so each of them finds something to take over.
+    // Splits first, so that each new node has a replica to take over.
     await this.#split(await this.#ring());
     for (let i = 0; i < nodes; i++) await this.#join();
     while (performance.now() < untilMs) {
       const ring = await this.#ring();
-      // Copies go to the new nodes: keys that move at the same time would only take longer.
+      // Waits while replicas move to the new nodes, because a concurrent key migration would slow both down.
       if (ring.isMoving) await pause(RETRY_MS);
       else if (!(await this.#split(ring))) return;
     }
@@ -52,8 +52,8 @@ export class Growth {
       await lines.listens(name, clientUrl);
       await lines.listens(name, peerUrl);
       await lines.connect(name);
-      await this.#persist(`${name} joins`, async () => {
-        // The answer to an earlier try may have been lost.
+      await this.#retry(`adding ${name}`, async () => {
+        // An earlier attempt may have succeeded although its response was lost.
         const members = await client.cluster.members();
         if (!members.some(({ peerURLs }) => peerURLs.includes(peerUrl))) await client.cluster.add([peerUrl]);
       });
@@ -62,7 +62,7 @@ export class Growth {
     say(`${node.name} has joined the store`);
   }
 
-  /** Half of the fullest partition goes to one that is empty. False: there are enough, or none is empty. */
+  /** Moves half of the largest partition to an empty one. Resolves to false if there are enough, or none is empty. */
   async #split({ holdings, spare, nodes }: Ring): Promise<boolean> {
     const { client, say } = this.#options;
     const [fullest] = [...holdings].sort((a, b) => b.cells - a.cells);
@@ -70,14 +70,15 @@ export class Growth {
     if (fullest === undefined || to === undefined || holdings.length >= nodes) return false;
     const from = fullest.partition;
     const beganMs = performance.now();
-    const after = await this.#persist(`partition ${from} is split`, async () => {
-      // It is refused while a node is down. After a lost answer it may have begun: the ring tells.
+    const after = await this.#retry(`splitting partition ${from}`, async () => {
+      // A split is refused while a node is down, and may have started despite an error, so the ring decides the
+      // outcome.
       const refusal = await client.call(PartitionsService.split, { from, to, noWait: true }, 'write').then(
         () => undefined,
         (error: Error) => error,
       );
       const ring = await this.#ring();
-      if (ring.holdings.length === holdings.length) throw refusal ?? new Error('it has not come to pass');
+      if (ring.holdings.length === holdings.length) throw refusal ?? new Error('the split has not happened');
       return ring;
     });
     const moved = after.holdings.find(({ partition }) => partition === to)?.cells ?? 0;
@@ -87,17 +88,17 @@ export class Growth {
     return true;
   }
 
-  /** The ring, when no keys move any more. */
+  /** Waits until no keys are migrating, and returns the ring. */
   #ring(): Promise<Ring> {
     const { client, cells } = this.#options;
-    return this.#persist('keys move', async () => {
+    return this.#retry('waiting for key migration', async () => {
       const { pending } = await client.call(RoutingService.list, {}, 'read');
       if (pending) throw new Error('keys are still moving');
       return ringOf(client, cells);
     });
   }
 
-  async #persist<T>(what: string, action: () => Promise<T>): Promise<T> {
+  async #retry<T>(what: string, action: () => Promise<T>): Promise<T> {
     for (;;) {
       try {
         return await action();

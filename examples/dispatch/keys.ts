@@ -1,12 +1,12 @@
-// Where things are kept.
-//   cells/CELL/leader/LEASE    candidacies for a cell; the oldest leads
-//   cells/CELL/assigned/RIDE   the assignment of a ride, written by the cell's leader under its token
-//   cells/CELL/finished/RIDE   its end, written in the same way, maybe by a later leader
+// The key layout of the demo.
+//   cells/CELL/leader/LEASE    the candidates for a cell; the oldest is the leader
+//   cells/CELL/assigned/RIDE   the assignment of a ride, written by the cell's leader with its fencing token
+//   cells/CELL/finished/RIDE   the completion of a ride, written in the same way, possibly by a later leader
 //   rides/CELL/RIDE            a ride request
-//   drivers/DRIVER             the ride that a driver has, while it has one
-// An assignment changes two places at once: the cell's and the driver's, which may lie in different partitions.
+//   drivers/DRIVER             the current ride of a busy driver
+// An assignment writes the cell's key and the driver's key atomically, although they may be in different partitions.
 
-/** What makes each cell, and each driver, lie by itself: so a partition can be split between any two of them. */
+/** Routes each cell and each driver separately, so that a partition can be split between any two of them. */
 export const ROUTING_RULES = ['cells/ +1', 'rides/ +1', 'drivers/ +1'];
 
 export const electionName = (cell: string): string => `cells/${cell}/leader`;
@@ -15,10 +15,10 @@ export const assignedKey = (cell: string, ride: string): string => `cells/${cell
 export const finishedKey = (cell: string, ride: string): string => `cells/${cell}/finished/${ride}`;
 export const driverKey = (driver: string): string => `drivers/${driver}`;
 
-/** By whom a change of a ride was written. */
+/** Identifies the leader that wrote a change to a ride. */
 export interface Signature {
   readonly dispatcher: string;
-  /** Fencing token: create revision of the leader's key. */
+  /** The fencing token: the create revision of the leader's key. */
   readonly token: number;
 }
 
@@ -30,13 +30,13 @@ export interface Place {
   readonly kind: 'leader' | 'assigned' | 'finished' | 'ride' | 'driver';
   /** Empty for a driver. */
   readonly cell: string;
-  /** The ride; of a candidacy, its lease; the driver. */
+  /** The ID of the ride or the driver, or the lease ID of a candidate. */
   readonly id: string;
 }
 
 const OF_CELL: ReadonlySet<string> = new Set(['leader', 'assigned', 'finished']);
 
-/** Undefined: none of the demo's keys. */
+/** Parses a key. Returns undefined if it is not one of the demo's keys. */
 export function placeOf(key: Uint8Array): Place | undefined {
   const [first, cell = '', second = '', id = ''] = Buffer.from(key).toString('utf8').split('/');
   if (first === 'rides') return { kind: 'ride', cell, id: second };
@@ -48,8 +48,8 @@ export function placeOf(key: Uint8Array): Place | undefined {
 export const parse = <T>(value: Uint8Array): T => JSON.parse(Buffer.from(value).toString('utf8')) as T;
 
 /**
- * Which dispatchers stand for a cell, the preferred one first (rendezvous hashing): cells spread
- * evenly, and the loss of a dispatcher moves only its own.
+ * Chooses the candidates for a cell by rendezvous hashing, with the preferred dispatcher first. Removing a dispatcher
+ * reassigns only its own cells.
  */
 export function candidatesFor(cell: string, dispatchers: readonly string[], count: number): string[] {
   const weight = (name: string): number => {
@@ -61,10 +61,13 @@ export function candidatesFor(cell: string, dispatchers: readonly string[], coun
   return [...dispatchers].sort((a, b) => weight(b) - weight(a)).slice(0, count);
 }
 
-/** No dispatcher is preferred for more than its share and a tenth. */
+/** No dispatcher is preferred for more than 110% of an even share of the cells. */
 const LOAD_MAX = 1.1;
 
-/** The candidates for each cell, as above, but evenly: a dispatcher that has its load is passed over (bounded loads). */
+/**
+ * Like `candidatesFor` for every cell, but skips dispatchers that have reached their share (hashing with bounded
+ * loads).
+ */
 export function spreadCells(
   cells: readonly string[],
   dispatchers: readonly string[],

@@ -6,8 +6,8 @@ import { CityLines } from './lines.js';
 
 afterEach(() => vi.unstubAllEnvs());
 
-/** The client library asks no proxy for the way to this machine. */
-it('a dispatcher that is cut off does not reach the nodes that it knows', async () => {
+/** The client library bypasses proxies for 127.0.0.1, so this checks that the dispatcher's endpoints still use one. */
+it('a partitioned dispatcher cannot reach its endpoints', async () => {
   const node = createServer();
   let streams = 0;
   node.on('stream', (stream) => {

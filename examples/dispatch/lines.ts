@@ -1,47 +1,47 @@
-// The lines between dispatchers and nodes, and among nodes, so that any of them can be cut.
+// Routes all connections of dispatchers and nodes through proxies, so that the demo can partition any of them.
 
 import { Worker } from 'node:worker_threads';
 import { type Lines, OverlappingFaults } from '../../jepsen-lite/real/network/lines.js';
 import type { LineAnswer, LineCall } from './proxies.js';
 
-/** Without its number. */
-type Wish = LineCall extends infer Call ? (Call extends LineCall ? Omit<Call, 'number'> : never) : never;
+/** A request to the proxy thread, before it is given a sequence number. */
+type ProxyRequest = LineCall extends infer Call ? (Call extends LineCall ? Omit<Call, 'number'> : never) : never;
 
-/** The proxies, in a thread of their own: else consensus among the nodes would wait whenever the demo is busy. */
+/** Runs the proxies in a worker thread. Otherwise Raft messages would be delayed whenever the demo is busy. */
 class ProxyThread implements Lines {
   readonly #thread: Worker;
-  readonly #waiting = new Map<number, (answer: LineAnswer) => void>();
+  readonly #waiting = new Map<number, (response: LineAnswer) => void>();
   #next = 1;
 
   constructor(program: URL) {
     this.#thread = new Worker(program);
-    this.#thread.on('message', (answer: LineAnswer) => {
-      this.#waiting.get(answer.number)?.(answer);
-      this.#waiting.delete(answer.number);
+    this.#thread.on('message', (response: LineAnswer) => {
+      this.#waiting.get(response.number)?.(response);
+      this.#waiting.delete(response.number);
     });
   }
 
-  async ask(wish: Wish): Promise<LineAnswer> {
+  async send(request: ProxyRequest): Promise<LineAnswer> {
     const number = this.#next++;
-    const answer = await new Promise<LineAnswer>((resolve) => {
+    const response = await new Promise<LineAnswer>((resolve) => {
       this.#waiting.set(number, resolve);
-      this.#thread.postMessage({ ...wish, number });
+      this.#thread.postMessage({ ...request, number });
     });
-    if (answer.error !== undefined) throw answer.error;
-    return answer;
+    if (response.error !== undefined) throw response.error;
+    return response;
   }
 
   async setCut(from: string, to: string, cut: boolean): Promise<void> {
-    await this.ask({ do: 'cut', from, to, cut });
+    await this.send({ do: 'cut', from, to, cut });
   }
 
   async close(): Promise<void> {
-    await this.ask({ do: 'close' });
+    await this.send({ do: 'close' });
     await this.#thread.terminate();
   }
 }
 
-/** Clients ask no proxy for the way to 127.0.0.1. This is the same address, written in short. */
+/** Clients bypass proxies for 127.0.0.1, but not for 127.1, which is a short form of the same address. */
 const byProxy = (url: string): string => url.replace('//127.0.0.1:', '//127.1:');
 
 export class CityLines {
@@ -50,28 +50,28 @@ export class CityLines {
   readonly #proxies: ProxyThread;
   readonly #faults: OverlappingFaults;
 
-  /** `program`: tests have the compiled one elsewhere. */
+  /** `program` is the script of the worker thread. Tests pass the location of the compiled one. */
   constructor(program = new URL('./proxies.js', import.meta.url)) {
     this.#proxies = new ProxyThread(program);
     this.#faults = new OverlappingFaults(this.#proxies);
   }
 
-  /** `url`: where the node `name` listens, for clients or for others. */
+  /** Registers a client or peer URL of the node `name`. */
   async listens(name: string, url: string): Promise<void> {
     this.#names.add(name);
     for (const known of new Set([url, byProxy(url)])) {
-      await this.#proxies.ask({ do: 'listen', name, address: known.replace(/^https?:\/\//, '') });
+      await this.#proxies.send({ do: 'listen', name, address: known.replace(/^https?:\/\//, '') });
     }
   }
 
-  /** Addresses of nodes as a client needs them that is to come by its line. */
+  /** Rewrites node URLs so that a client connects to them through its proxy. */
   between(urls: readonly string[]): readonly string[] {
     return urls.map(byProxy);
   }
 
-  /** Makes the line of a process that opens connections. */
+  /** Creates the proxy for the outgoing connections of the process `name`. */
   async connect(name: string): Promise<void> {
-    const { environment = {} } = await this.#proxies.ask({ do: 'connect', name });
+    const { environment = {} } = await this.#proxies.send({ do: 'connect', name });
     this.#environments.set(name, environment);
     this.#names.add(name);
   }
@@ -80,7 +80,7 @@ export class CityLines {
     return this.#environments.get(name) ?? {};
   }
 
-  /** Nothing passes between `name` and any other until what is returned is called. */
+  /** Blocks all traffic to and from `name`. Returns a function that heals the partition. */
   async cutOff(name: string): Promise<() => Promise<void>> {
     const others = [...this.#names].filter((other) => other !== name);
     const releases = await Promise.all(others.map((other) => this.#faults.cut(name, other)));

@@ -1,4 +1,4 @@
-// The map of the city: a page of its own, which shows who leads which cell, and each takeover as it happens.
+// Serves a web page with a live map of the cells, their leaders and each takeover.
 
 import { readFile } from 'node:fs/promises';
 import { createServer, type ServerResponse } from 'node:http';
@@ -37,7 +37,7 @@ export class CityMap {
   readonly #page: string;
   #store: Store | undefined;
 
-  /** `page`: the folder of the built page. */
+  /** `page` is the folder of the built page. */
   constructor(
     cells: readonly string[],
     dispatchers: readonly string[],
@@ -50,7 +50,7 @@ export class CityMap {
     this.#page = page;
   }
 
-  /** `port` 0: a free one. Resolves to the address of the page. */
+  /** Resolves to the URL of the page. Port 0 selects a free port. */
   async listen(port: number): Promise<string> {
     await new Promise<void>((resolve, reject) => {
       this.#server.once('error', reject);
@@ -59,13 +59,13 @@ export class CityMap {
     return `http://${HOST}:${(this.#server.address() as AddressInfo).port}/`;
   }
 
-  /** `cell` has another leader, or none. */
+  /** Notifies viewers that the leader of `cell` has changed. */
   changed(cell: string): void {
     const takeover: Takeover = { cell, leader: this.#leaderOf(cell) ?? '' };
     for (const viewer of this.#viewers) viewer.write(eventOf('takeover', takeover));
   }
 
-  /** Which partitions of the store keep the cells. */
+  /** Notifies viewers of the placement of the cells, if it has changed. */
   stores(store: Store): void {
     const event = eventOf('store', store);
     if (this.#store !== undefined && event === eventOf('store', this.#store)) return;
@@ -90,7 +90,10 @@ export class CityMap {
     response.writeHead(200, { ...headers, 'cache-control': 'no-cache' }).end(body);
   }
 
-  /** Server-sent events: the whole city, then each takeover, and where the store keeps it. A browser that loses the stream asks for a new one. */
+  /**
+   * Streams server-sent events: the whole city first, then takeovers and placement changes. A browser reconnects
+   * automatically if it loses the stream.
+   */
   #follow(response: ServerResponse): void {
     const city: City = {
       dispatchers: this.#dispatchers,

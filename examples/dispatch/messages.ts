@@ -1,9 +1,9 @@
-// What the demo and its dispatchers tell each other.
+// The messages between the demo and its dispatcher processes.
 
-/** A cell that a dispatcher stands for. */
+/** A cell that a dispatcher campaigns for. */
 export interface Stand {
   readonly cell: string;
-  /** Who is to lead it rather than this one, if they can; nobody: it is the preferred one itself. */
+  /** The dispatchers that take precedence for this cell. It is empty for the preferred dispatcher. */
   readonly before: readonly string[];
 }
 
@@ -20,22 +20,22 @@ export interface Start {
   readonly cells: readonly Stand[];
 }
 
-/** A driver has brought a customer home. */
+/** Reports that a driver has reached the destination of a ride. */
 export interface Arrival {
   readonly cell: string;
   readonly ride: string;
   readonly driver: string;
 }
 
-/** What drivers say, twice a second. */
+/** The drivers' reports, which are sent twice a second. */
 export interface Positions {
   readonly type: 'positions';
-  /** Who has nothing to do, and where: latitude and longitude in degrees. */
+  /** The free drivers and their positions in degrees. */
   readonly free: readonly (readonly [id: string, latitude: number, longitude: number])[];
   readonly arrived: readonly Arrival[];
 }
 
-/** Whoever is to lead a cell stands for it: now others may. */
+/** Every cell has its preferred candidate, so standbys may now campaign. */
 export interface StandBy {
   readonly type: 'standby';
 }
@@ -43,13 +43,13 @@ export interface StandBy {
 export type ToDispatcher = Start | StandBy | Positions;
 
 export type FromDispatcher =
-  /** Its process runs, and waits to be told what to do. */
+  /** The process is running and waits for its start message. */
   | { readonly type: 'ready' }
-  /** It has a session; `lease` in hex. */
+  /** The dispatcher has a new session. `lease` is its ID in hex. */
   | { readonly type: 'session'; readonly lease: string }
-  /** It stands for all cells that it is to lead. */
+  /** The dispatcher is a candidate for all its preferred cells. */
   | { readonly type: 'standing' }
-  /** A guarded write under the token of a leadership that is over. */
+  /** The cluster rejected a write because its leadership was lost. */
   | {
       readonly type: 'refused';
       readonly dispatcher: string;
@@ -57,6 +57,6 @@ export type FromDispatcher =
       readonly ride: string;
       readonly token: number;
     }
-  /** Another cell's dispatcher was faster. */
+  /** The dispatcher of another cell assigned this driver first. */
   | { readonly type: 'taken'; readonly driver: string }
   | { readonly type: 'trouble'; readonly text: string };

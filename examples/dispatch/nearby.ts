@@ -1,4 +1,4 @@
-// Where free drivers are, as a dispatcher knows it: in memory only, half a second old.
+// A dispatcher's in-memory view of the free drivers, which is up to half a second old.
 
 import type { Positions } from './messages.js';
 import { distance, type Place } from './place.js';
@@ -11,7 +11,7 @@ export class Nearby {
     for (const [id, latitude, longitude] of free) this.#free.set(id, { latitude, longitude });
   }
 
-  /** The free driver who is nearest, and counts as taken from now on; undefined: there is none. */
+  /** Removes and returns the nearest free driver, or returns undefined if there is none. */
   take(place: Place): string | undefined {
     let nearest: string | undefined;
     let least = Number.POSITIVE_INFINITY;

@@ -1,4 +1,4 @@
-// Follows the cells' leadership and the assignments live, to measure how long takeovers take.
+// Watches leaderships and assignments during the run, to measure how long takeovers take.
 
 import { type Client, type Event, EventType } from '../../src/client/index.js';
 import type { Drivers } from './drivers.js';
@@ -15,26 +15,26 @@ interface Fault {
   readonly sinceMs: number;
 }
 
-interface Open extends Fault {
-  /** Who leads the cell, and was hit. */
+interface Outage extends Fault {
+  /** The leader of the cell that the fault affected. */
   readonly dispatcher: string;
 }
 
-/** How long after a node's end a gap between assignments is put down to it. */
+/** Gaps between assignments are attributed to a node fault for this long after it. */
 const NODE_FAULT_MS = 4_000;
 
 export class Observer {
   readonly #cells = new Map<string, Map<string, Candidacy>>();
-  /** Cells whose leader was hit by a fault, and have no new one yet. */
-  readonly #open = new Map<string, Open>();
-  /** Rides that are not assigned yet, and since when they are asked for. */
-  readonly #asked = new Map<string, { readonly ride: Ride; readonly sinceMs: number }>();
+  /** The cells whose leader was affected by a fault and has not been replaced yet. */
+  readonly #outages = new Map<string, Outage>();
+  /** The unassigned rides and the times of their requests. */
+  readonly #requested = new Map<string, { readonly ride: Ride; readonly sinceMs: number }>();
   readonly #awaited = new Map<string, () => void>();
   #nodeFault: Fault | undefined;
   #lastAssignedMs = 0;
-  /** From the fault until the cell had a leader that works, in milliseconds, by kind of fault. */
+  /** The milliseconds from a fault until each affected cell had a working leader, by kind of fault. */
   readonly takeovers = new Map<string, number[]>();
-  /** For each node killed, the longest time without an assignment that followed, in milliseconds. */
+  /** The longest gap between assignments after each node fault, in milliseconds, by kind of fault. */
   readonly stalls = new Map<string, number[]>();
   /** Milliseconds from request to assignment. */
   readonly waits: number[] = [];
@@ -45,13 +45,13 @@ export class Observer {
 
   readonly #led: (cell: string) => void;
 
-  /** `drivers`: are told what dispatchers decide. `led`: is told when a cell has another leader, or none. */
+  /** `drivers` is notified of assignments and completions. `led` is called when the leader of a cell changes. */
   constructor(drivers: Drivers, led: (cell: string) => void) {
     this.#drivers = drivers;
     this.#led = led;
   }
 
-  /** Follows until the client is closed. */
+  /** Watches all keys from revision `from` until the client is closed. */
   async follow(client: Client, from: number): Promise<void> {
     for await (const batch of client.watch.prefix('', { startRevision: from })) {
       for (const event of batch.events) this.#apply(event);
@@ -70,7 +70,7 @@ export class Observer {
 
   #ride({ cell, id }: Place, ride: Ride): void {
     this.rides++;
-    this.#asked.set(id, { ride, sinceMs: performance.now() });
+    this.#requested.set(id, { ride, sinceMs: performance.now() });
     const leader = this.leaderOf(cell);
     if (leader !== undefined) this.#awaited.get(leader)?.();
   }
@@ -78,11 +78,11 @@ export class Observer {
   #assignment({ id }: Place, { driver }: Assignment): void {
     const now = performance.now();
     this.assigned++;
-    const asked = this.#asked.get(id);
-    if (asked !== undefined) {
-      this.waits.push(now - asked.sinceMs);
-      this.#drivers.assigned(driver, asked.ride, now);
-      this.#asked.delete(id);
+    const request = this.#requested.get(id);
+    if (request !== undefined) {
+      this.waits.push(now - request.sinceMs);
+      this.#drivers.assigned(driver, request.ride, now);
+      this.#requested.delete(id);
     }
     const fault = this.#nodeFault;
     if (fault !== undefined) {
@@ -94,7 +94,7 @@ export class Observer {
     this.#lastAssignedMs = now;
   }
 
-  /** Undefined while nobody stands for the cell. */
+  /** Returns undefined if the cell has no candidates. */
   leaderOf(cell: string): string | undefined {
     let best: Candidacy | undefined;
     for (const c of this.#cells.get(cell)?.values() ?? [])
@@ -110,7 +110,7 @@ export class Observer {
     return [...this.#cells.values()].filter((queue) => queue.size > 0).length;
   }
 
-  /** Leaders and standbys of all cells. */
+  /** The number of leaders and standbys of all cells. */
   get candidacies(): number {
     return [...this.#cells.values()].reduce((sum, queue) => sum + queue.size, 0);
   }
@@ -125,38 +125,38 @@ export class Observer {
     } else queue.delete(id);
     const after = this.leaderOf(cell);
     if (after !== before) this.#led(cell);
-    const open = this.#open.get(cell);
-    if (open === undefined || after === undefined || after === before) return;
-    this.#isLed(cell, open, performance.now());
+    const outage = this.#outages.get(cell);
+    if (outage === undefined || after === undefined || after === before) return;
+    this.#endOutage(cell, outage, performance.now());
   }
 
-  #isLed(cell: string, { fault, sinceMs }: Open, nowMs: number): void {
-    this.#open.delete(cell);
+  #endOutage(cell: string, { fault, sinceMs }: Outage, nowMs: number): void {
+    this.#outages.delete(cell);
     const times = this.takeovers.get(fault) ?? [];
     this.takeovers.set(fault, times);
     times.push(nowMs - sinceMs);
   }
 
-  /** A fault is about to hit `dispatcher`: its cells are without a leader until somebody takes over. */
+  /** Starts timing the takeover of the cells of `dispatcher`, just before a fault. Returns the number of cells. */
   faultAt(dispatcher: string, fault: string): number {
     const cells = this.cellsOf(dispatcher);
-    for (const cell of cells) this.#open.set(cell, { fault, sinceMs: performance.now(), dispatcher });
+    for (const cell of cells) this.#outages.set(cell, { fault, sinceMs: performance.now(), dispatcher });
     return cells.length;
   }
 
-  /** `dispatcher` works again since `backMs`: what nobody has taken over it leads on. */
+  /** Records that `dispatcher` recovered at `backMs`, which ends the outage of the cells that it still leads. */
   backSince(dispatcher: string, backMs: number): void {
-    for (const [cell, open] of [...this.#open])
-      if (open.dispatcher === dispatcher && this.leaderOf(cell) === dispatcher) this.#isLed(cell, open, backMs);
+    for (const [cell, outage] of [...this.#outages])
+      if (outage.dispatcher === dispatcher && this.leaderOf(cell) === dispatcher) this.#endOutage(cell, outage, backMs);
   }
 
-  /** A node is about to be killed. */
+  /** Starts measuring gaps between assignments, just before a node fault. */
   nodeFault(fault: string): void {
     this.#nodeFault = { fault, sinceMs: performance.now() };
     this.stalls.set(fault, [...(this.stalls.get(fault) ?? []), 0]);
   }
 
-  /** The next request in a cell that `dispatcher` leads. */
+  /** Resolves at the next ride request in a cell that `dispatcher` leads. */
   nextRideOf(dispatcher: string): Promise<void> {
     return new Promise((resolve) => {
       this.#awaited.set(dispatcher, () => {

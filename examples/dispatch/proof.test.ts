@@ -11,7 +11,7 @@ const asked = `rides/${cell}/${ride.id}`;
 const assigned = `cells/${cell}/assigned/${ride.id}`;
 const finished = `cells/${cell}/finished/${ride.id}`;
 
-/** A history in the making: each call is a revision of its own, with the numbers a store would give. */
+/** Builds a history. Each call gets its own revision, with versions as the cluster would assign them. */
 class History {
   readonly events: Event[] = [];
   readonly #keys = new Map<string, { createRevision: number; version: number }>();
@@ -55,7 +55,7 @@ class History {
     return this.together(() => this.put(finished, { dispatcher: 'd', token }).delete('drivers/v'));
   }
 
-  /** What `write` writes has one revision. */
+  /** Gives all writes made by `write` the same revision, like a transaction. */
   together(write: () => void): this {
     this.#together = true;
     write();
@@ -72,7 +72,7 @@ class History {
     return this.resultWith([]);
   }
 
-  /** `stored`: requests that the store has confirmed. */
+  /** `stored` lists the ride requests that the cluster has acknowledged. */
   resultWith(stored: readonly string[]): Proof {
     const replay = new Replay();
     for (const event of this.events) replay.apply(event);
@@ -84,19 +84,19 @@ class History {
   }
 }
 
-/** Leader A from revision 2, candidate B from revision 3. */
+/** A history in which A leads from revision 2, and B is a standby from revision 3. */
 const led = (): History => new History().put(`cells/${cell}/leader/a`, 'A').put(`cells/${cell}/leader/b`, 'B');
 
 describe('the proof', () => {
-  it('accepts a ride by the leader', () => {
+  it('accepts a ride assigned by the leader', () => {
     expect(led().ask().assign(2).finish(2).violations).toEqual([]);
   });
 
-  it('accepts one by the successor', () => {
+  it('accepts a ride assigned by the next leader', () => {
     expect(led().ask().delete(`cells/${cell}/leader/a`).assign(3).finish(3).violations).toEqual([]);
   });
 
-  it('accepts one that begins under one leader and ends under the next', () => {
+  it('accepts a ride that starts under one leader and ends under the next', () => {
     const history = led().ask().assign(2).delete(`cells/${cell}/leader/a`).finish(3);
     expect(history.violations).toEqual([]);
     expect(history.result.handedOver).toBe(1);
@@ -139,7 +139,7 @@ describe('the proof', () => {
       led().ask().put('drivers/v', ride.id).put(assigned, { dispatcher: 'd', token: 2, driver: 'v' }).finish(2),
       'its driver v from 5 to 7',
     ],
-    ['an assignment that nobody asked for', led().assign(2), 'never asked for'],
+    ['an assignment without a request', led().assign(2), 'never requested'],
     ['a request that was changed', led().ask().ask().assign(2), 'the request was changed'],
     [
       'a pickup elsewhere',
@@ -154,7 +154,7 @@ describe('the proof', () => {
   });
 });
 
-it('finds a request that the store has confirmed and lost', () => {
+it('finds an acknowledged request that is missing from the history', () => {
   const name = `${cell}/${ride.id}`;
   expect(led().resultWith([name]).violations).toEqual([`${name}: its request was stored, and is lost`]);
   expect(led().ask().assign(2).finish(2).resultWith([name]).violations).toEqual([]);

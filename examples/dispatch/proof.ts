@@ -1,5 +1,5 @@
-// Replays the history of the store, which nobody can have embellished, and checks every assignment:
-// written once, and under the token of whoever led the cell at that very revision.
+// Replays the cluster's history, without relying on the dispatchers' reports, and verifies that each assignment was
+// written once, with the token of the cell's leader at that revision.
 
 import { type Client, type Event, EventType } from '../../src/client/index.js';
 import { isInCell } from './city.js';
@@ -9,20 +9,20 @@ import type { Ride } from './rides.js';
 export interface Proof {
   readonly rides: number;
   readonly assigned: number;
-  /** Rides that ended under another leader than they began. */
+  /** The number of rides that one leader assigned and another completed. */
   readonly handedOver: number;
   readonly leaderChanges: number;
-  /** Of the whole history. */
+  /** The number of events in the history. */
   readonly events: number;
-  /** Empty when the claim holds. */
+  /** Empty if the history is correct. */
   readonly violations: readonly string[];
 }
 
-/** Candidacies of a cell: create revision by lease. The smallest leads. */
+/** The create revisions of a cell's candidates, by lease ID. The smallest belongs to the leader. */
 type Queue = Map<string, number>;
 
-/** What became of a ride. Its driver is taken, and free again, in the same moment in which the cell's leader writes it down. */
-interface Course {
+/** The assignment and completion of a ride. The driver's key must be created and deleted at the same two revisions. */
+interface RideRecord {
   readonly name: string;
   readonly token: number;
   readonly driver: string;
@@ -30,14 +30,14 @@ interface Course {
   finishedAt?: number;
 }
 
-/** Takes every event of the store in order, from its first revision on. */
+/** Verifies a history. It must receive every event in order, from the first revision on. */
 export class Replay {
   readonly #queues = new Map<string, Queue>();
   readonly #rides = new Set<string>();
-  readonly #courses = new Map<string, Course>();
-  /** What drivers have at the moment, and since which revision. */
+  readonly #records = new Map<string, RideRecord>();
+  /** The current ride of each busy driver, and the revision at which it was assigned. */
   readonly #drivers = new Map<string, { readonly ride: string; readonly since: number }>();
-  /** By ride: from which revision to which it had a driver. */
+  /** For each completed ride, its driver and the revisions between which the driver had it. */
   readonly #driven = new Map<string, string>();
   #handedOver = 0;
   readonly #violations: string[] = [];
@@ -90,27 +90,27 @@ export class Replay {
       this.#violations.push(`${name}: its assignment was deleted`);
       return;
     }
-    if (this.#courses.has(id) || event.kv.version !== 1) this.#violations.push(`${name}: assigned twice`);
-    if (!this.#rides.has(name)) this.#violations.push(`${name}: assigned, but never asked for`);
+    if (this.#records.has(id) || event.kv.version !== 1) this.#violations.push(`${name}: assigned twice`);
+    if (!this.#rides.has(name)) this.#violations.push(`${name}: assigned, but never requested`);
     const { token, dispatcher, driver } = parse<Assignment>(event.kv.value);
-    this.#courses.set(id, { name, token, driver, assignedAt: event.kv.modRevision });
+    this.#records.set(id, { name, token, driver, assignedAt: event.kv.modRevision });
     this.#checkToken(cell, name, { token, dispatcher }, event.kv.modRevision);
   }
 
   #end({ cell, id }: Place, event: Event): void {
     const name = `${cell}/${id}`;
-    const course = this.#courses.get(id);
+    const record = this.#records.get(id);
     if (event.type !== EventType.PUT || event.kv?.version !== 1) {
       this.#violations.push(`${name}: its end was changed`);
       return;
     }
-    if (course === undefined) {
+    if (record === undefined) {
       this.#violations.push(`${name}: ended, but was never assigned`);
       return;
     }
-    course.finishedAt = event.kv.modRevision;
+    record.finishedAt = event.kv.modRevision;
     const signature = parse<Signature>(event.kv.value);
-    if (signature.token !== course.token) this.#handedOver++;
+    if (signature.token !== record.token) this.#handedOver++;
     this.#checkToken(cell, name, signature, event.kv.modRevision);
   }
 
@@ -135,23 +135,23 @@ export class Replay {
     }
   }
 
-  /** What is told only by the whole history. `stored`: requests that the store has confirmed, as `CELL/RIDE`. */
+  /** Finds violations that only the complete history shows. `stored` lists acknowledged requests as `CELL/RIDE`. */
   #unfinished(stored: Iterable<string>): string[] {
     const lost = [...stored].filter((name) => !this.#rides.has(name));
-    const open = [...this.#rides].filter((name) => !this.#courses.has(name.slice(name.indexOf('/') + 1)));
-    const halves = [...this.#courses].flatMap(([id, { name, driver, assignedAt, finishedAt }]) => {
+    const open = [...this.#rides].filter((name) => !this.#records.has(name.slice(name.indexOf('/') + 1)));
+    const mismatches = [...this.#records].flatMap(([id, { name, driver, assignedAt, finishedAt }]) => {
       if (finishedAt === undefined) return [`${name}: never ended`];
       const [written, driven] = [`${driver} from ${assignedAt} to ${finishedAt}`, this.#driven.get(id)];
       return written === driven ? [] : [`${name}: its cell says ${written}, its driver ${driven ?? 'nothing'}`];
     });
     const unassigned = open.map((name) => `${name}: never assigned`);
-    return [...lost.map((name) => `${name}: its request was stored, and is lost`), ...unassigned, ...halves];
+    return [...lost.map((name) => `${name}: its request was stored, and is lost`), ...unassigned, ...mismatches];
   }
 
   result(stored: Iterable<string> = []): Proof {
     return {
       rides: this.#rides.size,
-      assigned: this.#courses.size,
+      assigned: this.#records.size,
       handedOver: this.#handedOver,
       leaderChanges: this.#leaderChanges,
       events: this.#events,
@@ -161,13 +161,13 @@ export class Replay {
 }
 
 /**
- * Reads the history up to now from the store, which was empty before `from`; compares its outcome with what the store holds, and
- * with the requests that it has confirmed.
+ * Verifies the history of a cluster that was empty before revision `from`. It also compares the result with the current
+ * keys and with the acknowledged requests in `stored`.
  */
 export async function prove(client: Client, from: number, stored: Iterable<string>): Promise<Proof> {
   const { kvs } = await client.kv.prefix('', { keysOnly: true });
   const assigned = kvs.filter((kv) => placeOf(kv.key)?.kind === 'assigned').length;
-  // There is an event at it. A header's revision may be that of no write.
+  // Replays up to the last modified key, because the revision in a header may have no event.
   const last = kvs.reduce((newest, { modRevision }) => Math.max(newest, modRevision), 0);
   const replay = new Replay();
   if (last > 0) {

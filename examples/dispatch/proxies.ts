@@ -1,9 +1,10 @@
-// The thread of the lines: everything that dispatchers and nodes say passes here, so nothing else may keep it waiting.
+// The worker thread that runs the proxies. All traffic of dispatchers and nodes passes through it, so it does no other
+// work.
 
 import { type MessagePort, parentPort } from 'node:worker_threads';
 import { ConnectProxies } from '../../jepsen-lite/real/network/connect-proxies.js';
 
-/** What it is asked for; each is answered by its number. */
+/** A request to this thread. The response has the same `number`. */
 export type LineCall = { readonly number: number } & (
   | { readonly do: 'listen'; readonly name: string; readonly address: string }
   | { readonly do: 'connect'; readonly name: string }
@@ -13,7 +14,7 @@ export type LineCall = { readonly number: number } & (
 
 export interface LineAnswer {
   readonly number: number;
-  /** Of a process that connects: what has to be in its environment. */
+  /** In the response to `connect`: the environment variables that make the process use its proxy. */
   readonly environment?: Readonly<Record<string, string>>;
   readonly error?: Error;
 }

@@ -1,4 +1,4 @@
-// What a run ends with.
+// Formats the report at the end of a run.
 
 import Table from 'cli-table3';
 import type { Fleet } from './fleet.js';
@@ -9,7 +9,7 @@ import type { Proof } from './proof.js';
 const DELAYED_MS = 1_000;
 const VIOLATIONS_SHOWN = 20;
 
-/** The value that a share `q` of the numbers does not exceed; NaN when there are none. */
+/** Returns the `q` quantile (0 to 1) of the numbers, or NaN if there are none. */
 export function percentile(numbers: readonly number[], q: number): number {
   const sorted = [...numbers].sort((a, b) => a - b);
   return sorted[Math.max(0, Math.min(sorted.length, Math.ceil(q * sorted.length)) - 1)] ?? Number.NaN;
@@ -27,19 +27,19 @@ function times(title: string, unit: string, byFault: ReadonlyMap<string, readonl
   return `${table.toString()}\n`;
 }
 
-/** `led`: how many cells each dispatcher led when the rides were over. */
+/** `led` has the number of cells that each dispatcher led at the end. */
 export function report(observer: Observer, fleet: Fleet, led: readonly number[], proof: Proof, seed: number): string {
   const { waits } = observer;
   const rides = new Table(plain);
   rides.push(
-    { 'rides asked for': proof.rides },
+    { 'rides requested': proof.rides },
     { 'rides assigned': proof.assigned },
     { 'wait for an assignment': `p50 ${ms(percentile(waits, 0.5))}, p99 ${ms(percentile(waits, 0.99))}` },
     { 'rides delayed by over a second': waits.filter((wait) => wait > DELAYED_MS).length },
-    { 'rides that a new leader of the cell brought to their end': proof.handedOver },
-    { 'drivers that two cells wanted at once': fleet.contended },
-    { 'cells that one dispatcher led in the end': `${Math.min(...led)} to ${Math.max(...led)}` },
-    { 'changes of a leader': proof.leaderChanges },
+    { 'rides completed by a later leader': proof.handedOver },
+    { 'drivers chosen by two cells at once': fleet.contended },
+    { 'cells per dispatcher at the end': `${Math.min(...led)} to ${Math.max(...led)}` },
+    { 'leader changes': proof.leaderChanges },
     { 'stale writes refused': fleet.refused },
     { 'events in the history': proof.events },
   );

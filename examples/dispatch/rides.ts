@@ -1,4 +1,4 @@
-// What is asked for, where and when: the same for the same seed.
+// Generates ride requests deterministically from a seed.
 
 import { BOX, CENTRE, cellAt, isInside } from './city.js';
 import type { Place } from './place.js';
@@ -10,7 +10,7 @@ export interface Ride {
   readonly dropOff: Place;
 }
 
-/** Numbers in [0, 1), the same for the same seed (mulberry32). */
+/** A seeded generator of random numbers in [0, 1) (mulberry32). */
 export function generator(seed: number): () => number {
   let state = seed >>> 0;
   return () => {
@@ -21,10 +21,10 @@ export function generator(seed: number): () => number {
   };
 }
 
-/** Half of all rides begin about so far from the centre, in degrees. */
+/** Half of all rides start within about this many degrees of the centre. */
 const CENTRE_DEGREES = 0.02;
 
-/** Draws places of the city. */
+/** Generates random places in the city. */
 export class Places {
   readonly #random: () => number;
 
@@ -32,7 +32,7 @@ export class Places {
     this.#random = random;
   }
 
-  /** Half of them near the centre. */
+  /** Returns a place that is near the centre half of the time. */
   next(): Place {
     const place = this.#random() < 0.5 ? this.#central() : this.anywhere();
     return isInside(place) ? place : this.anywhere();
@@ -48,14 +48,14 @@ export class Places {
   }
 
   #central(): Place {
-    /** Near 0, as a rule: the mean of some. */
+    /** Returns an offset near 0. The sum of three uniform numbers approximates a normal distribution. */
     const near = (): number => (this.#random() + this.#random() + this.#random() - 1.5) * 2 * CENTRE_DEGREES;
     const east = near() / Math.cos((CENTRE.latitude * Math.PI) / 180);
     return { latitude: CENTRE.latitude + near(), longitude: CENTRE.longitude + east };
   }
 }
 
-/** Rides without end, their pickups in `cells`. */
+/** Generates an endless sequence of rides that start in `cells`. */
 export function* rideStream(seed: number, cells: ReadonlySet<string>): Generator<Ride, never> {
   const places = new Places(generator(seed));
   for (let number = 1; ; number++) {
@@ -69,7 +69,7 @@ export function* rideStream(seed: number, cells: ReadonlySet<string>): Generator
   }
 }
 
-/** How much is asked for at a moment of the day, from 0 to 1, as a multiple of its mean: two rush hours, a quiet night. */
+/** Returns the demand at a time of day from 0 to 1, as a multiple of the mean. There are two rush hours. */
 export function demandAt(moment: number): number {
   const rush = (at: number, width: number): number => Math.exp(-(((moment - at) / width) ** 2));
   return 0.62 + 1.2 * (rush(0.33, 0.08) + rush(0.73, 0.1));

@@ -1,4 +1,4 @@
-// Which partition of the store keeps which cells, and on which nodes.
+// Reads which partitions hold the cells, and which nodes replicate those partitions.
 
 import Table from 'cli-table3';
 import { PartitionsService, type RingPartition, ServerService } from '../../proto/gen/hexkeep.js';
@@ -8,16 +8,16 @@ import { electionName } from './keys.js';
 import type { Holding } from './page/city.js';
 
 export interface Ring {
-  /** Of the partitions that keep something, by number. */
+  /** The partitions that own keys, ordered by number. */
   readonly holdings: readonly Holding[];
-  /** Partitions that own no keys yet; first the one whose nodes have least to do. */
+  /** The partitions that own no keys yet, starting with the one whose nodes have the least load. */
   readonly spare: readonly number[];
   readonly nodes: number;
-  /** Copies of partitions are on their way to other nodes. */
+  /** Replicas are being moved between nodes. */
   readonly isMoving: boolean;
 }
 
-/** Rejects where the store has no partitions, as etcd. */
+/** Rejects if the server has no partition service, like etcd. */
 export async function ringOf(client: Client, cells: readonly string[]): Promise<Ring> {
   const [{ members, partitions }, routes] = await Promise.all([
     client.call(PartitionsService.ring, {}, 'read'),
@@ -53,7 +53,7 @@ export async function ringOf(client: Client, cells: readonly string[]): Promise<
 const isSame = (some: readonly bigint[], others: readonly bigint[]): boolean =>
   some.length === others.length && some.every((id) => others.includes(id));
 
-/** First those on nodes that have copies of few partitions with keys. */
+/** Sorts spare partitions by how many replicas of non-empty partitions their nodes have, fewest first. */
 function byWork(spare: readonly RingPartition[], filled: readonly RingPartition[]): RingPartition[] {
   const work = ({ target }: RingPartition): number =>
     target.reduce((sum, id) => sum + filled.filter((other) => other.target.includes(id)).length, 0);

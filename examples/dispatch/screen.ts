@@ -1,4 +1,4 @@
-// What is seen while the demo runs: events above, one line of progress below.
+// The terminal output of the demo: a log of events, with a progress bar below it.
 
 const BAR_CHARS = 24;
 
@@ -7,7 +7,7 @@ export class Screen {
   readonly #beganMs = performance.now();
   #status = '';
 
-  /** `done`: 0 to 1. Shown on a terminal only. */
+  /** Updates the progress bar, which is only shown on a terminal. `done` ranges from 0 to 1. */
   progress(done: number, text: string): void {
     const filled = Math.round(Math.min(1, Math.max(0, done)) * BAR_CHARS);
     this.#status = `${'█'.repeat(filled)}${'░'.repeat(BAR_CHARS - filled)} ${text}`;
@@ -19,13 +19,13 @@ export class Screen {
     this.show(`${seconds} s  ${line}`);
   }
 
-  /** Lines without a time. */
+  /** Prints text without a timestamp. */
   show(text: string): void {
     if (!this.#live) process.stdout.write(`${text}\n`);
     else process.stdout.write(`\r\x1b[2K${text}\n${this.#status}`);
   }
 
-  /** Removes the line of progress. */
+  /** Removes the progress bar. */
   clear(): void {
     this.#status = '';
     if (this.#live) process.stdout.write('\r\x1b[2K');

@@ -1,5 +1,5 @@
-// JavaScript's odd values, in the place of every argument and every option that the library takes: each either means something
-// documented, or is refused by name, and nothing was sent.
+// Passes unusual JavaScript values as every argument and option of the library. Each value must either have a
+// documented meaning, or be refused with an error that names the argument, before any request is sent.
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { KVService } from '../../proto/gen/rpc.js';
@@ -37,7 +37,7 @@ const ODD: Readonly<Record<string, unknown>> = {
 
 const numbers = ['Infinity', 'negative', 'zero', 'whole', 'fraction'];
 const texts = ['text', 'emptyText', 'loneSurrogate'];
-/** What each kind of argument is documented to take. */
+/** The values from `ODD` that each kind of argument accepts. */
 const TAKES = {
   bytes: ['bytes', 'text', 'emptyText'],
   onlyBytes: ['bytes'],
@@ -112,10 +112,10 @@ const id = ['id', 'id', 1n] as const;
 const peers = ['peerURLs', 'texts', ['http://a:1']] as const;
 
 type Argument = readonly [name: string, takes: Takes, usual: unknown];
-/** Arguments in their order, then the options. */
+/** The arguments in order, followed by the options. */
 type Signature = readonly [...Argument[], Options] | readonly Argument[];
 
-/** Every function of what the package exports that takes something from its callers. */
+/** The signature of every exported function and method. */
 const SIGNATURES: Readonly<Record<string, Readonly<Record<string, Signature>>>> = {
   'client.kv': {
     get: [key, get],
@@ -223,10 +223,10 @@ const SIGNATURES: Readonly<Record<string, Readonly<Record<string, Signature>>>> 
   },
 };
 
-/** Requests that left the library. */
+/** The method paths of the requests that the library has sent. */
 let sent: string[] = [];
 
-/** A server that takes every call and never answers. */
+/** Simulates a server that accepts every request and never responds. */
 const environment: ClientEnvironment = {
   nowMs: () => 0,
   random: () => 0.5,
@@ -263,7 +263,7 @@ function targetOf(owner: string): Functions {
   return (second === undefined ? root : root[second as never]) as unknown as Functions;
 }
 
-/** What a call is refused with before anything is sent; undefined: it went on. */
+/** Returns the error that a call fails with immediately, or undefined if the call proceeds. */
 async function refusalOf(owner: string, method: string, args: readonly unknown[]): Promise<Error | undefined> {
   try {
     const target = targetOf(owner);
@@ -324,7 +324,7 @@ describe.each(Object.entries(SIGNATURES))('%s', (owner, methods) => {
     expect(wrong).toEqual([]);
   });
 
-  it('has no other function', () => {
+  it('has no function that is missing from the table', () => {
     const target = targetOf(owner);
     const own = owner === 'library' ? [] : Object.getOwnPropertyNames(target);
     const isPlain = ['op', 'when', 'library'].includes(owner);
@@ -340,7 +340,7 @@ describe.each(Object.entries(SIGNATURES))('%s', (owner, methods) => {
 describe('errors', () => {
   const make = (options: object) => () => new Client({ endpoints: ['a:1'], environment, ...options } as never);
 
-  it('name what came, what is taken, and the nearest name', async () => {
+  it('show the value, the accepted values, and the most similar option name', async () => {
     await expect(client.kv.put('a', 20 as never)).rejects.toThrow('value is 20: give a string or bytes (a Uint8Array)');
     await expect(client.kv.put('a', 'b', { ttl: 5 } as never)).rejects.toThrow(
       'options.ttl is not known: did you mean ttlSeconds?',
@@ -353,13 +353,13 @@ describe('errors', () => {
     expect(nearest('signl', ['timeoutMs', 'signal'])).toBe('signal');
   });
 
-  it('do not show what is secret', () => {
+  it('do not reveal secrets', () => {
     expect(make({ credentials: { username: 'a', password: 12345 } })).toThrow(
       /password is a value of type number: give/,
     );
   });
 
-  it('find what is wrong inside a message', () => {
+  it('name the invalid field of a message', () => {
     const txn = client.kv.txn();
     expect(() => txn.do({ requestPut: { key: Buffer.from('a'), value: 'b' as never } })).toThrow(
       "operation 1.requestPut.value is 'b': give bytes (a Uint8Array)",

@@ -1,23 +1,25 @@
-// What comes from programs without types. Every argument is checked where it enters: an error names it, says what came and
-// what is taken, and nothing has been sent by then.
+// Validates arguments at run time, for callers without type checking. Validation happens before any request is sent,
+// and an error names the argument, its value and the accepted values.
 
 import { inspect, types } from 'node:util';
 import type { AnyCodec, Field } from '../../proto/wire.js';
 
-/** What an argument may be. `takes` is for people. */
+/** A type of argument. `takes` describes the accepted values in error messages. */
 export interface Kind {
   readonly takes: string;
   readonly accepts: (value: unknown) => boolean;
-  /** Errors do not show it. */
+  /** Error messages do not show the value of a secret argument. */
   readonly isSecret?: boolean;
 }
 
-/** A kind for each option of an interface; the compiler sees to it that none is forgotten. */
+/** Maps each option of an interface to its kind. The compiler reports options that are missing. */
 export type Fields<T> = { readonly [Name in keyof T]-?: Kind };
 
 const isNumber = (value: unknown): value is number => typeof value === 'number' && !Number.isNaN(value);
 
-/** Plain objects and those of classes, also of another realm; no array, date, map, promise, signal or bytes. */
+/**
+ * Accepts plain objects and class instances from any realm, but not arrays, dates, maps, promises, signals or bytes.
+ */
 const isRecord = (value: unknown): value is Record<string, unknown> =>
   Object.prototype.toString.call(value) === '[object Object]';
 
@@ -44,7 +46,7 @@ export const milliseconds: Kind = { takes: 'a number of milliseconds', accepts: 
 export const callback: Kind = { takes: 'a function', accepts: (value) => typeof value === 'function' };
 export const signal: Kind = { takes: 'an AbortSignal', accepts: isSignal };
 export const record: Kind = { takes: 'an object', accepts: isRecord };
-/** Signed as leases are, or unsigned as members are. */
+/** Accepts lease IDs, which are signed, and member IDs, which are unsigned. */
 export const id: Kind = {
   takes: 'a bigint of 64 bits, such as 7n',
   accepts: (value) => typeof value === 'bigint' && value >= ID_MIN && value <= ID_MAX,
@@ -63,7 +65,7 @@ export const session: Kind = {
   takes: 'a session (client.lease.session)',
   accepts: (value) => typeof (value as { lease?: unknown } | null)?.lease === 'bigint' && 'signal' in (value as object),
 };
-/** One of the generated services. */
+/** Accepts a method descriptor of a generated service. */
 export const method: Kind = {
   takes: 'a method of a generated service',
   accepts: (value) =>
@@ -71,9 +73,9 @@ export const method: Kind = {
     isRecord((value as { request?: { fields?: unknown } }).request?.fields),
 };
 
-/** What `guard` and the like are about. */
+/** Accepts a held lock or leadership, or any object with its key and fencing token. */
 export const tokenHolder: Kind = {
-  takes: 'what is held: an object with key and token',
+  takes: 'a held lock or leadership, or an object with its key and token',
   accepts: (value) => typeof value === 'object' && value !== null && 'key' in value && 'token' in value,
 };
 
@@ -82,31 +84,31 @@ export const oneOf = (...values: readonly string[]): Kind => ({
   accepts: (value) => values.includes(value as string),
 });
 
-const SHOWN_LENGTH = 60;
+const ECHOED_CHARS_MAX = 60;
 
-function shown(value: unknown, isSecret = false): string {
+function describeValue(value: unknown, isSecret = false): string {
   if (isSecret) return `a value of type ${typeof value}`;
-  const all = inspect(value, { depth: 0, breakLength: Number.POSITIVE_INFINITY, maxStringLength: SHOWN_LENGTH });
-  return all.length > SHOWN_LENGTH ? `${all.slice(0, SHOWN_LENGTH)}…` : all;
+  const all = inspect(value, { depth: 0, breakLength: Number.POSITIVE_INFINITY, maxStringLength: ECHOED_CHARS_MAX });
+  return all.length > ECHOED_CHARS_MAX ? `${all.slice(0, ECHOED_CHARS_MAX)}…` : all;
 }
 
-/** RangeError for a number that will not do, else TypeError. */
+/** Creates the error for an invalid argument: a RangeError for a number that is out of range, otherwise a TypeError. */
 export function refusal(name: string, value: unknown, { takes, isSecret }: Omit<Kind, 'accepts'>): Error {
-  const message = `${name} is ${shown(value, isSecret)}: give ${takes}`;
+  const message = `${name} is ${describeValue(value, isSecret)}: give ${takes}`;
   return typeof value === 'number' && takes.includes('number') ? new RangeError(message) : new TypeError(message);
 }
 
-/** Throws TypeError or RangeError. */
+/** Throws TypeError or RangeError unless `value` is of this kind. */
 export function check(name: string, value: unknown, kind: Kind): void {
   if (!kind.accepts(value)) throw refusal(name, value, kind);
 }
 
-/** As `check`; undefined means the default. */
+/** Like `check`, but accepts undefined, which selects the default. */
 export function checkOption(name: string, value: unknown, kind: Kind): void {
   if (value !== undefined) check(name, value, kind);
 }
 
-/** Every option is known, and is what it may be; undefined means its default. Throws TypeError or RangeError. */
+/** Throws TypeError or RangeError for an unknown or invalid option. An undefined option selects its default. */
 export function checkOptions<T>(options: unknown, fields: Fields<T>, name = 'options'): void {
   check(name, options, record);
   for (const [option, value] of Object.entries(options as object)) {
@@ -167,18 +169,18 @@ function unknown(name: string, option: string, known: readonly string[]): TypeEr
   return new TypeError(`${name}.${option} is not known: ${advice}`);
 }
 
-/** `ttl` is nearer to `ttlSeconds` than to `order`, whatever its length. */
+/** Returns the most similar known name. Substrings rank first, so `ttl` suggests `ttlSeconds` rather than `order`. */
 export function nearest(name: string, known: readonly string[]): string {
   const word = name.toLowerCase();
-  const far = (other: string): number => {
+  const distance = (other: string): number => {
     const candidate = other.toLowerCase();
     const isPart = word !== '' && (candidate.includes(word) || word.includes(candidate));
     return isPart ? Math.abs(candidate.length - word.length) / 100 : editDistance(word, candidate);
   };
-  return known.reduce((best, other) => (far(other) < far(best) ? other : best));
+  return known.reduce((best, other) => (distance(other) < distance(best) ? other : best));
 }
 
-/** Characters to insert, delete or replace. */
+/** The Levenshtein distance: how many characters must be inserted, deleted or replaced to turn `a` into `b`. */
 export function editDistance(a: string, b: string): number {
   let row = Array.from({ length: b.length + 1 }, (_, i) => i);
   for (let i = 1; i <= a.length; i++) {
@@ -194,7 +196,7 @@ export function editDistance(a: string, b: string): number {
 
 const SCALARS = { bytes, string: text, bool: flag, number: wholeNumber, bigint: id } as const;
 
-/** A message as it goes to the server: the encoder would take text for base64, and a wrong name for nothing. */
+/** Validates a protobuf message. The encoder alone would read a string as base64 and ignore a misspelled field. */
 export function checkMessage(name: string, message: unknown, codec: AnyCodec): void {
   check(name, message, record);
   const fields = codec.fields;

@@ -1,34 +1,34 @@
-// Keys and values as bytes, as text and as JSON. All are strict: what would come back as something else is refused.
+// Converts keys and values between bytes, text and JSON. A conversion that would lose data throws instead.
 
 import { types } from 'node:util';
 import { prefixEnd as endOfPrefix } from '../../proto/slots.js';
 import { check, bytes as isBytes, refusal } from './arguments.js';
 
-/** Keys and values: text is taken as UTF-8. */
+/** A key or value. A string is encoded as UTF-8. */
 export type Bytes = string | Uint8Array;
 
-/** A key as a key of maps: one character for each byte. */
+/** Converts a key to a string with one character per byte, for use as the key of a Map. */
 export const nameOf = (key: Uint8Array): string => Buffer.from(key).toString('latin1');
 
-/** Throws TypeError for what is neither text nor bytes. `name`: of the argument. */
+/** Throws TypeError unless `value` is well-formed text or bytes. `name` is the argument's name in the error. */
 export function toBytes(value: Bytes, name = 'key'): Uint8Array {
-  // In UTF-8 all lone surrogates look alike, and so would the keys that have them.
+  // UTF-8 encodes every lone surrogate as the same replacement character, so different keys would collide.
   if (typeof value === 'string' && value.isWellFormed()) return Buffer.from(value, 'utf8');
   if (types.isUint8Array(value)) return value;
   const takes =
-    typeof value === 'string' ? 'text without half surrogate pairs, or bytes' : 'a string or bytes (a Uint8Array)';
+    typeof value === 'string' ? 'a string without lone surrogates, or bytes' : 'a string or bytes (a Uint8Array)';
   throw refusal(name, value, { takes });
 }
 
-/** The end of the range of all keys that begin with `prefix`. */
+/** Returns the exclusive end of the range of all keys that start with the given prefix. */
 export function prefixEnd(text: Bytes): Uint8Array {
   return endOfPrefix(toBytes(text, 'prefix')) ?? FROM_KEY;
 }
 
-/** As a range's end: to the last key. */
+/** The range end that means "up to the last key". */
 export const FROM_KEY: Uint8Array = Buffer.from([0]);
 
-/** The range of all keys that begin with `prefix`; an empty one means every key. */
+/** Returns the range of all keys that start with `prefix`. An empty prefix selects every key. */
 export function prefixRange(prefix: Bytes): { key: Uint8Array; rangeEnd: Uint8Array } {
   const key = toBytes(prefix, 'prefix');
   return key.length === 0 ? { key: FROM_KEY, rangeEnd: FROM_KEY } : { key, rangeEnd: prefixEnd(key) };
@@ -36,21 +36,21 @@ export function prefixRange(prefix: Bytes): { key: Uint8Array; rangeEnd: Uint8Ar
 
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
-/** The text that a value holds, or a key. Throws TypeError when it is not UTF-8. */
+/** Decodes a key or value as text. Throws TypeError if it is not valid UTF-8. */
 export function textOf(bytes: Uint8Array): string {
   check('bytes', bytes, isBytes);
   return decoder.decode(bytes);
 }
 
-/** What a value holds as JSON. `T` is what you expect, and nobody checks it. Throws SyntaxError for what is none. */
+/** Parses a value as JSON. The result is not validated against `T`. Throws SyntaxError for invalid JSON. */
 export function jsonOf<T = unknown>(bytes: Uint8Array): T {
   return JSON.parse(textOf(bytes)) as T;
 }
 
 const JSON_TAKES = 'what JSON can hold: objects, arrays, strings, finite numbers, booleans, null';
 
-/** Of these JSON keeps nothing, or something else. */
-const isLost = (value: unknown): boolean =>
+/** Whether `JSON.stringify` would drop, alter or reject the value. */
+const isUnrepresentable = (value: unknown): boolean =>
   ['bigint', 'function', 'symbol'].includes(typeof value) ||
   (typeof value === 'number' && !Number.isFinite(value)) ||
   ArrayBuffer.isView(value) ||
@@ -59,13 +59,18 @@ const isLost = (value: unknown): boolean =>
   types.isSet(value) ||
   types.isPromise(value);
 
-/** Throws TypeError or RangeError that names the part that JSON has no word for. Members that are undefined are left out. */
+/**
+ * Serializes a value as JSON, omitting undefined properties. Throws a TypeError or RangeError that names any part that
+ * JSON cannot represent.
+ */
 export function jsonText(name: string, value: unknown): string {
   if (value === undefined) throw refusal(name, value, { takes: JSON_TAKES });
-  return JSON.stringify(value, function (this: Record<string, unknown>, key, shown: unknown) {
-    // As it stands in the object: bytes and dates have become something else by now.
-    const own = this[key];
-    if (isLost(own)) throw refusal(key === '' ? name : `${name}: ${key}`, own, { takes: JSON_TAKES });
-    return shown;
+  return JSON.stringify(value, function (this: Record<string, unknown>, key, converted: unknown) {
+    // Checks the original property, because `toJSON` has already converted buffers and dates in the replacer's
+    // argument.
+    const original = this[key];
+    if (isUnrepresentable(original))
+      throw refusal(key === '' ? name : `${name}: ${key}`, original, { takes: JSON_TAKES });
+    return converted;
   });
 }

@@ -1,4 +1,4 @@
-// The members of the cluster.
+// Lists and changes the members of the cluster.
 
 import { ClusterService, type Member } from '../../proto/gen/rpc.js';
 import { check, checkOptions, flag, id as identifier, texts } from './arguments.js';
@@ -17,7 +17,7 @@ export class Cluster {
     return (await this.#connection.unary(ClusterService.memberList, { linearizable: true }, 'read', options)).members;
   }
 
-  /** Returns the new member; it takes part once it has been started. */
+  /** Adds a member and returns it. The member participates once its process has been started. */
   async add(
     peerURLs: readonly string[],
     options: CallOptions & { readonly learner?: boolean } = {},
@@ -41,7 +41,7 @@ export class Cluster {
     await this.#connection.unary(ClusterService.memberUpdate, { ID: id, peerURLs }, 'write', options);
   }
 
-  /** Makes a learner a voter. */
+  /** Promotes a learner to a voter. */
   async promote(id: bigint, options: CallOptions = {}): Promise<void> {
     check('id', id, identifier);
     checkOptions(options, callOptions);

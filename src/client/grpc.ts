@@ -1,5 +1,5 @@
-// The bare API: a client of @grpc/grpc-js for every service of a server, etcd's and Hexkeep's own. No retries, no choice of
-// endpoint: one call is one request.
+// Plain @grpc/grpc-js clients for all services, etcd's and Hexkeep's own. They do not retry or select endpoints: each
+// call sends one request.
 
 import * as grpc from '@grpc/grpc-js';
 import { AuthService } from '../../proto/gen/auth.js';
@@ -31,7 +31,7 @@ import { resolveGuards } from './guard.js';
 import { messageWithToJson } from './json.js';
 
 export type { TlsOptions };
-/** The grpc-js that these clients are made with: take credentials, metadata and status codes from here. */
+/** The copy of grpc-js that these clients use. Take credentials, metadata and status codes from it. */
 export { grpc };
 
 /**
@@ -52,7 +52,7 @@ export interface UnaryMethod<Req, Res> {
     options: Partial<grpc.CallOptions>,
     callback: grpc.requestCallback<Res>,
   ): grpc.ClientUnaryCall;
-  // The last one counts for `promisify`.
+  // `promisify` infers its type from the last overload.
   (request: Req, callback: grpc.requestCallback<Res>): grpc.ClientUnaryCall;
 }
 
@@ -75,13 +75,13 @@ type MethodOf<M> =
         : UnaryMethod<ReqInit, Res>
     : never;
 
-/** Its methods, and those of `grpc.Client`: `close`, `waitForReady`, `getChannel`. */
+/** Has the methods of the service and those of `grpc.Client`: `close`, `waitForReady` and `getChannel`. */
 export type ServiceClient<Service> = grpc.Client & { readonly [Name in keyof Service]: MethodOf<Service[Name]> };
 
 export interface ServiceClientConstructor<Service> {
   /** `address` is `host:port`. */
   new (address: string, credentials: grpc.ChannelCredentials, options?: grpc.ClientOptions): ServiceClient<Service>;
-  /** For `makeClientConstructor` of another copy of grpc-js, or for a server of your own. */
+  /** The service definition, for `makeClientConstructor` of another copy of grpc-js or for your own server. */
   readonly service: grpc.ServiceDefinition;
 }
 

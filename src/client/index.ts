@@ -1,4 +1,4 @@
-// The client library: for Hexkeep, and for any etcd since 3.4.
+// The entry point of the client library, which works with Hexkeep and with etcd 3.4 or later.
 
 import { KVService, type TxnRequestInit } from '../../proto/gen/rpc.js';
 import type { MethodDescriptor } from '../../proto/wire.js';
@@ -62,7 +62,7 @@ export { type WatchBatch, WatchCompactedError, Watcher } from './watch/watcher.j
 
 const callKind = oneOf('read', 'write', 'once');
 
-/** What a client does with keys: all of the cluster's, or those of a namespace. */
+/** The operations on keys, either in the whole keyspace or in a namespace. */
 export class Keys {
   readonly kv: Kv;
   readonly watch: Watches;
@@ -83,8 +83,8 @@ export class Keys {
   }
 
   /**
-   * The keys that begin with `prefix`, as if there were no others: it is put before all keys that go in, and taken off those
-   * that come out. Sessions and leases are the client's. Throws TypeError for an empty prefix.
+   * Returns a view of the keys that start with `prefix`. The prefix is added to keys in requests and removed from keys
+   * in responses. Sessions and leases are shared with the client. Throws TypeError for an empty prefix.
    */
   namespace(prefix: Bytes): Keys {
     const keys = new Keys(new NamespacedConnection(this.#connection, prefix));
@@ -93,21 +93,28 @@ export class Keys {
   }
 
   /**
-   * Runs `action`, which reads and writes through the attempt that it is given, until nothing that it read has changed when
-   * its writes take effect: then all of them do, at once. It may run several times, so it must do nothing else that counts.
-   * Rejects with what it throws, with ABORTED after too many attempts, and as calls do.
+   * Runs `action`, which reads and writes through the given attempt, and commits its writes atomically. If a key that
+   * it read has changed by then, `action` runs again, so it must have no other side effects. Rejects with the error
+   * that `action` throws, with ABORTED after too many conflicts, with FAILED_PRECONDITION if `options.guard` does not
+   * hold, or with the error of a failed request.
    */
   atomically<T>(action: (attempt: StmAttempt) => Promise<T> | T, options?: StmOptions): Promise<T> {
     return atomically(this.#connection, this.kv, action, options);
   }
 
-  /** All keys that begin with `prefix`, and a watch that goes on from there: nothing is missed, nothing told twice. */
+  /**
+   * Reads all keys that start with `prefix`, and starts a watch at the next revision, so no change is missed or
+   * repeated.
+   */
   async snapshotThenWatch(prefix: Bytes, options: { readonly signal?: AbortSignal } = {}): Promise<Followed> {
     checkOptions(options, { signal });
     return snapshotThenWatch(this.kv, this.watch, prefix, options.signal);
   }
 
-  /** Holds all keys that begin with `prefix` in this process, and follows their changes. Resolves when they are here. `timeoutMs` limits the first read, and `signal` closes the cache. */
+  /**
+   * Loads all keys that start with `prefix` into memory and keeps them up to date. Resolves once they are loaded.
+   * `timeoutMs` limits the initial read, and `signal` closes the cache.
+   */
   async cache(prefix: Bytes, options: CallOptions = {}): Promise<NearCache> {
     checkOptions(options, callOptions);
     const cache = await NearCache.open(this.#connection, this.kv, this.watch, prefix, options);
@@ -116,7 +123,7 @@ export class Keys {
     return cache;
   }
 
-  /** Ends watches, caches and namespaces. */
+  /** Closes all watches, caches and namespaces. */
   close(): void {
     for (const child of this.#children) child.close();
     this.watch.close();
@@ -126,8 +133,8 @@ export class Keys {
 refuseOptions(Keys.prototype, ['namespace']);
 
 /**
- * Talks to a cluster. Cheap to make; connects at the first call and holds its connections until
- * `close`, which leaves no timer and no socket behind.
+ * A client of one cluster. It connects on the first request and keeps its connections until `close`, which releases all
+ * timers and sockets.
  */
 export class Client extends Keys {
   readonly lease: Leases;
@@ -137,7 +144,7 @@ export class Client extends Keys {
   readonly roles: Roles;
   readonly #connection: EndpointsConnection;
 
-  /** Throws TypeError when there is no endpoint, or one is not an address. */
+  /** Throws TypeError if there are no endpoints, or if an endpoint or option is invalid. */
   constructor(options: ConnectionOptions) {
     const connection = new EndpointsConnection(options);
     super(connection);
@@ -150,9 +157,9 @@ export class Client extends Keys {
   }
 
   /**
-   * Any unary method of the generated services, with the same choice of endpoint and the same
-   * retries: a `read` is repeated freely, a `write` only while it is certain to have had no effect, and `once` is for
-   * puts, deletions and transactions, which the server knows by their names.
+   * Calls any unary method of the generated services, with the client's endpoint selection and retries. A `read` is
+   * always retried, and a `write` only if it certainly had no effect. `once` is for puts, deletes and transactions: it
+   * adds an idempotency key, so that they can be retried safely.
    */
   async call<Req, ReqInit, Res, ResInit>(
     method: MethodDescriptor<Req, ReqInit, Res, ResInit>,
@@ -169,8 +176,8 @@ export class Client extends Keys {
   }
 
   /**
-   * Ends calls and watches. Sessions are abandoned: their leases, and what hangs on them, end by
-   * themselves; close the sessions before to have that at once.
+   * Cancels requests and watches, and abandons sessions: their leases, keys and locks remain until the TTL expires.
+   * Close the sessions first to release them immediately.
    */
   override close(): void {
     super.close();

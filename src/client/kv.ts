@@ -1,4 +1,4 @@
-// Keys and values.
+// Reads and writes keys and values.
 
 import type { KeyValue } from '../../proto/gen/kv.js';
 import { KVService, type RangeRequestInit, type RangeResponse } from '../../proto/gen/rpc.js';
@@ -23,15 +23,15 @@ export type { GetOptions, RangeOptions };
 
 export interface PutOptions extends WriteOptions {
   /**
-   * The key disappears after so many seconds, unless it is written again: then that write alone says whether and when. The
-   * server may raise it to its least TTL. What is to live as long as this process hangs on a session instead (`lease`).
+   * Deletes the key after this many seconds. A later put replaces or removes the TTL. The server may raise it to its
+   * minimum TTL. For a key that should live as long as this process, use a session's `lease` instead.
    */
   readonly ttlSeconds?: number;
-  /** The key disappears with this lease. */
+  /** Attaches the key to this lease, so that it is deleted when the lease expires or is revoked. */
   readonly lease?: bigint;
-  /** Keep the lease that the key has; the key must exist. */
+  /** Keeps the key's current lease. The key must exist. */
   readonly keepLease?: boolean;
-  /** Keep the value that the key has, whatever is given as one; the key must exist. */
+  /** Keeps the key's current value and ignores the `value` argument. The key must exist. */
   readonly keepValue?: boolean;
   readonly prevKv?: boolean;
 }
@@ -53,16 +53,16 @@ const putOptions: Fields<PutOptions> = {
 };
 const deleteOptions: Fields<DeleteOptions> = { ...writeOptions, prevKv: flag };
 
-/** A put with a time to live has a lease and a name of its own. */
-const BESIDE_TTL = ['lease', 'keepLease', 'idempotencyKey'] as const;
+/** These options conflict with `ttlSeconds`, because such a put creates its own lease and idempotency key. */
+const CONFLICTS_WITH_TTL = ['lease', 'keepLease', 'idempotencyKey'] as const;
 
-/** What is not text, or not JSON, is named by its key. */
+/** Decodes the value of `kv`. If that fails, the error names the key. */
 function decoded<T>(kv: KeyValue | undefined, decode: (value: Uint8Array) => T): T | undefined {
   if (kv === undefined) return undefined;
   try {
     return decode(kv.value);
   } catch (cause) {
-    const message = `the value of "${Buffer.from(kv.key).toString()}" can not be read: ${(cause as Error).message}`;
+    const message = `the value of "${Buffer.from(kv.key).toString()}" cannot be decoded: ${(cause as Error).message}`;
     throw cause instanceof SyntaxError ? new SyntaxError(message, { cause }) : new TypeError(message, { cause });
   }
 }
@@ -74,47 +74,49 @@ export class Kv {
     this.#connection = connection;
   }
 
-  /** The key's newest version; undefined when it does not exist. */
+  /** Returns the key's current version, or undefined if the key does not exist. */
   async get(key: Bytes, options: GetOptions = {}): Promise<KeyValue | undefined> {
     checkOptions(options, getOptions);
     const response = await this.#range({ key: toBytes(key) }, options);
     return response.kvs[0];
   }
 
-  /** The key's value as text; undefined when it does not exist. Rejects with TypeError when it is not UTF-8. */
+  /**
+   * Returns the key's value as text, or undefined if the key does not exist. Rejects with TypeError for invalid UTF-8.
+   */
   async getText(key: Bytes, options: GetOptions = {}): Promise<string | undefined> {
     return decoded(await this.get(key, options), textOf);
   }
 
   /**
-   * What the key's value holds as JSON; undefined when the key does not exist. `T` is what you expect, and nobody checks it.
-   * Rejects with SyntaxError when it is no JSON.
+   * Returns the key's value parsed as JSON, or undefined if the key does not exist. The result is not validated against
+   * `T`. Rejects with SyntaxError for invalid JSON.
    */
   async getJson<T = unknown>(key: Bytes, options: GetOptions = {}): Promise<T | undefined> {
     return decoded(await this.get(key, options), jsonOf<T>);
   }
 
-  /** The keys of [key, end). */
+  /** Reads the keys in the range [key, end). */
   async range(key: Bytes, end: Bytes, options: RangeOptions = {}): Promise<RangeResponse> {
     checkOptions(options, rangeOptions);
     return this.#range({ key: toBytes(key), rangeEnd: toBytes(end, 'end') }, options);
   }
 
-  /** All keys that begin with `prefix`; an empty one means every key. */
+  /** Reads all keys that start with `prefix`. An empty prefix selects every key. */
   async prefix(prefix: Bytes, options: RangeOptions = {}): Promise<RangeResponse> {
     checkOptions(options, rangeOptions);
     return this.#range(prefixRange(prefix), options);
   }
 
-  /** The keys at or above `key`. */
+  /** Reads all keys that are greater than or equal to `key`. */
   async from(key: Bytes, options: RangeOptions = {}): Promise<RangeResponse> {
     checkOptions(options, rangeOptions);
     return this.#range({ key: toBytes(key), rangeEnd: FROM_KEY }, options);
   }
 
   /**
-   * All keys that begin with `prefix`, in key order, read in pages and all as they were at one
-   * revision: the newest when it begins, unless `revision` names another.
+   * Iterates in key order over all keys that start with `prefix`. It reads them in pages, all at the same revision:
+   * `options.revision`, or else the revision that is current when the scan starts.
    */
   async *scan(prefix: Bytes, options: GetOptions & { readonly pageKeys?: number } = {}): AsyncGenerator<KeyValue> {
     checkOptions(options, scanOptions);
@@ -141,7 +143,7 @@ export class Kv {
     return this.#connection.unary(KVService.range, request, 'read', { ...options, metadata });
   }
 
-  /** Returns the revision of the write, and the version before it if that was asked for. */
+  /** Returns the revision of the write and, with `prevKv`, the key's previous version. */
   async put(
     key: Bytes,
     value: Bytes,
@@ -157,8 +159,9 @@ export class Kv {
       prevKv: options.prevKv,
     };
     const { ttlSeconds } = options;
-    const beside = ttlSeconds === undefined ? undefined : BESIDE_TTL.find((name) => options[name] !== undefined);
-    if (beside !== undefined) throw new TypeError(`options.ttlSeconds and options.${beside} exclude each other`);
+    const conflict =
+      ttlSeconds === undefined ? undefined : CONFLICTS_WITH_TTL.find((name) => options[name] !== undefined);
+    if (conflict !== undefined) throw new TypeError(`options.ttlSeconds and options.${conflict} exclude each other`);
     const response = await (ttlSeconds === undefined
       ? this.#connection.unary(KVService.put, request, 'once', options)
       : putExpiring(this.#connection, request, ttlSeconds, options));
@@ -166,8 +169,8 @@ export class Kv {
   }
 
   /**
-   * Puts a value as JSON. Rejects with TypeError or RangeError for what JSON would lose: undefined, functions, NaN, bigints, bytes,
-   * maps, sets.
+   * Stores a value as JSON. Rejects with TypeError or RangeError for values that JSON cannot represent: undefined,
+   * functions, NaN, bigints, bytes, maps and sets.
    */
   async putJson(
     key: Bytes,
@@ -212,12 +215,12 @@ export class Kv {
     return { revision: response.header?.revision ?? 0, deleted: response.deleted, prevKvs: response.prevKvs };
   }
 
-  /** `txn().if(…).do(…).else(…).commit()` */
+  /** Starts building a transaction: `txn().if(…).do(…).else(…).commit()`. */
   txn(): Txn {
     return new Txn(this.#connection);
   }
 
-  /** Drops history below `revision`; `physical` waits until it is removed. */
+  /** Discards the history before `revision`. With `physical`, it waits until the data has been removed from storage. */
   async compact(revision: number, options: CallOptions & { readonly physical?: boolean } = {}): Promise<void> {
     check('revision', revision, wholeNumber);
     checkOptions(options, { ...callOptions, physical: flag });

@@ -1,5 +1,5 @@
-// Upkeep of members. Status, defragment, hash and snapshot concern the member that answers: give the
-// client one endpoint to choose it.
+// Maintenance operations. Status, defragment, hash and snapshot apply to the member that receives the request. To
+// choose that member, create a client with a single endpoint.
 
 import {
   AlarmAction,
@@ -28,7 +28,7 @@ export class Maintenance {
     return this.#connection.unary(MaintenanceService.status, {}, 'read', options);
   }
 
-  /** Hash of the keys and their history up to `revision` (0: the newest): equal on all members. */
+  /** Hashes the keys and their history up to `revision` (0 for the latest). All members should return the same hash. */
   async hashKv(revision = 0, options: CallOptions = {}): Promise<HashKVResponse> {
     check('revision', revision, wholeNumber);
     checkOptions(options, callOptions);
@@ -41,7 +41,7 @@ export class Maintenance {
     return (await this.#connection.unary(MaintenanceService.alarm, request, 'read', options)).alarms;
   }
 
-  /** Takes one alarm back; the write quota is checked again from then on. Returns what was disarmed. */
+  /** Clears one alarm, after which the storage quota is checked again. Returns the alarms that were cleared. */
   async disarm(alarm: AlarmMember, options: CallOptions = {}): Promise<AlarmMember[]> {
     checkMessage('alarm', alarm, AlarmMember);
     checkOptions(options, callOptions);
@@ -54,14 +54,14 @@ export class Maintenance {
     await this.#connection.unary(MaintenanceService.defragment, {}, 'write', options);
   }
 
-  /** Asked of the leader only; rejects with `etcdserver: not leader` elsewhere. */
+  /** Transfers leadership. It must be sent to the leader; other members reject it with `etcdserver: not leader`. */
   async moveLeader(to: bigint, options: CallOptions = {}): Promise<void> {
     check('to', to, id);
     checkOptions(options, callOptions);
     await this.#connection.unary(MaintenanceService.moveLeader, { targetID: to }, 'write', options);
   }
 
-  /** The member's whole state in pieces; the last 32 bytes are the SHA-256 of what comes before them. */
+  /** Streams a snapshot of the member in chunks. The last 32 bytes are the SHA-256 hash of the preceding bytes. */
   async *snapshot(options: { readonly signal?: AbortSignal } = {}): AsyncGenerator<Uint8Array> {
     checkOptions(options, { signal: abortSignal });
     const { signal } = options;
@@ -74,20 +74,20 @@ export class Maintenance {
     };
     const onMessage = (response: SnapshotResponse): void => {
       queue.push(response.blob);
-      // One piece at a time: whoever writes it to a disk may be slower than the network.
+      // Pauses after each chunk, because the consumer may be slower than the network.
       stream.pause();
       wake?.();
     };
     const handlers = { onMessage, onEnd: (error?: RpcError) => finish(error ?? 'complete') };
     const stream = await this.#connection.stream(MaintenanceService.snapshot, handlers, signal);
-    const ignore = whenAborted(signal, () => finish(new RpcError(Code.canceled, 'the snapshot was cancelled')));
+    const stopListening = whenAborted(signal, () => finish(new RpcError(Code.canceled, 'the snapshot was cancelled')));
     try {
       stream.send({});
       stream.finish();
       for (;;) {
-        const piece = queue.shift();
-        if (piece !== undefined) {
-          yield piece;
+        const chunk = queue.shift();
+        if (chunk !== undefined) {
+          yield chunk;
           stream.resume();
         } else if (end === 'complete') return;
         else if (end !== undefined) throw withCallerStack(end);
@@ -97,7 +97,7 @@ export class Maintenance {
           });
       }
     } finally {
-      ignore();
+      stopListening();
       stream.close();
     }
   }

@@ -1,5 +1,5 @@
-// A connection that sees only the keys that begin with a prefix, without it. Whatever works on a connection works in a
-// namespace: reads, transactions, watches, locks and elections.
+// A connection that adds a prefix to the keys in requests and removes it from the keys in responses. Reads,
+// transactions, watches, locks and elections all work on top of it.
 
 import type { KeyValue } from '../../proto/gen/kv.js';
 import {
@@ -32,7 +32,7 @@ interface RangeInit {
   readonly rangeEnd?: Uint8Array | undefined;
 }
 
-/** How requests go in, and answers come out. */
+/** Translates requests and responses for one prefix. */
 class Prefix {
   readonly #prefix: Uint8Array;
 
@@ -41,18 +41,18 @@ class Prefix {
     if (this.#prefix.length === 0) throw new TypeError('a namespace needs a prefix, such as "app/"');
   }
 
-  #with(key: Uint8Array): Uint8Array {
+  #prefixed(key: Uint8Array): Uint8Array {
     return Buffer.concat([this.#prefix, key]);
   }
 
   range<T extends RangeInit>(request: T): T {
     const { key = new Uint8Array(0), rangeEnd: end } = request;
-    // Without a key it is refused, as it is outside.
+    // An empty key stays empty, so that the server rejects it as it does outside a namespace.
     if (key.length === 0) return request;
     if (isAbsoluteKey(key)) return request;
-    if (end === undefined || end.length === 0) return { ...request, key: this.#with(key) };
+    if (end === undefined || end.length === 0) return { ...request, key: this.#prefixed(key) };
     const toLast = end.length === 1 && end[0] === 0;
-    return { ...request, key: this.#with(key), rangeEnd: toLast ? prefixEnd(this.#prefix) : this.#with(end) };
+    return { ...request, key: this.#prefixed(key), rangeEnd: toLast ? prefixEnd(this.#prefix) : this.#prefixed(end) };
   }
 
   txn(request: TxnRequestInit): TxnRequestInit {
@@ -77,31 +77,35 @@ class Prefix {
     return createRequest === undefined ? request : { ...request, createRequest: this.range(createRequest) };
   }
 
-  bare = (kv: KeyValue): KeyValue => ({ ...kv, key: kv.key.subarray(this.#prefix.length) });
+  stripKey = (kv: KeyValue): KeyValue => ({ ...kv, key: kv.key.subarray(this.#prefix.length) });
 
-  #bareIf = (kv: KeyValue | undefined): KeyValue | undefined => kv && this.bare(kv);
+  #stripOptional = (kv: KeyValue | undefined): KeyValue | undefined => kv && this.stripKey(kv);
 
-  ranged = (r: RangeResponse): RangeResponse => ({ ...r, kvs: r.kvs.map(this.bare) });
-  put = (r: PutResponse): PutResponse => ({ ...r, prevKv: this.#bareIf(r.prevKv) });
-  deleted = (r: DeleteRangeResponse): DeleteRangeResponse => ({ ...r, prevKvs: r.prevKvs.map(this.bare) });
-  committed = (r: TxnResponse): TxnResponse => ({ ...r, responses: r.responses.map((one) => this.#done(one)) });
+  rangeResponse = (r: RangeResponse): RangeResponse => ({ ...r, kvs: r.kvs.map(this.stripKey) });
+  put = (r: PutResponse): PutResponse => ({ ...r, prevKv: this.#stripOptional(r.prevKv) });
+  deleteResponse = (r: DeleteRangeResponse): DeleteRangeResponse => ({ ...r, prevKvs: r.prevKvs.map(this.stripKey) });
+  txnResponse = (r: TxnResponse): TxnResponse => ({ ...r, responses: r.responses.map((one) => this.#opResponse(one)) });
 
-  #done({ responseRange, responsePut, responseDeleteRange, responseTxn }: ResponseOp): ResponseOp {
+  #opResponse({ responseRange, responsePut, responseDeleteRange, responseTxn }: ResponseOp): ResponseOp {
     return {
-      responseRange: responseRange && this.ranged(responseRange),
+      responseRange: responseRange && this.rangeResponse(responseRange),
       responsePut: responsePut && this.put(responsePut),
-      responseDeleteRange: responseDeleteRange && this.deleted(responseDeleteRange),
-      responseTxn: responseTxn && this.committed(responseTxn),
+      responseDeleteRange: responseDeleteRange && this.deleteResponse(responseDeleteRange),
+      responseTxn: responseTxn && this.txnResponse(responseTxn),
     };
   }
 
-  watched = (r: WatchResponse): WatchResponse => ({
+  watchResponse = (r: WatchResponse): WatchResponse => ({
     ...r,
-    events: r.events.map(({ type, kv, prevKv }) => ({ type, kv: this.#bareIf(kv), prevKv: this.#bareIf(prevKv) })),
+    events: r.events.map(({ type, kv, prevKv }) => ({
+      type,
+      kv: this.#stripOptional(kv),
+      prevKv: this.#stripOptional(prevKv),
+    })),
   });
 
-  /** A lease may hold others' keys, too. */
-  leased = (r: LeaseTimeToLiveResponse): LeaseTimeToLiveResponse => {
+  /** Filters the keys of a lease, which may include keys outside the namespace. */
+  timeToLiveResponse = (r: LeaseTimeToLiveResponse): LeaseTimeToLiveResponse => {
     const { length } = this.#prefix;
     const isOwn = (key: Uint8Array): boolean => Buffer.compare(key.subarray(0, length), this.#prefix) === 0;
     return { ...r, keys: r.keys.filter(isOwn).map((key) => key.subarray(length)) };
@@ -112,21 +116,21 @@ class Prefix {
 type Any = any;
 
 interface Translation {
-  readonly into: (request: Any) => Any;
-  readonly out: (response: Any) => Any;
+  readonly toServer: (request: Any) => Any;
+  readonly fromServer: (response: Any) => Any;
 }
 
-const SAME = <T>(message: T): T => message;
+const identity = <T>(message: T): T => message;
 
 function translations(prefix: Prefix): ReadonlyMap<string, Translation> {
   const range = (request: RangeInit): RangeInit => prefix.range(request);
   return new Map<string, Translation>([
-    [KVService.range.path, { into: range, out: prefix.ranged }],
-    [KVService.put.path, { into: range, out: prefix.put }],
-    [KVService.deleteRange.path, { into: range, out: prefix.deleted }],
-    [KVService.txn.path, { into: (request) => prefix.txn(request), out: prefix.committed }],
-    [WatchService.watch.path, { into: (request) => prefix.watch(request), out: prefix.watched }],
-    [LeaseService.leaseTimeToLive.path, { into: SAME, out: prefix.leased }],
+    [KVService.range.path, { toServer: range, fromServer: prefix.rangeResponse }],
+    [KVService.put.path, { toServer: range, fromServer: prefix.put }],
+    [KVService.deleteRange.path, { toServer: range, fromServer: prefix.deleteResponse }],
+    [KVService.txn.path, { toServer: (request) => prefix.txn(request), fromServer: prefix.txnResponse }],
+    [WatchService.watch.path, { toServer: (request) => prefix.watch(request), fromServer: prefix.watchResponse }],
+    [LeaseService.leaseTimeToLive.path, { toServer: identity, fromServer: prefix.timeToLiveResponse }],
   ]);
 }
 
@@ -158,10 +162,10 @@ export class NamespacedConnection implements Connection {
     options?: UnaryOptions,
     onUncertain?: () => void,
   ): Promise<Res> {
-    const { into = SAME, out = SAME } = this.#translations.get(method.path) ?? {};
-    const response = await this.#base.unary(method, into(request), kind, options, onUncertain);
+    const { toServer = identity, fromServer = identity } = this.#translations.get(method.path) ?? {};
+    const response = await this.#base.unary(method, toServer(request), kind, options, onUncertain);
     // The translation copies key-values, and copies lack `toJSON`.
-    return messageWithToJson(method.response, out(response));
+    return messageWithToJson(method.response, fromServer(response));
   }
 
   async stream<Req, ReqInit, Res, ResInit>(
@@ -169,9 +173,10 @@ export class NamespacedConnection implements Connection {
     handlers: StreamHandlers<Res>,
     signal?: AbortSignal,
   ): Promise<ClientStream<ReqInit>> {
-    const { into = SAME, out = SAME } = this.#translations.get(method.path) ?? {};
-    const onMessage = (message: Res): void => handlers.onMessage(messageWithToJson(method.response, out(message)));
+    const { toServer = identity, fromServer = identity } = this.#translations.get(method.path) ?? {};
+    const onMessage = (message: Res): void =>
+      handlers.onMessage(messageWithToJson(method.response, fromServer(message)));
     const stream = await this.#base.stream(method, { ...handlers, onMessage }, signal);
-    return { ...stream, send: (request) => stream.send(into(request)) };
+    return { ...stream, send: (request) => stream.send(toServer(request)) };
   }
 }

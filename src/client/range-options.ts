@@ -5,15 +5,15 @@ import { type Fields, flag, oneOf, wholeNumber } from './arguments.js';
 import type { ReadOptions } from './connection/options.js';
 
 export interface GetOptions extends ReadOptions {
-  /** Read the state at this revision; fails when it is compacted or in the future. */
+  /** Reads the state at this revision. The read fails if the revision is compacted or in the future. */
   readonly revision?: number;
-  /** Read this member's own state: may be behind, needs no quorum. */
+  /** Reads the member's local state, which needs no quorum but may be stale. */
   readonly serializable?: boolean;
   readonly keysOnly?: boolean;
 }
 
 export interface RangeOptions extends GetOptions {
-  /** At most so many keys; `more` in the answer tells that there are others. */
+  /** The maximum number of keys to return. `more` in the response says whether the range has others. */
   readonly limit?: number;
   readonly countOnly?: boolean;
   readonly sortBy?: keyof typeof SortTarget;

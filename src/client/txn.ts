@@ -1,4 +1,4 @@
-// Transactions: if all comparisons hold, one list of operations runs, else the other; atomically.
+// Builds transactions. If all comparisons hold, one list of operations runs atomically; otherwise the other list does.
 
 import {
   Compare,
@@ -62,7 +62,7 @@ function checked<T>(name: string, value: T, kind: Kind): T {
   return value;
 }
 
-/** Comparisons for `Txn.if`. A key that does not exist has version and revisions 0, and equals no value. */
+/** Comparisons for `Txn.if`. A missing key has version 0 and revisions 0, and fails every comparison of its value. */
 export const when = {
   value: (key: Bytes, operator: Operator, value: Bytes): CompareInit => ({
     key: toBytes(key),
@@ -94,10 +94,10 @@ export const when = {
     result: resultOf(operator),
     lease: checked('lease', lease, id),
   }),
-  /** Holds while this holder of a lock or a leadership has it: `token` is the create revision of `key`. */
+  /** True while `holder` holds its lock or leadership, that is, while `token` is the create revision of `key`. */
   held: (holder: { readonly key: Bytes; readonly token: number }): CompareInit =>
     when.createRevision(checked('holder', holder, tokenHolder).key, '=', holder.token),
-  /** Makes a comparison hold only if it does for every key of [key, end). */
+  /** Extends a comparison to the range [key, end): it must hold for every key in it. */
   all: (compare: CompareInit, end: Bytes): CompareInit => {
     checkMessage('compare', compare, Compare);
     return { ...compare, rangeEnd: toBytes(end, 'end') };
@@ -189,7 +189,9 @@ export class Txn {
     return this;
   }
 
-  /** What runs when every comparison holds. Not called `then`, which would make a promise of it. */
+  /**
+   * Adds operations that run if all comparisons hold. It is not named `then`, because that would make a Txn a thenable.
+   */
   do(...ops: RequestOpInit[]): this {
     checkOperations(ops);
     this.#success.push(...ops);
@@ -202,14 +204,14 @@ export class Txn {
     return this;
   }
 
-  /** The request itself, to nest it in another with `op.txn`. */
+  /** The transaction as a request, which `op.txn` can nest in another transaction. */
   get request(): TxnRequestInit {
     return { compare: this.#compare, success: this.#success, failure: this.#failure };
   }
 
   /**
-   * Sends it. One that only reads is repeated freely, any other where it takes effect once all the same. `maxStalenessMs` counts
-   * for the former only.
+   * Sends the transaction. A read-only one may use `maxStalenessMs`, and needs no idempotency key because it is always
+   * safe to retry. One that writes is always linearizable, and is retried only if the server can deduplicate it.
    */
   async commit(options: ReadOptions & WriteOptions = {}): Promise<TxnResponse> {
     checkOptions(options, { ...readOptions, ...writeOptions });

@@ -1,4 +1,4 @@
-// Who may do what. Everything here is for users with the role "root", once users count.
+// Manages users, roles and permissions. When authentication is enabled, these methods require the root role.
 
 import { AuthService } from '../../proto/gen/auth.js';
 import { type Permission, Type as PermissionType } from '../../proto/gen/permission.js';
@@ -8,7 +8,7 @@ import { type Bytes, prefixRange, toBytes } from './bytes.js';
 import type { Connection } from './connection/connection.js';
 import { type CallOptions, callOptions } from './connection/options.js';
 
-/** Keys that a permission is for: one, those that begin with `prefix`, or from `key` up to, not including, `rangeEnd`. */
+/** The keys that a permission covers: a single key, the range [key, rangeEnd), or all keys that start with `prefix`. */
 export type KeysOfPermission = { readonly key: Bytes; readonly rangeEnd?: Bytes } | { readonly prefix: Bytes };
 
 const TYPES = { read: PermissionType.READ, write: PermissionType.WRITE, readwrite: PermissionType.READWRITE } as const;
@@ -52,24 +52,24 @@ class Administration {
   }
 }
 
-/** Each change holds on every member when its promise resolves. */
+/** Manages users. A change is in effect on every member when its promise resolves. */
 export class Users extends Administration {
-  /** From now on users count. There must be a user "root" with the role "root". */
+  /** Enables authentication. A user "root" with the role "root" must exist. */
   async enable(options: CallOptions = {}): Promise<void> {
     await this.change(AuthService.authEnable, {}, options);
   }
 
-  /** From now on everybody may do everything. Users and roles stay. */
+  /** Disables authentication, which allows every request. Users and roles are kept. */
   async disable(options: CallOptions = {}): Promise<void> {
     await this.change(AuthService.authDisable, {}, options);
   }
 
-  /** Whether users count. */
+  /** Whether authentication is enabled. */
   async isEnabled(options: CallOptions = {}): Promise<boolean> {
     return (await this.read(AuthService.authStatus, {}, options)).enabled;
   }
 
-  /** Without a password he is known by the common name of his certificate only. */
+  /** Adds a user. A user without a password can only authenticate with the common name of a client certificate. */
   async add(name: string, password?: string, options: CallOptions = {}): Promise<void> {
     check('name', name, text);
     if (password !== undefined) check('password', password, secret);
@@ -77,7 +77,7 @@ export class Users extends Administration {
     await this.change(AuthService.userAdd, request, options);
   }
 
-  /** His roles. */
+  /** Lists the roles of a user. */
   async roles(name: string, options: CallOptions = {}): Promise<string[]> {
     check('name', name, text);
     return (await this.read(AuthService.userGet, { name }, options)).roles;
@@ -92,7 +92,7 @@ export class Users extends Administration {
     await this.change(AuthService.userDelete, { name }, options);
   }
 
-  /** His tokens are void from now on. */
+  /** Changes a user's password and invalidates the user's tokens. */
   async changePassword(name: string, password: string, options: CallOptions = {}): Promise<void> {
     check('name', name, text);
     check('password', password, secret);
@@ -112,7 +112,7 @@ export class Users extends Administration {
   }
 }
 
-/** Each change holds on every member when its promise resolves. */
+/** Manages roles. A change is in effect on every member when its promise resolves. */
 export class Roles extends Administration {
   async add(name: string, options: CallOptions = {}): Promise<void> {
     check('name', name, text);
@@ -133,7 +133,7 @@ export class Roles extends Administration {
     await this.change(AuthService.roleDelete, { role: name }, options);
   }
 
-  /** Replaces the role's permission for exactly these keys, if it has one. */
+  /** Grants a permission. It replaces any permission that the role has for exactly these keys. */
   async grant(name: string, kind: PermissionKind, keys: KeysOfPermission, options: CallOptions = {}): Promise<void> {
     check('name', name, text);
     check('kind', kind, oneOf(...Object.keys(TYPES)));
@@ -144,7 +144,7 @@ export class Roles extends Administration {
     );
   }
 
-  /** Takes back the permission that was granted for exactly these keys. */
+  /** Revokes the permission that was granted for exactly these keys. */
   async revoke(name: string, keys: KeysOfPermission, options: CallOptions = {}): Promise<void> {
     check('name', name, text);
     await this.change(AuthService.roleRevokePermission, { role: name, ...rangeOf(keys) }, options);

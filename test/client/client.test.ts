@@ -1,4 +1,4 @@
-// The client library against three members, some of which die: Hexkeep's, and etcd's.
+// Tests the client library against three-member clusters of Hexkeep and of etcd, including member failures.
 // Needs: etcd, etcdctl
 
 import { getEventListeners } from 'node:events';
@@ -78,7 +78,7 @@ describe.each(['hexkeep', 'etcd'] as const)('%s', (kind) => {
       await client.kv.put('once/a', '2');
       const again = await client.kv.put('once/a', '1', options);
       const kv = await client.kv.get('once/a');
-      // etcd does not know it: there it is another write, and the library repeats none by itself.
+      // etcd ignores idempotency keys and applies the write again, which is why the library does not retry there.
       if (kind === 'hexkeep') expect([again.revision, text(kv?.value)]).toEqual([first.revision, '2']);
       else expect([text(again.prevKv?.value), text(kv?.value)]).toEqual(['2', '1']);
       const other = client.kv.put('once/a', '3', options);
@@ -120,7 +120,7 @@ describe.each(['hexkeep', 'etcd'] as const)('%s', (kind) => {
       expect(text((await client.kv.get('t/b'))?.value)).toBe('x');
     });
 
-    test("the server's errors come with code and text, and say whether repeating is safe", async () => {
+    test('server errors have a code and a text, and say whether a retry is safe', async () => {
       const future = await rejection(client.kv.get('a', { revision: 1e9 }));
       expect([future.code, future.retryable]).toEqual([Code.outOfRange, false]);
       expect(future.message).toBe('etcdserver: mvcc: required revision is a future revision');
@@ -129,7 +129,7 @@ describe.each(['hexkeep', 'etcd'] as const)('%s', (kind) => {
     });
   });
 
-  test('any number of calls can share a signal, and all end with it', async () => {
+  test('any number of requests can share a signal, which cancels all of them', async () => {
     const warnings: Error[] = [];
     const warned = (warning: Error): void => void warnings.push(warning);
     process.on('warning', warned);
@@ -176,7 +176,7 @@ describe.each(['hexkeep', 'etcd'] as const)('%s', (kind) => {
       }
     });
 
-    test('compacted history is an error that tells the revision', async () => {
+    test('compacted history causes an error with the compaction revision', async () => {
       await client.kv.put('c/a', '1');
       const { revision } = await client.kv.put('c/a', '2');
       await client.kv.compact(revision);
@@ -185,7 +185,7 @@ describe.each(['hexkeep', 'etcd'] as const)('%s', (kind) => {
       expect((error as WatchCompactedError).compactRevision).toBe(revision);
     });
 
-    test('a slow consumer holds up nobody else and gets everything', async () => {
+    test('a slow consumer delays no other watch and receives every event', async () => {
       const slow = client.watch.prefix('s/');
       const quick = client.watch.prefix('s/');
       await Promise.all([slow.ready, quick.ready]);
@@ -199,7 +199,7 @@ describe.each(['hexkeep', 'etcd'] as const)('%s', (kind) => {
       );
     });
 
-    test('a transaction larger than a response comes whole', async () => {
+    test('a transaction that spans several responses is delivered in one batch', async () => {
       const value = 'v'.repeat(10_000);
       const puts = Array.from({ length: 100 }, (_, i) => op.put(`big/${i}`, value));
       const write = () =>
@@ -208,7 +208,7 @@ describe.each(['hexkeep', 'etcd'] as const)('%s', (kind) => {
           .do(...puts)
           .commit();
       const before = (await write()).header?.revision ?? 0;
-      // With the values before, the response is over the limit and comes in fragments.
+      // With the previous values, the response exceeds the size limit and is fragmented.
       const watch = client.watch.prefix('big/', { prevKv: true, startRevision: before + 1 });
       await watch.ready;
       const { header } = await write();
@@ -247,7 +247,7 @@ describe.each(['hexkeep', 'etcd'] as const)('%s', (kind) => {
       expect((await rejection(client.lease.revoke(id))).code).toBe(Code.notFound);
     });
 
-    test('a session outlives its TTL, and tells when its lease is taken away', async () => {
+    test('a session outlives its TTL, and aborts when its lease is revoked', async () => {
       const session = await client.lease.session(2);
       await sleep(3_500);
       expect(session.alive).toBe(true);
@@ -266,7 +266,7 @@ describe.each(['hexkeep', 'etcd'] as const)('%s', (kind) => {
 
   describe('options, JSON and stacks', () => testResults(() => ({ client })));
 
-  test.runIf(kind === 'hexkeep')('calls go to the member that leads what they are about', async () => {
+  test.runIf(kind === 'hexkeep')("requests go to the leader of their key's partition", async () => {
     const members = await client.cluster.members();
     const asked = new Map<string, string>();
     const attempts: Attempt[] = [];
@@ -288,15 +288,15 @@ describe.each(['hexkeep', 'etcd'] as const)('%s', (kind) => {
     expect(new Set(asked.values()).size).toBeGreaterThan(1);
   });
 
-  describe('members and upkeep', () => {
-    test('members, status, hash, alarms, snapshot, leader moved', async () => {
+  describe('members and maintenance', () => {
+    test('members, status, hash, alarms, snapshot, leadership transfer', async () => {
       const members = await client.cluster.members();
       expect(members.map((member) => member.name).sort()).toEqual(['n1', 'n2', 'n3']);
       const perMember = cluster.endpoints.map((endpoint) => new Client({ endpoints: [endpoint] }));
       const statuses = await Promise.all(perMember.map((each) => each.maintenance.status()));
       const leader = statuses.findIndex((status) => status.leader === status.header?.memberId);
       const { revision } = await client.kv.put('hash', '1');
-      // A hash is the member's own: it has to have the revision.
+      // Each member computes its hash locally, so it must have applied the revision first.
       for (const each of perMember) await each.kv.get('hash');
       const hashes = await Promise.all(perMember.map((each) => each.maintenance.hashKv(revision)));
       expect(new Set(hashes.map((answer) => answer.hash)).size).toBe(1);
@@ -314,10 +314,10 @@ describe.each(['hexkeep', 'etcd'] as const)('%s', (kind) => {
     });
   });
 
-  describe('members that die', () => {
-    test('calls, watches, sessions and locks go on; nothing is lost, nothing comes twice', async () => {
+  describe('member failures', () => {
+    test('requests, watches, sessions and locks continue without losses or duplicates', async () => {
       const own = new Client({ endpoints: cluster.endpoints });
-      // How long elections take is up to the machine. Only the server knows that it keeps the lease over them.
+      // Election time depends on the machine, so the session relies on the server instead of its own clock.
       const session = await own.lease.session(5, { guarded: true });
       const lock = await own.lock.acquire('survivor', session);
       const watch = own.watch.prefix('log/');
@@ -332,7 +332,7 @@ describe.each(['hexkeep', 'etcd'] as const)('%s', (kind) => {
           await sleep(1_500);
         }
         const startedMs = Date.now();
-        // Guarded by its own absence, so that repeating it is safe whatever became of the first attempt.
+        // The comparison makes a retry safe whether or not the first attempt was applied.
         for (;;) {
           const put = own.kv
             .txn()
@@ -351,11 +351,12 @@ describe.each(['hexkeep', 'etcd'] as const)('%s', (kind) => {
       own.close();
     }, 60_000);
 
-    test('a member that hangs costs a read half of its time at most, once', async () => {
-      // The test before has left one that starts.
+    test('a hanging member delays one read by at most half of its timeout', async () => {
+      // The previous test has just restarted a member.
       await Promise.all(cluster.members.map((member) => member.ready()));
       const own = new Client({ endpoints: cluster.endpoints, callTimeoutMs: 2_000 });
-      // Answered by the member that is asked: it may lead the key's partition, and then others have to elect a leader first.
+      // The read is serializable, because a linearizable one would wait for an election if the paused member is the
+      // leader.
       const read = (): Promise<unknown> => own.kv.get('a', { serializable: true });
       for (let i = 0; i < 6; i++) await read();
       const [hanging] = cluster.members as [Member, ...Member[]];
@@ -370,7 +371,7 @@ describe.each(['hexkeep', 'etcd'] as const)('%s', (kind) => {
       }
     });
 
-    test('a session is over before its TTL when nobody answers', async () => {
+    test('a session ends before its TTL when no member responds', async () => {
       const own = new Client({ endpoints: cluster.endpoints });
       const session = await own.lease.session(2);
       const lock = await own.lock.acquire('lost', session);
@@ -388,7 +389,7 @@ describe.each(['hexkeep', 'etcd'] as const)('%s', (kind) => {
       }
     });
 
-    test('an address where nobody answers costs little', async () => {
+    test('an unreachable endpoint adds little delay', async () => {
       const nobody = await refusing();
       const own = new Client({ endpoints: [nobody.address, ...cluster.endpoints] });
       const startedMs = Date.now();
@@ -398,7 +399,7 @@ describe.each(['hexkeep', 'etcd'] as const)('%s', (kind) => {
       nobody.close();
     });
 
-    test('with no member at all a call fails as not sent', async () => {
+    test('a request fails as retryable when no member is reachable', async () => {
       const nobody = await refusing();
       const own = new Client({ endpoints: [nobody.address], connectTimeoutMs: 300 });
       const error = await rejection(own.kv.put('a', 'b'));

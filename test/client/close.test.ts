@@ -1,4 +1,4 @@
-// A closed client keeps no process alive.
+// Tests that a closed client does not keep the process alive.
 // Needs: etcd
 
 import { spawnSync } from 'node:child_process';
@@ -11,7 +11,7 @@ import { refusing } from '../harness/refusing.js';
 
 const library = pathToFileURL(resolve(join(process.env['HEXKEEP_DIST'] ?? 'dist', 'src', 'client', 'index.js')));
 
-/** Uses everything that has a timer or a socket, closes, and tells what is left a moment later. */
+/** A program that uses every feature with a timer or socket, closes the client, and prints the remaining resources. */
 const script = (endpoints: readonly string[]): string => `
   const { Client } = await import(${JSON.stringify(library.href)});
   const client = new Client({ endpoints: ${JSON.stringify(endpoints)} });

@@ -17,7 +17,7 @@ afterEach(async () => {
 
 const sockets = (): number => process.getActiveResourcesInfo().filter((kind) => kind === 'TCPSocketWrap').length;
 
-it('a client that was forgotten gives up the addresses where it reaches nobody', async () => {
+it('an idle client stops reconnecting to unreachable endpoints', async () => {
   cluster = await startCluster({ nodes: 1 });
   let attempts = 0;
   const refusing = createServer((socket) => {
@@ -29,26 +29,26 @@ it('a client that was forgotten gives up the addresses where it reaches nobody',
   using client = new Client({ endpoints: [...cluster.endpoints, `127.0.0.1:${port}`], connectTimeoutMs: 2_000 });
   await client.kv.put('a', '1');
   await expect.poll(() => attempts).toBeGreaterThan(0);
-  // Who goes on tries every second.
+  // A client that is still reconnecting tries every second.
   let before = -1;
   while (attempts !== before) {
     before = attempts;
     await sleep(3_000);
   }
-  // And asks them again when it is used again.
+  // The next request starts the attempts again.
   await client.kv.put('a', '1');
   await expect.poll(() => attempts).toBeGreaterThan(before);
   refusing.close();
 });
 
-describe('a cluster in this process', () => {
+describe('an embedded cluster', () => {
   it('leaves no connection that would keep the process alive', async () => {
     const before = sockets();
     await (await startCluster()).close();
     await expect.poll(sockets, { timeout: 3_000 }).toBeLessThanOrEqual(before);
   });
 
-  it('serves, goes on without a node, takes it back, and leaves nothing', async () => {
+  it('serves requests, survives a node restart, and removes its files', async () => {
     const before = folders();
     const startedMs = performance.now();
     cluster = await startCluster({ nodes: 3 });
@@ -64,11 +64,11 @@ describe('a cluster in this process', () => {
     expect((await one.kv.get('a'))?.version).toBe(2);
     await cluster.close();
     expect(existsSync(`${tmpdir()}/${folder}`)).toBe(false);
-    // Under a second on a machine with nothing else to do.
+    // Startup takes less than a second on an idle machine.
     expect(tookMs).toBeLessThan(5_000);
   });
 
-  it('may have one node, and partitions', async () => {
+  it('supports a single node and partitions', async () => {
     cluster = await startCluster({ nodes: 1, partitions: 4 });
     using client = new Client({ endpoints: cluster.endpoints });
     const { revision } = await client.kv.put('a', '1');
@@ -76,11 +76,11 @@ describe('a cluster in this process', () => {
     await expect(cluster.stop(1)).rejects.toThrow('there is no node 1: the last one is 0');
   });
 
-  it('closes wholly, also while a member starts again', async () => {
+  it('closes completely even while a member restarts', async () => {
     const before = sockets();
     cluster = await startCluster();
     const [first] = cluster.endpoints;
-    // Those that are left dial it all the while; some of that is under way when they end.
+    // The other members keep reconnecting to the stopped one, so some attempts are in flight when they close.
     for (const pauseMs of [0, 50, 200]) {
       await cluster.stop(0);
       await sleep(pauseMs);
@@ -95,7 +95,7 @@ describe('a cluster in this process', () => {
     await expect(fetch(`http://${first}/health`)).rejects.toThrow();
   });
 
-  it('refuses what can not be', async () => {
+  it('rejects invalid options', async () => {
     await expect(startCluster({ node: 3 } as object)).rejects.toThrow('node is not known: there are nodes');
     await expect(startCluster({ nodes: 0 })).rejects.toThrow('nodes is 0: give 1 or more');
   });

@@ -1,4 +1,4 @@
-// The bare API: clients of grpc-js for every service, and the .proto files for those who bring their own tools.
+// Tests the plain grpc-js clients, and the .proto files that the package ships for other tools.
 
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -24,7 +24,7 @@ beforeAll(async () => {
 }, 30_000);
 afterAll(() => cluster.close());
 
-it('calls, streams in both directions, and shares a connection', async () => {
+it('supports unary calls and bidirectional streams on a shared connection', async () => {
   const kv = new KV(address, insecure);
   const watch = new Watch(address, insecure, { channelOverride: kv.getChannel() });
   const stream = watch.watch();
@@ -42,7 +42,7 @@ it('calls, streams in both directions, and shares a connection', async () => {
   kv.close();
 });
 
-it('streams of the server', async () => {
+it('supports server streams', async () => {
   const maintenance = new Maintenance(address, insecure);
   let length = 0;
   for await (const { blob } of maintenance.snapshot({})) length += blob.length;
@@ -50,7 +50,7 @@ it('streams of the server', async () => {
   maintenance.close();
 });
 
-it('refuses what is no such message, by name', async () => {
+it('rejects an invalid message and names the field', async () => {
   const kv = new KV(address, insecure);
   const put = promisify(kv.put.bind(kv)) as (request: object) => Promise<unknown>;
   await expect(put({ key: 'a', value: 'b' })).rejects.toThrow("request.key is 'a': give bytes (a Uint8Array)");
@@ -58,13 +58,13 @@ it('refuses what is no such message, by name', async () => {
   kv.close();
 });
 
-it('knows what Hexkeep adds', async () => {
+it('supports the additional services of Hexkeep', async () => {
   const partitions = new Partitions(address, insecure);
   expect((await promisify(partitions.list.bind(partitions))({}))?.partitions.length).toBeGreaterThan(0);
   partitions.close();
 });
 
-/** Between members, or answered by the server itself. */
+/** These services are only used between members or by tools, and have no client. */
 const INTERNAL = ['Peer', 'ServerReflection'];
 
 it('has a client for every service, and files that proto-loader reads', async () => {

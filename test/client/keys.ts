@@ -1,4 +1,4 @@
-// Namespaces, transactions as code, and caches, for the tests of the client against Hexkeep and etcd.
+// Tests of namespaces, `atomically`, caches and values. They run against Hexkeep and etcd.
 
 import { expect, test } from 'vitest';
 import { type Client, Code, jsonOf, op, textOf, when } from '../../src/client/index.js';
@@ -9,7 +9,7 @@ import { rejection } from './locks.js';
 const text = (bytes: Uint8Array | undefined): string => Buffer.from(bytes ?? []).toString();
 
 export function testKeys(given: () => { readonly client: Client; readonly cluster: Cluster }): void {
-  test('a namespace: its keys, and no others', async () => {
+  test('a namespace sees only its own keys', async () => {
     const { client } = given();
     const app = client.namespace('app/');
     await client.kv.put('apps', 'another');
@@ -42,7 +42,7 @@ export function testKeys(given: () => { readonly client: Client; readonly cluste
     expect(() => client.namespace('')).toThrow('a namespace needs a prefix');
   });
 
-  test('a transaction as code runs until nothing that it read has changed', async () => {
+  test('atomically retries until nothing that it read has changed', async () => {
     const { client } = given();
     await client.kv.put('stm/a', '0');
     let runs = 0;
@@ -84,7 +84,7 @@ export function testKeys(given: () => { readonly client: Client; readonly cluste
     await cache.caughtUp(revision);
     expect(text(cache.get('cache/b')?.value)).toBe('2');
     await client.kv.delete('cache/a');
-    // Nothing of the cache: it learns all the same that it has everything.
+    // The write is outside the prefix, and the cache must still catch up with its revision.
     const elsewhere = await client.kv.put('elsewhere', '3');
     await cache.caughtUp(elsewhere.revision);
     expect([...cache.values()].map(({ key }) => text(key))).toEqual(['cache/b']);
@@ -97,7 +97,7 @@ export function testKeys(given: () => { readonly client: Client; readonly cluste
     await kv.put('text/a', 'Zoë 🙂');
     expect(await kv.getText('text/a')).toBe('Zoë 🙂');
     await kv.put('text/bytes', Uint8Array.of(0xff));
-    await expect(kv.getText('text/bytes')).rejects.toThrow('the value of "text/bytes" can not be read');
+    await expect(kv.getText('text/bytes')).rejects.toThrow('the value of "text/bytes" cannot be decoded');
     const limits = { perDriver: 2, cells: ['a', 'b'], until: null };
     await kv.putJson('text/json', limits);
     expect(await kv.getJson<typeof limits>('text/json')).toEqual(limits);
@@ -121,24 +121,24 @@ export function testKeys(given: () => { readonly client: Client; readonly cluste
       revision,
       60,
     ]);
-    // Written again, it lives as long as that write says, and the first lease is given up.
+    // A second put replaces the TTL and revokes the first lease.
     const again = await client.kv.put('ttl/a', '2', { ttlSeconds: 120, prevKv: true });
     expect(text(again.prevKv?.value)).toBe('1');
     const second = (await client.kv.get('ttl/a'))?.lease ?? 0n;
     await until('the first lease to be gone', async () => !(await own()).includes(first?.lease ?? 0n), 5_000);
     expect(text((await client.kv.get('ttl/a'))?.value)).toBe('2');
-    // Without a time to live it stays.
+    // A put without a TTL makes the key permanent.
     await client.kv.put('ttl/a', '3');
     await client.lease.revoke(second);
     expect(text((await client.kv.get('ttl/a'))?.value)).toBe('3');
     await until('the short one to end', async () => (await client.kv.get('ttl/short')) === undefined, 15_000);
-    // Its lease goes last: over several partitions that is a moment after its key.
+    // With several partitions, the lease is removed shortly after its key.
     await until('the short lease to be gone', async () => (await own()).length === 0, 5_000);
     await expect(client.kv.put('', '1', { ttlSeconds: 60 })).rejects.toThrow('key is not provided');
-    // Revoked by then. But each member of etcd lists the leases that it knows of, and one may be behind.
+    // The lease is already revoked, but etcd lists leases from local state, and a member may lag.
     await until('its lease to be gone', async () => (await own()).length === 0, 5_000);
     const session = await client.lease.session(60);
-    // A lease that may hold other keys is nobody's to end.
+    // A lease that may have other keys must not be revoked.
     await client.kv.put('ttl/held', '1', { lease: session.lease });
     await client.kv.put('ttl/held', '2', { ttlSeconds: 60 });
     expect(session.alive && (await client.lease.timeToLive(session.lease)).ttlSeconds > 0).toBe(true);

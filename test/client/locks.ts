@@ -1,4 +1,4 @@
-// Locks, semaphores and elections, for the tests of the client against Hexkeep and etcd.
+// Tests of locks, semaphores and elections. They run against Hexkeep and etcd.
 
 import { spawnSync } from 'node:child_process';
 import { beforeAll, expect, test } from 'vitest';
@@ -19,7 +19,7 @@ export async function rejection(promise: Promise<unknown>): Promise<RpcError> {
   throw new Error('it was expected to reject');
 }
 
-/** What runs is there only when the tests do. */
+/** `running` is a function because the cluster does not exist yet when the tests are declared. */
 export function testLocks(running: () => { readonly client: Client; readonly cluster: Cluster }): void {
   let client: Client;
   let cluster: Cluster;
@@ -27,13 +27,13 @@ export function testLocks(running: () => { readonly client: Client; readonly clu
     ({ client, cluster } = running());
   });
 
-  test('one holder at a time, in order, with rising tokens', async () => {
+  test('a lock has one holder at a time, in order of arrival, with increasing tokens', async () => {
     const sessions = await Promise.all([1, 2, 3].map(() => client.lease.session(10)));
     const order: number[] = [];
     let holders = 0;
     const tokens: number[] = [];
     const all: Promise<void>[] = [];
-    /** The next one comes as soon as this one has its place. */
+    /** The next candidate joins as soon as this one is queued. */
     const hold = async (i: number): Promise<void> => {
       const session = sessions[i];
       if (session === undefined) return;
@@ -76,7 +76,7 @@ export function testLocks(running: () => { readonly client: Client; readonly clu
     expect(again.signal.aborted).toBe(true);
   });
 
-  test('given up and taken again under one session without a gap', async () => {
+  test('a session can reacquire a lock as soon as it has released it', async () => {
     const session = await client.lease.session(10);
     let token = 0;
     for (let i = 0; i < 20; i++) {
@@ -90,12 +90,12 @@ export function testLocks(running: () => { readonly client: Client; readonly clu
     }
     await using lock = await client.lock.acquire('again', session);
     expect((await rejection(client.election.campaign('again', 'x', session))).code).toBe(Code.failedPrecondition);
-    // etcd evaluates a transaction without operations on the state of the member that is asked, which may lag behind.
+    // etcd evaluates a transaction without operations on the member's local state, which may lag.
     const guarded = client.kv.txn().if(lock.guard()).do(op.get(lock.key));
     expect((await guarded.commit()).succeeded).toBe(true);
   });
 
-  test('readers share a lock; who comes alone waits for them, and they for it', async () => {
+  test('readers share a lock, and readers and writers wait for each other', async () => {
     const session = (): Promise<Session> => client.lease.session(10);
     const sessions = await Promise.all([session(), session(), session(), session()]);
     const [a, b, c, d] = sessions;
@@ -126,7 +126,7 @@ export function testLocks(running: () => { readonly client: Client; readonly clu
     const waits: Promise<number>[] = [];
     for (const [i, session] of sessions.entries()) {
       waits.push(client.semaphore.acquire('berths', 3, session).then((lock) => held.push(lock)));
-      // The next one comes later.
+      // Waits until this candidate is queued, to fix the order of arrival.
       const isQueued = async (): Promise<boolean> =>
         (await client.kv.prefix('berths/')).kvs.some((kv) => kv.lease === session.lease);
       while (i < 3 ? held.length <= i : !(await isQueued())) await sleep(5);
@@ -145,7 +145,7 @@ export function testLocks(running: () => { readonly client: Client; readonly clu
     await expect(client.semaphore.acquire('berths', 0, three)).rejects.toThrow(
       'count is 0: give a number of permits between 1 and 10000',
     );
-    // Who names fewer than others waits for as many to go as it takes, whichever they are.
+    // A candidate with a smaller count waits until enough holders have left, in any order.
     const others = sessions.slice(3, 6).map((session) => client.semaphore.acquire('docks', 3, session));
     const [first, second] = await Promise.all(others);
     const modest = client.semaphore.acquire('docks', 2, one, { timeoutMs: 5_000 });
@@ -159,7 +159,7 @@ export function testLocks(running: () => { readonly client: Client; readonly clu
   test('competes with etcdctl for the same lock', async () => {
     const session = await client.lease.session(10);
     const lock = await client.lock.acquire('shared', session);
-    // Told to end while it waits, it dies of the signal or exits with 1, whichever comes first.
+    // When the timeout kills a waiting etcdctl, it either dies of the signal or exits with 1.
     const etcdctl = (): number | null | 'waited' => {
       const args = ['--endpoints', cluster.endpoints.join(','), 'lock', 'shared', 'true'];
       const { error, status } = spawnSync('etcdctl', args, { env: cleanEnvironment(), timeout: 1_500 });

@@ -1,4 +1,4 @@
-// Encrypted connections and users: against etcd, which has both.
+// Tests the client library with TLS and authentication.
 // Needs: etcd, etcdctl, openssl
 
 import { execFileSync } from 'node:child_process';
@@ -16,7 +16,7 @@ import { rejection } from './locks.js';
 
 const text = (bytes: Uint8Array | undefined): string => Buffer.from(bytes ?? []).toString();
 
-/** Makes an authority (`ca`), and certificates that it signed for a server on loopback and for a client; and a foreign authority. */
+/** Creates a CA (`ca`), server and client certificates signed by it, and an unrelated CA (`foreign`). */
 function makeCertificates(folder: string): void {
   const openssl = (...args: string[]): void => {
     execFileSync('openssl', args, { cwd: folder, stdio: 'pipe' });
@@ -94,7 +94,7 @@ describe('TLS', () => {
       /it accepts callers with a good certificate only: give one with tls\.cert/,
     ],
     ['a client that does not encrypt', () => undefined, /no connection to/],
-  ])('tells, before its time is over, of %s', async (_, tls, message) => {
+  ])('explains the failure before the deadline for %s', async (_, tls, message) => {
     const options = tls();
     const endpoints = [options === undefined ? `http://${endpoint}` : endpoint];
     using client = new Client({ endpoints, connectTimeoutMs: 700, ...(options !== undefined && { tls: options }) });
@@ -102,12 +102,12 @@ describe('TLS', () => {
     expect([error.code, error.message]).toEqual([Code.unavailable, expect.stringMatching(message)]);
   });
 
-  it('refuses what is no certificate at once', () => {
+  it('rejects an invalid certificate immediately', () => {
     const tls = { cert: 'not a certificate', key: 'nor a key' };
     expect(() => new Client({ endpoints: [endpoint], tls })).toThrow('tls.cert: it holds no certificate in PEM');
   });
 
-  it('is there in kvctl, too', async () => {
+  it('works in kvctl', async () => {
     const files = { cacert: 'ca.crt', cert: 'client.crt', key: 'client.key' };
     const flags = Object.entries(files).map(([flag, file]) => `--${flag}=${join(folder, file)}`);
     const kvctl = (...args: string[]) => run('kvctl', [`--endpoints=https://${endpoint}`, ...flags, ...args]);
@@ -116,7 +116,7 @@ describe('TLS', () => {
   });
 });
 
-/** Of two servers, one of which also makes tokens of another kind, which are void after any change. */
+/** The servers to test. One uses JWTs, which any change to users or roles invalidates. */
 const SERVERS: readonly (readonly [name: string, kind: Kind, flags: (folder: string) => readonly string[]])[] = [
   ['etcd', 'etcd', () => []],
   ['hexkeep', 'hexkeep', () => ['--partitions=3']],
@@ -155,7 +155,7 @@ describe.each(SERVERS)('users of %s', (_name, kind, flags) => {
     removeFolder(folder);
   });
 
-  it('are told by their name and password, once for all calls', async () => {
+  it('log in with a name and password, once for all requests', async () => {
     using client = as(alice);
     const keys = Array.from({ length: 20 }, (_, i) => `a/${i}`);
     await Promise.all(keys.map((key) => client.kv.put(key, key)));
@@ -175,7 +175,7 @@ describe.each(SERVERS)('users of %s', (_name, kind, flags) => {
     expect(lock.held).toBe(true);
   });
 
-  it('are asked for again when the server has forgotten them', { timeout: 20_000 }, async () => {
+  it('log in again when the server has lost their tokens', { timeout: 20_000 }, async () => {
     using client = as(alice);
     await client.kv.put('a/1', 'before');
     await cluster.members[0]?.kill();
@@ -184,7 +184,7 @@ describe.each(SERVERS)('users of %s', (_name, kind, flags) => {
     expect(text((await client.kv.get('a/1'))?.value)).toBe('after');
   });
 
-  it('go on when roles and passwords change, as far as they may', { timeout: 20_000 }, async () => {
+  it('keep working within their permissions when roles change', { timeout: 20_000 }, async () => {
     using root = as({ username: 'root', password: 'top' });
     using client = as(alice);
     const seen: string[] = [];
@@ -218,7 +218,7 @@ describe.each(SERVERS)('users of %s', (_name, kind, flags) => {
     expect(await rejection(client.kv.get('a/1'))).toMatchObject({ code: Code.invalidArgument, message });
   });
 
-  it('are there in kvctl, too', async () => {
+  it('can log in with kvctl', async () => {
     const get = (...who: string[]) =>
       run('kvctl', [...who, 'get', 'a/1'], { env: { KVCTL_ENDPOINTS: cluster.endpoints[0] ?? '' } });
     for (const who of [['--user=alice:secret'], ['--user=alice', '--password=secret']])
@@ -227,7 +227,7 @@ describe.each(SERVERS)('users of %s', (_name, kind, flags) => {
   });
 });
 
-it('a certificate tells whose it is', { timeout: 60_000 }, async () => {
+it('a client certificate identifies its user', { timeout: 60_000 }, async () => {
   const folder = temporaryFolder('names');
   makeCertificates(folder);
   const file = (name: string): string => join(folder, name);
@@ -263,7 +263,7 @@ it('a certificate tells whose it is', { timeout: 60_000 }, async () => {
   removeFolder(folder);
 });
 
-it('a server without users takes any name', async () => {
+it('a server with authentication disabled accepts any credentials', async () => {
   await using cluster = await Cluster.start({ kind: 'hexkeep', size: 1 });
   using client = new Client({ endpoints: cluster.endpoints, credentials: { username: 'alice', password: 'x' } });
   await client.kv.put('a', '1');

@@ -1,4 +1,4 @@
-// Sessions that end with their connection, and leases below a second, over real sockets.
+// Tests sessions with a grace period and leases shorter than a second, over real sockets.
 // Needs: etcd
 
 import { connect, createServer, type Server, type Socket } from 'node:net';
@@ -8,15 +8,15 @@ import { Cluster } from '../harness/cluster.js';
 import type { Member } from '../harness/member.js';
 import { sleep } from '../harness/wait.js';
 
-/** Between a client and a member: what it cuts, both ends notice; what it holds up, neither. */
-class Line {
+/** A TCP proxy between a client and a member. Both ends notice `cut`, and neither notices `stall`. */
+class TcpProxy {
   readonly #sockets = new Set<Socket>();
   readonly #server: Server;
 
-  static async to(endpoint: string): Promise<Line> {
-    const line = new Line(endpoint);
-    await new Promise<void>((resolve) => line.#server.listen(0, '127.0.0.1', resolve));
-    return line;
+  static async to(endpoint: string): Promise<TcpProxy> {
+    const proxy = new TcpProxy(endpoint);
+    await new Promise<void>((resolve) => proxy.#server.listen(0, '127.0.0.1', resolve));
+    return proxy;
   }
 
   private constructor(endpoint: string) {
@@ -46,7 +46,7 @@ class Line {
     for (const socket of this.#sockets) socket.destroy();
   }
 
-  holdUp(): void {
+  stall(): void {
     for (const socket of this.#sockets) socket.pause();
   }
 
@@ -72,11 +72,11 @@ afterAll(async () => {
   await cluster.close();
 });
 
-async function holder(members: number): Promise<{ client: Client; lines: Line[] }> {
-  const lines = await Promise.all(cluster.endpoints.slice(0, members).map((endpoint) => Line.to(endpoint)));
-  const client = new Client({ endpoints: lines.map(({ endpoint }) => endpoint) });
-  open.push(client, ...lines);
-  return { client, lines };
+async function holder(members: number): Promise<{ client: Client; proxies: TcpProxy[] }> {
+  const proxies = await Promise.all(cluster.endpoints.slice(0, members).map((endpoint) => TcpProxy.to(endpoint)));
+  const client = new Client({ endpoints: proxies.map(({ endpoint }) => endpoint) });
+  open.push(client, ...proxies);
+  return { client, proxies };
 }
 
 async function hold(client: Client, key: string, ttlSeconds: number, graceMs?: number): Promise<Session> {
@@ -85,7 +85,7 @@ async function hold(client: Client, key: string, ttlSeconds: number, graceMs?: n
   return session;
 }
 
-/** How long it takes from now until the key is gone, ms. */
+/** Returns the milliseconds until the key is deleted. */
 async function untilGone(key: string): Promise<number> {
   const begin = performance.now();
   while ((await observer.kv.get(key)) !== undefined) await sleep(5);
@@ -93,7 +93,7 @@ async function untilGone(key: string): Promise<number> {
 }
 
 describe('a session that ends with its connection', () => {
-  it('are taken over with parts of seconds', async () => {
+  it('can be adopted with a fractional TTL', async () => {
     const { client } = await holder(1);
     const { id } = await observer.lease.grant(60);
     await observer.lease.revoke(id);
@@ -104,42 +104,42 @@ describe('a session that ends with its connection', () => {
     await second.close();
   });
 
-  it('gives what it holds to others soon after its process is gone', async () => {
-    const { client, lines } = await holder(1);
+  it('releases its keys soon after its process exits', async () => {
+    const { client, proxies } = await holder(1);
     await hold(client, 'sessions/crash', 30, 100);
     await sleep(50);
-    // No new connection: the process does not live any more.
-    for (const line of lines) line.close();
+    // Closing the proxies also prevents reconnection, as if the process had exited.
+    for (const proxy of proxies) proxy.close();
     expect(await untilGone('sessions/crash')).toBeLessThan(2_000);
   });
 
-  it('is kept where its holder finds another way in time', async () => {
-    const { client, lines } = await holder(3);
+  it('survives if the client reconnects in time', async () => {
+    const { client, proxies } = await holder(3);
     const session = await hold(client, 'sessions/moved', 30, 1_500);
     await sleep(50);
-    for (const line of lines) line.cut();
+    for (const proxy of proxies) proxy.cut();
     await sleep(2_500);
     expect([session.alive, (await observer.kv.get('sessions/moved'))?.lease]).toEqual([true, session.lease]);
     await session.close();
     expect(await observer.kv.get('sessions/moved')).toBeUndefined();
   });
 
-  it('is waited for while its holder is only silent', async () => {
-    const { client, lines } = await holder(1);
+  it('lasts for its TTL if the client is only unresponsive', async () => {
+    const { client, proxies } = await holder(1);
     const session = await hold(client, 'sessions/silent', 1.5, 50);
     await sleep(50);
-    for (const line of lines) line.holdUp();
+    for (const proxy of proxies) proxy.stall();
     const took = await untilGone('sessions/silent');
     expect(took).toBeGreaterThan(900);
     expect(took).toBeLessThan(4_000);
     expect(session.alive).toBe(false);
   });
 
-  it('is waited for when its member stops while its holder is silent', async () => {
-    const { client, lines } = await holder(1);
+  it('survives a restart of its member while the client is unresponsive', async () => {
+    const { client, proxies } = await holder(1);
     await hold(client, 'sessions/member stops', 30, 50);
     await sleep(50);
-    for (const line of lines) line.holdUp();
+    for (const proxy of proxies) proxy.stall();
     const [member] = cluster.members as [Member];
     await member.stop();
     member.start();
@@ -148,8 +148,8 @@ describe('a session that ends with its connection', () => {
   }, 30_000);
 });
 
-describe('a lease below a second', () => {
-  it('is kept alive, and ends in time without', async () => {
+describe('a lease shorter than a second', () => {
+  it('is kept alive by renewals, and expires without them', async () => {
     const { client } = await holder(3);
     const session = await hold(client, 'sessions/short', 0.6);
     expect(session.ttlSeconds).toBe(0.6);
@@ -165,11 +165,11 @@ describe('a lease below a second', () => {
 });
 
 describe('with etcd', () => {
-  it('says that there are no such leases, and what to ask for', async () => {
+  it('explains that short leases are unsupported, and what to use instead', async () => {
     const etcd = await Cluster.start({ kind: 'etcd', size: 1 });
     const client = new Client({ endpoints: etcd.endpoints });
     try {
-      await expect(client.lease.session(0.5)).rejects.toThrow('ask for 2 seconds or more, and no grace');
+      await expect(client.lease.session(0.5)).rejects.toThrow('use a TTL of 2 seconds or more, without graceMs');
       const session = await client.lease.session(5);
       expect(session.alive).toBe(true);
       await session.close();

@@ -65,7 +65,7 @@ it('proves its claim under faults and while the store grows, and leaves nothing 
   expect(run.output()).toMatch(/killed dispatcher-\d: \d+ cells/);
   expect(run.output()).toMatch(/killed node\d, which led the store/);
   expect(run.output()).toMatch(/dispatcher killed +│ +[1-9]\d* │ +\d+ ms/);
-  expect(run.output()).toMatch(/rides asked for +│ ([1-9]\d+) .*\n.*\n.*rides assigned +│ \1 /);
+  expect(run.output()).toMatch(/rides requested +│ ([1-9]\d+) .*\n.*\n.*rides assigned +│ \1 /);
   for (const node of ['node4', 'node5']) expect(run.output()).toContain(`${node} has joined the store`);
   expect(run.output()).toMatch(/partition 1 was split: [1-9]\d* of its 20 cells went to partition 2/);
   const [before, after] = run.output().split('now that all rides are over');

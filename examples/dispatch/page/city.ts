@@ -1,6 +1,6 @@
-// What the demo sends to the page of the map.
+// The events that the demo sends to the map page.
 
-/** The whole city: the first thing that is sent. */
+/** The first event, which describes the whole city. */
 export interface City {
   readonly dispatchers: readonly string[];
   readonly cells: readonly Cell[];
@@ -8,33 +8,33 @@ export interface City {
 
 export interface Cell {
   readonly name: string;
-  /** Corners; a unit is about a metre. */
+  /** The corners of the cell. One unit is about a metre. */
   readonly outline: readonly Point[];
-  /** Empty while nobody leads. */
+  /** Empty if the cell has no leader. */
   readonly leader: string;
 }
 
 export type Point = readonly [x: number, y: number];
 
-/** Sent after that, each time that a cell has another leader, or none. */
+/** Sent whenever the leader of a cell changes. */
 export interface Takeover {
   readonly cell: string;
   readonly leader: string;
 }
 
-/** What a partition of the store keeps. */
+/** The number of cells in a partition, and the nodes that replicate it. */
 export interface Holding {
   readonly partition: number;
   readonly cells: number;
-  /** The node that leads it; empty: none is known. */
+  /** The partition's leader, or empty if it is unknown. */
   readonly leader: string;
-  /** The other nodes that have it. */
+  /** The nodes that have the other replicas. */
   readonly copies: readonly string[];
 }
 
-/** Sent when it is known, and each time that it is another. */
+/** The placement of the cells. It is sent once it is known, and after each change. */
 export interface Store {
-  /** When the rides began. */
+  /** The placement when the rides started. */
   readonly before: readonly Holding[];
   readonly now: readonly Holding[];
 }

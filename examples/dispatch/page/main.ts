@@ -1,11 +1,11 @@
-// Draws the city that the demo sends, and follows its takeovers.
+// Draws the map in the browser and updates it on each takeover.
 
 import type { City, Store, Takeover } from './city.js';
 
 const SVG = 'http://www.w3.org/2000/svg';
 const TAKEOVERS_MAX = 60;
 const GOLDEN_ANGLE = 137.5;
-/** Hues are told apart up to eight; then come lighter ones. */
+/** Only about eight hues are easy to distinguish, so further dispatchers get lighter colours. */
 const LIGHTNESS = [42, 55, 66];
 const FLASH_MS = 1_500;
 
@@ -13,7 +13,7 @@ const element = (id: string): Element => document.getElementById(id) as Element;
 
 let dispatchers: readonly string[] = [];
 const shapes = new Map<string, SVGPathElement>();
-/** Leader by cell; empty while nobody leads. Kept when the stream is lost: who took over meanwhile is told then. */
+/** The leader of each cell, or empty if it has none. It survives a reconnect, so missed takeovers can be shown. */
 const leaders = new Map<string, string>();
 
 function colourOf(dispatcher: string): string {
@@ -22,7 +22,7 @@ function colourOf(dispatcher: string): string {
   return `hsl(${(150 + place * GOLDEN_ANGLE) % 360} 50% ${LIGHTNESS[Math.floor(place / 8) % 3]}%)`;
 }
 
-/** A line of a list: a name with its colour, and what there is to tell. */
+/** Creates a list item with the dispatcher's colour and a text. */
 function item(dispatcher: string, text: string): HTMLLIElement {
   const dot = document.createElement('span');
   dot.className = 'dot';
@@ -40,7 +40,7 @@ function drawLegend(): void {
   element('legend').replaceChildren(...lines);
 }
 
-/** Colours a cell, and tells a change of its leader. */
+/** Colours a cell, and logs a takeover if its leader has changed. */
 function lead({ cell, leader }: Takeover): void {
   const before = leaders.get(cell);
   leaders.set(cell, leader);
@@ -76,7 +76,7 @@ function draw(city: City): void {
   drawLegend();
 }
 
-/** A row for each partition that keeps cells, or did when the rides began. */
+/** Draws a table row for each partition that holds keys. */
 function drawStore({ before, now }: Store): void {
   const cellsIn = (holdings: Store['now'], partition: number): string =>
     String(holdings.find((holding) => holding.partition === partition)?.cells ?? '–');
@@ -96,7 +96,7 @@ function drawStore({ before, now }: Store): void {
   element('store').removeAttribute('hidden');
 }
 
-function tell(text: string, isBad: boolean): void {
+function showStatus(text: string, isBad: boolean): void {
   const state = element('state');
   state.textContent = text;
   state.className = isBad ? 'bad' : '';
@@ -105,11 +105,11 @@ function tell(text: string, isBad: boolean): void {
 const stream = new EventSource('/city');
 stream.addEventListener('city', ({ data }) => {
   draw(JSON.parse(data));
-  tell('live', false);
+  showStatus('live', false);
 });
 stream.addEventListener('takeover', ({ data }) => {
   lead(JSON.parse(data));
   drawLegend();
 });
 stream.addEventListener('store', ({ data }) => drawStore(JSON.parse(data)));
-stream.addEventListener('error', () => tell('the demo is over, or does not answer', true));
+stream.addEventListener('error', () => showStatus('the demo has ended or is not responding', true));

@@ -1,4 +1,4 @@
-// Puts with a time to live. Each has a lease of its own, which nobody renews.
+// Implements puts with a TTL. Each put gets its own lease, which is never renewed.
 
 import { createHash } from 'node:crypto';
 import { KVService, LeaseService, type PutRequestInit, type PutResponse } from '../../../proto/gen/rpc.js';
@@ -8,27 +8,27 @@ import type { CallOptions } from '../connection/options.js';
 
 const SALT_MAX = 2 ** 31 - 1;
 
-/** The lower half of a lease's ID says which key it is for; the upper half is random. */
-function markOf(key: Uint8Array, salt: number): bigint {
+/** Computes the lower 32 bits of a lease ID, which identify the key. `salt` is the random upper half. */
+function keyHash(key: Uint8Array, salt: number): bigint {
   return BigInt(createHash('sha256').update(`${salt}/`).update(key).digest().readUInt32BE(0));
 }
 
 function newLease(key: Uint8Array, random: number): bigint {
   const salt = 1 + Math.floor(random * SALT_MAX);
-  return (BigInt(salt) << 32n) | markOf(key, salt);
+  return (BigInt(salt) << 32n) | keyHash(key, salt);
 }
 
-/** Whether some client made this lease for a put of this key: then nothing else hangs on it. */
-const isFor = (lease: bigint, key: Uint8Array): boolean =>
-  lease > 0n && (lease & 0xffff_ffffn) === markOf(key, Number(lease >> 32n));
+/** Whether `putExpiring`, in any client, created this lease for this key. If so, no other key is attached to it. */
+const isLeaseOfKey = (lease: bigint, key: Uint8Array): boolean =>
+  lease > 0n && (lease & 0xffff_ffffn) === keyHash(key, Number(lease >> 32n));
 
-/** The server has refused it, so it answers. */
+/** Whether the server rejected the request, which shows that the server is reachable. */
 const isRefused = ({ code }: RpcError): boolean =>
   code !== Code.deadlineExceeded && code !== Code.canceled && code !== Code.unavailable;
 
 /**
- * Puts `put.key`, which disappears after `ttlSeconds`. The lease that an earlier such put of the key has left is given up. When it
- * fails no lease stays behind, and so no key that has it.
+ * Writes `put.key` with a new lease of `ttlSeconds`, and revokes the lease of an earlier such put of the key. If the
+ * put fails, the new lease is revoked, which also deletes the key if it was written.
  */
 export async function putExpiring(
   connection: Connection,
@@ -39,14 +39,14 @@ export async function putExpiring(
   const { environment } = connection;
   const { key } = put;
   const lease = newLease(key, environment.random());
-  // Giving one up twice does no harm, and nor does asking twice for an ID that is one's own: both are repeated as reads are.
+  // Revoking a lease and granting one with a chosen ID are both idempotent, so they are retried like reads.
   const revoke = (ID: bigint): Promise<void> =>
     connection.unary(LeaseService.leaseRevoke, { ID }, 'read').then(
       () => {},
-      () => {}, // It ends by itself.
+      () => {}, // The lease expires anyway.
     );
   const startedMs = environment.nowMs();
-  const left = (): CallOptions =>
+  const remainingOptions = (): CallOptions =>
     options.timeoutMs === undefined
       ? options
       : { ...options, timeoutMs: options.timeoutMs - (environment.nowMs() - startedMs) };
@@ -57,9 +57,9 @@ export async function putExpiring(
         if (!errors.leaseExists.is(error)) throw error;
       });
     const success = [{ requestRange: { key, keysOnly: true } }, { requestPut: { ...put, lease } }];
-    const { header, responses } = await connection.unary(KVService.txn, { success }, 'once', left());
-    const before = responses[0]?.responseRange?.kvs[0]?.lease ?? 0n;
-    if (before !== lease && isFor(before, key)) void revoke(before);
+    const { header, responses } = await connection.unary(KVService.txn, { success }, 'once', remainingOptions());
+    const previousLease = responses[0]?.responseRange?.kvs[0]?.lease ?? 0n;
+    if (previousLease !== lease && isLeaseOfKey(previousLease, key)) void revoke(previousLease);
     return { header, prevKv: responses[1]?.responsePut?.prevKv };
   } catch (error) {
     const revoked = revoke(lease);

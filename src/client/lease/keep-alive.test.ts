@@ -7,16 +7,16 @@ import { KeepAlives, type KeptLease } from './keep-alive.js';
 const LEASE = 7n;
 const TTL_MS = 600;
 
-class Line {
+class FakeStream {
   renewals = 0;
-  isLeft = false;
+  isHalfClosed = false;
   readonly handlers: RenewalHandlers;
 
   constructor(handlers: RenewalHandlers) {
     this.handlers = handlers;
   }
 
-  answer(ttlMs = TTL_MS): void {
+  respond(ttlMs = TTL_MS): void {
     this.handlers.onAnswer(LEASE, ttlMs / 1_000);
   }
 
@@ -25,11 +25,11 @@ class Line {
   }
 }
 
-/** A clock that the test sets, and the timers that come due meanwhile. */
+/** Runs KeepAlives with a manual clock and fake streams. */
 class Bench {
   nowMs = 0;
-  readonly told: string[] = [];
-  readonly lines: Line[] = [];
+  readonly reported: string[] = [];
+  readonly streams: FakeStream[] = [];
   readonly deferred: (() => void)[] = [];
   readonly arriving: (() => void)[] = [];
   readonly #timers = new Set<{ dueMs: number; fn: () => void }>();
@@ -48,13 +48,13 @@ class Bench {
     };
     const connection = { environment, closed: false } as unknown as Connection;
     this.keepAlives = new KeepAlives(connection, async (_connection, handlers) => {
-      const line = new Line(handlers);
-      this.lines.push(line);
+      const stream = new FakeStream(handlers);
+      this.streams.push(stream);
       return {
-        renew: () => line.renewals++,
+        renew: () => stream.renewals++,
         distrust: () => {},
         leave: () => {
-          line.isLeft = true;
+          stream.isHalfClosed = true;
         },
       };
     });
@@ -71,14 +71,14 @@ class Bench {
   }
 
   named(name: string, graceMs?: number): KeptLease {
-    const tell = (what: string) => this.told.push(name === '' ? what : `${name}: ${what}`);
+    const report = (what: string) => this.reported.push(name === '' ? what : `${name}: ${what}`);
     return {
       lease: LEASE,
       ttlSeconds: TTL_MS / 1_000,
       graceMs,
-      renewed: (sentAtMs) => tell(`renewed at ${sentAtMs}`),
-      gone: () => tell('gone'),
-      disconnected: () => tell('disconnected'),
+      renewed: (sentAtMs) => report(`renewed at ${sentAtMs}`),
+      gone: () => report('gone'),
+      disconnected: () => report('disconnected'),
     };
   }
 
@@ -94,14 +94,14 @@ class Bench {
     }
   }
 
-  /** What has come is read, and then what was deferred runs. */
+  /** Delivers the pending responses and then runs the deferred callbacks, in the order of Node's event loop. */
   read(): void {
     for (const arrived of this.arriving.splice(0)) arrived();
     for (const fn of this.deferred.splice(0)) fn();
   }
 
-  line(number: number): Line {
-    return this.lines[number - 1] as Line;
+  stream(number: number): FakeStream {
+    return this.streams[number - 1] as FakeStream;
   }
 }
 
@@ -111,73 +111,73 @@ beforeEach(() => {
 });
 
 describe('keep-alives', () => {
-  it('renew three times a TTL, over one line', async () => {
+  it('renew three times per TTL over one stream', async () => {
     bench.hold();
     for (let ms = 0; ms <= 4 * TTL_MS; ms += 10) {
       await bench.advance(10);
-      for (const line of bench.lines) line.answer();
+      for (const stream of bench.streams) stream.respond();
     }
-    expect(bench.lines.map(({ renewals }) => renewals)).toEqual([12]);
+    expect(bench.streams.map(({ renewals }) => renewals)).toEqual([12]);
   });
 
-  it('leave a line that does not answer in time; what it answers later still counts, and the holder is not alarmed', async () => {
+  it('replace a slow stream, accept its late response, and report no disconnection', async () => {
     bench.hold(100);
     await bench.advance(10);
-    expect(bench.line(1).renewals).toBe(1);
+    expect(bench.stream(1).renewals).toBe(1);
     await bench.advance(TTL_MS / 4);
-    expect([bench.line(1).isLeft, bench.line(2).renewals]).toEqual([true, 1]);
-    bench.line(1).answer();
-    bench.line(1).handlers.onEnd(undefined);
-    expect(bench.told).toEqual(['renewed at 0']);
+    expect([bench.stream(1).isHalfClosed, bench.stream(2).renewals]).toEqual([true, 1]);
+    bench.stream(1).respond();
+    bench.stream(1).handlers.onEnd(undefined);
+    expect(bench.reported).toEqual(['renewed at 0']);
   });
 
-  it('read what was answered while the process stood still before they leave a line', async () => {
+  it('process responses that arrived during a pause before they replace a stream', async () => {
     bench.hold(100);
     await bench.advance(10);
     bench.nowMs += TTL_MS / 2;
-    bench.arriving.push(() => bench.line(1).answer());
+    bench.arriving.push(() => bench.stream(1).respond());
     await bench.advance(10);
-    expect([bench.line(1).isLeft, bench.lines.length, bench.line(1).renewals]).toEqual([false, 1, 2]);
+    expect([bench.stream(1).isHalfClosed, bench.streams.length, bench.stream(1).renewals]).toEqual([false, 1, 2]);
   });
 
-  it('tell the holder when the line is lost over which it was renewed last, and open another', async () => {
+  it('report the loss of the stream that renewed the lease last, and open another', async () => {
     bench.hold(100);
     await bench.advance(10);
-    bench.line(1).answer();
-    bench.line(1).break();
-    expect(bench.told).toEqual(['renewed at 0', 'disconnected']);
+    bench.stream(1).respond();
+    bench.stream(1).break();
+    expect(bench.reported).toEqual(['renewed at 0', 'disconnected']);
     await bench.advance(30);
-    expect(bench.line(2).renewals).toBe(1);
+    expect(bench.stream(2).renewals).toBe(1);
   });
 
-  it('do not mind the loss of a line that was left, once there is a newer one', async () => {
+  it('ignore the loss of an old stream once a newer one has renewed the lease', async () => {
     bench.hold(100);
     await bench.advance(10 + TTL_MS / 4);
-    bench.line(1).break();
-    // The server may have taken the first renewal for the last.
-    expect(bench.told).toEqual(['disconnected']);
-    bench.line(2).answer();
-    bench.line(1).break();
-    expect(bench.told.slice(1)).toEqual([expect.stringMatching('renewed')]);
+    bench.stream(1).break();
+    // The server may still associate the lease with the first stream.
+    expect(bench.reported).toEqual(['disconnected']);
+    bench.stream(2).respond();
+    bench.stream(1).break();
+    expect(bench.reported.slice(1)).toEqual([expect.stringMatching('renewed')]);
   });
 
-  it('renew a lease for each session that holds it, and tell each what its own renewals came to', async () => {
+  it('renew a shared lease for each session, and give each the responses to its own renewals', async () => {
     const first = bench.hold();
     await bench.advance(TTL_MS / 3 + 10);
-    // The answer that the lease is gone is on its way; the ID is granted again, and held by another session.
+    // While a "lease not found" response is in flight, the same ID is granted again to another session.
     bench.keepAlives.add(bench.named('second'));
-    bench.line(1).answer(0);
-    expect(bench.told).toEqual(['gone']);
+    bench.stream(1).respond(0);
+    expect(bench.reported).toEqual(['gone']);
     bench.keepAlives.remove(first);
     await bench.advance(TTL_MS / 3 + 10);
-    bench.line(1).answer();
-    expect(bench.told.slice(1)).toEqual([expect.stringMatching('second: renewed')]);
+    bench.stream(1).respond();
+    expect(bench.reported.slice(1)).toEqual([expect.stringMatching('second: renewed')]);
   });
 
-  it('leave nothing behind', async () => {
+  it('release the stream and all timers with the last lease', async () => {
     const lease = bench.hold(100);
     await bench.advance(10);
     bench.keepAlives.remove(lease);
-    expect([bench.line(1).isLeft, bench.timers]).toEqual([true, 0]);
+    expect([bench.stream(1).isHalfClosed, bench.timers]).toEqual([true, 0]);
   });
 });

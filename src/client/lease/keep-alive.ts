@@ -1,5 +1,5 @@
-// Renewals of all leases that a client holds, over one stream. One that does not answer in time is left for one on another
-// endpoint, and what it answers still counts: a server that is only slow must not take its holders for dead.
+// Renews all leases of a client over one stream. A stream that does not respond in time is replaced by one to another
+// endpoint. Its late responses still count, so that a slow server does not make sessions expire.
 
 import { type SessionKeepRequestInit, type SessionKeepResponse, SessionsService } from '../../../proto/gen/hexkeep.js';
 import { type LeaseKeepAliveRequestInit, type LeaseKeepAliveResponse, LeaseService } from '../../../proto/gen/rpc.js';
@@ -8,39 +8,39 @@ import type { Connection } from '../connection/connection.js';
 import type { ClientTimer } from '../connection/environment.js';
 import { backoffMs } from '../connection/timing.js';
 
-/** Part of the TTL after which a lease is renewed again. */
-const RENEWED_EVERY = 1 / 3;
-/** Part of the TTL that an answer may take: then there is time enough left for another endpoint. */
-const ANSWERED_WITHIN = 1 / 4;
+/** The interval between renewals, as a fraction of the TTL. */
+const RENEWAL_INTERVAL_OF_TTL = 1 / 3;
+/** The timeout of a renewal, as a fraction of the TTL. It leaves enough time to try another endpoint. */
+const RENEWAL_TIMEOUT_OF_TTL = 1 / 4;
 const REOPEN_MS_MIN = 20;
 const REOPEN_MS_MAX = 500;
 
-/** What is told about a lease. Times are the environment's monotonic milliseconds. */
+/** A lease that is kept alive, and the callbacks of its holder. Times are the environment's monotonic milliseconds. */
 export interface KeptLease {
   readonly lease: bigint;
   readonly ttlSeconds: number;
-  /** How long the server holds it after the stream is lost; undefined: for its TTL. */
+  /** How long the server keeps the lease after the stream is lost. If undefined, it keeps the lease for its TTL. */
   readonly graceMs?: number | undefined;
-  /** Renewed by a request sent at `sentAtMs`. */
+  /** Called when a renewal that was sent at `sentAtMs` has succeeded. */
   renewed(sentAtMs: number, ttlSeconds: number): void;
-  /** The server knows no such lease. */
+  /** Called when the server reports that the lease does not exist. */
   gone(): void;
-  /** The stream is lost: the server may know that already. */
+  /** Called when the stream is lost. The server may have noticed that already. */
   disconnected(): void;
 }
 
 export interface RenewalHandlers {
-  /** `ttlSeconds` 0: there is no such lease. */
+  /** A `ttlSeconds` of 0 means that the lease does not exist. */
   readonly onAnswer: (lease: bigint, ttlSeconds: number) => void;
-  /** As of `StreamHandlers`. */
+  /** See `StreamHandlers.onEnd`. */
   readonly onEnd: (error: RpcError | undefined) => void;
 }
 
 export interface RenewalStream {
   renew(lease: Pick<KeptLease, 'lease' | 'graceMs'>): void;
-  /** The next one had better be on another endpoint. */
+  /** Makes the client prefer another endpoint for the next stream. */
   distrust(): void;
-  /** Nothing more is renewed over it, answers go on. Its leases last for their TTL. */
+  /** Half-closes the stream: pending responses still arrive, and its leases last for their TTL. */
   leave(): void;
 }
 
@@ -60,7 +60,7 @@ export const etcdLine: RenewalLine = async (connection, { onAnswer, onEnd }, sig
   };
 };
 
-/** The server ends them soon after the stream is lost. */
+/** Opens a stream of Hexkeep's Sessions service, which revokes its leases soon after the stream is lost. */
 export const sessionLine: RenewalLine = async (connection, { onAnswer, onEnd }, signal) => {
   const onMessage = ({ lease, ttlMs }: SessionKeepResponse): void => onAnswer(lease, ttlMs / 1_000);
   const stream = await connection.stream(SessionsService.keep, { onMessage, onEnd }, signal);
@@ -74,24 +74,24 @@ export const sessionLine: RenewalLine = async (connection, { onAnswer, onEnd }, 
 interface Kept {
   readonly lease: KeptLease;
   timer: ClientTimer | undefined;
-  /** When the last renewal was sent, over any line. */
+  /** When the last renewal was sent, over any stream. */
   sentAtMs: number;
-  /** The newest line over which it was renewed. */
-  renewedOver: number;
+  /** The number of the newest stream that has renewed the lease. */
+  renewedByStream: number;
 }
 
-/** A renewal that no answer has come for. */
-interface Sent {
+/** A renewal that is waiting for its response. */
+interface PendingRenewal {
   readonly kept: Kept;
   readonly atMs: number;
 }
 
-/** A stream, and what was sent over it. */
-interface Line {
+/** A stream and its pending renewals. */
+interface StreamState {
   readonly number: number;
-  /** By lease, as answers name it; oldest first. */
-  readonly sent: Map<bigint, Sent[]>;
-  /** Undefined while it is being opened. */
+  /** The pending renewals by lease ID, oldest first. */
+  readonly sent: Map<bigint, PendingRenewal[]>;
+  /** Undefined while the stream is being opened. */
   stream: RenewalStream | undefined;
 }
 
@@ -99,14 +99,14 @@ export class KeepAlives {
   readonly #connection: Connection;
   readonly #openStream: RenewalLine;
   /**
-   * Not by ID: several sessions may hold one lease, and the ID of one that is over may have been granted again. Each is told
-   * the answers to its own renewals.
+   * Keyed by holder rather than by lease ID, because several sessions may share a lease, and an expired ID may be
+   * granted again. Each holder receives the responses to its own renewals.
    */
   readonly #kept = new Map<KeptLease, Kept>();
-  /** The one that renewals are sent over. */
-  #line: Line | undefined;
-  #lines = 0;
-  /** Gives up opening a stream. */
+  /** The stream that new renewals are sent over. */
+  #current: StreamState | undefined;
+  #streamCount = 0;
+  /** Aborts the opening of a stream. */
   #opening: AbortController | undefined;
   #reopen: ClientTimer | undefined;
   #attempt = 0;
@@ -117,12 +117,12 @@ export class KeepAlives {
   }
 
   add(lease: KeptLease): void {
-    const kept: Kept = { lease, timer: undefined, sentAtMs: Number.NEGATIVE_INFINITY, renewedOver: 0 };
+    const kept: Kept = { lease, timer: undefined, sentAtMs: Number.NEGATIVE_INFINITY, renewedByStream: 0 };
     this.#kept.set(lease, kept);
-    // It was granted just now: its first renewal is due after a third of its TTL, unless the server has to be told that
-    // it belongs to the stream.
-    if (lease.graceMs === undefined) this.#schedule(kept, RENEWED_EVERY);
-    else this.#look(kept);
+    // The lease was just granted, so its first renewal is due after a third of the TTL. A lease with a grace period is
+    // renewed immediately, because that binds it to the stream on the server.
+    if (lease.graceMs === undefined) this.#schedule(kept, RENEWAL_INTERVAL_OF_TTL);
+    else this.#check(kept);
   }
 
   remove(lease: KeptLease): void {
@@ -131,13 +131,16 @@ export class KeepAlives {
     if (this.#kept.size === 0) this.#drop();
   }
 
-  /** `part`: of the TTL. What came while this process stood still is read before a server is taken for silent. */
-  #schedule(kept: Kept, part: number): void {
+  /**
+   * Schedules the next check after `fractionOfTtl` of the TTL. The check is deferred, so that responses that arrived while this
+   * process was paused are read before the server is considered unresponsive.
+   */
+  #schedule(kept: Kept, fractionOfTtl: number): void {
     this.#unschedule(kept);
     const { environment } = this.#connection;
-    const timer = environment.after(kept.lease.ttlSeconds * 1_000 * part, () =>
+    const timer = environment.after(kept.lease.ttlSeconds * 1_000 * fractionOfTtl, () =>
       environment.defer(() => {
-        if (kept.timer === timer) this.#look(kept);
+        if (kept.timer === timer) this.#check(kept);
       }),
     );
     kept.timer = timer;
@@ -148,28 +151,28 @@ export class KeepAlives {
     if (kept !== undefined) kept.timer = undefined;
   }
 
-  /** Renews the lease when that is due, over another line when this one does not answer. */
-  #look(kept: Kept): void {
-    const line = this.#line;
-    const isAnswered = line?.sent.get(kept.lease.lease)?.some((sent) => sent.kept === kept) !== true;
-    if (line?.stream !== undefined && isAnswered) {
+  /** Renews the lease if that is due. If the previous renewal has no response yet, it switches to a new stream. */
+  #check(kept: Kept): void {
+    const state = this.#current;
+    const hasResponse = state?.sent.get(kept.lease.lease)?.some((sent) => sent.kept === kept) !== true;
+    if (state?.stream !== undefined && hasResponse) {
       const sinceMs = this.#connection.environment.nowMs() - kept.sentAtMs;
-      const left = RENEWED_EVERY - sinceMs / (kept.lease.ttlSeconds * 1_000);
+      const left = RENEWAL_INTERVAL_OF_TTL - sinceMs / (kept.lease.ttlSeconds * 1_000);
       if (left > 0) this.#schedule(kept, left);
-      else this.#send(line, line.stream, kept);
+      else this.#send(state, state.stream, kept);
       return;
     }
-    // All are renewed as soon as there is another.
-    this.#schedule(kept, RENEWED_EVERY);
-    if (line?.stream !== undefined) {
-      line.stream.distrust();
-      line.stream.leave();
+    // All leases are renewed as soon as the new stream is open.
+    this.#schedule(kept, RENEWAL_INTERVAL_OF_TTL);
+    if (state?.stream !== undefined) {
+      state.stream.distrust();
+      state.stream.leave();
     }
-    if (line === undefined || line.stream !== undefined) this.#open();
+    if (state === undefined || state.stream !== undefined) this.#open();
   }
 
-  #send({ sent }: Line, stream: RenewalStream, kept: Kept): void {
-    this.#schedule(kept, ANSWERED_WITHIN);
+  #send({ sent }: StreamState, stream: RenewalStream, kept: Kept): void {
+    this.#schedule(kept, RENEWAL_TIMEOUT_OF_TTL);
     kept.sentAtMs = this.#connection.environment.nowMs();
     const { lease } = kept.lease;
     const before = sent.get(lease) ?? [];
@@ -181,13 +184,13 @@ export class KeepAlives {
   #open(): void {
     this.#reopen?.cancel();
     this.#reopen = undefined;
-    const line: Line = { number: ++this.#lines, sent: new Map(), stream: undefined };
-    this.#line = line;
+    const state: StreamState = { number: ++this.#streamCount, sent: new Map(), stream: undefined };
+    this.#current = state;
     const opening = new AbortController();
     this.#opening = opening;
     const handlers = {
-      onAnswer: (lease: bigint, ttlSeconds: number) => this.#answered(line, lease, ttlSeconds),
-      onEnd: (error: RpcError | undefined) => this.#ended(line, error),
+      onAnswer: (lease: bigint, ttlSeconds: number) => this.#onResponse(state, lease, ttlSeconds),
+      onEnd: (error: RpcError | undefined) => this.#onStreamEnd(state, error),
     };
     this.#openStream(this.#connection, handlers, opening.signal).then(
       (stream) => {
@@ -195,33 +198,33 @@ export class KeepAlives {
           stream.leave();
           return;
         }
-        line.stream = stream;
-        for (const kept of this.#kept.values()) this.#send(line, stream, kept);
+        state.stream = stream;
+        for (const kept of this.#kept.values()) this.#send(state, stream, kept);
       },
       (error: RpcError) => {
-        if (!opening.signal.aborted) this.#ended(line, error);
+        if (!opening.signal.aborted) this.#onStreamEnd(state, error);
       },
     );
   }
 
-  #answered(line: Line, lease: bigint, ttlSeconds: number): void {
+  #onResponse(state: StreamState, lease: bigint, ttlSeconds: number): void {
     this.#attempt = 0;
-    const sent = line.sent.get(lease)?.shift();
+    const sent = state.sent.get(lease)?.shift();
     if (sent === undefined) return;
     const { kept, atMs } = sent;
     if (!this.#kept.has(kept.lease)) return;
-    kept.renewedOver = Math.max(kept.renewedOver, line.number);
+    kept.renewedByStream = Math.max(kept.renewedByStream, state.number);
     if (ttlSeconds > 0) kept.lease.renewed(atMs, ttlSeconds);
     else kept.lease.gone();
   }
 
-  /** `error` undefined: the server is done, as it is with a line that was left. */
-  #ended(line: Line, error: RpcError | undefined): void {
-    const isCurrent = this.#line === line;
-    if (isCurrent) this.#line = undefined;
+  /** `error` is undefined if the server ended the stream normally, as it does after a half-close. */
+  #onStreamEnd(state: StreamState, error: RpcError | undefined): void {
+    const isCurrent = this.#current === state;
+    if (isCurrent) this.#current = undefined;
     if (isCurrent || error !== undefined) {
-      for (const { lease, renewedOver } of [...this.#kept.values()]) {
-        if (line.sent.has(lease.lease) && renewedOver <= line.number) lease.disconnected();
+      for (const { lease, renewedByStream } of [...this.#kept.values()]) {
+        if (state.sent.has(lease.lease) && renewedByStream <= state.number) lease.disconnected();
       }
     }
     if (!isCurrent || this.#kept.size === 0 || this.#connection.closed) return;
@@ -235,8 +238,8 @@ export class KeepAlives {
     this.#reopen = undefined;
     this.#opening?.abort();
     this.#opening = undefined;
-    this.#line?.stream?.leave();
-    this.#line = undefined;
+    this.#current?.stream?.leave();
+    this.#current = undefined;
   }
 
   close(): void {

@@ -1,4 +1,4 @@
-// Leases, and sessions that keep one alive.
+// Manages leases, and creates sessions that keep a lease alive.
 
 import { SessionsService } from '../../../proto/gen/hexkeep.js';
 import { type LeaseKeepAliveResponse, LeaseService } from '../../../proto/gen/rpc.js';
@@ -21,20 +21,21 @@ import { withToJson } from '../json.js';
 import { etcdLine, KeepAlives, sessionLine } from './keep-alive.js';
 import { Session } from './session.js';
 
-/** How long one renewal is tried. */
+/** The default timeout of a single renewal. */
 const RENEW_MS = 5_000;
 const RETRY_PAUSE_MS = 50;
 
-/** etcd raises shorter ones to it, at its default election timeout. */
+/** The minimum TTL of etcd with its default election timeout. */
 const ETCD_TTL_SECONDS_MIN = 2;
 
 export interface SessionOptions extends CallOptions {
   readonly lease?: bigint;
-  /** Milliseconds. */
+  /** How long the server keeps the lease after the connection is lost. Requires Hexkeep. */
   readonly graceMs?: number;
   /**
-   * Every write that must not come late is guarded (`HeldLock.guard`). So the session is over when the server says so, not
-   * already when this clock can not exclude it: a moment without a leader, or without a processor, costs the holder nothing.
+   * Declares that all writes that depend on the session use a guard (`HeldLock.guard`). The session then ends only when
+   * the server reports that the lease is gone, not when the local clock says that it may have expired. It therefore
+   * survives leader elections and CPU starvation.
    */
   readonly guarded?: boolean;
 }
@@ -46,9 +47,9 @@ const sessionOptions: Fields<SessionOptions> = {
   guarded: flag,
 };
 
-/** Sends one renewal over a stream of its own; resolves to what ends that. */
+/** Sends one renewal over a new stream, and resolves to a function that closes the stream. */
 type Renewal<T> = (
-  answered: (answer: T) => void,
+  onResponse: (response: T) => void,
   onEnd: (error: RpcError | undefined) => void,
   signal: AbortSignal,
 ) => Promise<() => void>;
@@ -65,7 +66,7 @@ export class Leases {
     this.#sessionKeepAlives = new KeepAlives(connection, sessionLine);
   }
 
-  /** `ttlSeconds` may be raised to the server's minimum; the granted one is returned. */
+  /** Grants a lease. The server may raise `ttlSeconds` to its minimum; the result has the granted TTL. */
   async grant(
     ttlSeconds: number,
     options: CallOptions & { readonly id?: bigint } = {},
@@ -77,14 +78,16 @@ export class Leases {
     return withToJson({ id: response.ID, ttlSeconds: response.TTL });
   }
 
-  /** Deletes its keys, at one revision. Rejects with NOT_FOUND when there is no such lease. */
+  /** Revokes a lease and deletes its keys at one revision. Rejects with NOT_FOUND if the lease does not exist. */
   async revoke(id: bigint, options: CallOptions = {}): Promise<void> {
     check('id', id, identifier);
     checkOptions(options, callOptions);
     await this.#connection.unary(LeaseService.leaseRevoke, { ID: id }, 'write', options);
   }
 
-  /** `ttlSeconds` is what remains; -1 when there is no such lease. `keys` only when asked for. */
+  /**
+   * Returns the remaining `ttlSeconds`, which is -1 if the lease does not exist. `options.keys` also lists its keys.
+   */
   async timeToLive(
     id: bigint,
     options: CallOptions & { readonly keys?: boolean } = {},
@@ -102,12 +105,12 @@ export class Leases {
     return withToJson(response.leases.map((lease) => lease.ID));
   }
 
-  /** Renews once. Resolves to the new TTL in seconds; 0 when the lease is gone. */
+  /** Renews a lease once. Resolves to the new TTL in seconds, or to 0 if the lease does not exist. */
   async keepAliveOnce(id: bigint, timeoutMs = RENEW_MS): Promise<number> {
     return (await this.renew(id, timeoutMs)).TTL;
   }
 
-  /** As `keepAliveOnce`, with the server's whole answer. */
+  /** Like `keepAliveOnce`, but returns the server's whole response. */
   async renew(id: bigint, timeoutMs = RENEW_MS): Promise<LeaseKeepAliveResponse> {
     check('id', id, identifier);
     checkOption('timeoutMs', timeoutMs, milliseconds);
@@ -115,56 +118,61 @@ export class Leases {
   }
 
   #renew(id: bigint, options: CallOptions): Promise<LeaseKeepAliveResponse> {
-    return this.#renewBy(options, async (answered, onEnd, signal) => {
-      const stream = await this.#connection.stream(LeaseService.leaseKeepAlive, { onMessage: answered, onEnd }, signal);
+    return this.#renewWithRetries(options, async (onResponse, onEnd, signal) => {
+      const stream = await this.#connection.stream(
+        LeaseService.leaseKeepAlive,
+        { onMessage: onResponse, onEnd },
+        signal,
+      );
       stream.send({ ID: id });
       return () => stream.close();
     });
   }
 
-  /** In seconds and parts of them, which etcd's answers do not tell. */
-  #renewExactly(lease: bigint, graceMs: number, options: CallOptions): Promise<number> {
-    return this.#renewBy(options, async (answered, onEnd, signal) => {
-      const handlers = { onAnswer: (_: bigint, ttlSeconds: number) => answered(ttlSeconds), onEnd };
-      const line = await sessionLine(this.#connection, handlers, signal);
-      line.renew({ lease, graceMs });
-      // The session renews it from now on, over a line of its own.
-      return () => line.leave();
+  /** Renews through the Sessions service, which returns fractional seconds. etcd's API only has whole seconds. */
+  #renewFractional(lease: bigint, graceMs: number, options: CallOptions): Promise<number> {
+    return this.#renewWithRetries(options, async (onResponse, onEnd, signal) => {
+      const handlers = { onAnswer: (_: bigint, ttlSeconds: number) => onResponse(ttlSeconds), onEnd };
+      const stream = await sessionLine(this.#connection, handlers, signal);
+      stream.renew({ lease, graceMs });
+      // A half-close keeps the lease alive until the session renews it over its own stream.
+      return () => stream.leave();
     });
   }
 
-  async #renewBy<T>({ timeoutMs = RENEW_MS, signal }: CallOptions, ask: Renewal<T>): Promise<T> {
+  async #renewWithRetries<T>({ timeoutMs = RENEW_MS, signal }: CallOptions, renewal: Renewal<T>): Promise<T> {
     const deadlineMs = this.#connection.environment.nowMs() + timeoutMs;
     for (;;) {
       try {
-        return await this.#renewOnce(deadlineMs - this.#connection.environment.nowMs(), signal, ask);
+        return await this.#renewOnce(deadlineMs - this.#connection.environment.nowMs(), signal, renewal);
       } catch (error) {
-        const again = error instanceof RpcError && error.code === Code.unavailable;
-        if (!again || this.#connection.environment.nowMs() + RETRY_PAUSE_MS >= deadlineMs) throw withCallerStack(error);
+        const isRetryable = error instanceof RpcError && error.code === Code.unavailable;
+        if (!isRetryable || this.#connection.environment.nowMs() + RETRY_PAUSE_MS >= deadlineMs)
+          throw withCallerStack(error);
         await pause(this.#connection.environment, RETRY_PAUSE_MS);
       }
     }
   }
 
-  async #renewOnce<T>(timeoutMs: number, signal: AbortSignal | undefined, ask: Renewal<T>): Promise<T> {
+  async #renewOnce<T>(timeoutMs: number, signal: AbortSignal | undefined, renewal: Renewal<T>): Promise<T> {
     const isCancelled = (): boolean => signal?.aborted === true;
     if (isCancelled()) throw canceledError();
-    const late = new AbortController();
-    const stopListening = whenAborted(signal, () => late.abort());
-    const timer = this.#connection.environment.after(timeoutMs, () => late.abort());
+    const stop = new AbortController();
+    const stopListening = whenAborted(signal, () => stop.abort());
+    const timer = this.#connection.environment.after(timeoutMs, () => stop.abort());
     let end: (() => void) | undefined;
     try {
       return await new Promise<T>((resolve, reject) => {
-        late.signal.addEventListener('abort', () =>
+        stop.signal.addEventListener('abort', () =>
           reject(
             isCancelled() ? canceledError() : new RpcError(Code.deadlineExceeded, 'the lease was not renewed in time'),
           ),
         );
         const onEnd = (error?: RpcError): void =>
           reject(error ?? new RpcError(Code.unavailable, 'the server ended the stream'));
-        ask(resolve, onEnd, late.signal).then((opened) => {
+        renewal(resolve, onEnd, stop.signal).then((opened) => {
           end = opened;
-          if (late.signal.aborted) end();
+          if (stop.signal.aborted) end();
         }, reject);
       });
     } finally {
@@ -175,20 +183,21 @@ export class Leases {
   }
 
   /**
-   * A lease that is kept alive until it is closed or lost. With `lease` an existing one is taken over, else a new one is
-   * granted.
+   * Creates a session: a lease that is kept alive until it is closed or lost. With `lease`, the session adopts that
+   * lease and its TTL instead of granting a new one.
    *
-   * With `graceMs` the server ends it so soon after the connection is lost: a holder that dies is replaced at once, one that
-   * is only silent after its TTL. That, and a TTL below two seconds (from 0.1), takes Hexkeep as the server.
+   * With `graceMs`, the server revokes the lease that long after the connection is lost. A holder that crashes is then
+   * replaced quickly, and one that is merely unresponsive after its TTL. `graceMs` and TTLs from 0.1 to under 2 seconds
+   * require Hexkeep.
    */
   async session(ttlSeconds: number, options: SessionOptions = {}): Promise<Session> {
     check('ttlSeconds', ttlSeconds, seconds);
     checkOptions(options, sessionOptions);
     const { lease, guarded, ...rest } = options;
     const { graceMs = ttlSeconds < ETCD_TTL_SECONDS_MIN ? ttlSeconds * 1_000 : undefined, ...call } = rest;
-    // Counted from before the request: by this clock the lease can only end earlier than by the server's.
+    // The TTL is counted from before the request, so the lease always expires earlier on the client than on the server.
     const sentAtMs = this.#connection.environment.nowMs();
-    const grant = graceMs === undefined ? this.grant : this.#grantExactly;
+    const grant = graceMs === undefined ? this.grant : this.#grantFractional;
     const granted = await (lease === undefined
       ? grant.call(this, ttlSeconds, call)
       : this.#adopt(lease, graceMs, call));
@@ -199,15 +208,15 @@ export class Leases {
     return session;
   }
 
-  async #grantExactly(ttlSeconds: number, options: CallOptions): Promise<{ id: bigint; ttlSeconds: number }> {
+  async #grantFractional(ttlSeconds: number, options: CallOptions): Promise<{ id: bigint; ttlSeconds: number }> {
     const request = { ttlMs: Math.round(ttlSeconds * 1_000) };
     try {
       const { lease, ttlMs } = await this.#connection.unary(SessionsService.grant, request, 'write', options);
       return { id: lease, ttlSeconds: ttlMs / 1_000 };
     } catch (error) {
       if (!(error instanceof RpcError) || error.code !== Code.unimplemented) throw error;
-      const remedy = `ask for ${ETCD_TTL_SECONDS_MIN} seconds or more, and no grace`;
-      throw new RpcError(error.code, `this server has no leases that end with their connection: ${remedy}`);
+      const remedy = `use a TTL of ${ETCD_TTL_SECONDS_MIN} seconds or more, without graceMs`;
+      throw new RpcError(error.code, `this server does not support short leases or grace periods: ${remedy}`);
     }
   }
 
@@ -217,12 +226,12 @@ export class Leases {
     options: CallOptions,
   ): Promise<{ id: bigint; ttlSeconds: number }> {
     const ttlSeconds =
-      graceMs === undefined ? (await this.#renew(id, options)).TTL : await this.#renewExactly(id, graceMs, options);
+      graceMs === undefined ? (await this.#renew(id, options)).TTL : await this.#renewFractional(id, graceMs, options);
     if (ttlSeconds <= 0) throw new RpcError(Code.notFound, 'etcdserver: requested lease not found');
     return { id, ttlSeconds };
   }
 
-  /** Sessions end without giving up their leases. */
+  /** Abandons all sessions without revoking their leases. */
   close(): void {
     for (const session of [...this.#sessions]) session.abandon();
     this.#keepAlives.close();

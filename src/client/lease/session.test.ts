@@ -3,7 +3,7 @@ import type { Connection } from '../connection/connection.js';
 import type { KeepAlives } from './keep-alive.js';
 import { Session } from './session.js';
 
-/** A session at a clock that the test sets; timers fire when the test says so, which may be late. */
+/** Creates a session with a manual clock. Its timer fires only when the test calls `fire`, so it can be late. */
 function setup(ttlSeconds = 2, isAdopted = false, isGuarded = false) {
   let revoked = 0;
   let nowMs = 1_000;
@@ -38,7 +38,7 @@ function setup(ttlSeconds = 2, isAdopted = false, isGuarded = false) {
 }
 
 describe('a session', () => {
-  it('lives for its TTL counted from when the renewal was sent, less a margin', () => {
+  it('lives for its TTL from when the renewal was sent, minus a margin', () => {
     const { session, at } = setup();
     at(1_500);
     session.renewed(1_400, 2);
@@ -48,7 +48,7 @@ describe('a session', () => {
     expect(session.alive).toBe(false);
   });
 
-  it('is over for good once its time has passed, even if a renewal is answered before the timer fires', () => {
+  it('stays expired even if a renewal succeeds before the expiry timer fires', () => {
     const { session, at } = setup();
     at(2_950);
     expect(session.alive).toBe(false);
@@ -57,14 +57,14 @@ describe('a session', () => {
     expect(session.signal.aborted).toBe(true);
   });
 
-  it('tells when its timer fires', () => {
+  it('aborts its signal when the expiry timer fires', () => {
     const { session, at, fire } = setup();
     at(2_901);
     fire();
     expect(session.signal.reason).toMatchObject({ message: 'the lease could not be renewed in time' });
   });
 
-  it('goes by the newest renewal, in whatever order answers come', () => {
+  it('uses the newest renewal when responses arrive out of order', () => {
     const { session, at } = setup();
     at(1_600);
     session.renewed(1_500, 2);
@@ -73,7 +73,7 @@ describe('a session', () => {
     expect(session.alive).toBe(true);
   });
 
-  it("that could not be renewed gives the lease up, so that nobody waits for the server to miss it; not if it is others' as well", () => {
+  it('revokes a lease that it could not renew, unless it adopted the lease', () => {
     const [own, shared] = [setup(), setup(2, true)];
     for (const { at, fire } of [own, shared]) {
       at(2_901);
@@ -82,7 +82,7 @@ describe('a session', () => {
     expect([own.revoked(), shared.revoked()]).toEqual([1, 0]);
   });
 
-  it('whose writes are guarded is over when the server says so, whatever the clock says', () => {
+  it('with guarded writes ends only when the server reports the lease as gone', () => {
     const { session, at, revoked } = setup(2, false, true);
     session.disconnected();
     at(60_000);
@@ -92,7 +92,7 @@ describe('a session', () => {
     expect([session.alive, session.signal.aborted]).toEqual([false, true]);
   });
 
-  it('that is granted too late to be of use is over at once', () => {
+  it('expires immediately if the grant arrives after the TTL', () => {
     const { session } = setup(0);
     expect(session.signal.aborted).toBe(true);
   });

@@ -1,4 +1,4 @@
-// A lease that is kept alive, and the knowledge when it is lost.
+// A session keeps a lease alive and detects when the lease is lost.
 
 import { setMaxListeners } from 'node:events';
 import { LeaseService } from '../../../proto/gen/rpc.js';
@@ -10,60 +10,62 @@ import { type CallOptions, callOptions } from '../connection/options.js';
 import { withToJson } from '../json.js';
 import type { KeepAlives } from './keep-alive.js';
 
-/** Part of the TTL by which the holder counts its lease as lost before the server can; at most a second. */
+/**
+ * The client treats a lease as expired this fraction of the TTL before the server does, but at most a second before.
+ */
 const MARGIN_OF_TTL = 0.05;
 const MARGIN_MS_MAX = 1_000;
 
 /**
- * Of the grace of a lost stream: what the holder relies on. Both ends notice the loss, not at the same moment; the rest is for
- * the difference.
+ * The fraction of the grace period that the client relies on after losing the stream. The rest allows for the client
+ * and the server noticing the loss at different times.
  */
-const SURE_OF_GRACE = 0.5;
+const TRUSTED_PART_OF_GRACE = 0.5;
 
 export interface Granted {
   readonly id: bigint;
   readonly ttlSeconds: number;
-  /** Of a lease that ends soon after its stream. */
+  /** Set for a lease that the server revokes this long after its stream is lost. */
   readonly graceMs?: number | undefined;
-  /** Others may hold it alive, too. */
+  /** The lease existed before the session, so other clients may be keeping it alive too. */
   readonly isAdopted?: boolean;
-  /** The server alone says when it is over. */
+  /** The session ignores the local clock and ends only when the server reports the lease as gone. */
   readonly isGuarded?: boolean | undefined;
 }
 
 /**
- * Holds a lease alive. `signal` aborts when the lease is lost, by the holder's own monotonic clock:
- * before the server can give what hangs on it to somebody else, as long as both clocks run at the
- * same rate and the process is not suspended. What must hold even then, guards (`HeldLock.guard`)
- * make sure of; a session that is `guarded` relies on nothing else, and lasts until the server knows no such lease.
+ * Keeps a lease alive. `signal` aborts when the lease expires by the client's monotonic clock. That happens before the
+ * server can pass the session's locks on, provided that both clocks run at the same rate and the process is not
+ * suspended. Guards (`HeldLock.guard`) protect writes even then. A `guarded` session relies on guards alone, and lasts
+ * until the server reports that the lease is gone.
  *
- * States: alive; over (lost, closed or abandoned: `signal.reason` tells which).
+ * States: alive; ended (lost, closed or abandoned, as `signal.reason` says).
  */
 export class Session {
   readonly lease: bigint;
-  /** How long the server holds the lease after the connection is lost; undefined: for its TTL. */
+  /** How long the server keeps the lease after the connection is lost. If undefined, it keeps the lease for its TTL. */
   readonly graceMs: number | undefined;
   readonly #connection: Connection;
   readonly #keepAlives: KeepAlives;
-  readonly #onOver: (session: Session) => void;
+  readonly #onEnded: (session: Session) => void;
   readonly #abort = new AbortController();
   readonly #isAdopted: boolean;
   readonly #isGuarded: boolean;
   #ttlSeconds: number;
   #endsAtMs = Number.POSITIVE_INFINITY;
-  /** When the newest renewal was sent that was answered. */
+  /** When the newest successful renewal was sent. */
   #renewedAtMs = Number.NEGATIVE_INFINITY;
   #expiry: ClientTimer | undefined;
 
-  /** `sentAtMs`: when the grant was asked for; the lease can not have begun earlier. */
+  /** `sentAtMs` is when the grant request was sent. The lease cannot have started earlier. */
   constructor(
     connection: Connection,
     keepAlives: KeepAlives,
     granted: Granted,
     sentAtMs: number,
-    onOver: (session: Session) => void,
+    onEnded: (session: Session) => void,
   ) {
-    // A session may hold any number of locks and leaderships, each of which listens.
+    // Every lock and leadership of the session adds a listener, and there can be any number of them.
     setMaxListeners(0, this.#abort.signal);
     this.#connection = connection;
     this.#keepAlives = keepAlives;
@@ -72,32 +74,32 @@ export class Session {
     this.#isAdopted = granted.isAdopted === true;
     this.#isGuarded = granted.isGuarded === true;
     this.#ttlSeconds = granted.ttlSeconds;
-    this.#onOver = onOver;
+    this.#onEnded = onEnded;
     this.renewed(sentAtMs, granted.ttlSeconds);
     if (!this.#abort.signal.aborted) keepAlives.add(this);
   }
 
-  /** Granted by the server: may be longer than what was asked for. */
+  /** The TTL that the server granted, which may be longer than the requested one. */
   get ttlSeconds(): number {
     return this.#ttlSeconds;
   }
 
-  /** Aborts when the lease is lost or the session closed; the reason is an RpcError. */
+  /** Aborts when the lease is lost or the session is closed. The reason is an RpcError. */
   get signal(): AbortSignal {
     return this.#abort.signal;
   }
 
-  /** Asks the clock, so it is right even when the event loop was blocked past the end of the lease. */
+  /** Checks the clock, so the result is correct even if the event loop was blocked until after the lease expired. */
   get alive(): boolean {
     return !this.#abort.signal.aborted && this.#connection.environment.nowMs() < this.#endsAtMs;
   }
 
-  /** For the keep-alive loop: the lease lasts for its TTL counted from `sentAtMs`. */
+  /** Called by the keep-alive loop: the lease now lasts for its TTL from `sentAtMs`. */
   renewed(sentAtMs: number, ttlSeconds: number): void {
-    // An answer that another one has overtaken tells nothing new.
+    // Ignores the response if a newer renewal has already succeeded.
     if (this.#abort.signal.aborted || sentAtMs < this.#renewedAtMs) return;
-    // Over is over, also when the answer came before the timer that tells it: somebody may have asked
-    // `alive`, and gone by the answer.
+    // Expiry is final even if this response arrives before the expiry timer fires, because a caller may already have
+    // seen that `alive` is false.
     if (this.#connection.environment.nowMs() >= this.#endsAtMs) {
       this.#expire();
       return;
@@ -117,22 +119,25 @@ export class Session {
     else this.#expiry = this.#connection.environment.after(leftMs + 1, () => this.#arm());
   }
 
-  /** For the keep-alive loop: until it is renewed over another stream, the server may count its grace. */
+  /** Called by the keep-alive loop: the server's grace period may be running until another stream renews the lease. */
   disconnected(): void {
     if (this.#isGuarded || this.#abort.signal.aborted) return;
     if (this.graceMs === undefined || this.graceMs >= this.#ttlSeconds * 1_000) return;
-    const sureMs = this.#connection.environment.nowMs() + this.graceMs * SURE_OF_GRACE;
-    if (sureMs >= this.#endsAtMs) return;
-    this.#endsAtMs = sureMs;
+    const trustedUntilMs = this.#connection.environment.nowMs() + this.graceMs * TRUSTED_PART_OF_GRACE;
+    if (trustedUntilMs >= this.#endsAtMs) return;
+    this.#endsAtMs = trustedUntilMs;
     this.#arm();
   }
 
-  /** For the keep-alive loop: the server knows no such lease. */
+  /** Called by the keep-alive loop when the server reports that the lease does not exist. */
   gone(): void {
     this.#end(new RpcError(Code.notFound, 'etcdserver: requested lease not found'));
   }
 
-  /** By the holder's clock; the server may hold it for long. Nobody shall wait for that: what hangs on it is given up. */
+  /**
+   * Ends the session by the local clock. The server may keep the lease much longer, so it is revoked to unblock
+   * waiters.
+   */
   #expire(): void {
     this.#end(new RpcError(Code.unavailable, 'the lease could not be renewed in time'));
     if (!this.#isAdopted) this.#revoke().catch(() => {});
@@ -142,11 +147,11 @@ export class Session {
     if (this.#abort.signal.aborted) return;
     this.#expiry?.cancel();
     this.#keepAlives.remove(this);
-    this.#onOver(this);
+    this.#onEnded(this);
     this.#abort.abort(reason);
   }
 
-  /** Gives the lease up: what hangs on it is free at once. Rejects with RpcError when that is not certain. */
+  /** Revokes the lease, which releases its keys and locks. Rejects with RpcError if the revocation is not confirmed. */
   async close(options?: CallOptions): Promise<void> {
     if (this.#abort.signal.aborted) return;
     this.#end(new RpcError(Code.canceled, 'the session was closed'));
@@ -155,14 +160,14 @@ export class Session {
 
   async #revoke(options: CallOptions = {}): Promise<void> {
     try {
-      // Revoking twice does no harm, so it is repeated as freely as a read.
+      // Revocation is idempotent, so it is retried like a read.
       await this.#connection.unary(LeaseService.leaseRevoke, { ID: this.lease }, 'read', options);
     } catch (error) {
       if ((error as RpcError).code !== Code.notFound) throw error;
     }
   }
 
-  /** Stops renewing without giving the lease up: it ends by itself. */
+  /** Stops renewing the lease without revoking it, so that it expires after its TTL. */
   abandon(): void {
     this.#end(new RpcError(Code.canceled, 'the session was abandoned'));
   }

@@ -1,4 +1,4 @@
-// The queue of candidates (queue/) as sessions stand in it.
+// The client side of the queue of candidates (see queue/): sessions join it, wait for their turn, and leave it.
 
 import type { KeyValue } from '../../../proto/gen/kv.js';
 import {
@@ -25,31 +25,31 @@ import { WatchCompactedError, type Watcher } from '../watch/watcher.js';
 import { BlockingKeys, type OnBlocked } from './blocked.js';
 import { type Candidate, LateWrites } from './late-writes.js';
 
-/** What a session asks for. */
+/** A session's request for a lock, a permit or a leadership. */
 export interface Wish {
   readonly name: Uint8Array;
-  /** What others see at the key. */
+  /** The value of the candidate's key. */
   readonly value: Uint8Array;
   readonly session: Session;
   readonly admission: Admission;
 }
 
-/** A place that was taken. */
+/** A candidate that has been admitted. */
 export interface Entry extends Candidate {
-  /** The session was a candidate already: what the key holds may be from then. */
+  /** The key already existed, so it may still have the value of an earlier request. */
   readonly isOld: boolean;
   readonly place: Place;
 }
 
-/** A place that a session has asked for. */
+/** The state of a session's place in one queue. */
 interface Place extends Wish {
   readonly prefix: Uint8Array;
   readonly key: Uint8Array;
-  /** Some attempt to take it was given up, and may still take effect when the place is long left. */
+  /** A request to create the key had an unknown outcome, and may still be applied after the session has left. */
   uncertain: boolean;
-  /** It is tried in the background to give it up. */
+  /** The removal of the key is being retried in the background. */
   leaving: boolean;
-  /** Given up for certain. */
+  /** The removal of the key is confirmed. */
   left: boolean;
 }
 
@@ -59,7 +59,7 @@ interface QueueListeners {
   readonly onBlocked?: OnBlocked;
 }
 
-/** A candidate if there is one, and the revision at which this was so. */
+/** The result of reading a candidate: its key, if there is one, and the revision of the read. */
 export interface Found {
   readonly kv: KeyValue | undefined;
   readonly revision: number;
@@ -70,11 +70,11 @@ interface Ahead extends View {
   readonly revision: number;
 }
 
-/** How long giving up a place may take, when the one who waited for it is gone. */
+/** The timeout for removing a candidate's key after its wait has failed. */
 const WITHDRAW_MS = 2_000;
-const WITHDRAW_AGAIN_MS = 500;
+const WITHDRAW_RETRY_MS = 500;
 
-/** Who is ahead of a candidate: one more than it takes to tell that there are too many. */
+/** Reads the newest candidates: enough to see whether the caller must wait, plus one to choose which key to watch. */
 const aheadRequest = (admission: Admission, prefix: Uint8Array): RangeRequestInit => ({
   ...admission.counts(prefix),
   sortTarget: SortTarget.CREATE,
@@ -92,8 +92,8 @@ export class Candidates {
   readonly #watches: Watches;
   readonly #lateWrites: LateWrites;
   /**
-   * By the names that a session holds or waits for. Its key for a name is the same whoever asks: two holders under one session would
-   * share it, and the first to give it up would take it from the other. So a second one is refused.
+   * The places of each session, by absolute name. A session has only one key per name. Two holders in one session would
+   * share it, and either could delete it under the other, so a second request is refused.
    */
   readonly #places: PlacesBySession;
 
@@ -113,7 +113,7 @@ export class Candidates {
         const { kvs, header } = await answerOf(this.environment, true, signal, read);
         return { kv: kvs[0], revision: header?.revision ?? 0 };
       },
-      remove: (late, session) => this.#persist(session, () => this.#remove(late, {})),
+      remove: (late, session) => this.#retryWhileAlive(session, () => this.#remove(late, {})),
     });
   }
 
@@ -126,9 +126,9 @@ export class Candidates {
     return nameOf(this.#connection.namespace?.prefix ?? Buffer.of()) + nameOf(relative);
   }
 
-  /** Throws RpcError FAILED_PRECONDITION when the session holds or waits for the name already. */
-  #claim(wish: Wish): Place {
-    const { session, name, admission } = wish;
+  /** Throws FAILED_PRECONDITION if the session already holds or waits for the name. */
+  #claim(candidacy: Wish): Place {
+    const { session, name, admission } = candidacy;
     const places = this.#places.get(session) ?? new Map<string, Place>();
     this.#places.set(session, places);
     if (places.has(this.#absoluteName(name))) {
@@ -137,29 +137,29 @@ export class Candidates {
     }
     const prefix = candidatePrefix(name);
     const key = anchorKey(candidateKey(prefix, admission, session.lease), this.#connection.namespace?.prefix);
-    const place = { ...wish, prefix, key, uncertain: false, leaving: false, left: false };
+    const place = { ...candidacy, prefix, key, uncertain: false, leaving: false, left: false };
     places.set(this.#absoluteName(name), place);
     return place;
   }
 
   /**
-   * Takes a place in the queue and waits until it is admitted. Rejects with CANCELLED when the
-   * session ends or `signal` aborts, ABORTED when the key was removed meanwhile; the place is given up
-   * then. FAILED_PRECONDITION: the session is a candidate already.
+   * Joins the queue and waits to be admitted. Rejects, and leaves the queue, when the session ends or `signal` aborts
+   * (CANCELLED, unless the reason is an RpcError) or when the key is deleted (ABORTED). Rejects with
+   * FAILED_PRECONDITION if the session is already a candidate.
    */
-  async enter(wish: Wish, signal: AbortSignal, listeners: QueueListeners): Promise<Entry> {
-    return (await this.#enter(wish, true, signal, listeners)) as Entry;
+  async enter(candidacy: Wish, signal: AbortSignal, listeners: QueueListeners): Promise<Entry> {
+    return (await this.#enter(candidacy, true, signal, listeners)) as Entry;
   }
 
-  /** As `enter`, but whoever would have to wait gets no place: undefined. */
-  async tryEnter(wish: Wish, signal: AbortSignal, listeners: QueueListeners): Promise<Entry | undefined> {
-    const { admission, name, session } = wish;
+  /** Like `enter`, but resolves to undefined instead of waiting. */
+  async tryEnter(candidacy: Wish, signal: AbortSignal, listeners: QueueListeners): Promise<Entry | undefined> {
+    const { admission, name, session } = candidacy;
     const prefix = candidatePrefix(name);
-    const asked = aheadRequest(admission, prefix);
-    const { kvs, more } = await this.#connection.unary(KVService.range, asked, 'read', { signal });
+    const request = aheadRequest(admission, prefix);
+    const { kvs, more } = await this.#connection.unary(KVService.range, request, 'read', { signal });
     const own = candidateKey(prefix, admission, session.lease);
     if (kvs.filter(({ key }) => Buffer.compare(key, own) !== 0).length <= admission.beside)
-      return this.#enter(wish, false, signal, listeners);
+      return this.#enter(candidacy, false, signal, listeners);
     const oldest = more ? await this.#oldest(admission, prefix, signal) : [];
     new BlockingKeys(prefix, listeners.onBlocked).inspect([...oldest, ...kvs], false);
     return undefined;
@@ -175,12 +175,12 @@ export class Candidates {
   }
 
   async #enter(
-    wish: Wish,
+    candidacy: Wish,
     mayWait: boolean,
     signal: AbortSignal,
     { onQueued, onBlocked }: QueueListeners,
   ): Promise<Entry | undefined> {
-    const place = this.#claim(wish);
+    const place = this.#claim(candidacy);
     const { session, key, prefix, admission } = place;
     const blocking = new BlockingKeys(prefix, onBlocked);
     let token = 0;
@@ -195,16 +195,17 @@ export class Candidates {
           admission,
           mayWait,
         );
-        if (turn === 'gone') throw new RpcError(Code.aborted, 'the place in the queue was lost: its key was removed');
+        if (turn === 'gone')
+          throw new RpcError(Code.aborted, 'the candidate was removed from the queue: its key was deleted');
         if (turn === 'has to wait') {
           await this.#withdraw(place, token, { timeoutMs: WITHDRAW_MS });
           return undefined;
         }
       }
-      if (!session.alive) throw new RpcError(Code.canceled, 'the session is over');
+      if (!session.alive) throw new RpcError(Code.canceled, 'the session has ended');
       return { key, token, isOld: taken.isOld, place };
     } catch (error) {
-      // Else one who is gone would keep the others waiting until its lease ends.
+      // Otherwise the abandoned key would block the other candidates until the lease expires.
       if (session.alive) await this.#withdraw(place, token, { timeoutMs: WITHDRAW_MS }).catch(() => undefined);
       if (!signal.aborted) throw error;
       const reason = asCanceled(signal.reason);
@@ -215,7 +216,7 @@ export class Candidates {
     }
   }
 
-  /** The key is written, and who is ahead of it read, in one step: who finds nobody there needs no other. */
+  /** Creates the key and reads the candidates ahead in one transaction, so an uncontended lock takes one request. */
   async #enqueue(place: Place, mayWait: boolean, signal: AbortSignal) {
     const { key, value, session, admission, prefix } = place;
     const entry = enter(key, value, session.lease);
@@ -235,13 +236,13 @@ export class Candidates {
         return { token, isOld: false, isAdmitted: ahead.length <= admission.beside };
       }
       const token = existing.createRevision;
-      // One that is about to be removed is no place to wait in.
+      // A key whose deletion is in flight cannot be reused: it is deleted and created again.
       if (!this.#lateWrites.isDoomed(existing)) return { token, isOld: true, isAdmitted: false };
       await this.#remove({ key, token }, { signal });
     }
   }
 
-  /** As long as it `mayWait`, it goes on while no server answers. */
+  /** With `mayWait`, the store's requests are retried for as long as the cluster is unavailable. */
   #storeFor(
     place: Place,
     token: number,
@@ -250,16 +251,16 @@ export class Candidates {
     blocking: BlockingKeys,
   ): QueueStore<Ahead> {
     const { key, value, session, admission, prefix } = place;
-    const ask = <T>(call: () => Promise<T>): Promise<T> => answerOf(this.environment, mayWait, signal, call);
-    let isFirstLook = true;
+    const send = <T>(call: () => Promise<T>): Promise<T> => answerOf(this.environment, mayWait, signal, call);
+    let isFirstRead = true;
     return {
       look: async () => {
         const request = { ...aheadRequest(admission, prefix), maxCreateRevision: token - 1 };
-        const answer = await ask(() => this.#connection.unary(KVService.range, request, 'read', { signal }));
-        const oldest = answer.more && isFirstLook ? await this.#oldest(admission, prefix, signal) : [];
-        isFirstLook = false;
-        blocking.inspect([...oldest, ...answer.kvs], !answer.more);
-        return { ahead: answer.kvs, revision: answer.header?.revision ?? 0 };
+        const response = await send(() => this.#connection.unary(KVService.range, request, 'read', { signal }));
+        const oldest = response.more && isFirstRead ? await this.#oldest(admission, prefix, signal) : [];
+        isFirstRead = false;
+        blocking.inspect([...oldest, ...response.kvs], !response.more);
+        return { ahead: response.kvs, revision: response.header?.revision ?? 0 };
       },
       change: ({ range, ignorePuts }, { revision }) => {
         const options = { startRevision: revision + 1, ignorePuts, signal };
@@ -273,7 +274,7 @@ export class Candidates {
       },
       confirm: async (writes) => {
         const request = write(key, token, value, session.lease);
-        const { succeeded, header } = await ask(() =>
+        const { succeeded, header } = await send(() =>
           this.#commit(writes ? request : { compare: request.compare }, { signal }),
         );
         return succeeded ? (header?.revision ?? 0) : undefined;
@@ -282,8 +283,8 @@ export class Candidates {
   }
 
   /**
-   * Removes the candidate if it is there. Each attempt names the token, so that one that takes effect late hits
-   * nobody else. Returns the key as it was if another one was in the place, and at which revision this was so.
+   * Deletes the candidate's key if it still has this token, so a delayed attempt cannot delete a successor. Returns the
+   * revision, and the key if it exists with a different token.
    */
   async #remove({ key, token }: Candidate, options: CallOptions): Promise<Omit<Found, 'header'>> {
     const response = await this.#commit(leave(key, createdAt(token)), options);
@@ -291,14 +292,14 @@ export class Candidates {
   }
 
   /**
-   * A transaction that may be repeated: the key names its owner's lease, so that a repetition finds
-   * what the first attempt did.
+   * Sends a transaction that is retried like a read. That is safe because the key contains the lease ID, so a retry
+   * finds the result of the first attempt.
    */
   #commit(request: TxnRequestInit, options: CallOptions, onUncertain?: () => void) {
     return this.#connection.unary(KVService.txn, request, 'read', options, onUncertain);
   }
 
-  /** The candidate for `name` that was created first, and the revision at which this was so. */
+  /** Reads the oldest candidate for `name`. */
   async first(name: Uint8Array, options?: CallOptions): Promise<Found> {
     const request: RangeRequestInit = {
       ...candidatesUnder(candidatePrefix(name)),
@@ -311,16 +312,16 @@ export class Candidates {
   }
 
   /**
-   * Removes the candidate, if it still is the one of this token. Only when that is certain may its
-   * session enter again: the same key would be deleted under the new holder.
+   * Deletes the candidate's key. The session may rejoin only once that is confirmed, because it would reuse the key and
+   * a delayed deletion could remove it.
    */
   async withdraw({ place, token }: Entry, options: CallOptions): Promise<void> {
     await this.#withdraw(place, token, options);
   }
 
   /**
-   * Tries once, as long as the caller waits; if that is not certain to have worked, again and again while
-   * the session lives. The name stays claimed until it is.
+   * Makes one attempt while the caller waits. If that fails, it retries in the background while the session lives. The
+   * name stays claimed until the deletion is confirmed.
    */
   async #withdraw(place: Place, token: number, options: CallOptions): Promise<void> {
     if (place.left) return;
@@ -329,15 +330,15 @@ export class Candidates {
     } catch (error) {
       if (!place.leaving) {
         place.leaving = true;
-        void this.#persist(place.session, () => this.#vacate(place, token, {}));
+        void this.#retryWhileAlive(place.session, () => this.#vacate(place, token, {}));
       }
       throw error;
     }
   }
 
   /**
-   * Empties the place, whoever is found there. The session owns it: another token than the candidate's is one that
-   * it was never told of (0: none), or an attempt to enter that took effect after the removal, before its answer.
+   * Deletes the key whatever its token is. The key belongs to this session, so a different token comes from its own
+   * request to join: either the response was lost (`token` is 0), or the request was applied just after the deletion.
    */
   async #vacate(place: Place, token: number, options: CallOptions): Promise<void> {
     let next = token;
@@ -348,7 +349,7 @@ export class Candidates {
     }
   }
 
-  /** The place is given up for certain: its key was gone at `revision`. */
+  /** Records that the key is confirmed to be absent at `revision`, and frees the name. */
   #leave(place: Place, revision: number): void {
     if (place.left) return;
     place.left = true;
@@ -358,19 +359,19 @@ export class Candidates {
     if (place.uncertain) this.#lateWrites.expect(session, key, revision + 1);
   }
 
-  async #persist(session: Session, action: () => Promise<unknown>): Promise<void> {
+  async #retryWhileAlive(session: Session, action: () => Promise<unknown>): Promise<void> {
     while (session.alive && !this.#connection.closed) {
       try {
         await action();
         return;
       } catch {
-        await pause(this.environment, WITHDRAW_AGAIN_MS, session.signal).catch(() => undefined);
+        await pause(this.environment, WITHDRAW_RETRY_MS, session.signal).catch(() => undefined);
       }
     }
   }
 }
 
-/** Resolves at the next event, or when it can not be told any more. */
+/** Resolves at the watch's next event, or when compaction has made it impossible to know. */
 async function nextEvent(watch: Watcher, signal: AbortSignal): Promise<void> {
   try {
     for await (const { events } of watch) if (events.length > 0) return;

@@ -6,7 +6,7 @@ import type { Watches } from '../watch/watch.js';
 import type { Candidates, Entry } from './candidates.js';
 import { Elections } from './election.js';
 
-/** A session whose candidacy is in the store already: it came there by an attempt that nobody heard the answer of. */
+/** Starts a campaign whose key already exists, because the response to an earlier attempt was lost. */
 function setup(answers: (RpcError | boolean)[]) {
   const withdrawn: unknown[] = [];
   const entry = { key: Buffer.from('cell/7'), token: 5, isOld: true } as unknown as Entry;
@@ -31,13 +31,13 @@ function setup(answers: (RpcError | boolean)[]) {
   return { leadership: elections.campaign('cell', 'me', session), withdrawn };
 }
 
-describe('a candidacy that was there already', () => {
-  it('gets its value, however often that has to be tried', async () => {
+describe('a campaign that finds its own key', () => {
+  it('retries until it has written its value', async () => {
     const { leadership, withdrawn } = setup([new RpcError(Code.deadlineExceeded, 'late'), true]);
     expect([(await leadership).token, withdrawn]).toEqual([5, []]);
   });
 
-  it('is given up where that can not be: nobody would lead, and all others wait', async () => {
+  it('resigns if it cannot write its value, so that it does not block the others', async () => {
     const { leadership, withdrawn } = setup([false]);
     await expect(leadership).rejects.toThrow('not leader');
     expect(withdrawn).toEqual([5]);

@@ -1,4 +1,4 @@
-// Leader election: among the candidates for a name, the one that entered first leads.
+// Leader election: the oldest candidate for a name is the leader.
 
 import { EventType, type KeyValue } from '../../../proto/gen/kv.js';
 import { KVService, type ResponseHeader } from '../../../proto/gen/rpc.js';
@@ -32,27 +32,29 @@ export class Elections {
   }
 
   /**
-   * Waits until this session leads `name`; others see `value` then. Rejects as `Locks.acquire` does;
-   * the candidacy is given up then.
+   * Waits until this session is the leader of `name`, with `value` visible to observers. Rejects, and withdraws the
+   * candidate, in the same cases as `Locks.acquire`.
    */
   async campaign(name: Bytes, value: Bytes, session: Session, options: WaitOptions = {}): Promise<Leadership> {
     checkWaiter(session, options, waitOptions);
-    const wish = { name: toBytes(name, 'name'), value: toBytes(value, 'value'), session, admission: exclusive };
+    const candidacy = { name: toBytes(name, 'name'), value: toBytes(value, 'value'), session, admission: exclusive };
     return patiently(this.#connection.environment, session, options, async (signal) => {
-      const entry = await this.#candidates.enter(wish, signal, options);
+      const entry = await this.#candidates.enter(candidacy, signal, options);
       const leadership = new Leadership(this.#connection, this.#candidates, entry, session);
-      // A candidacy that this session left behind (another client's, say) may hold another value.
+      // A key that this lease left behind, for example through another client, may have a different value.
       if (entry.isOld) await this.#proclaimFirst(leadership, value, signal);
       return leadership;
     });
   }
 
-  /** Nobody knows of this leadership yet: where it can not be told, it is given up, or it would keep all others waiting. */
+  /**
+   * Resigns if the value cannot be written: the caller never receives this leadership, so it would block all others.
+   */
   async #proclaimFirst(leadership: Leadership, value: Bytes, signal: AbortSignal): Promise<void> {
     try {
       await answerOf(this.#connection.environment, true, signal, () => leadership.proclaim(value));
     } catch (error) {
-      await leadership.resign().catch(() => {}); // It goes on in the background.
+      await leadership.resign().catch(() => {}); // A failed resignation is retried in the background.
       throw error;
     }
   }
@@ -73,14 +75,15 @@ export class Elections {
   }
 
   /**
-   * The present leader if there is one, then each new leader and each value that a leader proclaims.
-   * When this side falls behind history that is compacted, what lies between is left out. A key without a lease is not a leader: it is reported to `onBlocked` and skipped.
+   * Yields the current leader if there is one, then each new leader and each value that a leader proclaims. Changes
+   * that were compacted before they could be read are skipped. A key without a lease is not a leader: it is reported to
+   * `onBlocked` and skipped.
    */
   async *observe(name: Bytes, options: Pick<WaitOptions, 'signal' | 'onBlocked'> = {}): AsyncGenerator<KeyValue> {
     for await (const { kv } of this.observations(name, options)) yield kv;
   }
 
-  /** As `observe`, with the header of the answer that told it. */
+  /** Like `observe`, but includes the header of each response. */
   async *observations(
     name: Bytes,
     options: Pick<WaitOptions, 'signal' | 'onBlocked'> = {},
@@ -135,16 +138,16 @@ export class Leadership extends Held {
     this.#connection = connection;
   }
 
-  /** Changes the value that others see. Rejects with `election: not leader` when the leadership is lost. */
+  /** Changes the value that observers see. Rejects with `election: not leader` if the leadership is lost. */
   async proclaim(value: Bytes, options: CallOptions = {}): Promise<void> {
     checkOptions(options, callOptions);
     const request = write(this.key, this.token, toBytes(value, 'value'), this.lease);
-    // The same value under the same guard: repeating it changes nothing.
+    // The write is guarded and idempotent, so it is retried like a read.
     const { succeeded } = await this.#connection.unary(KVService.txn, request, 'read', options);
     if (!succeeded) throw errors.electionNotLeader();
   }
 
-  /** Gives the leadership up: the next candidate leads at once. Harmless when it is lost already. */
+  /** Resigns, so that the next candidate becomes the leader. It does nothing if the leadership is already lost. */
   resign(options?: CallOptions): Promise<void> {
     return this.giveUp(options);
   }

@@ -1,43 +1,43 @@
-// The guarded side of a lock, for what is not kept in the cluster: a device, a file, another database.
+// Checks fencing tokens at a resource outside the cluster, such as a device, a file or another database.
 
 import { Code, RpcError } from '../../errors.js';
 import { check, refusal, refuseOptions, text } from '../arguments.js';
 
 /**
- * Refuses writers that have lost their lock without noticing. Each write brings the fencing token under which it was decided
- * (`HeldLock.token`, `Leadership.token`); one that is smaller than the largest seen for that name comes from a former holder.
+ * Rejects writers that have lost their lock without noticing. Each write carries its fencing token (`HeldLock.token` or
+ * `Leadership.token`). A token below the largest one seen for that name comes from a former holder.
  *
- * It knows what this process has seen. Where several processes write to one store, or it has to outlast a restart, keep the largest token
- * in that store beside the data, and compare it in the same transaction.
+ * The tokens are kept in memory. If several processes write to the resource, or the check must survive a restart, store
+ * the largest token with the data and compare it in the same transaction.
  */
 export class Fence {
   readonly #largest = new Map<string, number>();
 
-  /** `largest`: tokens by name, as another fence of this kind had them. */
+  /** `largest` gives the initial token of each name. It can be another Fence. */
   constructor(largest: Iterable<readonly [name: string, token: number]> = []) {
     for (const [name, token] of largest) this.check(name, token);
   }
 
-  /** Throws RpcError (FAILED_PRECONDITION) for the token of a former holder, RangeError for what is no token. */
+  /** Throws FAILED_PRECONDITION for the token of a former holder, and RangeError for an invalid token. */
   check(name: string, token: number): void {
     check('name', name, text);
     if (!Number.isSafeInteger(token) || token <= 0)
       throw refusal('token', token, { takes: 'a fencing token, which is a whole number above 0' });
     const largest = this.#largest.get(name) ?? 0;
     if (token < largest) {
-      const text = `"${name}" has been held under token ${largest} since: stop, and acquire it again`;
+      const text = `"${name}" has a newer holder with token ${largest}: stop writing, and acquire the lock again`;
       throw new RpcError(Code.failedPrecondition, text);
     }
     this.#largest.set(name, token);
   }
 
-  /** Nothing will be written for this name any more. */
+  /** Discards the token of a name that will not be written again. */
   forget(name: string): void {
     check('name', name, text);
     this.#largest.delete(name);
   }
 
-  /** The largest token of each name. */
+  /** Iterates over the largest token of each name. */
   [Symbol.iterator](): Iterator<[name: string, token: number]> {
     return this.#largest.entries();
   }

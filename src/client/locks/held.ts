@@ -1,4 +1,4 @@
-// What somebody holds under a session: a lock or a leadership.
+// The common base of locks and leaderships that a session holds.
 
 import type { KeyValue } from '../../../proto/gen/kv.js';
 import type { CompareInit } from '../../../proto/gen/rpc.js';
@@ -21,17 +21,17 @@ import type { Session } from '../lease/session.js';
 import { when } from '../txn.js';
 import type { Candidates, Entry } from './candidates.js';
 
-/** States: held; over (given up, or the session ended: `signal.reason` tells which). */
+/** A lock or leadership. States: held; ended (released, or the session ended, as `signal.reason` says). */
 export abstract class Held {
-  /** The key that exists exactly as long as this is held. */
+  /** The key that exists exactly as long as the lock or leadership is held. */
   readonly key: Uint8Array;
-  /** Fencing token: larger for each later holder. */
+  /** The fencing token. Each later holder has a larger one. */
   readonly token: number;
   readonly #candidates: Candidates;
   readonly #entry: Entry;
   readonly #session: Session;
   readonly #abort = new AbortController();
-  readonly #sessionOver = (): void => this.#end(this.#session.signal.reason);
+  readonly #onSessionEnd = (): void => this.#end(this.#session.signal.reason);
 
   constructor(candidates: Candidates, entry: Entry, session: Session) {
     this.key = entry.key;
@@ -39,21 +39,24 @@ export abstract class Held {
     this.#entry = entry;
     this.#candidates = candidates;
     this.#session = session;
-    if (session.signal.aborted) this.#sessionOver();
-    else session.signal.addEventListener('abort', this.#sessionOver, { once: true });
+    if (session.signal.aborted) this.#onSessionEnd();
+    else session.signal.addEventListener('abort', this.#onSessionEnd, { once: true });
   }
 
-  /** Aborts before anybody else can hold it, as far as the clock of this process can tell; or when it is given up. */
+  /** Aborts on release, or when the session ends. By the local clock, that is before another holder can be admitted. */
   get signal(): AbortSignal {
     return this.#abort.signal;
   }
 
-  /** Asks the clock, so it is right even when the event loop was blocked past the end of the lease. */
+  /** Checks the clock, so the result is correct even if the event loop was blocked until after the lease expired. */
   get held(): boolean {
     return !this.#abort.signal.aborted && this.#session.alive;
   }
 
-  /** For `Txn.if`: the transaction takes effect only while this is held, whatever clocks say. It is valid in every namespace. */
+  /**
+   * Returns a comparison for `Txn.if` or `atomically` that is true only while this is held, regardless of clocks. It is
+   * valid in every namespace.
+   */
   guard(): CompareInit {
     return when.held(this);
   }
@@ -64,14 +67,14 @@ export abstract class Held {
 
   #end(reason: unknown): void {
     if (this.#abort.signal.aborted) return;
-    this.#session.signal.removeEventListener('abort', this.#sessionOver);
+    this.#session.signal.removeEventListener('abort', this.#onSessionEnd);
     this.#abort.abort(reason);
   }
 
-  /** The next in the queue gets it at once. */
+  /** Deletes the key, which admits the next candidate. */
   protected async giveUp(options?: CallOptions): Promise<void> {
-    // Whoever listens must stop before somebody else can begin.
-    this.#end(new RpcError(Code.canceled, 'it was given up'));
+    // The signal aborts first, so that its listeners stop before the next holder starts.
+    this.#end(new RpcError(Code.canceled, 'the lock or leadership was released'));
     await this.#candidates.withdraw(this.#entry, cleanupOptions(options, callOptions));
   }
 }
@@ -79,10 +82,10 @@ export abstract class Held {
 refuseOptions(Held.prototype, ['guard']);
 
 export interface WaitOptions {
-  /** How long to wait; default: for ever. */
+  /** How long to wait. By default there is no limit. */
   readonly timeoutMs?: number;
   readonly signal?: AbortSignal;
-  /** Called when the place in the queue is taken: from then on only those before it are waited for. */
+  /** Called once the caller is in the queue. From then on, it waits only for earlier candidates. */
   readonly onQueued?: () => void;
   /**
    * Called when a key that is not a candidate is ahead in the queue: every key under `<name>/` counts, as in etcd. The wait
@@ -98,7 +101,7 @@ export const waitOptions: Fields<WaitOptions> = {
   onBlocked: callback,
 };
 
-/** Throws TypeError or RangeError. */
+/** Throws TypeError or RangeError for an invalid session or option. */
 export function checkWaiter<T>(session: unknown, options: T, fields: Fields<T>): void {
   check('session', session, sessionKind);
   checkOptions(options, fields);
@@ -112,10 +115,10 @@ export async function patiently<T>(
   action: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
   const { timeoutMs } = options;
-  const late = new AbortController();
-  const fail = (): void => late.abort(new RpcError(Code.deadlineExceeded, `not obtained within ${timeoutMs} ms`));
+  const timeout = new AbortController();
+  const fail = (): void => timeout.abort(new RpcError(Code.deadlineExceeded, `not acquired within ${timeoutMs} ms`));
   const timer = timeoutMs === undefined ? undefined : environment.after(timeoutMs, fail);
-  const all = [session.signal, late.signal, ...(options.signal === undefined ? [] : [options.signal])];
+  const all = [session.signal, timeout.signal, ...(options.signal === undefined ? [] : [options.signal])];
   try {
     return await action(AbortSignal.any(all));
   } catch (error) {

@@ -1,9 +1,9 @@
-// Places in a queue that nobody waits in.
+// Removes orphaned keys from a queue.
 //
-// An attempt to enter that got no answer is repeated. The first one may still be on its way (in a member
-// that was cut off, say) and take effect when the place is long left: a key that nobody owns would
-// keep all others waiting for as long as the session lives. So whoever leaves such a place looks out
-// for it to come back, and removes it.
+// A request to join a queue is retried if it gets no response. The first attempt may still be in flight, for example in
+// a partitioned member, and be applied long after the session has left the queue. The resulting key would block all
+// other candidates while the session lives. So after such a retry, the session watches its key and deletes it if it
+// reappears.
 
 import type { KeyValue } from '../../../proto/gen/kv.js';
 import { nameOf } from '../bytes.js';
@@ -13,16 +13,16 @@ import { WatchCompactedError } from '../watch/watcher.js';
 
 export interface Candidate {
   readonly key: Uint8Array;
-  /** The create revision of `key`: its place in the queue, and the fencing token once it is first. */
+  /** The create revision of `key`: its position in the queue, and its fencing token once it is admitted. */
   readonly token: number;
 }
 
 interface LateWriteOwner {
-  /** The session is a candidate by this key again: it is no late write. */
+  /** Whether the session has rejoined the queue with this key, in which case the key is not an orphan. */
   isClaimed(session: Session, key: Uint8Array): boolean;
-  /** What is at the key, and at which revision; tried for as long as the session lives. */
+  /** Reads the key, retrying while the session lives. */
   read(key: Uint8Array, session: Session): Promise<{ readonly kv: KeyValue | undefined; readonly revision: number }>;
-  /** Removes exactly this candidate, however often that has to be tried while the session lives. */
+  /** Deletes exactly this candidate, retrying while the session lives. */
   remove(late: Candidate, session: Session): Promise<void>;
 }
 
@@ -30,13 +30,13 @@ export class LateWrites {
   readonly #watches: Watches;
   readonly #owner: LateWriteOwner;
   /**
-   * Keys that are looked out for, and the create revisions that appeared at each while its name was claimed:
-   * own places, or late writes that came back between the moment in which a place was removed and its answer.
+   * For each watched key, the create revisions that appeared while its name was claimed. They are either the session's
+   * own candidates, or late writes that were applied between a deletion and its response.
    */
-  readonly #expected = new Map<string, Set<number>>();
+  readonly #watched = new Map<string, Set<number>>();
   /**
-   * Create revisions of candidates whose removal was asked for: it may come at any time, so nobody may
-   * take such a place as its own.
+   * For each key, the create revisions whose deletion has been requested. The deletion can be applied at any time, so
+   * the session must not reuse them.
    */
   readonly #doomed = new Map<string, Set<number>>();
 
@@ -49,29 +49,29 @@ export class LateWrites {
     return this.#doomed.get(nameOf(key))?.has(createRevision) === true;
   }
 
-  /** Removes what appears at `key` from `fromRevision` on, until the session ends. */
+  /** Deletes every orphan that appears at `key` from `fromRevision` on, until the session ends. */
   expect(session: Session, key: Uint8Array, fromRevision: number): void {
     const id = nameOf(key);
-    if (this.#expected.has(id) || !session.alive) return;
-    this.#expected.set(id, new Set());
-    this.#lookOut(session, key, fromRevision)
-      // The client is closed, or the session over.
+    if (this.#watched.has(id) || !session.alive) return;
+    this.#watched.set(id, new Set());
+    this.#watchForOrphans(session, key, fromRevision)
+      // The watch fails when the client is closed or the session ends.
       .catch(() => {})
       .finally(() => {
-        this.#expected.delete(id);
+        this.#watched.delete(id);
         this.#doomed.delete(id);
       });
   }
 
-  /** The place is left, its key was gone at `revision`: what appeared there since is nobody's. */
+  /** Called when the session has left and `key` was absent at `revision`. Anything created there later is an orphan. */
   left(session: Session, key: Uint8Array, revision: number): void {
-    const seen = this.#expected.get(nameOf(key));
+    const seen = this.#watched.get(nameOf(key));
     if (seen === undefined) return;
     for (const token of seen) if (token > revision) void this.#remove({ key, token }, session);
     seen.clear();
   }
 
-  async #lookOut(session: Session, key: Uint8Array, fromRevision: number): Promise<void> {
+  async #watchForOrphans(session: Session, key: Uint8Array, fromRevision: number): Promise<void> {
     const { signal } = session;
     for (let startRevision = fromRevision; ; ) {
       try {
@@ -82,7 +82,7 @@ export class LateWrites {
       } catch (error) {
         if (!(error instanceof WatchCompactedError)) throw error;
       }
-      // The late write may be in what was compacted, or still to come.
+      // The late write may be in the compacted history, or may still be in flight.
       const { kv, revision } = await this.#owner.read(key, session);
       await this.#appeared(session, key, kv);
       startRevision = revision + 1;
@@ -92,11 +92,11 @@ export class LateWrites {
   async #appeared(session: Session, key: Uint8Array, kv: KeyValue | undefined): Promise<void> {
     if (kv === undefined) return;
     const token = kv.createRevision;
-    if (this.#owner.isClaimed(session, key)) this.#expected.get(nameOf(key))?.add(token);
+    if (this.#owner.isClaimed(session, key)) this.#watched.get(nameOf(key))?.add(token);
     else await this.#remove({ key, token }, session);
   }
 
-  /** From the call on nobody takes the place as its own. */
+  /** Marks the candidate as doomed before the first await, so that the session cannot reuse it. */
   async #remove(late: Candidate, session: Session): Promise<void> {
     const id = nameOf(late.key);
     const doomed = this.#doomed.get(id) ?? new Set();

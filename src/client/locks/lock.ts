@@ -1,4 +1,4 @@
-// Locks and semaphores: fair, first come first served, with a fencing token.
+// Locks and semaphores. They admit candidates in order of arrival and provide fencing tokens.
 
 import { type Admission, exclusive, PERMITS_MAX, permits, shared } from '../../queue/candidate.js';
 import { check, type Fields, flag, type Kind } from '../arguments.js';
@@ -9,7 +9,7 @@ import type { Candidates } from './candidates.js';
 import { checkWaiter, Held, patiently, type WaitOptions, waitOptions } from './held.js';
 
 export interface LockOptions extends WaitOptions {
-  /** As a reader: others may hold it at the same time as long as they are readers, too. */
+  /** Acquires a read lock, which other readers may hold at the same time. */
   readonly shared?: boolean;
 }
 
@@ -28,10 +28,9 @@ export class Locks {
   }
 
   /**
-   * Waits for the lock `name` and holds it under the session's lease. Rejects with RpcError: the
-   * session's reason when it ends, DEADLINE_EXCEEDED after `timeoutMs`, CANCELLED when `signal`
-   * aborts, FAILED_PRECONDITION when the session holds or waits for it already; the place in the
-   * queue is given up then.
+   * Waits for the lock `name` and holds it under the session's lease. Rejects with the session's reason if the session
+   * ends, with DEADLINE_EXCEEDED after `timeoutMs`, and with CANCELLED if `signal` aborts; it then leaves the queue.
+   * Rejects with FAILED_PRECONDITION if the session already holds or waits for the lock.
    */
   async acquire(name: Bytes, session: Session, options: LockOptions = {}): Promise<HeldLock> {
     checkWaiter(session, options, lockOptions);
@@ -44,7 +43,7 @@ export class Locks {
     ) as Promise<HeldLock>;
   }
 
-  /** The lock if nobody is in the way, else undefined at once. Rejects as `acquire` does. */
+  /** Acquires the lock if it is free, and otherwise resolves to undefined without waiting. Rejects like `acquire`. */
   async tryAcquire(name: Bytes, session: Session, options: LockOptions = {}): Promise<HeldLock | undefined> {
     checkWaiter(session, options, lockOptions);
     return hold(this.#candidates, options.shared === true ? shared : exclusive, name, session, options, false);
@@ -52,8 +51,8 @@ export class Locks {
 }
 
 /**
- * At most so many holders at once. Whoever comes is admitted when less than the number of permits that it names came
- * before it: all should name the same.
+ * A semaphore limits the number of concurrent holders. A candidate is admitted when fewer than its `count` candidates
+ * are ahead of it, so all clients should use the same count.
  */
 export class Semaphores {
   readonly #candidates: Candidates;
@@ -62,14 +61,14 @@ export class Semaphores {
     this.#candidates = candidates;
   }
 
-  /** Waits for one of `count` permits. Rejects as `Locks.acquire` does, and with RangeError for less than one. */
+  /** Waits for one of `count` permits. Rejects like `Locks.acquire`, and with RangeError for an invalid count. */
   async acquire(name: Bytes, count: number, session: Session, options: WaitOptions = {}): Promise<HeldLock> {
     checkWaiter(session, options, waitOptions);
     check('count', count, permitsKind);
     return hold(this.#candidates, permits(count), name, session, options) as Promise<HeldLock>;
   }
 
-  /** A permit if one is free, else undefined at once. Rejects as `acquire` does. */
+  /** Acquires a permit if one is free, and otherwise resolves to undefined without waiting. Rejects like `acquire`. */
   async tryAcquire(
     name: Bytes,
     count: number,
@@ -84,7 +83,7 @@ export class Semaphores {
 
 /** A lock, or a permit of a semaphore. */
 export class HeldLock extends Held {
-  /** Gives it up. Harmless when it is lost already. */
+  /** Releases the lock or permit. It does nothing if that is already lost. */
   release(options?: CallOptions): Promise<void> {
     return this.giveUp(options);
   }
@@ -94,7 +93,7 @@ export class HeldLock extends Held {
   }
 }
 
-/** Undefined: it is not free, and may not be waited for. */
+/** Resolves to undefined if `mayWait` is false and the lock is not free. */
 function hold(
   candidates: Candidates,
   admission: Admission,
@@ -104,10 +103,10 @@ function hold(
   mayWait = true,
 ): Promise<HeldLock | undefined> {
   return patiently(candidates.environment, session, options, async (signal) => {
-    const wish = { name: toBytes(name, 'name'), value: admission.value, session, admission };
+    const candidacy = { name: toBytes(name, 'name'), value: admission.value, session, admission };
     const entry = await (mayWait
-      ? candidates.enter(wish, signal, options)
-      : candidates.tryEnter(wish, signal, options));
+      ? candidates.enter(candidacy, signal, options)
+      : candidates.tryEnter(candidacy, signal, options));
     return entry && new HeldLock(candidates, entry, session);
   });
 }

@@ -1,4 +1,4 @@
-// All keys under a prefix, in this process, kept up to date by a watch.
+// An in-memory copy of all keys under a prefix, which a watch keeps up to date.
 
 import { EventType, type KeyValue } from '../../../proto/gen/kv.js';
 import { Code, RpcError } from '../../errors.js';
@@ -22,22 +22,24 @@ import { WatchCompactedError, type Watcher } from './watcher.js';
 
 export interface CacheChange {
   readonly key: Uint8Array;
-  /** Undefined: deleted. */
+  /** Undefined if the key was deleted. */
   readonly kv: KeyValue | undefined;
 }
 
-/** A state, and everything that happened to it from then on. */
+/** A snapshot of some keys, and a watch of all later changes to them. */
 export interface Followed {
   readonly kvs: readonly KeyValue[];
   readonly revision: number;
-  /** Begins behind `revision`. */
+  /** Starts at `revision + 1`. */
   readonly watch: Watcher;
 }
 
-const AGAIN_MS = 200;
-const ASK_AGAIN_MS = 200;
+const RELOAD_DELAY_MS = 200;
+const PROGRESS_RETRY_MS = 200;
 
-/** Reads all keys that begin with `prefix`, and watches them from there: nothing is missed, nothing is told twice. */
+/**
+ * Reads all keys that start with `prefix`, and starts a watch at the next revision, so no change is missed or repeated.
+ */
 export async function snapshotThenWatch(
   kv: Kv,
   watches: Watches,
@@ -60,7 +62,7 @@ export class NearCache implements Disposable {
   readonly #kvs = new Map<string, KeyValue>();
   readonly #listeners = new Set<(changes: readonly CacheChange[]) => void>();
   readonly #closing = new AbortController();
-  /** Called at the next progress. */
+  /** Callbacks that run when the next watch response has been applied. */
   readonly #waiting = new Set<() => void>();
   #watch: Watcher | undefined;
   #revision = 0;
@@ -72,7 +74,7 @@ export class NearCache implements Disposable {
     this.#prefix = prefix;
   }
 
-  /** Resolves when it holds all keys. Rejects with RpcError when they can not be read. */
+  /** Resolves once all keys are loaded. Rejects with RpcError if they cannot be read. */
   static async open(
     connection: Connection,
     kv: Kv,
@@ -98,12 +100,12 @@ export class NearCache implements Disposable {
     }
   }
 
-  /** Aborts when it is closed. */
+  /** Aborts when the cache is closed. */
   get signal(): AbortSignal {
     return this.#closing.signal;
   }
 
-  /** Everything at or below it is here. */
+  /** The cache reflects all changes up to and including this revision. */
   get revision(): number {
     return this.#revision;
   }
@@ -112,7 +114,7 @@ export class NearCache implements Disposable {
     return this.#kvs.size;
   }
 
-  /** Without asking anybody: may be as old as the connection to the cluster is slow. `caughtUp` waits. */
+  /** Returns the cached key without sending a request, so it may be stale. Use `caughtUp` to wait for a revision. */
   get(key: Bytes): KeyValue | undefined {
     return this.#kvs.get(nameOf(toBytes(key)));
   }
@@ -122,8 +124,8 @@ export class NearCache implements Disposable {
   }
 
   /**
-   * Resolves when the cache has all that was written up to `revision`, by this process or another one. Rejects with CANCELLED
-   * when it is closed before or `signal` aborts, and with DEADLINE_EXCEEDED after `timeoutMs`.
+   * Resolves when the cache reflects all writes up to `revision`. Rejects with CANCELLED if the cache is closed or
+   * `signal` aborts first, and with DEADLINE_EXCEEDED after `timeoutMs`.
    */
   async caughtUp(revision: number, options: CallOptions = {}): Promise<void> {
     check('revision', revision, wholeNumber);
@@ -135,18 +137,18 @@ export class NearCache implements Disposable {
       const leftMs = deadlineMs - environment.nowMs();
       if (leftMs <= 0)
         throw new RpcError(Code.deadlineExceeded, `the cache did not reach revision ${revision} in time`);
-      // What was written elsewhere brings no event: the server is asked how far the watch is.
+      // Writes outside the prefix produce no events, so the cache requests a progress notification.
       this.#watch?.requestProgress();
       const change = new Promise<void>((resolve) => this.#waiting.add(resolve));
       try {
-        await Promise.race([change, pause(environment, Math.min(ASK_AGAIN_MS, leftMs), signal)]);
+        await Promise.race([change, pause(environment, Math.min(PROGRESS_RETRY_MS, leftMs), signal)]);
       } catch (error) {
         throw withCallerStack(error);
       }
     }
   }
 
-  /** Called after each change, with all that changed at one revision. Returns what ends that. */
+  /** Calls `fn` with each batch of changes, which contains whole revisions. Returns a function that unsubscribes. */
   onChange(fn: (changes: readonly CacheChange[]) => void): () => void {
     check('fn', fn, callback);
     this.#listeners.add(fn);
@@ -157,7 +159,7 @@ export class NearCache implements Disposable {
     const { signal } = this.#closing;
     for (let watch: Watcher | undefined = first; !signal.aborted && !this.#connection.closed; ) {
       try {
-        watch ??= await this.#again();
+        watch ??= await this.#reload();
         this.#watch = watch;
         for await (const { revision, events } of watch) {
           const changes = events.flatMap(({ type, kv }) =>
@@ -167,16 +169,16 @@ export class NearCache implements Disposable {
         }
         return;
       } catch (error) {
-        // Its history is gone, or the cluster can not be reached: all is read anew.
+        // After a compaction or a failed request, the cache reloads all keys.
         if (!(error instanceof WatchCompactedError || error instanceof RpcError)) throw error;
         if (error instanceof RpcError && error.code === Code.permissionDenied) throw error;
         watch = undefined;
-        await pause(this.#connection.environment, AGAIN_MS, signal).catch(() => {});
+        await pause(this.#connection.environment, RELOAD_DELAY_MS, signal).catch(() => {});
       }
     }
   }
 
-  async #again(): Promise<Watcher> {
+  async #reload(): Promise<Watcher> {
     const followed = await snapshotThenWatch(this.#kv, this.#watches, this.#prefix, this.#closing.signal);
     this.#replace(followed);
     return followed.watch;

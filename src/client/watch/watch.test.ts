@@ -1,4 +1,4 @@
-// What a consumer is told of how far its watch is: it may go on there with a new one.
+// Tests the revisions in progress notifications, which a consumer may use to resume with a new watch.
 
 import { beforeEach, expect, it } from 'vitest';
 import { type WatchRequestInit, WatchResponse, type WatchResponseInit } from '../../../proto/gen/rpc.js';
@@ -22,47 +22,47 @@ beforeEach(() => {
   } as unknown as Connection);
 });
 
-const answer = (revision: number, response: WatchResponseInit): void =>
+const respond = (revision: number, response: WatchResponseInit): void =>
   server.onMessage(WatchResponse.decode(WatchResponse.encode({ header: { revision }, ...response })));
-const created = (revision: number, watchId: number): void => answer(revision, { watchId, created: true });
+const created = (revision: number, watchId: number): void => respond(revision, { watchId, created: true });
 
 const put = (modRevision: number): NonNullable<WatchResponseInit['events']>[number] => ({
   kv: { key: Buffer.from('a'), modRevision },
 });
 
-/** The revisions of the batches that come to a consumer. */
+/** Collects the revisions of the batches that a watcher yields. */
 function follow(watcher: Watcher): number[] {
-  const told: number[] = [];
+  const revisions: number[] = [];
   void (async () => {
-    for await (const { revision } of watcher) told.push(revision);
+    for await (const { revision } of watcher) revisions.push(revision);
   })();
-  return told;
+  return revisions;
 }
 
 const settle = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-it('progress never falls behind what was delivered, though the member may be', async () => {
-  const told = follow(watches.key('a', { startRevision: 127, progressNotify: true }));
+it('a lagging member does not move progress below a delivered revision', async () => {
+  const revisions = follow(watches.key('a', { startRevision: 127, progressNotify: true }));
   await settle();
   created(125, 1);
-  answer(125, { watchId: -1 });
-  answer(125, { watchId: 1 });
-  answer(130, { watchId: 1, events: [put(130)] });
-  answer(129, { watchId: -1 });
-  answer(131, { watchId: -1 });
+  respond(125, { watchId: -1 });
+  respond(125, { watchId: 1 });
+  respond(130, { watchId: 1, events: [put(130)] });
+  respond(129, { watchId: -1 });
+  respond(131, { watchId: -1 });
   await settle();
-  expect(told).toEqual([126, 126, 130, 130, 131]);
+  expect(revisions).toEqual([126, 126, 130, 130, 131]);
 });
 
-it('progress from before the member heard of a watch is not told to it: its history is still to come', async () => {
+it('a watch ignores progress that the server sent before creating it', async () => {
   const early = follow(watches.key('a', { startRevision: 8 }));
   await settle();
   created(7, 1);
   const late = follow(watches.key('a', { startRevision: 3 }));
-  answer(7, { watchId: -1 });
+  respond(7, { watchId: -1 });
   created(7, 2);
-  answer(4, { watchId: 2, events: [put(4)] });
-  answer(7, { watchId: -1 });
+  respond(4, { watchId: 2, events: [put(4)] });
+  respond(7, { watchId: -1 });
   await settle();
   expect(sent.map(({ createRequest }) => createRequest?.startRevision)).toEqual([8, 3]);
   expect([early, late]).toEqual([

@@ -1,5 +1,5 @@
-// Watches: all of a client share one stream. A lost stream is opened again and every watch goes on
-// behind the last revision that it has delivered whole: nothing is lost, nothing comes twice.
+// Multiplexes all watches of a client over one stream. If the stream is lost, it is reopened and each watch resumes
+// after the last revision that it delivered completely, so no event is lost or repeated.
 
 import {
   FilterType,
@@ -18,15 +18,15 @@ import { backoffMs, whenAborted } from '../connection/timing.js';
 import { Watcher, type WatchOwner } from './watcher.js';
 
 export interface WatchOptions {
-  /** Deliver everything from this revision on; default: what happens after the watch began. */
+  /** Delivers all events from this revision on. By default, the watch starts after the current revision. */
   readonly startRevision?: number;
-  /** Each event tells the key's version before it. */
+  /** Includes the key's previous version in each event. */
   readonly prevKv?: boolean;
   readonly ignorePuts?: boolean;
   readonly ignoreDeletes?: boolean;
-  /** Empty batches now and then that tell how far the watch is. */
+  /** Requests periodic empty batches that report the watch's current revision. */
   readonly progressNotify?: boolean;
-  /** Closes the watch when it aborts. */
+  /** Closes the watch when the signal aborts. */
   readonly signal?: AbortSignal;
 }
 
@@ -46,10 +46,10 @@ export class Watches {
   readonly #connection: Connection;
   readonly #owner: WatchOwner;
   readonly #watchers = new Set<Watcher>();
-  /** Of this stream, by the watch IDs that this side chose. */
+  /** The watchers on the current stream, by their client-assigned watch IDs. */
   #byId = new Map<number, Watcher>();
   #ids = new Map<Watcher, number>();
-  /** Watch IDs whose creation is not answered yet. Creations are answered in their order. */
+  /** The watch IDs whose create requests have no response yet. The server responds to them in order. */
   #creating: number[] = [];
   #stream: ClientStream<WatchRequestInit> | undefined;
   #opening: AbortController | undefined;
@@ -74,12 +74,12 @@ export class Watches {
     return this.#add({ key: toBytes(key) }, options);
   }
 
-  /** Watches all keys that begin with `prefix`; an empty one means every key. */
+  /** Watches all keys that start with `prefix`. An empty prefix selects every key. */
   prefix(prefix: Bytes, options: WatchOptions = {}): Watcher {
     return this.#add(prefixRange(prefix), options);
   }
 
-  /** Watches [key, end). */
+  /** Watches the range [key, end). */
   range(key: Bytes, end: Bytes, options: WatchOptions = {}): Watcher {
     return this.#add({ key: toBytes(key), rangeEnd: toBytes(end, 'end') }, options);
   }
@@ -98,7 +98,7 @@ export class Watches {
       return watcher;
     }
     if (signal !== undefined) {
-      // A signal may live much longer than a watch.
+      // The listener is removed when the watch ends, because the signal may live much longer.
       watcher.onFinish(whenAborted(signal, () => watcher.close()));
     }
     this.#watchers.add(watcher);
@@ -120,7 +120,7 @@ export class Watches {
     stream.send({ createRequest: { ...watcher.request, watchId, startRevision } });
   }
 
-  /** At the server. What is still on its way for the ID is ignored. */
+  /** Cancels the watch on the server. Responses that are still in flight for its ID are ignored. */
   #cancel(watcher: Watcher): void {
     const watchId = this.#ids.get(watcher);
     watcher.interrupted();
@@ -177,9 +177,9 @@ export class Watches {
     this.#attempt = 0;
     let id = response.watchId;
     if (response.created) {
-      // A watch that is refused at its creation is answered under the ID -1.
-      const asked = this.#creating.shift();
-      if (response.canceled && id === -1 && asked !== undefined) id = asked;
+      // The server reports a rejected create request with the watch ID -1.
+      const requestedId = this.#creating.shift();
+      if (response.canceled && id === -1 && requestedId !== undefined) id = requestedId;
     } else if (id === -1) {
       this.#progressed(response);
       return;
@@ -194,9 +194,9 @@ export class Watches {
 
   #progressed({ header, events }: WatchResponse): void {
     if (header === undefined || events.length > 0) return;
-    // It says nothing of watches that the server had not heard of: their history may still be to come.
-    const [unanswered = Number.POSITIVE_INFINITY] = this.#creating;
-    for (const [watcher, watchId] of this.#ids) if (watchId < unanswered) watcher.progressed(header);
+    // The notification does not cover watches that the server had not created yet, whose events may still follow.
+    const [oldestPendingId = Number.POSITIVE_INFINITY] = this.#creating;
+    for (const [watcher, watchId] of this.#ids) if (watchId < oldestPendingId) watcher.progressed(header);
   }
 
   #forgetStream(): void {

@@ -1,25 +1,25 @@
-// One watch as its consumer sees it: batches in order, each revision whole, nothing lost, nothing twice.
+// The consumer's side of one watch. It yields whole revisions in order, without gaps or duplicates.
 
 import type { Event } from '../../../proto/gen/kv.js';
 import type { ResponseHeader, WatchCreateRequestInit, WatchResponse } from '../../../proto/gen/rpc.js';
 import { Code, RpcError } from '../../errors.js';
 import { withCallerStack } from '../caller-stack.js';
 
-/** Changes of one or several whole revisions, in order. */
+/** The events of one or more whole revisions, in order. */
 export interface WatchBatch {
-  /** Everything at or below this revision has been delivered. */
+  /** All events up to and including this revision have been delivered. */
   readonly revision: number;
-  /** Empty: a progress notification. */
+  /** Empty in a progress notification. */
   readonly events: readonly Event[];
-  /** As the server sent it. */
+  /** The header of the server's response. */
   readonly header: ResponseHeader | undefined;
 }
 
-/** History that the watch needs is compacted away: read the keys again, then watch from there. */
+/** The history that the watch needs has been compacted. Read the keys again, and watch from that revision. */
 export class WatchCompactedError extends RpcError {
-  /** The newest revision that is compacted away for watches: they can begin one above it. */
+  /** The compaction revision. A new watch can start at the revision after it. */
   readonly compactRevision: number;
-  /** Of the response that said so. */
+  /** The header of the response that reported the compaction. */
   readonly header: ResponseHeader | undefined;
 
   constructor(compactRevision: number, header?: ResponseHeader) {
@@ -30,32 +30,33 @@ export class WatchCompactedError extends RpcError {
 }
 
 /**
- * What a watch holds for a consumer that is slow. Beyond it the watch is cancelled at the server and
- * begun again, where it stopped, once half of it has been consumed: other watches of the client go on.
+ * Limits on the events buffered for a slow consumer. Above them, the watch is cancelled on the server, and it resumes
+ * once half of the buffer is consumed. The client's other watches are not delayed.
  */
 const QUEUED_EVENTS_MAX = 8_192;
 const QUEUED_BYTES_MAX = 16 * 1024 * 1024;
-/** Overhead that an event without key and value is counted with. */
+/** The bytes that each event counts for, in addition to its key and values. */
 const EVENT_BYTES = 64;
 
-/** How a watcher moves its watch; implemented by Watches. */
+/** The operations that a watcher needs from the shared stream. `Watches` implements them. */
 export interface WatchOwner {
-  /** Its queue is full: cancel it at the server. */
+  /** Cancels the watch on the server, because the watcher's buffer is full. */
   suspend(watcher: Watcher): void;
-  /** Its queue has room again. */
+  /** Resumes a suspended watch, because its buffer has space again. */
   restart(watcher: Watcher): void;
   remove(watcher: Watcher): void;
   requestProgress(): void;
 }
 
 /**
- * States: starting (no confirmation yet), running, suspended (its queue is full), over. Iterate over it
- * once; ending the loop closes it. The iteration throws WatchCompactedError, or RpcError when the
- * server refuses the watch; lost connections it survives.
+ * One watch. Iterate over it once; leaving the loop closes it. It survives lost connections. The iteration throws
+ * WatchCompactedError, or an RpcError if the server rejects the watch.
+ *
+ * States: starting (not confirmed yet), running, suspended (its buffer is full), ended.
  */
 export class Watcher implements AsyncIterable<WatchBatch> {
   readonly #owner: WatchOwner;
-  /** What it watches, as asked of the server; `startRevision` in it is only that of the first time. */
+  /** The original create request. A resumed watch uses `nextRevision` instead of its `startRevision`. */
   readonly request: WatchCreateRequestInit;
   #nextRevision: number;
   #queue: WatchBatch[] = [];
@@ -67,7 +68,7 @@ export class Watcher implements AsyncIterable<WatchBatch> {
   #pieces: Event[] = [];
   #confirm: (() => void) | undefined;
   #finished: (() => void) | undefined;
-  /** Resolves when the server has confirmed the watch, or it is over: changes made later will be seen. */
+  /** Resolves when the server has confirmed the watch, so that it sees all later changes, or when the watch ends. */
   readonly ready: Promise<void>;
 
   constructor(owner: WatchOwner, request: WatchCreateRequestInit) {
@@ -79,7 +80,7 @@ export class Watcher implements AsyncIterable<WatchBatch> {
     });
   }
 
-  /** The revision from which the watch has to go on when its stream is lost; 0: not known yet. */
+  /** The revision at which the watch resumes if its stream is lost, or 0 if that is not known yet. */
   get nextRevision(): number {
     return this.#nextRevision;
   }
@@ -88,7 +89,7 @@ export class Watcher implements AsyncIterable<WatchBatch> {
     return this.#suspended;
   }
 
-  /** For Watches: a response of its own. True when the watch is over. */
+  /** Called by Watches with a response for this watch. Returns true if the watch has ended. */
   receive(response: WatchResponse): boolean {
     const revision = response.header?.revision ?? 0;
     if (response.created && !response.canceled) {
@@ -111,12 +112,12 @@ export class Watcher implements AsyncIterable<WatchBatch> {
   #deliver(events: Event[], revision: number, header: ResponseHeader | undefined): void {
     const last = events.at(-1)?.kv?.modRevision;
     if (last === undefined) {
-      // All events up to here were sent before it.
+      // An empty response means that all events up to its revision have been sent.
       this.#nextRevision = Math.max(this.#nextRevision, revision + 1);
       if (this.request.progressNotify === true) this.progressed(header);
       return;
     }
-    // A server that begins earlier than it was asked to must not make an event come twice.
+    // Drops events that were already delivered, in case the server resumes earlier than requested.
     const fresh =
       (events[0]?.kv?.modRevision ?? 0) >= this.#nextRevision
         ? events
@@ -126,9 +127,12 @@ export class Watcher implements AsyncIterable<WatchBatch> {
     this.#push({ revision: last, events: fresh, header }, sizeOf(fresh));
   }
 
-  /** A member says how far it is; it may be behind one that has delivered more. Also for Watches, of all watches of the stream. */
+  /**
+   * Delivers a progress notification. Its revision never goes backwards, even if this member lags behind the previous
+   * one. Watches also calls this for notifications that apply to the whole stream.
+   */
   progressed(header: ResponseHeader | undefined): void {
-    // Not taken as the point to resume from: in etcd before 3.4.25 such an answer can overtake events.
+    // The watch does not resume from this revision, because in etcd before 3.4.25 a notification can overtake events.
     const revision = Math.max(header?.revision ?? 0, this.#nextRevision - 1);
     this.#push({ revision, events: [], header }, 0);
   }
@@ -149,25 +153,25 @@ export class Watcher implements AsyncIterable<WatchBatch> {
     if (batch === undefined) return undefined;
     this.#queuedEvents -= batch.events.length + 1;
     this.#queuedBytes -= sizeOf(batch.events);
-    const room = this.#queuedEvents <= QUEUED_EVENTS_MAX / 2 && this.#queuedBytes <= QUEUED_BYTES_MAX / 2;
-    if (this.#suspended && room) {
+    const hasSpace = this.#queuedEvents <= QUEUED_EVENTS_MAX / 2 && this.#queuedBytes <= QUEUED_BYTES_MAX / 2;
+    if (this.#suspended && hasSpace) {
       this.#suspended = false;
       if (this.#end === undefined) this.#owner.restart(this);
     }
     return batch;
   }
 
-  /** For Watches: the stream is gone; what came of a fragmented response will come again, whole. */
+  /** Called by Watches when the stream is lost. It discards a partial response, which the server will send again. */
   interrupted(): void {
     this.#pieces = [];
   }
 
-  /** For Watches: called when the watch is over. */
+  /** Lets Watches register a callback that runs when the watch ends. */
   onFinish(fn: () => void): void {
     this.#finished = fn;
   }
 
-  /** For Watches: no more responses will come. What is queued is still delivered, unless it was closed. */
+  /** Called by Watches when no more responses will arrive. Buffered events are still delivered unless it was closed. */
   finish(reason: RpcError | 'closed'): void {
     this.#end ??= reason;
     this.#finished?.();
@@ -178,14 +182,14 @@ export class Watcher implements AsyncIterable<WatchBatch> {
   }
 
   /**
-   * Asks the server for a progress notification on the shared stream: an empty batch comes to every
-   * watch of this client once all events before it were sent.
+   * Requests a progress notification on the shared stream. Every watch on it receives an empty batch after all earlier
+   * events.
    */
   requestProgress(): void {
     this.#owner.requestProgress();
   }
 
-  /** Ends the watch, and its iteration. */
+  /** Closes the watch and ends its iteration. */
   close(): void {
     this.finish('closed');
     this.#owner.remove(this);
@@ -222,7 +226,7 @@ function sizeOf(events: readonly Event[]): number {
 
 const GRPC_TEXT = /^rpc error: code = (\w+) desc = (.*)$/s;
 
-/** etcd gives the reason as text only. */
+/** Converts a cancellation to an error. etcd reports the reason only as text. */
 function cancelError({ header, compactRevision, cancelReason }: WatchResponse): RpcError {
   if (compactRevision > 0) return new WatchCompactedError(compactRevision, header);
   const [, name, text] = GRPC_TEXT.exec(cancelReason) ?? [];
