@@ -7,7 +7,7 @@ import { Code, RpcError } from '../../errors.js';
 import { EndpointsConnection } from './connection.js';
 import type { Channel, ClientEnvironment } from './environment.js';
 
-/** Servers that do not tell what came of a call. Time passes whenever somebody waits. */
+/** Simulates servers on which every request ends with an unknown outcome. Each timer advances the clock at once. */
 class Silent {
   nowMs = 0;
   readonly sentAtMs: number[] = [];
@@ -56,7 +56,7 @@ class Silent {
   }
 }
 
-it('repeats a write for less time than servers know it, and a read for as long as it may take', async () => {
+it('retries a write only while servers keep its idempotency record, and a read until its deadline', async () => {
   const timeoutMs = 200_000;
   const [writer, reader] = [new Silent(), new Silent()];
   await expect(writer.connection.unary(KVService.put, {}, 'once', { timeoutMs })).rejects.toMatchObject({
@@ -68,7 +68,7 @@ it('repeats a write for less time than servers know it, and a read for as long a
   expect(reader.sentAtMs.at(-1)).toBeGreaterThan(190_000);
 });
 
-it("understands errors that a program's own channel has made", async () => {
+it('recognises errors created by a custom channel', async () => {
   const channel: Pick<Channel, 'connect' | 'isUnreachable' | 'unary'> = {
     connect: () => true,
     isUnreachable: false,

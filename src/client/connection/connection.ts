@@ -1,5 +1,4 @@
-// Calls over several endpoints: each goes to a healthy one; what fails without having had an effect
-// is tried on the next.
+// Sends requests to a healthy endpoint, and retries them on another one when that is safe.
 
 import { AuthService } from '../../../proto/gen/auth.js';
 import { ServerService } from '../../../proto/gen/hexkeep.js';
@@ -24,37 +23,37 @@ import { type ClientStream, openStream, type StreamHandlers } from './stream.js'
 import { backoffMs, canceledError, pause, whenAborted } from './timing.js';
 import { type NamedWrite, WriteNames } from './write-names.js';
 
-interface Sent {
+interface EncodedRequest {
   readonly path: string;
   readonly body: Uint8Array;
   readonly kind: CallKind;
-  /** What it is about. */
+  /** The key that selects the endpoint, if there is one. */
   readonly key: Uint8Array | undefined;
 }
 
-/** A shorter time than this is not divided. */
+/** With less time left than this, an attempt may use all of it instead of half. */
 const HALVED_MS_MIN = 200;
-/** Servers keep the answer to a write for a minute: one that is repeated later would take effect once more. */
-const REPEATED_WITHIN_MS = 50_000;
+/** Servers keep an idempotency record for a minute. A later retry would be applied a second time. */
+const WRITE_RETRY_WINDOW_MS = 50_000;
 /**
- * For the question what servers can do: at first, and after some that nobody answered in time. Until there is an answer each call
- * costs several times as much, which a process that is short of time can afford least.
+ * The timeout of the request for the server's capabilities, which doubles after each timeout. Pipelining is off until
+ * that request succeeds, so an overloaded process must not keep timing out on it.
  */
-const ASK_MS_MIN = 1_000;
-const ASK_MS_MAX = 8_000;
+const DESCRIBE_TIMEOUT_MS_MIN = 1_000;
+const DESCRIBE_TIMEOUT_MS_MAX = 8_000;
 const RETRY_PAUSE_MS_MIN = 20;
 const RETRY_PAUSE_MS_MAX = 500;
 
-/** What the library is built on: calls to a cluster, wherever it is. */
+/** Sends requests to a cluster. The rest of the library is built on this interface. */
 export interface Connection {
   readonly environment: ClientEnvironment;
   readonly closed: boolean;
   /** Set in a namespace: the client's own connection, and the full prefix that is added to keys. */
   readonly namespace?: { readonly root: Connection; readonly prefix: Uint8Array };
   /**
-   * One unary call. Rejects with RpcError: the server's, DEADLINE_EXCEEDED, CANCELLED, or
-   * UNAVAILABLE; `retryable` there means that it had no effect. `onUncertain` is called for every attempt
-   * that failed and may take effect all the same, now or later.
+   * Sends a unary request. Rejects with the server's RpcError, or with DEADLINE_EXCEEDED, CANCELLED or UNAVAILABLE;
+   * `retryable` then means that the request had no effect. `onUncertain` is called for each failed attempt that may
+   * have been applied, or may still be.
    */
   unary<Req, ReqInit, Res, ResInit>(
     method: MethodDescriptor<Req, ReqInit, Res, ResInit>,
@@ -63,7 +62,7 @@ export interface Connection {
     options?: UnaryOptions,
     onUncertain?: () => void,
   ): Promise<Res>;
-  /** A bidirectional or server stream on one endpoint. Rejects with RpcError if none can be reached. */
+  /** Opens a bidirectional or server stream to one endpoint. Rejects with RpcError if no endpoint is reachable. */
   stream<Req, ReqInit, Res, ResInit>(
     method: MethodDescriptor<Req, ReqInit, Res, ResInit>,
     handlers: StreamHandlers<Res>,
@@ -79,19 +78,19 @@ export class EndpointsConnection implements Connection {
   readonly #writes: WriteNames;
   readonly #retryWrites: boolean;
   readonly #pipelining: boolean;
-  /** Undefined: calls go to endpoints in turn. */
+  /** Undefined if requests go to the endpoints round-robin. */
   readonly #routes: Routes | undefined;
   readonly #onAttempt: ConnectionOptions['onAttempt'];
   readonly #login: Login | undefined;
-  /** What servers can do beyond etcd; undefined: nobody has asked, or been told. */
+  /** The servers' features beyond etcd's API. Undefined until a server has reported them. */
   #capabilities: readonly string[] | undefined;
-  #asking: Promise<void> | undefined;
-  #askMs = ASK_MS_MIN;
-  /** Unary calls in flight. */
+  #describing: Promise<void> | undefined;
+  #describeTimeoutMs = DESCRIBE_TIMEOUT_MS_MIN;
+  /** The unary requests in flight. */
   readonly #calls = new Set<{ cancel(): void }>();
   #closed = false;
 
-  /** Throws TypeError for an endpoint that is none, and for options that are none. */
+  /** Throws TypeError for an invalid endpoint or option. */
   constructor(options: ConnectionOptions) {
     checkOptions(options, connectionOptions);
     check('options.endpoints', options.endpoints, texts);
@@ -109,7 +108,7 @@ export class EndpointsConnection implements Connection {
     this.#endpoints = new Endpoints(environment, addresses, settings);
     const { all } = this.#endpoints;
     if (options.credentials !== undefined)
-      this.#login = new Login(options.credentials, (who) => this.#authenticate(who), environment.nowMs);
+      this.#login = new Login(options.credentials, (credentials) => this.#authenticate(credentials), environment.nowMs);
     const identity = (): CallMetadata | undefined => (this.#login === undefined ? {} : this.#login.present);
     if (options.routing !== false && all.length > 1) this.#routes = new Routes(environment, all, identity);
     this.#callTimeoutMs = options.callTimeoutMs ?? 10_000;
@@ -133,12 +132,13 @@ export class EndpointsConnection implements Connection {
   ): Promise<Res> {
     const body = method.request.encode(request);
     const { idempotencyKey } = options;
-    const isNamed = kind === 'once' && (this.#retryWrites || idempotencyKey !== undefined);
-    const write = isNamed ? this.#writes.begin(idempotencyKey) : undefined;
-    const isCurious = this.#pipelining || this.#routes !== undefined || (isNamed && this.#retryWrites);
-    const asks = this.#capabilities === undefined && isCurious;
+    const hasIdempotencyKey = kind === 'once' && (this.#retryWrites || idempotencyKey !== undefined);
+    const write = hasIdempotencyKey ? this.#writes.begin(idempotencyKey) : undefined;
+    const needsCapabilities =
+      this.#pipelining || this.#routes !== undefined || (hasIdempotencyKey && this.#retryWrites);
+    const shouldDescribe = this.#capabilities === undefined && needsCapabilities;
     const key = options.metadata?.[MAX_STALENESS_MS] === undefined ? keyOf(method.path, request) : undefined;
-    if (asks && method.path !== ServerService.describe.path) void this.#askCapabilities();
+    if (shouldDescribe && method.path !== ServerService.describe.path) void this.#fetchCapabilities();
     let first: RpcError | undefined;
     const uncertain = (failure: RpcError): void => {
       first ??= failure;
@@ -148,16 +148,17 @@ export class EndpointsConnection implements Connection {
       const response = await this.#attempts({ path: method.path, body, kind, key }, write, options, uncertain);
       return messageWithToJson(method.response, method.response.decode(response));
     } catch (error) {
-      // Whatever a later attempt was refused for: only an answer could tell.
+      // After an attempt with an unknown outcome, the failure of a later attempt does not prove that nothing was
+      // written.
       const isCertain = write === undefined || first === undefined || first === error;
-      throw withCallerStack(isCertain ? error : openOutcome(error as RpcError));
+      throw withCallerStack(isCertain ? error : unknownOutcome(error as RpcError));
     } finally {
       write?.end();
     }
   }
 
   async #attempts(
-    { path, body, kind, key }: Sent,
+    { path, body, kind, key }: EncodedRequest,
     write: NamedWrite | undefined,
     options: UnaryOptions,
     onUncertain: (failure: RpcError) => void,
@@ -172,16 +173,16 @@ export class EndpointsConnection implements Connection {
       const leader = attempt === 0 ? this.#leaderOf(key) : undefined;
       const endpoint = leader ?? this.#endpoints.usable() ?? (await this.#endpoints.connected(deadlineMs, signal));
       const attemptDeadlineMs = mayRepeat() ? this.#earlierDeadline(deadlineMs, kind) : deadlineMs;
-      const named =
+      const attemptOptions =
         write === undefined && identity === undefined
           ? options
           : { ...options, metadata: { ...options.metadata, ...write?.metadata, ...identity } };
       const sentAtMs = this.environment.nowMs();
       let failure: RpcError;
       try {
-        const answer = await this.#send(endpoint, path, body, attemptDeadlineMs, named);
+        const response = await this.#send(endpoint, path, body, attemptDeadlineMs, attemptOptions);
         endpoint.succeeded();
-        return answer;
+        return response;
       } catch (error) {
         if (!(error instanceof RpcError)) throw error;
         failure = error;
@@ -189,20 +190,20 @@ export class EndpointsConnection implements Connection {
       if (identity !== undefined && attempt === 0 && login?.isOutdated(failure, identity) === true) continue;
       if (!failure.retryable) {
         onUncertain(failure);
-        if (kind === 'once') deadlineMs = Math.min(deadlineMs, sentAtMs + REPEATED_WITHIN_MS);
+        if (kind === 'once') deadlineMs = Math.min(deadlineMs, sentAtMs + WRITE_RETRY_WINDOW_MS);
       }
       const { code } = failure;
       const hung = code === Code.deadlineExceeded;
       if (hung || code === Code.unavailable) endpoint.failed(hung);
       const isTransient = code === Code.unavailable || (hung && attemptDeadlineMs < deadlineMs);
       if (isTransient) this.#routes?.suspect();
-      if (isRepeatable && isTransient && deadlineMs - this.environment.nowMs() > this.#askMs)
-        await this.#askCapabilities();
+      if (isRepeatable && isTransient && deadlineMs - this.environment.nowMs() > this.#describeTimeoutMs)
+        await this.#fetchCapabilities();
       if (!failure.retryable && !(mayRepeat() && isTransient)) throw failure;
       const { retryAfterMs } = failure;
       const backoff = backoffMs(this.environment, attempt, RETRY_PAUSE_MS_MIN, RETRY_PAUSE_MS_MAX);
       const pauseMs =
-        // There is room for one then, and others wait for it, too.
+        // Backoff is added to the server's delay, because other clients wait for the same capacity.
         retryAfterMs !== undefined ? retryAfterMs + backoff : this.#endpoints.hasUsable && attempt === 0 ? 0 : backoff;
       if (this.#closed || this.environment.nowMs() + pauseMs >= deadlineMs) throw failure;
       await pause(this.environment, pauseMs, signal);
@@ -213,7 +214,7 @@ export class EndpointsConnection implements Connection {
     return (await this.unary(AuthService.authenticate, { name: username, password }, 'read')).token;
   }
 
-  /** The endpoint that had best be asked about `key`, if it is known and well. */
+  /** Returns the endpoint that leads the partition of `key`, if it is known and healthy. */
   #leaderOf(key: Uint8Array | undefined): Endpoint | undefined {
     if (key === undefined || this.#routes === undefined || !this.#can(ROUTES_CAPABILITY) || this.#closed)
       return undefined;
@@ -225,24 +226,25 @@ export class EndpointsConnection implements Connection {
     return this.#capabilities?.includes(capability) === true;
   }
 
-  /** Resolves when it is known what servers can do, or nobody can tell now. */
-  #askCapabilities(): Promise<void> {
+  /** Fetches the servers' capabilities once. It also resolves if the request fails, and the next call then retries. */
+  #fetchCapabilities(): Promise<void> {
     if (this.#capabilities !== undefined) return Promise.resolve();
-    this.#asking ??= this.unary(ServerService.describe, {}, 'read', { timeoutMs: this.#askMs })
+    this.#describing ??= this.unary(ServerService.describe, {}, 'read', { timeoutMs: this.#describeTimeoutMs })
       .then(
         ({ capabilities }) => {
           this.#capabilities = capabilities;
         },
         ({ code }: RpcError) => {
-          // etcd has no such call.
+          // etcd does not implement this RPC.
           if (code === Code.unimplemented) this.#capabilities = [];
-          if (code === Code.deadlineExceeded) this.#askMs = Math.min(ASK_MS_MAX, 2 * this.#askMs);
+          if (code === Code.deadlineExceeded)
+            this.#describeTimeoutMs = Math.min(DESCRIBE_TIMEOUT_MS_MAX, 2 * this.#describeTimeoutMs);
         },
       )
       .finally(() => {
-        this.#asking = undefined;
+        this.#describing = undefined;
       });
-    return this.#asking;
+    return this.#describing;
   }
 
   async stream<Req, ReqInit, Res, ResInit>(
@@ -259,7 +261,7 @@ export class EndpointsConnection implements Connection {
       throw withCallerStack(error);
     }
     const onEnd = (error: RpcError | undefined): void => {
-      // Whoever opens the next one gets a new token.
+      // Discards an outdated token, so that the next stream gets a new one.
       if (error !== undefined && identity !== undefined) this.#login?.isOutdated(recognise(error), identity);
       handlers.onEnd(error);
     };
@@ -279,33 +281,33 @@ export class EndpointsConnection implements Connection {
         return;
       }
       const ended = this.#onAttempt?.({ method: path, endpoint: endpoint.address });
-      const done = (error: RpcError | undefined, answer: Uint8Array | undefined): void => {
+      const done = (error: RpcError | undefined, response: Uint8Array | undefined): void => {
         ended?.(error);
         this.#calls.delete(call);
-        ignore();
-        if (error === undefined) resolve(answer as Uint8Array);
+        stopListening();
+        if (error === undefined) resolve(response as Uint8Array);
         else if (this.#closed) reject(closedError());
-        // Channels may be a program's own, which knows codes and texts only.
+        // A custom channel supplies only a code and a text, so the error is looked up in the error table.
         else reject(signal?.aborted === true ? canceledError() : recognise(error));
       };
       const isPipelined = this.#pipelining && this.#can(PIPELINE_CAPABILITY);
       const call = endpoint.unary(isPipelined, path, body, deadlineMs, done, metadata);
       this.#calls.add(call);
-      const ignore = whenAborted(signal, () => call.cancel());
+      const stopListening = whenAborted(signal, () => call.cancel());
     });
   }
 
   /**
-   * What may be repeated leaves half of its time for another endpoint: one that hangs (a stopped process, a cut
-   * link) keeps its connection for seconds.
+   * Gives an attempt half of the remaining time, which leaves the rest for a retry on another endpoint. An endpoint
+   * that hangs, because its process is paused or partitioned, stays connected for seconds.
    */
   #earlierDeadline(deadlineMs: number, kind: CallKind): number {
     const nowMs = this.environment.nowMs();
-    const leftMs = Math.min(deadlineMs - nowMs, kind === 'once' ? REPEATED_WITHIN_MS : Number.POSITIVE_INFINITY);
+    const leftMs = Math.min(deadlineMs - nowMs, kind === 'once' ? WRITE_RETRY_WINDOW_MS : Number.POSITIVE_INFINITY);
     return this.#endpoints.all.length > 1 && leftMs > HALVED_MS_MIN ? nowMs + leftMs / 2 : deadlineMs;
   }
 
-  /** Ends every call in flight. */
+  /** Cancels all requests in flight and closes the channels. */
   close(): void {
     this.#closed = true;
     for (const call of [...this.#calls]) call.cancel();
@@ -313,10 +315,15 @@ export class EndpointsConnection implements Connection {
   }
 }
 
-/** An attempt may have taken effect, though the last one did not. */
-function openOutcome(cause: RpcError): RpcError {
+/** Creates the error for a write whose last attempt failed after an earlier one may have been applied. */
+function unknownOutcome(cause: RpcError): RpcError {
   const code = cause.code === Code.deadlineExceeded || cause.code === Code.canceled ? cause.code : Code.unavailable;
-  return new RpcError(code, `whether it was written is not known; the last attempt: ${cause.message}`, false, {
-    cause,
-  });
+  return new RpcError(
+    code,
+    `the outcome of the write is unknown; the last attempt failed with: ${cause.message}`,
+    false,
+    {
+      cause,
+    },
+  );
 }

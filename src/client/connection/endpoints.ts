@@ -1,15 +1,15 @@
-// Server addresses: their channels, how much to trust each at the moment, and which one is asked next.
+// Tracks the connection and health of each endpoint, and selects the endpoint for the next request.
 
 import { Code, RpcError } from '../../errors.js';
 import type { CancellableCall, Channel, ChannelSettings, ClientEnvironment, TlsOptions } from './environment.js';
 import { Pipeline } from './pipeline.js';
 import { backoffMs, canceledError, whenAborted } from './timing.js';
 
-/** How long an endpoint is left alone after its first failure, and at most. */
+/** How long an endpoint is avoided after its first failure, and the upper limit for repeated failures. */
 const BACKOFF_MS_MIN = 50;
 const BACKOFF_MS_MAX = 5_000;
 
-/** States: those of its channel, and on top of each: resting, for a while after a failed call. */
+/** One server address. In addition to the states of its channel, it is "resting" while it backs off after a failure. */
 export class Endpoint {
   readonly address: string;
   readonly environment: ClientEnvironment;
@@ -18,7 +18,7 @@ export class Endpoint {
   #failures = 0;
   #restsUntilMs = 0;
 
-  /** `onChange` is called when the state of the connection has changed. */
+  /** `onChange` is called when the state of the connection changes. */
   constructor(address: string, environment: ClientEnvironment, settings: ChannelSettings, onChange: () => void) {
     this.address = address;
     this.environment = environment;
@@ -26,12 +26,12 @@ export class Endpoint {
     this.#pipeline = new Pipeline(environment, this.channel);
   }
 
-  /** As `Channel.unary`. `pipelined`: calls share messages. */
+  /** Like `Channel.unary`. With `pipelined`, the request is batched with others on a shared stream. */
   unary(pipelined: boolean, ...call: Parameters<Channel['unary']>): CancellableCall {
     return (pipelined ? this.#pipeline : this.channel).unary(...call);
   }
 
-  /** Asks for a connection if there is none; tells whether there is one. */
+  /** Starts connecting if necessary, and returns whether the endpoint is connected. */
   connect(): boolean {
     return this.channel.connect();
   }
@@ -40,7 +40,7 @@ export class Endpoint {
     return this.channel.isUnreachable;
   }
 
-  /** True while it is left alone after a failure. */
+  /** True while the endpoint is avoided after a failure. */
   get isResting(): boolean {
     return this.environment.nowMs() < this.#restsUntilMs;
   }
@@ -55,8 +55,8 @@ export class Endpoint {
   }
 
   /**
-   * Leaves it alone: twice as long each time, with jitter, so that clients do not come in step. One
-   * that hangs costs much each time that it is tried, so it rests longest at once.
+   * Avoids the endpoint with exponential backoff and jitter. One that hung gets the longest backoff immediately,
+   * because each attempt on it costs a timeout.
    */
   failed(hung = false): void {
     const leastMs = hung ? BACKOFF_MS_MAX : BACKOFF_MS_MIN;
@@ -72,12 +72,12 @@ export class Endpoint {
 
 export const closedError = (): RpcError => new RpcError(Code.canceled, 'the client is closed');
 
-/** Those of one client. */
+/** The endpoints of one client. */
 export class Endpoints {
   readonly all: readonly Endpoint[];
   readonly #environment: ClientEnvironment;
   readonly #connectTimeoutMs: number;
-  /** Called at the next change of any endpoint's connection, and at `close`. */
+  /** Callbacks that run when the connection state of any endpoint changes, or on `close`. */
   readonly #waiting = new Set<() => void>();
   #next: number;
   #closed = false;
@@ -95,7 +95,7 @@ export class Endpoints {
     return this.all.some((e) => !e.isResting && !e.isUnreachable);
   }
 
-  /** The next endpoint in turn that is connected and not resting. Others are asked to connect meanwhile. */
+  /** Returns the next connected endpoint in round-robin order that is not resting, and starts connecting the others. */
   usable(): Endpoint | undefined {
     if (this.#closed) throw closedError();
     const { length } = this.all;
@@ -109,26 +109,26 @@ export class Endpoints {
     return found;
   }
 
-  /** Connected, even if it failed a moment ago: better than nothing. */
+  /** Returns the connected endpoint whose backoff ends first, as a last resort. */
   #connectedResting(): Endpoint | undefined {
     return this.all
       .filter((e) => e.connect())
       .reduce<Endpoint | undefined>((a, b) => (a !== undefined && a.restsUntilMs <= b.restsUntilMs ? a : b), undefined);
   }
 
-  /** Waits until some endpoint is connected. */
+  /** Waits until an endpoint is connected. */
   async connected(deadlineMs: number, signal: AbortSignal | undefined): Promise<Endpoint> {
     const giveUpMs = Math.min(deadlineMs, this.#environment.nowMs() + this.#connectTimeoutMs);
     for (;;) {
       const endpoint = this.usable() ?? this.#connectedResting();
       if (endpoint !== undefined) return endpoint;
       const leftMs = giveUpMs - this.#environment.nowMs();
-      if (leftMs <= 0) throw new RpcError(Code.unavailable, `no connection to ${await this.#troubles()}`, true);
+      if (leftMs <= 0) throw new RpcError(Code.unavailable, `no connection to ${await this.#describeFailures()}`, true);
       await this.#change(leftMs, signal);
     }
   }
 
-  /** Resolves at the next change of a connection, or after `timeoutMs`. Rejects when `signal` aborts. */
+  /** Resolves when a connection state changes or after `timeoutMs`. Rejects if `signal` aborts. */
   #change(timeoutMs: number, signal: AbortSignal | undefined): Promise<void> {
     return new Promise((resolve, reject) => {
       if (signal?.aborted === true) {
@@ -138,13 +138,13 @@ export class Endpoints {
       const settle = (how: () => void) => (): void => {
         timer.cancel();
         this.#waiting.delete(changed);
-        ignore();
+        stopListening();
         how();
       };
       const changed = settle(resolve);
       const timer = this.#environment.after(timeoutMs, changed);
       this.#waiting.add(changed);
-      const ignore = whenAborted(
+      const stopListening = whenAborted(
         signal,
         settle(() => reject(canceledError())),
       );
@@ -155,8 +155,8 @@ export class Endpoints {
     for (const wake of [...this.#waiting]) wake();
   }
 
-  /** Every endpoint, and why it can not be reached if that is known. */
-  async #troubles(): Promise<string> {
+  /** Lists the endpoints for an error message, each with the reason why it is unreachable if that is known. */
+  async #describeFailures(): Promise<string> {
     const all = this.all.map(async ({ address, channel }) => {
       const why = await channel.trouble?.();
       return why === undefined ? address : `${address} (${why})`;
@@ -178,8 +178,8 @@ export interface EndpointAddress {
 }
 
 /**
- * An endpoint as users write it: `https://` means that the connection is encrypted and `http://` that it is not; without either, it is
- * if there are options for that. `unix://PATH` is a Unix socket, and `unixs://PATH` one with TLS. Throws TypeError.
+ * Parses an endpoint. `https://` uses TLS and `http://` does not; without a scheme, TLS is used if `tls` is given.
+ * `unix://PATH` is a Unix socket, and `unixs://PATH` is one with TLS. Throws TypeError for anything else.
  */
 export function parseEndpoint(endpoint: string, tls?: TlsOptions): EndpointAddress {
   // `unix:2379` is a host and a port.

@@ -1,24 +1,24 @@
-// What the client library needs of the outside world. The default is gRPC on Node (`grpc-environment.ts`);
-// simulations bring their own clock, randomness and network.
+// The clock, randomness and network that the client library uses. The default is gRPC on Node.js
+// (`grpc-environment.ts`), and simulations supply their own.
 
 import { type Code, errors, RpcError, retryAfterMs } from '../../errors.js';
 import { type Fields, flag, pem, text } from '../arguments.js';
 
 export interface ClientTimer {
-  /** Its function is not called after this. Idempotent. */
+  /** Prevents the timer's callback from running. It is idempotent. */
   cancel(): void;
 }
 
-/** What both ends of an encrypted connection prove who they are with. All in PEM; everything is optional. */
+/** The TLS settings of a client. Certificates and keys are in PEM format. */
 export interface TlsOptions {
-  /** Who may have signed the server's certificate. Default: those whom Node trusts. */
+  /** The CAs that may have signed the server's certificate. Default: the CAs that Node.js trusts. */
   readonly ca?: string | Uint8Array;
-  /** The client's own certificate, and its key: both or none. */
+  /** The client certificate. `cert` and `key` must be given together. */
   readonly cert?: string | Uint8Array;
   readonly key?: string | Uint8Array;
-  /** The name that the server's certificate must be for, if not that of the endpoint. */
+  /** The name to verify the server's certificate against. Default: the host of the endpoint. */
   readonly serverName?: string;
-  /** Accept any certificate: whoever is in between can read and change everything. */
+  /** Accepts any server certificate, which allows a man-in-the-middle attack. */
   readonly insecureSkipVerify?: boolean;
 }
 
@@ -31,25 +31,25 @@ export const tlsOptions: Fields<TlsOptions> = {
 };
 
 export interface ChannelSettings {
-  /** Undefined: not encrypted. */
+  /** Undefined for a plaintext connection. */
   readonly tls?: TlsOptions | undefined;
-  /** Milliseconds without traffic on an open call after which the connection is probed. */
+  /** The idle time in milliseconds, during an open call, after which a keepalive ping is sent. */
   readonly keepaliveTimeMs: number;
-  /** Milliseconds that a probe may stay unanswered before the connection counts as dead. */
+  /** The milliseconds to wait for the response to a keepalive ping before the connection is considered dead. */
   readonly keepaliveTimeoutMs: number;
-  /** Milliseconds for which somebody may wait for a connection without asking for it again. */
+  /** The longest time in milliseconds that a request waits for a connection after calling `Channel.connect`. */
   readonly connectTimeoutMs: number;
 }
 
 export interface ClientEnvironment {
-  /** Monotonic milliseconds, unrelated to the time of day; may have a fraction. */
+  /** Returns monotonic milliseconds, which may be fractional and are unrelated to the time of day. */
   nowMs(): number;
-  /** Uniform in [0, 1). */
+  /** Returns a uniformly distributed number in [0, 1). */
   random(): number;
   after(delayMs: number, fn: () => void): ClientTimer;
-  /** Runs `fn` once, after the work that is already queued in this turn of the event loop. */
+  /** Runs `fn` after the work that is already queued in this tick of the event loop. */
   defer(fn: () => void): void;
-  /** A connection to one server, which connects at its first use. `onChange`: its state has changed. */
+  /** Creates a channel to one server, which connects on first use. `onChange` is called when its state changes. */
   channel(address: string, settings: ChannelSettings, onChange: () => void): Channel;
 }
 
@@ -57,7 +57,7 @@ export interface CancellableCall {
   cancel(): void;
 }
 
-/** Callbacks of a streaming call. `onEnd` is called once: `undefined` means that the server is done. */
+/** The callbacks of a stream. `onEnd` is called once, with undefined if the server ended the stream normally. */
 export interface ChannelStreamHandlers {
   readonly onMessage: (message: Uint8Array) => void;
   readonly onEnd: (error: RpcError | undefined) => void;
@@ -65,26 +65,26 @@ export interface ChannelStreamHandlers {
 
 export interface ChannelStream {
   send(message: Uint8Array): void;
-  /** No more requests; responses go on. */
+  /** Half-closes the stream: no more requests are sent, but responses still arrive. */
   finish(): void;
-  /** Stops reading: flow control makes the server wait. */
+  /** Stops reading, so that flow control makes the server wait. */
   pause(): void;
   resume(): void;
-  /** Ends the call; `onEnd` may still be called. */
+  /** Cancels the stream. `onEnd` may still be called. */
   cancel(): void;
 }
 
-/** Of a request; names in lower case. */
+/** The gRPC metadata of a request, with lower-case names. */
 export type CallMetadata = Readonly<Record<string, string>>;
 
-/** States: idle, connecting, ready, unreachable (tries again by itself), closed. */
+/** A connection to one server. States: idle, connecting, ready, unreachable (it reconnects automatically), closed. */
 export interface Channel {
-  /** Asks for a connection if there is none; tells whether there is one. */
+  /** Starts connecting if necessary, and returns whether the channel is connected. */
   connect(): boolean;
   readonly isUnreachable: boolean;
-  /** Why it is unreachable, if that is known: for people. */
+  /** Describes why the server is unreachable, if that is known. */
   trouble?(): Promise<string | undefined>;
-  /** `done` is called exactly once, also after `cancel`. `deadlineMs` is a time of `nowMs`. */
+  /** Sends a request. `done` is called exactly once, even after `cancel`. `deadlineMs` is on the clock of `nowMs`. */
   unary(
     path: string,
     request: Uint8Array,
@@ -92,12 +92,12 @@ export interface Channel {
     done: (error: RpcError | undefined, response: Uint8Array | undefined) => void,
     metadata?: CallMetadata,
   ): CancellableCall;
-  /** `needsLeader`: the server cuts the stream when it loses its leader. */
+  /** Opens a stream. With `needsLeader`, the server ends it when the member has no leader. */
   stream(path: string, needsLeader: boolean, handlers: ChannelStreamHandlers, metadata?: CallMetadata): ChannelStream;
   close(): void;
 }
 
-/** Texts of refusals before anything was proposed. */
+/** The errors with which a server rejects a request before proposing it, so that a retry is safe. */
 const REFUSED = new Set([
   'etcdserver: no leader',
   'etcdserver: not capable',
@@ -105,6 +105,6 @@ const REFUSED = new Set([
   errors.memberCorrupt().message,
 ]);
 
-/** An error as a server told it. `notSent`: it never heard of the call. */
+/** Creates the RpcError for a gRPC status. `notSent` means that the request never reached the server. */
 export const errorOf = (code: number, text: string, notSent = false, options?: ErrorOptions): RpcError =>
   new RpcError(code as Code, text, notSent || REFUSED.has(text) || retryAfterMs(text) !== undefined, options);

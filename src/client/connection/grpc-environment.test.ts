@@ -8,11 +8,11 @@ afterEach(() => {
   for (const server of servers.splice(0)) server.close();
 });
 
-/** Its port, and how often somebody has come. */
-async function door(): Promise<{ port: number; callers: number }> {
-  const seen = { port: 0, callers: 0 };
+/** Starts a server that counts incoming connections and closes them. */
+async function countingServer(): Promise<{ port: number; connections: number }> {
+  const seen = { port: 0, connections: 0 };
   const server = createServer((socket) => {
-    seen.callers++;
+    seen.connections++;
     socket.destroy();
   });
   servers.push(server);
@@ -21,13 +21,13 @@ async function door(): Promise<{ port: number; callers: number }> {
   return seen;
 }
 
-it.each(['127.0.0.1', 'localhost'])('asks no proxy for the way to %s', async (host) => {
-  const [proxy, server] = [await door(), await door()];
+it.each(['127.0.0.1', 'localhost'])('bypasses the proxy for %s', async (host) => {
+  const [proxy, server] = [await countingServer(), await countingServer()];
   for (const name of ['http_proxy', 'https_proxy', 'grpc_proxy']) vi.stubEnv(name, `http://127.0.0.1:${proxy.port}`);
   const settings = { connectTimeoutMs: 1_000, keepaliveTimeMs: 10_000, keepaliveTimeoutMs: 10_000 };
   const channel = grpcEnvironment.channel(`${host}:${server.port}`, settings, () => {});
   channel.connect();
-  await vi.waitFor(() => expect(server.callers).toBeGreaterThan(0), 5_000);
+  await vi.waitFor(() => expect(server.connections).toBeGreaterThan(0), 5_000);
   channel.close();
-  expect(proxy.callers).toBe(0);
+  expect(proxy.connections).toBe(0);
 });

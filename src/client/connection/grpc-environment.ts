@@ -1,5 +1,5 @@
-// The outside world of a client on Node: its clock and timers, and gRPC channels. Messages are bytes
-// already, errors are RpcErrors.
+// The default client environment: Node's clock and timers, and grpc-js channels. The channels carry encoded messages
+// and report failures as RpcErrors.
 
 import { isIP } from 'node:net';
 import * as grpc from '@grpc/grpc-js';
@@ -25,19 +25,19 @@ export const grpcEnvironment: ClientEnvironment = {
   channel: (address, settings, onChange) => new GrpcChannel(address, settings, onChange),
 };
 
-/** gRPC's timeouts have eight digits, of hours at most; it throws for a longer one. */
+/** A gRPC timeout has at most eight digits, and its largest unit is hours. grpc-js throws for a longer one. */
 const TIMEOUT_MS_MAX = 99_999_999 * 3_600_000;
 
-/** What gRPC says when a connection could not be made: the request never left. */
+/** Matches the grpc-js errors for a connection that could not be established, so the request was never sent. */
 const NOT_SENT = /^No connection established|^Name resolution failed|^Failed to connect|^Channel closed before call/;
 
-/** How that text goes on. */
+/** Extracts the underlying cause from such an error. */
 const LAST_ERROR = /^No connection established\. Last error: (.*?)(?:\. Resolution note:.*)?$/s;
-const TROUBLE_MS = 100;
+const PROBE_TIMEOUT_MS = 100;
 const TLS_NAMES = { ca: 'tls.ca', own: 'tls.cert' };
 
 const emptyMetadata = new grpc.Metadata();
-/** etcd's word for "end this stream when you have no leader". */
+/** This metadata makes etcd end a stream when the member has no leader. */
 const LEADER_METADATA = { hasleader: 'true' };
 
 function toGrpc(metadata: CallMetadata): grpc.Metadata {
@@ -49,16 +49,16 @@ function toGrpc(metadata: CallMetadata): grpc.Metadata {
 const view = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 const asBuffer = (bytes: Buffer): Buffer => bytes;
 
-/** `retryable` in the result: the call is known to have had no effect. */
+/** The result is `retryable` if the request is known to have had no effect. */
 function toRpcError(error: grpc.ServiceError): RpcError {
   const text = error.details || error.message;
   return errorOf(error.code, text, error.code === Code.unavailable && NOT_SENT.test(text), { cause: error });
 }
 
-/** What a client asks a server's certificate for by an IP address: TLS names hosts only. */
-const UNNAMED = 'address.invalid';
+/** The SNI name that is sent for an IP address, because SNI only allows host names. */
+const PLACEHOLDER_SNI = 'address.invalid';
 
-/** For a Unix socket it is the file's name without a `:port`, as in etcd's client. */
+/** Returns the host of an address. For a Unix socket, that is the file name without a `:port`, as in etcd's client. */
 const hostOf = (address: string): string =>
   address.startsWith('unix:')
     ? address.replace(/^unix:(?:.*\/)?|:\d+$/g, '')
@@ -75,28 +75,29 @@ const channelOptions = (settings: ChannelSettings): grpc.ChannelOptions => ({
   'grpc.enable_channelz': 0,
   'grpc.enable_retries': 0,
   'grpc.service_config_disable_resolution': 1,
-  // A server that comes back may have another address under its name. gRPC would ask for it every 30 s.
+  // A restarted server may have a new IP address. By default, grpc-js resolves a name at most every 30 s.
   'grpc.dns_min_time_between_resolutions_ms': 1_000,
-  // Endpoints of one client share no connection with those of another.
+  // Clients do not share connections with each other.
   'grpc.use_local_subchannel_pool': 1,
 });
 
-/** What is on this machine is reached straight: a proxy in the environment is for what lies outside (Go's rule). */
-const isHere = (host: string): boolean => host === 'localhost' || host === '::1' || /^127\.\d+\.\d+\.\d+$/.test(host);
+/** Loopback hosts bypass a proxy that is set in the environment, as they do in Go. */
+const isLoopback = (host: string): boolean =>
+  host === 'localhost' || host === '::1' || /^127\.\d+\.\d+\.\d+$/.test(host);
 
-/** Added to the time that somebody may wait for a connection. */
-const UNWANTED_MS = 1_000;
+/** A connection attempt continues for this long after the last waiting request has timed out. */
+const CONNECT_LINGER_MS = 1_000;
 
 class GrpcChannel implements Channel {
   readonly #address: string;
   readonly #settings: ChannelSettings;
   readonly #credentials: grpc.ChannelCredentials;
-  /** That its certificate must be for. */
+  /** The name that the server's certificate must match. */
   readonly #serverName: string;
   readonly #onChange: () => void;
-  #made: grpc.Client | undefined;
-  /** Runs while a connection is wanted that there is not. */
-  #wanted: { cancel(): void } | undefined;
+  #instance: grpc.Client | undefined;
+  /** The timer that abandons the current connection attempt. */
+  #abandonTimer: { cancel(): void } | undefined;
 
   constructor(address: string, settings: ChannelSettings, onChange: () => void) {
     this.#address = address;
@@ -107,19 +108,19 @@ class GrpcChannel implements Channel {
   }
 
   get #client(): grpc.Client {
-    if (this.#made === undefined) {
-      this.#made = new grpc.Client(this.#address, this.#credentials, {
+    if (this.#instance === undefined) {
+      this.#instance = new grpc.Client(this.#address, this.#credentials, {
         ...channelOptions(this.#settings),
-        'grpc.enable_http_proxy': isHere(hostOf(this.#address)) ? 0 : 1,
-        'grpc.ssl_target_name_override': isIP(this.#serverName) === 0 ? this.#serverName : UNNAMED,
+        'grpc.enable_http_proxy': isLoopback(hostOf(this.#address)) ? 0 : 1,
+        'grpc.ssl_target_name_override': isIP(this.#serverName) === 0 ? this.#serverName : PLACEHOLDER_SNI,
       });
       this.#follow();
     }
-    return this.#made;
+    return this.#instance;
   }
 
   #follow(): void {
-    const channel = this.#made?.getChannel();
+    const channel = this.#instance?.getChannel();
     if (channel === undefined) return;
     const state = channel.getConnectivityState(false);
     if (state === grpc.connectivityState.SHUTDOWN) return;
@@ -131,30 +132,30 @@ class GrpcChannel implements Channel {
 
   connect(): boolean {
     const isReady = this.#client.getChannel().getConnectivityState(true) === grpc.connectivityState.READY;
-    this.#wanted?.cancel();
-    this.#wanted = undefined;
-    if (!isReady) this.#giveUpLater();
+    this.#abandonTimer?.cancel();
+    this.#abandonTimer = undefined;
+    if (!isReady) this.#abandonLater();
     return isReady;
   }
 
-  /** gRPC tries for ever, and an address that does not even refuse would keep a process alive whose client was forgotten. */
-  #giveUpLater(): void {
-    const timer = startTimer(this.#settings.connectTimeoutMs + UNWANTED_MS, () => {
-      if (this.#made?.getChannel().getConnectivityState(false) !== grpc.connectivityState.READY) this.close();
+  /** grpc-js reconnects forever, so an unresponsive address would keep the process of an unclosed client alive. */
+  #abandonLater(): void {
+    const timer = startTimer(this.#settings.connectTimeoutMs + CONNECT_LINGER_MS, () => {
+      if (this.#instance?.getChannel().getConnectivityState(false) !== grpc.connectivityState.READY) this.close();
     });
     timer.unref();
-    this.#wanted = timer;
+    this.#abandonTimer = timer;
   }
 
   get isUnreachable(): boolean {
-    return this.#made?.getChannel().getConnectivityState(false) === grpc.connectivityState.TRANSIENT_FAILURE;
+    return this.#instance?.getChannel().getConnectivityState(false) === grpc.connectivityState.TRANSIENT_FAILURE;
   }
 
-  /** A call tells it: it fails at once while there is no connection. */
+  /** Sends a probe request, which fails immediately with the cause of the connection failure. */
   async trouble(): Promise<string | undefined> {
     if (!this.isUnreachable) return undefined;
     const error = await new Promise<RpcError | undefined>((resolve) => {
-      this.unary('/grpc.health.v1.Health/Check', new Uint8Array(), performance.now() + TROUBLE_MS, resolve);
+      this.unary('/grpc.health.v1.Health/Check', new Uint8Array(), performance.now() + PROBE_TIMEOUT_MS, resolve);
     });
     const text = LAST_ERROR.exec(error?.message ?? '')?.[1];
     return text && (tlsTrouble(text, TLS_NAMES) ?? text.trim());
@@ -176,8 +177,8 @@ class GrpcChannel implements Channel {
       request,
       metadata === undefined ? emptyMetadata : toGrpc(metadata),
       { deadline },
-      (error, answer) => {
-        if (error === null) done(undefined, answer);
+      (error, response) => {
+        if (error === null) done(undefined, response);
         else done(toRpcError(error), undefined);
       },
     );
@@ -216,8 +217,8 @@ class GrpcChannel implements Channel {
   }
 
   close(): void {
-    this.#wanted?.cancel();
-    this.#made?.close();
-    this.#made = undefined;
+    this.#abandonTimer?.cancel();
+    this.#instance?.close();
+    this.#instance = undefined;
   }
 }

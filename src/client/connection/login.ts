@@ -1,4 +1,4 @@
-// Who the caller is: a token of the server, which goes with every call.
+// Logs in with a user name and password, and supplies the resulting token for every request.
 
 import { AuthService } from '../../../proto/gen/auth.js';
 import { ServerService } from '../../../proto/gen/hexkeep.js';
@@ -11,27 +11,33 @@ export interface Credentials {
   readonly password: string;
 }
 
-/** Throws TypeError. */
+/** Throws TypeError for invalid credentials. */
 export function checkCredentials(credentials: Credentials): void {
   checkOptions(credentials, { username: text, password: secret }, 'options.credentials');
   check('options.credentials.username', credentials.username, text);
   check('options.credentials.password', credentials.password, secret);
 }
 
-/** The server no longer knows the token, or users have changed since. The call had no effect. */
+/** These errors mean that the token has expired or permissions have changed. The request had no effect. */
 const OUTDATED = [errors.invalidAuthToken, errors.authRevisionOld, errors.rightsChanged];
-/** A stream is not asked for its token before it is too late to repeat it, so it begins with a young one. etcd's live for 300 s. */
-const YOUNG_MS = 60_000;
+/**
+ * The maximum age of the token for a new stream. A stream may not learn of an expired token until it is too late to
+ * retry. etcd's tokens live for 300 s.
+ */
+const STREAM_TOKEN_AGE_MS_MAX = 60_000;
 
 export type Authenticate = (credentials: Credentials) => Promise<string>;
 
-/** States: no token; asked for, once for all who wait; known. Servers without users want none. */
+/**
+ * States: no token; logging in (one request serves all waiters); logged in. With authentication disabled, the metadata
+ * is empty.
+ */
 export class Login {
   readonly #credentials: Credentials;
   readonly #authenticate: Authenticate;
   readonly #nowMs: () => number;
   #known: { readonly metadata: CallMetadata; readonly sinceMs: number } | undefined;
-  #asking: Promise<CallMetadata> | undefined;
+  #loggingIn: Promise<CallMetadata> | undefined;
 
   constructor(credentials: Credentials, authenticate: Authenticate, nowMs: () => number) {
     this.#credentials = credentials;
@@ -39,25 +45,25 @@ export class Login {
     this.#nowMs = nowMs;
   }
 
-  /** For a call. Rejects with RpcError: the server's when it does not accept the name or the password. */
+  /** Returns the metadata for a request, logging in if necessary. Rejects with RpcError if the login fails. */
   async metadata(): Promise<CallMetadata> {
     return this.#known?.metadata ?? this.#renewed();
   }
 
-  /** What the last call used, if that is still good. */
+  /** The metadata of the current token, or undefined if a login is needed. */
   get present(): CallMetadata | undefined {
     return this.#known?.metadata;
   }
 
-  /** For a stream. */
+  /** Like `metadata`, but logs in again unless the token is recent. */
   async metadataOfStream(): Promise<CallMetadata> {
-    const isYoung = this.#known !== undefined && this.#nowMs() - this.#known.sinceMs < YOUNG_MS;
-    return isYoung ? this.metadata() : this.#renewed();
+    const isRecent = this.#known !== undefined && this.#nowMs() - this.#known.sinceMs < STREAM_TOKEN_AGE_MS_MAX;
+    return isRecent ? this.metadata() : this.#renewed();
   }
 
-  /** Whether a call failed for what `metadata` gave it: with new metadata it may succeed. */
+  /** Returns whether a request failed because the token in `used` is outdated, and if so discards that token. */
   isOutdated(error: RpcError, used: CallMetadata): boolean {
-    // Users did not count when it was asked for.
+    // Authentication was disabled at the time of the login and has been enabled since.
     const isMissing = used['token'] === undefined && errors.userEmpty.is(error);
     if (!isMissing && !OUTDATED.some((kind) => kind.is(error))) return false;
     if (this.#known?.metadata === used) this.#known = undefined;
@@ -65,18 +71,18 @@ export class Login {
   }
 
   #renewed(): Promise<CallMetadata> {
-    this.#asking ??= this.#ask().finally(() => {
-      this.#asking = undefined;
+    this.#loggingIn ??= this.#logIn().finally(() => {
+      this.#loggingIn = undefined;
     });
-    return this.#asking;
+    return this.#loggingIn;
   }
 
-  async #ask(): Promise<CallMetadata> {
+  async #logIn(): Promise<CallMetadata> {
     const metadata = await this.#authenticate(this.#credentials).then(
       (token) => ({ token }),
       (error: RpcError) => {
-        const hasNoUsers = error.code === Code.unimplemented || errors.authNotEnabled.is(error);
-        if (hasNoUsers) return {};
+        const isAuthDisabled = error.code === Code.unimplemented || errors.authNotEnabled.is(error);
+        if (isAuthDisabled) return {};
         throw error;
       },
     );
@@ -85,7 +91,7 @@ export class Login {
   }
 }
 
-/** Calls that are made to get a token, or before. */
+/** The RPCs that are sent without a token. */
 const WITHOUT_TOKEN: ReadonlySet<string> = new Set([AuthService.authenticate.path, ServerService.describe.path]);
 
 export const needsToken = (path: string): boolean => !WITHOUT_TOKEN.has(path);

@@ -1,4 +1,4 @@
-// What callers say about a client, and about one call.
+// The options of a client and of individual requests.
 
 import { MAX_STALENESS_MS } from '../../../proto/metadata.js';
 import type { RpcError } from '../../errors.js';
@@ -17,36 +17,46 @@ import type { CallMetadata, ClientEnvironment, TlsOptions } from './environment.
 import type { Credentials } from './login.js';
 
 export interface ConnectionOptions {
-  /** `host:port`, or with `http://` or `https://` before it. A Unix socket is `unix://path`, with TLS `unixs://path`. */
+  /**
+   * Each is `host:port`, optionally with `http://` or `https://`, or a Unix socket: `unix://path`, or `unixs://path`
+   * for TLS.
+   */
   readonly endpoints: readonly string[];
-  /** For encrypted connections: to endpoints that begin with `https://`, and with this option to those without either. */
+  /** The TLS settings for `https://` and `unixs://` endpoints. They also enable TLS for endpoints without a scheme. */
   readonly tls?: TlsOptions;
-  /** Who calls, for clusters that have users (etcd). */
+  /** The user name and password, for clusters with authentication enabled. */
   readonly credentials?: Credentials;
-  /** A call without a deadline of its own fails after this. Default 10,000. */
+  /** The timeout of a request that has no `timeoutMs` of its own. Default: 10,000. */
   readonly callTimeoutMs?: number;
-  /** How long a call or a stream waits for any endpoint to answer at all. Default 5,000. */
+  /** How long a request or stream waits for a connection to any endpoint. Default: 5,000. */
   readonly connectTimeoutMs?: number;
-  /** Time without traffic on an open call after which the connection is probed. Default 6,000; servers object to less than 5,000. */
+  /**
+   * The idle time during an open call after which a keepalive ping is sent. Servers reject less than 5,000. Default:
+   * 6,000.
+   */
   readonly keepaliveTimeMs?: number;
-  /** Time that a probe may stay unanswered. Default 2,000. */
+  /** How long to wait for the response to a keepalive ping. Default: 2,000. */
   readonly keepaliveTimeoutMs?: number;
   /**
-   * Repeat puts, deletions and transactions whose outcome is open until it is known, within their deadline, and for 50 s at
-   * most. Each takes effect once: Hexkeep knows repetitions by their idempotency keys. With servers that do not (etcd) nothing is repeated.
+   * Retries puts, deletes and transactions whose outcome is unknown, until their deadline and for at most 50 s. Each is
+   * applied once, because Hexkeep deduplicates by idempotency key. etcd does not, so such writes are not retried there.
    * Default: true.
    */
   readonly retryWrites?: boolean;
   /**
-   * Calls that are under way at the same time share messages, which makes each several times cheaper. Only of Hexkeep.
-   * Default: true.
+   * Batches concurrent requests into shared messages, which costs several times less CPU. Hexkeep only. Default: true.
    */
   readonly pipelining?: boolean;
-  /** Ask the member that leads a key's partition, if it is among the endpoints. Only of Hexkeep. Default: true. */
+  /**
+   * Sends a request to the leader of its key's partition, if that is among the endpoints. Hexkeep only. Default: true.
+   */
   readonly routing?: boolean;
-  /** Called when an attempt of a unary call begins; what it returns is called when that ends. For tracing. */
+  /**
+   * A tracing hook that is called when an attempt of a unary request starts. The function it returns is called at the
+   * end.
+   */
   readonly onAttempt?: (attempt: Attempt) => ((error: RpcError | undefined) => void) | undefined;
-  /** Clock, randomness and channels; default: those of Node and gRPC. */
+  /** Replaces the clock, randomness and channels. Default: those of Node.js and grpc-js. */
   readonly environment?: ClientEnvironment;
 }
 
@@ -65,9 +75,9 @@ export const connectionOptions: Fields<ConnectionOptions> = {
   environment: record,
 };
 
-/** One try of a call at one endpoint. */
+/** One attempt of a request at one endpoint. */
 export interface Attempt {
-  /** As `/etcdserverpb.KV/Put`. */
+  /** The method path, such as `/etcdserverpb.KV/Put`. */
   readonly method: string;
   readonly endpoint: string;
 }
@@ -81,36 +91,36 @@ export const callOptions: Fields<CallOptions> = { timeoutMs: milliseconds, signa
 
 export interface WriteOptions extends CallOptions {
   /**
-   * Names this write: up to 128 printable characters. Whoever repeats it within a minute, maybe another process, changes
-   * nothing and gets the first answer. Only of Hexkeep. Default: a name of the library's own.
+   * Identifies this write, in up to 128 printable characters. A retry with the same key within a minute, even from
+   * another process, changes nothing and gets the first response. Hexkeep only. Default: a generated key.
    */
   readonly idempotencyKey?: string;
 }
 
 export const writeOptions: Fields<WriteOptions> = { ...callOptions, idempotencyKey: text };
 
-/** What only the library itself adds to a call. */
+/** Adds options that only the library itself uses. */
 export interface UnaryOptions extends WriteOptions {
   readonly metadata?: CallMetadata | undefined;
 }
 
 /**
- * `read`: may be repeated whatever happened. `write`: only when the first attempt had no effect. `once`: a write that has a
- * name, and may be repeated where the server knows it by that.
+ * The retry policy of a request. A `read` is always retried, and a `write` only if the attempt had no effect. `once` is
+ * a write with an idempotency key, which is retried if the server can deduplicate it.
  */
 export type CallKind = 'read' | 'write' | 'once';
 
 export interface ReadOptions extends CallOptions {
   /**
-   * The answer may lack what was acknowledged so shortly before the read was sent, in whole ms; so the member that is
-   * asked may answer by itself. Default 0: linearizable, as etcd always is with this.
+   * Allows the response to omit writes that were acknowledged up to this many milliseconds before the read was sent, so
+   * that a member can serve it locally. The default, 0, is linearizable. etcd ignores this option.
    */
   readonly maxStalenessMs?: number;
 }
 
 export const readOptions: Fields<ReadOptions> = { ...callOptions, maxStalenessMs: wholeNumber };
 
-/** Throws RangeError. */
+/** Returns the metadata for `maxStalenessMs`. Throws RangeError if the value is invalid. */
 export function stalenessMetadata({ maxStalenessMs = 0 }: ReadOptions): CallMetadata | undefined {
   if (!Number.isSafeInteger(maxStalenessMs) || maxStalenessMs < 0) {
     throw new RangeError(`maxStalenessMs is ${maxStalenessMs}: give a whole number of milliseconds, 0 or more`);

@@ -14,15 +14,15 @@ interface Timer {
   readonly fn: () => void;
 }
 
-/** One server, whose answers the test gives; time passes when it says so. */
+/** Runs a pipeline with a manual clock and a server whose responses the test supplies. */
 class Bench {
   nowMs = 0;
   readonly timers = new Set<Timer>();
   #deferred: (() => void)[] = [];
-  /** Read after the next timer, as Node does when it stood still. */
+  /** Responses that are delivered after the next timer fires, as happens in Node.js after a pause. */
   readonly arriving: (() => void)[] = [];
   readonly streams: { handlers: ChannelStreamHandlers; messages: PipelineRequest[]; state: string }[] = [];
-  /** Paths of calls that went alone. */
+  /** The paths of the requests that bypassed the pipeline. */
   readonly alone: string[] = [];
   readonly outcomes = new Map<string, string>();
   readonly pipeline: Pipeline;
@@ -81,7 +81,7 @@ class Bench {
       this.nowMs = next.atMs;
       next.fn();
       for (const arrived of this.arriving.splice(0)) arrived();
-      // What was given up is told the server in the turn after.
+      // Cancellations are sent to the server one tick later.
       this.turn();
       this.turn();
     }
@@ -98,7 +98,7 @@ class Bench {
 }
 
 describe('a pipeline', () => {
-  it('sends the calls of one turn in one message, each with its time and metadata', () => {
+  it('sends the requests of one tick in one message, each with its timeout and metadata', () => {
     const bench = new Bench();
     bench.call('a', 50);
     bench.call('a', Number.POSITIVE_INFINITY);
@@ -114,7 +114,7 @@ describe('a pipeline', () => {
     ]);
   });
 
-  it('gives each its answer, or its error', () => {
+  it('delivers each response or error to its request', () => {
     const bench = new Bench();
     for (const name of ['a', 'b', 'c']) bench.call(name);
     bench.turn();
@@ -127,7 +127,7 @@ describe('a pipeline', () => {
     ]);
   });
 
-  it('gives up nothing that was answered while the process stood still', () => {
+  it('does not time out a request whose response arrived while the process was paused', () => {
     const bench = new Bench();
     bench.call('answered', 100);
     bench.turn();
@@ -136,7 +136,7 @@ describe('a pipeline', () => {
     expect([...bench.outcomes]).toEqual([['answered', 'ok A']]);
   });
 
-  it('gives up what takes too long, and tells the server', () => {
+  it('times out slow requests and cancels them on the server', () => {
     const bench = new Bench();
     bench.call('slow', 100);
     bench.call('slower', 300);
@@ -157,10 +157,14 @@ describe('a pipeline', () => {
   });
 
   it.each([
-    ['a lost connection leaves the outcome open', new RpcError(Code.unavailable, 'dropped'), '14 false'],
+    ['a lost connection leaves the outcome unknown', new RpcError(Code.unavailable, 'dropped'), '14 false'],
     ['without a connection nothing was sent', new RpcError(Code.unavailable, 'No connection', true), '14 true'],
-    ['a server that ends it has not begun what it has not answered', undefined, '14 true'],
-    ['a server that knows no pipelines has done nothing', new RpcError(Code.unimplemented, 'unknown'), '14 true'],
+    ['a request is retryable if the server ends the stream without responding', undefined, '14 true'],
+    [
+      'a request is retryable if the server does not support pipelines',
+      new RpcError(Code.unimplemented, 'unknown'),
+      '14 true',
+    ],
   ])('%s', (_, error, outcome) => {
     const bench = new Bench();
     bench.call('a');
@@ -172,13 +176,13 @@ describe('a pipeline', () => {
     expect([bench.streams.length, bench.alone.length]).toEqual(error?.code === Code.unimplemented ? [1, 1] : [2, 0]);
   });
 
-  it('lets long requests go alone, so that nothing waits for them', () => {
+  it('sends large requests separately, so that they do not delay others', () => {
     const bench = new Bench();
     bench.call('long', 1_000, 100_000);
     expect(bench.alone).toEqual(['/long']);
   });
 
-  it('does not ask the server for too much at once', () => {
+  it('limits the number of requests in flight', () => {
     const bench = new Bench();
     for (let i = 0; i < 10_000; i++) bench.call(`c${i}`);
     bench.turn();
@@ -188,7 +192,7 @@ describe('a pipeline', () => {
     expect(bench.sent).toHaveLength(8_194);
   });
 
-  it('ends its stream when it is idle, and leaves no timer', () => {
+  it('closes an idle stream and leaves no timer', () => {
     const bench = new Bench();
     bench.call('a', 60_000);
     bench.turn();

@@ -1,5 +1,5 @@
-// Unary calls to one server that share messages on a stream (hexkeep.v1.Pipeline): with many under way, each costs a
-// fraction of a call of its own.
+// Batches unary requests to one server into messages on a stream (hexkeep.v1.Pipeline). Under concurrency, a batched
+// request costs a fraction of a separate gRPC call.
 
 import {
   type PipelinedAnswer,
@@ -20,15 +20,15 @@ import {
 
 type Done = Parameters<Channel['unary']>[3];
 
-/** Longer requests go alone: the others would wait for them. */
+/** Larger requests bypass the pipeline, because they would delay the others. */
 const SHARED_BYTES_MAX = 64 * 1024;
 const MESSAGE_BYTES = 64 * 1024;
-/** Calls that the server is asked to work on at a time; the others wait here. */
-const UNDER_WAY_MAX = 8_192;
+/** The maximum number of requests in flight to one server. Further requests wait in the client. */
+const IN_FLIGHT_MAX = 8_192;
 const WAITING_MAX = 100_000;
-/** A stream that nobody uses is ended: an open one would keep the process alive. */
+/** An idle stream is closed after this time, because it would keep the process alive. */
 const IDLE_MS = 1_000;
-/** What PipelinedCall.timeout_ms holds (49 days). The server need not know of a longer one: this side keeps it. */
+/** The largest value of PipelinedCall.timeout_ms (49 days). Only the client enforces a longer timeout. */
 const TIMEOUT_MS_MAX = 2 ** 32 - 1;
 
 interface Call {
@@ -41,20 +41,20 @@ interface Call {
   isSent: boolean;
 }
 
-/** States: none; open (a stream that takes calls). A stream that has ended leaves the next call to open another one. */
+/** States: no stream; stream open. After a stream ends, the next request opens a new one. */
 export class Pipeline {
   readonly #environment: ClientEnvironment;
   readonly #channel: Channel;
-  /** Open ones, in the order in which they were made. */
+  /** The unfinished requests, oldest first. */
   readonly #calls = new Map<number, Call>();
   #waiting: Call[] = [];
-  #underWay = 0;
+  #inFlight = 0;
   #cancelled: number[] = [];
   #next = 1;
   #stream: ChannelStream | undefined;
-  #flushes = false;
+  #isFlushScheduled = false;
   #wasUsed = false;
-  #isUnknown = false;
+  #isUnsupported = false;
   #idle: ClientTimer | undefined;
   #deadline: { readonly atMs: number; readonly timer: ClientTimer } | undefined;
 
@@ -63,14 +63,14 @@ export class Pipeline {
     this.#channel = channel;
   }
 
-  /** As `Channel.unary`. */
+  /** Like `Channel.unary`. */
   unary(path: string, request: Uint8Array, deadlineMs: number, done: Done, metadata?: CallMetadata): CancellableCall {
-    if (this.#isUnknown || request.length > SHARED_BYTES_MAX) {
+    if (this.#isUnsupported || request.length > SHARED_BYTES_MAX) {
       return this.#channel.unary(path, request, deadlineMs, done, metadata);
     }
     const call: Call = { number: this.#next++, path, request, deadlineMs, metadata, done, isSent: false };
     if (this.#waiting.length >= WAITING_MAX) {
-      const full = `${WAITING_MAX} calls wait to be sent: await some before you make more`;
+      const full = `${WAITING_MAX} requests are waiting to be sent: await some before you start more`;
       this.#environment.defer(() => done(new RpcError(Code.resourceExhausted, full, true), undefined));
       return { cancel: () => {} };
     }
@@ -78,15 +78,15 @@ export class Pipeline {
     this.#waiting.push(call);
     this.#keepDeadline(deadlineMs);
     this.#flushSoon();
-    return { cancel: () => this.#giveUp(call, Code.canceled, 'Cancelled on client') };
+    return { cancel: () => this.#abort(call, Code.canceled, 'Cancelled on client') };
   }
 
-  /** Calls that are made in one turn of the event loop share a message. */
+  /** Defers sending, so that all requests of one event-loop tick share a message. */
   #flushSoon(): void {
-    if (this.#flushes) return;
-    this.#flushes = true;
+    if (this.#isFlushScheduled) return;
+    this.#isFlushScheduled = true;
     this.#environment.defer(() => {
-      this.#flushes = false;
+      this.#isFlushScheduled = false;
       this.#flush();
     });
   }
@@ -97,7 +97,7 @@ export class Pipeline {
     let method = '';
     let taken = 0;
     for (const call of this.#waiting) {
-      if (this.#underWay >= UNDER_WAY_MAX) break;
+      if (this.#inFlight >= IN_FLIGHT_MAX) break;
       taken++;
       if (!this.#calls.has(call.number)) continue;
       if (bytes > 0 && bytes + call.request.length > MESSAGE_BYTES) {
@@ -109,7 +109,7 @@ export class Pipeline {
       method = call.path;
       bytes += call.request.length;
       call.isSent = true;
-      this.#underWay++;
+      this.#inFlight++;
     }
     this.#waiting = taken === this.#waiting.length ? [] : this.#waiting.slice(taken);
     const cancelled = this.#stream === undefined ? [] : this.#cancelled;
@@ -137,7 +137,7 @@ export class Pipeline {
   #open(): ChannelStream {
     const stream = this.#channel.stream(PipelineService.run.path, false, {
       onMessage: (message) => {
-        for (const answer of PipelineService.run.response.decode(message).answers) this.#answered(answer);
+        for (const answer of PipelineService.run.response.decode(message).answers) this.#onResponse(answer);
       },
       onEnd: (error) => {
         if (this.#stream === stream) this.#ended(error);
@@ -147,7 +147,7 @@ export class Pipeline {
     return stream;
   }
 
-  #answered({ number, response, code, error }: PipelinedAnswer): void {
+  #onResponse({ number, response, code, error }: PipelinedAnswer): void {
     const call = this.#calls.get(number);
     if (call === undefined) return;
     this.#forget(call);
@@ -158,19 +158,19 @@ export class Pipeline {
   #forget(call: Call): void {
     this.#calls.delete(call.number);
     if (!call.isSent) return;
-    this.#underWay--;
+    this.#inFlight--;
     if (this.#waiting.length > 0) this.#flushSoon();
   }
 
-  /** `error`: undefined when the server has answered all that it had begun. */
+  /** `error` is undefined if the server ended the stream after responding to every request that it had started. */
   #ended(error: RpcError | undefined): void {
     this.#stream = undefined;
     this.#cancelled = [];
-    this.#isUnknown = error?.code === Code.unimplemented;
-    const hadNoEffect = error === undefined || error.retryable || this.#isUnknown;
+    this.#isUnsupported = error?.code === Code.unimplemented;
+    const hadNoEffect = error === undefined || error.retryable || this.#isUnsupported;
     const text =
-      error === undefined || this.#isUnknown ? 'the server takes no more calls on this stream' : error.message;
-    const lost = [...this.#calls.values()].filter((call) => call.isSent || this.#isUnknown);
+      error === undefined || this.#isUnsupported ? 'the server accepts no more requests on this stream' : error.message;
+    const lost = [...this.#calls.values()].filter((call) => call.isSent || this.#isUnsupported);
     for (const call of lost) this.#forget(call);
     for (const call of lost) call.done(new RpcError(Code.unavailable, text, hadNoEffect), undefined);
   }
@@ -190,7 +190,7 @@ export class Pipeline {
     });
   }
 
-  #giveUp(call: Call, code: Code, text: string): void {
+  #abort(call: Call, code: Code, text: string): void {
     if (this.#calls.get(call.number) !== call) return;
     this.#forget(call);
     if (call.isSent) {
@@ -200,11 +200,11 @@ export class Pipeline {
     call.done(new RpcError(code, text, !call.isSent), undefined);
   }
 
-  /** One timer, for the earliest deadline of all that are open, or an earlier one of a call that has been answered. */
+  /** Keeps a single timer that fires no later than the earliest deadline of the unfinished requests. */
   #keepDeadline(atMs: number): void {
     if (!Number.isFinite(atMs) || (this.#deadline !== undefined && this.#deadline.atMs <= atMs)) return;
     this.#deadline?.timer.cancel();
-    // A process that stood still reads first what was answered meanwhile.
+    // Expiry is deferred, so that a process that was paused first reads the responses that have arrived.
     const timer = this.#environment.after(Math.max(0, atMs - this.#environment.nowMs()), () =>
       this.#environment.defer(() => this.#expire()),
     );
@@ -216,7 +216,7 @@ export class Pipeline {
     const nowMs = this.#environment.nowMs();
     let earliestMs = Number.POSITIVE_INFINITY;
     for (const call of [...this.#calls.values()]) {
-      if (call.deadlineMs <= nowMs) this.#giveUp(call, Code.deadlineExceeded, 'Deadline exceeded');
+      if (call.deadlineMs <= nowMs) this.#abort(call, Code.deadlineExceeded, 'Deadline exceeded');
       else earliestMs = Math.min(earliestMs, call.deadlineMs);
     }
     this.#keepDeadline(earliestMs);

@@ -1,5 +1,5 @@
-// Which endpoint leads the partition that a key lies in. A call that is sent there needs no other member to pass it on; one that is
-// sent elsewhere only takes longer, so this is learned on the side, and may be old.
+// Tracks which endpoint leads each partition, so that requests avoid a forwarding hop. A misrouted request is only
+// slower, so the table is refreshed in the background and may be stale.
 
 import { type RoutesResponse, ServerService } from '../../../proto/gen/hexkeep.js';
 import { KVService, type TxnRequestInit } from '../../../proto/gen/rpc.js';
@@ -7,13 +7,13 @@ import { SlotMap } from '../../../proto/slots.js';
 import type { Endpoint } from './endpoints.js';
 import type { CallMetadata, ClientEnvironment } from './environment.js';
 
-/** Leaders change seldom. */
+/** The mean interval between refreshes. Leaders rarely change. */
 const FRESH_MS = 10_000;
-/** After a call that failed: by then there may be another leader. */
+/** The delay of the refresh after a failed request, which allows time for an election. */
 const SUSPECT_MS = 500;
-const ASK_MS = 1_000;
+const REQUEST_TIMEOUT_MS = 1_000;
 
-/** What an endpoint leads, by its last answer. */
+/** The partitions that an endpoint led according to its last response. */
 type Leads = ReadonlySet<number>;
 
 export class Routes {
@@ -26,7 +26,7 @@ export class Routes {
 
   readonly #identity: () => CallMetadata | undefined;
 
-  /** `identity`: what tells servers who asks; undefined: not known yet. */
+  /** `identity` returns the authentication metadata, or undefined before the login. */
   constructor(
     environment: ClientEnvironment,
     endpoints: readonly Endpoint[],
@@ -37,20 +37,20 @@ export class Routes {
     this.#identity = identity;
   }
 
-  /** Undefined: not known, or not worth it. With one partition all endpoints share the work. */
+  /** Returns undefined if the leader is unknown, or if there is only one partition and all endpoints share the load. */
   leaderOf(key: Uint8Array): Endpoint | undefined {
-    if (this.#environment.nowMs() >= this.#staleAtMs) this.#ask();
+    if (this.#environment.nowMs() >= this.#staleAtMs) this.#refresh();
     if (this.#slots.runs.length === 1) return undefined;
     const partition = this.#slots.partitionOf(key);
     return this.#endpoints.find((endpoint) => this.#leads.get(endpoint)?.has(partition) === true);
   }
 
-  /** A call failed. */
+  /** Schedules an early refresh after a failed request. */
   suspect(): void {
     this.#staleAtMs = Math.min(this.#staleAtMs, this.#environment.nowMs() + SUSPECT_MS);
   }
 
-  #ask(): void {
+  #refresh(): void {
     const identity = this.#identity();
     if (identity === undefined) return;
     const nowMs = this.#environment.nowMs();
@@ -62,11 +62,11 @@ export class Routes {
         this.suspect();
         continue;
       }
-      const done: Parameters<typeof endpoint.channel.unary>[3] = (error, answer) => {
-        if (answer !== undefined) this.#learn(endpoint, response.decode(answer));
+      const done: Parameters<typeof endpoint.channel.unary>[3] = (error, body) => {
+        if (body !== undefined) this.#learn(endpoint, response.decode(body));
         else if (error !== undefined) this.#leads.delete(endpoint);
       };
-      endpoint.channel.unary(path, request.encode({}), nowMs + ASK_MS, done, identity);
+      endpoint.channel.unary(path, request.encode({}), nowMs + REQUEST_TIMEOUT_MS, done, identity);
     }
   }
 
@@ -75,7 +75,7 @@ export class Routes {
       this.#rulesVersion = rulesVersion;
       this.#slots = new SlotMap(partitions, rules, slots);
     }
-    // Of two that say that they lead, the later answer is more likely right.
+    // If two endpoints claim a partition, the later response is more likely to be correct.
     for (const [other, led] of this.#leads)
       if (leads.some((partition) => led.has(partition)))
         this.#leads.set(other, new Set([...led].filter((partition) => !leads.includes(partition))));
@@ -83,7 +83,7 @@ export class Routes {
   }
 }
 
-/** A key that a call is about; undefined: none, or any member can answer as well. `request`: as the method takes it. */
+/** Returns the key to route a request by, or undefined if it has none or any member can serve it equally well. */
 export function keyOf(path: string, request: unknown): Uint8Array | undefined {
   if (path === KVService.txn.path) {
     const { compare = [], success = [] } = request as TxnRequestInit;

@@ -1,4 +1,4 @@
-// A streaming call: ends once, with a reason, whatever goes wrong.
+// A typed stream that reports its end exactly once, whatever the cause.
 
 import type { MethodDescriptor } from '../../../proto/wire.js';
 import { Code, RpcError } from '../../errors.js';
@@ -8,31 +8,33 @@ import type { CallMetadata } from './environment.js';
 
 export interface StreamHandlers<Res> {
   readonly onMessage: (message: Res) => void;
-  /** Called once when the stream ended by itself; not after `close`. `undefined`: the server is done. */
+  /**
+   * Called once when the stream ends, but not after `close`. The error is undefined if the server ended it normally.
+   */
   readonly onEnd: (error: RpcError | undefined) => void;
 }
 
 export interface ClientStream<ReqInit> {
   send(request: ReqInit): void;
-  /** No more requests; responses go on. */
+  /** Half-closes the stream: no more requests are sent, but responses still arrive. */
   finish(): void;
-  /** Stops reading: flow control makes the server wait. */
+  /** Stops reading, so that flow control makes the server wait. */
   pause(): void;
   resume(): void;
-  /** Cancels it; no handler is called any more. */
+  /** Cancels the stream. No handler is called afterwards. */
   close(): void;
-  /** It goes on, but other endpoints are preferred next. */
+  /** Keeps the stream open, but makes the client prefer other endpoints for a while. */
   distrust(): void;
 }
 
 /**
- * Opens a stream on `endpoint`; it fails when no answer has come after `firstAnswerMs`. One that
- * both sides keep open is cut by a member that loses its leader, so that it moves to another.
+ * Opens a stream to `endpoint`, which fails if no response arrives within `firstResponseMs`. A member that loses its
+ * leader ends bidirectional streams, so that the client moves to another member.
  */
 export function openStream<Req, ReqInit, Res, ResInit>(
   endpoint: Endpoint,
   method: MethodDescriptor<Req, ReqInit, Res, ResInit>,
-  firstAnswerMs: number,
+  firstResponseMs: number,
   handlers: StreamHandlers<Res>,
   metadata?: CallMetadata,
 ): ClientStream<ReqInit> {
@@ -46,7 +48,7 @@ export function openStream<Req, ReqInit, Res, ResInit>(
     handlers.onEnd(error);
   };
   const silent = (): void => end(new RpcError(Code.unavailable, `${endpoint.address} does not answer`, true));
-  const timer = endpoint.environment.after(firstAnswerMs, silent);
+  const timer = endpoint.environment.after(firstResponseMs, silent);
   const receive = (bytes: Uint8Array): void => {
     if (ended) return;
     timer.cancel();

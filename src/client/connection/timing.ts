@@ -1,24 +1,27 @@
-// Waiting that can be cut short.
+// Cancellable delays and retries.
 
 import { setMaxListeners } from 'node:events';
 import { Code, RpcError } from '../../errors.js';
 import type { ClientEnvironment } from './environment.js';
 
-/** Signals that calls have listened to: any number of calls may share one, where Node takes more than ten listeners for a leak. */
-const heard = new WeakSet<AbortSignal>();
+/**
+ * The signals whose listener limit has been lifted. Many requests may share a signal, and Node.js warns above ten
+ * listeners.
+ */
+const unlimitedSignals = new WeakSet<AbortSignal>();
 
-/** Calls `fn` once when `signal` aborts, unless what is returned is called before. */
+/** Calls `fn` once when `signal` aborts. Returns a function that removes the listener. */
 export function whenAborted(signal: AbortSignal | undefined, fn: () => void): () => void {
   if (signal === undefined) return () => {};
-  if (!heard.has(signal)) setMaxListeners(0, signal);
-  heard.add(signal);
+  if (!unlimitedSignals.has(signal)) setMaxListeners(0, signal);
+  unlimitedSignals.add(signal);
   signal.addEventListener('abort', fn, { once: true });
   return () => signal.removeEventListener('abort', fn);
 }
 
 export const canceledError = (): RpcError => new RpcError(Code.canceled, 'the call was cancelled');
 
-/** Twice as long after each attempt, up to `maxMs`, with jitter, so that clients do not come in step. */
+/** Exponential backoff up to `maxMs`, with jitter so that clients do not retry at the same time. */
 export const backoffMs = (environment: ClientEnvironment, attempt: number, minMs: number, maxMs: number): number =>
   Math.min(maxMs, minMs * 2 ** Math.min(attempt, 10)) * (0.5 + environment.random() / 2);
 
@@ -30,34 +33,34 @@ export function pause(environment: ClientEnvironment, ms: number, signal?: Abort
       reject(canceledError());
     };
     const timer = environment.after(ms, () => {
-      ignore();
+      stopListening();
       resolve();
     });
-    const ignore = whenAborted(signal, aborted);
+    const stopListening = whenAborted(signal, aborted);
     if (signal?.aborted === true) aborted();
   });
 }
 
-const ASK_AGAIN_MS = 100;
+const RETRY_DELAY_MS = 100;
 
 /**
- * What `ask` comes to. With `patient` it is asked again while no server answers, until `signal` aborts: who stands in a queue
- * for as long as it takes must not lose its place to an overload.
+ * Resolves to the result of `send`. With `retries`, it retries timeouts and UNAVAILABLE until `signal` aborts, so that a
+ * candidate does not lose its place in a queue to a temporary overload.
  */
 export async function answerOf<T>(
   environment: ClientEnvironment,
-  patient: boolean,
+  retries: boolean,
   signal: AbortSignal,
-  ask: () => Promise<T>,
+  send: () => Promise<T>,
 ): Promise<T> {
   for (;;) {
     try {
-      return await ask();
+      return await send();
     } catch (error) {
       const isTransient =
         error instanceof RpcError && (error.code === Code.deadlineExceeded || error.code === Code.unavailable);
-      if (!patient || !isTransient || signal.aborted) throw error;
+      if (!retries || !isTransient || signal.aborted) throw error;
     }
-    await pause(environment, ASK_AGAIN_MS, signal);
+    await pause(environment, RETRY_DELAY_MS, signal);
   }
 }

@@ -1,13 +1,13 @@
-// Names for writes, so that a server that knows them tells a repetition from another write (docs/guide/retries.md).
+// Generates idempotency keys, by which a server tells a retry from a new write (docs/guide/retries.md).
 
 import { IDEMPOTENCY_KEY, IDEMPOTENCY_SETTLED } from '../../../proto/metadata.js';
 import type { CallMetadata } from './environment.js';
 
 const NAME_LENGTH = 12;
 
-/** One that is under way, until `end`. */
+/** A write that is in flight until `end` is called. */
 export interface NamedWrite {
-  /** Of its next attempt. */
+  /** The metadata for the next attempt. */
   readonly metadata: CallMetadata;
   end(): void;
 }
@@ -16,37 +16,40 @@ export class WriteNames {
   readonly #random: () => number;
   #name: string | undefined;
   #next = 1;
-  /** In ascending order: sets keep the order in which they were filled. */
-  readonly #open = new Set<number>();
+  /** The sequence numbers of the writes in flight. They are in ascending order, because a Set keeps insertion order. */
+  readonly #inFlight = new Set<number>();
 
-  /** `random`: uniform in [0, 1). Two callers with one name would take each other's answers for theirs. */
+  /**
+   * `random` is uniform in [0, 1). It generates the client ID; two clients with the same ID would get each other's
+   * responses.
+   */
   constructor(random: () => number) {
     this.#random = random;
   }
 
-  get #caller(): string {
+  get #clientId(): string {
     const letter = (): string => Math.floor(this.#random() * 36).toString(36);
     this.#name ??= Array.from({ length: NAME_LENGTH }, letter).join('');
     return this.#name;
   }
 
-  /** `key`: of the caller's own choice, for a write that may be repeated by another process as well. */
+  /** `key` is the caller's own idempotency key, which also lets another process retry the write. */
   begin(key: string | undefined): NamedWrite {
     if (key !== undefined) return { metadata: { [IDEMPOTENCY_KEY]: key }, end: () => {} };
     const number = this.#next++;
-    this.#open.add(number);
+    this.#inFlight.add(number);
     const names = this;
     return {
       get metadata() {
-        return { [IDEMPOTENCY_KEY]: `${names.#caller}.${number}`, [IDEMPOTENCY_SETTLED]: String(names.#settled) };
+        return { [IDEMPOTENCY_KEY]: `${names.#clientId}.${number}`, [IDEMPOTENCY_SETTLED]: String(names.#settled) };
       },
-      end: () => void this.#open.delete(number),
+      end: () => void this.#inFlight.delete(number),
     };
   }
 
-  /** All up to this have ended: none of them is repeated any more. */
+  /** All writes up to this sequence number have finished and will not be retried. */
   get #settled(): number {
-    const [oldest = this.#next] = this.#open;
+    const [oldest = this.#next] = this.#inFlight;
     return oldest - 1;
   }
 }
