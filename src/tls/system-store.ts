@@ -3,7 +3,7 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import tls from 'node:tls';
-import { pemBlocks } from './pem.js';
+import { type PemBlock, pemBlocks } from './pem.js';
 import { TrustStore } from './trust-store.js';
 
 export interface StoreLocations {
@@ -49,36 +49,40 @@ function platformCertificates(): readonly string[] {
   return ['darwin', 'win32'].includes(process.platform) ? (getCACertificates?.('system') ?? []) : [];
 }
 
+/** `client`: kvctl and the client library. */
+type Role = 'member' | 'client';
+type Environment = Readonly<Record<string, string | undefined>>;
+
+/** Stores keep distrusted CAs, too, in blocks of other types. */
+const blocksIn = (contents: readonly (string | Buffer)[]): PemBlock[] =>
+  contents.flatMap(pemBlocks).filter(({ label }) => label === 'CERTIFICATE');
+
 /**
  * SSL_CERT_FILE replaces the usual bundles, SSL_CERT_DIR the usual directories, and NODE_EXTRA_CA_CERTS adds a file. Node's
  * built-in roots stand in on a machine without a store, unless one of the first two variables is set.
+ *
+ * A client also honours gRPC's variable. It replaces the usual places, but not those that the other variables name.
  */
-export function loadSystemStore(env: Readonly<Record<string, string | undefined>>, usual = USUAL): TrustStore {
+export function loadSystemStore(role: Role, env: Environment, usual = USUAL): TrustStore {
   const { SSL_CERT_FILE: file = '', SSL_CERT_DIR: directories = '', NODE_EXTRA_CA_CERTS: extra = '' } = env;
-  // Stores keep distrusted CAs, too, in blocks of other types.
-  const blocksIn = (contents: readonly (string | Buffer)[]) =>
-    contents.flatMap(pemBlocks).filter(({ label }) => label === 'CERTIFICATE');
+  const grpcFile = role === 'client' ? (env['GRPC_DEFAULT_SSL_ROOTS_FILE_PATH'] ?? '') : '';
+  const fallback = grpcFile === '' ? usual : { bundles: [], directories: [] };
   const found = blocksIn([
-    ...(file === '' ? usual.bundles : [file]).flatMap(contentOf).slice(0, 1),
-    ...(directories === '' ? usual.directories : directories.split(delimiter)).flatMap(filesIn).flatMap(contentOf),
+    ...(file === '' ? fallback.bundles : [file]).flatMap(contentOf).slice(0, 1),
+    ...(directories === '' ? fallback.directories : directories.split(delimiter)).flatMap(filesIn).flatMap(contentOf),
+    ...contentOf(grpcFile),
   ]);
-  const defaults =
-    file === '' && directories === ''
-      ? [...platformCertificates(), ...(found.length === 0 ? tls.rootCertificates : [])]
-      : [];
-  return new TrustStore([...found, ...blocksIn([...defaults, ...contentOf(extra)])]);
+  const isDefault = file === '' && directories === '' && grpcFile === '';
+  const defaults = isDefault ? [...platformCertificates(), ...(found.length === 0 ? tls.rootCertificates : [])] : [];
+  const blocks = [...found, ...blocksIn([...defaults, ...contentOf(extra)])];
+  // A directory usually holds each CA of the bundle twice more. Parsing it once is enough.
+  return new TrustStore([...new Map(blocks.map((block) => [block.der?.toString('latin1'), block])).values()]);
 }
 
-let loaded: TrustStore | undefined;
+const loaded: Partial<Record<Role, TrustStore>> = {};
 
 /** Read once in a process, at first use. */
-export function systemStore(): TrustStore {
-  loaded ??= loadSystemStore(process.env);
-  return loaded;
-}
-
-/** The CAs that replace the system's for gRPC clients, if the environment names a file. Throws if it cannot be read. */
-export function grpcStore(): TrustStore | undefined {
-  const { GRPC_DEFAULT_SSL_ROOTS_FILE_PATH: file = '' } = process.env;
-  return file === '' ? undefined : TrustStore.fromPem(readFileSync(file));
+export function systemStore(role: Role): TrustStore {
+  loaded[role] ??= loadSystemStore(role, process.env);
+  return loaded[role];
 }

@@ -26,7 +26,7 @@ export class TestAuthority {
     this.caFile = this.write('ca.pem', this.ca.cert);
   }
 
-  write(name: string, text: string): string {
+  write(name: string, text: string | Uint8Array): string {
     const path = join(this.folder, name);
     writeFileSync(path, text);
     return path;

@@ -1,8 +1,9 @@
 // Certificates with arbitrary extensions, keys and faults, which `issue` refuses to make.
 
-import { createPublicKey, generateKeyPairSync, type KeyObject, sign } from 'node:crypto';
+import { createPublicKey, generateKeyPairSync, type KeyObject, sign, X509Certificate } from 'node:crypto';
 import { AsnConvert, OctetString } from '@peculiar/asn1-schema';
 import * as asn from '@peculiar/asn1-x509';
+import { Certificate } from '../../src/tls/certificate.js';
 import { toPem } from '../../src/tls/pem.js';
 import { day } from './certificates.js';
 
@@ -68,6 +69,7 @@ const ALGORITHMS: Readonly<Record<string, string>> = {
 
 export const newKey = (namedCurve = 'P-256'): KeyObject => generateKeyPairSync('ec', { namedCurve }).privateKey;
 export const keyPem = ({ key }: Made): string => String(key.export({ type: 'pkcs8', format: 'pem' }));
+export const certificateOf = ({ pem }: Made): Certificate => new Certificate(new X509Certificate(pem).raw);
 export const bundle = (certificates: readonly Made[]): string => certificates.map(({ pem }) => pem).join('');
 
 export function make(spec: Spec): Made {

@@ -6,7 +6,9 @@ import { existsSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect } from 'node:tls';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { KV, tlsCredentials } from '../../src/client/grpc.js';
 import { Client } from '../../src/client/index.js';
+import { Revocations } from '../../src/runtime/real/tls/revocations.js';
 import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
 import { Cluster } from '../harness/cluster.js';
 import type { Member } from '../harness/member.js';
@@ -99,6 +101,41 @@ it('a certificate that is made again is taken over under open watches', async ()
   expect(cluster.logs(200_000)).not.toContain('refused a peer');
   abort.abort();
   await watching;
+});
+
+it('keeps a replaced certificate, and points to it until it is revoked', async () => {
+  await certs('client', 'carol');
+  const lost = readFileSync(file('client-carol.pem'), 'utf8');
+  const { serialNumber } = new X509Certificate(lost);
+  const kept = file(join('replaced', `client-carol-${serialNumber}.pem`));
+  const note = `A replaced certificate is still valid. To revoke it: kvctl certs revoke --dir ${folder} ${kept}\n`;
+  expect((await certs('client', 'carol')).stderr).toBe(note);
+  expect(readFileSync(kept, 'utf8')).toBe(lost);
+  expect((await certs('revoke', file('client-carol.pem'))).stderr).toBe(note);
+  expect(await certs('revoke', kept)).toMatchObject({ code: 0, stderr: '' });
+  expect(Revocations.parse(readFileSync(file('revoked.pem'))).serialNumbers).toContain(serialNumber);
+});
+
+it('the bare gRPC clients verify the host that they are given', async () => {
+  const read = (name: string): Buffer => readFileSync(file(name));
+  const tls = { ca: read('ca.pem'), cert: read('client-bob.pem'), key: read('client-bob-key.pem') };
+  const errorFor = (serverName: string): Promise<string | undefined> =>
+    new Promise((resolve) => {
+      const kv = new KV(cluster.endpoints[0] as string, tlsCredentials({ ...tls, serverName }));
+      kv.range({ key: Buffer.from('k') }, (error) => {
+        kv.close();
+        resolve(error?.message);
+      });
+    });
+  expect(await errorFor('127.0.0.1')).toBeUndefined();
+  expect(await errorFor('other.example')).toContain('other.example is not in the list: 127.0.0.1');
+});
+
+it("without --cacert, kvctl trusts the system's store", async () => {
+  const flags = [`--cert=${file('client-bob.pem')}`, `--key=${file('client-bob-key.pem')}`];
+  const env = { SSL_CERT_FILE: file('ca.pem') };
+  const endpoint = `--endpoints=https://${cluster.endpoints[0]}`;
+  expect(await run('kvctl', [endpoint, ...flags, 'put', 'k', 'v'], { env })).toMatchObject({ code: 0, stderr: '' });
 });
 
 it('keeps keys to their owner, and one CA a folder', async () => {

@@ -5,7 +5,7 @@ import { createSecureContext, type SecureContext, type TLSSocket } from 'node:tl
 import * as grpc from '@grpc/grpc-js';
 import { connectVerified } from '../../tls/connect.js';
 import { chainIn, privateKeyIn } from '../../tls/pem.js';
-import { grpcStore, systemStore } from '../../tls/system-store.js';
+import { systemStore } from '../../tls/system-store.js';
 import { TrustStore } from '../../tls/trust-store.js';
 import type { TlsOptions } from './environment.js';
 
@@ -30,7 +30,7 @@ function ownPair({ cert, key }: TlsOptions): { readonly cert?: string; readonly 
 
 /** Undefined: the system's store applies. */
 function trustOf({ ca }: TlsOptions): TrustStore | undefined {
-  if (ca === undefined) return grpcStore();
+  if (ca === undefined) return undefined;
   const trust = TrustStore.fromPem(ca);
   if (trust.isEmpty) throw new TypeError(`tls.ca: it holds no certificate in PEM${hintFor(ca)}`);
   return trust;
@@ -62,7 +62,7 @@ export function createSecurer(tls: TlsOptions, host: string, protocols: readonly
   const isSkipped = tls.insecureSkipVerify === true;
   return (socket) =>
     new Promise((resolve, reject) => {
-      const trust = isSkipped ? 'anyone' : (given ?? systemStore());
+      const trust = isSkipped ? 'anyone' : (given ?? systemStore('client'));
       connectVerified({ socket, host, secureContext, protocols, trust }, resolve)
         .on('error', reject)
         .once('close', () => reject(new Error('the connection was closed during the TLS handshake')));

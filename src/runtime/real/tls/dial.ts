@@ -24,7 +24,7 @@ export function secureToPeer(socket: Socket, { host, tls, onVerified, onRevoked 
   const common = { socket, host, protocols: ['h2'] };
   if (tls === undefined)
     return connectVerified(
-      { ...common, secureContext: createSecureContext({ ca: [] }), trust: systemStore() },
+      { ...common, secureContext: createSecureContext({ ca: [] }), trust: systemStore('member') },
       onVerified,
     );
   const { identity, logger } = tls;

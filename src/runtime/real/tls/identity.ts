@@ -188,7 +188,7 @@ export class TlsIdentity {
 
   /** The anchors for the certificates of clients and peers, as of the last call of `server` or `client`. */
   get trust(): TrustStore {
-    return this.#contents.trust ?? systemStore();
+    return this.#contents.trust ?? systemStore('member');
   }
 
   /** For a server. The same object until a file changes. */
