@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { canonical, parseFlags } from './cobra.js';
+import { parseFlags } from './cobra.js';
 import { Flag, GLOBAL_FLAGS, switchFlag } from './flag.js';
 
 const FLAGS = [
@@ -8,7 +8,12 @@ const FLAGS = [
   switchFlag('listen', '', 'l'),
   new Flag('rev', 'int', '0', ''),
 ];
-const parse = (...args: string[]): string => canonical(parseFlags(FLAGS, args)).join(' ');
+
+/** Returns the flags as `--name=value`, then `--`, then the positionals. */
+function parse(...args: string[]): string {
+  const { given, positionals } = parseFlags(FLAGS, args);
+  return [...[...given].map(([flag, value]) => `--${flag.title}=${value}`), '--', ...positionals].join(' ');
+}
 
 describe('what counts as a flag', () => {
   test.each([

@@ -1,5 +1,5 @@
 // Command lines as etcdctl reads them (cobra and pflag): flags anywhere, `--flag=value`, switches with
-// a value, short flags in one word, `--` ends them. What comes out is canonical, for commander to run.
+// a value, short flags in one word, `--` ends them.
 
 import { Flag } from './flag.js';
 import { parseBool, type SyntaxProblem } from './go-format.js';
@@ -89,7 +89,7 @@ class Parser {
 
   #set(flag: Flag, value: string): void {
     try {
-      flag.check(value);
+      flag.parse(value);
     } catch (error) {
       const names = flag.letter === undefined ? `--${flag.title}` : `-${flag.letter}, --${flag.title}`;
       throw new UsageError(`invalid argument "${value}" for "${names}" flag: ${(error as SyntaxProblem).message}`);
@@ -105,14 +105,9 @@ export function parseFlags(flags: readonly Flag[], args: readonly string[]): Par
   return new Parser(flags, args).parse();
 }
 
-/** A command's flags by commander's names for them. */
+/** Returns the value of each flag, given or default, under its property name. */
 export function optionsOf(flags: readonly Flag[], given: ReadonlyMap<Flag, string>): Record<string, unknown> {
-  return Object.fromEntries(
-    flags.map((flag) => {
-      const text = given.get(flag);
-      return [flag.attributeName(), text === undefined ? flag.defaultValue : flag.parseArg?.(text, undefined)];
-    }),
-  );
+  return Object.fromEntries(flags.map((flag) => [flag.property, flag.parse(given.get(flag) ?? flag.fallback)]));
 }
 
 /** Whether `word` is a flag that takes the next word as its value. */
@@ -121,10 +116,4 @@ export function takesNext(flags: readonly Flag[], word: string): boolean {
   if (word.startsWith('--')) return flags.find((flag) => flag.title === word.slice(2))?.kind !== 'bool';
   if (!/^-.$/s.test(word)) return false;
   return [...flags, HELP].find((flag) => flag.letter === word[1])?.kind !== 'bool';
-}
-
-/** The flags in one form, so that commander reads nothing else into them. */
-export function canonical(parsed: ParsedFlags): string[] {
-  const flags = [...parsed.given].map(([flag, value]) => `--${flag.title}=${value}`);
-  return [...flags, '--', ...parsed.positionals];
 }

@@ -8,6 +8,7 @@ import type { Client, Credentials, Session, TlsOptions } from '../../src/client/
 import { errors } from '../../src/errors.js';
 import { startTimer } from '../../src/timer.js';
 import { withChannelFlags } from './channel-flags.js';
+import type { ParsedFlags } from './cobra.js';
 import { Exit, ExitError, refuse } from './exit.js';
 import type { GlobalOptions } from './flag.js';
 import { credentials, tlsOptions } from './identity.js';
@@ -34,10 +35,7 @@ interface CallSettings {
 
 export class Context {
   readonly global: GlobalOptions;
-  /** Positionals before `--`; all of them without one. */
-  readonly beforeDash: number;
-  /** Whether there was a `--`. */
-  readonly hasDash: boolean;
+  readonly commandLine: ParsedFlags;
   readonly env: NodeJS.ProcessEnv;
   readonly #options: Readonly<Record<string, unknown>>;
   readonly #open: { close(): void }[] = [];
@@ -49,27 +47,21 @@ export class Context {
   /** Asked for once. */
   #credentials: Promise<Credentials | undefined> | undefined;
 
-  constructor(
-    options: Readonly<Record<string, unknown>>,
-    env: NodeJS.ProcessEnv,
-    dash: { readonly before: number; readonly seen: boolean },
-  ) {
+  constructor(options: Readonly<Record<string, unknown>>, env: NodeJS.ProcessEnv, commandLine: ParsedFlags) {
     this.#options = options;
     this.global = options as unknown as GlobalOptions;
-    this.beforeDash = dash.before;
-    this.hasDash = dash.seen;
+    this.commandLine = commandLine;
     this.env = env;
   }
 
-  /** The command's own flags, by commander's names for them. */
+  /** The command's own flags, by their names in camel case. */
   options<T>(): T {
     return this.#options as T;
   }
 
   /** A context for a second cluster, with some global flags replaced. It is closed with this one. */
   forCluster(flags: Partial<GlobalOptions>): Context {
-    const dash = { before: this.beforeDash, seen: this.hasDash };
-    return this.#keep(() => new Context({ ...this.#options, ...flags }, this.env, dash));
+    return this.#keep(() => new Context({ ...this.#options, ...flags }, this.env, this.commandLine));
   }
 
   /** The endpoints that --discovery-srv finds, or else --endpoints. Throws ExitError. */
@@ -82,7 +74,7 @@ export class Context {
   /** Throws ExitError for a format that does not exist. */
   async printer(): Promise<Printer> {
     if (this.#printer === undefined) {
-      const { createPrinter } = await import('./printers/printer.js');
+      const { createPrinter } = await import('./printers/create-printer.js');
       this.#printer = await createPrinter(this.global.writeOut, this.global.hex);
       if (this.#printer === undefined) throw new ExitError(Exit.badFeature, 'unsupported output format');
     }

@@ -29,7 +29,7 @@ export class EnvironmentConflict extends Error {
 function fromVariable(name: string, flag: Flag, value: string): string {
   const text = fromUtf8(value);
   try {
-    flag.check(text);
+    flag.parse(text);
   } catch (error) {
     const reason = (error as SyntaxProblem).message;
     refuse(`invalid value "${text}" of environment variable ${name}: ${reason}`);

@@ -1,6 +1,5 @@
-// Flags as commander's options that know their type, so that help and parsing are etcdctl's.
+// Typed command-line flags, and the global flags.
 
-import { Option } from 'commander';
 import { parseBool, parseDuration, parseInt64 } from './go-format.js';
 
 export type FlagKind = 'string' | 'bool' | 'int' | 'int or auto' | 'duration' | 'list';
@@ -14,31 +13,36 @@ const PARSERS: Readonly<Record<FlagKind, (text: string) => unknown>> = {
   list: (text) => (text === '' ? [] : text.split(',')),
 };
 
-export class Flag extends Option {
-  readonly kind: FlagKind;
-  /** As `--help` shows it. */
-  readonly shown: string;
-  readonly letter: string | undefined;
+export class Flag {
+  /** The long name without its dashes. */
   readonly title: string;
+  readonly kind: FlagKind;
+  /** The default, written as on a command line. */
+  readonly fallback: string;
+  readonly description: string;
+  readonly letter: string | undefined;
 
-  /** `fallback` is written as on a command line. */
-  constructor(title: string, kind: FlagKind, fallback: string, help: string, letter?: string) {
-    // For commander every flag has a value: cobra.ts has written `--flag` of a switch as `--flag=true`.
-    super(`${letter === undefined ? '' : `-${letter}, `}--${title} <value>`, help);
-    // `--no-password` is a flag of its own, not the absence of another.
-    this.negate = false;
-    this.kind = kind;
+  constructor(title: string, kind: FlagKind, fallback: string, description: string, letter?: string) {
     this.title = title;
+    this.kind = kind;
+    this.fallback = fallback;
+    this.description = description;
     this.letter = letter;
-    this.shown = kind === 'string' ? `"${fallback}"` : kind === 'list' ? `[${fallback}]` : fallback;
-    const parse = PARSERS[kind];
-    this.default(parse(fallback));
-    this.argParser((text) => parse(text));
   }
 
-  /** Throws SyntaxProblem when `text` is no value of this flag. */
-  check(text: string): void {
-    PARSERS[this.kind](text);
+  /** The property that holds the flag's value: `prevKv` for `--prev-kv`. */
+  get property(): string {
+    return this.title.replace(/-(.)/g, (_, letter: string) => letter.toUpperCase());
+  }
+
+  /** The default as `--help` shows it. */
+  get shown(): string {
+    return this.kind === 'string' ? `"${this.fallback}"` : this.kind === 'list' ? `[${this.fallback}]` : this.fallback;
+  }
+
+  /** Throws SyntaxProblem if `text` is not a valid value. */
+  parse(text: string): unknown {
+    return PARSERS[this.kind](text);
   }
 }
 
@@ -47,34 +51,31 @@ export const switchFlag = (title: string, help: string, letter?: string): Flag =
 
 export const GLOBAL_FLAGS: readonly Flag[] = [
   new Flag('auth-jwt-token', 'string', '', 'authenticate with this token instead of --user'),
-  new Flag('cacert', 'string', '', 'verify certificates of TLS-enabled secure servers using this CA bundle'),
-  new Flag('cert', 'string', '', 'identify secure client using this TLS certificate file'),
-  new Flag('command-timeout', 'duration', '5s', 'timeout for short running command (excluding dial timeout)'),
-  switchFlag('debug', 'enable client-side debug logging'),
-  new Flag('dial-timeout', 'duration', '2s', 'dial timeout for client connections'),
-  new Flag('discovery-srv', 'string', '', 'domain name to query for SRV records describing cluster endpoints', 'd'),
-  new Flag('discovery-srv-name', 'string', '', 'service name to query when using DNS discovery'),
-  new Flag('endpoints', 'list', '127.0.0.1:2379', 'gRPC endpoints'),
-  switchFlag('hex', 'print byte strings as hex encoded strings'),
-  new Flag('insecure-discovery', 'bool', 'true', 'accept insecure SRV records describing cluster endpoints'),
-  switchFlag(
-    'insecure-skip-tls-verify',
-    'skip server certificate verification (CAUTION: this option should be enabled only for testing purposes)',
+  new Flag('cacert', 'string', '', "PEM file with the CAs that may have signed the server's certificate"),
+  new Flag('cert', 'string', '', 'PEM file with a client certificate to present to the server'),
+  new Flag('command-timeout', 'duration', '5s', 'how long to wait for the response to one request'),
+  switchFlag('debug', 'print the values of the global flags to standard error'),
+  new Flag('dial-timeout', 'duration', '2s', 'how long to wait for a connection'),
+  new Flag('discovery-srv', 'string', '', "look up the endpoints in this domain's DNS SRV records", 'd'),
+  new Flag('discovery-srv-name', 'string', '', 'suffix of those records, as in _etcd-client-SUFFIX._tcp'),
+  new Flag('endpoints', 'list', '127.0.0.1:2379', 'client addresses of members, separated by commas'),
+  switchFlag('hex', 'show keys and values in hexadecimal'),
+  new Flag('insecure-discovery', 'bool', 'true', 'false: use only the TLS endpoints that --discovery-srv finds'),
+  switchFlag('insecure-skip-tls-verify', 'trust any server certificate; this allows a man-in-the-middle attack'),
+  new Flag('insecure-transport', 'bool', 'true', 'false: use TLS for endpoints without https:// too'),
+  new Flag(
+    'keepalive-time',
+    'duration',
+    '2s',
+    'ping the server after this much silence, but after 10s at the earliest',
   ),
-  new Flag('insecure-transport', 'bool', 'true', 'disable transport security for client connections'),
-  new Flag('keepalive-time', 'duration', '2s', 'keepalive time for client connections'),
-  new Flag('keepalive-timeout', 'duration', '6s', 'keepalive timeout for client connections'),
-  new Flag('key', 'string', '', 'identify secure client using this TLS key file'),
+  new Flag('keepalive-timeout', 'duration', '6s', 'drop the connection if a ping gets no response for this long'),
+  new Flag('key', 'string', '', 'PEM file with the private key for --cert'),
   new Flag('max-recv-bytes', 'int', '0', 'fail if a response is larger than this; 0 sets no limit'),
   new Flag('max-request-bytes', 'int', '0', 'do not send a request larger than this; 0 leaves the limit to the server'),
-  new Flag(
-    'password',
-    'string',
-    '',
-    "password for authentication (if this option is used, --user option shouldn't include password)",
-  ),
-  new Flag('user', 'string', '', 'username[:password] for authentication (prompt if password is not supplied)'),
-  new Flag('write-out', 'string', 'simple', 'set the output format (fields, json, protobuf, simple, table)', 'w'),
+  new Flag('password', 'string', '', 'the password of --user, whose whole value is then the name'),
+  new Flag('user', 'string', '', 'log in as NAME or NAME:PASSWORD; kvctl asks for a missing password'),
+  new Flag('write-out', 'string', 'simple', 'how to print results: simple, table, json, fields or protobuf', 'w'),
 ];
 
 export interface GlobalOptions {

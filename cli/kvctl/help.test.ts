@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { COMMANDS } from './commands.js';
+import { findGroup } from './command-spec.js';
+import { COMMANDS, GROUPS } from './commands.js';
 import { GLOBAL_FLAGS } from './flag.js';
 import { commandHelp, rootHelp } from './help.js';
-import { flagsOf, groupOf } from './program.js';
 
 const CHECK_FLAGS = 'auto-compact auto-defrag load prefix';
 
@@ -70,9 +70,12 @@ const ETCDCTL_GLOBAL =
 test.each(Object.entries(ETCDCTL))('%s takes and documents the flags of etcdctl 3.6', (path, own) => {
   const spec = COMMANDS.find((each) => each.path === path);
   if (spec === undefined) throw new Error(`kvctl has no command ${path}`);
+  const group = findGroup(GROUPS, spec);
   const names = `${own} ${ETCDCTL_GLOBAL}`.trim().split(' ');
-  expect([...flagsOf(spec), ...GLOBAL_FLAGS].map(({ title }) => title)).toEqual(expect.arrayContaining(names));
-  for (const name of names) expect(commandHelp(spec, groupOf(spec))).toMatch(new RegExp(`--${name}[=[]`));
+  expect([...spec.flags, ...(group?.flags ?? []), ...GLOBAL_FLAGS].map(({ title }) => title)).toEqual(
+    expect.arrayContaining(names),
+  );
+  for (const name of names) expect(commandHelp(spec, group)).toMatch(new RegExp(`--${name}[=[]`));
 });
 
 test('--help lists every command', () => {

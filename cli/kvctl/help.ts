@@ -1,7 +1,8 @@
 // Help in etcdctl's layout.
 
 import { HELP } from './cobra.js';
-import { COMMANDS, type CommandSpec, type GroupSpec } from './commands.js';
+import type { CommandSpec, GroupSpec } from './command-spec.js';
+import { COMMANDS } from './commands.js';
 import { Flag, GLOBAL_FLAGS } from './flag.js';
 import { fromUtf8 } from './text.js';
 import { API_VERSION, VERSION } from './version.js';
@@ -41,8 +42,8 @@ function flagLine(flag: Flag): readonly [string, string] {
   return [`  ${short}--${flag.title}${value}`, flag.description];
 }
 
-function flagLines(flags: readonly Flag[], helpFor: string): string {
-  const help = new Flag(HELP.title, 'bool', 'false', `help for ${helpFor}`, HELP.letter);
+function flagLines(flags: readonly Flag[]): string {
+  const help = new Flag(HELP.title, 'bool', 'false', 'print this text', HELP.letter);
   return columns([...flags, help].sort(byTitle).map(flagLine));
 }
 
@@ -58,7 +59,8 @@ export function commandHelp(spec: CommandSpec, group: GroupSpec | undefined): st
     section('NAME', `\t${spec.path} - ${spec.summary}\n`),
     section('USAGE', `\tkvctl ${spec.usage}\n`),
     spec.description === undefined ? '' : section('DESCRIPTION', `${indent(spec.description)}\n`),
-    section('OPTIONS', flagLines(spec.flags, lastWord(spec.path))),
+    spec.examples === undefined ? '' : section('EXAMPLES', `${indent(spec.examples.join('\n'))}\n`),
+    section('OPTIONS', flagLines(spec.flags)),
     globalOptions(group?.flags ?? []),
   ];
   return fromUtf8(parts.join(''));
@@ -72,7 +74,7 @@ export function groupHelp(group: GroupSpec): string {
     section('USAGE', `\tkvctl ${group.path} <subcommand> [flags]\n`),
     section('API VERSION', `\t${API_VERSION}\n\n`),
     section('COMMANDS', commandColumns(rows)),
-    section('OPTIONS', flagLines(group.flags, group.path)),
+    section('OPTIONS', flagLines(group.flags)),
     globalOptions([]),
   ];
   return fromUtf8(parts.join(''));
@@ -86,15 +88,15 @@ export function rootHelp(): string {
   const rows = [
     ...COMMANDS.map((spec) => [`\t${spec.path}`, spec.summary] as const),
     ...OWN_SUMMARIES.map(([path, summary]) => [`\t${path}`, summary] as const),
-    ['\thelp', 'Help about any command'] as const,
+    ['\thelp', 'Explains a command, as in "kvctl help lease grant"'] as const,
   ].sort(([a], [b]) => (a < b ? -1 : 1));
   const parts = [
-    section('NAME', '\tkvctl - A simple command line client for Hexkeep and etcd3.\n'),
-    section('USAGE', '\tkvctl [flags]\n'),
+    section('NAME', '\tkvctl - Reads and writes keys, and operates Hexkeep and etcd clusters\n'),
+    section('USAGE', '\tkvctl <command> [flags]\n'),
     section('VERSION', `\t${VERSION}\n`),
     section('API VERSION', `\t${API_VERSION}\n\n`),
     section('COMMANDS', commandColumns(rows)),
-    section('OPTIONS', flagLines(GLOBAL_FLAGS, 'kvctl')),
+    section('OPTIONS', flagLines(GLOBAL_FLAGS)),
   ];
   return fromUtf8(parts.join(''));
 }

@@ -2,14 +2,14 @@
 
 import type { Command } from 'commander';
 import { RpcError } from '../../src/errors.js';
-import { canonical, type ParsedFlags, parseFlags, takesNext, UsageError } from './cobra.js';
-import { COMMANDS, type CommandSpec, GROUPS, type GroupSpec, REFUSED } from './commands.js';
+import { optionsOf, type ParsedFlags, parseFlags, takesNext, UsageError } from './cobra.js';
+import type { CommandSpec, GroupSpec } from './command-spec.js';
+import { COMMANDS, GROUPS, REFUSED } from './commands.js';
 import { Context } from './context.js';
 import { EnvironmentConflict, withEnvironment } from './environment.js';
 import { Exit, ExitError, refuse, refuseFormat, SilentExit } from './exit.js';
-import { GLOBAL_FLAGS } from './flag.js';
+import { type Flag, GLOBAL_FLAGS } from './flag.js';
 import { commandHelp, groupHelp, rootHelp } from './help.js';
-import { createProgram, flagsOf, groupOf } from './program.js';
 import { errorText } from './rpc-error.js';
 import { unknownCommand } from './suggest.js';
 import { fromUtf8, rawArguments, write, writeError } from './text.js';
@@ -65,14 +65,11 @@ class UnknownCommand extends Error {
 }
 
 function helpOf({ spec, group }: Found): string {
-  if (spec !== undefined) return commandHelp(spec, groupOf(spec));
+  if (spec !== undefined) return commandHelp(spec, group);
   return group === undefined ? rootHelp() : groupHelp(group);
 }
 
-function parse(found: Found): ParsedFlags {
-  const own = found.spec === undefined ? (found.group?.flags ?? []) : flagsOf(found.spec);
-  return parseFlags([...own, ...GLOBAL_FLAGS], found.rest);
-}
+const flagsOf = ({ spec, group }: Found): Flag[] => [...(spec?.flags ?? []), ...(group?.flags ?? []), ...GLOBAL_FLAGS];
 
 /** `help lease grant` is `lease grant --help`. */
 function help(words: readonly string[]): void {
@@ -88,26 +85,22 @@ function help(words: readonly string[]): void {
 }
 
 async function run(found: Found, env: NodeJS.ProcessEnv): Promise<void> {
-  const parsed = parse(found);
-  if (parsed.help || found.spec === undefined) {
+  const { spec } = found;
+  const flags = flagsOf(found);
+  const parsed = parseFlags(flags, found.rest);
+  if (parsed.help || spec === undefined) {
     write(helpOf(found));
     return;
   }
   const complete = withEnvironment(parsed, env);
-  let context: Context | undefined;
-  const { spec } = found;
-  const program = createProgram(spec, async (options, positionals) => {
-    const before = parsed.beforeDash ?? positionals.length;
-    context = new Context(options, env, { before, seen: parsed.beforeDash !== undefined });
-    if (context.global.debug) writeError(settings(complete));
-    if (spec.refusesProtobuf === true && context.global.writeOut === 'protobuf') refuseFormat('protobuf');
-    const command = await spec.load();
-    await command(context, positionals);
-  });
+  const context = new Context(optionsOf(flags, complete.given), env, parsed);
+  if (context.global.debug) writeError(settings(complete));
+  if (spec.refusesProtobuf === true && context.global.writeOut === 'protobuf') refuseFormat('protobuf');
   try {
-    await program.parseAsync([...spec.path.split(' '), ...canonical(complete)], { from: 'user' });
+    const command = await spec.load();
+    await command(context, parsed.positionals);
   } finally {
-    context?.close();
+    context.close();
   }
 }
 
@@ -115,7 +108,7 @@ async function run(found: Found, env: NodeJS.ProcessEnv): Promise<void> {
 const settings = ({ given }: ParsedFlags): string =>
   GLOBAL_FLAGS.map((flag) => {
     const name = `KVCTL_${flag.title.toUpperCase().replaceAll('-', '_')}`;
-    return `${name}=${given.get(flag) ?? flag.shown.replace(/^["[]|["\]]$/g, '')}\n`;
+    return `${name}=${given.get(flag) ?? flag.fallback}\n`;
   }).join('');
 
 /** Commands that etcdctl has nothing like are commander's own, with its help and its messages. */

@@ -1,147 +1,156 @@
-// The commands about partitions, and about which keys lie in which.
+// Help and flags of the commands for partitions and routing rules.
 
-import type { CommandSpec } from './commands.js';
+import type { CommandSpec, GroupSpec } from './command-spec.js';
 import { Flag, switchFlag } from './flag.js';
 
-/** Of commands that move keys between partitions. */
-const WAIT = new Flag('wait', 'bool', 'true', 'wait until all keys have moved');
+export const PARTITION_GROUPS: readonly GroupSpec[] = [
+  { path: 'partition', summary: 'Shows, splits and moves the Raft groups that share the keys', flags: [] },
+  { path: 'routing', summary: 'Manages the rules that assign keys to partitions', flags: [] },
+];
+
+const WAIT = new Flag('wait', 'bool', 'true', 'return only when all keys have moved');
+
+const partition = async () => import('./commands/partition.js');
+const routing = async () => import('./commands/routing.js');
 
 export const PARTITION_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'partition balance',
     usage: 'partition balance [flags]',
-    summary: 'Spreads replicas evenly, those that were moved by hand too',
+    summary: 'Spreads replicas evenly over the members, or changes the replication factor',
     description:
-      'The cluster keeps replicas even by itself. This frees those that "partition move" has moved, tries again what\nwas given up for a while, and changes how many members vote in each partition.',
+      'The cluster balances replicas automatically. This command also releases replicas that "partition move" has\npinned, and retries moves that were postponed.',
+    examples: ['kvctl partition balance --replication-factor=5'],
     flags: [
-      new Flag('replication-factor', 'int', '0', 'members that vote in each partition; 0 leaves it as it is'),
+      new Flag('replication-factor', 'int', '0', 'number of voters in each partition; 0 keeps the current number'),
       switchFlag('follow-members', 'let the replication factor follow the member count again, up to five'),
     ],
     refusesProtobuf: true,
-    load: async () => (await import('./commands/partition.js')).balance,
+    load: async () => (await partition()).balance,
   },
   {
     path: 'partition list',
     usage: 'partition list [flags]',
-    summary: 'Lists the Raft groups that share the keys, as the asked member sees them',
+    summary: 'Lists the partitions, as the contacted member sees them',
     description: [
-      'On a terminal, and with --write-out=table, it prints a table of the partitions that own keys.',
-      'Elsewhere, when --write-out is set to simple, it prints out comma-separated lists, of all of them.',
-      'The items in the lists are number, leader, raft term, applied index, revision, keys, size, slots, voters.',
-      'Number 0 is the system group: members, alarms and the sequencer.',
-      'While a partition is split or merged, it says so on the standard error, and how many keys have moved.',
+      'Columns: number, leader, Raft term, applied index, revision, keys, size, slots, voters.',
+      'Number 0 is the system group, which holds members, alarms and the sequencer.',
+      'On a terminal and with -w table, the output is a table that omits partitions without keys.',
+      'The progress of a running split or merge is printed to standard error.',
     ].join('\n'),
-    flags: [switchFlag('all', 'in the table also those that own no keys')],
-    load: async () => (await import('./commands/partition.js')).list,
+    examples: ['kvctl partition list -w table --all'],
+    flags: [switchFlag('all', 'include partitions without keys in the table')],
+    load: async () => (await partition()).list,
   },
   {
     path: 'partition merge',
-    usage: 'partition merge <partition> [flags]',
+    usage: 'partition merge <partition> --into <partition> [flags]',
     summary: 'Moves all keys of a partition to another one',
-    description:
-      'Clients go on reading and writing them meanwhile. The partition is empty then, until it gets keys by a split.',
-    flags: [new Flag('into', 'string', '', 'number of the partition that gets the keys'), WAIT],
+    description: 'Clients can read and write the keys while they move. A later split can reuse the empty partition.',
+    examples: ['kvctl partition merge 4 --into=2'],
+    flags: [new Flag('into', 'string', '', 'number of the partition that receives the keys'), WAIT],
     refusesProtobuf: true,
-    load: async () => (await import('./commands/partition.js')).merge,
+    load: async () => (await partition()).merge,
   },
   {
     path: 'partition move',
-    usage: 'partition move <partition> [flags]',
-    summary: 'Moves a vote in a partition from one member to another',
+    usage: 'partition move <partition> --from <member> --to <member> [flags]',
+    summary: 'Moves a voting replica of a partition to another member',
     description:
-      'Where that makes members uneven, another partition moves the other way. What is moved stays there until\n"partition balance" is called, or the member leaves or is down for long.',
+      'If the members become uneven, a replica of another partition moves the other way. The moved replica is pinned\nuntil "partition balance" runs, or until its member leaves or stays down.',
+    examples: ['kvctl partition move 2 --from=node1 --to=node4'],
     flags: [
       new Flag('from', 'string', '', 'name or ID of the member that gives up its replica'),
       new Flag('to', 'string', '', 'name or ID of the member that receives the replica'),
     ],
     refusesProtobuf: true,
-    load: async () => (await import('./commands/partition.js')).move,
+    load: async () => (await partition()).move,
   },
   {
     path: 'partition ring',
     usage: 'partition ring [flags]',
-    summary: 'Draws the ring of partitions, and who holds what',
+    summary: 'Draws the ring of partitions and the members that hold their replicas',
     flags: [],
-    load: async () => (await import('./commands/partition.js')).ring,
+    load: async () => (await partition()).ring,
   },
   {
     path: 'partition show',
     usage: 'partition show <partition> [flags]',
     summary: 'Shows the replicas of a partition, as its leader sees them',
-    description: [
-      'When --write-out is set to simple, this command prints out comma-separated lists.',
-      'The items in the lists are member, name, zone, role, plan, entries behind, heard of.',
-    ].join('\n'),
+    description:
+      'Columns: member ID, name, zone, role, planned change, entries behind the leader, recently active or not.',
+    examples: ['kvctl partition show 2 -w table'],
     flags: [],
-    load: async () => (await import('./commands/partition.js')).show,
+    load: async () => (await partition()).show,
   },
   {
     path: 'partition split',
     usage: 'partition split <partition> [flags]',
-    summary: 'Moves half of a partition to another one',
+    summary: "Moves half of a partition's slots, with their keys, to another partition",
     description:
-      'Half of its slots, with their keys, which clients go on reading and writing meanwhile. Keys that belong together\nstay together: "routing add" splits them.',
+      'Clients can read and write the keys while they move. Keys with the same routing part stay together;\n"routing add" can separate them.',
+    examples: ['kvctl partition split 1'],
     flags: [
-      new Flag('to', 'string', '', 'number of the partition that gets the keys; by default one that owns none'),
+      new Flag('to', 'string', '', 'number of the partition that receives the keys; the default is an empty one'),
       WAIT,
     ],
     refusesProtobuf: true,
-    load: async () => (await import('./commands/partition.js')).split,
+    load: async () => (await partition()).split,
   },
   {
     path: 'partition where',
     usage: 'partition where <key> [flags]',
-    summary: 'Tells which partition owns a key, and who leads it',
+    summary: "Prints the partition that owns a key, and that partition's leader",
+    examples: ['kvctl partition where jobs/42'],
     flags: [],
-    load: async () => (await import('./commands/partition.js')).where,
+    load: async () => (await partition()).where,
   },
-];
-
-export const ROUTING_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'routing add',
     usage: 'routing add <rule> [flags]',
-    summary: 'Adds a routing rule',
+    summary: 'Adds a routing rule and prints all rules',
     description: [
-      'A rule is a prefix that ends with a slash, and a number: with "cells/ +1" keys that begin with "cells/" belong',
-      'together up to and including one more segment. Without it all of them lie in one partition.',
+      'A rule is a prefix that ends in a slash, and a number of path segments. With "cells/ +1", keys below "cells/"',
+      'share a partition if their next segment is the same. Without a rule, all of them are in one partition.',
       '',
-      'Keys that it gives to other partitions are moved there, while clients go on reading and writing them. "routing',
-      'check" tells how many. Prints the rules that there are then.',
+      'Keys that the rule assigns to other partitions move there while clients keep using them.',
+      '"routing check" counts these keys beforehand.',
     ].join('\n'),
+    examples: ['kvctl routing add "cells/ +1"'],
     flags: [WAIT],
     refusesProtobuf: true,
-    load: async () => (await import('./commands/routing.js')).add,
+    load: async () => (await routing()).add,
   },
   {
     path: 'routing check',
     usage: 'routing check <key or rule> [flags]',
-    summary: 'Tells where a key belongs, or whether a rule could be added',
+    summary: 'Shows how a key is routed, or what a new rule would move',
     description: [
-      'When --write-out is set to simple, this command prints a comma-separated list for a key.',
-      'Its items are key, extent, rule, routing part, slot, partition.',
-      'In JSON a key that is no text is base64, and named so: "key_base64" instead of "key".',
-      'For a rule it tells how many keys would move, and whether that can be; the exit code is 1 if not. Nothing is',
-      'changed. Of millions of keys it counts as many as it can within --command-timeout, and says so.',
+      'Columns for a key: key, extent, rule, routing part, slot, partition.',
+      'In JSON, a key that is not UTF-8 appears as "key_base64" instead of "key".',
+      'For a rule, it counts the keys that would move and changes nothing. The exit code is 1 if the rule cannot be',
+      'added. If --command-timeout ends the count early, the output says so.',
     ].join('\n'),
+    examples: ['kvctl routing check cells/a/1', 'kvctl routing check "cells/ +1"'],
     flags: [],
-    load: async () => (await import('./commands/routing.js')).check,
+    load: async () => (await routing()).check,
   },
   {
     path: 'routing list',
     usage: 'routing list [flags]',
     summary: 'Lists the routing rules',
-    description: 'While keys are moving between partitions, it says so on the standard error, and how many have moved.',
+    description: 'While keys move between partitions, the progress is printed to standard error.',
     flags: [],
-    load: async () => (await import('./commands/routing.js')).list,
+    load: async () => (await routing()).list,
   },
   {
     path: 'routing remove',
     usage: 'routing remove <prefix> [flags]',
-    summary: 'Removes the routing rule for a prefix',
-    description: 'Moves the keys that belong elsewhere without it. Prints the rules that are left.',
+    summary: 'Removes the routing rule for a prefix and prints the remaining rules',
+    description: 'Keys that belong to another partition without the rule move there.',
+    examples: ['kvctl routing remove cells/'],
     flags: [WAIT],
     refusesProtobuf: true,
-    load: async () => (await import('./commands/routing.js')).remove,
+    load: async () => (await routing()).remove,
   },
 ];

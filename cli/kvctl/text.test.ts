@@ -5,7 +5,8 @@ import { KeyValue } from '../../proto/gen/kv.js';
 import { Member } from '../../proto/gen/rpc.js';
 import { check } from './commands/routing.js';
 import type { Context } from './context.js';
-import { createPrinter, type Printer } from './printers/printer.js';
+import { createPrinter } from './printers/create-printer.js';
+import type { Printer } from './printers/printer.js';
 import { escapeBytes, fromUtf8, writeError } from './text.js';
 
 afterEach(() => vi.restoreAllMocks());

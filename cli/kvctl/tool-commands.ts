@@ -1,6 +1,6 @@
 // Help and flags of the commands that load-test, mirror or downgrade a cluster.
 
-import type { CommandSpec, GroupSpec } from './commands.js';
+import type { CommandSpec, GroupSpec } from './command-spec.js';
 import { Flag, switchFlag } from './flag.js';
 
 export const TOOL_GROUPS: readonly GroupSpec[] = [
@@ -25,6 +25,7 @@ const downgrade = (step: 'cancel' | 'enable' | 'validate', summary: string): Com
   usage: `downgrade ${step}${step === 'cancel' ? '' : ' <version>'} [flags]`,
   summary,
   description: 'This is for etcd servers. Hexkeep refuses it: use "downgrade-data" on each stopped member instead.',
+  examples: [`kvctl downgrade ${step}${step === 'cancel' ? '' : ' 3.5'}`],
   flags: [],
   load: async () => (await import('./commands/downgrade.js')).downgrade(step),
 });
@@ -34,6 +35,7 @@ export const TOOL_COMMANDS: readonly CommandSpec[] = [
     path: 'check datascale',
     usage: 'check datascale [flags]',
     summary: 'Writes many keys and reports how much the memory of the first endpoint grew',
+    examples: ['kvctl check datascale --load=m'],
     flags: checkFlags('datascale', '10,000, 100,000, 1 million or 3 million keys of about 1 KiB'),
     load: async () => (await import('./commands/check.js')).datascale,
   },
@@ -43,6 +45,7 @@ export const TOOL_COMMANDS: readonly CommandSpec[] = [
     summary: 'Writes at a fixed rate and reports whether the cluster keeps up',
     description:
       'The check passes if the cluster reaches 90% of the rate, no write takes over 500 ms, and the standard\ndeviation of the latency is at most 100 ms. Otherwise the exit code is 1.',
+    examples: ['kvctl check perf --load=m --duration=20s'],
     flags: [
       ...checkFlags('perf', '150, 1,000, 8,000 or 15,000 writes per second'),
       new Flag('duration', 'duration', '1m', 'how long to write'),
@@ -58,6 +61,7 @@ export const TOOL_COMMANDS: readonly CommandSpec[] = [
     summary: 'Copies keys to another cluster and keeps them up to date',
     description:
       'It runs until it is interrupted, and prints the number of copied changes every 30 seconds.\nLeases, revisions, users and roles are not copied.',
+    examples: ['kvctl make-mirror new.example.com:2379 --prefix=jobs/'],
     flags: [
       new Flag('dest-cacert', 'string', '', '--cacert for the destination'),
       new Flag('dest-cert', 'string', '', '--cert for the destination'),

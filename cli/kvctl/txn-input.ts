@@ -10,10 +10,10 @@ import {
 } from '../../proto/gen/rpc.js';
 import { argify } from './argify.js';
 import { optionsOf, parseFlags, UsageError } from './cobra.js';
-import { COMMANDS } from './commands.js';
 import { Exit, ExitError } from './exit.js';
 import { parseInt64, quote, unquote } from './go-format.js';
 import type { LineReader } from './input.js';
+import { DEL_FLAGS, GET_FLAGS, PUT_FLAGS } from './kv-flags.js';
 import { type DelOptions, delRequest, type GetOptions, getRequest, type PutOptions, putRequest } from './operations.js';
 import { toBytes, type Warn } from './text.js';
 
@@ -92,12 +92,11 @@ export function parseOperation(line: string, warn: Warn = () => undefined): Requ
   const words = argify(line, warn);
   const [name, ...rest] = words;
   if (words.length < 2) throw invalid(`invalid txn compare request: ${line}`);
-  const spec = COMMANDS.find((each) => each.path === name);
-  if (spec === undefined || (name !== 'get' && name !== 'put' && name !== 'del'))
-    throw invalid(`invalid txn request: ${line}`);
+  if (name !== 'get' && name !== 'put' && name !== 'del') throw invalid(`invalid txn request: ${line}`);
+  const flags = { get: GET_FLAGS, put: PUT_FLAGS, del: DEL_FLAGS }[name];
   try {
-    const { given, positionals } = parseFlags(spec.flags, rest);
-    const options: unknown = optionsOf(spec.flags, given);
+    const { given, positionals } = parseFlags(flags, rest);
+    const options: unknown = optionsOf(flags, given);
     if (name === 'get') return { requestRange: getInTxn(positionals, options as GetOptions, warn) };
     if (name === 'del') return { requestDeleteRange: delRequest(positionals, options as DelOptions) };
     // etcdctl stores the first word of an unquoted value. Half of a JSON document is never what a script means to store.

@@ -1,5 +1,5 @@
 import { AlarmAction, type AlarmResponse, MaintenanceService } from '../../../proto/gen/rpc.js';
-import type { Run } from '../commands.js';
+import type { Run } from '../command-spec.js';
 import { refuse } from '../exit.js';
 
 function checkNone(command: string, args: readonly string[]): void {

@@ -1,7 +1,7 @@
 import { AuthService, type AuthStatusResponse } from '../../../proto/gen/auth.js';
 import { errors } from '../../../src/errors.js';
 import { askAndPrint } from '../access.js';
-import type { Run } from '../commands.js';
+import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
 import { ExitError, refuse } from '../exit.js';
 import { write } from '../text.js';

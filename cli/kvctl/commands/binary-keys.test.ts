@@ -2,7 +2,7 @@
 
 import { afterEach, expect, it, vi } from 'vitest';
 import type { Context } from '../context.js';
-import { createPrinter } from '../printers/printer.js';
+import { createPrinter } from '../printers/create-printer.js';
 import { where } from './partition.js';
 import { check, list } from './routing.js';
 

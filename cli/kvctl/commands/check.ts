@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { KVService, MaintenanceService } from '../../../proto/gen/rpc.js';
 import { parseEndpoint } from '../../../src/client/connection/endpoints.js';
 import { pause } from '../../../src/timer.js';
-import type { Run } from '../commands.js';
+import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
 import { Exit, ExitError, refuse, SilentExit } from '../exit.js';
 import { quote } from '../go-format.js';

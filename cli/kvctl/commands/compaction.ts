@@ -1,5 +1,5 @@
 import { KVService } from '../../../proto/gen/rpc.js';
-import type { Run } from '../commands.js';
+import type { Run } from '../command-spec.js';
 import { Exit, ExitError, onlyArgument } from '../exit.js';
 import { parseInt64, type SyntaxProblem } from '../go-format.js';
 import { write } from '../text.js';

@@ -1,6 +1,6 @@
 // Completion scripts, written from the table of commands.
 
-import { COMMANDS, GROUPS, type Run } from '../commands.js';
+import { type CommandSpec, findGroup, type GroupSpec, type Run } from '../command-spec.js';
 import { type Flag, GLOBAL_FLAGS } from '../flag.js';
 import { fromUtf8, write } from '../text.js';
 
@@ -17,19 +17,19 @@ const OWN: readonly Level[] = [
   { path: 'dispatch', words: ['demo'], flags: [] },
 ];
 
-function levels(): Level[] {
+function levelsOf(specs: readonly CommandSpec[], groupSpecs: readonly GroupSpec[]): Level[] {
   const firsts = new Set([
-    ...COMMANDS.map((spec) => spec.path.split(' ')[0] ?? ''),
+    ...specs.map((spec) => spec.path.split(' ')[0] ?? ''),
     ...OWN.map(({ path }) => path),
     'help',
   ]);
   const root: Level = { path: '', words: [...firsts].sort(), flags: [] };
-  const groups = GROUPS.map((group): Level => {
-    const inside = COMMANDS.filter((spec) => spec.path.startsWith(`${group.path} `));
+  const groups = groupSpecs.map((group): Level => {
+    const inside = specs.filter((spec) => spec.path.startsWith(`${group.path} `));
     return { path: group.path, words: inside.map((spec) => spec.path.split(' ')[1] ?? ''), flags: group.flags };
   });
-  const commands = COMMANDS.map((spec): Level => {
-    const group = GROUPS.find((each) => spec.path.startsWith(`${each.path} `));
+  const commands = specs.map((spec): Level => {
+    const group = findGroup(groupSpecs, spec);
     return { path: spec.path, words: [], flags: [...spec.flags, ...(group?.flags ?? [])] };
   });
   return [root, ...groups, ...OWN, ...commands];
@@ -42,13 +42,11 @@ const flagWords = (flags: readonly Flag[]): string =>
     .join(' ');
 
 /** Finds the level by the words before the cursor that are no flags; the longest known path wins. */
-function bash(): string {
-  const cases = levels()
+function bash(levels: readonly Level[]): string {
+  const cases = levels
     .map((level) => `    "${level.path}") words="${level.words.join(' ')}"; flags="${flagWords(level.flags)}";;`)
     .join('\n');
-  const paths = levels()
-    .map((level) => `"${level.path}"`)
-    .join(' ');
+  const paths = levels.map((level) => `"${level.path}"`).join(' ');
   return `# bash completion for kvctl
 _kvctl() {
   local current="\${COMP_WORDS[COMP_CWORD]}" path="" word words="" flags="" i
@@ -72,15 +70,15 @@ complete -o default -F _kvctl kvctl
 }
 
 /** zsh runs bash's way of completing. */
-const zsh = (): string => `#compdef kvctl
+const zsh = (levels: readonly Level[]): string => `#compdef kvctl
 autoload -U +X bashcompinit && bashcompinit
-${bash()}`;
+${bash(levels)}`;
 
 const fishQuote = (text: string): string => `'${text.replaceAll('\\', '\\\\').replaceAll("'", "\\'")}'`;
 
-function fish(): string {
+function fish(levels: readonly Level[]): string {
   const lines = ['# fish completion for kvctl', 'complete -c kvctl -f'];
-  for (const { path, words, flags } of levels()) {
+  for (const { path, words, flags } of levels) {
     const seen = path.split(' ').filter((word) => word !== '');
     const inside = seen.map((word) => `__fish_seen_subcommand_from ${word}`);
     if (words.length > 0) {
@@ -104,7 +102,7 @@ function fishFlag(flag: Flag, condition: string): string {
 const SCRIPTS = { bash, zsh, fish } as const;
 
 export const completion =
-  (shell: keyof typeof SCRIPTS): Run =>
+  (shell: keyof typeof SCRIPTS, specs: readonly CommandSpec[], groups: readonly GroupSpec[]): Run =>
   async () => {
-    write(fromUtf8(SCRIPTS[shell]()));
+    write(fromUtf8(SCRIPTS[shell](levelsOf(specs, groups))));
   };

@@ -1,5 +1,5 @@
 import { parseEndpoint } from '../../../src/client/connection/endpoints.js';
-import type { Run } from '../commands.js';
+import type { Run } from '../command-spec.js';
 import { Exit, ExitError } from '../exit.js';
 import { tlsOptions } from '../identity.js';
 import { asker } from '../reach.js';

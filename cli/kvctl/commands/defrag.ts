@@ -1,5 +1,5 @@
 import { MaintenanceService } from '../../../proto/gen/rpc.js';
-import type { Run } from '../commands.js';
+import type { Run } from '../command-spec.js';
 import { Exit, refuse, SilentExit } from '../exit.js';
 import { write, writeError } from '../text.js';
 import { endpointsOf } from './endpoints.js';

@@ -1,5 +1,5 @@
 import { KVService } from '../../../proto/gen/rpc.js';
-import type { Run } from '../commands.js';
+import type { Run } from '../command-spec.js';
 import { type DelOptions, delRequest } from '../operations.js';
 
 export const del: Run = async (context, args) => {

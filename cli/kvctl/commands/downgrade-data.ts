@@ -2,7 +2,7 @@
 
 import { writeEarlierFormat } from '../../../src/earlier-format.js';
 import { createRealRuntime } from '../../../src/runtime/real/runtime.js';
-import type { Run } from '../commands.js';
+import type { Run } from '../command-spec.js';
 import { refuse } from '../exit.js';
 import { asExit } from '../snapshot-file.js';
 import { toUtf8, write } from '../text.js';

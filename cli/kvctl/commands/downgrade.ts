@@ -2,7 +2,7 @@
 
 import { DowngradeAction, MaintenanceService } from '../../../proto/gen/rpc.js';
 import { askAndPrint } from '../access.js';
-import type { Run } from '../commands.js';
+import type { Run } from '../command-spec.js';
 import { refuse } from '../exit.js';
 import { fromUtf8, toUtf8 } from '../text.js';
 

@@ -1,5 +1,5 @@
 import type { Client } from '../../../src/client/index.js';
-import type { Run } from '../commands.js';
+import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
 import { Exit, ExitError, refuse } from '../exit.js';
 import { onBlocked, showHeld, underSession, untilInterrupt } from '../session.js';

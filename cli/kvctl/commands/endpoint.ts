@@ -1,6 +1,6 @@
 import { AlarmAction, AlarmType, KVService, MaintenanceService } from '../../../proto/gen/rpc.js';
 import { Code, RpcError } from '../../../src/errors.js';
-import type { Run } from '../commands.js';
+import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
 import { Exit, ExitError, SilentExit } from '../exit.js';
 import type { EndpointHash, EndpointHealth, EndpointStatus } from '../printers/printer.js';

@@ -1,6 +1,6 @@
 import { KVService } from '../../../proto/gen/rpc.js';
 import { stalenessMetadata } from '../../../src/client/connection/options.js';
-import type { Run } from '../commands.js';
+import type { Run } from '../command-spec.js';
 import { refuse } from '../exit.js';
 import { type GetOptions, getRequest } from '../operations.js';
 import { warn, write } from '../text.js';

@@ -1,5 +1,5 @@
 import { pause } from '../../../src/timer.js';
-import type { Run } from '../commands.js';
+import type { Run } from '../command-spec.js';
 import { Exit, ExitError } from '../exit.js';
 import { hex16 } from '../go-format.js';
 import { isRefusal } from '../rpc-error.js';

@@ -1,5 +1,5 @@
 import { LeaseService } from '../../../proto/gen/rpc.js';
-import type { Run } from '../commands.js';
+import type { Run } from '../command-spec.js';
 import { Exit, onlyArgument, refuse } from '../exit.js';
 import { parseInt64, type SyntaxProblem } from '../go-format.js';
 import { leaseId } from '../operations.js';

@@ -1,5 +1,5 @@
 import type { Client, HeldLock, Session } from '../../../src/client/index.js';
-import type { Run } from '../commands.js';
+import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
 import { Exit, ExitError, refuse } from '../exit.js';
 import { Job } from '../job.js';

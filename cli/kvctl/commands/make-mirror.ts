@@ -2,7 +2,7 @@
 
 import { type Event, EventType } from '../../../proto/gen/kv.js';
 import { KVService, type RequestOpInit } from '../../../proto/gen/rpc.js';
-import type { Run } from '../commands.js';
+import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
 import { Exit, ExitError, onlyArgument, refuse } from '../exit.js';
 import { keyRange } from '../key-range.js';

@@ -1,6 +1,6 @@
 import { PartitionsService } from '../../../proto/gen/hexkeep.js';
 import { ClusterService, KVService } from '../../../proto/gen/rpc.js';
-import type { Run } from '../commands.js';
+import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
 import { Exit, ExitError, onlyArgument, refuse } from '../exit.js';
 import { quote } from '../go-format.js';

@@ -1,6 +1,6 @@
 import { MaintenanceService } from '../../../proto/gen/rpc.js';
 import type { Connection } from '../../../src/client/connection/connection.js';
-import type { Run } from '../commands.js';
+import type { Run } from '../command-spec.js';
 import { onlyArgument, refuse } from '../exit.js';
 import { resolveMemberId } from '../member-id.js';
 

@@ -1,6 +1,6 @@
 import { type Partition, type PartitionListResponse, PartitionsService } from '../../../proto/gen/hexkeep.js';
 import { SYSTEM_GROUP } from '../../../proto/slots.js';
-import type { Run } from '../commands.js';
+import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
 import { refuse } from '../exit.js';
 import { resolveMemberId } from '../member-id.js';

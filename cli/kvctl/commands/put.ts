@@ -1,5 +1,5 @@
 import { KVService } from '../../../proto/gen/rpc.js';
-import type { Run } from '../commands.js';
+import type { Run } from '../command-spec.js';
 import { parseValue, readStdin } from '../input.js';
 import { type PutOptions, putRequest } from '../operations.js';
 import { warn } from '../text.js';

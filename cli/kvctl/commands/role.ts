@@ -2,7 +2,7 @@ import { type AuthRoleListResponse, AuthService } from '../../../proto/gen/auth.
 import { type Permission, Type as PermissionType } from '../../../proto/gen/permission.js';
 import { prefixEnd } from '../../../src/client/bytes.js';
 import { askAndPrint } from '../access.js';
-import type { Run } from '../commands.js';
+import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
 import { onlyArgument, refuse } from '../exit.js';
 import { type KeyRange, keyRange } from '../key-range.js';

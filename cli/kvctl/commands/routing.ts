@@ -7,7 +7,7 @@ import {
   RoutingService,
 } from '../../../proto/gen/hexkeep.js';
 import { isRule, parseRule } from '../../../src/placement/rules.js';
-import type { Run } from '../commands.js';
+import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
 import { Exit, refuse, SilentExit } from '../exit.js';
 import { KeyText, type ReportRecord } from '../printers/report.js';

@@ -5,7 +5,7 @@ import { restore as restoreInto } from '../../../src/restore.js';
 import { createRealRuntime } from '../../../src/runtime/real/runtime.js';
 import { toNodeConfig } from '../../kvd/config.js';
 import { flagByName } from '../../kvd/flags.js';
-import type { Run } from '../commands.js';
+import type { Run } from '../command-spec.js';
 import { refuse } from '../exit.js';
 import { asExit, type KeyFlag, keysOf, openSnapshot } from '../snapshot-file.js';
 import { fromUtf8, toUtf8, writeError } from '../text.js';

@@ -4,7 +4,7 @@ import { dirname } from 'node:path';
 import type { SnapshotHead } from '../../../proto/gen/snapshot.js';
 import { sealFile } from '../../../src/runtime/encryption/sealed-file.js';
 import { realRandom } from '../../../src/runtime/real/runtime.js';
-import type { Run } from '../commands.js';
+import type { Run } from '../command-spec.js';
 import { Exit, ExitError, refuse } from '../exit.js';
 import { asExit, type KeyFlag, keysOf, openSnapshot } from '../snapshot-file.js';
 import { fromUtf8, toUtf8, write, writeError } from '../text.js';

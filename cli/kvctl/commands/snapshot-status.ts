@@ -1,6 +1,6 @@
 // `snapshot status`: checks a file that `snapshot save` has written, and tells what is in it.
 
-import type { Run } from '../commands.js';
+import type { Run } from '../command-spec.js';
 import { refuse } from '../exit.js';
 import type { SnapshotSummary } from '../printers/printer.js';
 import { asExit, type KeyFlag, openSnapshot } from '../snapshot-file.js';

@@ -2,7 +2,7 @@ import { type Partition, PartitionsService } from '../../../proto/gen/hexkeep.js
 import type { Member } from '../../../proto/gen/rpc.js';
 import { type Client, Code, RpcError, type Watcher } from '../../../src/client/index.js';
 import { startTimer } from '../../../src/timer.js';
-import type { Run } from '../commands.js';
+import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
 import { Exit, ExitError, refuse } from '../exit.js';
 import { KeyText, type ReportRecord, type ReportValue } from '../printers/report.js';

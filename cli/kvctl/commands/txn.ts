@@ -1,5 +1,5 @@
 import { KVService } from '../../../proto/gen/rpc.js';
-import type { Run } from '../commands.js';
+import type { Run } from '../command-spec.js';
 import { refuse } from '../exit.js';
 import { LineReader } from '../input.js';
 import { warn, write } from '../text.js';

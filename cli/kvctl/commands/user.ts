@@ -1,6 +1,6 @@
 import { AuthService, type AuthUserListResponse } from '../../../proto/gen/auth.js';
 import { askAndPrint } from '../access.js';
-import type { Run } from '../commands.js';
+import type { Run } from '../command-spec.js';
 import { onlyArgument, refuse } from '../exit.js';
 import { askNewPassword } from '../identity.js';
 import { parsePassword, readStdin } from '../input.js';

@@ -1,4 +1,4 @@
-import type { Run } from '../commands.js';
+import type { Run } from '../command-spec.js';
 import { write } from '../text.js';
 import { API_VERSION, VERSION } from '../version.js';
 

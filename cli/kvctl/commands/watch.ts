@@ -2,12 +2,13 @@ import { EventType } from '../../../proto/gen/kv.js';
 import { type Client, type WatchBatch, WatchCompactedError, type Watcher } from '../../../src/client/index.js';
 import { argify } from '../argify.js';
 import { optionsOf, parseFlags, UsageError } from '../cobra.js';
-import { COMMANDS, type Run } from '../commands.js';
+import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
 import { Exit, ExitError, refuse, SilentExit } from '../exit.js';
 import { quote } from '../go-format.js';
 import { LineReader } from '../input.js';
 import { keyRange } from '../key-range.js';
+import { WATCH_FLAGS } from '../kv-flags.js';
 import { startProgram } from '../spawn.js';
 import { fromBytes, toUtf8, warn, write, writeError } from '../text.js';
 import {
@@ -25,7 +26,7 @@ interface WatchFlags {
   readonly rev: number;
 }
 
-export const watch: Run = async (context, positionals) => {
+export const watch: Run = async (context) => {
   let env: WatchEnvironment;
   try {
     env = watchEnvironment(context.env);
@@ -34,8 +35,7 @@ export const watch: Run = async (context, positionals) => {
       await context.whileWatching(interactive(context, env));
       return;
     }
-    const beforeDash = context.hasDash ? context.beforeDash : undefined;
-    const target = watchTarget({ positionals, beforeDash }, env);
+    const target = watchTarget(context.commandLine, env);
     const client = await context.client();
     const alone = context.tellWhileAlone();
     const watcher = open(client, target, flags);
@@ -97,14 +97,11 @@ async function runForEach(context: Context, batch: WatchBatch, command: readonly
   }
 }
 
-const SPEC = COMMANDS.find((each) => each.path === 'watch');
-
 /** A typed `watch …`. Throws WatchArgumentsError. */
 function typedWatch(words: readonly string[], env: WatchEnvironment): { target: WatchTarget; flags: WatchFlags } {
   try {
-    const specified = SPEC?.flags ?? [];
-    const parsed = parseFlags(specified, words);
-    return { target: watchTarget(parsed, env), flags: optionsOf(specified, parsed.given) as unknown as WatchFlags };
+    const parsed = parseFlags(WATCH_FLAGS, words);
+    return { target: watchTarget(parsed, env), flags: optionsOf(WATCH_FLAGS, parsed.given) as unknown as WatchFlags };
   } catch (error) {
     if (error instanceof UsageError) throw new WatchArgumentsError(error.message);
     throw error;

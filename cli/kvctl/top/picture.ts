@@ -1,7 +1,7 @@
 // What is seen of it.
 
-import Table from 'cli-table3';
 import { escapeControlCharacters } from '../../../src/terminal-text.js';
+import { formatTable } from '../format-table.js';
 import { quote } from '../go-format.js';
 import { toUtf8 } from '../text.js';
 import type { MemberRow } from './rows.js';
@@ -24,13 +24,11 @@ export interface Seen {
 const whole = (value: number): string => Math.round(value).toLocaleString('en-US');
 const fine = (value: number): string => (value >= 100 ? whole(value) : value.toFixed(1));
 
-function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
-  const style = { head: [], border: [], compact: true };
-  const colAligns = head.map((_, i) => (i === 0 ? 'left' : 'right') as 'left' | 'right');
-  const out = new Table({ head: [...head], colAligns, style });
-  for (const row of rows) out.push(row.map(escapeControlCharacters));
-  return out.toString();
-}
+const table = (head: readonly string[], rows: readonly (readonly string[])[]): string =>
+  formatTable(
+    head,
+    rows.map((row) => row.map(escapeControlCharacters)),
+  ).trimEnd();
 
 /** `rows`: of the terminal; partitions that do not fit are left out, the idlest first. */
 export function picture({ members, partitions, prefixes }: Seen, rows: number): string {

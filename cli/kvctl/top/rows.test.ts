@@ -82,7 +82,7 @@ describe('the picture', () => {
     }));
     const lines = picture({ members, partitions, prefixes: [] }, 24).split('\n');
     expect(lines.length).toBeLessThanOrEqual(24);
-    expect(lines.join('\n')).toMatch(/│ 29 .*│ 28 /s);
+    expect(lines.join('\n')).toMatch(/\| +29 .*\| +28 /s);
     expect(lines.at(-1)).toMatch(/^\d+ more, which do less$/);
   });
 });

@@ -1,0 +1,224 @@
+// Help and flags of the commands for members, storage, snapshots and monitoring.
+
+import type { CommandSpec, GroupSpec } from './command-spec.js';
+import { Flag, switchFlag } from './flag.js';
+
+const CLUSTER = switchFlag('cluster', 'contact every member instead of only --endpoints');
+const SNAPSHOT_KEY = new Flag('encryption-key-file', 'string', '', 'decrypt the snapshot with the key in this file');
+const MEMBER = '<member> is a name or a hexadecimal ID, as "member list" shows them.';
+
+export const MAINTENANCE_GROUPS: readonly GroupSpec[] = [
+  { path: 'alarm', summary: 'Shows and clears alarms about full or corrupt storage', flags: [] },
+  { path: 'endpoint', summary: 'Inspects members one by one', flags: [CLUSTER] },
+  { path: 'member', summary: 'Shows and changes the members of the cluster', flags: [] },
+  { path: 'snapshot', summary: 'Backs up and restores a cluster', flags: [] },
+];
+
+const alarm = async () => import('./commands/alarm.js');
+const endpoint = async () => import('./commands/endpoint.js');
+const member = async () => import('./commands/member.js');
+
+export const MAINTENANCE_COMMANDS: readonly CommandSpec[] = [
+  {
+    path: 'alarm disarm',
+    usage: 'alarm disarm [flags]',
+    summary: 'Clears every active alarm',
+    description: 'Remove the cause first, or the alarm is raised again.',
+    flags: [],
+    load: async () => (await alarm()).disarm,
+  },
+  {
+    path: 'alarm list',
+    usage: 'alarm list [flags]',
+    summary: 'Prints the active alarms and the members that raised them',
+    examples: ['kvctl alarm list -w json'],
+    flags: [],
+    load: async () => (await alarm()).list,
+  },
+  {
+    path: 'compaction',
+    usage: 'compaction <revision> [flags]',
+    summary: 'Discards the history before a revision',
+    description: 'Current values stay. Reads and watches of earlier revisions fail afterwards.',
+    examples: ['kvctl compaction 120000'],
+    flags: [switchFlag('physical', 'return only when the old revisions are gone from storage')],
+    load: async () => (await import('./commands/compaction.js')).compaction,
+  },
+  {
+    path: 'dashboard',
+    usage: 'dashboard [flags]',
+    summary: "Prints the URL of the cluster's web dashboard",
+    examples: ['xdg-open "$(kvctl dashboard)"'],
+    flags: [],
+    load: async () => (await import('./commands/dashboard.js')).dashboard,
+  },
+  {
+    path: 'defrag',
+    usage: 'defrag [flags]',
+    summary: 'Frees the disk space of compacted history, one endpoint after another',
+    examples: ['kvctl defrag --cluster --command-timeout=5m'],
+    flags: [CLUSTER, new Flag('data-dir', 'string', '', 'not supported: only a running member can be defragmented')],
+    load: async () => (await import('./commands/defrag.js')).defrag,
+  },
+  {
+    path: 'downgrade-data',
+    usage: 'downgrade-data --data-dir <dir> [flags]',
+    summary: "Converts a stopped member's data directory for an earlier release",
+    examples: ['kvctl downgrade-data --data-dir=/var/lib/hexkeep --data-format=4'],
+    flags: [
+      new Flag('data-dir', 'string', '', "the member's data directory"),
+      new Flag('data-format', 'int', '2', 'the newest data format that the earlier release reads: 2 or 4'),
+    ],
+    load: async () => (await import('./commands/downgrade-data.js')).downgradeData,
+  },
+  {
+    path: 'endpoint hashkv',
+    usage: 'endpoint hashkv [flags]',
+    summary: "Prints a hash of each endpoint's keys and history, to compare members",
+    examples: ['kvctl endpoint hashkv --cluster --rev=120000'],
+    flags: [new Flag('rev', 'int', '0', 'hash the history up to this revision; 0 is the latest')],
+    load: async () => (await endpoint()).hashKv,
+  },
+  {
+    path: 'endpoint health',
+    usage: 'endpoint health [flags]',
+    summary: 'Tests whether each endpoint reaches a quorum and has no alarm',
+    examples: ['kvctl endpoint health --cluster'],
+    flags: [],
+    load: async () => (await endpoint()).health,
+  },
+  {
+    path: 'endpoint status',
+    usage: 'endpoint status [flags]',
+    summary: 'Shows the version, size and Raft position of each endpoint',
+    description:
+      'Columns: endpoint, member ID, version, database size, leader or not, learner or not, Raft term, Raft index,\napplied index, errors.',
+    examples: ['kvctl endpoint status --cluster -w table'],
+    flags: [],
+    load: async () => (await endpoint()).status,
+  },
+  {
+    path: 'member add',
+    usage: 'member add <name> --peer-urls <URLs> [flags]',
+    summary: 'Registers a new member and prints the settings to start it with',
+    examples: ['kvctl member add node4 --peer-urls=http://10.0.0.4:2380'],
+    flags: [
+      switchFlag('learner', 'the member does not vote until "member promote"'),
+      new Flag('peer-urls', 'string', '', 'URLs at which other members reach it, separated by commas'),
+    ],
+    load: async () => (await member()).add,
+  },
+  {
+    path: 'member list',
+    usage: 'member list [flags]',
+    summary: 'Prints each member with its ID and URLs',
+    description: 'Columns: ID, started or not, name, peer URLs, client URLs, learner or not.',
+    examples: ['kvctl member list -w table'],
+    flags: [new Flag('consistency', 'string', 's', "s: one member's view, which needs no quorum; l: linearizable")],
+    load: async () => (await member()).list,
+  },
+  {
+    path: 'member promote',
+    usage: 'member promote <member> [flags]',
+    summary: 'Lets a learner vote',
+    description: MEMBER,
+    examples: ['kvctl member promote node4'],
+    flags: [],
+    load: async () => (await member()).promote,
+  },
+  {
+    path: 'member remove',
+    usage: 'member remove <member> [flags]',
+    summary: 'Takes a member out of the cluster permanently',
+    description: MEMBER,
+    examples: ['kvctl member remove node2'],
+    flags: [],
+    load: async () => (await member()).remove,
+  },
+  {
+    path: 'member update',
+    usage: 'member update <member> --peer-urls <URLs> [flags]',
+    summary: 'Changes the peer URLs of a member',
+    description: MEMBER,
+    examples: ['kvctl member update node2 --peer-urls=http://10.0.1.2:2380'],
+    flags: [new Flag('peer-urls', 'string', '', 'the new URLs, separated by commas')],
+    load: async () => (await member()).update,
+  },
+  {
+    path: 'move-leader',
+    usage: 'move-leader <member> [flags]',
+    summary: 'Makes another member the leader',
+    description: `${MEMBER}\n--endpoints must include the current leader.`,
+    examples: ['kvctl move-leader node3'],
+    flags: [],
+    load: async () => (await import('./commands/move-leader.js')).moveLeader,
+  },
+  {
+    path: 'snapshot restore',
+    usage: 'snapshot restore <file> --data-dir <dir> [flags]',
+    summary: 'Creates the data directory for one member of a new cluster from a snapshot',
+    description: [
+      'Run it for every member, with the same file and the same flags except --name, --data-dir and',
+      '--initial-advertise-peer-urls. Then start kvd on each directory with these flags.',
+      'The new cluster may differ from the old one in its members and its number of partitions.',
+    ].join('\n'),
+    examples: ['kvctl snapshot restore backup.db --data-dir=/var/lib/hexkeep'],
+    flags: [
+      new Flag('bump-revision', 'int', '0', "add this to the snapshot's revision; needs --mark-compacted"),
+      new Flag('data-dir', 'string', '', 'an empty or new directory for the member; the default is <name>.etcd'),
+      new Flag('data-encryption-key-file', 'string', '', 'encrypt the data directory with the key in this file'),
+      SNAPSHOT_KEY,
+      new Flag(
+        'initial-advertise-peer-urls',
+        'string',
+        'http://localhost:2380',
+        'URLs at which other members reach it',
+      ),
+      new Flag('initial-cluster', 'string', 'default=http://localhost:2380', 'all members, as name=URL,name=URL'),
+      new Flag('initial-cluster-token', 'string', 'etcd-cluster', 'distinguishes clusters that have the same URLs'),
+      switchFlag('mark-compacted', 'make clients that resume from an old revision read everything again'),
+      new Flag('name', 'string', 'default', "the member's name in --initial-cluster"),
+      new Flag(
+        'partitions',
+        'int or auto',
+        '0',
+        'number of partitions; 0 keeps the old number; auto starts with one and splits it',
+      ),
+      new Flag('routing-rules', 'string', '', 'routing rules of the new cluster, such as "cells/ +1"'),
+      switchFlag('skip-hash-check', 'not supported: a damaged snapshot is never restored'),
+      new Flag('wal-dir', 'string', '', 'a separate directory for the Raft log; give kvd the same --wal-dir'),
+    ],
+    load: async () => (await import('./commands/snapshot-restore.js')).restore,
+  },
+  {
+    path: 'snapshot save',
+    usage: 'snapshot save <file> [flags]',
+    summary: 'Downloads a backup of the whole cluster',
+    description: '--endpoints must name exactly one member.',
+    examples: ['kvctl snapshot save backup.db --endpoints=10.0.0.1:2379'],
+    flags: [new Flag('encryption-key-file', 'string', '', 'encrypt the snapshot with the key in this file')],
+    load: async () => (await import('./commands/snapshot-save.js')).save,
+  },
+  {
+    path: 'snapshot status',
+    usage: 'snapshot status <file> [flags]',
+    summary: 'Verifies a snapshot file and summarises its contents',
+    description:
+      'Columns: hash, revision, total keys, total size.\nTotal keys counts every version and deletion in the file, not only the current keys.',
+    examples: ['kvctl snapshot status backup.db -w table'],
+    flags: [SNAPSHOT_KEY],
+    load: async () => (await import('./commands/snapshot-status.js')).status,
+  },
+  {
+    path: 'top',
+    usage: 'top [flags]',
+    summary: 'Shows the load on members, partitions and key prefixes until q is pressed',
+    description: 'If the output is not a terminal, it prints one sample, in any --write-out format.',
+    examples: ['kvctl top --prefixes'],
+    flags: [
+      new Flag('interval', 'duration', '1s', 'time between samples'),
+      switchFlag('prefixes', 'also show the prefixes that change most; needs permission to read all keys'),
+    ],
+    load: async () => (await import('./commands/top.js')).top,
+  },
+];
