@@ -58,3 +58,7 @@ test('operations with flags anywhere', () => {
     requestDeleteRange: { key: bytes('k'), rangeEnd: bytes('\0') },
   });
 });
+
+test('an error quotes only the start of a long line', () => {
+  expect(() => parseOperation(`pot k ${'x'.repeat(100_000)}`)).toThrow(/^invalid txn request: pot k x{194}\.\.\.$/);
+});

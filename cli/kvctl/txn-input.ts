@@ -19,6 +19,11 @@ import { toBytes, type Warn } from './text.js';
 
 const invalid = (message: string): ExitError => new ExitError(Exit.invalidInput, message);
 
+/** A line can hold a value of megabytes, which would hide the cause at the end of a message. */
+const EXCERPT_BYTES_MAX = 200;
+const excerpt = (text: string): string =>
+  text.length <= EXCERPT_BYTES_MAX ? text : `${text.slice(0, EXCERPT_BYTES_MAX)}...`;
+
 const RESULTS: Readonly<Record<string, CompareResult>> = {
   '=': CompareResult.EQUAL,
   '!=': CompareResult.NOT_EQUAL,
@@ -53,25 +58,26 @@ const COMPARISON = new RegExp(`^${SPACE}*${QUOTED}(?:\\)${SPACE}+([^ \\t\\r\\n]+
 /** `mod("key") > "0"`. Throws ExitError. */
 export function parseComparison(line: string, warn: Warn = () => undefined): CompareInit {
   const at = line.indexOf('(');
-  if (at < 0) throw invalid(`malformed comparison: ${line}`);
+  if (at < 0) throw invalid(`malformed comparison: ${excerpt(line)}`);
   const target = line.slice(0, at);
   const [parsed = '', quotedKey, operator = '', quotedValue] = COMPARISON.exec(line.slice(at + 1)) ?? [];
   const key = unquote(quotedKey ?? '');
   const operand = unquote(quotedValue ?? '');
   if (key === undefined || operand === undefined || quotedKey === undefined || quotedValue === undefined) {
     const got = `${target}(${quote(key ?? '')}) ${operator} ${quote(operand ?? '')}`;
-    throw invalid(`malformed comparison: ${line}; got ${got}`);
+    throw invalid(`malformed comparison: ${excerpt(line)}; got ${excerpt(got)}`);
   }
   const build = Object.hasOwn(TARGETS, target) ? TARGETS[target] : undefined;
-  if (build === undefined) throw invalid(`malformed comparison: ${line} (unknown target ${target})`);
+  if (build === undefined) throw invalid(`malformed comparison: ${excerpt(line)} (unknown target ${excerpt(target)})`);
   const result = Object.hasOwn(RESULTS, operator) ? RESULTS[operator] : undefined;
-  if (result === undefined) throw invalid(`malformed comparison: ${line} (unknown operator ${operator})`);
+  if (result === undefined)
+    throw invalid(`malformed comparison: ${excerpt(line)} (unknown operator ${excerpt(operator)})`);
   if (at + 1 + parsed.length < line.length)
     warn('the text after the comparison is ignored, as in etcdctl; write one comparison per line');
   try {
     return { key: toBytes(key), result, ...build(operand) };
   } catch {
-    throw invalid(`invalid txn compare request: ${line}`);
+    throw invalid(`invalid txn compare request: ${excerpt(line)}`);
   }
 }
 
@@ -91,8 +97,8 @@ function isUnbalanced(word: string): boolean {
 export function parseOperation(line: string, warn: Warn = () => undefined): RequestOpInit {
   const words = argify(line, warn);
   const [name, ...rest] = words;
-  if (words.length < 2) throw invalid(`invalid txn compare request: ${line}`);
-  if (name !== 'get' && name !== 'put' && name !== 'del') throw invalid(`invalid txn request: ${line}`);
+  if (words.length < 2) throw invalid(`invalid txn compare request: ${excerpt(line)}`);
+  if (name !== 'get' && name !== 'put' && name !== 'del') throw invalid(`invalid txn request: ${excerpt(line)}`);
   const flags = { get: GET_FLAGS, put: PUT_FLAGS, del: DEL_FLAGS }[name];
   try {
     const { given, positionals } = parseFlags(flags, rest);
@@ -103,12 +109,12 @@ export function parseOperation(line: string, warn: Warn = () => undefined): Requ
     const [, value = '', ...extra] = positionals;
     if (extra.length > 0 && isUnbalanced(value))
       throw invalid(
-        `invalid txn request: ${line} (the value would end at its first space; put single quotes around it)`,
+        `invalid txn request: ${excerpt(line)} (the value would end at its first space; put single quotes around it)`,
       );
     // The standard input is where the transaction itself comes from.
     return { requestPut: putRequest(positionals, options as PutOptions, () => '', warn) };
   } catch (error) {
-    if (error instanceof UsageError) throw invalid(`invalid txn request: ${line}`);
+    if (error instanceof UsageError) throw invalid(`invalid txn request: ${excerpt(line)}`);
     throw error;
   }
 }

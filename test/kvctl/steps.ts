@@ -275,7 +275,9 @@ const coordination: Step[] = [
   step('elect e1 p1', { until: /\n.*\n/ }),
   step('elect e1 p1 -w json', { until: /\n/ }),
   step('elect e1 p1 -w fields', { until: /Count/ }),
-  step('put e2/1 proposal'),
+  // A candidate's key has a lease; kvctl does not report other keys as leaders.
+  step('lease grant 600', { capture: { candidate: /lease (\w+)/ } }),
+  step('put e2/{candidate} proposal --lease={candidate}'),
   step('elect -l e2', { until: /\n.*\n/ }),
   step('elect --listen e2 -w json', { until: /\n/ }),
   step('elect --listen e2 -w fields', { until: /Count/ }),

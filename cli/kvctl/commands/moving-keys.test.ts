@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { RoutingService } from '../../../proto/gen/hexkeep.js';
 import type { Context } from '../context.js';
-import { createPrinter } from '../printers/printer.js';
+import { createPrinter } from '../printers/create-printer.js';
 import { untilMoved } from './moving-keys.js';
 import { list, ring } from './partition.js';
 
