@@ -21,6 +21,7 @@ import type { CallContext } from '../runtime/rpc.js';
 import { revisionNamed } from '../txn/evaluation.js';
 import { atNewest, LINEARIZABLE, type ReadSnapshot, ReadSnapshots, SERIALIZABLE } from '../txn/read-snapshots.js';
 import type { Answers, Encoded } from './answers.js';
+import { encodeLongTxn, isLong } from './encode-txn.js';
 import { evaluateReads, isSerializable, readAt } from './read-txn.js';
 import { rangeBytesMax, unknownResponses } from './response-bounds.js';
 import type { NodeServices } from './services.js';
@@ -30,8 +31,8 @@ import { groupsOfTxn, WHOLE_NUMBER } from './writes.js';
 
 const shownBy = ({ revision }: ReadAnswer): number => revision;
 
-/** A scan that is encoded as it goes holds about this much of the range. */
-const SCAN_BYTES = 2 * 1024 * 1024;
+/** Scans that are encoded as they go hold little. More than this many would only lengthen the ticks of the event loop. */
+const STREAMED_SCANS = 16;
 const isInKeyOrder = ({ sortTarget, sortOrder }: RangeRequest): boolean =>
   sortTarget === SortTarget.KEY && sortOrder !== SortOrder.DESCEND;
 
@@ -82,19 +83,19 @@ export class Reads {
     return readAt(snapshot, read).then(({ response }) => response);
   };
 
-  /** Runs `read`, which holds all of `ranges` in memory before any of it is charged. */
+  /** Runs `read`, which holds all of `ranges` in memory before any of it is charged, and then their encoding too. */
   #inTurn<T>(
     context: CallContext,
     ranges: readonly RangeRequest[],
     read: () => Promise<T>,
-    bytesMax = Number.POSITIVE_INFINITY,
+    concurrentMin?: number,
   ): Promise<T> {
     const { memory } = context;
     if (memory === undefined) return read();
     const bytes = ranges.reduce((sum, range) => sum + rangeBytesMax(this.#services, range), 0);
     if (bytes <= limits.largeMessageBytes) return read();
     this.#unknownResponses ??= unknownResponses(memory.budget);
-    return this.#unknownResponses(memory, Math.min(bytes, bytesMax), context, read);
+    return this.#unknownResponses(memory, 2 * bytes, context, read, concurrentMin);
   }
 
   /** Several keys are charged while they are encoded; a single one is charged here. */
@@ -148,7 +149,7 @@ export class Reads {
       return this.#answers.rangeFrom((take) => store.range(request, take), group, revision, context);
     };
     const answer = isInKeyOrder(request)
-      ? this.#inTurn(context, [request], scan, SCAN_BYTES)
+      ? this.#inTurn(context, [request], scan, STREAMED_SCANS)
       : this.#inTurn(context, [request], scan);
     hasWaited = true;
     return answer;
@@ -190,7 +191,10 @@ export class Reads {
     const read = (now: ReadSnapshot) =>
       this.#inTurn(context, rangesOf(request), async () => {
         const response = await evaluateReads(bounded(router, now, context.memory), request);
-        return this.#answers.encode(TxnResponse, response, groups[0] as GroupHandle, now.revision);
+        const group = groups[0] as GroupHandle;
+        return isLong(response)
+          ? encodeLongTxn({ ...response, header: this.#answers.header(group, now.revision) })
+          : this.#answers.encode(TxnResponse, response, group, now.revision);
       });
     return (await readAt(snapshot, read)).response;
   }

@@ -27,6 +27,12 @@ export function rangeBytesMax({ router, config }: NodeServices, { rangeEnd, limi
 export function unknownResponses({ bytesMax }: MemoryBudget) {
   const capacity = Math.floor(bytesMax / 2);
   const turnstile = new Turnstile(capacity);
-  return <T>({ account }: MemoryHold, bytes: number, context: CallContext, work: () => T | Promise<T>): Promise<T> =>
-    turnstile.run(account, Math.max(1, Math.floor(Math.min(bytes, capacity / CONCURRENT_MIN))), context, work);
+  return <T>(
+    { account }: MemoryHold,
+    bytes: number,
+    context: CallContext,
+    work: () => T | Promise<T>,
+    concurrentMin = CONCURRENT_MIN,
+  ): Promise<T> =>
+    turnstile.run(account, Math.max(1, Math.floor(Math.min(bytes, capacity / concurrentMin))), context, work);
 }

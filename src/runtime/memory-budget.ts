@@ -39,7 +39,7 @@ export class Account {
   /** Calls in progress go before those that have not begun: they free memory when they finish. */
   readonly growing = new Set<Waiter>();
   readonly arriving = new Set<Waiter>();
-  /** Whether a waiter was served, or the overdraft moved, since the stall timer was set. */
+  /** Whether a waiter was served, or a large message was moving, since the stall timer was set. */
   hasProgressed = false;
   stallTimer: Timer | undefined;
   readonly isRestricted: boolean;
@@ -137,6 +137,7 @@ export class MemoryBudget {
     const countedMax = Math.floor(this.bytesMax * COUNTED_PART);
     this.#countedBytes += Math.min(account.bytes + rest, countedMax) - Math.min(account.bytes, countedMax);
     account.bytes += rest;
+    if (bytes < -limits.smallCallBytes) account.hasProgressed = true;
     if (bytes < 0 && this.#waiting.size > 0) this.#wake();
   }
 
@@ -269,6 +270,11 @@ export class MemoryHold {
     if (this.#references === 0 || bytes === 0) return;
     invariant(this.bytes + bytes >= 0, 'a call returned more memory than it held');
     this.budget.change(this, bytes);
+  }
+
+  /** A part of its request or response has been transferred: the caller's other requests have reason to keep waiting. */
+  progressed(): void {
+    if (this.bytes > limits.smallCallBytes) this.account.hasProgressed = true;
   }
 
   /** A handler may keep its request after the caller has gone. */

@@ -259,6 +259,7 @@ export class GatewayCall implements CallContext, ServerStream<unknown>, ClientSt
     const { timers } = this.#shared.runtime;
     const go = (): void => {
       if (this.#isOver) return;
+      this.memory.progressed();
       const piece = pieces.next();
       if (piece.done === true) this.end();
       else if (this.#say(piece.value)) timers.defer(next);

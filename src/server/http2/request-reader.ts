@@ -128,6 +128,7 @@ export class RequestReader {
     const size = Math.min(message.length - this.#messageSize, payload.length - at);
     payload.copy(message, this.#messageSize, at, at + size);
     this.#messageSize += size;
+    if (message.length > WINDOW_DEFAULT) this.#sink.memory.progressed();
     if (this.#messageSize === message.length) {
       this.#message = undefined;
       this.#sink.received(message);

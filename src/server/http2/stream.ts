@@ -142,6 +142,7 @@ export abstract class Stream {
     const { output } = this.connection;
     this.connection.startData(this, bytes, false);
     this.#queuedBytes -= bytes;
+    if (this.isComplete) this.memory.progressed();
     for (let left = bytes; left > 0; ) {
       const part = this.#queue[0] as Uint8Array;
       const size = Math.min(left, part.length - this.#queueAt);

@@ -1,0 +1,110 @@
+import { describe, expect, it } from 'vitest';
+import { Code } from '../errors.js';
+import { defaultBudgetBytes, MemoryBudget, type MemoryHold } from './memory-budget.js';
+
+const MiB = 1024 * 1024;
+
+function setUp() {
+  const due = new Set<() => void>();
+  const after = (_ms: number, fn: () => void) => {
+    due.add(fn);
+    return { cancel: () => void due.delete(fn) };
+  };
+  /** One stall period passes. */
+  const tick = (): void => {
+    for (const fn of [...due]) if (due.delete(fn)) fn();
+  };
+  return { budget: new MemoryBudget(256 * MiB, { after }), tick, due };
+}
+
+/** Takes as much as it gets, in MiB. */
+function fill(hold: MemoryHold): number {
+  while (hold.take(MiB));
+  return hold.bytes / MiB;
+}
+
+describe('the memory budget', () => {
+  it('defaults to a quarter of the memory or half of the heap, and to 1 GiB at most', () => {
+    const of = (total: number, heap: number) =>
+      defaultBudgetBytes({ totalBytes: total * MiB, heapBytes: heap * MiB }) / MiB;
+    expect([of(1_024, 4_096), of(65_536, 256), of(65_536, 4_096)]).toEqual([256, 128, 1_024]);
+  });
+
+  it('gives a lone caller most of it, and keeps memory for a light one however many are greedy', () => {
+    const { budget } = setUp();
+    expect(fill(budget.forUser('a'))).toBeGreaterThan(210);
+    expect(fill(budget.forUser('b'))).toBeGreaterThan(20);
+    for (const name of 'cdef') fill(budget.forUser(name));
+    expect(budget.forUser('light').take(MiB / 2)).toBe(true);
+    expect(budget.bytes).toBeLessThanOrEqual(budget.bytesMax);
+  });
+
+  it('has one account per host, and a small one for callers who ought to log in', async () => {
+    const { budget } = setUp();
+    const anonymous = budget.forAddress('[::1]:1', true);
+    expect(fill(anonymous)).toBeLessThanOrEqual(32);
+    expect(budget.forAddress('[::1]:2', true).take(MiB)).toBe(false);
+    expect(budget.forAddress('[::2]:1', true).take(MiB)).toBe(true);
+    await expect(anonymous.reserve(MiB)).rejects.toMatchObject({ code: Code.resourceExhausted, retryAfterMs: 500 });
+  });
+
+  it('does not let memory that could not be refused take the shares of others', () => {
+    const { budget } = setUp();
+    budget.forUser('a').add(400 * MiB);
+    expect(fill(budget.forUser('b'))).toBeGreaterThan(10);
+  });
+
+  it('finishes responses that together exceed it, within twice its size', async () => {
+    const { budget, due } = setUp();
+    let peak = 0;
+    const respond = async (): Promise<void> => {
+      const hold = budget.forUser('a');
+      for (let i = 0; i < 200; i++) {
+        await hold.grow(MiB);
+        peak = Math.max(peak, budget.bytes);
+      }
+      hold.close();
+    };
+    await Promise.all(Array.from({ length: 30 }, respond));
+    expect(peak).toBeLessThanOrEqual(2 * budget.bytesMax);
+    expect([budget.bytes, budget.refused, due.size]).toEqual([0, 0, 0]);
+  });
+
+  it('refuses what could never fit without a retry delay', async () => {
+    const refused = setUp()
+      .budget.forUser('a')
+      .grow(257 * MiB);
+    await expect(refused).rejects.toMatchObject({ code: Code.resourceExhausted, retryAfterMs: undefined });
+  });
+
+  it('lets requests wait while their queue moves, and refuses them when it stops', async () => {
+    const { budget, tick } = setUp();
+    const holds = Array.from({ length: 5 }, () => budget.forUser('a'));
+    const states = holds.map((hold) => hold.reserve(100 * MiB)?.then(() => 'granted', String));
+    holds[0]?.close();
+    tick();
+    holds[3]?.close();
+    expect(budget.refused).toBe(0);
+    tick();
+    expect(await Promise.all(states)).toEqual([
+      undefined,
+      undefined,
+      'granted',
+      expect.stringContaining('context canceled'),
+      expect.stringContaining('try again in 500 ms'),
+    ]);
+  });
+
+  it('keeps the memory of a cancelled call until its handler has ended', () => {
+    const { budget } = setUp();
+    const hold = budget.forUser('a');
+    hold.take(MiB);
+    hold.retain();
+    hold.close();
+    hold.close();
+    expect(budget.bytes).toBe(MiB);
+    hold.release();
+    hold.add(MiB);
+    expect([budget.bytes, hold.take(1)]).toEqual([0, false]);
+  });
+});

@@ -1,0 +1,83 @@
+import { beforeEach, describe, expect, it, vi } from 'vitest';
+import { KVService, PutRequest, TxnRequest } from '../../../proto/gen/rpc.js';
+import { FakeContext } from '../../../test/fakes/call.js';
+import { FakeNode } from '../../../test/fakes/node.js';
+import { limits } from '../../limits.js';
+import { MemoryBudget } from '../../runtime/memory-budget.js';
+import { realTimers } from '../../runtime/real/runtime.js';
+import type { RequestGate, ServerStream } from '../../runtime/rpc.js';
+import { createApi } from '../api.js';
+import { createMethods } from '../methods.js';
+import { survey } from './message-size.js';
+import { MeteredStream } from './metered-stream.js';
+
+const MiB = 1024 * 1024;
+const key = Buffer.from('k');
+const nobody = { peer: '10.0.0.1:5', commonName: undefined, metadata: new Map<string, string>() };
+
+describe('before a request is decoded', () => {
+  let node: FakeNode;
+  let gateOf: (method: { path: string }) => RequestGate;
+
+  beforeEach(async () => {
+    node = await FakeNode.create();
+    const methods = createMethods(createApi(node.services), undefined, new MemoryBudget(256 * MiB, realTimers));
+    expect(methods.filter(({ gate }) => gate === undefined)).toEqual([]);
+    gateOf = ({ path }) => methods.find((method) => method.path === path)?.gate as RequestGate;
+  });
+
+  it('a large one without a login is refused by its length alone', () => {
+    const { auth } = node.services;
+    expect(() => gateOf(KVService.txn).announce(nobody, MiB)).not.toThrow();
+    auth.enabled = true;
+    vi.spyOn(auth, 'checkPermit').mockReturnValue();
+    expect(() => gateOf(KVService.txn).announce(nobody, MiB)).toThrow('user name is empty');
+    expect(() => gateOf({ path: '/etcdserverpb.Auth/Authenticate' }).announce(nobody, MiB)).not.toThrow();
+  });
+
+  it('too many operations are refused, also in a nested transaction', () => {
+    const compare = Array.from({ length: 100_000 }, () => ({}));
+    for (const request of [{ compare }, { failure: [{ requestTxn: { compare } }] }]) {
+      expect(() => gateOf(KVService.txn).measure(nobody, TxnRequest.encode(request))).toThrow('too many operations');
+    }
+  });
+
+  it('a write beyond --max-request-bytes is refused, and a read is not, as in etcd', () => {
+    const value = Buffer.alloc(limits.requestBytesMax);
+    const txn = gateOf(KVService.txn);
+    expect(() => gateOf(KVService.put).announce(nobody, value.length + 1)).toThrow('request is too large');
+    const write = TxnRequest.encode({ success: [{ requestPut: { key, value } }] });
+    expect(() => txn.measure(nobody, write)).toThrow('request is too large');
+    expect(() => txn.measure(nobody, TxnRequest.encode({ success: [{ requestRange: { key: value } }] }))).not.toThrow();
+  });
+
+  it('its objects are counted, up to where it is malformed', () => {
+    const raw = TxnRequest.encode({ compare: Array.from({ length: 100 }, () => ({ key })) });
+    expect(survey(TxnRequest, raw)).toMatchObject({ txnOps: 100, hasWrite: false });
+    expect(survey(TxnRequest, raw).decodedBytes).toBeGreaterThan(50 * raw.length);
+    expect(survey(TxnRequest, raw.subarray(0, raw.length / 2 + 1)).txnOps).toBe(51);
+    expect(survey(PutRequest, PutRequest.encode({ key, value: Buffer.alloc(MiB) })).decodedBytes).toBeLessThan(1_024);
+  });
+});
+
+it('the responses of a stream keep their order while one waits for memory, and its end comes last', async () => {
+  const budget = new MemoryBudget(4 * MiB, realTimers);
+  const others = [budget.forUser('a'), budget.forUser('a')];
+  for (const hold of others) expect(hold.grow(2 * MiB)).toBeUndefined();
+  const sent: unknown[] = [];
+  const out: ServerStream<unknown> = {
+    send: (response) => sent.push((response as { id: number }).id) > 0,
+    onDrain() {},
+    end: () => sent.push('end'),
+    fail: (error) => sent.push(error),
+  };
+  const memory = budget.forUser('a');
+  const stream = new MeteredStream(out, memory, new FakeContext(key, {}), () => {});
+  const sizes = [limits.largeMessageBytes / 2, MiB, 1];
+  expect(sizes.map((bytes, id) => stream.send({ id, value: Buffer.alloc(bytes) }))).toEqual([true, false, false]);
+  stream.end();
+  expect(sent).toEqual([0]);
+  for (const hold of others) hold.close();
+  await expect.poll(() => sent).toEqual([0, 1, 2, 'end']);
+  expect(memory.bytes).toBe(0);
+});

@@ -1,0 +1,63 @@
+// Sends one request many times at once. grpc-js would copy it for each call; node:http2 sends all from one buffer.
+
+import { type ClientHttp2Session, connect, type IncomingHttpHeaders } from 'node:http2';
+
+export interface Outcome {
+  /** A gRPC status; -1: the stream ended without one. */
+  readonly code: number;
+  readonly message: string;
+  /** Since the previous outcome of the flood, or its start. */
+  readonly afterSilenceMs: number;
+}
+
+export interface FloodOptions {
+  readonly path: string;
+  readonly request: Uint8Array;
+  readonly token: string | undefined;
+  readonly count: number;
+  /** The call stays open, and its first response is its outcome. */
+  readonly isStream: boolean;
+  /** False: the caller takes no responses. */
+  readonly reads: boolean;
+}
+
+export class Flood {
+  readonly outcomes: Outcome[] = [];
+  /** When the last outcome came, or the flood began. */
+  lastMs = performance.now();
+  readonly #session: ClientHttp2Session;
+  #isClosed = false;
+
+  constructor(endpoint: string, { path, request, token, count, isStream, reads }: FloodOptions) {
+    // In megabytes. Node counts the shared buffer once per stream.
+    this.#session = connect(`http://${endpoint}`, { maxSessionMemory: 100_000, peerMaxConcurrentStreams: count });
+    this.#session.on('error', () => {});
+    const body = Buffer.concat([Buffer.alloc(5), request]);
+    body.writeUInt32BE(request.length, 1);
+    const headers = { ':method': 'POST', ':path': path, 'content-type': 'application/grpc', ...(token && { token }) };
+    for (let i = 0; i < count; i++) {
+      const stream = this.#session.request(headers);
+      let hasOutcome = false;
+      const settle = (code: number, message: string): void => {
+        if (hasOutcome || this.#isClosed) return;
+        hasOutcome = true;
+        const nowMs = performance.now();
+        this.outcomes.push({ code, message, afterSilenceMs: nowMs - this.lastMs });
+        this.lastMs = nowMs;
+      };
+      const onStatus = ({ 'grpc-status': code, 'grpc-message': message = '' }: IncomingHttpHeaders): void => {
+        if (code !== undefined) settle(Number(code), decodeURIComponent(String(message)));
+      };
+      stream.on('response', onStatus).on('trailers', onStatus);
+      stream.on('error', () => {}).on('close', () => settle(-1, `closed with ${stream.rstCode}`));
+      if (reads) stream.on('data', () => isStream && settle(0, ''));
+      if (isStream) stream.write(body);
+      else stream.end(body);
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#session.destroy();
+  }
+}

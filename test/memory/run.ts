@@ -1,0 +1,107 @@
+// One row against a member with 1 GiB, while another user works.
+
+import { readFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { expect } from 'vitest';
+import { AuthService } from '../../proto/gen/auth.js';
+import { KVService, LeaseService } from '../../proto/gen/rpc.js';
+import { Code, errors, retryAfterMs } from '../../src/errors.js';
+import { limits } from '../../src/limits.js';
+import { Cluster } from '../harness/cluster.js';
+import type { Member } from '../harness/member.js';
+import { Caller } from '../harness/rpc.js';
+import { until } from '../harness/wait.js';
+import { Flood } from './flood.js';
+import { DATA_KEYS, LEASE, type Row, VALUE_BYTES } from './rows.js';
+
+const CALLS = 1_000;
+const MEMORY_BYTES = 2 ** 30;
+/** A test can not count on the right to create a cgroup. This heap gives the same default budget; the peak size is checked afterwards. */
+const NODE_OPTIONS = ['--max-old-space-size=464'];
+/** A queue that has stopped is noticed within two periods. */
+const REFUSAL_MS_MAX = 2 * limits.memoryStallMs + 1_000;
+
+const b = (text: string): Buffer => Buffer.from(text);
+
+/** The largest resident size that the process has had. */
+const peakBytes = ({ pid }: Member): number =>
+  1_024 * Number(/VmHWM:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]);
+
+export async function metric({ endpoint }: Member, name: string): Promise<number> {
+  const text = await (await fetch(`http://${endpoint}/metrics`)).text();
+  return Number(new RegExp(`^${name} (\\S+)$`, 'm').exec(text)?.[1]);
+}
+
+/** Creates the users root, a and b, and returns their tokens. */
+async function enableAuth(caller: Caller): Promise<Record<string, string>> {
+  const names = ['root', 'a', 'b'];
+  for (const name of names) {
+    await caller.unary(AuthService.userAdd, { name, password: 'pw' });
+    await caller.unary(AuthService.roleAdd, { name });
+    await caller.unary(AuthService.userGrantRole, { user: name, role: name });
+    const perm = { permType: 2 as const, key: b(`${name}/`), rangeEnd: b(`${name}0`) };
+    await caller.unary(AuthService.roleGrantPermission, { name, perm });
+  }
+  await caller.unary(AuthService.authEnable, {});
+  const tokens: Record<string, string> = {};
+  for (const name of names)
+    tokens[name] = (await caller.unary(AuthService.authenticate, { name, password: 'pw' })).token;
+  return tokens;
+}
+
+/** A small and a large put, and a range over both. Rejects if one fails. */
+export async function work(caller: Caller): Promise<void> {
+  await caller.unary(KVService.put, { key: b('b/small'), value: b('v') });
+  await caller.unary(KVService.put, { key: b('b/large'), value: Buffer.alloc(200_000) });
+  expect((await caller.unary(KVService.range, { key: b('b/'), rangeEnd: b('b0') })).count).toBe(2);
+}
+
+/** Calls that are still open after `floodMs`, or after the member has been silent for longer than a refusal takes, are cancelled. */
+export async function runRow(row: Row, floodMs: number): Promise<string> {
+  const flags = ['--quota-backend-bytes=-1'];
+  await using cluster = await Cluster.start({ kind: 'hexkeep', size: 1, flags, nodeOptions: NODE_OPTIONS });
+  const member = cluster.members[0] as Member;
+  const tokens = await enableAuth(cluster.caller(member));
+  cluster.metadata['token'] = tokens['a'] as string;
+  await cluster.caller(member).unary(LeaseService.leaseGrant, { ID: LEASE, TTL: 600 });
+  for (let i = 0; row.needsData && i < DATA_KEYS; i++) {
+    await cluster.caller(member).unary(KVService.put, { key: b(`a/data/${i}`), value: Buffer.alloc(VALUE_BYTES, i) });
+  }
+
+  const other = new Caller(member.endpoint, undefined, { token: tokens['b'] as string });
+  const token = tokens[row.caller];
+  const flood = new Flood(member.endpoint, { ...row, request: row.request(token ?? ''), token, count: CALLS });
+  const { outcomes } = flood;
+  const endMs = performance.now() + floodMs;
+  let slowestMs = 0;
+  try {
+    do {
+      const beganMs = performance.now();
+      await work(other);
+      slowestMs = Math.max(slowestMs, performance.now() - beganMs);
+      await sleep(50);
+    } while (outcomes.length < CALLS && performance.now() < Math.min(endMs, flood.lastMs + REFUSAL_MS_MAX));
+    flood.close();
+    await work(other);
+  } catch (error) {
+    throw new Error(`the other user's request failed: ${error}\n${cluster.logs()}`);
+  } finally {
+    flood.close();
+    other.close();
+  }
+
+  const broken: readonly number[] = [-1, Code.internal, Code.unauthenticated];
+  expect(outcomes.filter(({ code }) => broken.includes(code)).slice(0, 3)).toEqual([]);
+  const refusals = outcomes.filter(({ code }) => code === Code.resourceExhausted);
+  const isClear = (message: string): boolean =>
+    retryAfterMs(message) !== undefined || message === errors.tooManyRequests().message;
+  const bad = refusals.filter(({ message, afterSilenceMs }) => !isClear(message) || afterSilenceMs > REFUSAL_MS_MAX);
+  expect(bad.slice(0, 3)).toEqual([]);
+  const used = (): Promise<number> => metric(member, 'hexkeep_memory_budget_used_bytes');
+  await until('all memory to be returned', async () => ((await used()) === 0 ? true : undefined), 20_000);
+  const peak = peakBytes(member);
+  expect(peak).toBeLessThan(MEMORY_BYTES);
+  const served = outcomes.filter(({ code }) => code === Code.ok).length;
+  const failed = outcomes.length - served - refusals.length;
+  return `${served} served, ${failed} failed, ${refusals.length} refused, peak ${peak >> 20} MiB, other user ${Math.round(slowestMs)} ms`;
+}
