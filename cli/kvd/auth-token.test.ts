@@ -96,6 +96,14 @@ describe('--auth-token', () => {
     expect(authTokenWarnings('simple,ttl=5m')).toEqual([expect.stringContaining('"simple" takes no options')]);
   });
 
+  it('refuses a PSS signature without its leading zero byte', () => {
+    const { sign, verify } = authToken(at('jwt,sign-method=PS256,priv-key=@small.key'), 300).jwt as JwtSigner;
+    let signature: Buffer = Buffer.of(1);
+    // The salt is random, so about one signature in 256 begins with a zero.
+    while (signature[0] !== 0) signature = sign?.('a.b') as Buffer;
+    expect([verify('a.b', signature), verify('a.b', signature.subarray(1))]).toEqual([true, false]);
+  });
+
   it('only checks tokens without a private key', () => {
     expect(authToken(at('jwt,sign-method=RS256,pub-key=@rsa.pub'), 300).jwt?.sign).toBeUndefined();
   });

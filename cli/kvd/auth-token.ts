@@ -157,9 +157,13 @@ function keySigner(name: string, { key, hash }: Algorithm, warn: Warn, secret?: 
       saltLength: constants.RSA_PSS_SALTLEN_DIGEST,
     }),
   };
+  // RFC 8017, 8.1.2: an RSA signature is as long as the modulus. OpenSSL accepts a PSS signature without its leading zeros.
+  const bits = publicKey.asymmetricKeyDetails?.modulusLength;
+  const hasRightLength = ({ length }: Uint8Array): boolean => bits === undefined || length === Math.ceil(bits / 8);
   return {
     algorithm: name,
     sign: privateKey && ((text) => sign(hash, Buffer.from(text), { key: privateKey, ...form })),
-    verify: (text, signature) => verify(hash, Buffer.from(text), { key: publicKey, ...form }, signature),
+    verify: (text, signature) =>
+      hasRightLength(signature) && verify(hash, Buffer.from(text), { key: publicKey, ...form }, signature),
   };
 }
