@@ -94,6 +94,7 @@ describe('a configuration file', () => {
       { preVote: false, strictReconfigCheck: false, unsafeNoFsync: true },
     ],
     ['name: no\nproxy: off', { name: 'no' }],
+    ['# nothing', { name: 'default' }, 'has no settings'],
     ['Name: a', { name: 'a' }],
     ['name: a\nname: b', { name: 'b' }, 'the key "name" is repeated'],
     ['nmae: a', { name: 'default' }, 'unknown key "nmae" is ignored; did you mean "name"?'],

@@ -251,6 +251,7 @@ export function parseConfigFile(path: string, text: string, warn = noWarnings): 
   if (typeof yaml.values !== 'object' || Array.isArray(yaml.values)) {
     throw new ConfigError(`${where}: it must be a mapping of flag names to values`);
   }
+  if (yaml.values === null) warn(`${where} has no settings, so every flag has its default`);
   const reader = new FileReader(where, warn);
   for (const [key, value] of entriesOf(yaml)) reader.read(key, value);
   const { settings } = reader;
