@@ -7,12 +7,10 @@ const MiB = 1024 * KiB;
 export const limits = {
   /** etcd's --max-request-bytes: a larger request is refused with `request is too large`. */
   requestBytesMax: 1.5 * MiB,
-  /** Requests of all connections that have come in part, together; more are refused. */
-  requestsAssemblingBytesMax: 256 * MiB,
-  /** Long answers to ranges that are made and not yet sent, together; another one is refused with `too many requests`. */
+  /** What one transaction may read, unless the member holds more data than this. */
   longAnswersBytesMax: 512 * MiB,
   /** The default of --memory-budget-bytes follows the memory of the process, up to this. */
-  memoryBudgetBytesDefaultMax: 1024 * MiB,
+  memoryBudgetBytesDefaultMax: 768 * MiB,
   /** The smallest value of that flag. */
   memoryBudgetBytesMin: 16 * MiB,
   /** Requests that wait for memory are refused when their caller's queue has not moved for this long. */

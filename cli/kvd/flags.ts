@@ -109,7 +109,7 @@ export const FLAGS: readonly Flag[] = [
       'memory-budget-bytes',
       'int',
       '0',
-      'Memory for requests, responses and watches of all clients; 0 is a quarter of the available memory, at most 1 GiB.',
+      'Memory for requests, responses and watches of all clients; 0 is a quarter of the available memory, at most 768 MiB.',
     ],
     [
       'auto-compaction-mode',

@@ -24,10 +24,10 @@ function fill(hold: MemoryHold): number {
 }
 
 describe('the memory budget', () => {
-  it('defaults to a quarter of the memory or half of the heap, and to 1 GiB at most', () => {
+  it('defaults to a quarter of the memory or half of the heap, and to 768 MiB at most', () => {
     const of = (total: number, heap: number) =>
       defaultBudgetBytes({ totalBytes: total * MiB, heapBytes: heap * MiB }) / MiB;
-    expect([of(1_024, 4_096), of(65_536, 256), of(65_536, 4_096)]).toEqual([256, 128, 1_024]);
+    expect([of(1_024, 4_096), of(65_536, 256), of(65_536, 4_096)]).toEqual([256, 128, 768]);
   });
 
   it('gives a lone caller most of it, and keeps memory for a light one however many are greedy', () => {
