@@ -5,6 +5,7 @@ import { type Client, RpcError } from '../../src/client/index.js';
 import type { SimRandom } from '../../src/runtime/sim/random.js';
 import { SimCluster } from './cluster.js';
 import { type SeedSummary, summaryOf } from './summary.js';
+import { IN_FLIGHT_MS, InFlightWorld } from './users-in-flight.js';
 
 const LENGTH_MS = 30_000;
 const START_MS = 20_000;
@@ -189,10 +190,12 @@ export async function runUsers(seed: number): Promise<SeedSummary> {
   const begin = performance.now();
   const world = new UsersWorld(seed);
   await world.run();
+  const inFlight = new InFlightWorld(seed);
+  await inFlight.run();
   const { problems, counts, faults } = world;
   return summaryOf('users', 'served', seed, begin, {
-    problems: [...problems],
-    simulatedMs: LENGTH_MS,
+    problems: [...problems, ...inFlight.problems],
+    simulatedMs: LENGTH_MS + IN_FLIGHT_MS,
     counts,
     faults,
   });

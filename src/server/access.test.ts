@@ -3,13 +3,14 @@ import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { OnceWrite } from '../../proto/gen/answers.js';
 import { Type as PermissionType } from '../../proto/gen/permission.js';
 import { RoutingEdited } from '../../proto/gen/routing.js';
-import { RangeRequest } from '../../proto/gen/rpc.js';
+import { AlarmAction, RangeRequest } from '../../proto/gen/rpc.js';
 import { FakeCaller, FakeContext } from '../../test/fakes/call.js';
 import { FakeNode } from '../../test/fakes/node.js';
 import { REQUESTS } from '../../test/fakes/requests.js';
 import type { NodeConfig } from '../config.js';
 import type { Inspection } from '../lease/lease-permissions.js';
 import { PeerMethod } from '../multiraft/types.js';
+import { encodeIncarnation } from '../mvcc/member-table.js';
 import { CommandKind } from '../mvcc/types.js';
 import { UserAction } from '../mvcc/user-table.js';
 import type { RpcMethod } from '../runtime/rpc.js';
@@ -343,6 +344,58 @@ describe('while users count', () => {
     await auth.change(UserAction.changePassword, { user: 'other', password: 'x' });
     expect(await call.refusal('/etcdserverpb.KV/Range', { key: b('a') }, metadata)).toBe(INVALID);
   });
+});
+
+it.each<[string, object]>([
+  ['/etcdserverpb.Cluster/MemberList', {}],
+  ['/etcdserverpb.Maintenance/Status', {}],
+  ['/etcdserverpb.Maintenance/Alarm', { action: AlarmAction.GET }],
+])('%s needs a login only with --auth-protect-status', async (path, request) => {
+  await expect(call.unary(path, request)).resolves.toBeDefined();
+  await start({ authProtectStatus: true });
+  expect(await call.refusal(path, request)).toBe(NOBODY);
+  await expect(call.unary(path, request, await tokenOf('nothing'))).resolves.toBeDefined();
+});
+
+it.each(['before it is proposed', 'on its way to the log'])(
+  'an anonymous change of a password fails if AuthEnable overtakes it %s',
+  async (where) => {
+    const { auth } = node.services;
+    await node.group.propose(CommandKind.changeMember, encodeIncarnation(1n));
+    await auth.change(UserAction.disable, {});
+    const hash = await auth.hashOf({ password: 'taken', hashedPassword: '' });
+    const { propose } = node.group;
+    if (where === 'before it is proposed')
+      vi.spyOn(auth, 'hashOf').mockImplementationOnce(() => auth.enable().then(() => hash));
+    else
+      vi.spyOn(node.group, 'propose').mockImplementationOnce((...args) => auth.enable().then(() => propose(...args)));
+    const request = { name: 'root', password: 'taken' };
+    expect(await call.refusal('/etcdserverpb.Auth/UserChangePassword', request)).toBe(NOBODY);
+    await expect(auth.authenticate('root', 'taken')).rejects.toThrow('authentication failed');
+  },
+);
+
+it('the keys of a lease are checked as they are listed, not as they were on arrival', async () => {
+  node.leases.set(5n, 10);
+  vi.spyOn(node.services.lessor, 'inspectHere').mockReturnValue({ isPermitted: true, owner: undefined });
+  const request = { ID: 5n, keys: true };
+  expect(await call.refusal('/etcdserverpb.Lease/LeaseTimeToLive', request, await tokenOf('nothing'))).toBe(DENIED);
+});
+
+it.each([
+  ['writer', 1],
+  ['both', 0],
+])("a lost session stream cuts a lease short only if it is the owner's: granted by %s", async (name, shortened) => {
+  node.leases.set(5n, 10);
+  const { lessor } = node.services;
+  vi.spyOn(lessor, 'inspectHere').mockReturnValue({ isPermitted: true, owner: { name, revision: 1 } });
+  const abandon = vi.spyOn(lessor, 'abandon');
+  const keeps = call.stream('/hexkeep.v1.Sessions/Keep', {}, await tokenOf('writer'));
+  keeps.write({ lease: 5n });
+  await node.scheduler.settle();
+  keeps.context!.cancel();
+  await node.scheduler.settle();
+  expect(abandon.mock.calls.flatMap(([leases]) => leases)).toHaveLength(shortened);
 });
 
 it('users are turned on when nothing goes on any more that anybody has asked for before', async () => {

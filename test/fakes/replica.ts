@@ -30,9 +30,9 @@ export class Replica {
     return openMvcc({ self: SELF, state, quotaBytes: 1e9, sequenced });
   }
 
-  async run(kind: CommandKind, payload: Uint8Array, revision = 0): Promise<ApplyResult> {
+  async run(kind: CommandKind, payload: Uint8Array, revision = 0, fence = 0): Promise<ApplyResult> {
     const index = this.store.appliedIndex + 1;
-    const plain = encodeCommand(kind, SELF, index, payload);
+    const plain = encodeCommand(kind, SELF, index, payload, fence);
     const data = revision > 0 ? stamp(plain, revision) : plain;
     await this.store.apply([{ index, term: 1, type: EntryType.normal, data }]);
     return this.#result as ApplyResult;

@@ -45,4 +45,43 @@ export const usersMutants: readonly Mutant[] = [
     ],
     hint: { world: 'users' },
   },
+  {
+    name: 'caller-not-checked-at-apply',
+    layer: 'auth',
+    what: 'An administrative command is checked only on arrival (U5): it takes effect after its caller has lost the root role.',
+    patches: [
+      {
+        file: 'src/mvcc/executor.ts',
+        find: '      if (isAdministrative(command.kind)) registry.checkCaller(command);\n',
+        replace: '',
+      },
+    ],
+    hint: { world: 'users' },
+  },
+  {
+    name: 'fence-ignored',
+    layer: 'auth',
+    what: 'A write is applied whatever its fence is (U6): one that was delayed takes effect after its permission was revoked.',
+    patches: [
+      {
+        file: 'src/mvcc/executor.ts',
+        find: '(command.fence ?? 0) < registry.users.fence &&',
+        replace: '(command.fence ?? 0) < 0 &&',
+      },
+    ],
+    hint: { world: 'users' },
+  },
+  {
+    name: 'lease-keys-not-checked-at-apply',
+    layer: 'auth',
+    what: "A lease's keys are checked only when the revocation arrives (U7): it deletes a key that another user has attached since.",
+    patches: [
+      {
+        file: 'src/mvcc/lease-commands.ts',
+        find: '  if (table.keyOutside(id, permitted) !== undefined) throw errors.permissionDenied();\n',
+        replace: '',
+      },
+    ],
+    hint: { world: 'users' },
+  },
 ];
