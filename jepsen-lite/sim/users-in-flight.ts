@@ -175,7 +175,7 @@ export class InFlightWorld {
     while (!this.#isOver) {
       const from = this.#random.below(3);
       const to = (from + 1 + this.#random.below(2)) % 3;
-      this.#moveSystemLeader(names[from] as string);
+      this.#moveSystemLeader(names[3 - from - to] as string);
       network.slow(names[from] as string, names[to] as string, 2 + SLOWNESS_MAX * this.#random.float());
       await this.#pause(700);
       network.healAll();
