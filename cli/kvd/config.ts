@@ -166,7 +166,7 @@ export function toNodeConfig(
     memoryBudgetBytes: memoryBudget(read),
     autoCompaction: autoCompaction(read),
     watchProgressIntervalMs: progressInterval(read),
-    authToken: authToken(read.text('auth-token'), positive(read, 'auth-token-ttl')),
+    authToken: authToken(read.text('auth-token'), positive(read, 'auth-token-ttl'), read.warn),
     authProtectStatus: read.bool('auth-protect-status'),
     ...corruptionCheckOf(settings),
     auditFilter: auditFilter(read),

@@ -25,6 +25,7 @@ describe('a command line', () => {
     ['--discovery-fallback=exit', {}, '--discovery-fallback is ignored'],
     ['--experimental-enable-distributed-tracing', {}, 'traces are not exported'],
     ['--peer-heartbeat-interval=5', { heartbeatMs: 100 }, 'is obsolete'],
+    ['--auth-token=simple,ttl=1m', { authToken: { ttlSeconds: 300 } }, '--auth-token: "simple" takes no options'],
     ['--data-dir=', { dataDir: 'default.etcd' }],
     ['--snapshot-count=0 --auth-token-ttl=0', { snapshotCount: 10_000, authToken: { ttlSeconds: 300 } }],
     ['--snapshot-count=0x10 --max-txn-ops=+1_000', { snapshotCount: 16, maxTxnOps: 1_000 }],

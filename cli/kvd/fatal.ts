@@ -2,6 +2,7 @@
 
 import { ConfigError, CorruptionError, RemovedError } from '../../src/errors.js';
 import { systemCodeOf } from '../../src/runtime/real/store-errors.js';
+import { escapeControlCharacters } from '../../src/terminal-text.js';
 
 const REMEDIES: Readonly<Record<string, string>> = {
   ENOSPC: 'no space is left on the disk of --data-dir; free some and start again, nothing acknowledged is lost',
@@ -13,12 +14,13 @@ const REMEDIES: Readonly<Record<string, string>> = {
   EIO: 'the disk reports an error; check it (dmesg) before this member is started again',
 };
 
-const oneLine = (text: string): string => text.replace(/\s*\n\s*/g, ' ').trim();
+const oneLine = (text: string): string => escapeControlCharacters(text.replace(/\s*\n\s*/g, ' ').trim());
 
 /** Ends in a newline; more than one line only when `debug` asks for the stack. `hints` are possible causes of a ConfigError. */
 export function fatalLine(error: unknown, debug: boolean, hints: readonly string[] = []): string {
   const message = oneLine(error instanceof Error ? error.message : String(error));
-  const stack = debug && error instanceof Error && error.stack !== undefined ? `${error.stack}\n` : '';
+  const trace = debug && error instanceof Error ? error.stack : undefined;
+  const stack = trace === undefined ? '' : `${trace.split('\n').map(escapeControlCharacters).join('\n')}\n`;
   const known = error instanceof ConfigError || error instanceof CorruptionError || error instanceof RemovedError;
   if (error instanceof ConfigError && hints.length > 0)
     return `kvd: ${message} (${oneLine(hints.join('; '))})\n${stack}`;

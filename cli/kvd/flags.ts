@@ -193,7 +193,7 @@ export const FLAGS: readonly Flag[] = [
       'auth-token',
       'string',
       'simple',
-      "How users are known once they have logged in: 'simple', or 'jwt' with its options, such as jwt,pub-key=app.pub,priv-key=app.key,sign-method=RS256,ttl=10m.",
+      "How users are known once they have logged in: 'simple', or 'jwt' with its options, such as jwt,pub-key=app.pub,priv-key=app.key,sign-method=RS256,ttl=10m. The options aud and iss name the audience and issuer that tokens of other programs must have.",
     ],
     ['auth-token-ttl', 'int', '300', 'Seconds for which a simple token is good after its last use.'],
     [
