@@ -11,7 +11,7 @@ export interface ClientTimer {
 
 /** The TLS settings of a client. Certificates and keys are in PEM format. */
 export interface TlsOptions {
-  /** The CAs that may have signed the server's certificate. Default: the CAs that Node.js trusts. */
+  /** The trusted CAs: roots, intermediates or the server's own certificate. Default: the system's CA store. */
   readonly ca?: string | Uint8Array;
   /** The client certificate. `cert` and `key` must be given together. */
   readonly cert?: string | Uint8Array;
