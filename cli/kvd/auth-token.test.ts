@@ -37,6 +37,16 @@ function authTokenWarnings(text: string): string[] {
 }
 
 describe('--auth-token', () => {
+  it.each(['utf8', 'utf16le'] as const)('reads key files in %s with a byte-order mark', (encoding) => {
+    const write = (text: string): void => writeFileSync(join(folder, 'marked'), `\uFEFF${text}`, encoding);
+    write(PAIRS.ec.privateKey.export({ type: 'pkcs8', format: 'pem' }).toString());
+    expect(authTokenWarnings(at('jwt,sign-method=ES256,priv-key=@marked,pub-key=@ec.pub'))).toEqual([]);
+    write(SECRET.toString('hex'));
+    expect(authTokenWarnings(at('jwt,sign-method=HS256,priv-key=@marked'))).toEqual([
+      expect.stringContaining('all its bytes are the secret'),
+    ]);
+  });
+
   it('simple lasts as long as it is told', () => {
     expect(authToken('simple', 7)).toEqual({ ttlSeconds: 7 });
   });

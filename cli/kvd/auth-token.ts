@@ -13,6 +13,7 @@ import {
 import { readFileSync } from 'node:fs';
 import type { JwtSigner, NodeConfig } from '../../src/config.js';
 import { ConfigError } from '../../src/errors.js';
+import { decodeTextFile, hasBomOrUtf16 } from '../../src/text-file.js';
 import { parseDuration } from './duration.js';
 
 const JWT_TTL = '5m';
@@ -94,11 +95,18 @@ function signerOf(options: ReadonlyMap<string, string>, warn: Warn): JwtSigner {
   };
   const [secret, open] = [read('priv-key'), read('pub-key')];
   if (algorithm.key === 'secret') return hmacSigner(name, algorithm, secret ?? fail(`${name} needs a priv-key`), warn);
-  return keySigner(name, algorithm, warn, secret, open);
+  const pem = (bytes: Buffer | undefined): Buffer | undefined => bytes && Buffer.from(decodeTextFile(bytes));
+  return keySigner(name, algorithm, warn, pem(secret), pem(open));
 }
 
 function hmacSigner(algorithm: string, { hash }: Algorithm, secret: Buffer, warn: Warn): JwtSigner {
   if (secret.length === 0) fail('priv-key: the file is empty');
+  // As in etcd, the secret is the file's bytes. Random bytes may begin like a byte-order mark, hence the test for text.
+  if (hasBomOrUtf16(secret) && /^[\s!-~]+$/.test(decodeTextFile(secret))) {
+    warn(
+      'priv-key has a byte-order mark or is UTF-16; all its bytes are the secret, so a program that has only its text signs differently',
+    );
+  }
   const mac = (text: string): Buffer =>
     createHmac(hash as string, secret)
       .update(text)
