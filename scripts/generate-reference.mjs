@@ -3,16 +3,12 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { Command } from 'commander';
 
 const root = join(dirname(fileURLToPath(import.meta.url)), '..');
 const built = (path) => import(join(root, 'dist', 'cli', path));
 const { ALIASES, envName, FLAGS, GROUPS: FLAG_GROUPS } = await built('kvd/flags.js');
 const { COMMANDS, GROUPS, REFUSED } = await built('kvctl/commands.js');
 const { GLOBAL_FLAGS } = await built('kvctl/flag.js');
-const { registerCerts } = await built('kvctl/certs.js');
-const { registerCluster } = await built('kvctl/cluster.js');
-const { registerDispatch } = await built('kvctl/dispatch.js');
 
 /** What the codes of cli/kvctl/exit.ts mean. */
 const EXIT_CODES = {
@@ -84,34 +80,24 @@ function command(spec) {
   const flags = [...spec.flags, ...(group?.flags ?? [])];
   const rows = flags.length === 0 ? '' : `\n${table(['flag', 'default', 'meaning'], flags.map(flagRow))}\n`;
   const more = spec.description === undefined ? '' : `\n\`\`\`text\n${spec.description}\n\`\`\`\n`;
-  return `### ${spec.path}\n\n${spec.summary.replace(/\.$/, '')}. \`kvctl ${spec.usage.replace(/ \[flags\]$/, '')}\`\n${more}${rows}`;
+  const examples = spec.examples === undefined ? '' : `\n\`\`\`sh\n${spec.examples.join('\n')}\n\`\`\`\n`;
+  return `### ${spec.path}\n\n${spec.summary.replace(/\.$/, '')}. \`kvctl ${spec.usage.replace(/ \[flags\]$/, '')}\`\n${more}${examples}${rows}`;
 }
 
-function ownCommand(spec) {
-  const path = `${spec.parent.name()} ${spec.name()}`;
-  const args = spec.registeredArguments.map((arg) => (arg.required ? ` <${arg.name()}>` : ` [${arg.name()}]`));
-  const rows = spec.options.map(({ flags, defaultValue, description }) => [
-    code(flags),
-    code(defaultValue === undefined || defaultValue === false ? '' : String(defaultValue)),
-    cell(description),
-  ]);
-  const what = spec.description();
-  const sentence = `${what[0].toUpperCase()}${what.slice(1)}. \`kvctl ${path}${args.join('')}\``;
-  return `### ${path}\n\n${sentence}\n\n${table(['flag', 'default', 'meaning'], rows)}\n`;
-}
-
-const program = new Command('kvctl');
-registerCerts(program);
-registerCluster(program);
-registerDispatch(program);
-const [certs, cluster, dispatch] = program.commands;
-
-const kvctl = `${notice('cli/kvctl/commands.ts, cli/kvctl/certs.ts, cli/kvctl/cluster.ts, cli/kvctl/dispatch.ts')}
+const kvctl = `${notice('cli/kvctl/commands.ts')}
 # kvctl
 
 \`kvctl\` takes etcdctl's commands and flags, writes its output formats, and ends with its exit codes; it works with
 etcd, too. Flags may stand anywhere; \`--\` ends them. Each global flag has an environment variable: \`KVCTL_ENDPOINTS\`
 or else \`ETCDCTL_ENDPOINTS\` for \`--endpoints\`; giving both a variable and its flag is an error, as with etcdctl.
+\`certs\` (see [Security](../guide/security.md)), \`cluster\` and \`dispatch\` work on this machine and take no global flags.
+
+On a terminal, control characters appear as \`\\uXXXX\` and bytes that are not UTF-8 as \`\\xXX\`; values keep their line
+breaks and tabs. A pipe or file receives keys and values unchanged.
+
+Passwords and scripts on standard input may be UTF-8 or UTF-16, with or without a byte-order mark. Where etcdctl silently
+ignores part of its input, such as the second word of an unquoted value, kvctl does the same and prints a warning.
+It refuses an empty password file, and a \`txn\` line whose unquoted value would be cut off inside brackets or quotes.
 
 Exit codes: ${Object.entries(EXIT_CODES)
   .map(([number, meaning]) => `${number} ${meaning}`)
@@ -124,21 +110,6 @@ ${table(['flag', 'default', 'meaning'], GLOBAL_FLAGS.map(flagRow))}
 ## Commands
 
 ${COMMANDS.map(command).join('\n')}
-## Certificates
-
-For development, and for clusters whose owner has no CA yet: see [Security](../guide/security.md). Keys of a CA lie unencrypted
-in the folder: keep them away from the servers.
-
-${certs.commands.map(ownCommand).join('\n')}
-## A local cluster
-
-For trying things out: \`kvd\` processes on the loopback, with their data and logs in one folder. Its \`cluster.json\`
-records what runs, so each command finds what another one started.
-
-${cluster.commands.map(ownCommand).join('\n')}
-## The demo
-
-${dispatch.commands.map(ownCommand).join('\n')}
 ## Commands of etcdctl that are refused
 
 ${table(

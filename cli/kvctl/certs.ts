@@ -4,18 +4,18 @@
 import { X509Certificate } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { type Command, InvalidArgumentError } from 'commander';
 import type { CertificateRequest, Issued } from '../../src/runtime/real/tls/issue.js';
 import { Revocations, revocableOf } from '../../src/runtime/real/tls/revocations.js';
 import { Certificate } from '../../src/tls/certificate.js';
 import { chainIn, privateKeyIn } from '../../src/tls/pem.js';
+import type { Run } from './command-spec.js';
+import type { Context } from './context.js';
+import { noArguments, onlyArgument, refuse } from './exit.js';
+import { fromUtf8, toUtf8, write } from './text.js';
 
 const DAY_MS = 86_400_000;
-const DEFAULT_FOLDER = 'certs';
-/** Inside that folder. It holds certificates only, never their keys. */
+/** Inside --dir. It holds certificates only, never their keys. */
 const REPLACED_FOLDER = 'replaced';
-const CA_DAYS = '3650';
-const DAYS = '365';
 /** Clocks differ a little. */
 const EARLIER_MS = 3_600_000;
 
@@ -27,16 +27,14 @@ interface Options {
 /** Members have a CA of their own: else a client's certificate would open their port, too. */
 type Authority = 'ca' | 'peer-ca';
 
-function wholeDays(text: string): number {
-  const days = Number(text);
-  if (!Number.isInteger(days) || days < 1) throw new InvalidArgumentError('write a whole number of days, 1 or more');
-  return days;
+function optionsOf(context: Context): Options {
+  const { dir, days } = context.options<Options>();
+  if (days < 1) refuse('--days must be 1 or more');
+  return { dir: toUtf8(dir), days };
 }
 
-const withOptions = (command: Command, days: string): Command =>
-  command
-    .option('--dir <folder>', 'folder of the certificates', DEFAULT_FOLDER)
-    .option('--days <n>', 'how long they are valid', wholeDays, wholeDays(days));
+const someArguments = (args: readonly string[], missing: string): string[] =>
+  args.length === 0 ? refuse(missing) : args.map(toUtf8);
 
 const day = (date: Date): string => date.toISOString().slice(0, 10);
 
@@ -126,7 +124,7 @@ function warnStillValid(folder: string, like: Certificate, revoked: Revocations)
     );
 }
 
-const say = (text: string): void => void process.stdout.write(text);
+const say = (text: string): void => write(fromUtf8(text));
 
 /** Signs, saves and tells of one. Its first name is that of its files. */
 async function make(
@@ -150,76 +148,66 @@ async function make(
   return files;
 }
 
-/** Adds `certs ca|client|peer|revoke|server`. */
-export function registerCerts(program: Command): void {
-  const certs = program.command('certs').description('Makes certificates for servers, members and clients');
-  withOptions(certs.command('ca'), CA_DAYS)
-    .description('makes two CAs: one for clients and servers, one for members among themselves')
-    .action(async ({ dir, days }: Options) => {
-      const { issue } = await import('../../src/runtime/real/tls/issue.js');
-      if (existsSync(join(dir, 'ca.pem'))) {
-        throw new Error(
-          `${dir} has a CA already: what it has signed would count no more; name another folder with --dir`,
-        );
-      }
-      mkdirSync(dir, { recursive: true, mode: 0o700 });
-      for (const [name, commonName] of [
-        ['peer-ca', 'Hexkeep CA of members'],
-        ['ca', 'Hexkeep CA'],
-      ] as const) {
-        const { cert } = save(dir, name, issue({ commonName, usages: ['ca'], ...validity(days) }));
-        say(`${cert}\n`);
-      }
-    });
-  withOptions(certs.command('server'), DAYS)
-    .description('makes a certificate with which a member serves clients, for the hosts under which they reach it')
-    .argument('<host...>')
-    .action(async (hosts: string[], options: Options) => {
-      const { cert, key } = await make('server', hosts, options);
-      const ca = join(options.dir, 'ca.pem');
-      say(`\nkvd --cert-file ${cert} --key-file ${key} --client-cert-auth --trusted-ca-file ${ca}\n`);
-    });
-  withOptions(certs.command('peer'), DAYS)
-    .description('makes a certificate with which a member talks to others, for the hosts under which they reach it')
-    .argument('<host...>')
-    .action(async (hosts: string[], options: Options) => {
-      const { cert, key } = await make('peer', hosts, options);
-      const ca = join(options.dir, 'peer-ca.pem');
-      say(
-        `\nkvd --peer-cert-file ${cert} --peer-key-file ${key} --peer-client-cert-auth --peer-trusted-ca-file ${ca}\n`,
-      );
-    });
-  withOptions(certs.command('client'), DAYS)
-    .description('makes a certificate for a client; its name is what servers know the client by')
-    .argument('<name>')
-    .action(async (name: string, options: Options) => {
-      const { cert, key } = await make('client', [name], options);
-      const ca = join(options.dir, 'ca.pem');
-      for (const prefix of ['KVCTL', 'ETCDCTL'])
-        say(
-          `${prefix === 'KVCTL' ? '\n' : ''}export ${prefix}_CACERT=${ca} ${prefix}_CERT=${cert} ${prefix}_KEY=${key}\n`,
-        );
-    });
-  withOptions(certs.command('revoke'), CA_DAYS)
-    .description('adds certificates to the list of those that are revoked')
-    .argument('<file...>')
-    .action(async (files: string[], { dir, days }: Options) => {
-      const { revoke } = await import('../../src/runtime/real/tls/issue.js');
-      const done = new Map<string, readonly [Authority, Certificate]>();
-      for (const file of files) {
-        const certificate = certificateAt(file);
-        if (certificate === undefined) throw new Error(`${file} holds no certificate`);
-        const name = (['ca', 'peer-ca'] as const).find((each) =>
-          certificate.x509.verify(new X509Certificate(authorityIn(dir, each).cert).publicKey),
-        );
-        if (name === undefined) throw new Error(`${basename(file)} was signed by no CA in ${dir}`);
-        const list = listOf(dir, name);
-        const { notBefore, notAfter } = validity(days);
-        const serials = new Set([...revocationsOf(dir, name).serialNumbers, certificate.serialNumber]);
-        replace(list, revoke(serials, authorityIn(dir, name), notBefore, notAfter), 0o644);
-        say(`${file} is revoked where ${name === 'peer-ca' ? '--peer-crl-file' : '--client-crl-file'} is ${list}\n`);
-        done.set(`${name} ${certificate.title}`, [name, certificate]);
-      }
-      for (const [name, certificate] of done.values()) warnStillValid(dir, certificate, revocationsOf(dir, name));
-    });
-}
+export const ca: Run = async (context, args) => {
+  noArguments(args, 'certs ca');
+  const { dir, days } = optionsOf(context);
+  const { issue } = await import('../../src/runtime/real/tls/issue.js');
+  if (existsSync(join(dir, 'ca.pem'))) {
+    throw new Error(`${dir} has a CA already: what it has signed would count no more; name another folder with --dir`);
+  }
+  mkdirSync(dir, { recursive: true, mode: 0o700 });
+  for (const [name, commonName] of [
+    ['peer-ca', 'Hexkeep CA of members'],
+    ['ca', 'Hexkeep CA'],
+  ] as const) {
+    const { cert } = save(dir, name, issue({ commonName, usages: ['ca'], ...validity(days) }));
+    say(`${cert}\n`);
+  }
+};
+
+export const server: Run = async (context, args) => {
+  const hosts = someArguments(args, 'certs server needs at least one host');
+  const options = optionsOf(context);
+  const { cert, key } = await make('server', hosts, options);
+  const ca = join(options.dir, 'ca.pem');
+  say(`\nkvd --cert-file ${cert} --key-file ${key} --client-cert-auth --trusted-ca-file ${ca}\n`);
+};
+
+export const peer: Run = async (context, args) => {
+  const hosts = someArguments(args, 'certs peer needs at least one host');
+  const options = optionsOf(context);
+  const { cert, key } = await make('peer', hosts, options);
+  const ca = join(options.dir, 'peer-ca.pem');
+  say(`\nkvd --peer-cert-file ${cert} --peer-key-file ${key} --peer-client-cert-auth --peer-trusted-ca-file ${ca}\n`);
+};
+
+export const client: Run = async (context, args) => {
+  const name = toUtf8(onlyArgument(args, 'certs client needs one argument: the name of the client'));
+  const options = optionsOf(context);
+  const { cert, key } = await make('client', [name], options);
+  const ca = join(options.dir, 'ca.pem');
+  for (const prefix of ['KVCTL', 'ETCDCTL'])
+    say(`${prefix === 'KVCTL' ? '\n' : ''}export ${prefix}_CACERT=${ca} ${prefix}_CERT=${cert} ${prefix}_KEY=${key}\n`);
+};
+
+export const revokeFiles: Run = async (context, args) => {
+  const files = someArguments(args, 'certs revoke needs at least one certificate file');
+  const { dir, days } = optionsOf(context);
+  const { revoke } = await import('../../src/runtime/real/tls/issue.js');
+  const done = new Map<string, readonly [Authority, Certificate]>();
+  for (const file of files) {
+    const certificate = certificateAt(file);
+    if (certificate === undefined) throw new Error(`${file} holds no certificate`);
+    const name = (['ca', 'peer-ca'] as const).find((each) =>
+      certificate.x509.verify(new X509Certificate(authorityIn(dir, each).cert).publicKey),
+    );
+    if (name === undefined) throw new Error(`${basename(file)} was signed by no CA in ${dir}`);
+    const list = listOf(dir, name);
+    const { notBefore, notAfter } = validity(days);
+    const serials = new Set([...revocationsOf(dir, name).serialNumbers, certificate.serialNumber]);
+    replace(list, revoke(serials, authorityIn(dir, name), notBefore, notAfter), 0o644);
+    say(`${file} is revoked where ${name === 'peer-ca' ? '--peer-crl-file' : '--client-crl-file'} is ${list}\n`);
+    done.set(`${name} ${certificate.title}`, [name, certificate]);
+  }
+  for (const [name, certificate] of done.values()) warnStillValid(dir, certificate, revocationsOf(dir, name));
+};

@@ -2,15 +2,16 @@
 
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
-import Table from 'cli-table3';
-import { type Command, InvalidArgumentError } from 'commander';
 import { errors } from '../../src/errors.js';
 import { pause } from '../../src/timer.js';
 import { isHealthy, LocalCluster } from './cluster/local-cluster.js';
-import { fromUtf8, write } from './text.js';
+import type { Run } from './command-spec.js';
+import type { Context } from './context.js';
+import { noArguments, onlyArgument } from './exit.js';
+import { formatTable } from './format-table.js';
+import { DEFAULT_CLUSTER_DIR } from './local-defaults.js';
+import { fromUtf8, toUtf8, write, writeError } from './text.js';
 
-const DEFAULT_FOLDER = '.hexkeep';
-const DEFAULT_LINES = 20;
 const ADMIT_TIMEOUT_MS = 15_000;
 const ADMIT_RETRY_MS = 500;
 
@@ -18,91 +19,84 @@ interface DirOption {
   readonly dir: string;
 }
 
-function wholeNumber(text: string): number {
-  const value = Number(text);
-  if (!Number.isInteger(value) || value < 0) throw new InvalidArgumentError('write a whole number');
-  return value;
-}
-
-/** Of a command that is suggested. */
+/** Returns the --dir flag for a command that a message suggests, quoted for a shell. */
 const dirOf = ({ dir }: DirOption): string => {
-  if (dir === DEFAULT_FOLDER) return '';
+  if (dir === DEFAULT_CLUSTER_DIR) return '';
   return ` --dir ${/^[\w./-]+$/.test(dir) ? dir : `'${dir.replaceAll("'", "'\\''")}'`}`;
 };
 
-const withDir = (command: Command): Command =>
-  command.option('--dir <folder>', 'folder of the cluster', DEFAULT_FOLDER);
+/** Returns the value of --dir as text. */
+const dirOption = (context: Context): DirOption => ({ dir: toUtf8(context.options<DirOption>().dir) });
+const open = (context: Context): LocalCluster => LocalCluster.open(resolve(dirOption(context).dir));
+const memberName = (args: readonly string[], command: string): string =>
+  toUtf8(onlyArgument(args, `cluster ${command} needs one argument: the name of a member`));
+const say = (text: string): void => write(fromUtf8(text));
 
-/** Adds `cluster up|add|down|status|logs|kill|restart`. */
-export function registerCluster(program: Command): void {
-  const cluster = program.command('cluster').description('Runs a local cluster of real processes in a folder');
-  withDir(cluster.command('up'))
-    .description('starts the cluster, or those of its members that do not run')
-    .option('--nodes <n>', 'number of members of a new cluster', wholeNumber, 3)
-    .option('--base-port <port>', 'first port of a new cluster; 0 takes free ones', wholeNumber, 0)
-    .action(async (options: DirOption & { nodes: number; basePort: number }, command: Command) => {
-      const running = await LocalCluster.up(resolve(options.dir), options);
-      printMembers(running);
-      for (const { name } of running.removed)
-        process.stdout.write(`${name}  not started: it was removed from the cluster\n`);
-      const ignored = ignoredFlags(running, options, (name) => command.getOptionValueSource(name) === 'cli');
-      if (ignored.length > 0) {
-        process.stderr.write(
-          `\nWarning: ${ignored.join(' and ')} is ignored: the cluster in ${options.dir} exists, with ${count(running.members.length)}. "kvctl cluster add${dirOf(options)}" starts one more. For a new cluster name another folder with --dir, or remove this one with "kvctl cluster down --remove${dirOf(options)}"\n`,
-        );
-      }
-      printEndpoints(running);
-    });
-  withDir(cluster.command('add'))
-    .description('starts one more member, which joins the cluster while it runs')
-    .action(async (options: DirOption) => {
-      const running = LocalCluster.open(resolve(options.dir));
-      await running.join(({ peerUrl }) => admit(running.endpoints, peerUrl));
-      printMembers(running);
-      printEndpoints(running);
-    });
-  withDir(cluster.command('down'))
-    .description('stops every member; the data stays')
-    .option('--remove', 'delete the folder with all data', false)
-    .action(async (options: DirOption & { remove: boolean }) => {
-      await LocalCluster.open(resolve(options.dir)).down(options.remove);
-      process.stdout.write(
-        options.remove ? 'stopped and removed\n' : `stopped; start it again with "kvctl cluster up${dirOf(options)}"\n`,
-      );
-    });
-  withDir(cluster.command('status'))
-    .description('shows the members and whether they serve')
-    .action(async (options: DirOption) => {
-      await printStatus(LocalCluster.open(resolve(options.dir)));
-    });
-  withDir(cluster.command('logs'))
-    .description("prints the end of a member's log")
-    .argument('<member>')
-    .option('--lines <n>', 'lines to print', wholeNumber, DEFAULT_LINES)
-    .action((name: string, options: DirOption & { lines: number }) => {
-      const member = LocalCluster.open(resolve(options.dir)).member(name);
-      const lines = readFileSync(member.logFile, 'utf8').trimEnd().split('\n');
-      write(fromUtf8(`${lines.slice(-options.lines).join('\n')}\n`));
-    });
-  withDir(cluster.command('kill'))
-    .description('kills a member with SIGKILL, as a crash would')
-    .argument('<member>')
-    .action(async (name: string, options: DirOption) => {
-      const running = LocalCluster.open(resolve(options.dir));
-      const member = running.member(name);
-      running.kill(member);
-      await running.ended(member);
-      process.stdout.write(`killed ${name}; start it again with "kvctl cluster restart ${name}${dirOf(options)}"\n`);
-    });
-  withDir(cluster.command('restart'))
-    .description('stops a member if it runs, and starts it again')
-    .argument('<member>')
-    .action(async (name: string, options: DirOption) => {
-      const running = LocalCluster.open(resolve(options.dir));
-      await running.restart(running.member(name));
-      process.stdout.write(`${name} is back\n`);
-    });
-}
+export const up: Run = async (context, args) => {
+  noArguments(args, 'cluster up');
+  const { nodes, basePort } = context.options<{ nodes: number; basePort: number }>();
+  const options = { ...dirOption(context), nodes, basePort };
+  const running = await LocalCluster.up(resolve(options.dir), options);
+  printMembers(running);
+  for (const { name } of running.removed) say(`${name}  not started: it was removed from the cluster\n`);
+  const given = [...context.commandLine.given.keys()].map(({ property }) => property);
+  const ignored = ignoredFlags(running, options, (name) => given.includes(name));
+  if (ignored.length > 0) {
+    const warning = `\nWarning: ${ignored.join(' and ')} is ignored: the cluster in ${options.dir} exists, with ${count(running.members.length)}. "kvctl cluster add${dirOf(options)}" starts one more. For a new cluster name another folder with --dir, or remove this one with "kvctl cluster down --remove${dirOf(options)}"\n`;
+    writeError(fromUtf8(warning));
+  }
+  printEndpoints(running);
+};
+
+export const add: Run = async (context, args) => {
+  noArguments(args, 'cluster add');
+  const running = open(context);
+  await running.join(({ peerUrl }) => admit(running.endpoints, peerUrl));
+  printMembers(running);
+  printEndpoints(running);
+};
+
+export const down: Run = async (context, args) => {
+  noArguments(args, 'cluster down');
+  const { remove } = context.options<{ remove: boolean }>();
+  await open(context).down(remove);
+  say(
+    remove ? 'stopped and removed\n' : `stopped; start it again with "kvctl cluster up${dirOf(dirOption(context))}"\n`,
+  );
+};
+
+export const status: Run = async (context, args) => {
+  noArguments(args, 'cluster status');
+  const cluster = open(context);
+  const rows: string[][] = [];
+  for (const member of cluster.members) {
+    const state = cluster.runs(member) ? ((await isHealthy(member.clientUrl)) ? 'serving' : 'not healthy') : 'stopped';
+    rows.push([member.name, member.clientUrl, member.peerUrl, member.pid === 0 ? '-' : String(member.pid), state]);
+  }
+  say(formatTable(['member', 'clients', 'peers', 'pid', 'state'], rows));
+};
+
+export const logs: Run = async (context, args) => {
+  const name = memberName(args, 'logs');
+  const lines = readFileSync(open(context).member(name).logFile, 'utf8').trimEnd().split('\n');
+  say(`${lines.slice(-context.options<{ lines: number }>().lines).join('\n')}\n`);
+};
+
+export const kill: Run = async (context, args) => {
+  const name = memberName(args, 'kill');
+  const running = open(context);
+  const member = running.member(name);
+  running.kill(member);
+  await running.ended(member);
+  say(`killed ${name}; start it again with "kvctl cluster restart ${name}${dirOf(dirOption(context))}"\n`);
+};
+
+export const restart: Run = async (context, args) => {
+  const name = memberName(args, 'restart');
+  const running = open(context);
+  await running.restart(running.member(name));
+  say(`${name} is back\n`);
+};
 
 const count = (members: number): string => (members === 1 ? 'one member' : `${members} members`);
 
@@ -142,19 +136,9 @@ async function admit(endpoints: readonly string[], peerUrl: string): Promise<voi
 
 function printEndpoints(cluster: LocalCluster): void {
   const endpoints = cluster.endpoints.join(',');
-  process.stdout.write(`\nexport KVCTL_ENDPOINTS=${endpoints}\nexport ETCDCTL_ENDPOINTS=${endpoints}\n`);
+  say(`\nexport KVCTL_ENDPOINTS=${endpoints}\nexport ETCDCTL_ENDPOINTS=${endpoints}\n`);
 }
 
 function printMembers(cluster: LocalCluster): void {
-  for (const member of cluster.members)
-    process.stdout.write(`${member.name}  ${member.clientUrl}  pid ${member.pid}\n`);
-}
-
-async function printStatus(cluster: LocalCluster): Promise<void> {
-  const table = new Table({ head: ['member', 'clients', 'peers', 'pid', 'state'], style: { head: [], border: [] } });
-  for (const member of cluster.members) {
-    const state = cluster.runs(member) ? ((await isHealthy(member.clientUrl)) ? 'serving' : 'not healthy') : 'stopped';
-    table.push([member.name, member.clientUrl, member.peerUrl, member.pid === 0 ? '-' : String(member.pid), state]);
-  }
-  process.stdout.write(`${table.toString()}\n`);
+  for (const member of cluster.members) say(`${member.name}  ${member.clientUrl}  pid ${member.pid}\n`);
 }

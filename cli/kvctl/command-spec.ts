@@ -27,6 +27,8 @@ export interface GroupSpec {
   readonly summary: string;
   /** Flags that all commands of the group take. */
   readonly flags: readonly Flag[];
+  /** Its commands work on this machine, so they take neither global flags nor their environment variables. */
+  readonly isLocal?: boolean;
 }
 
 export const findGroup = (groups: readonly GroupSpec[], spec: CommandSpec): GroupSpec | undefined =>

@@ -3,15 +3,15 @@
 import { ACCESS_COMMANDS, ACCESS_GROUPS } from './access-commands.js';
 import type { CommandSpec, GroupSpec } from './command-spec.js';
 import { KV_COMMANDS, KV_GROUPS } from './kv-commands.js';
+import { LOCAL_COMMANDS, LOCAL_GROUPS } from './local-commands.js';
 import { MAINTENANCE_COMMANDS, MAINTENANCE_GROUPS } from './maintenance-commands.js';
 import { PARTITION_COMMANDS, PARTITION_GROUPS } from './partition-commands.js';
 import { TOOL_COMMANDS, TOOL_GROUPS } from './tool-commands.js';
 
-export type { CommandSpec, GroupSpec, Run } from './command-spec.js';
-
 export const GROUPS: readonly GroupSpec[] = [
   ...ACCESS_GROUPS,
   ...KV_GROUPS,
+  ...LOCAL_GROUPS,
   ...MAINTENANCE_GROUPS,
   ...PARTITION_GROUPS,
   ...TOOL_GROUPS,
@@ -31,6 +31,7 @@ const completion = (shell: 'bash' | 'zsh' | 'fish'): CommandSpec => ({
 export const COMMANDS: readonly CommandSpec[] = [
   ...ACCESS_COMMANDS,
   ...KV_COMMANDS,
+  ...LOCAL_COMMANDS,
   ...MAINTENANCE_COMMANDS,
   ...PARTITION_COMMANDS,
   ...TOOL_COMMANDS,

@@ -1,13 +1,18 @@
-// kvctl dispatch: the geo-cell dispatch demo, for those who have the package and not its sources.
+// `dispatch demo`: the geo-cell dispatch demo, for users who have the package but not its sources.
 
-import type { Command } from 'commander';
-import { type Options, withOptions } from '../../examples/dispatch/options.js';
+import { type Options, parseOptions } from '../../examples/dispatch/options.js';
+import type { Run } from './command-spec.js';
+import { noArguments, refuse } from './exit.js';
+import { fromUtf8, toUtf8 } from './text.js';
 
-/** Adds `dispatch demo`. */
-export function registerDispatch(program: Command): void {
-  const dispatch = program.command('dispatch').description('Geo-cell dispatch for ride-hailing');
-  withOptions(dispatch.command('demo')).action(async (options: Options) => {
-    const { runDemo } = await import('../../examples/dispatch/run.js');
-    await runDemo(options);
-  });
-}
+export const demo: Run = async ({ commandLine }, args) => {
+  noArguments(args, 'dispatch demo');
+  let options: Options;
+  try {
+    options = parseOptions(new Map([...commandLine.given].map(([{ title }, value]) => [title, toUtf8(value)])));
+  } catch (error) {
+    refuse(fromUtf8((error as Error).message));
+  }
+  const { runDemo } = await import('../../examples/dispatch/run.js');
+  await runDemo(options);
+};

@@ -51,3 +51,8 @@ export function onlyArgument(args: readonly string[], missing: string): string {
   if (argument === undefined || args.length !== 1) refuse(missing);
   return argument;
 }
+
+/** Throws ExitError if a command that takes only flags has an argument. */
+export function noArguments(args: readonly string[], command: string): void {
+  if (args.length > 0) refuse(`${command} command accepts no arguments`);
+}

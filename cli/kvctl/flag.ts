@@ -1,12 +1,19 @@
 // Typed command-line flags, and the global flags.
 
-import { parseBool, parseDuration, parseInt64 } from './go-format.js';
+import { parseBool, parseDuration, parseInt64, SyntaxProblem } from './go-format.js';
 
-export type FlagKind = 'string' | 'bool' | 'int' | 'int or auto' | 'duration' | 'list';
+export type FlagKind = 'string' | 'bool' | 'count' | 'int' | 'int or auto' | 'duration' | 'list';
+
+function parseCount(text: string): number {
+  const value = Number(text);
+  if (!Number.isInteger(value) || value < 0) throw new SyntaxProblem('write a whole number');
+  return value;
+}
 
 const PARSERS: Readonly<Record<FlagKind, (text: string) => unknown>> = {
   string: (text) => text,
   bool: parseBool,
+  count: parseCount,
   int: (text) => Number(parseInt64(text, 0)),
   'int or auto': (text) => (text.toLowerCase() === 'auto' ? 'auto' : Number(parseInt64(text, 0))),
   duration: parseDuration,

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { parseFlags } from './cobra.js';
 import { findGroup } from './command-spec.js';
 import { COMMANDS, GROUPS } from './commands.js';
 import { GLOBAL_FLAGS } from './flag.js';
@@ -79,5 +80,17 @@ test.each(Object.entries(ETCDCTL))('%s takes and documents the flags of etcdctl 
 });
 
 test('--help lists every command', () => {
-  for (const path of [...COMMANDS.map((spec) => spec.path), 'cluster add']) expect(rootHelp()).toContain(`\t${path}\t`);
+  for (const { path } of COMMANDS) expect(rootHelp()).toContain(`\t${path}\t`);
+});
+
+test('every example uses its command, and only flags that exist', () => {
+  for (const spec of COMMANDS) {
+    const group = findGroup(GROUPS, spec);
+    const flags = [...spec.flags, ...(group?.flags ?? []), ...(group?.isLocal === true ? [] : GLOBAL_FLAGS)];
+    for (const example of spec.examples ?? []) {
+      const [, args] = example.split(`kvctl ${spec.path}`);
+      expect(args, example).toBeDefined();
+      expect(() => parseFlags(flags, args?.split(' ') ?? []), example).not.toThrow();
+    }
+  }
 });

@@ -9,23 +9,6 @@ import { API_VERSION, VERSION } from './version.js';
 
 const TAB = 8;
 
-/** Of the commands that are commander's own. */
-const OWN_SUMMARIES: readonly (readonly [string, string])[] = [
-  ['certs ca', 'Makes two CAs for development: one for clients and servers, one for members'],
-  ['certs client', 'Makes a certificate for a client'],
-  ['certs peer', 'Makes a certificate with which a member talks to others'],
-  ['certs revoke', 'Lists certificates as revoked'],
-  ['certs server', 'Makes a certificate with which a member serves clients'],
-  ['cluster add', 'Starts one more member of a local cluster'],
-  ['cluster down', 'Stops every member of a local cluster'],
-  ['cluster kill', 'Kills a member of a local cluster'],
-  ['cluster logs', "Prints the end of a member's log"],
-  ['cluster restart', 'Restarts a member of a local cluster'],
-  ['cluster status', 'Shows the members of a local cluster'],
-  ['cluster up', 'Starts a local cluster of real processes'],
-  ['dispatch demo', 'Leads the cells of a city under faults, and proves that no ride was assigned twice'],
-];
-
 /** Two columns with tabs between, as wide as the longest of the first asks for. */
 function columns(rows: readonly (readonly [string, string])[]): string {
   const width = Math.ceil((Math.max(...rows.map(([left]) => left.length)) + 1) / TAB) * TAB;
@@ -60,8 +43,8 @@ export function commandHelp(spec: CommandSpec, group: GroupSpec | undefined): st
     section('USAGE', `\tkvctl ${spec.usage}\n`),
     spec.description === undefined ? '' : section('DESCRIPTION', `${indent(spec.description)}\n`),
     spec.examples === undefined ? '' : section('EXAMPLES', `${indent(spec.examples.join('\n'))}\n`),
-    section('OPTIONS', flagLines(spec.flags)),
-    globalOptions(group?.flags ?? []),
+    section('OPTIONS', flagLines(group?.isLocal === true ? [...spec.flags, ...group.flags] : spec.flags)),
+    group?.isLocal === true ? '' : globalOptions(group?.flags ?? []),
   ];
   return fromUtf8(parts.join(''));
 }
@@ -75,7 +58,7 @@ export function groupHelp(group: GroupSpec): string {
     section('API VERSION', `\t${API_VERSION}\n\n`),
     section('COMMANDS', commandColumns(rows)),
     section('OPTIONS', flagLines(group.flags)),
-    globalOptions([]),
+    group.isLocal === true ? '' : globalOptions([]),
   ];
   return fromUtf8(parts.join(''));
 }
@@ -87,7 +70,6 @@ const commandColumns = (rows: readonly (readonly [string, string])[]): string =>
 export function rootHelp(): string {
   const rows = [
     ...COMMANDS.map((spec) => [`\t${spec.path}`, spec.summary] as const),
-    ...OWN_SUMMARIES.map(([path, summary]) => [`\t${path}`, summary] as const),
     ['\thelp', 'Explains a command, as in "kvctl help lease grant"'] as const,
   ].sort(([a], [b]) => (a < b ? -1 : 1));
   const parts = [

@@ -6,7 +6,7 @@ import { Writable } from 'node:stream';
 import type { Credentials, TlsOptions } from '../../src/client/index.js';
 import { refuse } from './exit.js';
 import type { GlobalOptions } from './flag.js';
-import { fromUtf8, toUtf8 } from './text.js';
+import { fromUtf8, toUtf8, writeError } from './text.js';
 
 /**
  * Undefined: only endpoints that begin with `https://` are encrypted. As with etcdctl the flag that skips the verification does not
@@ -61,7 +61,7 @@ async function askPassword(prompt: string): Promise<string> {
   // What is typed must not be seen.
   const nowhere = new Writable({ write: (_chunk, _encoding, done) => done() });
   const terminal = createInterface({ input: process.stdin, output: nowhere, terminal: true });
-  process.stderr.write(prompt);
+  writeError(fromUtf8(prompt));
   try {
     return await terminal.question('');
   } finally {

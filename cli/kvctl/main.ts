@@ -1,6 +1,5 @@
 // The program: finds the command, reads its flags as etcdctl does, runs it, ends with etcdctl's codes.
 
-import type { Command } from 'commander';
 import { RpcError } from '../../src/errors.js';
 import { optionsOf, type ParsedFlags, parseFlags, takesNext, UsageError } from './cobra.js';
 import type { CommandSpec, GroupSpec } from './command-spec.js';
@@ -25,9 +24,6 @@ interface Found {
 const FIRST_WORDS: ReadonlySet<string> = new Set([
   ...COMMANDS.map((spec) => spec.path.split(' ')[0] ?? ''),
   ...Object.keys(REFUSED).map((path) => path.split(' ')[0] ?? ''),
-  'certs',
-  'cluster',
-  'dispatch',
   'help',
 ]);
 
@@ -69,7 +65,11 @@ function helpOf({ spec, group }: Found): string {
   return group === undefined ? rootHelp() : groupHelp(group);
 }
 
-const flagsOf = ({ spec, group }: Found): Flag[] => [...(spec?.flags ?? []), ...(group?.flags ?? []), ...GLOBAL_FLAGS];
+const flagsOf = ({ spec, group }: Found): Flag[] => [
+  ...(spec?.flags ?? []),
+  ...(group?.flags ?? []),
+  ...(group?.isLocal === true ? [] : GLOBAL_FLAGS),
+];
 
 /** `help lease grant` is `lease grant --help`. */
 function help(words: readonly string[]): void {
@@ -88,11 +88,15 @@ async function run(found: Found, env: NodeJS.ProcessEnv): Promise<void> {
   const { spec } = found;
   const flags = flagsOf(found);
   const parsed = parseFlags(flags, found.rest);
+  const isLocal = found.group?.isLocal === true;
+  const [word] = parsed.positionals;
+  if (isLocal && spec === undefined && !parsed.help && word !== 'help')
+    throw new UsageError(word === undefined ? 'a subcommand is missing' : `unknown subcommand "${word}"`);
   if (parsed.help || spec === undefined) {
     write(helpOf(found));
     return;
   }
-  const complete = withEnvironment(parsed, env);
+  const complete = isLocal ? parsed : withEnvironment(parsed, env);
   const context = new Context(optionsOf(flags, complete.given), env, parsed);
   if (context.global.debug) writeError(settings(complete));
   if (spec.refusesProtobuf === true && context.global.writeOut === 'protobuf') refuseFormat('protobuf');
@@ -110,28 +114,6 @@ const settings = ({ given }: ParsedFlags): string =>
     const name = `KVCTL_${flag.title.toUpperCase().replaceAll('-', '_')}`;
     return `${name}=${given.get(flag) ?? flag.fallback}\n`;
   }).join('');
-
-/** Commands that etcdctl has nothing like are commander's own, with its help and its messages. */
-const OWN: Readonly<Record<string, () => Promise<(program: Command) => void>>> = {
-  certs: async () => (await import('./certs.js')).registerCerts,
-  cluster: async () => (await import('./cluster.js')).registerCluster,
-  dispatch: async () => (await import('./dispatch.js')).registerDispatch,
-};
-
-async function runOwn(name: string, argv: readonly string[]): Promise<number> {
-  const { Command, CommanderError } = await import('commander');
-  const program = new Command('kvctl').exitOverride();
-  const register = await OWN[name]?.();
-  register?.(program);
-  for (const command of program.commands) for (const each of [command, ...command.commands]) each.exitOverride();
-  try {
-    await program.parseAsync([...argv], { from: 'user' });
-    return Exit.ok;
-  } catch (error) {
-    if (error instanceof CommanderError) return error.exitCode === 0 ? Exit.ok : Exit.badArguments;
-    throw error;
-  }
-}
 
 function report(error: unknown, found: Found | undefined): number {
   if (error instanceof SilentExit) return error.exit;
@@ -151,7 +133,8 @@ function report(error: unknown, found: Found | undefined): number {
     writeError(`Error: ${error.message}\n`);
     write(helpOf(found ?? { spec: undefined, group: undefined, rest: [] }));
     writeError(`\nError: ${error.message}\n`);
-    return Exit.error;
+    // Commands that etcdctl has too use its exit code.
+    return found?.group?.isLocal === true ? Exit.badArguments : Exit.error;
   }
   writeError(`Error: ${fromUtf8(error instanceof Error ? error.message : String(error))}\n`);
   return Exit.error;
@@ -179,8 +162,6 @@ export async function main(argv: readonly string[], env: NodeJS.ProcessEnv): Pro
   let found: Found | undefined;
   try {
     const [first] = nameIndexes(args);
-    const word = first === undefined ? '' : (args[first] ?? '');
-    if (Object.hasOwn(OWN, word)) return await runOwn(word, argv);
     if (first !== undefined && args[first] === 'help') {
       help(args.slice(first + 1));
       return Exit.ok;

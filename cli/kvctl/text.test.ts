@@ -1,8 +1,10 @@
 // What reaches a terminal, and what reaches a pipe.
 
 import { afterEach, describe, expect, test, vi } from 'vitest';
+import { Limit } from '../../proto/gen/hexkeep.js';
 import { KeyValue } from '../../proto/gen/kv.js';
 import { Member } from '../../proto/gen/rpc.js';
+import { list as listLimits } from './commands/limit.js';
 import { check } from './commands/routing.js';
 import type { Context } from './context.js';
 import { createPrinter } from './printers/create-printer.js';
@@ -76,4 +78,10 @@ test('a key that "routing check" quotes in a sentence is escaped in a pipe too',
 
 test('bytes that are not UTF-8 are escaped one by one, beside intact text', () => {
   expect(escapeBytes('\x9b\xc3\xa9\xed\xa0\x80\x1b\xc3')).toBe('\\x9b\xc3\xa9\\xed\\xa0\\x80\\u001b\\xc3');
+});
+
+test.each(['simple', 'json', 'fields', 'table'])('"limit list -w %s" keeps non-ASCII names intact', async (format) => {
+  const limits = [{ ...Limit.empty(), name: 'für', user: 'jürgen', prefix: Buffer.from('tür/') }];
+  const context = { ask: async () => ({ limits, usage: [] }), printer: () => printer(format) } as unknown as Context;
+  expect(await output(false, () => listLimits(context, []))).toMatch(/für.*jürgen.*tür\//s);
 });

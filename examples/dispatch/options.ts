@@ -1,7 +1,5 @@
 // The command-line options of the demo.
 
-import { type Command, InvalidArgumentError } from 'commander';
-
 export interface Options {
   readonly seconds: number;
   readonly seed: number;
@@ -29,33 +27,75 @@ const between =
   (text: string): number => {
     const value = Number(text);
     if (Number.isInteger(value) && value >= min && value <= max) return value;
-    throw new InvalidArgumentError(`write a whole number from ${min} to ${max}${or}`);
+    throw new RangeError(`write a whole number from ${min} to ${max}${or}`);
   };
 
 const partitions = (text: string): number | 'auto' => (text === 'auto' ? text : between(1, 64, ', or auto')(text));
 
-/** Adds the demo's description and options to `command`, whose action then receives `Options`. */
-export function withOptions(command: Command): Command {
-  return command
-    .description(
-      'dispatches rides in the H3 cells of a city while nodes fail and join, and proves that none was lost or assigned twice',
-    )
-    .option('--seconds <n>', 'how long rides are requested', between(5, 3_600), 45)
-    .option('--seed <n>', 'seed of rides and faults', between(0, 2 ** 32 - 1), 1)
-    .option('--cells <n>', 'number of cells; about 90 or more cover the whole city', between(1, 3_500), 80)
-    .option('--dispatchers <n>', 'dispatcher processes', between(2, 50), 5)
-    .option('--rate <n>', 'mean number of rides per second', between(1, 200), 25)
-    .option('--nodes <n>', 'initial number of nodes', between(1, 9), 3)
-    .option('--join <n>', 'nodes that join during the run', between(0, 6), 2)
-    .option(
-      '--partitions <n>',
-      'number of partitions; auto starts with one and splits it as nodes join',
-      partitions,
-      'auto',
-    )
-    .option('--fault-every <s>', 'seconds between faults, which may then overlap', between(2, 600))
-    .option('--ttl <s>', 'seconds after which an unresponsive dispatcher is replaced', between(1, 60), 2)
-    .option('--grace <ms>', 'milliseconds after which a disconnected dispatcher is replaced', between(100, 60_000), 500)
-    .option('--map-port <n>', 'loopback port of the map; 0 selects a free port', between(0, 65_535), 0)
-    .option('--endpoints <list>', 'use this empty cluster, and inject no faults into its nodes');
+export const DEMO_SUMMARY =
+  'Dispatches rides while members fail and join, and verifies that none is lost or assigned twice';
+
+interface DemoOption {
+  readonly name: string;
+  readonly help: string;
+  /** Throws RangeError. */
+  readonly parse: (text: string) => number | string;
+  /** The default, written as on a command line. */
+  readonly fallback?: string;
+}
+
+/** `npm start` and `kvctl dispatch demo` both build their flags from this table. */
+export const DEMO_OPTIONS: readonly DemoOption[] = [
+  { name: 'seconds', help: 'how long rides are requested', parse: between(5, 3_600), fallback: '45' },
+  { name: 'seed', help: 'seed of rides and faults', parse: between(0, 2 ** 32 - 1), fallback: '1' },
+  {
+    name: 'cells',
+    help: 'number of cells; about 90 or more cover the whole city',
+    parse: between(1, 3_500),
+    fallback: '80',
+  },
+  { name: 'dispatchers', help: 'dispatcher processes', parse: between(2, 50), fallback: '5' },
+  { name: 'rate', help: 'mean number of rides per second', parse: between(1, 200), fallback: '25' },
+  { name: 'nodes', help: 'initial number of nodes', parse: between(1, 9), fallback: '3' },
+  { name: 'join', help: 'nodes that join during the run', parse: between(0, 6), fallback: '2' },
+  {
+    name: 'partitions',
+    help: 'number of partitions; auto starts with one and splits it as nodes join',
+    parse: partitions,
+    fallback: 'auto',
+  },
+  { name: 'fault-every', help: 'seconds between faults, which may then overlap', parse: between(2, 600) },
+  {
+    name: 'ttl',
+    help: 'seconds after which an unresponsive dispatcher is replaced',
+    parse: between(1, 60),
+    fallback: '2',
+  },
+  {
+    name: 'grace',
+    help: 'milliseconds after which a disconnected dispatcher is replaced',
+    parse: between(100, 60_000),
+    fallback: '500',
+  },
+  {
+    name: 'map-port',
+    help: 'loopback port of the map; 0 selects a free port',
+    parse: between(0, 65_535),
+    fallback: '0',
+  },
+  { name: 'endpoints', help: 'use this empty cluster, and inject no faults into its nodes', parse: String },
+];
+
+/** `given` maps the names of flags to their values. Throws RangeError with the name of an invalid one. */
+export function parseOptions(given: ReadonlyMap<string, string>): Options {
+  const entries = DEMO_OPTIONS.flatMap(({ name, parse, fallback }) => {
+    const text = given.get(name) ?? fallback;
+    if (text === undefined) return [];
+    try {
+      return [[name.replace(/-(.)/g, (_, letter: string) => letter.toUpperCase()), parse(text)]];
+    } catch (error) {
+      throw new RangeError(`--${name}=${text}: ${(error as Error).message}`);
+    }
+  });
+  return Object.fromEntries(entries);
 }

@@ -35,7 +35,7 @@ const endpointsOf = (out: string): string[] => /^export KVCTL_ENDPOINTS=(.*)$/m.
 /** member → state, from the table of `cluster status`. */
 async function states(): Promise<Record<string, string>> {
   const { out } = await kvctl('cluster', 'status');
-  const rows = [...out.matchAll(/│ (node\d) .*│ ([a-z ]+?) +│$/gm)];
+  const rows = [...out.matchAll(/^\| +(node\d) .*\| +([a-z ]+?) \|$/gm)];
   return Object.fromEntries(rows.map(([, name, state]) => [name, state]));
 }
 

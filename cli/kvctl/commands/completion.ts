@@ -9,34 +9,30 @@ interface Level {
   readonly path: string;
   readonly words: readonly string[];
   readonly flags: readonly Flag[];
+  readonly isLocal?: boolean | undefined;
 }
 
-const OWN: readonly Level[] = [
-  { path: 'certs', words: ['ca', 'client', 'peer', 'revoke', 'server'], flags: [] },
-  { path: 'cluster', words: ['add', 'down', 'kill', 'logs', 'restart', 'status', 'up'], flags: [] },
-  { path: 'dispatch', words: ['demo'], flags: [] },
-];
-
 function levelsOf(specs: readonly CommandSpec[], groupSpecs: readonly GroupSpec[]): Level[] {
-  const firsts = new Set([
-    ...specs.map((spec) => spec.path.split(' ')[0] ?? ''),
-    ...OWN.map(({ path }) => path),
-    'help',
-  ]);
+  const firsts = new Set([...specs.map((spec) => spec.path.split(' ')[0] ?? ''), 'help']);
   const root: Level = { path: '', words: [...firsts].sort(), flags: [] };
   const groups = groupSpecs.map((group): Level => {
     const inside = specs.filter((spec) => spec.path.startsWith(`${group.path} `));
-    return { path: group.path, words: inside.map((spec) => spec.path.split(' ')[1] ?? ''), flags: group.flags };
+    return {
+      path: group.path,
+      words: inside.map((spec) => spec.path.split(' ')[1] ?? ''),
+      flags: group.flags,
+      isLocal: group.isLocal,
+    };
   });
   const commands = specs.map((spec): Level => {
     const group = findGroup(groupSpecs, spec);
-    return { path: spec.path, words: [], flags: [...spec.flags, ...(group?.flags ?? [])] };
+    return { path: spec.path, words: [], flags: [...spec.flags, ...(group?.flags ?? [])], isLocal: group?.isLocal };
   });
-  return [root, ...groups, ...OWN, ...commands];
+  return [root, ...groups, ...commands];
 }
 
-const flagWords = (flags: readonly Flag[]): string =>
-  [...flags, ...GLOBAL_FLAGS]
+const flagWords = ({ flags, isLocal }: Level): string =>
+  [...flags, ...(isLocal === true ? [] : GLOBAL_FLAGS)]
     .map((flag) => `--${flag.title}`)
     .concat('--help')
     .join(' ');
@@ -44,7 +40,7 @@ const flagWords = (flags: readonly Flag[]): string =>
 /** Finds the level by the words before the cursor that are no flags; the longest known path wins. */
 function bash(levels: readonly Level[]): string {
   const cases = levels
-    .map((level) => `    "${level.path}") words="${level.words.join(' ')}"; flags="${flagWords(level.flags)}";;`)
+    .map((level) => `    "${level.path}") words="${level.words.join(' ')}"; flags="${flagWords(level)}";;`)
     .join('\n');
   const paths = levels.map((level) => `"${level.path}"`).join(' ');
   return `# bash completion for kvctl

@@ -2,11 +2,11 @@ import { AuthService } from '../../../proto/gen/auth.js';
 import { Limit, LimitEach, LimitsService, type LimitUsage } from '../../../proto/gen/hexkeep.js';
 import { KVService } from '../../../proto/gen/rpc.js';
 import { prefixEnd } from '../../../src/client/bytes.js';
-import type { Run } from '../commands.js';
+import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
 import { onlyArgument, refuse } from '../exit.js';
-import type { ReportRecord } from '../printers/report.js';
-import { fromBytes, fromUtf8, toBytes, toUtf8, writeError } from '../text.js';
+import { KeyText, type ReportRecord } from '../printers/report.js';
+import { fromUtf8, inline, toBytes, toUtf8, writeError } from '../text.js';
 
 const EACH: Readonly<Record<string, LimitEach>> = { user: LimitEach.USER, address: LimitEach.ADDRESS };
 const EXAMPLE = "as in 'limit set crawler user=crawler verb=read rate=100'";
@@ -44,16 +44,16 @@ function termOf(written: string): Partial<Limit> {
   return { [NUMBERS[term]]: Number(digits) * (UNITS[unit] ?? 1) };
 }
 
-/** As it is written for `limit set`, in bytes. */
+/** The terms as `limit set` takes them. */
 function termsOf(limit: Limit): ReportRecord {
   const { name, user, address, verb, prefix, each } = limit;
   const eachName = Object.keys(EACH).find((known) => EACH[known] === each) ?? '';
   return [
     ['name', name],
-    ['user', fromUtf8(user)],
+    ['user', user],
     ['address', address],
     ['verb', verb],
-    ['prefix', fromBytes(prefix)],
+    ['prefix', prefix.length === 0 ? '' : new KeyText(prefix)],
     ['each', eachName],
     ...Object.entries(NUMBERS).map(([term, field]) => [term, limit[field]] as const),
   ];
@@ -90,15 +90,23 @@ const usageFields = (usage: LimitUsage | undefined): ReportRecord =>
         ['incomplete', usage.incomplete],
       ];
 
+/** Keeps a name on one line of a terminal. */
+const line = (text: string): string => toUtf8(inline(fromUtf8(text)));
+
 /** `usage` is in the order of `limits`. Earlier releases send none. */
 async function print(context: Context, limits: readonly Limit[], usage: readonly LimitUsage[] = []): Promise<void> {
   const records = limits.map((limit, i) => [...termsOf(limit), ...usageFields(usage[i])]);
-  const lines = limits.map((limit, i) => {
-    const [[, name], ...terms] = termsOf(limit) as [ReportRecord[number], ...ReportRecord[number][]];
-    const given = terms.filter(([, value]) => value !== '' && value !== 0);
-    return `${[name, ...given.map(([term, value]) => `${term}=${value}`)].join(' ')}${usageComment(limit, usage[i])}\n`;
+  const parts = limits.flatMap((limit, i) => {
+    const given = termsOf(limit)
+      .slice(1)
+      .filter(([, value]) => value !== '' && value !== 0);
+    const terms = given.flatMap(([term, value]) => [
+      ` ${term}=`,
+      term === 'prefix' ? limit.prefix : line(String(value)),
+    ]);
+    return [line(limit.name), ...terms, `${usageComment(limit, usage[i])}\n`];
   });
-  (await context.printer()).report({ header: undefined, title: 'limits', records, picture: lines.join('') });
+  (await context.printer()).report({ header: undefined, title: 'limits', records, picture: new KeyText(...parts) });
 }
 
 export const set: Run = async (context, args) => {
@@ -147,7 +155,7 @@ export const list: Run = async (context, args) => {
 export const remove: Run = async (context, args) => {
   const name = toUtf8(onlyArgument(args, 'limit delete needs one argument: the name of the limit'));
   await context.ask(LimitsService.delete, { name }, 'write');
-  const record = [['deleted', fromUtf8(name)]] as const;
-  const picture = `Limit ${fromUtf8(name)} deleted\n`;
+  const record = [['deleted', name]] as const;
+  const picture = `Limit ${name} deleted\n`;
   (await context.printer()).report({ header: undefined, title: 'limits', records: [record], picture });
 };

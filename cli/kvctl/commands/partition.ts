@@ -2,7 +2,7 @@ import { type Partition, type PartitionListResponse, PartitionsService } from '.
 import { SYSTEM_GROUP } from '../../../proto/slots.js';
 import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
-import { refuse } from '../exit.js';
+import { noArguments, refuse } from '../exit.js';
 import { resolveMemberId } from '../member-id.js';
 import { ringPicture } from '../ring-picture.js';
 import { toBytes, write } from '../text.js';
@@ -48,10 +48,6 @@ function numberOf(command: string, args: readonly string[]): number {
   return Number(text);
 }
 
-function noMore(command: string, args: readonly string[]): void {
-  if (args.length > 0) refuse(`${command} command accepts no arguments`);
-}
-
 export const show: Run = async (context, args) => {
   const partition = numberOf('partition show', args);
   const response = await context.ask(PartitionsService.show, { partition }, 'read');
@@ -73,7 +69,7 @@ export const show: Run = async (context, args) => {
 };
 
 export const ring: Run = async (context, args) => {
-  noMore('partition ring', args);
+  noArguments(args, 'partition ring');
   const response = await context.ask(PartitionsService.ring, {}, 'read');
   const records = response.partitions.map(
     (p) =>
@@ -143,7 +139,7 @@ export const merge: Run = async (context, args) => {
 };
 
 export const balance: Run = async (context, args) => {
-  noMore('partition balance', args);
+  noArguments(args, 'partition balance');
   const { replicationFactor, followMembers } = context.options<{
     readonly replicationFactor: number | bigint;
     readonly followMembers: boolean;

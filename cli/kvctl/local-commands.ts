@@ -1,0 +1,139 @@
+// Help and flags of the commands that work on this machine: certificates, a local cluster and the demo.
+
+import { DEMO_OPTIONS, DEMO_SUMMARY } from '../../examples/dispatch/options.js';
+import type { CommandSpec, GroupSpec } from './command-spec.js';
+import { Flag, switchFlag } from './flag.js';
+import { DEFAULT_CLUSTER_DIR } from './local-defaults.js';
+
+export const LOCAL_GROUPS: readonly GroupSpec[] = [
+  {
+    path: 'certs',
+    summary: 'Creates and revokes certificates for servers, members and clients',
+    flags: [new Flag('dir', 'string', 'certs', 'directory of the certificates')],
+    isLocal: true,
+  },
+  {
+    path: 'cluster',
+    summary: 'Runs a cluster of kvd processes on this machine',
+    flags: [new Flag('dir', 'string', DEFAULT_CLUSTER_DIR, "directory of the cluster's data and logs")],
+    isLocal: true,
+  },
+  { path: 'dispatch', summary: 'Demonstrates ride dispatch on a cluster with failures', flags: [], isLocal: true },
+];
+
+const days = (fallback: string, subject: string): Flag =>
+  new Flag('days', 'count', fallback, `number of days until the ${subject} expires`);
+
+const certs = async () => import('./certs.js');
+const cluster = async () => import('./cluster.js');
+
+export const LOCAL_COMMANDS: readonly CommandSpec[] = [
+  {
+    path: 'certs ca',
+    usage: 'certs ca [flags]',
+    summary: 'Creates two CAs: one for clients and servers, and one for connections between members',
+    description:
+      'Use it for development, or if you have no CA yet. The keys of the CAs are stored unencrypted:\nkeep the directory off the servers.',
+    examples: ['kvctl certs ca --dir=certs'],
+    flags: [days('3650', 'CA')],
+    load: async () => (await certs()).ca,
+  },
+  {
+    path: 'certs client',
+    usage: 'certs client <name> [flags]',
+    summary: 'Issues a client certificate, whose name is the user name',
+    examples: ['kvctl certs client alice'],
+    flags: [days('365', 'certificate')],
+    load: async () => (await certs()).client,
+  },
+  {
+    path: 'certs peer',
+    usage: 'certs peer <host> ... [flags]',
+    summary: "Issues a certificate for the hosts in a member's peer URLs",
+    examples: ['kvctl certs peer node1.example.com 10.0.0.1'],
+    flags: [days('365', 'certificate')],
+    load: async () => (await certs()).peer,
+  },
+  {
+    path: 'certs revoke',
+    usage: 'certs revoke <file> ... [flags]',
+    summary: 'Adds certificates to the revocation list of their CA',
+    examples: ['kvctl certs revoke certs/client-alice.pem'],
+    flags: [days('3650', 'list')],
+    load: async () => (await certs()).revokeFiles,
+  },
+  {
+    path: 'certs server',
+    usage: 'certs server <host> ... [flags]',
+    summary: "Issues a certificate for the hosts in a member's client URLs",
+    examples: ['kvctl certs server node1.example.com 10.0.0.1'],
+    flags: [days('365', 'certificate')],
+    load: async () => (await certs()).server,
+  },
+  {
+    path: 'cluster add',
+    usage: 'cluster add [flags]',
+    summary: 'Adds a member to the running local cluster',
+    flags: [],
+    load: async () => (await cluster()).add,
+  },
+  {
+    path: 'cluster down',
+    usage: 'cluster down [flags]',
+    summary: 'Stops the local cluster and keeps its data',
+    examples: ['kvctl cluster down --remove'],
+    flags: [switchFlag('remove', 'also delete the directory with all data')],
+    load: async () => (await cluster()).down,
+  },
+  {
+    path: 'cluster kill',
+    usage: 'cluster kill <name> [flags]',
+    summary: 'Sends SIGKILL to a member of the local cluster, to simulate a crash',
+    examples: ['kvctl cluster kill node1'],
+    flags: [],
+    load: async () => (await cluster()).kill,
+  },
+  {
+    path: 'cluster logs',
+    usage: 'cluster logs <name> [flags]',
+    summary: "Prints the end of a local member's log",
+    examples: ['kvctl cluster logs node1 --lines=100'],
+    flags: [new Flag('lines', 'count', '20', 'number of lines to print')],
+    load: async () => (await cluster()).logs,
+  },
+  {
+    path: 'cluster restart',
+    usage: 'cluster restart <name> [flags]',
+    summary: 'Starts a member of the local cluster, after stopping it if it runs',
+    flags: [],
+    load: async () => (await cluster()).restart,
+  },
+  {
+    path: 'cluster status',
+    usage: 'cluster status [flags]',
+    summary: 'Shows the members of the local cluster and whether they are serving',
+    flags: [],
+    load: async () => (await cluster()).status,
+  },
+  {
+    path: 'cluster up',
+    usage: 'cluster up [flags]',
+    summary: 'Starts a local cluster, or its stopped members',
+    description:
+      'The members listen on the loopback. cluster.json in the directory records them for the other commands.',
+    examples: ['kvctl cluster up --nodes=5'],
+    flags: [
+      new Flag('nodes', 'count', '3', 'number of members of a new cluster'),
+      new Flag('base-port', 'count', '0', 'first port of a new cluster; 0 picks free ports'),
+    ],
+    load: async () => (await cluster()).up,
+  },
+  {
+    path: 'dispatch demo',
+    usage: 'dispatch demo [flags]',
+    summary: DEMO_SUMMARY,
+    examples: ['kvctl dispatch demo --seconds=120'],
+    flags: DEMO_OPTIONS.map(({ name, fallback = '', help }) => new Flag(name, 'string', fallback, help)),
+    load: async () => (await import('./dispatch.js')).demo,
+  },
+];
