@@ -161,7 +161,8 @@ export class Access implements OpenCalls {
 
   /** One that was begun while users did not count: what it comes to is for nobody once they do, and turning them on waits for it. */
   readonly runForAll = <Res>(result: UnaryResult<Res>): UnaryResult<Res> => {
-    if (!(result instanceof Promise)) return result;
+    // With authentication enabled, only requests that need no login come here.
+    if (!(result instanceof Promise) || this.#auth.enabled) return result;
     this.#forAll++;
     return result.then(this.#answeredForAll, this.#failedForAll) as Promise<Answer<Res>>;
   };

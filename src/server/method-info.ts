@@ -55,7 +55,7 @@ export interface MethodInfo<Req> {
   readonly isStream: boolean;
   /** A health endpoint, the metrics or a static page rather than an RPC. */
   readonly isPlainHttp?: boolean;
-  /** The widest circle that any request of this method is for. */
+  /** Who may make every request of this method, with any settings. */
   readonly callers: Callers;
   /** Who may make this request. `protectsStatus`: see NodeConfig.authProtectStatus. */
   callersOf(request: Req, protectsStatus: boolean): Callers;
@@ -207,15 +207,15 @@ const METHODS: ReadonlyMap<string, MethodInfo<never>> = new Map([
   row(ElectionService.leader, 'users', 'read', { keys: candidates('read') }),
   row(ElectionService.observe, 'users', 'read', { keys: candidates('read') }),
   row(ElectionService.resign, 'users', 'write', { keys: keyOfLeader }),
-  row(ClusterService.memberList, 'everybody', 'read', { callersOf: statusCallers }),
+  row(ClusterService.memberList, 'users', 'read', { callersOf: statusCallers }),
   row(ClusterService.memberAdd, 'root', 'write'),
   row(ClusterService.memberRemove, 'root', 'write'),
   row(ClusterService.memberUpdate, 'root', 'write'),
   row(ClusterService.memberPromote, 'root', 'write'),
-  row(MaintenanceService.alarm, 'everybody', 'write', {
+  row(MaintenanceService.alarm, 'root', 'write', {
     callersOf: (request, protects) => (request.action === AlarmAction.GET ? statusCallers(request, protects) : 'root'),
   }),
-  row(MaintenanceService.status, 'everybody', 'read', { learnerServes: always, callersOf: statusCallers }),
+  row(MaintenanceService.status, 'users', 'read', { learnerServes: always, callersOf: statusCallers }),
   row(MaintenanceService.defragment, 'root', 'write', { waits: true }),
   row(MaintenanceService.hash, 'root', 'read', { keys: everything }),
   row(MaintenanceService.hashKV, 'root', 'read', { keys: everything }),
