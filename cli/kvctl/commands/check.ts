@@ -77,6 +77,9 @@ async function writeKeys(context: Context, writes: Writes, interrupted: AbortSig
   return latenciesMs;
 }
 
+/** Names the cleanup step in its error, which would otherwise read as a failure of the check. */
+const failureOf = (flag: string) => ({ text: (reason: string): string => `${flag} failed: ${reason}` });
+
 /** Runs a check below an empty prefix, and deletes its keys afterwards, also after a failure or an interrupt. */
 async function withScratchPrefix(
   context: Context,
@@ -96,11 +99,22 @@ async function withScratchPrefix(
     const text = (reason: string): string => `${reason}; keys of the check may remain below ${quote(prefix)}`;
     const { header } = await context.ask(KVService.deleteRange, range, 'write', { text });
     if (autoCompact) {
-      await context.ask(KVService.compact, { revision: header?.revision, physical: true }, 'write');
+      await context.ask(
+        KVService.compact,
+        { revision: header?.revision, physical: true },
+        'write',
+        failureOf('--auto-compact'),
+      );
       write(`Compacted with revision ${header?.revision}\n`);
     }
     for (const endpoint of autoDefrag ? await context.endpoints() : []) {
-      await context.call(await context.connection([endpoint]), MaintenanceService.defragment, {}, 'write');
+      await context.call(
+        await context.connection([endpoint]),
+        MaintenanceService.defragment,
+        {},
+        'write',
+        failureOf('--auto-defrag'),
+      );
       write(`Defragmented ${quote(endpoint)}\n`);
     }
   }
