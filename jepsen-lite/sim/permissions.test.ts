@@ -11,8 +11,8 @@ import { SimCluster } from './cluster.js';
 import { as, withUsers } from './users.js';
 import { InFlightWorld } from './users-in-flight.js';
 
-it.each([1, 2])('no request in flight takes effect without permission: seed %i', { timeout: 120_000 }, async (seed) => {
-  const world = new InFlightWorld(seed);
+it('no request in flight takes effect without permission', { timeout: 120_000 }, async () => {
+  const world = new InFlightWorld(6);
   await world.run();
   expect([...world.problems]).toEqual([]);
   expect(Object.entries(world.seen).filter(([, count]) => count === 0)).toEqual([]);

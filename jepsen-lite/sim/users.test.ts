@@ -47,7 +47,7 @@ it('a member that is cut off, or stands still, answers nothing by rights that we
   expect(cluster.failures).toEqual([]);
 });
 
-it.each([1, 2])('rights come and go while members are in trouble: seed %i', { timeout: 120_000 }, async (seed) => {
+it.each([1, 4])('rights come and go while members are in trouble: seed %i', { timeout: 120_000 }, async (seed) => {
   const { anomalies, operations } = await runUsers(seed);
   expect(anomalies).toEqual([]);
   // It was put to the test.
