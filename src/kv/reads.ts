@@ -23,7 +23,7 @@ import { atNewest, LINEARIZABLE, type ReadSnapshot, ReadSnapshots, SERIALIZABLE 
 import type { Answers, Encoded } from './answers.js';
 import { encodeLongTxn, isLong } from './encode-txn.js';
 import { evaluateReads, isSerializable, readAt } from './read-txn.js';
-import { rangeBytesMax, unknownResponses } from './response-bounds.js';
+import { rangeBytesMax, UnknownResponses } from './response-bounds.js';
 import type { NodeServices } from './services.js';
 import { type GroupsBy, ShownRevisions } from './shown-revisions.js';
 import { bounded, bytesOf, rangesOf } from './txn-reads.js';
@@ -42,7 +42,7 @@ export class Reads {
   readonly #answers: Answers;
   readonly #snapshots: ReadSnapshots;
   readonly #shown = new ShownRevisions();
-  #unknownResponses: ReturnType<typeof unknownResponses> | undefined;
+  #unknownResponses: UnknownResponses | undefined;
   /** Memory that was granted to a call for a value which it then reads again. */
   readonly #grantedBytes = new WeakMap<CallContext, number>();
 
@@ -94,8 +94,8 @@ export class Reads {
     if (memory === undefined) return read();
     const bytes = ranges.reduce((sum, range) => sum + rangeBytesMax(this.#services, range), 0);
     if (bytes <= limits.largeMessageBytes) return read();
-    this.#unknownResponses ??= unknownResponses(memory.budget);
-    return this.#unknownResponses(memory, 2 * bytes, context, read, concurrentMin);
+    this.#unknownResponses ??= new UnknownResponses(memory.budget);
+    return this.#unknownResponses.run(memory, 2 * bytes, context, read, concurrentMin);
   }
 
   /** Several keys are charged while they are encoded; a single one is charged here. */
@@ -133,8 +133,17 @@ export class Reads {
     const { store } = group;
     // Taken before the read: the answer must show everything at or below the header's revision.
     const revision = Math.max(closed, store.revision);
-    const fast = store.rangeFast(request);
-    if (fast !== undefined) {
+    const { memory } = context;
+    // Even the fast way may read large values from the disk, synchronously.
+    if (memory?.isTickSpent === true && !this.#grantedBytes.has(context)) {
+      return new Promise<void>((resolve) => this.#services.runtime.timers.defer(resolve)).then(() =>
+        this.range(request, context),
+      );
+    }
+    const isQueued =
+      request.rangeEnd.length > 0 && memory !== undefined && this.#unknownResponses?.hasWaiting(memory) === true;
+    const fast = isQueued ? undefined : store.rangeFast(request);
+    if (fast !== undefined && (fast.kvs.length < 2 || bytesOf(fast) <= limits.smallCallBytes)) {
       const granted = fast.kvs.length === 1 ? this.#chargeValue(fast, context) : undefined;
       // The value is not kept while the call waits: a thousand calls may each have read another one.
       if (granted !== undefined) return granted.then(() => this.range(request, context));
@@ -146,6 +155,8 @@ export class Reads {
     const scan = async () => {
       if (hasWaited) this.#checkRoutes(routes);
       if (hasWaited && replica?.isGone !== false) throw errors.misrouted();
+      const cached = hasWaited || isQueued ? store.rangeFast(request) : fast;
+      if (cached !== undefined) return this.#answer(cached, group, Math.max(revision, store.revision), context);
       return this.#answers.rangeFrom((take) => store.range(request, take), group, revision, context);
     };
     const answer = isInKeyOrder(request)
@@ -160,7 +171,10 @@ export class Reads {
     if (bytes <= limits.largeMessageBytes) return undefined;
     const missing = bytes - (this.#grantedBytes.get(context) ?? 0);
     if (missing <= 0) return undefined;
-    return context.memory?.grow(missing)?.then(() => void this.#grantedBytes.set(context, bytes));
+    const { memory } = context;
+    const granted = memory?.grow(missing);
+    if (granted !== undefined) memory?.budget.countInTick(memory.account, bytes);
+    return granted?.then(() => void this.#grantedBytes.set(context, bytes));
   }
 
   /** By the partition's leader: this member has no replica. */

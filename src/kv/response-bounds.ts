@@ -23,16 +23,28 @@ export function rangeBytesMax({ router, config }: NodeServices, { rangeEnd, limi
   return keys > 0 ? Math.min(stored, keys * config.maxRequestBytes) : stored;
 }
 
-/** Returns a function that runs `work`, which may produce up to `bytes`, when there is capacity for that. */
-export function unknownResponses({ bytesMax }: MemoryBudget) {
-  const capacity = Math.floor(bytesMax / 2);
-  const turnstile = new Turnstile(capacity);
-  return <T>(
+export class UnknownResponses {
+  readonly #capacity: number;
+  readonly #turnstile: Turnstile;
+
+  constructor({ bytesMax }: MemoryBudget) {
+    this.#capacity = Math.floor(bytesMax / 2);
+    this.#turnstile = new Turnstile(this.#capacity);
+  }
+
+  /** Runs `work`, which may produce up to `bytes`, when there is capacity for that. */
+  run<T>(
     { account }: MemoryHold,
     bytes: number,
     context: CallContext,
     work: () => T | Promise<T>,
     concurrentMin = CONCURRENT_MIN,
-  ): Promise<T> =>
-    turnstile.run(account, Math.max(1, Math.floor(Math.min(bytes, capacity / concurrentMin))), context, work);
+  ): Promise<T> {
+    const weight = Math.max(1, Math.floor(Math.min(bytes, this.#capacity / concurrentMin)));
+    return this.#turnstile.run(account, weight, context, work);
+  }
+
+  hasWaiting({ account }: MemoryHold): boolean {
+    return this.#turnstile.hasWaiting(account);
+  }
 }

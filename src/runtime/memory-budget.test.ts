@@ -14,7 +14,7 @@ function setUp() {
   const tick = (): void => {
     for (const fn of [...due]) if (due.delete(fn)) fn();
   };
-  return { budget: new MemoryBudget(256 * MiB, { after }), tick, due };
+  return { budget: new MemoryBudget(256 * MiB, { after, defer: setImmediate }), tick, due };
 }
 
 /** Takes as much as it gets, in MiB. */
@@ -68,6 +68,16 @@ describe('the memory budget', () => {
     await Promise.all(Array.from({ length: 30 }, respond));
     expect(peak).toBeLessThanOrEqual(2 * budget.bytesMax);
     expect([budget.bytes, budget.refused, due.size]).toEqual([0, 0, 0]);
+  });
+
+  it('spreads the responses of one caller over ticks, and does not delay those of another', async () => {
+    const { budget } = setUp();
+    const waits = Array.from({ length: 20 }, () => budget.forUser('a').grow(MiB));
+    expect(waits.filter((wait) => wait === undefined)).toHaveLength(8);
+    expect(budget.forUser('b').grow(MiB)).toBeUndefined();
+    await new Promise(setImmediate);
+    expect(budget.bytes).toBe(17 * MiB);
+    await Promise.all(waits);
   });
 
   it('refuses what could never fit without a retry delay', async () => {

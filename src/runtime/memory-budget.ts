@@ -16,6 +16,8 @@ const LIGHT_PART = 1 / 256;
 const RESTRICTED_PART = 1 / 8;
 /** An account can pass its share by memory that exists already. The excess does not reduce the shares of others. */
 const COUNTED_PART = Share.small / (Share.small + 1);
+/** Granted memory is filled at once, which takes time. An account that has grown by this much waits for the next tick. */
+const TICK_BYTES = 8 * 1024 * 1024;
 const ACCOUNTS_SWEPT_MIN = 1_024;
 
 /** A quarter of the process's memory: caches, the Raft log and uncollected garbage need the rest. */
@@ -41,6 +43,8 @@ export class Account {
   readonly arriving = new Set<Waiter>();
   /** Whether a waiter was served, or a large message was moving, since the stall timer was set. */
   hasProgressed = false;
+  /** Granted to its calls in progress in this tick of the event loop. */
+  tickBytes = 0;
   stallTimer: Timer | undefined;
   readonly isRestricted: boolean;
 
@@ -59,7 +63,7 @@ export class MemoryBudget {
   /** Requests that were refused, and requests that had to wait, since the start. */
   refused = 0;
   delayed = 0;
-  readonly #timers: Pick<Timers, 'after'>;
+  readonly #timers: Pick<Timers, 'after' | 'defer'>;
   readonly #users = new Map<string, Account>();
   readonly #addresses = new Map<string, Account>();
   readonly #restricted = new Map<string, Account>();
@@ -73,7 +77,7 @@ export class MemoryBudget {
   #lastPeer = '';
   #lastHost = '';
 
-  constructor(bytesMax: number, timers: Pick<Timers, 'after'>) {
+  constructor(bytesMax: number, timers: Pick<Timers, 'after' | 'defer'>) {
     this.bytesMax = bytesMax;
     this.#timers = timers;
   }
@@ -166,12 +170,25 @@ export class MemoryBudget {
 
   #grant(hold: MemoryHold, bytes: number, isArrival: boolean): boolean {
     const { account } = hold;
+    const isSliced = !isArrival && !account.isRestricted;
+    if (isSliced && account.tickBytes >= TICK_BYTES) return false;
     if (hold !== this.#overdrawn && !this.fits(account, bytes, isArrival ? Share.arrival : Share.growth)) {
       if (this.#overdrawn !== undefined || account.isRestricted) return false;
       this.#overdrawn = hold;
     }
     this.change(hold, bytes);
+    if (isSliced) this.countInTick(account, bytes);
     return true;
+  }
+
+  countInTick(account: Account, bytes: number): void {
+    if (account.tickBytes === 0) {
+      this.#timers.defer(() => {
+        account.tickBytes = 0;
+        if (this.#waiting.size > 0) this.#wake();
+      });
+    }
+    account.tickBytes += bytes;
   }
 
   /** The caller that holds least is served first. */
@@ -275,6 +292,11 @@ export class MemoryHold {
   /** A part of its request or response has been transferred: the caller's other requests have reason to keep waiting. */
   progressed(): void {
     if (this.bytes > limits.smallCallBytes) this.account.hasProgressed = true;
+  }
+
+  /** Whether the caller's calls have filled as much memory as they may in this tick of the event loop. */
+  get isTickSpent(): boolean {
+    return this.account.tickBytes >= TICK_BYTES;
   }
 
   /** A handler may keep its request after the caller has gone. */

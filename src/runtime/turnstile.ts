@@ -74,6 +74,10 @@ export class Turnstile {
     }).then(begin);
   }
 
+  hasWaiting(caller: object): boolean {
+    return (this.#lanes.get(caller)?.waiting.size ?? 0) > 0;
+  }
+
   #count(lane: Lane, weight: number): void {
     lane.running += weight;
     this.#running += weight;

@@ -1,12 +1,14 @@
 // hexkeep.v1.Pipeline: unary calls that share messages on a stream.
 
 import {
+  PipelinedAnswer,
   type PipelinedAnswerInit,
   type PipelinedCall,
   type PipelineRequest,
   type PipelineResponseInit,
   PipelineService,
 } from '../../proto/gen/hexkeep.js';
+import { Writer } from '../../proto/wire.js';
 import { Code, errors, toldOf, truncated } from '../errors.js';
 import { limits } from '../limits.js';
 import type { MemoryHold } from '../runtime/memory-budget.js';
@@ -17,6 +19,7 @@ import {
   type ClientStream,
   decodeRequest,
   encodeAnswer,
+  LongMessage,
   type RpcMethod,
   type ServerStream,
 } from '../runtime/rpc.js';
@@ -154,19 +157,20 @@ class Pipeline {
     call.memory = memory;
     this.#open.set(number, call);
     if (endsAtMs !== undefined) this.#expiry ??= runtime.timers.every(limits.pipelineExpireMs, () => this.#expire());
-    const finish = (code: Code, answer: PipelinedAnswerInit): void => {
+    const finish = (code: Code, answer: PipelinedAnswerInit | LongMessage): void => {
       if (this.#open.get(number) === call) {
         this.#open.delete(number);
         observer?.finished(method, code);
-        this.#answer(answer, memory);
+        if (answer instanceof LongMessage) this.#answerLong(number, answer, memory);
+        else this.#answer(answer, memory);
         memory?.close();
       }
       memory?.release();
     };
     memory?.retain();
     const succeed = (result: unknown): void => {
-      const response = encodeAnswer(method, result);
-      finish(Code.ok, { number, response });
+      finish(Code.ok, result instanceof LongMessage ? result : { number, response: encodeAnswer(method, result) });
+      if (result instanceof LongMessage) result.release();
     };
     const fail = (error: unknown): void => {
       const { code, message } = toldOf(error);
@@ -228,6 +232,22 @@ class Pipeline {
     });
   }
 
+  /** In a message of its own, which is copied together once. */
+  #answerLong(number: number, { pieces, bytes }: LongMessage, memory: MemoryHold | undefined): void {
+    this.#flush();
+    const inner = PipelinedAnswer.encodeTo({ number }, Writer.create()).uint32(RESPONSE_TAG).uint32(bytes).finish();
+    const outer = Writer.create()
+      .uint32(ANSWERS_TAG)
+      .uint32(inner.length + bytes)
+      .finish();
+    if (!this.#out.send(Buffer.concat([outer, inner, ...pieces]))) this.#isCongested = true;
+    if (memory !== undefined && this.#isCongested && !this.#isOver) {
+      memory.retain();
+      this.#unsentHolds.push(memory);
+    }
+    this.#shared.runtime.timers.defer(() => this.#pace());
+  }
+
   #flush(): void {
     const answers = this.#answers;
     if (answers.length === 0 || this.#isOver) return;
@@ -286,6 +306,9 @@ class Pipeline {
   }
 }
 
+/** Of PipelineResponse.answers and PipelinedAnswer.response. */
+const ANSWERS_TAG = 0xa;
+const RESPONSE_TAG = 0x12;
 const METADATA_ENTRY_BYTES = 128;
 
 function releaseAll(holds: MemoryHold[]): void {

@@ -3,7 +3,7 @@
 
 import { AuthService } from '../../../proto/gen/auth.js';
 import { KVService, type TxnRequest } from '../../../proto/gen/rpc.js';
-import { rangeBytesMax, unknownResponses } from '../../kv/response-bounds.js';
+import { rangeBytesMax, UnknownResponses } from '../../kv/response-bounds.js';
 import { limits } from '../../limits.js';
 import type { MemoryBudget } from '../../runtime/memory-budget.js';
 import { type CallContext, LongMessage, type RpcMethod, type ServerStream } from '../../runtime/rpc.js';
@@ -23,12 +23,12 @@ export class Metering {
   readonly #largeWrites = new Turnstile(limits.largeWritesBytesMax);
   /** One caller can not fill the queue of password hashes. */
   readonly #logins = new Turnstile(2 * limits.passwordHashesMax, limits.passwordHashesWaitingMax);
-  readonly #readingWrites: ReturnType<typeof unknownResponses>;
+  readonly #readingWrites: UnknownResponses;
 
   constructor(api: Api, budget: MemoryBudget) {
     this.#api = api;
     this.#budget = budget;
-    this.#readingWrites = unknownResponses(budget);
+    this.#readingWrites = new UnknownResponses(budget);
   }
 
   /** `method`: behind the interceptor, so that permissions are checked after any wait here. */
@@ -104,7 +104,7 @@ export class Metering {
       const found = { writes: !isTxn };
       const bytes = isTxn ? ofTxn(request, found) : ofPrevious(request);
       if (bytes <= limits.largeMessageBytes || !found.writes || memory === undefined) return handler(request, context);
-      return this.#readingWrites(memory, bytes, context, () => {
+      return this.#readingWrites.run(memory, bytes, context, () => {
         // Waits while the caller's unsent responses fill its share.
         const granted = memory.grow(1);
         return granted === undefined ? handler(request, context) : granted.then(() => handler(request, context));
