@@ -4,7 +4,7 @@ import { eventually, FakeCaller, type FakeStream } from '../../test/fakes/call.j
 import { FakeNode } from '../../test/fakes/node.js';
 import { Code } from '../errors.js';
 import { limits } from '../limits.js';
-import type { CallContext, CallObserver, RpcMethod } from '../runtime/rpc.js';
+import { type CallContext, type CallObserver, LongMessage, type RpcMethod } from '../runtime/rpc.js';
 import { createApi } from './api.js';
 import { createMethods } from './methods.js';
 import { createPipelineMethod } from './pipeline.js';
@@ -63,6 +63,17 @@ describe('pipelined calls', () => {
     stream.write({ calls: [{ number: 1, method: RANGE, request: RangeRequest.encode({ key: b('b') }) }] });
     await comes(() => answers(stream).length === 4);
     expect(RangeResponse.decode(answers(stream).at(-1)?.response as Uint8Array).count).toBe(1);
+  });
+
+  it('with a long response get it whole, in a message of its own', async () => {
+    const pieces = [Buffer.alloc(100_000, 1), Buffer.alloc(100_000, 2)];
+    const handler = (): LongMessage => new LongMessage(pieces, 200_000, () => {});
+    const long: RpcMethod = { kind: 'unary', path: RANGE, request: RangeRequest, response: RangeResponse, handler };
+    const stream = new FakeCaller([createPipelineMethod([long], node.services.runtime)]).stream(RUN);
+    stream.write({ calls: [{ number: 300, method: RANGE }] });
+    await comes(() => answers(stream).length === 1);
+    const [{ number, code, response }] = answers(stream) as [Answer];
+    expect([number, code, Buffer.compare(response, Buffer.concat(pieces))]).toEqual([300, 0, 0]);
   });
 
   it('carry metadata', async () => {
