@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'vitest';
 import { AuthService } from '../../proto/gen/auth.js';
-import { KVService, LeaseService } from '../../proto/gen/rpc.js';
+import { KVService, LeaseService, PutRequest } from '../../proto/gen/rpc.js';
 import { Code, errors, retryAfterMs } from '../../src/errors.js';
 import { limits } from '../../src/limits.js';
 import { Cluster } from '../harness/cluster.js';
@@ -27,7 +27,7 @@ const b = (text: string): Buffer => Buffer.from(text);
 const peakBytes = ({ pid }: Member): number =>
   1_024 * Number(/VmHWM:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]);
 
-export async function metric({ endpoint }: Member, name: string): Promise<number> {
+async function metric({ endpoint }: Member, name: string): Promise<number> {
   const text = await (await fetch(`http://${endpoint}/metrics`)).text();
   return Number(new RegExp(`^${name} (\\S+)$`, 'm').exec(text)?.[1]);
 }
@@ -50,7 +50,7 @@ async function enableAuth(caller: Caller): Promise<Record<string, string>> {
 }
 
 /** A small and a large put, and a range over both. Rejects if one fails. */
-export async function work(caller: Caller): Promise<void> {
+async function work(caller: Caller): Promise<void> {
   await caller.unary(KVService.put, { key: b('b/small'), value: b('v') });
   await caller.unary(KVService.put, { key: b('b/large'), value: Buffer.alloc(200_000) });
   expect((await caller.unary(KVService.range, { key: b('b/'), rangeEnd: b('b0') })).count).toBe(2);
@@ -104,4 +104,25 @@ export async function runRow(row: Row, floodMs: number): Promise<string> {
   const served = outcomes.filter(({ code }) => code === Code.ok).length;
   const failed = outcomes.length - served - refusals.length;
   return `${served} served, ${failed} failed, ${refusals.length} refused, peak ${peak >> 20} MiB, other user ${Math.round(slowestMs)} ms`;
+}
+
+/** Sends 1,000 large puts to the leader of three members, and cancels the rest when `awaited` have their response. */
+export async function runBurst(awaited: number): Promise<void> {
+  await using cluster = await Cluster.start({ kind: 'hexkeep' });
+  const leader = await cluster.leader();
+  const { raftTerm } = await cluster.status(leader);
+  const request = PutRequest.encode({ key: Buffer.from('a/k'), value: Buffer.alloc(VALUE_BYTES) });
+  const options = { path: KVService.put.path, request, token: undefined, count: CALLS, isStream: false, reads: true };
+  const flood = new Flood(leader.endpoint, options);
+  const follower = cluster.members.find((member) => member !== leader) ?? leader;
+  try {
+    while (flood.outcomes.length < awaited) {
+      await work(cluster.caller(follower));
+      await sleep(50);
+    }
+  } finally {
+    flood.close();
+  }
+  expect(new Set(flood.outcomes.map(({ code }) => code))).toEqual(new Set([Code.ok]));
+  for (const member of cluster.members) expect((await cluster.status(member, 5_000)).raftTerm).toBe(raftTerm);
 }
