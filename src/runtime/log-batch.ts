@@ -1,19 +1,19 @@
-// How a batch of a log stands in a segment, so that a start can tell what it finds there: a whole batch, one that a power
-// failure has torn, one that was damaged later, or bytes of an earlier use of the segment.
+// The on-disk format of a log batch. It lets recovery distinguish a complete batch, a batch torn by a power failure, a
+// batch that was damaged later, and stale bytes from an earlier use of the segment.
 //
-// A batch begins at a sector. Disks write sectors whole, in any order. So each one ends with a stamp of its batch, and what
-// the stamps stand on follows the data:
+// A batch starts at a sector boundary. Disks write each sector atomically, but in any order. So each sector ends with a
+// stamp that identifies its batch, and the bytes that the stamps displace are appended after the data.
 //
-// | bytes | of the head |
+// | offset | header field |
 // | --- | --- |
-// | 0 | checksum (CRC-32) of all that follows, data included |
-// | 4 | checksum of the rest of the head |
-// | 8 | number of the batch |
-// | 16 | the last batch that was on stable storage when this one was written |
-// | 24 | the first batch that was needed then |
-// | 32 | checksum of the batch before |
-// | 36 | life: chosen anew whenever the log is opened |
-// | 40 | bytes of data |
+// | 0 | checksum (CRC-32) of everything that follows, including the data |
+// | 4 | checksum of the rest of the header |
+// | 8 | batch number |
+// | 16 | the last batch that was durable when this one was written |
+// | 24 | the oldest batch that was still needed at that time |
+// | 32 | checksum of the previous batch |
+// | 36 | life: a random number that is chosen each time the log is opened |
+// | 40 | length of the data |
 
 import { crc32 } from 'node:zlib';
 
@@ -27,9 +27,9 @@ export interface BatchHead {
   readonly number: number;
   /** The last batch that was on stable storage when this one was written. */
   readonly durable: number;
-  /** The first batch that was needed when this one was written. */
+  /** The oldest batch that was still needed when this one was written. */
   readonly needed: number;
-  /** Checksum of the batch before. */
+  /** Checksum of the previous batch. */
   readonly previous: number;
   readonly life: number;
 }
@@ -37,18 +37,18 @@ export interface BatchHead {
 export interface Batch extends BatchHead {
   readonly checksum: number;
   readonly data: Buffer;
-  /** That it takes in the segment. */
+  /** Bytes that the batch occupies in the segment. */
   readonly bytes: number;
 }
 
 const wordsOf = (dataBytes: number): number => (HEAD_BYTES + dataBytes + 3) >>> 2;
 
-/** What a batch of so much data takes in a segment. */
+/** Bytes that a batch with `dataBytes` of data occupies in a segment. */
 export const bytesOf = (dataBytes: number): number => Math.ceil(wordsOf(dataBytes) / DATA_WORDS) * SECTOR_BYTES;
 
 const stampOf = (number: number, life: number): number => (Math.imul(number, 0x9e3779b1) ^ life) >>> 0;
 
-/** A stamp with a damaged bit is still known. */
+/** Tolerates one flipped bit, so that a damaged stamp is not mistaken for a torn write. */
 function isStamp(found: number, stamp: number): boolean {
   const other = found ^ stamp;
   return (other & (other - 1)) === 0;
@@ -57,7 +57,7 @@ function isStamp(found: number, stamp: number): boolean {
 const wordsAt = (buffer: Buffer, at: number, bytes: number): Uint32Array =>
   new Uint32Array(buffer.buffer, buffer.byteOffset + at, bytes >>> 2);
 
-/** Writes the batch to the beginning of `out`, which has room for it, and returns its checksum. */
+/** Writes the batch to the start of `out`, which must be large enough, and returns its checksum. */
 export function encodeBatch(out: Buffer, head: BatchHead, data: Uint8Array): number {
   const end = HEAD_BYTES + data.length;
   out.writeDoubleLE(head.number, 8);
@@ -77,7 +77,7 @@ export function encodeBatch(out: Buffer, head: BatchHead, data: Uint8Array): num
   return checksum;
 }
 
-/** Puts a stamp at the end of each sector, and the data that stood there behind the rest. */
+/** Writes a stamp at the end of each sector, and moves the displaced words to the end of the data. */
 function stamp(words: Uint32Array, dataWords: number, value: number): void {
   let free = dataWords;
   for (let last = SECTOR_WORDS - 1; last < words.length; last += SECTOR_WORDS) {
@@ -89,7 +89,7 @@ function stamp(words: Uint32Array, dataWords: number, value: number): void {
   }
 }
 
-/** Puts the data back into its place. */
+/** Reverses `stamp`: moves the displaced words back. */
 function unstamp(words: Uint32Array, dataWords: number): void {
   let free = dataWords;
   for (let last = SECTOR_WORDS - 1; last < dataWords; last += SECTOR_WORDS) {
@@ -105,7 +105,7 @@ function hasAllStamps(words: Uint32Array, value: number): boolean {
   return true;
 }
 
-/** The head that stands at `at`; undefined when none does. */
+/** The batch header at offset `at`, or undefined if there is no valid one. */
 export function headAt(segment: Buffer, at: number): BatchHead | undefined {
   if (at + SECTOR_BYTES > segment.length) return undefined;
   if (segment.readUInt32LE(at + 4) !== crc32(segment.subarray(at + HEAD_BEGINS, at + HEAD_BYTES))) return undefined;
@@ -116,15 +116,18 @@ export function headAt(segment: Buffer, at: number): BatchHead | undefined {
     previous: segment.readUInt32LE(at + 32),
     life: segment.readUInt32LE(at + 36),
   };
-  // Data can not pass for a head: they never stand where the stamps do.
+  // User data cannot imitate a header, because it never occupies the position of a stamp.
   const stamp = segment.readUInt32LE(at + SECTOR_BYTES - 4);
   return head.number > 0 && isStamp(stamp, stampOf(head.number, head.life)) ? head : undefined;
 }
 
-/** `damaged`: all of it was written, and something else stands there now. `torn`: part of it never was. */
+/**
+ * `none`: there is no valid header. `torn`: part of the batch was never written. `damaged`: the batch was written
+ * completely and has changed since.
+ */
 export type Unreadable = 'none' | 'torn' | 'damaged';
 
-/** The batch that stands at `at`, whose data share the segment's memory, or why there is none. */
+/** The batch at offset `at`, or the reason why it is unreadable. The batch's data shares the memory of `segment`. */
 export function batchAt(segment: Buffer, at: number): Batch | Unreadable {
   const head = headAt(segment, at);
   if (head === undefined) return 'none';
@@ -140,7 +143,7 @@ export function batchAt(segment: Buffer, at: number): Batch | Unreadable {
   return { ...head, checksum, data: segment.subarray(at + HEAD_BYTES, end), bytes };
 }
 
-/** Whether this was the head of the batch `number` behind one with the checksum `previous`, and is damaged. */
+/** Whether offset `at` holds a damaged header of batch `number`, whose predecessor has the checksum `previous`. */
 export function isDamagedHead(segment: Buffer, at: number, number: number, previous: number): boolean {
   if (at + SECTOR_BYTES > segment.length || headAt(segment, at) !== undefined) return false;
   const life = segment.readUInt32LE(at + 36);
@@ -149,6 +152,7 @@ export function isDamagedHead(segment: Buffer, at: number, number: number, previ
     segment.readUInt32LE(at + 32) === previous,
     isStamp(segment.readUInt32LE(at + SECTOR_BYTES - 4), stampOf(number, life)),
   ];
-  // Sectors are written whole: what is left of one has two of them at least.
+  // Sectors are written atomically, so a header that was written and then damaged still matches at least two of these
+  // signs.
   return signs.filter((sign) => sign).length >= 2;
 }

@@ -1,11 +1,11 @@
-// What the outside world looks like to the rest of the code. `real/` implements it on Node,
-// `sim/` deterministically from a seed; `compliance/` holds the suite that both pass. No other
-// folder may read a clock, draw a random number, set a timer, or open a socket or file.
+// The ports: interfaces to the outside world. `real/` implements them on Node.js, `sim/` deterministically from a seed,
+// and `compliance/` holds the test suite that both pass. No other folder may read a clock, draw a random number, set a
+// timer, or open a socket or file.
 
 export interface Clock {
-  /** Milliseconds, never going back, not related to the time of day; may have a fraction. */
+  /** Monotonic milliseconds, possibly fractional, unrelated to the time of day. */
   monotonicMs(): number;
-  /** Milliseconds since the epoch. May jump. Nothing but logs and labels may depend on it. */
+  /** Milliseconds since the epoch. This clock may jump, so only logs and labels may depend on it. */
   wallMs(): number;
 }
 
@@ -19,14 +19,14 @@ export interface Random {
 }
 
 export interface Timer {
-  /** No call of the timer's function after this returns. Idempotent. */
+  /** The timer's function is not called after this returns. Idempotent. */
   cancel(): void;
 }
 
 export interface Timers {
   after(delayMs: number, fn: () => void): Timer;
   every(intervalMs: number, fn: () => void): Timer;
-  /** Runs `fn` once, after the work that is already queued in this turn of the event loop. */
+  /** Runs `fn` once, after the work that is already queued in this event-loop tick. */
   defer(fn: () => void): void;
 }
 
@@ -38,12 +38,12 @@ export interface KeyRange {
   readonly lte?: Uint8Array;
   readonly reverse?: boolean;
   readonly limit?: number;
-  /** Nobody looks at the values: they may be missing. */
+  /** The caller does not need values, so the store may omit them. */
   readonly keysOnly?: boolean;
 }
 
 export interface StoreIterator {
-  /** Up to `count` further entries. Fewer does not mean the end: only an empty array does. */
+  /** Returns up to `count` more entries. Only an empty array marks the end; a short one does not. */
   nextMany(count: number): Promise<[key: Uint8Array, value: Uint8Array][]>;
   close(): Promise<void>;
 }
@@ -53,14 +53,13 @@ export interface StoreBatch {
   del(key: Uint8Array): void;
   readonly length: number;
   /**
-   * Writes all of it or nothing. With `sync` it is on stable storage, together with everything
-   * written to this store before, when the promise resolves. A batch is written at most once.
-   * Rejects also when an earlier write of the store has failed.
+   * Writes the batch atomically. With `sync`, the batch and all earlier writes to this store are durable when the
+   * promise resolves. Call it at most once. It also rejects if an earlier write to the store has failed.
    */
   write(options: { readonly sync: boolean }): Promise<void>;
 }
 
-/** The state of a store at one moment. Must be closed. */
+/** A point-in-time view of a store. The caller must close it. */
 export interface StoreSnapshot {
   getSync(key: Uint8Array): Uint8Array | undefined;
   iterate(range: KeyRange): StoreIterator;
@@ -68,16 +67,14 @@ export interface StoreSnapshot {
 }
 
 /**
- * An ordered key-value store on disk (LevelDB; in the simulation, memory that forgets what was
- * not synced when its node crashes).
+ * An ordered key-value store on disk: LevelDB, or in the simulation memory that loses unsynced writes in a crash.
  *
- * Writes take effect one after another. After a crash of any kind, a power failure included, the store holds all of
- * them up to some point and none behind it, and that point is not before the last synced write that was answered.
- * So whatever is read back tells truly of all that was written before it. What a store holds when it has been opened is
- * on stable storage.
+ * Writes take effect in order. After any crash, including a power failure, the store holds a prefix of its writes that
+ * includes the last acknowledged synced write. So if a write survived, all earlier writes did too. Everything that a
+ * store holds right after it is opened is durable.
  *
- * After a failed write nobody knows what is on the disk: every later one is rejected, too, until the store has been
- * closed and opened again.
+ * After a failed write the content of the disk is unknown, so all later writes are rejected until the store is
+ * reopened.
  */
 export interface OrderedStore {
   readonly path: string;
@@ -89,7 +86,10 @@ export interface OrderedStore {
   snapshot(): StoreSnapshot;
   /** Removes every key in [gte, lt). Not atomic; safe to repeat after a crash. */
   clear(gte: Uint8Array, lt: Uint8Array): Promise<void>;
-  /** Reclaims the space of removed keys. Safe beside every other call; rejects when the store is closed meanwhile. */
+  /**
+   * Reclaims the space of removed keys. Safe to run concurrently with any other call. Rejects if the store is closed
+   * meanwhile.
+   */
   compactRange(gte: Uint8Array, lt: Uint8Array): Promise<void>;
   approximateBytes(gte: Uint8Array, lt: Uint8Array): Promise<number>;
   close(): Promise<void>;
@@ -98,45 +98,54 @@ export interface OrderedStore {
 export interface StoreOptions {
   readonly cacheBytes?: number;
   readonly writeBufferBytes?: number;
-  /** Default true. Not worth it for data that is removed again soon. */
+  /** Default true. Compression is not worth its cost for short-lived data. */
   readonly compression?: boolean;
-  /** No caller waits for its writes: while the disk is busy they may wait for those of other such stores. Default false. */
+  /**
+   * Marks writes as background work that no client waits for: they may queue behind those of other patient stores.
+   * Default false.
+   */
   readonly patient?: boolean;
-  /** Others get the same writes: its buffer is smaller by chance, so that they do not all merge tables at one moment. Default false. */
+  /**
+   * Shrinks the write buffer by a random amount, so that replicas with the same writes do not all compact at once.
+   * Default false.
+   */
   readonly staggered?: boolean;
   /** Turns on the background scrub of the store's files, and is called when it finds damage. */
   readonly onDamage?: (error: Error) => void;
 }
 
 /**
- * Batches of bytes on disk, one behind the other, numbered without a gap. They lie in segments, which are used again.
+ * An append-only log of consecutively numbered batches of bytes, stored in segment files that are reused.
  *
- * A batch is there whole or not at all. After a crash of any kind, a power failure included, the log holds all batches up
- * to some number and none behind it, and that is not before the last synced one that was answered.
+ * A batch is atomic. After any crash, including a power failure, the log holds a prefix of its batches that includes
+ * the last acknowledged synced batch.
  */
 export interface DiskLog {
   readonly path: string;
-  /** Number that the next batch has. */
+  /** The number that the next appended batch will get. */
   readonly next: number;
-  /** Of its segments: the first batch in each, and the bytes that its batches take. Oldest first; the last one is written to. */
+  /**
+   * The first batch of each segment, and the bytes that its batches occupy. Oldest first; appends go to the last
+   * segment.
+   */
   readonly segments: readonly { readonly first: number; readonly bytes: number }[];
   /**
-   * Writes a batch behind the others. With `sync` it is on stable storage, together with everything written before, when
-   * `done` is called without an error. One at a time: `data` may be used again, and the next batch written, from then on.
-   * After a failed write every later one fails, until the log has been closed and opened again.
+   * Appends a batch. With `sync`, the batch and all earlier ones are durable when `done` is called without an error.
+   * The caller must wait for `done` before it reuses `data` or appends again. After a failed append all later ones fail
+   * until the log is reopened.
    */
   append(data: Uint8Array, sync: boolean, done: (error: Error | undefined) => void): void;
-  /** A batch that has been written and not been released. Throws CorruptionError when it is not what was written. */
+  /** Reads a batch that has been written and not released. Throws CorruptionError if it is damaged. */
   read(batch: number): Uint8Array;
-  /** No batch below this one is needed any more: segments that hold none but such are used again. */
+  /** Declares that no batch below `batch` is needed any more. Segments that hold only such batches are reused. */
   release(batch: number): void;
   /**
-   * Makes the next batch start a new file, and removes all present files instead of reusing them. `done` is called when they are
-   * gone, which takes a release of their batches and then a synced batch, or when the log fails or closes. Call it between two
-   * batches, and not again before `done`.
+   * Makes the next batch start a new file, and removes all existing files instead of reusing them. `done` is called
+   * once they are removed, which requires a release of their batches and then a synced batch, or when the log fails or
+   * closes. Call it between two batches, and not again before `done`.
    */
   retire(done: (error: Error | undefined) => void): void;
-  /** The number of the data key that seals new batches, from 1. Undefined: the log is not encrypted. */
+  /** The ID of the data key that encrypts new batches, starting at 1. Undefined if the log is not encrypted. */
   readonly keyId?: number;
   close(): Promise<void>;
 }
@@ -146,7 +155,7 @@ export interface DiskLock {
   release(): Promise<void>;
 }
 
-/** The file in the folder of a store or a log that says whose data it is. */
+/** The file in the folder of a store or a log that identifies the member and data directory it belongs to. */
 export const STAMP_FILE = 'stamp.json';
 
 export interface FolderInfo {
@@ -159,34 +168,36 @@ export interface FolderInfo {
 export interface Disk {
   /**
    * Takes the exclusive lock that is kept in the folder `path`, until it is released or the process ends. Rejects with
-   * ConfigError when it is held, also by this process, or when one of `stores` is open.
+   * ConfigError if any process, including this one, holds the lock or has one of `stores` open.
    */
   lock(path: string, stores: readonly string[]): Promise<DiskLock>;
   /**
-   * Opens or creates. Rejects with CorruptionError (file, offset, remedy) when a file is damaged,
-   * and with ConfigError when the folder is in use by another process or cannot be written.
+   * Opens or creates a store. Rejects with CorruptionError (file, offset, remedy) if a file is damaged, and with
+   * ConfigError if the folder is in use by another process or is not writable.
    */
   openStore(path: string, options?: StoreOptions): Promise<OrderedStore>;
-  /** Whether a store, or something of one, is in this folder. */
+  /** Whether this folder holds a store, or the remains of one. */
   hasStore(path: string): Promise<boolean>;
-  /** Removes the store in this folder, durably, and nothing else that is there. Safe to repeat after a crash. */
+  /** Durably removes the store in this folder, and leaves other files. Safe to repeat after a crash. */
   removeStore(path: string): Promise<void>;
   /**
-   * Opens or creates, as openStore does, but does not see who else has it open. `replay` is given every batch that is
-   * there, in order; its bytes are only there during the call. Batches from before the last release may be among them.
+   * Opens or creates a log. Unlike `openStore`, it does not detect another process that has it open. `replay` receives
+   * every stored batch in order, possibly including released ones; the bytes are valid only during the call.
    */
   openLog(path: string, replay: (data: Uint8Array, batch: number) => void): Promise<DiskLog>;
-  /** Whether this folder holds a segment of a log. A log gets its first one with its first batch. */
+  /** Whether this folder holds a log segment. A log creates its first segment when its first batch is appended. */
   hasLog(path: string): Promise<boolean>;
   /**
-   * Durably removes the store, the log and the stamp in this folder, none of which may be open. Other entries stay, and so
-   * does the folder if it has any, or is a symbolic link or a mount point. Safe to repeat after a crash.
+   * Durably removes the store, the log and the stamp in this folder, none of which may be open. Other entries are kept.
+   * The folder is kept if it has other entries, or is a symbolic link or a mount point. Safe to repeat after a crash.
    */
   clear(path: string): Promise<void>;
   exists(path: string): Promise<boolean>;
-  /** Undefined: there is no such folder. Only a disk that can have links and mount points implements it. */
+  /**
+   * Resolves to undefined if the folder does not exist. Only disks that can have links and mount points implement it.
+   */
   folderInfo?(path: string): Promise<FolderInfo | undefined>;
-  /** A small file, replaced atomically and synced. */
+  /** Atomically and durably replaces a small file. */
   writeFile(path: string, data: Uint8Array): Promise<void>;
   readFile(path: string): Promise<Uint8Array | undefined>;
   /** Durably removes a file, or a folder with everything in it. Use `clear` for a folder that an operator may have set up. */
@@ -195,15 +206,18 @@ export interface Disk {
   usedBytes(path: string): Promise<number>;
 }
 
-/** One side of a stream between two nodes: whole frames, in order, none twice. */
+/** One side of a stream between two nodes. Frames arrive complete, in order and at most once. */
 export interface Link {
-  /** Sends a frame. False when the transport's buffer is full: wait for onDrain. Dropped after close. */
+  /**
+   * Sends a frame. Returns false if the transport's buffer is full; then wait for `onDrain`. Frames sent after close
+   * are dropped.
+   */
   send(frame: Uint8Array): boolean;
   onFrame(fn: (frame: Uint8Array) => void): void;
   onDrain(fn: () => void): void;
   /** Called once, also for a dial that fails. `reason` is for logs. */
   onClose(fn: (reason: string) => void): void;
-  /** What was sent just before arrives only if the other side had dialled. */
+  /** Closes the stream. Frames sent just before are still delivered only if this is the accepting side. */
   close(): void;
 }
 
@@ -230,29 +244,34 @@ export interface Logger {
   child(fields: LogFields): Logger;
 }
 
-/** A file of records, one a line, that nobody waits for: what the disk does not take is lost, and counted. */
+/**
+ * A file of records, one per line, written asynchronously. Records that the disk cannot take are dropped and counted.
+ */
 export interface RecordFile {
-  /** `json`: an object's. The file puts the time before its fields. */
+  /** `json` is a serialized object. The file inserts a timestamp before its fields. */
   write(json: string): void;
   readonly written: number;
   readonly lost: number;
-  /** Resolves when the records given before are in the file, or lost: soon in any case. */
+  /** Resolves once all earlier records are written or dropped. It does not wait long for a stalled disk. */
   close(): Promise<void>;
 }
 
-/** Of RFC 7914: N as its logarithm, block size, and how often. One derivation takes 128 · N · r bytes. */
+/**
+ * The scrypt parameters of RFC 7914: log2 of the cost N, block size r and parallelization p. One derivation takes 128 ·
+ * N · r bytes.
+ */
 export interface ScryptCost {
   readonly log2N: number;
   readonly r: number;
   readonly p: number;
 }
 
-/** Derives `bytes` from a password, beside the event loop. */
+/** Derives a key of `bytes` bytes from a password, without blocking the event loop. */
 export type Scrypt = (password: string, salt: Uint8Array, cost: ScryptCost, bytes: number) => Promise<Uint8Array>;
 
-/** How much this process has to do. */
+/** The current load of this process. */
 export interface Workload {
-  /** The share of time, from 0 to 1, for which its event loop has worked lately. */
+  /** The recent utilization of the event loop, from 0 to 1. */
   readonly busy: number;
 }
 
@@ -264,7 +283,7 @@ export interface ProcessMemory {
 }
 
 export interface Runtime {
-  /** Undefined: unknown, as in a simulation. */
+  /** Undefined if unknown, as in a simulation. */
   readonly memory?: ProcessMemory;
   readonly scrypt: Scrypt;
   readonly clock: Clock;

@@ -1,9 +1,9 @@
-// A disk on which some folders are somewhere else. The layers above keep using the usual paths, which encryption
-// authenticates, so data can be moved between the two places without being rewritten.
+// A Disk wrapper that maps some folders to other locations. The layers above keep using the usual paths, which
+// encryption authenticates, so data can be moved between the two locations without being rewritten.
 
 import type { Disk } from './ports.js';
 
-/** `places` maps a folder to where it really is. */
+/** `places` maps a folder's usual path to its actual location. */
 export function relocatedDisk(disk: Disk, places: ReadonlyMap<string, string>): Disk {
   const at = (path: string): string => {
     for (const [folder, place] of places) {

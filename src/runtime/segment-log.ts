@@ -1,4 +1,4 @@
-// A log of batches in segments that are used again.
+// Implements DiskLog on segment files that are reused.
 
 import { CorruptionError, DAMAGE_REMEDY, errors, InvariantViolation, invariant } from '../errors.js';
 import { batchAt, bytesOf, encodeBatch } from './log-batch.js';
@@ -7,14 +7,14 @@ import { type Found, findBatches } from './segment-recovery.js';
 import type { Segment, SegmentFile, SegmentFolder } from './segments.js';
 
 const FIRST_BUFFER_BYTES = 64 * 1024;
-/** A larger buffer is given back after its write. */
+/** A write buffer larger than this is freed after its write. */
 const KEPT_BUFFER_BYTES = 4 * 1024 * 1024;
-/** Segments that wait for their next use. */
+/** Maximum number of free segments that are kept for reuse. */
 const FREE_MAX = 2;
 
 type Done = (error: Error | undefined) => void;
 
-/** `life`: a random number of 32 bits. */
+/** `life` is a random 32-bit number that identifies this opening of the log. */
 export async function openSegmentLog(
   folder: SegmentFolder,
   life: number,
@@ -23,7 +23,7 @@ export async function openSegmentLog(
   const files = await folder.open();
   try {
     const found = findBatches(folder.path, files, replay);
-    // A process that has ended may have left what the disk does not have yet.
+    // The previous process may have left writes that are only in the page cache.
     await found.segments.at(-1)?.file.sync();
     return new SegmentLog(folder, life, found);
   } catch (error) {
@@ -37,25 +37,30 @@ class SegmentLog implements DiskLog {
   readonly segments: Segment[];
   readonly #folder: SegmentFolder;
   readonly #life: number;
-  /** Segments that hold nothing that is needed. */
+  /** Segments that hold no needed batches and can be reused. */
   readonly #free: SegmentFile[];
   #isShrinking = false;
-  /** From `retire` until its `done`. `files`: those that still exist; undefined until the next batch. They never become free. */
+  /**
+   * Set from `retire` until its `done` is called. `files` are the retired files that still exist, which are never
+   * reused; it is undefined until the next batch.
+   */
   #retiring: { readonly done: Done; files: Set<SegmentFile> | undefined } | undefined;
-  /** Retired segments that hold nothing that is needed. */
+  /** Retired segments that hold no needed batches and await removal. */
   readonly #toRemove: SegmentFile[] = [];
-  /** Released, but a power failure could still bring the log back to where it needed them. */
+  /**
+   * Released segments that cannot be reused yet, because the release is not durable and a power failure could undo it.
+   */
   #released: Segment[] = [];
-  /** The segment behind the present one, from when that is half full. */
+  /** The next segment. It is prepared once the current one is half full. */
   #spare: Promise<SegmentFile> | undefined;
-  /** A batch waits for its segment. */
+  /** Whether a batch is waiting for a new segment. */
   #isSwitching = false;
   #last: number;
   #checksum: number;
   #needed: number;
-  /** What the last batch says of it. */
-  #saidNeeded: number;
-  /** Of what is on stable storage: the last batch, and the first batch that it needs. */
+  /** The value of `#needed` that was recorded in the last batch. */
+  #recordedNeeded: number;
+  /** The last durable batch, and the oldest batch that it records as needed. */
   #durable: number;
   #durablyNeeded: number;
   #buffer = Buffer.allocUnsafeSlow(FIRST_BUFFER_BYTES);
@@ -70,7 +75,7 @@ class SegmentLog implements DiskLog {
     this.#last = last;
     this.#checksum = checksum;
     this.#needed = needed;
-    this.#saidNeeded = needed;
+    this.#recordedNeeded = needed;
     this.#durable = last;
     this.#durablyNeeded = needed;
   }
@@ -103,23 +108,23 @@ class SegmentLog implements DiskLog {
     const head = { number, durable: this.#durable, needed, previous: this.#checksum, life: this.#life };
     this.#checksum = encodeBatch(this.#buffer, head, data);
     this.#last = number;
-    this.#saidNeeded = needed;
+    this.#recordedNeeded = needed;
     const at = segment.bytes;
     segment.offsets.push(at);
     segment.bytes += bytes;
     segment.file.write(at, this.#buffer.subarray(0, bytes), sync, (error) => {
       if (error !== undefined) return this.#fail(done)(error);
       if (this.#buffer.length > KEPT_BUFFER_BYTES) this.#buffer = Buffer.allocUnsafeSlow(FIRST_BUFFER_BYTES);
-      if (sync) this.#isDurable(number, needed);
+      if (sync) this.#markDurable(number, needed);
       if (segment.bytes * 2 > segment.file.length) this.#prepare(0);
       done(undefined);
     });
   }
 
-  #isDurable(batch: number, needed: number): void {
+  #markDurable(batch: number, needed: number): void {
     this.#durable = batch;
     if (needed !== this.#durablyNeeded) this.#setFree(needed);
-    // Also what the last process had no time for.
+    // This also removes surplus segments that the previous process left.
     const isDue = this.#free.length > FREE_MAX || this.#retiring !== undefined;
     if (isDue && !this.#isShrinking) this.#shrink().catch(this.#fail(() => {}));
   }
@@ -134,7 +139,10 @@ class SegmentLog implements DiskLog {
     this.#free.sort((a, b) => b.length - a.length);
   }
 
-  /** One at a time: a disk that is to give up hundreds of MiB at once takes no write meanwhile. Until its turn each may be used again. */
+  /**
+   * Removes surplus segments one at a time, because discarding hundreds of MiB at once stalls disk writes. A free
+   * segment can still be reused until it is removed.
+   */
   async #shrink(): Promise<void> {
     this.#isShrinking = true;
     while (this.#toRemove.length > 0 || this.#free.length > FREE_MAX) {
@@ -156,7 +164,7 @@ class SegmentLog implements DiskLog {
     return this.#retiring !== undefined && this.#retiring.files === undefined;
   }
 
-  /** Free segments and the spare one too: they still hold the batches of their previous use. */
+  /** Also retires the free segments and the spare, because they still hold batches from their previous use. */
   async #retireAll(): Promise<void> {
     const spare = await this.#spare?.catch(() => undefined);
     this.#spare = undefined;
@@ -171,17 +179,20 @@ class SegmentLog implements DiskLog {
     retiring?.done(error);
   }
 
-  /** What is written to a segment proves that all before it is on stable storage. */
+  /**
+   * Starts a new segment. The previous one is synced first, so any write to a segment proves that all earlier segments
+   * are durable.
+   */
   async #switch(bytes: number): Promise<Segment> {
     this.#isSwitching = true;
     const before = this.segments.at(-1);
     if (before !== undefined && this.#durable < this.#last) {
       await before.file.sync();
-      this.#isDurable(this.#last, this.#saidNeeded);
+      this.#markDurable(this.#last, this.#recordedNeeded);
     }
     if (this.#mustRetire) await this.#retireAll();
     this.#prepare(bytes);
-    // On a full disk there may be room by now.
+    // If preparing the spare failed on a full disk, retry below: there may be space by now.
     let file = await this.#spare?.catch(() => undefined);
     this.#spare = undefined;
     if (file === undefined || file.length < bytes) {
@@ -199,7 +210,7 @@ class SegmentLog implements DiskLog {
     this.#spare.catch(() => {});
   }
 
-  /** One that is free, or a new one. */
+  /** Returns a free segment that is large enough, or creates one. */
   async #take(bytes: number): Promise<SegmentFile> {
     const { lengthMin, lengthMax } = this.#folder;
     const used = this.segments.reduce((sum, { file }) => sum + file.length, 0);
@@ -231,7 +242,7 @@ class SegmentLog implements DiskLog {
     this.#endRetiring(errors.stopped());
     const spare = await this.#spare?.catch(() => undefined);
     const files = [...this.segments, ...this.#released].map(({ file }) => file);
-    // Taken out, so that no more of them are removed.
+    // Empty the lists, so that `#shrink` stops removing files.
     const free = [...this.#free.splice(0), ...this.#toRemove.splice(0), ...(spare === undefined ? [] : [spare])];
     await Promise.all([...files, ...free].map((file) => file.close()));
   }

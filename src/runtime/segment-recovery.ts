@@ -1,8 +1,8 @@
-// What a log holds when it is opened: the batches that go on from each other up to the newest one, from the first that it
-// says is needed.
+// Recovers a log when it is opened: finds the chain of consecutive batches from the oldest needed batch to the newest
+// one.
 //
-// Behind the last batch there may be one that a crash has cut short, or an earlier use of the segment. Neither was ever
-// answered for. What tells that a batch stood there, and was on stable storage, is damage.
+// The last batch may be followed by a batch torn by a crash, or by stale data from an earlier use of the segment.
+// Neither was acknowledged. Any evidence that a further batch had been durable means corruption.
 
 import { CorruptionError, DAMAGE_REMEDY } from '../errors.js';
 import { type Batch, batchAt, headAt, isDamagedHead, SECTOR_BYTES } from './log-batch.js';
@@ -12,7 +12,10 @@ export interface Found {
   /** Oldest first. */
   readonly segments: Segment[];
   readonly free: SegmentFile[];
-  /** Number and checksum of the last batch, and the first that it needs; a log without any ends with 0. */
+  /**
+   * Number and checksum of the last batch, and the oldest batch that it records as needed. `last` is 0 for an empty
+   * log.
+   */
   readonly last: number;
   readonly checksum: number;
   readonly needed: number;
@@ -26,7 +29,7 @@ interface Content {
   readonly file: SegmentFile;
   readonly buffer: Buffer;
   readonly batches: readonly Batch[];
-  /** Where the batches end. */
+  /** The offset at which the batches end. */
   readonly bytes: number;
 }
 
@@ -47,7 +50,7 @@ function contentOf(file: SegmentFile): Content {
   return { file, buffer, batches, bytes };
 }
 
-/** Throws CorruptionError. */
+/** Finds and replays the batches of a log. Throws CorruptionError if a needed batch is damaged or missing. */
 export function findBatches(
   path: string,
   files: readonly SegmentFile[],
@@ -82,7 +85,7 @@ export function findBatches(
         ? damage(last.file.path, last.bytes, next)
         : damage(damaged?.path ?? path, damaged === undefined ? -1 : 0, next);
     }
-    // Else a crash has ended that use of the segment, or it was over.
+    // Otherwise the segment is stale: a crash interrupted its use, or its batches are obsolete.
   }
   const used = new Set(segments.map(({ file }) => file));
   const free = files.filter((file) => !used.has(file));
@@ -91,7 +94,7 @@ export function findBatches(
   return { segments, free, last: end.number, checksum: end.checksum, needed: end.needed };
 }
 
-/** Takes files from the end until one holds a batch. */
+/** Pops files from the end of `files` until one holds a batch, and returns its content. */
 function lastOf(files: SegmentFile[]): Content | undefined {
   for (let file = files.pop(); file !== undefined; file = files.pop()) {
     const content = contentOf(file);
@@ -100,7 +103,10 @@ function lastOf(files: SegmentFile[]): Content | undefined {
   return undefined;
 }
 
-/** The segments from the newest one that `isFirst` holds for, one after the other: not all of them need be in memory. */
+/**
+ * Yields the segments from the newest one that satisfies `isFirst` up to `newest`. It is lazy, so they are not all in
+ * memory at once.
+ */
 function* chainTo(newest: Content, older: readonly SegmentFile[], isFirst: (file: SegmentFile) => boolean) {
   if (!isFirst(newest.file)) {
     let at = older.findLastIndex(isFirst);
@@ -110,7 +116,7 @@ function* chainTo(newest: Content, older: readonly SegmentFile[], isFirst: (file
   yield newest;
 }
 
-/** Returns where each batch begins. */
+/** Replays the batches, and returns the offset of each. */
 function replayed(batches: readonly Batch[], replay: (data: Uint8Array, batch: number) => void): number[] {
   let at = 0;
   return batches.map(({ data, number, bytes }) => {
@@ -123,7 +129,7 @@ function replayed(batches: readonly Batch[], replay: (data: Uint8Array, batch: n
 const damage = (file: string, at: number, before: Pick<End, 'number'>): CorruptionError =>
   new CorruptionError(file, at, `batch ${before.number + 1} of the log is damaged`, DAMAGE_REMEDY);
 
-/** Throws when the batch behind the last one that was found had been on stable storage. */
+/** Throws CorruptionError if there is evidence that the batch after `end` had been durable. */
 function checkEnd(file: SegmentFile, from: number, end: End): void {
   const next = end.number + 1;
   const segment = file.read(0, file.length);

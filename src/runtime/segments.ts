@@ -1,6 +1,6 @@
-// What a log needs of the disk below it.
+// The file interfaces on which a segmented log is built.
 
-/** A file of a fixed length, written in place: its blocks are there from the beginning, so that a write changes nothing else. */
+/** A preallocated file of fixed length that is written in place, so a write changes no file system metadata. */
 export interface SegmentFile {
   readonly path: string;
   readonly length: number;
@@ -8,19 +8,22 @@ export interface SegmentFile {
   /** With `sync` everything written to this file so far is on stable storage when `done` is called without an error. */
   write(at: number, data: Uint8Array, sync: boolean, done: (error: Error | undefined) => void): void;
   sync(): Promise<void>;
-  /** Resolves when the disk is ready for the next one. */
+  /** Removes the file. Resolves when the disk is ready for the next removal. */
   remove(): Promise<void>;
   close(): Promise<void>;
 }
 
 export interface SegmentFolder {
   readonly path: string;
-  /** Lengths of new segments: those of a small log are small. */
+  /** The range of lengths for new segments. A small log gets small segments. */
   readonly lengthMin: number;
   readonly lengthMax: number;
-  /** Opens all that are there. */
+  /** Opens all existing segments. */
   open(): Promise<SegmentFile[]>;
-  /** A new one, full of zeros; it is on stable storage. `isAwaited`: no batch is written until it is there. Default: always. */
+  /**
+   * Creates a durable, zero-filled segment. `isAwaited` returns whether a batch is blocked waiting for it; the default
+   * is always.
+   */
   create(length: number, isAwaited?: () => boolean): Promise<SegmentFile>;
 }
 
@@ -28,8 +31,8 @@ export interface SegmentFolder {
 export interface Segment {
   readonly file: SegmentFile;
   readonly first: number;
-  /** Where each batch begins. */
+  /** The offset of each batch. */
   readonly offsets: number[];
-  /** Where the next one begins. */
+  /** The offset at which the next batch starts. */
   bytes: number;
 }

@@ -1,6 +1,6 @@
-// Names in their order, as both kinds of disk keep them.
+// Binary search in sorted keys, shared by the simulated and the encrypted store.
 
-/** The first place in `names` whose name is not below `name`; with `after`, is above it. */
+/** The first index in `names` whose name is >= `name`, or > `name` if `after` is set. */
 export function search(names: readonly string[], name: string, after: boolean): number {
   let [low, high] = [0, names.length];
   while (low < high) {

@@ -1,20 +1,20 @@
-// Which of a LevelDB's logs may be read after a power failure.
+// Decides which of a LevelDB's logs may be replayed after a power failure.
 
-/** The operations of a log that are left. They are numbered without a gap over all logs. */
+/** The surviving operations of one log. Operations are numbered consecutively across all logs. */
 export interface LogSpan {
-  /** Number of the first; undefined when there is none. */
+  /** Sequence number of the first operation, or undefined if there is none. */
   readonly first: number | undefined;
-  /** Number that the next one has. */
+  /** Sequence number after the last operation. */
   readonly next: number;
 }
 
 /**
- * How many of the logs, oldest first, go on from each other. LevelDB reads over a gap, which would take writes out of the
- * middle: behind the first one nothing may be read.
+ * Returns how many logs, oldest first, follow each other without a gap. LevelDB would read past a gap and lose writes
+ * from the middle, so logs after the first gap must not be replayed.
  */
 export function readableLogs(logs: readonly LogSpan[]): number {
   for (const [i, { first }] of logs.entries()) {
-    // A log that was followed by another had records: where none is left, all of them are lost.
+    // A log with a successor once had records, so if it is empty now, they are lost and there is a gap.
     if (i > 0 && first !== undefined && first !== logs[i - 1]?.next) return i;
   }
   return logs.length;

@@ -1,14 +1,14 @@
-// The writes of one LevelDB, and what the port promises about them beyond LevelDB.
+// Wraps the writes of one LevelDB, to add the guarantees of OrderedStore that LevelDB lacks.
 //
-// When its memtable is full, LevelDB begins a new log without syncing the one before, and a later synced write covers the
-// new one only. So where anything was written without sync, the older logs are synced with it.
+// When its memtable is full, LevelDB starts a new log without syncing the previous one, and a later synced write covers
+// only the new log. So if there were unsynced writes, a synced write also syncs the older logs.
 
 export class StoreWrites {
   /** Syncs every log but the newest. */
   readonly #syncOlderLogs: () => Promise<void>;
-  /** Of writes without sync: how many have begun, are under way, and are known to be on stable storage. */
+  /** Counts of unsynced writes: started, in flight, and known to be durable. */
   #begun = 0;
-  #underWay = 0;
+  #inFlight = 0;
   #durable = 0;
   #failure: unknown;
 
@@ -19,21 +19,21 @@ export class StoreWrites {
   async unsynced(write: () => Promise<void>): Promise<void> {
     this.#refuseAfterFailure();
     this.#begun++;
-    this.#underWay++;
+    this.#inFlight++;
     try {
       await write();
     } catch (error) {
       this.#fail(error);
     } finally {
-      this.#underWay--;
+      this.#inFlight--;
     }
     this.#refuseAfterFailure();
   }
 
   async synced(write: () => Promise<void>): Promise<void> {
     this.#refuseAfterFailure();
-    // One that is under way may still come to stand behind this one.
-    const before = this.#underWay === 0 ? this.#begun : this.#durable;
+    // An unsynced write in flight may be ordered after this one, so it cannot be counted as durable.
+    const before = this.#inFlight === 0 ? this.#begun : this.#durable;
     try {
       await write();
       if (this.#begun > this.#durable) await this.#syncOlderLogs();
@@ -48,7 +48,7 @@ export class StoreWrites {
     this.#failure ??= error;
   }
 
-  /** LevelDB may go on behind a record that a full disk cut short, where nobody finds what is written. */
+  /** LevelDB may keep appending after a record that a full disk cut short, and recovery would not find those writes. */
   #refuseAfterFailure(): void {
     if (this.#failure !== undefined) throw this.#failure;
   }

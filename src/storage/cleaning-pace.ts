@@ -1,14 +1,18 @@
-// When the log's cleaner takes its next step, and how long that is. A step reads on the event loop, and goes to the disk with what
-// writers wait for; and members that get the same writes all clean at one moment. So steps are short, with pauses between them.
+// Paces the log cleaner. A cleaning step reads on the event loop and shares a batch with client writes, and members
+// with the same writes all clean at the same time. So steps are short, with pauses between them.
 //
-// Invariant: a pause ends early when groups have written a quarter of a step: the cleaner's pace grows with the load.
+// Invariant: a pause ends early once groups have written a quarter of a step's bytes, so cleaning keeps up with the
+// load.
 
 import { SECTOR_BYTES } from '../runtime/log-batch.js';
 import type { Timer, Timers } from '../runtime/ports.js';
 
-/** Of old batches that a step reads. */
+/** Bytes of old batches that one step reads, unless the load requires more. */
 export const STEP_BYTES = 64 * 1024;
-/** Half of what is read may be written again: twice as much would only just keep the log from growing. */
+/**
+ * Bytes to read per byte written. Half of what is read may be rewritten, so a factor of 2 would only just keep the log
+ * from growing.
+ */
 const READ_PER_WRITTEN = 4;
 const PAUSE_MS = 20;
 
@@ -16,7 +20,7 @@ export class CleaningPace {
   readonly #timers: Pick<Timers, 'after'> | undefined;
   readonly #onRested: () => void;
   #pause: Timer | undefined;
-  /** Bytes to be read for what was written since the last step. */
+  /** Bytes that the cleaner must read to make up for the writes since its last step. */
   #owed = 0;
 
   /** Without timers there are no pauses. */
@@ -25,7 +29,10 @@ export class CleaningPace {
     this.#onRested = onRested;
   }
 
-  /** While there is something to clean: bytes that a step is to read now; 0: it is not its time. `written`: by groups, in the last batch. */
+  /**
+   * Call it while cleaning is due. Returns the bytes to read in a step now, or 0 during a pause. `written` is the bytes
+   * that groups wrote in the last batch.
+   */
   step(written: number): number {
     if (written > 0) this.#owed += READ_PER_WRITTEN * Math.max(SECTOR_BYTES, written);
     if (this.#pause !== undefined && this.#owed < STEP_BYTES) return 0;

@@ -1,12 +1,13 @@
-// Releases before this format kept the log in a LevelDB, in the same folder. The first start takes it over, and an operator
-// may give it back. The log itself says which of the two is in force, so that a crash at any moment leaves one that is whole:
+// Migrates the Raft log between segments and the LevelDB in which earlier releases kept it, in the same folder. The
+// first start converts it, and an operator can convert it back. The log's last owner record says which copy is
+// authoritative, so a crash at any point leaves a complete one:
 //
-// | the log's last word | in force |
+// | last owner record | authoritative |
 // | --- | --- |
-// | none, as it is empty | the LevelDB, if there is one |
-// | `begins` | the LevelDB: it was being taken over |
-// | anything else | the log; a LevelDB is of no use, and removed |
-// | `left` | the LevelDB: it was given back |
+// | none, because the log is empty | the LevelDB, if there is one |
+// | `begins` | the LevelDB: its migration was interrupted |
+// | anything else | the log; a leftover LevelDB is removed |
+// | `left` | the LevelDB: the log was converted back |
 
 import { CorruptionError, DAMAGE_REMEDY } from '../errors.js';
 import type { Entry } from '../raft/types.js';
@@ -32,7 +33,10 @@ import type { GroupLog } from './types.js';
 const RECORDS = 1_000;
 const BATCH_BYTES = 1024 * 1024;
 
-/** To be called before the log is used. Rejects with CorruptionError when what is in force is not whole. */
+/**
+ * Migrates a LevelDB log, if there is one. Call it before the log is used. Rejects with CorruptionError if the
+ * authoritative copy is incomplete.
+ */
 export async function takeOver(disk: Disk, path: string, log: DiskLog, groups: StoredGroups): Promise<void> {
   const isThere = await disk.hasStore(path);
   if (groups.isInForce) {
@@ -67,7 +71,7 @@ async function copy(store: OrderedStore, log: DiskLog, groups: StoredGroups): Pr
     writer.reset();
   };
   writer.owner(Owner.begins);
-  /** Of each group: where its log begins. */
+  /** The index of each group's snapshot point. */
   const points = new Map<number, number>();
   const iterator = store.iterate({});
   try {
@@ -86,7 +90,7 @@ async function copy(store: OrderedStore, log: DiskLog, groups: StoredGroups): Pr
   await write();
 }
 
-/** The keys of a group are in this order: hard state, snapshot point, entries. */
+/** Relies on the order of a group's keys: hard state, snapshot point, entries. */
 function copyRecord(
   path: string,
   key: Uint8Array,
@@ -102,20 +106,20 @@ function copyRecord(
     writer.point(group, point, RecordKind.point);
   } else {
     const entry = decodeEntry(path, key, value);
-    // A crash may have left entries that were being removed.
+    // Skip entries at or below the snapshot point: a crash may have interrupted their removal.
     if (entry.index > (points.get(group) ?? 0)) writer.entries(group, [entry], 0, 1, RecordKind.entries);
   }
 }
 
 /**
- * Writes the log as earlier releases have it, for one of them to go on from. The log must not be written to any more. `opened`: its
- * groups, if they are open already.
+ * Converts the log back to the LevelDB format of earlier releases. The log must not be written to afterwards. `opened`
+ * are its groups, if they are already open.
  */
 export async function giveBack(disk: Disk, path: string, log: LogStore, opened?: readonly GroupLog[]): Promise<void> {
   const store = await disk.openStore(path);
   try {
     for (const group of opened ?? (await log.openAll())) await copyBack(store, group);
-    // Synced, with all that was written before.
+    // An empty synced batch makes all earlier writes durable.
     await store.batch().write({ sync: true });
   } finally {
     await store.close();

@@ -1,6 +1,7 @@
-// Recent log entries of all groups in memory, bounded together: what followers need next, and what
-// is applied next, is nearly always among them. Entries that are on their way to the disk stay: they are nowhere else,
-// and in their place the disk may still hold what they replace. What a leader may have uncommitted bounds those.
+// Caches the recent log entries of all groups under one memory limit. The entries that followers need next, and those
+// that are applied next, are almost always here. Entries that are not on disk yet are never evicted: there is no other
+// copy, and the disk may still hold the entries that they replace. The leader's limit on uncommitted entries bounds
+// their size.
 
 import type { Entry } from '../raft/types.js';
 
@@ -12,7 +13,7 @@ export class GroupEntries {
   #entries: Entry[] = [];
   #head = 0;
   #first = 0;
-  /** Entries up to here are on disk; the rest must not be dropped. */
+  /** Entries up to this index are on disk. Later ones must not be evicted. */
   #written = 0;
 
   constructor(cache: EntryCache) {
@@ -58,7 +59,7 @@ export class GroupEntries {
     }
   }
 
-  /** False: there is none, or it is not on disk yet. */
+  /** Evicts the oldest entry. Returns false if there is none, or if it is not on disk yet. */
   dropOldest(): boolean {
     if (this.length === 0 || this.#first > this.#written) return false;
     const entry = this.#entries[this.#head] as Entry;
@@ -82,7 +83,7 @@ export class EntryCache {
   readonly #bytesMax: number;
   readonly #groups: GroupEntries[] = [];
   #bytes = 0;
-  #turn = 0;
+  #cursor = 0;
 
   constructor(bytesMax: number) {
     this.#bytesMax = bytesMax;
@@ -97,12 +98,12 @@ export class EntryCache {
     if (bytes >= 0 && this.#bytes > this.#bytesMax) this.#shrink();
   }
 
-  /** Groups take turns in giving up their oldest entry. */
+  /** Evicts the oldest entry of each group in round-robin order, until the cache fits its limit. */
   #shrink(): void {
     let idle = 0;
     while (this.#bytes > this.#bytesMax && idle < this.#groups.length) {
-      this.#turn = (this.#turn + 1) % this.#groups.length;
-      idle = this.#groups[this.#turn]?.dropOldest() === true ? 0 : idle + 1;
+      this.#cursor = (this.#cursor + 1) % this.#groups.length;
+      idle = this.#groups[this.#cursor]?.dropOldest() === true ? 0 : idle + 1;
     }
   }
 }

@@ -1,4 +1,4 @@
-// The log of one group, as its replica sees it: what was submitted, also before it is on disk.
+// The Raft log of one group. Reads include submitted writes that are not on disk yet.
 
 import { CorruptionError, DAMAGE_REMEDY, invariant } from '../errors.js';
 import type { Entry, HardState } from '../raft/types.js';
@@ -18,10 +18,13 @@ const NO_SNAPSHOT: LogPoint = {
   confState: { voters: [], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false },
 };
 
-/** For one call with a bound: the event loop stands still meanwhile, and a batch may have one entry of the group only. */
+/**
+ * Maximum batches read by one size-limited `entries` call. Reads block the event loop, and a batch may hold only one
+ * entry of the group.
+ */
 const BATCHES_READ_MAX = 64;
 
-/** What the records of a group come to. */
+/** The result of replaying a group's records. */
 export interface StoredGroup {
   readonly places: LogPlaces;
   readonly terms: Terms;
@@ -29,16 +32,16 @@ export interface StoredGroup {
   point: LogPoint | undefined;
 }
 
-/** Writes records to a batch, whose number it is given. */
+/** Writes records into the batch with the given number. */
 export type Fill = (writer: RecordWriter, batch: number) => void;
 
-/** Throws CorruptionError when something is missing. */
+/** Throws CorruptionError if the group's log has a gap or lacks committed entries. */
 export function checkStored(path: string, group: number, { places, hardState, point }: StoredGroup): void {
   const damaged = (what: string): never => {
     throw new CorruptionError(path, -1, `group ${group}: ${what}`, DAMAGE_REMEDY);
   };
   const begin = point?.index ?? 0;
-  // One that was given up holds none: releases that did not look for them left some there.
+  // A discarded group has no entries. Drop any that an earlier release left behind.
   if (point?.index === 0) places.truncateFrom(0);
   const gap = places.gapBehind(begin);
   if (gap !== undefined) damaged(`log entry ${gap[0]} is missing: the next one stored is ${gap[1]}`);
@@ -53,17 +56,19 @@ export function checkStored(path: string, group: number, { places, hardState, po
 export class StoredGroupLog implements GroupLog {
   readonly group: number;
   readonly #file: LogStore;
-  /** Of what has come to a batch; the rest of the fields is ahead of it by what waits. */
+  /**
+   * Locations of the records that are already in a batch. The other fields also reflect writes that are still queued.
+   */
   readonly #places: LogPlaces;
   readonly #recent: GroupEntries;
   readonly #terms: Terms;
   #hardState: HardState;
   #snapshot: LogPoint;
   #lastIndex: number;
-  /** Of each write under way, in their order: its last entry, as far as no later write replaces it. */
+  /** For each pending write, in order, the index of its last entry that no later write has replaced. */
   #writing: { last: number }[] = [];
 
-  /** Throws CorruptionError when something is missing. */
+  /** Throws CorruptionError if the group's log has a gap or lacks committed entries. */
   constructor(group: number, file: LogStore, stored: StoredGroup, cache: EntryCache) {
     this.group = group;
     this.#file = file;
@@ -85,7 +90,7 @@ export class StoredGroupLog implements GroupLog {
     return this.#hardState;
   }
 
-  /** Every other snapshot point that is written has something behind it. */
+  /** A stored snapshot point with index 0 marks a discarded group. All other stored points have a higher index. */
   get isDiscarded(): boolean {
     return this.#snapshot !== NO_SNAPSHOT && this.#snapshot.index === 0;
   }
@@ -134,7 +139,9 @@ export class StoredGroupLog implements GroupLog {
     return this.#recent.get(index) === undefined;
   }
 
-  /** Entries from `index` on that stand together, up to `to`; one at least. */
+  /**
+   * Reads from disk at least one entry, starting at `index` and ending at `to` or at the end of its run in the batch.
+   */
   #read(index: number, to: number): readonly Entry[] {
     const run = this.#places.runAt(index);
     const isThere = run !== undefined && run.first <= index;
@@ -167,32 +174,32 @@ export class StoredGroupLog implements GroupLog {
 
   #remember(entries: readonly Entry[]): void {
     for (const { index, term } of entries) {
-      invariant(index === this.#lastIndex + 1, `entry ${index} behind ${this.#lastIndex}`);
+      invariant(index === this.#lastIndex + 1, `entry ${index} does not follow ${this.#lastIndex}`);
       this.#terms.append(index, term);
       this.#lastIndex = index;
     }
     this.#recent.append(entries);
   }
 
-  /** What is under way and was to be behind `index` is replaced. */
-  #replaceBehind(index: number): void {
+  /** Records that entries after `index` in pending writes have been replaced. */
+  #replaceAfter(index: number): void {
     for (const write of this.#writing) write.last = Math.min(write.last, index);
   }
 
-  /** The log starts anew behind a snapshot. */
+  /** Empties the log, which then continues after the snapshot. */
   #restart(snapshot: LogPoint): void {
     this.#recent.truncateFrom(0);
-    this.#replaceBehind(snapshot.index);
+    this.#replaceAfter(snapshot.index);
     this.#terms.reset();
     this.#snapshot = snapshot;
     this.#lastIndex = snapshot.index;
   }
 
-  /** Entries from `index` on are replaced. */
+  /** Removes the entries from `index` on, before they are replaced. */
   #truncateFrom(index: number): void {
     invariant(index > this.#snapshot.index, `entry ${index} is below the snapshot point`);
     this.#recent.truncateFrom(index);
-    this.#replaceBehind(index - 1);
+    this.#replaceAfter(index - 1);
     this.#terms.truncateFrom(index);
     this.#lastIndex = index - 1;
   }
@@ -224,7 +231,7 @@ export class StoredGroupLog implements GroupLog {
   }
 
   goOnFrom(generation: number): Promise<void> {
-    invariant(this.#snapshot.index > 0, 'a log that has not been cut begins with the first state');
+    invariant(this.#snapshot.index > 0, 'a log without a snapshot point cannot change its state generation');
     return new Promise((done) => this.#putPoint({ ...this.#snapshot, generation }, done));
   }
 

@@ -12,22 +12,22 @@ export interface Places {
   readonly walDir?: string | undefined;
 }
 
-/** The plain and the encrypted form of a store's folder. Both hold data while one is converted into the other. */
+/** The folders of a store's plaintext and encrypted forms. Both hold data during a conversion. */
 export const formsOf = (folder: string): string[] => [folder, encryptedPath(folder)];
 
-/** The encrypted form inside a WAL directory or a volume. */
+/** The folder of the encrypted form when it is nested inside a WAL directory or a volume. */
 const nestedIn = (folder: string): string => `${folder}/encrypted`;
 
 export class LockedDirectory {
   readonly dataDir: string;
   readonly walDir: string | undefined;
-  /** The usual paths of the plain stores. They are valid on `disk`, also with a WAL directory. */
+  /** The usual paths of the plaintext stores. They are valid on `disk` even with a WAL directory. */
   readonly log: string;
   readonly state: string;
-  /** Does not encrypt. */
+  /** A disk that maps the usual paths to their actual locations. It does not encrypt. */
   readonly disk: Disk;
   readonly #physical: Disk;
-  /** Complete when `lock` resolves. */
+  /** Maps usual paths to actual locations. Complete once `lock` resolves. */
   readonly #places = new Map<string, string>();
   readonly #locks: (readonly [path: string, lock: DiskLock])[] = [];
 
@@ -45,7 +45,7 @@ export class LockedDirectory {
   static async lock(places: Places, disk: Disk): Promise<LockedDirectory> {
     const directory = new LockedDirectory(places, disk);
     try {
-      // Earlier releases do not know this lock. They hold those of their LevelDBs.
+      // Earlier releases do not take this lock, so the locks of their LevelDBs are checked too.
       await directory.#take(`${places.dataDir}/member/lock`, formsOf(directory.state));
       if (places.walDir !== undefined) await directory.#take(`${places.walDir}/wal.lock`, []);
       await directory.#placeEncryptedForms();
@@ -60,7 +60,10 @@ export class LockedDirectory {
     this.#locks.push([path, await this.#physical.lock(path, stores)]);
   }
 
-  /** Keeps the encrypted form on the volume of the plain one, unless the data or the operator has chosen the usual folder. */
+  /**
+   * Nests the encrypted form inside the plaintext folder if that is a volume, unless the usual `.encrypted` folder
+   * already exists.
+   */
   async #placeEncryptedForms(): Promise<void> {
     const disk = this.#physical;
     for (const folder of this.walDir === undefined ? [this.log, this.state] : [this.state]) {
@@ -72,7 +75,7 @@ export class LockedDirectory {
     }
   }
 
-  /** Whether the encrypted form of a store is inside the usual folder of the plain one. */
+  /** Whether the encrypted form of a store is nested inside the usual folder of the plaintext form. */
   isNested(folder: string): boolean {
     return this.placeOf(encryptedPath(folder)) === nestedIn(folder);
   }
@@ -82,8 +85,8 @@ export class LockedDirectory {
   }
 
   /**
-   * Rejects with ConfigError when links or mounts make one folder out of two of the stores' forms and `others`. A start clears
-   * the folders that are not in force, and would remove the data through its second path.
+   * Rejects with ConfigError if links or mounts make any two of the stores' folders and `others` the same folder.
+   * Startup clears the folders that are not in use, and would delete the data through its second path.
    */
   async refuseSharedFolders(others: readonly string[]): Promise<void> {
     const seen = new Map<string, string>();
@@ -101,7 +104,7 @@ export class LockedDirectory {
     }
   }
 
-  /** Where the folder of a store really is, for messages. */
+  /** The actual location of a store's folder, for messages. */
   placeOf(folder: string): string {
     return this.#places.get(folder) ?? folder;
   }
@@ -111,7 +114,7 @@ export class LockedDirectory {
     return hasData(this.disk, folder);
   }
 
-  /** Whether a form of the log is inside the data directory, although there is a WAL directory. */
+  /** Whether a log remains at `folder` inside the data directory, although a WAL directory is configured. */
   async isLeftBehind(folder: string): Promise<boolean> {
     return this.placeOf(folder) !== folder && hasData(this.#physical, folder);
   }
@@ -126,7 +129,7 @@ export class LockedDirectory {
     return undefined;
   }
 
-  /** Removes the folders of the locks. Nothing but `release` may follow. */
+  /** Removes the lock folders. Only `release` may be called afterwards. */
   async removeLocks(): Promise<void> {
     for (const [path] of this.#locks) await this.#physical.clear(path);
   }

@@ -1,15 +1,18 @@
-// Gives segments of the log back. What quiet groups still need of the oldest one is written again, behind the rest: so the
-// log takes about twice what is needed of it, however few groups write.
+// Reclaims log segments. The records in the oldest segment that idle groups still need are rewritten at the end of the
+// log. So the log occupies about twice its live data, however few groups write.
 
 import type { DiskLog } from '../runtime/ports.js';
 import type { LiveBytes, LogPlaces } from './log-places.js';
 import { entriesIn, RecordKind, type RecordWriter, recordsOf } from './log-records.js';
 
-/** Of a step, however small they are: each is a call to the system. */
+/** Maximum batches read in one step, however small they are, because each read is a system call. */
 const STEP_BATCHES = 64;
 const SEGMENTS_MIN = 3;
 
-/** What a group needs of a batch: entries from `first` on; undefined: its hard state, or where its log begins. */
+/**
+ * A live record in a batch: a group's run of entries that starts at `first`, or, if that is undefined, its hard state
+ * or snapshot point.
+ */
 interface Needed {
   readonly group: number;
   readonly first: number | undefined;
@@ -19,10 +22,10 @@ export class LogCleaner {
   readonly #log: DiskLog;
   readonly #groups: ReadonlyMap<number, LogPlaces>;
   readonly #live: LiveBytes;
-  /** Of the oldest segment: batches that hold something that is needed. */
+  /** The batches of the oldest segment that still hold live records. */
   #work: (readonly [batch: number, needed: Needed[]])[] = [];
   #segments = 0;
-  /** Batches below this one are rewritten however little of them is waste; 0: none. */
+  /** Batches below this number are rewritten even if they hold little garbage. 0 if no rewrite is forced. */
   #forcedEnd = 0;
 
   constructor(log: DiskLog, groups: ReadonlyMap<number, LogPlaces>, live: LiveBytes) {
@@ -31,7 +34,7 @@ export class LogCleaner {
     this.#live = live;
   }
 
-  /** Rewrites all that is needed of the batches below `end`, which is the first batch of a segment. */
+  /** Forces a rewrite of all live records in batches below `end`, which must be the first batch of a segment. */
   force(end: number): void {
     this.#forcedEnd = end;
   }
@@ -40,7 +43,7 @@ export class LogCleaner {
     return this.#forcedEnd > 0;
   }
 
-  /** Releases what it can. True: something should be written again. */
+  /** Releases the batches that are no longer needed, and returns whether a cleaning step is due. */
   isDue(): boolean {
     if (this.#work.length > 0) return true;
     if (this.isForced) return this.#planForced();
@@ -53,7 +56,7 @@ export class LogCleaner {
     return this.#work.length > 0;
   }
 
-  /** Always true: the last step has nothing to rewrite, but its batch makes the last release durable. */
+  /** Always returns true: the last step has nothing to rewrite, but its batch makes the last release durable. */
   #planForced(): boolean {
     this.#release();
     const [oldest, next] = this.#log.segments;
@@ -62,7 +65,7 @@ export class LogCleaner {
     return true;
   }
 
-  /** Less than half of what is full is needed. */
+  /** Whether live data is less than half the size of the full segments. */
   #isWasteful(): boolean {
     const { segments } = this.#log;
     let bytes = 0;
@@ -91,13 +94,13 @@ export class LogCleaner {
       }
       places.runsBefore(end, (first, batch) => add(batch, group, first));
     }
-    // From the end: the oldest one is taken first.
+    // Sorted newest first, because `fill` pops the oldest batch from the end.
     this.#work = [...work].sort(([a], [b]) => b - a);
   }
 
-  /** Writes some of it again: what is needed of the next old batches, until they come to `bytes`. */
+  /** Runs one step: rewrites the live records of the next old batches, until about `bytes` have been read. */
   fill(writer: RecordWriter, batch: number, bytes: number): void {
-    /** Of each group: the lowest and the highest entry that was moved. */
+    /** The lowest and highest moved entry index of each group. */
     const moved = new Map<LogPlaces, readonly [number, number]>();
     for (let batches = 0, read = 0; batches < STEP_BATCHES && read < bytes; ) {
       const [old, all] = this.#work.pop() ?? [0, []];
@@ -119,7 +122,7 @@ export class LogCleaner {
     for (const [places, [lowest, highest]] of moved) places.merge(lowest, highest);
   }
 
-  /** Since the plan was made it may have been cut off, or replaced. */
+  /** Whether the record is still live. It may have been truncated or replaced since the plan was made. */
   #isStillIn(batch: number, { group, first }: Needed): boolean {
     const places = this.#groups.get(group) as LogPlaces;
     if (first !== undefined) return places.runAt(first)?.batch === batch;
@@ -135,7 +138,7 @@ interface Move {
   readonly batch: number;
 }
 
-/** What has been replaced since stays behind. */
+/** Moves a group's hard state and snapshot point, unless they have been replaced meanwhile. */
 function moveHead(data: Uint8Array, { group, places, old, writer, batch }: Move): void {
   const records = [...recordsOf(data)].filter((record) => record.group === group);
   const hardState = records.findLast(({ kind }) => kind === RecordKind.hardState);
@@ -148,7 +151,7 @@ function moveHead(data: Uint8Array, { group, places, old, writer, batch }: Move)
   }
 }
 
-/** Returns the last entry of the run; `first` when that is gone. */
+/** Moves a run of entries. Returns the index of its last entry, or `first` if the run is no longer live. */
 function moveEntries(data: Uint8Array, first: number, { group, places, old, writer, batch }: Move): number {
   const run = places.runAt(first);
   if (run === undefined || run.batch !== old) return first;

@@ -1,28 +1,29 @@
-// Where in the log that lies which a group needs. It is what reading the records in their order comes to, at every moment.
+// An index of the batches that hold a group's live records. It always equals the result of replaying the log's records
+// in order.
 
-/** Of all groups. */
+/** Bytes of live records, summed over all groups. */
 export interface LiveBytes {
   bytes: number;
 }
 
-/** Of a run of entries in one batch: its first and last index, the batch, its bytes. */
+/** Fields per run of consecutive entries in one batch: first index, last index, batch number, bytes. */
 const RUN = 4;
 const [FIRST, LAST, BATCH, BYTES] = [0, 1, 2, 3] as const;
-/** Runs in front that are gone, before the rest moves up. */
-const GONE_MAX = 1_024 * RUN;
+/** Number of dropped array slots at the front above which the array is compacted. */
+const DROPPED_MAX = 1_024 * RUN;
 
 export class LogPlaces {
   readonly #live: LiveBytes;
-  /** One behind the other, in the order of their entries; numbers alone, since there may be as many as entries. */
+  /** The runs in entry order, flattened into numbers to save memory: there may be one run per entry. */
   #runs: number[] = [];
-  /** Where the runs begin: those before it are gone. */
+  /** Offset of the first live run in `#runs`. Earlier runs have been dropped. */
   #begin = 0;
-  /** Batch and bytes of the record; 0 when there is none. */
+  /** Batch number and size of the hard state record, and below of the snapshot point record. 0 if there is none. */
   #hardState = 0;
   #hardStateBytes = 0;
   #point = 0;
   #pointBytes = 0;
-  /** The first batch that is needed; undefined: to be found again. */
+  /** Cache for `lowest`. Undefined if it must be recomputed. */
   #lowest: number | undefined = Number.POSITIVE_INFINITY;
 
   constructor(live: LiveBytes) {
@@ -37,7 +38,7 @@ export class LogPlaces {
     return this.#point;
   }
 
-  /** The first batch that is needed; Infinity when none is. */
+  /** The oldest batch that the group needs, or Infinity if it needs none. */
   get lowest(): number {
     this.#lowest ??= this.#findLowest();
     return this.#lowest;
@@ -77,14 +78,17 @@ export class LogPlaces {
     this.#added(batch, bytes);
   }
 
-  /** Entries [first, last], which replace all from `first` on. */
+  /** Adds entries [first, last], which replace all entries from `first` on. */
   append(first: number, last: number, batch: number, bytes: number): void {
     this.truncateFrom(first);
     this.#runs.push(first, last, batch, bytes);
     this.#added(batch, bytes);
   }
 
-  /** Entries [first, last], of one run, stand in another batch now. When what is before this was not read, they are new. */
+  /**
+   * Records that entries [first, last] of one run have moved to `batch`. They are inserted as new if their old batch
+   * was not replayed.
+   */
   move(first: number, last: number, batch: number, bytes: number): void {
     const at = this.#find(first);
     if (at < this.#runs.length && this.#at(at, FIRST) <= last) {
@@ -95,19 +99,19 @@ export class LogPlaces {
         this.#runs.splice(at, RUN, first, last, batch, bytes, last + 1, end, old, rest);
         this.#added(old, rest);
       } else this.#runs.splice(at, RUN, first, last, batch, bytes);
-    } else if (this.#goesOn(at - RUN, first, batch)) this.#extend(at - RUN, last, bytes);
+    } else if (this.#continues(at - RUN, first, batch)) this.#extend(at - RUN, last, bytes);
     else this.#runs.splice(at, 0, first, last, batch, bytes);
     this.#added(batch, bytes);
   }
 
-  /** Of the runs that hold entries [first, last], those become one that lie in one batch and go on from each other. */
+  /** Coalesces adjacent runs within entries [first, last] that are in the same batch. */
   merge(first: number, last: number): void {
     const from = this.#find(first);
     const end = Math.min(this.#find(last) + RUN, this.#runs.length);
     if (from >= end) return;
     let kept = from;
     for (let at = from + RUN; at < end; at += RUN) {
-      if (this.#goesOn(kept, this.#at(at, FIRST), this.#at(at, BATCH))) {
+      if (this.#continues(kept, this.#at(at, FIRST), this.#at(at, BATCH))) {
         this.#extend(kept, this.#at(at, LAST), this.#at(at, BYTES));
       } else {
         kept += RUN;
@@ -117,8 +121,8 @@ export class LogPlaces {
     this.#runs.splice(kept + RUN, end - kept - RUN);
   }
 
-  /** Whether entries from `first` on, in that batch, could be part of the run. */
-  #goesOn(run: number, first: number, batch: number): boolean {
+  /** Whether entries that start at `first` in `batch` directly continue the run. */
+  #continues(run: number, first: number, batch: number): boolean {
     return run >= this.#begin && this.#at(run, BATCH) === batch && this.#at(run, LAST) === first - 1;
   }
 
@@ -146,12 +150,12 @@ export class LogPlaces {
     if (this.#begin < this.#runs.length && this.#at(this.#begin, FIRST) <= index) {
       this.#runs[this.#begin + FIRST] = index + 1;
     }
-    if (this.#begin <= GONE_MAX && this.#begin < this.#runs.length) return;
+    if (this.#begin <= DROPPED_MAX && this.#begin < this.#runs.length) return;
     this.#runs.splice(0, this.#begin);
     this.#begin = 0;
   }
 
-  /** The first run that ends at `index` or behind it. */
+  /** Offset of the first run that ends at or after `index`. */
   #find(index: number): number {
     let low = this.#begin / RUN;
     let high = this.#runs.length / RUN;
@@ -163,21 +167,24 @@ export class LogPlaces {
     return low * RUN;
   }
 
-  /** The run that holds the entry, or else the next one. */
+  /** The run that holds entry `index`, or else the next run. */
   runAt(index: number): { readonly first: number; readonly last: number; readonly batch: number } | undefined {
     const at = this.#find(index);
     if (at >= this.#runs.length) return undefined;
     return { first: this.#at(at, FIRST), last: this.#at(at, LAST), batch: this.#at(at, BATCH) };
   }
 
-  /** Calls `fn` with the first entry and the batch of every run that stands before batch `end`. */
+  /** Calls `fn` with the first index and the batch of every run whose batch is below `end`. */
   runsBefore(end: number, fn: (first: number, batch: number) => void): void {
     for (let at = this.#begin; at < this.#runs.length; at += RUN) {
       if (this.#at(at, BATCH) < end) fn(this.#at(at, FIRST), this.#at(at, BATCH));
     }
   }
 
-  /** Behind `index`: the first entry that is missing although a later one is there, and that one. */
+  /**
+   * Finds the first gap after `index`. Returns the first missing index and the next stored one, or undefined if there
+   * is no gap.
+   */
   gapBehind(index: number): readonly [missing: number, next: number] | undefined {
     let last = index;
     for (let at = this.#begin; at < this.#runs.length; at += RUN) {
@@ -187,7 +194,7 @@ export class LogPlaces {
     return undefined;
   }
 
-  /** 0 when there is no entry. */
+  /** The index of the last entry, or 0 if there are no entries. */
   get lastIndex(): number {
     return this.#runs.length > this.#begin ? this.#at(this.#runs.length - RUN, LAST) : 0;
   }

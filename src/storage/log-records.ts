@@ -1,30 +1,30 @@
-// What a batch of the log consists of: records of groups, one behind the other. Batches have checksums, records need none.
+// A log batch is a sequence of records, each of one group. Batches have checksums, so records need none.
 //
-// | bytes | |
+// | offset | field |
 // | --- | --- |
 // | 0 | kind |
 // | 1 | group |
-// | 5 | bytes of the body, which begins at 9 |
+// | 5 | length of the body, which starts at offset 9 |
 
 import type { Entry, EntryType, HardState } from '../raft/types.js';
 import { fromPointText, toPointText } from './point-text.js';
 import type { LogPoint } from './types.js';
 
 export const RecordKind = {
-  /** Entries that go on from each other, of one term. They replace all from the first of them on. */
+  /** Consecutive entries of one term. They replace all existing entries from their first index on. */
   entries: 0,
-  /** The same, written again: those behind them stay. */
+  /** Entries that the cleaner has rewritten. Unlike `entries`, they do not truncate later entries. */
   moved: 1,
   hardState: 2,
-  /** Entries up to here are not needed any more. */
+  /** A snapshot point: entries up to its index are no longer needed. */
   point: 3,
-  /** The log is empty, and goes on from here. */
+  /** A snapshot point that empties the log, which continues after it. */
   restart: 4,
   owner: 5,
 } as const;
 export type RecordKind = (typeof RecordKind)[keyof typeof RecordKind];
 
-/** Which is the log of this member: this one, or a LevelDB of an earlier release; see earlier-log.ts. */
+/** Says whether this log or an earlier release's LevelDB is authoritative; see earlier-log.ts. */
 export const Owner = { begins: 0, whole: 1, left: 2 } as const;
 export type Owner = (typeof Owner)[keyof typeof Owner];
 
@@ -45,10 +45,10 @@ const RUN_HEAD_BYTES = 20;
 const ENTRY_HEAD_BYTES = 5;
 const HARD_STATE_BYTES = 24;
 const FIRST_BYTES = 64 * 1024;
-/** A larger buffer is given back after its batch. */
+/** A buffer larger than this is freed after its batch. */
 const KEPT_BYTES = 4 * 1024 * 1024;
 
-/** Puts a batch together, in memory that is used again for the next one. */
+/** Builds a batch in a buffer that is reused for the next batch. */
 export class RecordWriter {
   #buffer = Buffer.allocUnsafeSlow(FIRST_BYTES);
   #length = 0;
@@ -66,7 +66,7 @@ export class RecordWriter {
     if (this.#buffer.length > KEPT_BYTES) this.#buffer = Buffer.allocUnsafeSlow(FIRST_BYTES);
   }
 
-  /** Writes the head of a record, and returns where its body begins. */
+  /** Writes a record header, and returns the offset of the body. */
   #begin(kind: RecordKind, group: number, bytes: number): number {
     const at = this.#length;
     const end = at + HEAD_BYTES + bytes;
@@ -82,14 +82,14 @@ export class RecordWriter {
     return at + HEAD_BYTES;
   }
 
-  /** As the others, returns how many bytes it has written. */
+  /** Writes a record with an already encoded body. Like the methods below, it returns the number of bytes written. */
   copy(kind: RecordKind, group: number, body: Uint8Array): number {
     const at = this.#begin(kind, group, body.length);
     this.#buffer.set(body, at);
     return HEAD_BYTES + body.length;
   }
 
-  /** Entries [from, to) of `entries`, which have one term. */
+  /** Writes elements [from, to) of `entries`, which must have the same term. */
   entries(group: number, entries: readonly Entry[], from: number, to: number, kind: RecordKind): number {
     let bytes = RUN_HEAD_BYTES;
     for (let i = from; i < to; i++) bytes += ENTRY_HEAD_BYTES + (entries[i] as Entry).data.length;
@@ -118,7 +118,7 @@ export class RecordWriter {
     return HEAD_BYTES + HARD_STATE_BYTES;
   }
 
-  /** Of the whole log. */
+  /** Writes an owner record, which applies to the whole log instead of one group. */
   owner(owner: Owner): void {
     this.copy(RecordKind.owner, 0, Buffer.from([owner]));
   }
@@ -150,7 +150,7 @@ export function runOf({ body }: LogRecord): Run {
   return { first, last: first + body.readUInt32LE(16) - 1, term: body.readDoubleLE(8) };
 }
 
-/** Entries from `from` to `to`, as far as the record has them. Their data share its memory. */
+/** Decodes those entries from `from` to `to` that the record holds. Their data shares the record's memory. */
 function entriesOf(record: LogRecord, from: number, to: number): Entry[] {
   const { body } = record;
   const { first, last, term } = runOf(record);
@@ -174,8 +174,9 @@ export const hardStateOf = ({ body }: LogRecord): HardState => ({
 export const pointOf = ({ body }: LogRecord): LogPoint => fromPointText(body.toString());
 
 /**
- * Entries from `from` to `to` at most that stand together in a batch; none when it does not hold the first. What an earlier record
- * of the batch has of a later one's first entry, and of all behind that, has been replaced.
+ * Returns consecutive entries of a group from a batch, starting at `from` and ending at `to` at the latest; none if the
+ * batch does not hold `from`. A later record in the batch replaces the entries of an earlier one from its first index
+ * on.
  */
 export function entriesIn(data: Uint8Array, group: number, from: number, to: number): Entry[] {
   let found: LogRecord | undefined;

@@ -1,5 +1,5 @@
-// The node's Raft log of all groups. Writes of all groups go out together: one write in flight, and whatever is queued
-// meanwhile is the next batch, with one sync if any part of it asks for one (group commit).
+// The node's write-ahead log, which holds the Raft logs of all groups. It uses group commit: one write is in flight,
+// and everything that is queued meanwhile forms the next batch, with one sync if any part requests it.
 
 import { errors, InvariantViolation } from '../errors.js';
 import { limits } from '../limits.js';
@@ -14,17 +14,17 @@ import { Owner, RecordWriter } from './log-records.js';
 import { StoredGroups } from './stored-groups.js';
 import type { GroupLog } from './types.js';
 
-/** A batch takes no further write from here on: an entry is read with all of its batch. */
+/** A batch of this size accepts no more writes, because reading one entry reads its whole batch. */
 const BATCH_BYTES = 1024 * 1024;
-/** Batches that were read last: who needs old entries needs many, one after the other. */
+/** Number of recently read batches that are cached. Old entries are usually read sequentially. */
 const READ_BATCHES = 4;
 
 /** Without timers the log is cleaned without pauses. */
 type Time = Pick<Runtime, 'clock'> & { readonly timers?: Pick<Timers, 'after'> };
 
 /**
- * `recentBytesMax`: of entries that are kept in memory, all groups together. Rejects with CorruptionError or ConfigError
- * when the folder can not be trusted or used.
+ * `recentBytesMax` limits the entry cache of all groups together. Rejects with CorruptionError or ConfigError if the
+ * folder is damaged or unusable.
  */
 export async function openLogStore(
   runtime: Pick<Runtime, 'disk'> & Time,
@@ -58,24 +58,27 @@ export class LogStore {
   readonly #pace: CleaningPace;
   readonly #writer = new RecordWriter();
   #queue: Queued[] = [];
-  /** What the write under way consists of. */
+  /** The submissions that make up the batch in flight. */
   #writing: Queued[] = [];
-  /** Its number; 0 when there is none. */
+  /** The number of the batch in flight, or 0 if there is none. */
   #batch = 0;
-  /** Its bytes that the cleaner wrote. */
+  /** Bytes that the cleaner contributed to the batch in flight. */
   #cleanedBytes = 0;
   #isRunning = false;
   #isClosing = false;
   #startedMs = 0;
-  /** Newest first. */
+  /** Cache of recently read batches, most recent first. */
   #read: (readonly [batch: number, data: Uint8Array])[] = [];
   #failure: Error | undefined;
   #onFailure: ((error: Error) => void) | undefined;
   #onSynced: ((ms: number) => void) | undefined;
   #onIdle: (() => void)[] = [];
-  /** No file holds a batch under an older data key. After a restart nothing is known but that the first key has no predecessor. */
+  /**
+   * No file holds a batch encrypted with a data key older than this. It is not persisted, so after a restart it is the
+   * first key.
+   */
   #oldestKeyId = 1;
-  /** Rejects the re-encryption that is running, when a write fails. */
+  /** Rejects the running re-encryption. Called when a write fails. */
   #interrupt: ((error: Error) => void) | undefined;
 
   constructor(log: DiskLog, groups: StoredGroups, { clock, timers }: Time, cache: EntryCache) {
@@ -85,16 +88,16 @@ export class LogStore {
     this.#clock = clock;
     this.#cache = cache;
     this.#cleaner = new LogCleaner(log, groups.places, groups.live);
-    // The cleaner looks at the log between two batches only.
+    // The cleaner may inspect the log only between two batches.
     this.#pace = new CleaningPace(timers, () => this.#isRunning || this.#clean(0));
   }
 
-  /** Those that the log holds something of. */
+  /** The groups that have records in the log. */
   get groups(): readonly number[] {
     return [...this.#groups.places.keys()];
   }
 
-  /** Opens a group's log, checking that it is whole and contiguous. */
+  /** Opens a group's log, and checks that it is complete and contiguous. */
   async openGroup(group: number): Promise<GroupLog> {
     return new StoredGroupLog(group, this, this.#groups.take(group), this.#cache);
   }
@@ -113,8 +116,8 @@ export class LogStore {
   }
 
   /**
-   * Rewrites the log if the data key has changed, and removes its previous files. When it resolves, no file holds a batch under
-   * a key older than the one that was current at the call. Writes continue meanwhile.
+   * Rewrites the log if the data key has changed, and removes its previous files. When it resolves, no file holds a
+   * batch encrypted with a key older than the one that was current at the call. Writes continue meanwhile.
    */
   readonly reencrypt = coalesced(async (): Promise<void> => {
     const { keyId = 1 } = this.#log;
@@ -122,7 +125,7 @@ export class LogStore {
     if (this.#isClosing || this.#failure !== undefined) throw errors.stopped();
     await new Promise<void>((resolve, reject) => {
       this.#interrupt = reject;
-      // A fill runs between two batches.
+      // A `Fill` callback runs between two batches, as `retire` requires.
       const start: Fill = (writer, batch) => {
         writer.owner(Owner.whole);
         this.#log.retire((error) => (error === undefined ? resolve() : reject(error)));
@@ -133,7 +136,7 @@ export class LogStore {
     this.#oldestKeyId = keyId;
   });
 
-  /** A write failed: the node must stop. */
+  /** Registers the listener for a failed write, after which the node must stop. */
   onFailure(fn: (error: Error) => void): void {
     this.#onFailure = fn;
   }
@@ -147,19 +150,22 @@ export class LogStore {
     this.#isClosing = true;
     this.#pace.stop();
     if (this.#isRunning) await new Promise<void>((idle) => this.#onIdle.push(idle));
-    // Whatever still comes in from others finds the log closed: that is no failure of it.
+    // Writes that are submitted after the close are dropped, and are not reported as a failure.
     this.#onFailure = undefined;
     this.#failure ??= new InvariantViolation(`${this.path} is closed`);
     await this.#log.close();
   }
 
-  /** `fill` runs when the batch is put together, in the order of the calls; `done` when it is written, never after a failure. */
+  /**
+   * Queues a write. `fill` runs when the batch is built, in call order. `done` runs once the batch is written, and
+   * never after a failure.
+   */
   submit(fill: Fill, sync: boolean, done: () => void): void {
     if (this.#failure !== undefined) return;
     this.#queue.push({ fill, sync, done });
     if (this.#isRunning) return;
     this.#isRunning = true;
-    // What other groups submit in this turn goes with it.
+    // Defer the write, so that the submissions of other groups in this tick join the batch.
     queueMicrotask(this.#write);
   }
 
@@ -183,7 +189,7 @@ export class LogStore {
     this.#writing = this.#queue;
     this.#queue = taken === this.#writing.length ? [] : this.#writing.splice(taken);
     this.#startedMs = this.#clock.monotonicMs();
-    // A synced one stands for what was written before, too.
+    // An empty batch is skipped unless it is synced, because a sync also makes earlier batches durable.
     if (writer.length === 0 && !sync) return queueMicrotask(() => this.#written(false));
     this.#batch = batch;
     this.#log.append(writer.data, sync, (error) => {
@@ -201,10 +207,10 @@ export class LogStore {
     for (const { done } of written) done();
     this.#clean(bytes);
     if (this.#queue.length > 0) this.#write();
-    else this.#rest();
+    else this.#becomeIdle();
   }
 
-  /** `written`: bytes, by groups. */
+  /** Submits a cleaning step if one is due. `written` is the bytes that groups wrote in the last batch. */
   #clean(written: number): void {
     const { isForced } = this.#cleaner;
     if (this.#isClosing || this.#failure !== undefined || !this.#cleaner.isDue()) return;
@@ -219,25 +225,25 @@ export class LogStore {
     this.submit(fill, true, () => {});
   }
 
-  #rest(): void {
+  #becomeIdle(): void {
     this.#isRunning = false;
     for (const idle of this.#onIdle.splice(0)) idle();
   }
 
-  /** After a failed sync nobody knows what is on disk: nothing more is reported as written. */
+  /** After a failed sync the content of the disk is unknown, so no further write is acknowledged. */
   #fail(error: unknown): void {
     this.#failure = error instanceof Error ? error : new InvariantViolation(String(error));
     this.#queue = [];
     this.#interrupt?.(this.#failure);
     this.#onFailure?.(this.#failure);
-    this.#rest();
+    this.#becomeIdle();
   }
 
-  /** A batch that has been put together. */
+  /** Reads a batch, which may still be in flight. */
   read(batch: number): Uint8Array {
     const known = this.#read.find(([number]) => number === batch);
     if (known !== undefined) return known[1];
-    // What is on its way has been moved there, and is gone from where it was.
+    // Entries that the cleaner moved into the batch in flight are already indexed there, so serve it from memory.
     if (batch === this.#batch) return Buffer.from(this.#writer.data);
     const data = this.#log.read(batch);
     this.#read = [[batch, data] as const, ...this.#read.slice(0, READ_BATCHES - 1)];

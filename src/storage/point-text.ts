@@ -1,4 +1,4 @@
-// A log's beginning as text, in every format that there has been.
+// Encodes a log's snapshot point as JSON text. All log formats use this encoding.
 
 import type { ConfState } from '../raft/types.js';
 import type { LogPoint } from './types.js';

@@ -1,9 +1,8 @@
-// Keys and checksummed records of the log as earlier releases kept it: in a LevelDB.
-//   [group u32][0x00]              hard state
-//   [group u32][0x01]              snapshot point
-//   [group u32][0x02][index u64]   log entry
-// Every value begins with the CRC-32 of its key and the rest of it, so that a record that is
-// damaged, or stands at another's place, is found.
+// The keys and checksummed records of the log in the LevelDB format of earlier releases.
+//    [group u32][0x00]              hard state
+//    [group u32][0x01]              snapshot point
+//    [group u32][0x02][index u64]   log entry
+// Every value starts with a CRC-32 over its key and the rest of the value, which detects damaged and misplaced records.
 
 import { crc32 } from 'node:zlib';
 import { CorruptionError, DAMAGE_REMEDY } from '../errors.js';
@@ -41,7 +40,7 @@ export function indexOfKey(key: Uint8Array): number {
   return bytes.readUInt32BE(5) * 2 ** 32 + bytes.readUInt32BE(9);
 }
 
-/** Of which group the record is, and what of it. */
+/** Decodes the group and the kind of a record from its key. */
 export function kindOfKey(key: Uint8Array): { readonly group: number; readonly kind: 'hardState' | 'point' | 'entry' } {
   const group = Buffer.from(key.buffer, key.byteOffset, key.byteLength).readUInt32BE(0);
   return { group, kind: key[4] === HARD_STATE ? 'hardState' : key[4] === SNAPSHOT ? 'point' : 'entry' };

@@ -23,12 +23,15 @@ export interface StampOwner {
 }
 
 interface Stamp {
-  /** Of the data directory. A member that was emptied and started again has its old member ID, but a new one of these. */
+  /**
+   * The random ID of the data directory. A member that is wiped and restarted keeps its member ID, but gets a new
+   * directory ID.
+   */
   readonly id: string;
   readonly sequence: number;
   readonly owner: string;
   readonly isEncrypted: boolean;
-  /** The WAL directory at that time, for messages only: the log may be moved. */
+  /** The WAL directory when the stamp was written. Used only in messages, because the log may be moved. */
   readonly walDir?: string | undefined;
 }
 
@@ -42,7 +45,7 @@ const stampIn = (folder: string): string => `${folder}/${STAMP_FILE}`;
 export class Stamps {
   readonly #directory: LockedDirectory;
   readonly #recordFile: string;
-  /** What the stamps have in common, with the sequence number of the state. Undefined: there are none. */
+  /** The fields that the stamps share, with the sequence number of the state. Undefined if there are no stamps. */
   #current: Stamp | undefined;
 
   constructor(directory: LockedDirectory) {
@@ -50,7 +53,7 @@ export class Stamps {
     this.#recordFile = `${directory.dataDir}/member/stamps.json`;
   }
 
-  /** For a directory without data, in which stamps may have outlived it. */
+  /** Removes leftover stamps from a directory that holds no data. */
   async remove(): Promise<void> {
     const { disk, log, state } = this.#directory;
     for (const folder of [...formsOf(log), ...formsOf(state)]) await disk.remove(stampIn(folder));
@@ -59,8 +62,8 @@ export class Stamps {
   }
 
   /**
-   * Rejects with CorruptionError when the log or the state is empty, foreign or stale. `isEncrypted` says which form of them
-   * is in force, and `disk` reads that form.
+   * Rejects with CorruptionError if the log or the state is empty, foreign or stale. `isEncrypted` says which form of
+   * them is authoritative, and `disk` reads that form.
    */
   async check(disk: Disk, isEncrypted: boolean): Promise<void> {
     const directory = this.#directory;
@@ -82,11 +85,12 @@ export class Stamps {
     if (logAt < Math.max(recordAt, stateAt)) throw this.#stale('log', log, logAt, Math.max(recordAt, stateAt));
     if (stateAt < Math.max(recordAt, logAt - 1)) throw this.#stale('state', state, stateAt, logAt);
     this.#current = record && { ...record, sequence: stateAt };
-    // Before a conversion back to the recorded form could make the missing stamps look like those of foreign data.
+    // Restore the dropped stamps now. After a conversion back to the recorded form, their absence would look like
+    // foreign data.
     if (this.#current !== undefined && unstamped > 0) await this.#advance({ ...this.#current, isEncrypted });
   }
 
-  /** Throws CorruptionError when the identity is not that of the member which the checked stamps name. */
+  /** Throws CorruptionError if the identity file describes a different member than the checked stamps. */
   checkOwner(identityFile: string, owner: StampOwner): void {
     const stamped = this.#current?.owner;
     if (stamped === undefined || stamped === nameOf(owner)) return;
@@ -104,7 +108,9 @@ export class Stamps {
     await this.#advance({ ...this.#current, ...fields });
   }
 
-  /** As `renew`, after the stores are closed. Does nothing if the folders were removed or replaced meanwhile. */
+  /**
+   * Like `renew`, for use after the stores are closed. Does nothing if the folders were removed or replaced meanwhile.
+   */
   async renewAtStop(): Promise<void> {
     const current = this.#current;
     if (current === undefined) return;
@@ -142,7 +148,7 @@ export class Stamps {
       const stamp = JSON.parse(Buffer.from(bytes).toString()) as Stamp;
       if (typeof stamp.id === 'string' && Number.isSafeInteger(stamp.sequence)) return stamp;
     } catch {
-      // Reported like a stamp that lacks a field.
+      // Invalid JSON is reported below, like a missing field.
     }
     throw new CorruptionError(shown, 0, 'not a readable stamp', DAMAGE_REMEDY);
   }
@@ -159,7 +165,7 @@ export class Stamps {
     }
   }
 
-  /** Looks at both forms, because a start removes the one that is not in force. */
+  /** Checks both the plaintext and the encrypted form, because startup removes the one that is not authoritative. */
   async #refuseForeign(record: Stamp | undefined): Promise<void> {
     for (const part of ['log', 'state'] as const) {
       for (const folder of formsOf(this.#directory[part])) {

@@ -1,6 +1,6 @@
-// Applied state of all groups in one LevelDB. A group's keys live under [group u32][generation u32];
-// which generation is in service stands under [group u32][0xffffffff]. A snapshot from another
-// node is written to a new generation and switched to in one synced record.
+// The applied state of all groups, in one LevelDB. A group's keys have the prefix [group u32][generation u32], and the
+// key [group u32][0xffffffff] holds the active generation. A snapshot from another node is written to a new generation,
+// which one synced record then activates.
 
 import { crc32 } from 'node:zlib';
 import { asBuffer } from '../bytes.js';
@@ -12,7 +12,7 @@ import type { GroupState, StateBatch, StateReplacement, StateSnapshot } from './
 const STATE_CACHE_BYTES = 64 * 1024 * 1024;
 const STATE_WRITE_BUFFER_BYTES = 16 * 1024 * 1024;
 
-/** Rejects with CorruptionError or ConfigError when the folder can not be trusted or used. */
+/** Rejects with CorruptionError or ConfigError if the folder is damaged or unusable. */
 export async function openStateStore(runtime: Pick<Runtime, 'disk'>, path: string): Promise<StateStore> {
   let state: StateStore | undefined;
   const store = await runtime.disk.openStore(path, {
@@ -20,7 +20,7 @@ export async function openStateStore(runtime: Pick<Runtime, 'disk'>, path: strin
     writeBufferBytes: STATE_WRITE_BUFFER_BYTES,
     patient: true,
     staggered: true,
-    // The scrub starts when the store is open, and its first finding comes a minute later or after a merge.
+    // `state` is set by then: the scrub reports damage a minute after opening, or after a compaction, at the earliest.
     onDamage: (error) => state?.fail(error),
   });
   state = new StateStore(store);
@@ -28,9 +28,9 @@ export async function openStateStore(runtime: Pick<Runtime, 'disk'>, path: strin
 }
 
 /**
- * All groups write through it. LevelDB refuses every write after one that failed: what the failed one held is lost, and nothing
- * may come to stand behind the hole. So the node must stop, also when the one who wrote can go on without it; what is on disk
- * is whole, and the log has the rest. It must also stop when a read or the scrub finds damage: other keys may be affected.
+ * All groups write through this class. After a failed write the store rejects all later ones, so that no write follows
+ * a gap. The node must then stop, even if the writer could continue; the data on disk is consistent, and the log holds
+ * the rest. The node must also stop when a read or the scrub finds corruption, because other keys may be affected.
  */
 export class StateStore {
   readonly #store: OrderedStore;
@@ -42,7 +42,7 @@ export class StateStore {
     this.#store = store;
   }
 
-  /** Called once, at the first failed write or the first damage, of whichever group. */
+  /** Registers a listener that is called once, at the first failed write or corruption in any group. */
   onFailure(fn: (error: Error) => void): void {
     this.#onFailure = fn;
   }
@@ -52,7 +52,7 @@ export class StateStore {
     this.#onCompact = fn;
   }
 
-  /** For the groups' states. */
+  /** Compacts a key range, and then runs the `onCompact` listener. For use by group states. */
   async compact(gte: Uint8Array, lt: Uint8Array): Promise<void> {
     await this.#store.compactRange(gte, lt).catch(this.readFailed);
     await this.#onCompact?.();
@@ -66,13 +66,13 @@ export class StateStore {
   }
 
   async close(): Promise<void> {
-    // Whatever still comes in from others finds the store closed: that is no failure of it.
+    // Writes that arrive after the close fail, but must not be reported as a store failure.
     this.#onFailure = undefined;
     await Promise.all(this.#open.map((state) => state.idle()));
     await this.#store.close();
   }
 
-  /** For the groups' states, as `clear`. */
+  /** Writes a batch and reports a failure. Like `clear`, it is for use by group states. */
   write(batch: StoreBatch, options: { readonly sync: boolean }): Promise<void> {
     return batch.write(options).catch((error) => this.#failed(error));
   }
@@ -81,7 +81,7 @@ export class StateStore {
     return this.#store.clear(gte, lt).catch((error) => this.#failed(error));
   }
 
-  /** For the groups' states: rethrows the error of a read, after reporting it if it is damage. */
+  /** Rethrows the error of a read, after reporting it if it is corruption. For use by group states. */
   readonly readFailed = (error: unknown): never => {
     if (error instanceof CorruptionError) this.fail(error);
     throw error;
@@ -106,11 +106,11 @@ type Source = Pick<OrderedStore, 'path'> & Pick<StateStore, 'readFailed'>;
 
 const PREFIX_BYTES = 8;
 const POINTER_GENERATION = 0xffffffff;
-/** The store's own keys inside a generation; users' keys start below 0xff. */
+/** The key of the applied position within a generation. Keys that start with 0xff are reserved for the store. */
 const APPLIED_KEY = Buffer.from([0xff, 0x01]);
 const NO_NAME = Buffer.alloc(0);
 const NO_VALUE = NO_NAME;
-const RENEWED_AT_ONCE = 1_000;
+const UPGRADE_BATCH_RECORDS = 1_000;
 
 interface Position {
   readonly index: number;
@@ -124,19 +124,18 @@ function prefixOf(group: number, generation: number): Buffer {
   return out;
 }
 
-/** Of a record: bytes of the checksum before its value. */
+/** Bytes of the checksum that precedes each stored value. */
 const CHECKSUM_BYTES = 4;
 
 /**
- * Where one generation of one group has its records. The checksum of a record covers its value and its whole key, with
- * group and generation: one that stands at another's place is as wrong as a damaged one, and every group has records of
- * the same names.
+ * The key space of one generation of one group. A record's checksum covers its value and its full key, including group
+ * and generation. All groups use the same key names, so this is needed to detect a misplaced record.
  */
 class KeySpace {
   readonly prefix: Buffer;
   readonly #sum: number;
 
-  /** `sum`: of the first versions 0, see `#renew`. */
+  /** `sum` is the checksum's initial value. Early releases used 0; see `#upgradeChecksums`. */
   constructor(group: number, generation: number, sum?: number) {
     this.prefix = prefixOf(group, generation);
     this.#sum = sum ?? crc32(this.prefix);
@@ -149,7 +148,7 @@ class KeySpace {
     return out;
   }
 
-  /** A value as it is stored. */
+  /** Returns the stored form of a value: its checksum, then the value. */
   seal(name: Uint8Array, value: Uint8Array): Buffer {
     const out = Buffer.allocUnsafe(CHECKSUM_BYTES + value.length);
     out.writeUInt32LE(crc32(value, crc32(name, this.#sum)), 0);
@@ -157,13 +156,13 @@ class KeySpace {
     return out;
   }
 
-  /** Whether a stored record is what was written under this name. */
+  /** Whether a stored record's checksum is valid for this name. */
   fits(name: Uint8Array, stored: Buffer): boolean {
     if (stored.length < CHECKSUM_BYTES) return false;
     return stored.readUInt32LE(0) === crc32(stored.subarray(CHECKSUM_BYTES), crc32(name, this.#sum));
   }
 
-  /** The value of a stored record; throws CorruptionError when it is not what was written under this name. */
+  /** Returns the value of a stored record. Throws CorruptionError if its checksum is not valid for this name. */
   unseal(path: string, name: Uint8Array, stored: Uint8Array): Buffer {
     const bytes = asBuffer(stored);
     if (!this.fits(name, bytes)) {
@@ -194,13 +193,13 @@ class StoredGroupState implements GroupState {
   readonly #source: Source;
   #generation = 0;
   #space: KeySpace;
-  /** Of the record that tells which generation is in service; its name is empty. */
+  /** The key space of the record that holds the active generation. That record has an empty name. */
   readonly #pointer: KeySpace;
   #applied: Position = { index: 0, term: 0 };
   #committing = false;
   /**
-   * Invariant: only a task of this queue writes or clears a generation that is not in service, or switches to one. So a late
-   * removal cannot hit the records of the next replacement, which has the same generation number as an aborted one.
+   * Invariant: only a task of this queue writes, clears or activates an inactive generation. So a late removal cannot
+   * hit the records of the next replacement, which has the same generation number as an aborted one.
    */
   readonly #staging = new SerialQueue();
   /** Identifies the only replacement that may still write. */
@@ -215,28 +214,28 @@ class StoredGroupState implements GroupState {
     this.#pointer = new KeySpace(group, POINTER_GENERATION);
   }
 
-  /** Reads which generation is in service and how far it is applied. Throws CorruptionError. */
+  /** Reads the active generation and its applied position. Throws CorruptionError. */
   async load(): Promise<void> {
     const pointer = this.#store.getSync(this.#pointer.prefix);
     if (pointer !== undefined) this.#use(this.#pointer.unseal(this.#store.path, NO_NAME, pointer).readUInt32LE(0));
-    // Whatever a crash left of other generations is of no use.
+    // Remove other generations, which a crash may have left behind.
     this.#clear(0, this.#generation);
     this.#clear(this.#generation + 1, POINTER_GENERATION);
-    await this.#renew();
+    await this.#upgradeChecksums();
     this.#applied = decodePosition(this.getSync(APPLIED_KEY));
   }
 
-  /** Checksums of the first versions did not cover group and generation: such a state is written anew. */
-  async #renew(): Promise<void> {
+  /** Rewrites a state from an early release, whose checksums did not cover group and generation. */
+  async #upgradeChecksums(): Promise<void> {
     const { path } = this.#store;
     const old = new KeySpace(this.group, this.#generation, 0);
     const position = this.#store.getSync(old.key(APPLIED_KEY));
     if (position === undefined || !old.fits(APPLIED_KEY, asBuffer(position))) return;
     const replacement = this.replace();
     const iterator = new PrefixIterator(this.#source, this.#store.iterate(withPrefix(old.prefix, {})), old);
-    for (let pairs = await iterator.nextMany(RENEWED_AT_ONCE); pairs.length > 0; ) {
+    for (let pairs = await iterator.nextMany(UPGRADE_BATCH_RECORDS); pairs.length > 0; ) {
       await replacement.put(pairs);
-      pairs = await iterator.nextMany(RENEWED_AT_ONCE);
+      pairs = await iterator.nextMany(UPGRADE_BATCH_RECORDS);
     }
     await iterator.close();
     await replacement.finish(decodePosition(old.unseal(path, APPLIED_KEY, position)));
@@ -314,13 +313,13 @@ class StoredGroupState implements GroupState {
   }
 
   async sync(): Promise<void> {
-    // A synced write makes everything written before it durable as well. It says nothing itself: one that is under way may
-    // end after the state has been replaced.
+    // An empty synced batch makes all earlier writes durable. It must not write the generation pointer, because it may
+    // complete after the state has been replaced.
     await this.#writer.write(this.#store.batch(), { sync: true });
   }
 
-  /** Makes the generation in service durable as that, together with everything written before. */
-  async #settle(): Promise<void> {
+  /** Durably records the active generation, which also makes all earlier writes durable. */
+  async #persistGeneration(): Promise<void> {
     const batch = this.#store.batch();
     const pointer = Buffer.allocUnsafe(4);
     pointer.writeUInt32LE(this.#generation);
@@ -355,7 +354,7 @@ class StoredGroupState implements GroupState {
           const old = this.#generation;
           this.#use(generation);
           this.#applied = applied;
-          await this.#settle();
+          await this.#persistGeneration();
           this.#clear(old, generation);
         }),
       abort: async () => {
@@ -372,7 +371,7 @@ class StoredGroupState implements GroupState {
   }
 
   async compact(): Promise<void> {
-    // Includes the generations whose removal is queued now.
+    // Wait for queued removals of generations, so that the compaction reclaims their space too.
     await this.#staging.run(async () => {});
     await this.#writer.compact(prefixOf(this.group, 0), prefixOf(this.group, POINTER_GENERATION));
   }

@@ -1,4 +1,4 @@
-// What the records of a log come to when they are read in their order.
+// Rebuilds the state of each group's log by replaying the log's records in order.
 
 import type { StoredGroup } from './group-log.js';
 import type { LiveBytes } from './log-places.js';
@@ -22,17 +22,17 @@ export class StoredGroups {
   readonly #groups = new Map<number, StoredGroup>();
   #owner: Owner | undefined;
 
-  /** Else a log of an earlier release is, or nothing was ever written. */
+  /** Whether this log is authoritative. If not, an earlier release's LevelDB log is, or nothing was ever written. */
   get isInForce(): boolean {
     return this.#owner === Owner.whole;
   }
 
-  /** Those that nobody has taken. */
+  /** The groups that have not been handed over by `take`. */
   get stored(): ReadonlyMap<number, StoredGroup> {
     return this.#groups;
   }
 
-  /** What was read of a group; from then on it is kept by whoever asked. */
+  /** Hands over a group's replayed state. The caller maintains it from then on. */
   take(group: number): StoredGroup {
     const stored = this.#group(group);
     this.#groups.delete(group);
@@ -50,7 +50,7 @@ export class StoredGroups {
     return found;
   }
 
-  /** What stands there is of an earlier attempt, or from before the log was left. */
+  /** Discards the records replayed so far. They come from an interrupted migration, or from before a downgrade. */
   #forget(): void {
     this.places.clear();
     this.#groups.clear();
@@ -67,7 +67,7 @@ export class StoredGroups {
       if (this.#owner === Owner.begins) this.#forget();
       return;
     }
-    // The record that says so may be in a segment that has been used again.
+    // The owner record may have been in a segment that has since been reused.
     this.#owner ??= Owner.whole;
     const stored = this.#group(record.group);
     const { places, terms } = stored;

@@ -14,12 +14,12 @@ export interface Stores {
  * and before the log of one of them is converted.
  */
 export async function openStores(folder: string, runtime: Runtime, onLocked?: () => Promise<void>): Promise<Stores> {
-  // First: its lock keeps earlier releases away from both.
+  // Open the state first: its LevelDB lock keeps earlier releases away from both stores.
   const state = await openStateStore(runtime, `${folder}/state`);
   try {
     await onLocked?.();
     const log = await openLogStore(runtime, `${folder}/log`);
-    // Defragment completes a key rotation, of the log too.
+    // Defragment completes a key rotation, so it re-encrypts the log too.
     state.onCompact(log.reencrypt);
     return { state, log };
   } catch (error) {

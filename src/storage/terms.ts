@@ -1,6 +1,6 @@
-// Terms of a log's entries: few, where entries are many.
+// The terms of a log's entries, run-length encoded, because many entries share a term.
 
-/** By the first index of each, ascending. */
+/** Stores the first index of each term, in ascending order. */
 export class Terms {
   #starts: { index: number; term: number }[] = [];
 
@@ -8,7 +8,7 @@ export class Terms {
     if (this.#starts.at(-1)?.term !== term) this.#starts.push({ index, term });
   }
 
-  /** Of entries before others that are known. */
+  /** Records the term of entries that may precede entries that are already known. */
   insert(index: number, term: number): void {
     if (this.at(index) === term) return;
     const behind = this.#starts.findIndex((start) => start.index >= index);

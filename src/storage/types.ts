@@ -1,19 +1,19 @@
-// What storage offers to the layers below. Two stores in a data directory: `log` (Raft log, hard
-// state; synced) and `state` (applied state of all groups; unsynced, replayed from the log).
+// The storage interfaces that other layers use. A data directory has two stores: `log` (Raft log and hard state;
+// synced) and `state` (applied state of all groups; not synced, and replayed from the log).
 
 import type { Entry, HardState, LogReader, SnapshotMeta } from '../raft/types.js';
 import type { KeyRange, StoreIterator } from '../runtime/ports.js';
 
-/** Where a log begins: behind an entry whose effect is in the applied state. */
+/** A snapshot point: the log starts after this entry, whose effect is in the applied state. */
 export interface LogPoint extends SnapshotMeta {
   /**
-   * Of the applied state that the log goes on from: the marker that decides what a crash left of the two
-   * (multiraft/replica/reconcile.ts). Undefined: written by a version that had none.
+   * The generation of the applied state that the log continues from. Crash recovery uses it to reconcile log and state
+   * (multiraft/replica/reconcile.ts). Undefined if an earlier release wrote the point.
    */
   readonly generation?: number | undefined;
 }
 
-/** One durable step of one group's log, all or nothing. */
+/** One atomic write to a group's log. */
 export interface LogWrite {
   readonly entries: readonly Entry[];
   readonly hardState: HardState | undefined;
@@ -21,23 +21,26 @@ export interface LogWrite {
   readonly snapshot: LogPoint | undefined;
 }
 
-/** The log of one group. Reads see what was submitted, also before it is durable. */
+/** The log of one group. Reads include submitted writes that are not durable yet. */
 export interface GroupLog extends LogReader {
   readonly group: number;
-  /** The group was here and was given up: it is empty, but not new. */
+  /** Whether this node's replica of the group was discarded. The log is then empty, but not new. */
   readonly isDiscarded: boolean;
   readonly hardState: HardState;
   snapshot(): LogPoint;
-  /** Queues a write; `done` runs after it, and everything submitted before, is on disk. */
+  /** Queues a write. `done` runs once this write and all earlier ones are on disk. */
   submit(write: LogWrite, sync: boolean, done: () => void): void;
-  /** Entries up to here are hardly needed any more: they leave memory. */
+  /** Evicts entries up to `index` from the cache, because they are unlikely to be read again. */
   release(index: number): void;
   /**
    * Drops entries up to and including meta.index, whose effect is durable in the applied state,
    * and remembers meta as the newest snapshot point. Runs in the background.
    */
   truncatePrefix(meta: LogPoint): void;
-  /** The log goes on from this generation of the applied state, and begins where it did. Resolves when that is on disk. */
+  /**
+   * Records that the log continues from this generation of the applied state, at the same snapshot point. Resolves when
+   * that is durable.
+   */
   goOnFrom(generation: number): Promise<void>;
 }
 
@@ -48,9 +51,9 @@ export interface StateBatch {
   readonly length: number;
 }
 
-/** A frozen view of one group's state. Must be closed. */
+/** A point-in-time view of one group's state. The caller must close it. */
 export interface StateSnapshot {
-  /** Position of the state in the view itself, also when a commit was under way. */
+  /** The applied position as stored in the view, so it is consistent with the data even if a commit was in flight. */
   readonly appliedIndex: number;
   readonly appliedTerm: number;
   getSync(key: Uint8Array): Uint8Array | undefined;
@@ -59,12 +62,12 @@ export interface StateSnapshot {
 }
 
 /**
- * The applied state of one group: an ordered key space of its own. Keys that start with 0xff are
- * the store's own (applied index and the like).
+ * The applied state of one group, as its own ordered key space. Keys that start with 0xff are reserved for the store,
+ * for example for the applied index.
  */
 export interface GroupState {
   readonly group: number;
-  /** Grows whenever another state takes the place of this one, durably with it. */
+  /** Incremented whenever the state is replaced, and persisted atomically with the replacement. */
   readonly generation: number;
   /** Index and term of the last entry whose effect is in the store. */
   readonly appliedIndex: number;
@@ -73,25 +76,31 @@ export interface GroupState {
   getMany(keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]>;
   iterate(range: KeyRange): StoreIterator;
   batch(): StateBatch;
-  /** Writes `batch` and the applied position as one. One commit at a time. Not synced. */
+  /** Atomically writes `batch` and the applied position, without a sync. Commits must not overlap. */
   commit(batch: StateBatch, applied: { readonly index: number; readonly term: number }): Promise<void>;
   /** Writes without moving the applied position (background removal of compacted history). */
   write(batch: StateBatch): Promise<void>;
   snapshot(): StateSnapshot;
-  /** Everything committed so far is on stable storage when this resolves: the log may be cut. */
+  /** Makes all earlier commits durable, so that the log may be truncated. */
   sync(): Promise<void>;
   /**
-   * Starts replacing the whole state: pairs go to a staging generation; `finish` switches to it
-   * atomically and durably, with its applied position, and removes the old one in the background. It ends any earlier
-   * replacement that has not switched yet.
+   * Starts to replace the whole state. Pairs go to a staging generation. `finish` activates it atomically and durably,
+   * with its applied position, and removes the old generation in the background. This call cancels any unfinished
+   * earlier replacement.
    */
   replace(): StateReplacement;
   approximateBytes(): Promise<number>;
-  /** Reclaims the space of removed keys (Defragment). Safe beside every other call. Rejects when the store is closed meanwhile. */
+  /**
+   * Reclaims the space of removed keys (Defragment). Safe to run concurrently with any other call. Rejects if the store
+   * is closed meanwhile.
+   */
   compact(): Promise<void>;
 }
 
-/** It ends with `finish`, `abort` or the next `replace`. After that `put` and `finish` reject, and `abort` does nothing. */
+/**
+ * A replacement ends with `finish`, `abort` or the next `replace`. After that `put` and `finish` reject, and `abort`
+ * does nothing.
+ */
 export interface StateReplacement {
   put(pairs: readonly (readonly [Uint8Array, Uint8Array])[]): Promise<void>;
   finish(applied: { readonly index: number; readonly term: number }): Promise<void>;

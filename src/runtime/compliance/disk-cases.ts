@@ -25,7 +25,7 @@ const LETTERS = { a: '1', b: '2', c: '3', d: '4', e: '5' };
 
 export const diskCases: readonly Case[] = [
   {
-    name: 'a store keeps what was written, over a close',
+    name: 'a store keeps its data after it is closed and reopened',
     async run(world) {
       const { disk } = world.machine();
       const path = world.path();
@@ -46,7 +46,7 @@ export const diskCases: readonly Case[] = [
     },
   },
   {
-    name: 'a batch counts, applies in order, and is all or nothing to readers',
+    name: 'a batch counts its operations and applies them atomically, in order',
     async run(world) {
       const store = await world.wait(world.machine().disk.openStore(world.path()));
       await fill(world, store, LETTERS);
@@ -62,7 +62,7 @@ export const diskCases: readonly Case[] = [
     },
   },
   {
-    name: 'bounds, direction and limit of a scan',
+    name: 'a scan respects its bounds, direction and limit',
     async run(world) {
       const store = await world.wait(world.machine().disk.openStore(world.path()));
       await fill(world, store, { ...LETTERS, '\x00': 'low', '\xff': 'high' });
@@ -78,7 +78,7 @@ export const diskCases: readonly Case[] = [
     },
   },
   {
-    name: 'keys stand in byte order',
+    name: 'keys are sorted in byte order',
     async run(world) {
       const store = await world.wait(world.machine().disk.openStore(world.path()));
       const keys = [[0], [0, 0], [0, 255], [1], [127], [128], [255], [255, 0]].map((k) => Buffer.from(k));
@@ -101,7 +101,7 @@ export const diskCases: readonly Case[] = [
     },
   },
   {
-    name: 'an iterator sees the moment of its making, a snapshot too',
+    name: 'iterators and snapshots do not see later writes',
     async run(world) {
       const store = await world.wait(world.machine().disk.openStore(world.path()));
       await fill(world, store, LETTERS);
@@ -189,10 +189,10 @@ export const diskCases: readonly Case[] = [
   },
 ];
 
-/** Of disks that store what they are given as it is. */
+/** Cases for disks that store data unchanged, that is, without encryption. */
 export const plainDiskCases: readonly Case[] = [
   {
-    name: 'small files take what they hold',
+    name: 'the used bytes of a small file equal its length',
     async run(world) {
       const { disk } = world.machine();
       const folder = world.path();

@@ -1,12 +1,12 @@
 import type { DiskLog, Runtime } from '../ports.js';
 import { type Case, holds, same, type TestWorld } from './world.js';
 
-/** Text of `bytes` bytes that tells which batch it is of. */
+/** Text of `bytes` bytes that repeats the batch number. */
 const text = (batch: number, bytes = 10): string => `${batch} `.repeat(bytes).slice(0, bytes);
 
 interface Opened {
   readonly log: DiskLog;
-  /** What it was opened with. */
+  /** The batches that were replayed when the log was opened, by number. */
   readonly found: ReadonlyMap<number, string>;
 }
 
@@ -27,20 +27,20 @@ const read = (log: DiskLog, batch: number): string => Buffer.from(log.read(batch
 
 export const logCases: readonly Case[] = [
   {
-    name: 'a log keeps its batches, over a close',
+    name: 'a log keeps its batches after it is closed and reopened',
     async run(world) {
       const machine = world.machine();
       const path = world.path();
       const { log, found } = await open(world, machine, path);
       same([log.next, found.size], [1, 0], 'new');
-      // Around a sector, and around what is left of one beside the stamp and the head.
+      // Sizes around one sector, and around a sector's payload after the stamp and the header are subtracted.
       const sizes = [0, 1, 3, 4, 459, 460, 461, 464, 512, 967, 968, 969, 972, 5_000, 70_000, 1_500_000, 10];
       const data = sizes.map((bytes, i) => text(i + 1, bytes));
       for (const [i, batch] of data.entries()) {
         await append(world, log, batch, i % 3 > 0);
         same(log.next, i + 2, 'next');
       }
-      for (const [i, batch] of data.entries()) holds(read(log, i + 1) === batch, `batch ${i + 1} reads otherwise`);
+      for (const [i, batch] of data.entries()) holds(read(log, i + 1) === batch, `batch ${i + 1} has the wrong content`);
       await world.wait(log.close());
       const again = await open(world, machine, path);
       same([again.log.next, again.found.size], [data.length + 1, data.length], 'again');
@@ -53,7 +53,7 @@ export const logCases: readonly Case[] = [
     },
   },
   {
-    name: 'a log takes no more room than what is needed of it',
+    name: 'a log reuses the space of released batches',
     async run(world) {
       const machine = world.machine();
       const path = world.path();
@@ -74,7 +74,7 @@ export const logCases: readonly Case[] = [
     },
   },
   {
-    name: 'a log and a store share a folder, and the store is removed alone',
+    name: 'a log and a store share a folder, and removing the store keeps the log',
     async run(world) {
       const machine = world.machine();
       const { disk } = machine;

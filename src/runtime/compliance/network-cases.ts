@@ -11,7 +11,7 @@ interface Pair {
   readonly closed: string[];
 }
 
-/** Two machines with a stream between them. */
+/** Creates two machines with a stream between them. */
 async function connected(world: TestWorld): Promise<Pair> {
   const [here, there]: [Runtime, Runtime] = [world.machine(), world.machine()];
   const address = await world.address();
@@ -25,10 +25,10 @@ async function connected(world: TestWorld): Promise<Pair> {
   );
   const near = here.network.dial(address);
   near.onClose(() => closed.push('near'));
-  // Streams may open only with their first frame.
+  // A transport may delay opening a stream until its first frame is sent.
   near.send(b('hello'));
   for (let i = 0; i < 40 && far === undefined; i++) await world.pass(25);
-  if (far === undefined) throw new Error('nobody was accepted');
+  if (far === undefined) throw new Error('no connection was accepted');
   return { near, far, listener, closed };
 }
 
@@ -62,7 +62,7 @@ export const networkCases: readonly Case[] = [
     },
   },
   {
-    name: 'the end of a stream is told to both sides, once',
+    name: 'both sides are notified once when a stream closes',
     async run(world) {
       const { near, far, listener, closed } = await connected(world);
       collect(far);
@@ -73,12 +73,12 @@ export const networkCases: readonly Case[] = [
       far.close();
       await world.pass(PASS_MS);
       same(closed.length, 2, 'closed once each');
-      holds(near.send(b('too late')), 'a frame after the end is dropped without asking to wait');
+      holds(near.send(b('too late')), 'a frame sent after close is dropped without backpressure');
       await world.wait(listener.close());
     },
   },
   {
-    name: 'the other side may end it, too',
+    name: 'the accepting side can close a stream too',
     async run(world) {
       const { near, far, listener, closed } = await connected(world);
       collect(near);
@@ -89,7 +89,7 @@ export const networkCases: readonly Case[] = [
     },
   },
   {
-    name: 'dialling where nobody listens ends with a reason',
+    name: 'dialling an address without a listener closes the link with a reason',
     async run(world) {
       const link = world.machine().network.dial(await world.address());
       let reason: string | undefined;

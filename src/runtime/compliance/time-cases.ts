@@ -9,7 +9,7 @@ export const timeCases: readonly Case[] = [
       let last = first;
       for (let i = 0; i < 1_000; i++) {
         const now = clock.monotonicMs();
-        holds(now >= last, 'it went back');
+        holds(now >= last, 'the clock went back');
         last = now;
       }
       await world.pass(50);
@@ -18,7 +18,7 @@ export const timeCases: readonly Case[] = [
     },
   },
   {
-    name: 'random numbers keep to their ranges, and differ',
+    name: 'random numbers stay in their ranges and differ',
     async run(world) {
       const { random } = world.machine();
       const seen = new Set<number>();
@@ -65,7 +65,7 @@ export const timeCases: readonly Case[] = [
     },
   },
   {
-    name: 'an interval goes on until it is cancelled, also from inside',
+    name: 'an interval repeats until its own callback cancels it',
     async run(world) {
       const { timers } = world.machine();
       let fired = 0;
@@ -77,7 +77,7 @@ export const timeCases: readonly Case[] = [
     },
   },
   {
-    name: 'no delay is too long, and what is no number is no delay',
+    name: 'very long delays do not fire early, and NaN is rejected',
     async run(world) {
       const { timers } = world.machine();
       const fired: string[] = [];
@@ -94,7 +94,7 @@ export const timeCases: readonly Case[] = [
         } catch (error) {
           refusal = error;
         }
-        holds(refusal instanceof RangeError, `a delay that is no number: ${refusal}`);
+        holds(refusal instanceof RangeError, `a NaN delay: ${refusal}`);
       }
       await world.pass(50);
       same(fired, ['past'], 'after 50 ms');
@@ -102,7 +102,7 @@ export const timeCases: readonly Case[] = [
     },
   },
   {
-    name: 'what is deferred runs after the promises of the turn',
+    name: 'a deferred function runs after the promises of the current tick',
     async run(world) {
       const { timers } = world.machine();
       const order: string[] = [];

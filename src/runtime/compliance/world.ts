@@ -1,17 +1,17 @@
-// What a case may use: a runtime to test, and a way to let time pass in it.
+// The environment of a compliance case: a runtime under test, and a way to advance its time.
 
 import type { Runtime } from '../ports.js';
 
 export interface TestWorld {
-  /** One machine's runtime. Every call gives another machine, on the same network. */
+  /** Returns the runtime of a new machine. All machines are on the same network. */
   machine(): Runtime;
-  /** Lets so many milliseconds of the machines' time pass. */
+  /** Lets `ms` milliseconds pass on the machines' clocks. */
   pass(ms: number): Promise<void>;
-  /** The value of a promise that time has to pass for. */
+  /** Lets time pass until the promise settles, and returns its value. */
   wait<T>(promise: Promise<T>): Promise<T>;
-  /** A path for a store or a file of a machine. */
+  /** Returns a new path for a store or a file. */
   path(): string;
-  /** An address that nobody listens on. */
+  /** Returns a network address that has no listener. */
   address(): Promise<string>;
   end(): Promise<void>;
 }
@@ -23,7 +23,7 @@ export interface Case {
 
 const SHOWN = 500;
 
-/** Throws unless both are the same as JSON. */
+/** Throws unless `actual` and `expected` serialize to the same JSON. */
 export function same(actual: unknown, expected: unknown, what: string): void {
   const [a, e] = [JSON.stringify(actual), JSON.stringify(expected)];
   if (a !== e) throw new Error(`${what}: ${a?.slice(0, SHOWN)} is not ${e?.slice(0, SHOWN)}`);

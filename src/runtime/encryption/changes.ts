@@ -1,11 +1,11 @@
-// Changes of keys as one piece of memory, which is what a recent write holds.
-//   [kind u8][length of the key u32][length of the value u32][key][value], for each of them
+// Encodes a list of key changes in one buffer. A recent-write record holds such a list. Each change is:
+//    [kind u8][key length u32][value length u32][key][value]
 
 import type { Change } from './leaf.js';
 
 const REMOVED = 0;
 const PUT = 1;
-/** The value is a reference to a large one. */
+/** A put whose value is a reference to a large value that is stored separately. */
 const PUT_APART = 2;
 const HEAD_BYTES = 9;
 const FIRST_BYTES = 256;
@@ -43,8 +43,8 @@ export class ChangeList {
 }
 
 /**
- * A change inside a list. It makes its buffers on demand: a table holds a million of these after a large deletion, and two
- * buffers would triple the heap that each one takes.
+ * A change inside an encoded list. Its buffers are created on demand: a table holds a million of these after a large
+ * deletion, and two buffers would triple the heap that each one takes.
  */
 export class ListedChange implements Change {
   readonly #list: Buffer;
@@ -72,7 +72,7 @@ export class ListedChange implements Change {
 const keyEnd = (list: Buffer, at: number): number => at + HEAD_BYTES + list.readUInt32LE(at + 1);
 const valueEnd = (list: Buffer, at: number): number => keyEnd(list, at) + list.readUInt32LE(at + 5);
 
-/** Where each change of a list starts. */
+/** Yields the offset of each change in a list. */
 export function* offsetsIn(list: Buffer): Generator<number> {
   for (let at = 0; at < list.length; at = valueEnd(list, at)) yield at;
 }

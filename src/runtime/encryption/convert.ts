@@ -1,11 +1,11 @@
-// Makes encrypted data out of plain data, or the reverse, before a member serves.
+// Converts plaintext data to encrypted data, or the reverse, before a member starts to serve.
 //
-// The copy lies beside the original, which is read only and removed when the copy is whole. Each step can be repeated: a
-// crash at any moment leaves what the next start goes on with.
+// The copy is written next to the original, which is only read, and is removed once the copy is complete. Every step is
+// idempotent, so the next start resumes after a crash at any point.
 
 import type { Clock, Disk, Logger, OrderedStore } from '../ports.js';
 
-const AT_ONCE = 1_000;
+const BATCH_RECORDS = 1_000;
 const PROGRESS_MS = 5_000;
 
 export interface Conversion {
@@ -13,11 +13,11 @@ export interface Conversion {
   readonly to: Disk;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** For the log: what is done. */
+  /** Describes the conversion in log messages. */
   readonly what: string;
 }
 
-/** Goes on where it was interrupted. */
+/** Copies a store, resuming an interrupted copy. */
 export async function copyStore(source: OrderedStore, path: string, conversion: Conversion): Promise<void> {
   const target = await conversion.to.openStore(path);
   try {
@@ -27,7 +27,7 @@ export async function copyStore(source: OrderedStore, path: string, conversion: 
   }
 }
 
-/** To a folder without a log. */
+/** Copies a log. The target folder must not contain a log yet. */
 export async function copyLog(path: string, { from, to, logger, what }: Conversion): Promise<void> {
   const source = await from.openLog(path, () => {});
   try {
@@ -41,7 +41,7 @@ export async function copyLog(path: string, { from, to, logger, what }: Conversi
       for (let batch = source.segments[0]?.first ?? next; batch < next; batch++) {
         await append(source.read(batch), batch === next - 1);
       }
-      logger.info({ path, batches: target.next - 1 }, `${what}: a log is complete`);
+      logger.info({ path, batches: target.next - 1 }, `${what}: finished a log`);
     } finally {
       await target.close();
     }
@@ -50,7 +50,7 @@ export async function copyLog(path: string, { from, to, logger, what }: Conversi
   }
 }
 
-/** In order, so that the last key tells how far it has come. */
+/** Copies in key order, so the target's last key marks where to resume. */
 async function copy(source: OrderedStore, target: OrderedStore, path: string, conversion: Conversion): Promise<void> {
   const { clock, logger, what } = conversion;
   const last = target.iterate({ reverse: true, limit: 1 });
@@ -58,9 +58,9 @@ async function copy(source: OrderedStore, target: OrderedStore, path: string, co
   await last.close();
   const rest = source.iterate(reached === undefined ? {} : { gt: reached[0] });
   let [records, bytes] = [0, 0];
-  let toldMs = clock.monotonicMs();
+  let loggedMs = clock.monotonicMs();
   try {
-    for (let pairs = await rest.nextMany(AT_ONCE); pairs.length > 0; pairs = await rest.nextMany(AT_ONCE)) {
+    for (let pairs = await rest.nextMany(BATCH_RECORDS); pairs.length > 0; pairs = await rest.nextMany(BATCH_RECORDS)) {
       const batch = target.batch();
       for (const [key, value] of pairs) {
         batch.put(key, value);
@@ -68,13 +68,13 @@ async function copy(source: OrderedStore, target: OrderedStore, path: string, co
       }
       await batch.write({ sync: false });
       records += pairs.length;
-      if (clock.monotonicMs() - toldMs < PROGRESS_MS) continue;
-      toldMs = clock.monotonicMs();
-      logger.info({ path, records, bytes }, `${what}: this member serves when it is done`);
+      if (clock.monotonicMs() - loggedMs < PROGRESS_MS) continue;
+      loggedMs = clock.monotonicMs();
+      logger.info({ path, records, bytes }, `${what}: this member starts serving after the conversion`);
     }
   } finally {
     await rest.close();
   }
   await target.batch().write({ sync: true });
-  if (records > 0) logger.info({ path, records, bytes }, `${what}: a store is complete`);
+  if (records > 0) logger.info({ path, records, bytes }, `${what}: finished a store`);
 }

@@ -1,4 +1,4 @@
-// A disk that holds what is stored only in encrypted form.
+// A Disk wrapper that encrypts everything it stores.
 
 import { limits } from '../../limits.js';
 import type { Disk, DiskLock, DiskLog, OrderedStore, Random, StoreOptions } from '../ports.js';
@@ -8,11 +8,11 @@ import { type DataKeys, Sealer } from './sealer.js';
 import { EncryptedStore } from './store.js';
 
 const DEFAULT_CACHE_BYTES = 32 * 1024 * 1024;
-/** Pages are kept where they are decrypted. */
+/** The inner store's cache is small, because the encrypted store caches decrypted pages itself. */
 const INNER_CACHE_BYTES = 1024 * 1024;
 /**
- * Versions without encryption would take the data for lost. They find this where they look for a member's identity, and refuse
- * its format.
+ * Fields of every encrypted small file. Releases without encryption would treat the encrypted data as lost. They read
+ * these fields from the member's identity file, and refuse to start because of the format number.
  */
 const SEALED_FILE = { format: 100, clusterId: '0', memberId: '0' };
 
@@ -20,21 +20,24 @@ interface SealedFile {
   readonly sealed: string;
 }
 
-/** Beside the plain one, which is there while one is made out of the other. */
+/** The folder of the encrypted form. It is next to the plaintext folder; both exist during a conversion. */
 export const encryptedPath = (path: string): string => `${path}.encrypted`;
 
 export interface EncryptedDiskOptions {
   readonly disk: Disk;
   readonly keys: DataKeys;
   readonly random: Random;
-  /** Where everything lies: it can be moved as a whole, and nothing within it. */
+  /**
+   * The root folder. Encryption authenticates paths relative to it, so it can be moved as a whole but files within it
+   * cannot.
+   */
   readonly folder: string;
 }
 
 export class EncryptedDisk implements Disk {
   readonly #disk: Disk;
   readonly #options: EncryptedDiskOptions;
-  /** A re-encryption beside a write would bring back the previous content. */
+  /** Serializes file writes: a re-encryption concurrent with a write would restore the previous content. */
   readonly #fileWrites = new SerialQueue();
 
   constructor(options: EncryptedDiskOptions) {
@@ -96,13 +99,13 @@ export class EncryptedDisk implements Disk {
     return this.#fileWrites.run(() => this.#writeFile(path, data));
   }
 
-  /** Re-encrypts a small file that has an older data key. */
+  /** Re-encrypts a small file if it is encrypted with an older data key. */
   resealFile(path: string): Promise<void> {
     return this.#fileWrites.run(async () => {
       const stored = await this.#disk.readFile(path);
       const sealed = stored && sealedIn(stored);
       if (sealed === undefined) return;
-      // First, because it reports damage.
+      // Read the file before checking its key, because the read reports corruption.
       const data = await this.readFile(path);
       if (data !== undefined && !this.#sealer(path, path).isCurrent(sealed)) await this.#writeFile(path, data);
     });
@@ -114,7 +117,7 @@ export class EncryptedDisk implements Disk {
     return this.#disk.writeFile(path, Buffer.from(`${JSON.stringify(file)}\n`));
   }
 
-  /** Also what was written before there was encryption, and what an interrupted release has encrypted more than once. */
+  /** Also reads plaintext files, and files that an earlier release encrypted more than once after an interruption. */
   async readFile(path: string): Promise<Uint8Array | undefined> {
     let data = await this.#disk.readFile(path);
     for (let sealed = data && sealedIn(data); sealed !== undefined; sealed = sealedIn(data)) {

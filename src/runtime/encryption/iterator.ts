@@ -1,4 +1,4 @@
-// Reads a tree in order, forwards or backwards, a leaf at a time and the next ones ahead.
+// Iterates over a tree in key order, forwards or backwards, one leaf at a time with read-ahead.
 
 import type { KeyRange } from '../ports.js';
 import { Leaf } from './leaf.js';
@@ -14,26 +14,26 @@ interface Step {
   at: number;
 }
 
-/** Whoever uses it sees to it that the tree's pages stay. The range's limit does not count. */
+/** The caller must keep the tree's pages from being removed. The range's `limit` is ignored. */
 export class TreeIterator {
   readonly #pages: Pages;
   readonly #range: KeyRange;
   readonly #step: 1 | -1;
   readonly #hasValues: boolean;
-  /** From the root to the leaf's parent. */
-  readonly #way: Step[] = [];
-  /** Nodes that were read ahead, by their pages. */
+  /** The path from the root to the current leaf's parent. */
+  readonly #path: Step[] = [];
+  /** Nodes that were read ahead, by page number. */
   #ahead = new Map<number, Node>();
   #aheadCount = 1;
-  /** Undefined: nothing was read yet. */
+  /** The root, until the first read has positioned the iterator; then undefined. */
   #root: Ref | undefined;
   #leaf: Leaf | undefined;
-  /** The next entry. */
+  /** Index of the next entry in the current leaf. */
   #at = 0;
   #end = 0;
   #isDone = false;
 
-  /** For whoever wants keys only, large values are references. */
+  /** With `keysOnly`, large values are not loaded: their references are returned instead. */
   constructor(pages: Pages, root: Ref, range: KeyRange) {
     this.#pages = pages;
     this.#root = root;
@@ -65,7 +65,7 @@ export class TreeIterator {
     return entries;
   }
 
-  /** Where the range ends in a leaf: the first place outside, in its direction. */
+  /** The first index in the leaf that is outside the range, in the direction of iteration. */
   #endIn(leaf: Leaf): number {
     const { gt, gte, lt, lte } = this.#range;
     if (this.#step > 0) {
@@ -82,7 +82,7 @@ export class TreeIterator {
     this.#end = this.#endIn(leaf);
   }
 
-  /** The leaf that has the next entry. */
+  /** Returns the leaf that holds the next entry, or undefined at the end of the range. */
   async #current(): Promise<Leaf | undefined> {
     if (this.#root !== undefined) {
       const root = this.#root;
@@ -92,7 +92,7 @@ export class TreeIterator {
     while (this.#leaf !== undefined) {
       const isInside = this.#step > 0 ? this.#at < this.#end : this.#at > this.#end;
       if (isInside) return this.#leaf;
-      // Unless the range goes on behind this leaf.
+      // Stop if the range ends inside this leaf.
       if (this.#end >= 0 && this.#end < this.#leaf.count) break;
       await this.#next();
     }
@@ -107,7 +107,7 @@ export class TreeIterator {
     while (!(node instanceof Leaf)) {
       const end = this.#step > 0 ? 0 : node.children.length - 1;
       const at = bound === undefined ? end : node.search(bound);
-      this.#way.push({ node, at });
+      this.#path.push({ node, at });
       node = await this.#read(node.children, at);
     }
     if (bound === undefined) this.#enter(node, this.#step > 0 ? 0 : node.count - 1);
@@ -115,29 +115,31 @@ export class TreeIterator {
     else this.#enter(node, node.search(bound, lt === undefined) - 1);
   }
 
-  /** Goes on to the leaf beside this one. */
+  /** Advances to the adjacent leaf in the direction of iteration. */
   async #next(): Promise<void> {
     this.#leaf = undefined;
     for (;;) {
-      const step = this.#way.at(-1);
+      const step = this.#path.at(-1);
       if (step === undefined) return;
       step.at += this.#step;
       if (step.at >= 0 && step.at < step.node.children.length) break;
-      this.#way.pop();
+      this.#path.pop();
     }
     for (;;) {
-      const { node, at } = this.#way.at(-1) as Step;
+      const { node, at } = this.#path.at(-1) as Step;
       this.#aheadCount = Math.min(AHEAD_MAX, 2 * this.#aheadCount);
       const child = await this.#read(node.children, at);
       if (child instanceof Leaf) {
         this.#enter(child, this.#step > 0 ? 0 : child.count - 1);
         return;
       }
-      this.#way.push({ node: child, at: this.#step > 0 ? 0 : child.children.length - 1 });
+      this.#path.push({ node: child, at: this.#step > 0 ? 0 : child.children.length - 1 });
     }
   }
 
-  /** The node at `at` of a row; if it is not in memory, those behind it are read, too. */
+  /**
+   * Returns the node at index `at` among siblings. If it is not in memory, the following siblings are read ahead too.
+   */
   async #read(row: readonly { readonly ref: Ref }[], at: number): Promise<Node> {
     const { ref } = row[at] as { readonly ref: Ref };
     const known = this.#ahead.get(ref.page) ?? this.#pages.known(ref);
@@ -149,7 +151,7 @@ export class TreeIterator {
       wanted.map((child) => child.ref),
       this.#ahead,
     );
-    // A node may have gone to its page and out of memory meanwhile, but not the other way.
+    // During the load a node may have been written to its page and dropped from memory, but never the reverse.
     return this.#ahead.get(ref.page) ?? this.#pages.node(ref);
   }
 }

@@ -1,4 +1,4 @@
-// The data keys of a data directory, in a file that the operator's key opens.
+// The data keys of a data directory. They are stored in a file that is encrypted with the operator's key.
 
 import { hkdfSync } from 'node:crypto';
 import { ConfigError, CorruptionError, DAMAGE_REMEDY } from '../../errors.js';
@@ -7,13 +7,16 @@ import { SerialQueue } from '../serial.js';
 import { type DataKey, type DataKeys, KEY_BYTES, Sealer } from './sealer.js';
 
 const FORMAT = 1;
-/** The same content. Earlier releases must refuse it: they remove a plain folder together with the encrypted one inside it. */
+/**
+ * Same content as format 1. Earlier releases must refuse it: they would remove a plaintext folder together with the
+ * encrypted folder nested inside it.
+ */
 const FORMAT_NESTED = 2;
 const NAME_BYTES = 8;
 
 /**
- * `encrypting`: a copy of the plain data is made; `encrypted`: it counts, and plain data is removed. `decrypting` and
- * `decrypted`: the same in the other direction.
+ * `encrypting`: the plaintext data is being copied. `encrypted`: the copy is authoritative, and plaintext data is
+ * removed. `decrypting` and `decrypted`: the same in the other direction.
  */
 export type Phase = 'encrypting' | 'encrypted' | 'decrypting' | 'decrypted';
 
@@ -22,12 +25,12 @@ interface KeyFile {
   readonly phase: Phase;
   /** Name of the operator's key. */
   readonly key: string;
-  /** Numbers of the data keys. */
+  /** IDs of the data keys. */
   readonly ids: readonly number[];
   readonly sealed: string;
 }
 
-/** What an operator's key is called in logs and files. Tells nothing about it. */
+/** The fingerprint that names an operator's key in logs and files. It reveals nothing about the key. */
 export function nameOfKey(key: Uint8Array): string {
   return Buffer.from(hkdfSync('sha256', key, '', 'hexkeep name of the key', NAME_BYTES)).toString('hex');
 }
@@ -38,13 +41,13 @@ function newSecret(random: Random): Buffer {
   return secret;
 }
 
-/** What opens the file under an operator's key, and nothing else. */
+/** A sealer that uses the operator's key, for the key file only. */
 function sealerOf(secret: Uint8Array, random: Random, file: string): Sealer {
   const key: DataKey = { id: 0, secret };
   return new Sealer({ current: key, find: () => key }, random, 'data keys', file);
 }
 
-const placeOf = ({ phase, ids }: Pick<KeyFile, 'phase' | 'ids'>): Buffer => Buffer.from(`${phase} ${ids.join()}`);
+const associatedDataOf = ({ phase, ids }: Pick<KeyFile, 'phase' | 'ids'>): Buffer => Buffer.from(`${phase} ${ids.join()}`);
 
 async function readKeyFile(disk: Disk, file: string): Promise<KeyFile | undefined> {
   const bytes = await disk.readFile(file);
@@ -57,7 +60,7 @@ async function readKeyFile(disk: Disk, file: string): Promise<KeyFile | undefine
     if (Array.isArray(read.ids) && read.ids.length > 0 && typeof read.sealed === 'string') return read;
   } catch (error) {
     if (error instanceof ConfigError) throw error;
-    // The same error as for one that lacks a field.
+    // Invalid JSON is reported below, like a missing field.
   }
   throw new CorruptionError(file, 0, 'not a readable record of keys', DAMAGE_REMEDY);
 }
@@ -66,18 +69,18 @@ export interface KeyRingOptions {
   readonly disk: Disk;
   readonly random: Random;
   readonly file: string;
-  /** Whether encrypted data is inside the folder of its plain form. */
+  /** Whether the encrypted data is nested inside the folder of its plaintext form. */
   readonly isNested?: boolean | undefined;
 }
 
-/** Invariant: a data key is in the file before anything is sealed with it. */
+/** Invariant: a data key is written to the key file before anything is encrypted with it. */
 export class KeyRing implements DataKeys {
   readonly #options: KeyRingOptions;
-  /** The last one is current. */
+  /** The last key is the current one. */
   #dataKeys: readonly DataKey[];
   #phase: Phase;
   #operatorKey: Uint8Array;
-  /** Each change starts from the result of the previous one: two rotations at once would give one number to two keys. */
+  /** Serializes changes of the key file: two concurrent rotations would give the same ID to two keys. */
   readonly #changes = new SerialQueue();
 
   private constructor(options: KeyRingOptions, phase: Phase, dataKeys: readonly DataKey[], operatorKey: Uint8Array) {
@@ -88,8 +91,8 @@ export class KeyRing implements DataKeys {
   }
 
   /**
-   * Undefined: there is no file. `keys`: of the operator, any of which may be the right one; undefined: none was given.
-   * Changes nothing. Rejects with ConfigError or CorruptionError.
+   * Resolves to undefined if there is no key file. `keys` are the operator's candidate keys, or undefined if none was
+   * given. Changes nothing on disk. Rejects with ConfigError or CorruptionError.
    */
   static async open(options: KeyRingOptions, keys: readonly Uint8Array[] | undefined): Promise<KeyRing | undefined> {
     const { disk, random, file } = options;
@@ -108,7 +111,7 @@ export class KeyRing implements DataKeys {
       );
     }
     const secrets = sealerOf(key, random, file).open(
-      placeOf(stored),
+      associatedDataOf(stored),
       Buffer.from(stored.sealed, 'base64'),
       'its content',
     );
@@ -116,7 +119,7 @@ export class KeyRing implements DataKeys {
     return new KeyRing(options, stored.phase, dataKeys, key);
   }
 
-  /** Makes the file. */
+  /** Creates the key file with a first data key. */
   static async create(options: KeyRingOptions, phase: Phase, operatorKey: Uint8Array): Promise<KeyRing> {
     const ring = new KeyRing(options, phase, [{ id: 1, secret: newSecret(options.random) }], operatorKey);
     await ring.#write(phase, ring.#dataKeys, operatorKey);
@@ -127,7 +130,7 @@ export class KeyRing implements DataKeys {
     return this.#phase;
   }
 
-  /** Of the operator's key. */
+  /** The fingerprint of the operator's key. */
   get name(): string {
     return nameOfKey(this.#operatorKey);
   }
@@ -144,7 +147,7 @@ export class KeyRing implements DataKeys {
     return this.#changes.run(() => this.#write(phase, this.#dataKeys, this.#operatorKey));
   }
 
-  /** The file opens with this key only, and what is written from now on has a new data key. */
+  /** Rotates keys: re-encrypts the key file with `operatorKey`, and adds a new data key for future writes. */
   renew(operatorKey: Uint8Array): Promise<void> {
     return this.#changes.run(() => {
       const dataKey = { id: this.current.id + 1, secret: newSecret(this.#options.random) };
@@ -157,7 +160,7 @@ export class KeyRing implements DataKeys {
     const ids = dataKeys.map(({ id }) => id);
     const sealer = sealerOf(operatorKey, random, file);
     const sealed = sealer.seal(
-      placeOf({ phase, ids }),
+      associatedDataOf({ phase, ids }),
       dataKeys.map(({ secret }) => secret),
     );
     const record: KeyFile = {

@@ -1,14 +1,14 @@
-// A leaf of the tree: entries in the order of their keys, as one piece of memory that never changes.
-//   [kind u8 = 0][count u32][end of each entry u32 …][entries]
-// An entry is [length of the key u32, highest bit: the value lies apart][key][value, or where it lies].
+// A leaf of the tree: entries sorted by key, in one immutable buffer.
+//    [kind u8 = 0][count u32][end offset of each entry u32 …][entries]
+// An entry is [key length u32, top bit set if the value is stored separately][key][value or reference].
 
 import { asBuffer } from '../../bytes.js';
 
 export interface Change {
   readonly key: Buffer;
-  /** Undefined: the key is removed. */
+  /** Undefined if the key is deleted. */
   readonly value: Buffer | undefined;
-  /** The value is a reference to one that lies apart. */
+  /** Whether `value` is a reference to a large value that is stored separately. */
   readonly isApart: boolean;
 }
 
@@ -16,7 +16,7 @@ export const LEAF = 0;
 const HEAD_BYTES = 5;
 const APART = 0x8000_0000;
 
-/** Where a large value lies: [number f64][length u32]. */
+/** Size of a reference to a large value: [record number f64][length u32]. */
 export const REFERENCE_BYTES = 12;
 
 export function referTo(number: number, length: number): Buffer {
@@ -55,7 +55,7 @@ export class Leaf {
     return this.bytes.subarray(this.start(i) + 4, this.#keyEnd(i));
   }
 
-  /** Or a reference to it. */
+  /** The value of entry `i`, or the reference to it if it is stored separately. */
   value(i: number): Buffer {
     return this.bytes.subarray(this.#keyEnd(i), this.end(i));
   }
@@ -64,12 +64,12 @@ export class Leaf {
     return this.bytes.readUInt32LE(this.start(i)) >= APART;
   }
 
-  /** How the key of an entry compares with `key`. */
+  /** Compares the key of entry `i` with `key`, like `Buffer.compare`. */
   compare(i: number, key: Uint8Array): number {
     return this.bytes.compare(key, 0, key.length, this.start(i) + 4, this.#keyEnd(i));
   }
 
-  /** The first entry from `from` on whose key is not below `key`; with `after`, is above it. */
+  /** The first index at or after `from` whose key is >= `key`, or > `key` if `after` is set. */
   search(key: Uint8Array, after = false, from = 0): number {
     let [low, high] = [from, this.count];
     while (low < high) {
@@ -85,8 +85,9 @@ export class Leaf {
 export const EMPTY_LEAF = new Leaf(Buffer.alloc(HEAD_BYTES));
 
 /**
- * Where to cut a row of so many bytes each into parts of at most `bytesMax`, unless one has only `least` then: the ends of
- * the parts. A row that grows at its end is cut into full parts, since nobody comes back to them; any other one evenly.
+ * Splits items of the given sizes into parts of at most `bytesMax`, and returns the end index of each part. A part is
+ * not split below `least` items, even if it is too large. If the sequence grows at its end, parts are filled
+ * completely, because they are unlikely to change again; otherwise they are split evenly.
  */
 export function cut(sizes: readonly number[], bytesMax: number, growsAtEnd: boolean, least = 1): number[] {
   let total = 0;
@@ -106,11 +107,11 @@ export function cut(sizes: readonly number[], bytesMax: number, growsAtEnd: bool
   return ends;
 }
 
-/** Where a new leaf takes its entries from: a row of old ones, or one change. */
+/** Builds new leaves from the entries of an old leaf and from changes. */
 class Builder {
   readonly #old: Leaf;
   readonly #changes: readonly Change[];
-  /** Number in the old leaf, or ~number of the change. */
+  /** For each entry, its index in the old leaf, or the bitwise complement of its index in the changes. */
   readonly #entries: readonly number[];
 
   constructor(old: Leaf, changes: readonly Change[], entries: readonly number[]) {
@@ -119,7 +120,7 @@ class Builder {
     this.#entries = entries;
   }
 
-  /** With its place among the ends. */
+  /** Bytes of an entry, including its slot in the table of end offsets. */
   sizeOf(entry: number): number {
     if (entry >= 0) return this.#old.end(entry) - this.#old.start(entry) + 4;
     const { key, value } = this.#changes[~entry] as Change;
@@ -154,8 +155,8 @@ class Builder {
 }
 
 /**
- * The leaf with changes [from, to) of a row that is in order and names no key twice, as leaves of at most `bytesMax`.
- * `onDrop` gets references to large values that are no longer there.
+ * Applies changes [from, to) to a leaf, and returns the result as leaves of at most `bytesMax`. `changes` must be
+ * sorted and have unique keys. `onDrop` receives the references of large values that were replaced or deleted.
  */
 export function changeLeaf(
   old: Leaf,
@@ -187,7 +188,7 @@ export function changeLeaf(
   return ends.map((end, i) => builder.build(ends[i - 1] ?? 0, end));
 }
 
-/** Both in one. */
+/** Concatenates two adjacent leaves. */
 export function joinLeaves(left: Leaf, right: Leaf): Leaf {
   const count = left.count + right.count;
   const out = Buffer.allocUnsafeSlow(left.bytes.length + right.bytes.length - HEAD_BYTES);
@@ -205,7 +206,7 @@ export function joinLeaves(left: Leaf, right: Leaf): Leaf {
   return new Leaf(out);
 }
 
-/** Bytes of keys and values, large ones included, roughly. */
+/** Approximate bytes of a leaf's keys and values, including separately stored values. */
 export function sizeOf(leaf: Leaf): number {
   let bytes = leaf.bytes.length;
   for (let i = 0; i < leaf.count; i++) if (leaf.isApart(i)) bytes += lengthOfReferred(leaf.value(i));

@@ -1,16 +1,16 @@
-// A log whose batches are sealed, each for its number.
+// A log whose batches are encrypted, each with its batch number as associated data.
 
 import type { DiskLog } from '../ports.js';
 import type { Sealer } from './sealer.js';
 
-function placeOf(batch: number): Buffer {
+function associatedDataOf(batch: number): Buffer {
   const place = Buffer.alloc(8);
   place.writeDoubleLE(batch);
   return place;
 }
 
 export const openBatch = (sealer: Sealer, data: Uint8Array, batch: number): Uint8Array =>
-  sealer.open(placeOf(batch), data, `batch ${batch}`);
+  sealer.open(associatedDataOf(batch), data, `batch ${batch}`);
 
 export class EncryptedLog implements DiskLog {
   readonly #log: DiskLog;
@@ -38,7 +38,7 @@ export class EncryptedLog implements DiskLog {
   }
 
   append(data: Uint8Array, sync: boolean, done: (error: Error | undefined) => void): void {
-    this.#log.append(this.#sealer.seal(placeOf(this.next), [data]), sync, done);
+    this.#log.append(this.#sealer.seal(associatedDataOf(this.next), [data]), sync, done);
   }
 
   read(batch: number): Uint8Array {

@@ -1,4 +1,5 @@
-// Brings changes into the tree on disk: new pages beside the old ones, some at a time, so that others have their turn.
+// Merges changes into the tree on disk. It writes new pages and keeps the old ones, in small steps that do not block
+// other work.
 
 import type { OrderedStore } from '../ports.js';
 import { type Change, Leaf } from './leaf.js';
@@ -6,29 +7,29 @@ import { keyOf, PAGE, type Pages } from './pages.js';
 import type { Sealer } from './sealer.js';
 import { encode, Inner, type Node, type Ref, rewrite, share } from './tree.js';
 
-/** Changes that are brought in together: each may concern a leaf of its own. */
-const AT_ONCE = 50;
+/** Changes merged in one step. Each may touch a different leaf. */
+const STEP_CHANGES = 50;
 
 export interface Merging {
   readonly pages: Pages;
   readonly store: OrderedStore;
   readonly sealer: Sealer;
   readonly pageBytes: number;
-  /** Number of the next page. */
+  /** Allocates the next page number. */
   takePage(): number;
-  /** Nothing more is to be written. */
+  /** Whether the merge must stop early, without further writes. */
   isOver(): boolean;
 }
 
 export interface Merged {
-  /** Undefined: the tree is empty. */
+  /** Undefined if the tree is empty. */
   readonly root: Ref | undefined;
-  /** What it no longer has. */
+  /** Numbers of the pages, and below of the large values, that the new tree no longer uses. */
   readonly pages: readonly number[];
   readonly values: readonly number[];
 }
 
-/** Reads the nodes that the changes concern, by their pages. */
+/** Loads the nodes that the changes touch, and returns them by page number. */
 export async function loadFor(pages: Pages, root: Ref, changes: readonly Change[]): Promise<Map<number, Node>> {
   const found = new Map<number, Node>();
   let level: (readonly [Ref, readonly [number, number]])[] = [[root, [0, changes.length]]];
@@ -48,7 +49,7 @@ export async function loadFor(pages: Pages, root: Ref, changes: readonly Change[
   return found;
 }
 
-/** Nodes without a page, those below before those above them. */
+/** Yields the nodes that have no page yet, children before parents. */
 function* newIn(ref: Ref): Generator<Ref> {
   if (ref.page !== 0) return;
   if (ref.node instanceof Inner) for (const child of ref.node.children) yield* newIn(child.ref);
@@ -71,13 +72,16 @@ async function writePages(root: Ref, { store, sealer, pages, takePage }: Merging
   }
 }
 
-/** `empty`: a tree without anything. `changes` are in order and name no key twice. All pages are written when it ends. */
+/**
+ * `empty` is the root of an empty tree. `changes` must be sorted and have unique keys. Resolves when all new pages are
+ * written.
+ */
 export async function merge(tree: Ref, empty: Ref, changes: readonly Change[], merging: Merging): Promise<Merged> {
   const gone = { pages: [] as number[], values: [] as number[] };
   let root: Ref | undefined = tree;
-  for (let at = 0; at < changes.length && !merging.isOver(); at += AT_ONCE) {
+  for (let at = 0; at < changes.length && !merging.isOver(); at += STEP_CHANGES) {
     // Plain objects: a table's entries would make a new buffer for each comparison.
-    const some = changes.slice(at, at + AT_ONCE).map(({ key, value, isApart }) => ({ key, value, isApart }));
+    const some = changes.slice(at, at + STEP_CHANGES).map(({ key, value, isApart }) => ({ key, value, isApart }));
     const from: Ref = root ?? empty;
     const nodes = await loadFor(merging.pages, from, some);
     root = rewrite(from, some, {

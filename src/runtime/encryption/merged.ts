@@ -1,4 +1,4 @@
-// Reads a moment of the store in order: the tree, and what has changed since over it.
+// Iterates over a point-in-time view of the store: the tree, overlaid with the changes that are not merged into it yet.
 
 import { toName } from '../../bytes.js';
 import type { KeyRange, StoreIterator } from '../ports.js';
@@ -11,12 +11,12 @@ const READ_BYTES = 128 * 1024;
 
 type Pair = [key: Uint8Array, value: Uint8Array];
 
-/** One table's changes after the other's, of which the newer counts. */
+/** Merges the changes of several tables in key order. For equal keys the newest table wins. */
 class Changes {
   readonly #rows: { readonly entries: Generator<Entry, undefined>; next: Entry | undefined }[];
   readonly #isReverse: boolean;
 
-  /** The newest table is the first. */
+  /** `tables` are ordered newest first. */
   constructor(tables: readonly Table[], range: KeyRange, version: number) {
     this.#isReverse = range.reverse === true;
     this.#rows = tables.map((table) => {
@@ -47,12 +47,12 @@ export class MergedIterator implements StoreIterator {
   readonly #onClose: () => void;
   readonly #hasValues: boolean;
   #left: number;
-  /** Of the tree, in the direction of the range. */
+  /** Pairs buffered from the tree, in iteration order. */
   #read: Pair[] = [];
   #at = 0;
   #isTreeDone = false;
 
-  /** `tree`: over the same range, without a limit. `tables`: what has changed since, the newest first. */
+  /** `tree` iterates over the same range, without a limit. `tables` hold the unmerged changes, newest first. */
   constructor(
     pages: Pages,
     tree: TreeIterator,
@@ -91,7 +91,7 @@ export class MergedIterator implements StoreIterator {
     this.#isTreeDone = this.#read.length === 0;
   }
 
-  /** The tree's next pair, unless a change comes first. */
+  /** Returns the tree's next pair, or undefined if there is none or an unmerged change comes first. */
   #next(): Pair | undefined {
     const pair = this.#read[this.#at];
     if (pair === undefined) return undefined;

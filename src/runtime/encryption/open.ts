@@ -1,4 +1,4 @@
-// The disk of a member, encrypted or not, as its configuration says and its data is.
+// Opens a member's disk with or without encryption, depending on its configuration and on the data that exists.
 
 import type { EncryptionConfig } from '../../config.js';
 import { ConfigError } from '../../errors.js';
@@ -8,22 +8,22 @@ import { EncryptedDisk, encryptedPath } from './disk.js';
 import { KeyRing, nameOfKey } from './keys.js';
 
 export interface EncryptionOptions {
-  /** Undefined: the data is plain, or can not be opened. */
+  /** Undefined if no key is configured. Then encrypted data cannot be opened. */
   readonly encryption: EncryptionConfig | undefined;
   readonly dataDir: string;
-  /** Of the folders that hold data in a store. */
+  /** Folders that hold a store. */
   readonly stores: readonly string[];
-  /** The same of logs; there may be a store, too. */
+  /** Folders that hold a log, and possibly a store as well. */
   readonly logs: readonly string[];
-  /** Of small files that hold data. */
+  /** Small files that hold data. */
   readonly files: readonly string[];
-  /** Whether the disk keeps the encrypted form of one of these folders inside the plain one. */
+  /** Whether the disk keeps the encrypted form of one of these folders inside the plaintext folder. */
   readonly isNested?: boolean;
-  /** Runs before anything is changed, and may reject. `disk` reads the data in the form that is in force. */
+  /** Runs before anything is changed, and may reject. `disk` reads the authoritative form of the data. */
   readonly check?: (disk: Disk, isEncrypted: boolean) => Promise<void>;
 }
 
-/** Which keys are in use, for those who operate the member. */
+/** The keys in use, as shown to operators. */
 export interface KeysInUse {
   /** Name of the operator's key. */
   readonly name: string;
@@ -32,19 +32,19 @@ export interface KeysInUse {
 
 export interface OpenedDisk {
   readonly disk: Disk;
-  /** Undefined: the data is plain. */
+  /** Undefined if the data is not encrypted. */
   readonly keys: KeysInUse | undefined;
 }
 
 export const keyFileIn = (dataDir: string): string => `${dataDir}/member/encryption.json`;
 
-type Given = Pick<Runtime, 'disk' | 'random' | 'clock' | 'logger'>;
+type Dependencies = Pick<Runtime, 'disk' | 'random' | 'clock' | 'logger'>;
 
 /**
- * Encrypts or decrypts what is there, if need be. The caller holds the directory lock. Rejects with ConfigError or
- * CorruptionError, having changed nothing.
+ * Encrypts or decrypts existing data if the configuration requires it. The caller holds the directory lock. If it
+ * rejects with ConfigError or CorruptionError, nothing has been changed.
  */
-export async function openDisk(runtime: Given, options: EncryptionOptions): Promise<OpenedDisk> {
+export async function openDisk(runtime: Dependencies, options: EncryptionOptions): Promise<OpenedDisk> {
   const { encryption, dataDir } = options;
   const { disk, random } = runtime;
   const files = { disk, random, file: keyFileIn(dataDir), isNested: options.isNested };
@@ -60,28 +60,28 @@ export async function openDisk(runtime: Given, options: EncryptionOptions): Prom
   if (keys === undefined) keys = await KeyRing.create(files, 'encrypting', operatorKey);
   else if (keys.name !== nameOfKey(operatorKey)) await keys.renew(operatorKey);
   const encrypted = encryptedWith(keys);
-  const member = new Member(runtime, options, keys, encrypted);
+  const converter = new Converter(runtime, options, keys, encrypted);
   if (isOff) {
-    await member.decrypt();
+    await converter.decrypt();
     return { disk, keys: undefined };
   }
-  await member.encrypt();
+  await converter.encrypt();
   const resealFiles = async (): Promise<void> => {
     for (const path of options.files) await encrypted.resealFile(path);
   };
   await resealFiles();
-  follow(encryption as EncryptionConfig, keys, resealFiles, runtime.logger);
+  watchKeyChanges(encryption as EncryptionConfig, keys, resealFiles, runtime.logger);
   runtime.logger.info({ key: keys.name, dataKey: keys.current.id }, 'data on disk is encrypted');
   return { disk: encrypted, keys };
 }
 
-class Member {
-  readonly #runtime: Given;
+class Converter {
+  readonly #runtime: Dependencies;
   readonly #options: EncryptionOptions;
   readonly #keys: KeyRing;
   readonly #encrypted: Disk;
 
-  constructor(runtime: Given, options: EncryptionOptions, keys: KeyRing, encrypted: Disk) {
+  constructor(runtime: Dependencies, options: EncryptionOptions, keys: KeyRing, encrypted: Disk) {
     this.#runtime = runtime;
     this.#options = options;
     this.#keys = keys;
@@ -92,14 +92,17 @@ class Member {
     return [...this.#options.stores, ...this.#options.logs];
   }
 
-  /** Goes on from wherever it is, or goes back. */
+  /**
+   * Brings the data to the encrypted phase from any phase: resumes an interrupted encryption, or reverses a decryption.
+   */
   async encrypt(): Promise<void> {
     if (this.#keys.phase === 'decrypted') {
       await this.#clear(this.#folders.map(encryptedPath));
       await this.#keys.enter('encrypting');
     }
     if (this.#keys.phase === 'encrypting') {
-      // First: versions without encryption are to keep away from now on. Some may be encrypted, if this was interrupted before.
+      // Small files come first, to lock out releases without encryption. After an interruption some are already
+      // encrypted.
       await this.#rewriteFiles(this.#encrypted, this.#encrypted);
       await this.#convert('encrypted');
     }
@@ -125,7 +128,7 @@ class Member {
     for (const path of paths) await this.#runtime.disk.clear(path);
   }
 
-  /** Copies everything into the other form, and puts that in force. */
+  /** Copies all data into the other form, and then makes that form authoritative. */
   async #convert(phase: 'encrypted' | 'decrypted'): Promise<void> {
     const { disk, clock, logger } = this.#runtime;
     const isEncrypting = phase === 'encrypted';
@@ -144,7 +147,7 @@ class Member {
     try {
       for (const path of this.#options.stores) await copyStoreIn(path);
       for (const path of this.#options.logs) {
-        // Short enough to begin again.
+        // A log is short, so an interrupted copy restarts from the beginning.
         await disk.clear(targetOf(path));
         await copyStoreIn(path);
         if (await from.hasLog(path)) await copyLog(path, conversion);
@@ -167,9 +170,9 @@ class Member {
   }
 }
 
-/** Takes over keys that change while the member runs. */
-function follow(encryption: EncryptionConfig, keys: KeyRing, resealFiles: () => Promise<void>, logger: Logger): void {
-  let turn = Promise.resolve();
+/** Applies key changes while the member runs. */
+function watchKeyChanges(encryption: EncryptionConfig, keys: KeyRing, resealFiles: () => Promise<void>, logger: Logger): void {
+  let pending = Promise.resolve();
   const take = async (renews: boolean): Promise<void> => {
     const [key] = await encryption.keys();
     if (key === undefined) throw new ConfigError('no key was given');
@@ -179,15 +182,15 @@ function follow(encryption: EncryptionConfig, keys: KeyRing, resealFiles: () => 
       logger.warn({ reason: error.message }, 'failed to re-encrypt the identity file; the next start retries');
     });
     const fields = { key: keys.name, dataKey: keys.current.id };
-    logger.info(fields, 'encryption keys have changed: what is written from now on has a new data key');
+    logger.info(fields, 'encryption keys have changed: new writes use a new data key');
   };
   encryption.onChange?.((renews) => {
-    turn = turn
+    pending = pending
       .then(() => take(renews))
       .catch((error: Error) => {
         logger.error(
           { reason: error.message },
-          'the encryption key has changed into what can not be used: the former one stays',
+          'the new encryption key is unusable; keeping the previous key',
         );
       });
   });

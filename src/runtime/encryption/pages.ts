@@ -1,4 +1,4 @@
-// Where an encrypted store has its parts inside the plain one, and those that are in memory.
+// The keys under which an encrypted store keeps its records in the inner store, and the cache of decrypted pages.
 
 import { CorruptionError, DAMAGE_REMEDY } from '../../errors.js';
 import type { OrderedStore } from '../ports.js';
@@ -6,7 +6,7 @@ import { referredBy } from './leaf.js';
 import type { Sealer } from './sealer.js';
 import { decode, memoryOf, type Node, type Ref } from './tree.js';
 
-/** By the first byte of the key, behind which a number stands. */
+/** Record kinds. A key is one of these bytes, followed by the record's number. */
 export const PAGE = 0x70;
 export const RECENT = 0x72;
 export const VALUE = 0x76;
@@ -31,12 +31,12 @@ interface Cached {
   isUsed: boolean;
 }
 
-/** What is in a page never changes, so it may be kept for as long as there is room. */
+/** Reads and caches pages. Pages are immutable, so cached ones never need to be invalidated. */
 export class Pages {
   readonly #store: OrderedStore;
   readonly #sealer: Sealer;
   readonly #bytesMax: number;
-  /** Oldest first, but for those that were used since. */
+  /** Oldest first. Eviction gives a second chance to pages that were used since they were inserted. */
   readonly #cache = new Map<number, Cached>();
   #bytes = 0;
 
@@ -79,17 +79,17 @@ export class Pages {
     this.#bytes -= memoryOf(cached.node);
   }
 
-  /** If it is in memory. */
+  /** Returns the node if it is in memory. */
   known(ref: Ref): Node | undefined {
     return ref.node ?? this.#cached(ref.page);
   }
 
-  /** Reads the disk if need be. */
+  /** Returns the node, reading it synchronously from disk if it is not in memory. */
   node(ref: Ref): Node {
     return this.known(ref) ?? this.#decode(ref.page, this.#store.getSync(keyOf(PAGE, ref.page)));
   }
 
-  /** Reads several pages aside, and adds them to `found` by their numbers. */
+  /** Reads several pages asynchronously, and adds them to `found` by page number. */
   async load(refs: readonly Ref[], found: Map<number, Node>): Promise<void> {
     const missing = refs.filter((ref) => ref.node === undefined && !found.has(ref.page)).map((ref) => ref.page);
     const unknown = missing.filter((page) => {
@@ -97,7 +97,7 @@ export class Pages {
       if (node !== undefined) found.set(page, node);
       return node === undefined;
     });
-    // Decrypting takes time, in which nothing else is done.
+    // Decryption blocks the event loop, so pages are read in small batches.
     for (let at = 0; at < unknown.length; at += READ_AT_ONCE) {
       const some = unknown.slice(at, at + READ_AT_ONCE);
       const read = await this.#store.getMany(some.map((page) => keyOf(PAGE, page)));

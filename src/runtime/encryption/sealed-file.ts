@@ -1,8 +1,8 @@
-// A file that is read and written from beginning to end, encrypted.
-//   magic     16 bytes
-//   name      of the key, 16 characters
-//   pieces    length u32, sealed for its number
-//   end       a piece without content, sealed for the end behind so many pieces
+// An encrypted file that is read and written sequentially.
+//    magic     16 bytes
+//    name      fingerprint of the key, 16 characters
+//    pieces    length u32, then the piece, encrypted with its number as associated data
+//    end       an empty piece whose associated data marks the end and holds the number of pieces
 
 import { ConfigError, CorruptionError } from '../../errors.js';
 import type { Random } from '../ports.js';
@@ -19,7 +19,7 @@ const sealerOf = (secret: Uint8Array, random: Random, path: string): Sealer => {
   const key = { id: 0, secret };
   return new Sealer({ current: key, find: () => key }, random, 'file', path);
 };
-const placeOf = (number: number, isEnd: boolean): Buffer => Buffer.from(`${isEnd ? 'end' : 'piece'} ${number}`);
+const associatedDataOf = (number: number, isEnd: boolean): Buffer => Buffer.from(`${isEnd ? 'end' : 'piece'} ${number}`);
 
 function framed(sealed: Buffer): Buffer {
   const length = Buffer.alloc(4);
@@ -37,13 +37,16 @@ export async function* sealFile(
   let number = 0;
   for await (const piece of pieces) {
     for (let at = 0; at < piece.length; at += PIECE_BYTES_MAX) {
-      yield framed(sealer.seal(placeOf(number++, false), [piece.subarray(at, at + PIECE_BYTES_MAX)]));
+      yield framed(sealer.seal(associatedDataOf(number++, false), [piece.subarray(at, at + PIECE_BYTES_MAX)]));
     }
   }
-  yield framed(sealer.seal(placeOf(number, true), []));
+  yield framed(sealer.seal(associatedDataOf(number, true), []));
 }
 
-/** What is not sealed passes as it is, and `onPlain` is told. Throws ConfigError without the right key, and CorruptionError. */
+/**
+ * Decrypts a file. An unencrypted file passes through unchanged, and `onPlain` is called. Throws ConfigError without
+ * the right key, and CorruptionError if the file is damaged.
+ */
 export async function* openFile(
   path: string,
   pieces: AsyncIterable<Uint8Array>,
@@ -73,9 +76,9 @@ export async function* openFile(
     const length = await file.take(4);
     const sealed = await file.take(length.length < 4 ? 0 : Math.min(length.readUInt32LE(), 2 * PIECE_BYTES_MAX));
     if (sealed.length === 0) throw new CorruptionError(path, -1, 'its end is missing', REMEDY);
-    const piece = sealer.find(placeOf(number, false), sealed);
+    const piece = sealer.find(associatedDataOf(number, false), sealed);
     if (piece === undefined) {
-      if (sealer.find(placeOf(number, true), sealed) !== undefined) return;
+      if (sealer.find(associatedDataOf(number, true), sealed) !== undefined) return;
       throw new CorruptionError(path, -1, `piece ${number} is damaged (it can not be decrypted)`, REMEDY);
     }
     yield piece;
@@ -90,7 +93,7 @@ class Reader {
     this.#pieces = pieces[Symbol.asyncIterator]();
   }
 
-  /** Fewer only at the end. */
+  /** Returns the next `bytes` bytes, or fewer at the end of the file. */
   async take(bytes: number): Promise<Buffer> {
     while (this.#waiting.length < bytes) {
       const next = await this.#pieces.next();

@@ -1,9 +1,10 @@
-// What is sealed can be read with the data key only, and only in its own place (AES-256-GCM).
-//   [format u8][data key u32][salt, 16 bytes][number u64][ciphertext][tag, 16 bytes]
+// Seals (encrypts and authenticates) records with AES-256-GCM. Opening one needs the data key and the record's
+// location, which is the associated data.
+//    [format u8][data key u32][salt, 16 bytes][number u64][ciphertext][tag, 16 bytes]
 //
-// Each sealer has a key of its own, derived from the data key with a random salt (HKDF, RFC 5869), and counts what it
-// seals: the count is the nonce (NIST SP 800-38D, 8.2.1). So no nonce comes twice under one key, whatever happens to the
-// files: a number that is used again after a crash, a copy or a restore belongs to another key.
+// Each sealer derives its own key from the data key and a random salt (HKDF, RFC 5869), and uses a counter as the nonce
+// (NIST SP 800-38D, 8.2.1). So a nonce never repeats under one key: a counter value that is reused after a crash, a
+// copy or a restore belongs to a different derived key.
 
 import { createCipheriv, createDecipheriv, hkdfSync } from 'node:crypto';
 import { toName } from '../../bytes.js';
@@ -18,7 +19,7 @@ export interface DataKey {
 }
 
 export interface DataKeys {
-  /** What is sealed from now on is sealed with it. */
+  /** The key that encrypts new records. */
   readonly current: DataKey;
   find(id: number): DataKey | undefined;
 }
@@ -28,14 +29,14 @@ const SALT_AT = 5;
 const NUMBER_AT = 21;
 const HEAD_BYTES = 29;
 const TAG_BYTES = 16;
-/** Keys of former sealers that are kept at hand. */
+/** Maximum number of cached derived keys, which decrypt the records of earlier sealers. */
 const DERIVED_MAX = 1_000;
 const CIPHER = 'aes-256-gcm';
 const NONCE_BYTES = 12;
 
 interface OwnKey {
   readonly dataKey: DataKey;
-  /** Everything before the number. */
+  /** The record header up to the counter: format, data key ID and salt. */
   readonly head: Buffer;
   readonly secret: Buffer;
 }
@@ -49,7 +50,10 @@ export class Sealer {
   #own: OwnKey | undefined;
   #count = 0;
 
-  /** `name`: of what is sealed, which opens under no other name. `path`: for errors. */
+  /**
+   * `name` identifies the store or file and is part of the key derivation, so records open only under the same name.
+   * `path` is for error messages.
+   */
   constructor(keys: DataKeys, random: Random, name: string, path: string) {
     this.#keys = keys;
     this.#random = random;
@@ -57,7 +61,7 @@ export class Sealer {
     this.#path = path;
   }
 
-  /** `place`: what has to be given to open it. */
+  /** Encrypts the concatenated `parts`. `place` is the associated data: the same bytes are needed to decrypt. */
   seal(place: Uint8Array, parts: readonly Uint8Array[]): Buffer {
     const { head, secret } = this.#ownKey();
     const number = this.#count++;
@@ -79,25 +83,28 @@ export class Sealer {
     return out;
   }
 
-  /** Of the data key that counts now; the first one has 1. */
+  /** The ID of the current data key. IDs start at 1. */
   get keyId(): number {
     return this.#keys.current.id;
   }
 
-  /** Whether it is sealed with that. */
+  /** Whether the record is encrypted with the current data key. */
   isCurrent(sealed: Uint8Array): boolean {
     return Buffer.from(sealed.buffer, sealed.byteOffset, sealed.byteLength).readUInt32BE(1) === this.keyId;
   }
 
-  /** Throws CorruptionError for what was not sealed for this place. `what` names it there. */
+  /**
+   * Decrypts a record. Throws CorruptionError if it is damaged or was encrypted for another `place`. `what` names the
+   * record in the error.
+   */
   open(place: Uint8Array, sealed: Uint8Array, what: string): Buffer {
     const plain = this.find(place, sealed);
     if (plain !== undefined) return plain;
-    const why = 'is damaged or stands in a wrong place (it can not be decrypted)';
+    const why = 'is damaged or misplaced (it can not be decrypted)';
     throw new CorruptionError(this.#path, -1, `${what} ${why}`, DAMAGE_REMEDY);
   }
 
-  /** Undefined: it was not sealed for this place, or has changed. */
+  /** Like `open`, but returns undefined if the record is damaged or was encrypted for another `place`. */
   find(place: Uint8Array, sealed: Uint8Array): Buffer | undefined {
     const bytes = Buffer.from(sealed.buffer, sealed.byteOffset, sealed.byteLength);
     if (bytes.length < HEAD_BYTES + TAG_BYTES || bytes[0] !== FORMAT) return undefined;
@@ -145,7 +152,7 @@ export class Sealer {
   }
 }
 
-/** The number, behind four zeros. */
+/** The nonce is four zero bytes followed by the record's counter. */
 function nonceOf(sealed: Buffer): Buffer {
   const nonce = Buffer.alloc(NONCE_BYTES);
   sealed.copy(nonce, NONCE_BYTES - 8, NUMBER_AT, HEAD_BYTES);

@@ -1,8 +1,8 @@
-// An ordered store inside another one, which sees sealed pages and numbers only.
+// An encrypted ordered store on top of an inner store, which sees only encrypted records under numeric keys.
 //
-// A write is sealed as one record and goes into a table in memory. When that is full, its changes are brought into a tree
-// whose nodes are pages, and one batch makes the new tree the one that counts and removes those records. So a page that
-// concerns many writes is sealed once. After a crash the table is made again from the records that are left.
+// Each write is encrypted as one record and added to an in-memory table. A full table is merged into a tree of pages;
+// then one batch switches to the new root and deletes the merged write records. So a page that many writes touch is
+// encrypted only once. After a crash the table is rebuilt from the remaining write records.
 
 import { toName } from '../../bytes.js';
 import { CorruptionError, DAMAGE_REMEDY, errors, invariant } from '../../errors.js';
@@ -20,45 +20,45 @@ import { Entry, Table } from './table.js';
 import { Inner, Ref } from './tree.js';
 
 export interface EncryptedStoreOptions {
-  /** Of pages in memory. */
+  /** Size of the cache of decrypted pages. */
   readonly cacheBytes: number;
-  /** Of a full table. */
+  /** Size at which the in-memory table is merged into the tree. */
   readonly tableBytes: number;
-  /** Of a node of the tree: more is read for one key, less makes more of them. */
+  /** Size of a tree node. Larger pages make a point read more expensive; smaller ones mean more pages. */
   readonly pageBytes: number;
 }
 
-/** Stands between recent writes and large values. */
+/** The key of the root record. It sorts between recent writes and large values. */
 const TREE_KEY = Buffer.from('tree');
 const FORMAT = 1;
-const AT_ONCE = 1_000;
-/** A table may get so much larger while the one before it is brought into the tree; then writes wait. */
+const BATCH_RECORDS = 1_000;
+/** While the previous table is being merged, a table may grow to this multiple of its size. Then writes wait. */
 const TABLE_FACTOR = 2;
 const EMPTY = new Ref(0, EMPTY_LEAF, 0);
 
-/** The tree that counts. */
+/** The stored description of the current tree. */
 interface TreeRecord {
   readonly format: number;
-  /** Of the root; 0: the tree is empty. */
+  /** Page number of the root, or 0 if the tree is empty. */
   readonly page: number;
   readonly size: number;
-  /** The last write that it has. */
+  /** Number of the last write that is merged into the tree. */
   readonly version: number;
   readonly nextPage: number;
   readonly nextValue: number;
-  /** No longer in it, and kept for those who read an older one. */
+  /** Pages, and below large values, that the tree no longer uses but readers of an older tree may still need. */
   readonly oldPages: readonly number[];
   readonly oldValues: readonly number[];
 }
 
-/** A moment of the store. */
+/** A point-in-time view of the store. */
 interface View {
   readonly root: Ref;
-  /** Counts trees. */
+  /** Sequence number of the tree. Each merge increments it. */
   readonly tree: number;
-  /** What has changed since, the newest first. */
+  /** The changes that are not merged into the tree, newest table first. */
   readonly tables: readonly Table[];
-  /** The last write that it has. */
+  /** Number of the last write that the view includes. */
   readonly version: number;
 }
 
@@ -76,29 +76,30 @@ export class EncryptedStore implements OrderedStore {
   readonly #sealer: Sealer;
   readonly #options: EncryptedStoreOptions;
   readonly #pages: Pages;
-  #now: View = { root: EMPTY, tree: 0, tables: [new Table()], version: 0 };
-  /** The last write that is in the tree. */
+  #view: View = { root: EMPTY, tree: 0, tables: [new Table()], version: 0 };
+  /** Number of the last write that is merged into the tree. */
   #merged = 0;
   #nextPage = 1;
   #nextValue = 1;
-  /** Of the newest table. */
+  /** Bytes written to the newest table. */
   #tableBytes = 0;
-  /** What the tree no longer has, and since which one. */
+  /** Obsolete pages and values that await removal, with the number of the first tree that does not use them. */
   #old: { readonly tree: number; readonly pages: readonly number[]; readonly values: readonly number[] }[] = [];
   readonly #readers = new Set<Pick<View, 'tree'>>();
   #queue: Write[] = [];
   #running: Promise<void> | undefined;
   /**
-   * Invariant: only a task of this queue changes the tree, or rewrites or removes a page or a large value. Two merges at once
-   * would each drop the other's table, and re-encryption beside a removal would bring the removed record back.
+   * Invariant: only a task of this queue changes the tree, or rewrites or removes a page or a large value. Two
+   * concurrent merges would each drop the other's table, and re-encryption concurrent with a removal would restore the
+   * removed record.
    */
   readonly #treeTasks = new SerialQueue();
-  /** The merge that a full table has requested, until it ends. Never rejects. */
+  /** The pending or running merge of a full table. Never rejects. */
   #merging: Promise<void> | undefined;
   readonly #compact = coalesced(() => this.#compactOnce());
   #failure: unknown;
   #isClosing = false;
-  /** When all space was given back: the last write, and the data key. */
+  /** The last write and the data key at the time of the last completed compaction. */
   #compacted = { version: 0, keyId: 0 };
 
   private constructor(store: OrderedStore, sealer: Sealer, options: EncryptedStoreOptions) {
@@ -109,7 +110,7 @@ export class EncryptedStore implements OrderedStore {
     this.#pages = new Pages(store, sealer, options.cacheBytes);
   }
 
-  /** `store` belongs to it from now on. */
+  /** Takes ownership of `store`. */
   static async open(store: OrderedStore, sealer: Sealer, options: EncryptedStoreOptions): Promise<EncryptedStore> {
     const opened = new EncryptedStore(store, sealer, options);
     await opened.#load();
@@ -123,19 +124,22 @@ export class EncryptedStore implements OrderedStore {
     if (sealed !== undefined) {
       const record = JSON.parse(this.#sealer.open(TREE_KEY, sealed, 'the root').toString()) as TreeRecord;
       const { page, size, version } = record;
-      this.#now = { ...this.#now, root: page === 0 ? EMPTY : new Ref(page, undefined, size), version };
+      this.#view = { ...this.#view, root: page === 0 ? EMPTY : new Ref(page, undefined, size), version };
       this.#merged = version;
       this.#nextPage = record.nextPage;
       this.#nextValue = record.nextValue;
       await this.#remove(record.oldPages, record.oldValues);
     }
-    await this.#repeat();
-    if (this.#now.version === 0 && sealed === undefined) await this.#refusePagesWithoutRoot();
-    // A crash has left them.
+    await this.#replayRecentWrites();
+    if (this.#view.version === 0 && sealed === undefined) await this.#refusePagesWithoutRoot();
+    // Remove the pages that a merge wrote before a crash interrupted it.
     await this.#store.clear(keyOf(PAGE, this.#nextPage), keyOf(PAGE + 1, 0));
   }
 
-  /** An interrupted first merge leaves pages too, but then the writes that it merged are still there. */
+  /**
+   * Pages without a root mean corruption. An interrupted first merge leaves such pages too, but then its write records
+   * still exist and this check is skipped.
+   */
   async #refusePagesWithoutRoot(): Promise<void> {
     const pages = this.#store.iterate({ gte: keyOf(PAGE, 0), lt: keyOf(PAGE + 1, 0), limit: 1, keysOnly: true });
     const found = await pages.nextMany(1).finally(() => pages.close());
@@ -144,21 +148,21 @@ export class EncryptedStore implements OrderedStore {
 
   async #remove(pages: readonly number[], values: readonly number[]): Promise<void> {
     const keys = [...pages.map((number) => keyOf(PAGE, number)), ...values.map((number) => keyOf(VALUE, number))];
-    for (let at = 0; at < keys.length; at += AT_ONCE) {
+    for (let at = 0; at < keys.length; at += BATCH_RECORDS) {
       const batch = this.#store.batch();
-      for (const key of keys.slice(at, at + AT_ONCE)) batch.del(key);
+      for (const key of keys.slice(at, at + BATCH_RECORDS)) batch.del(key);
       await batch.write({ sync: false });
     }
   }
 
-  async #repeat(): Promise<void> {
+  async #replayRecentWrites(): Promise<void> {
     const recent = this.#store.iterate({ gte: keyOf(RECENT, 0), lt: keyOf(RECENT + 1, 0) });
     try {
-      for (let writes = await recent.nextMany(AT_ONCE); writes.length > 0; writes = await recent.nextMany(AT_ONCE)) {
+      for (let writes = await recent.nextMany(BATCH_RECORDS); writes.length > 0; writes = await recent.nextMany(BATCH_RECORDS)) {
         for (const [key, sealed] of writes) {
           const number = numberIn(key);
-          if (number !== this.#now.version + 1) {
-            const what = `write ${this.#now.version + 1} is missing: the next one stored is ${number}`;
+          if (number !== this.#view.version + 1) {
+            const what = `write ${this.#view.version + 1} is missing: the next one stored is ${number}`;
             throw new CorruptionError(this.path, -1, what, DAMAGE_REMEDY);
           }
           this.#tableBytes += sealed.length;
@@ -173,7 +177,7 @@ export class EncryptedStore implements OrderedStore {
   // ---- reading ----
 
   getSync(key: Uint8Array): Uint8Array | undefined {
-    return this.#find(this.#now, key);
+    return this.#find(this.#view, key);
   }
 
   #changed({ tables, version }: View, name: string): Entry | undefined {
@@ -200,12 +204,12 @@ export class EncryptedStore implements OrderedStore {
   }
 
   async getMany(keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
-    const view = this.#now;
-    const release = this.#keep(view);
+    const view = this.#view;
+    const release = this.#pin(view);
     try {
       const wanted = keys.map((key) => ({ key: Buffer.from(key), value: undefined, isApart: false }));
       wanted.sort((a, b) => Buffer.compare(a.key, b.key));
-      // Into memory, aside.
+      // Load the pages into the cache asynchronously, so that the lookups below do not block on the disk.
       await loadFor(this.#pages, view.root, wanted);
       return keys.map((key) => this.#find(view, key));
     } finally {
@@ -213,15 +217,15 @@ export class EncryptedStore implements OrderedStore {
     }
   }
 
-  /** Its pages stay until the function that is returned is called. */
-  #keep({ tree }: View): () => void {
+  /** Keeps the view's pages from being removed until the returned function is called. */
+  #pin({ tree }: View): () => void {
     const reader = { tree };
     this.#readers.add(reader);
     return () => this.#readers.delete(reader);
   }
 
   iterate(range: KeyRange): StoreIterator {
-    return this.#iterate(this.#now, range, this.#keep(this.#now));
+    return this.#iterate(this.#view, range, this.#pin(this.#view));
   }
 
   #iterate(view: View, range: KeyRange, release: () => void): StoreIterator {
@@ -230,11 +234,11 @@ export class EncryptedStore implements OrderedStore {
   }
 
   snapshot(): StoreSnapshot {
-    const view = this.#now;
-    const release = this.#keep(view);
+    const view = this.#view;
+    const release = this.#pin(view);
     return {
       getSync: (key) => this.#find(view, key),
-      iterate: (range) => this.#iterate(view, range, this.#keep(view)),
+      iterate: (range) => this.#iterate(view, range, this.#pin(view)),
       close: () => {
         release();
         return Promise.resolve();
@@ -242,14 +246,14 @@ export class EncryptedStore implements OrderedStore {
     };
   }
 
-  /** Of the tree. */
+  /** Counts only the tree, not the unmerged changes. */
   approximateBytes(gte: Uint8Array, lt: Uint8Array): Promise<number> {
     return Promise.resolve(Math.max(0, Math.round(this.#bytesBelow(lt) - this.#bytesBelow(gte))));
   }
 
   #bytesBelow(key: Uint8Array): number {
     let bytes = 0;
-    let ref = this.#now.root;
+    let ref = this.#view.root;
     let node = this.#pages.node(ref);
     while (node instanceof Inner) {
       const at = node.search(key);
@@ -285,7 +289,7 @@ export class EncryptedStore implements OrderedStore {
     };
   }
 
-  /** One write is under way; those that come meanwhile are the next one. */
+  /** Group commit: one write is in flight, and writes that arrive meanwhile form the next batch. */
   async #run(): Promise<void> {
     while (this.#queue.length > 0) {
       const taken = this.#queue;
@@ -314,7 +318,7 @@ export class EncryptedStore implements OrderedStore {
       this.#tableBytes += sealed.length;
       batch.put(place, sealed);
     };
-    put(keyOf(RECENT, this.#now.version + 1), lists);
+    put(keyOf(RECENT, this.#view.version + 1), lists);
     for (const [number, value] of writes.flatMap(({ values }) => values)) put(keyOf(VALUE, number), [value]);
     await batch.write({ sync });
     this.#apply(lists);
@@ -322,8 +326,8 @@ export class EncryptedStore implements OrderedStore {
   }
 
   #apply(lists: readonly Buffer[]): void {
-    const version = this.#now.version + 1;
-    const [table] = this.#now.tables;
+    const version = this.#view.version + 1;
+    const [table] = this.#view.tables;
     for (const list of lists) {
       for (const at of offsetsIn(list)) {
         const change = new Entry(list, at, version);
@@ -333,10 +337,10 @@ export class EncryptedStore implements OrderedStore {
         }
       }
     }
-    this.#now = { ...this.#now, version };
+    this.#view = { ...this.#view, version };
   }
 
-  // ---- bringing changes into the tree ----
+  // ---- merging changes into the tree ----
 
   /** Runs `task` in the queue of tree tasks, unless the store has failed or is closing by then. */
   #exclusively<T>(task: () => Promise<T>): Promise<T> {
@@ -349,7 +353,7 @@ export class EncryptedStore implements OrderedStore {
 
   async #mergeFullTable(): Promise<void> {
     const mergeIfFull = async (): Promise<void> => {
-      // A compaction may have merged it while this task was queued.
+      // A compaction may have merged the table while this task was queued.
       if (this.#tableBytes > this.#options.tableBytes) await this.#merge();
     };
     // The next write reports a failure.
@@ -357,12 +361,12 @@ export class EncryptedStore implements OrderedStore {
     this.#merging = undefined;
   }
 
-  /** A tree task. Reads and writes continue meanwhile. If it fails, writes fail from then on. */
+  /** Must run as a tree task. Reads and writes continue meanwhile. If the merge fails, all later writes fail. */
   async #merge(): Promise<void> {
-    const { root, tables, version } = this.#now;
+    const { root, tables, version } = this.#view;
     invariant(tables.length === 1, 'a merge of an encrypted store starts before the previous one has ended');
     const [full] = tables as [Table];
-    this.#now = { ...this.#now, tables: [new Table(), full] };
+    this.#view = { ...this.#view, tables: [new Table(), full] };
     this.#tableBytes = 0;
     try {
       const merged = await merge(root, EMPTY, [...full.all()], {
@@ -374,16 +378,16 @@ export class EncryptedStore implements OrderedStore {
         isOver: () => this.#isClosing,
       });
       if (!this.#isClosing)
-        await this.#goOver({ ...merged, values: [...merged.values, ...full.replacedValues()] }, version);
+        await this.#switchTree({ ...merged, values: [...merged.values, ...full.replacedValues()] }, version);
     } catch (error) {
       this.#failure ??= error;
       throw error;
     }
   }
 
-  /** To a tree that has the writes up to `version`. */
-  async #goOver({ root = EMPTY, pages, values }: Merged, version: number): Promise<void> {
-    const tree = this.#now.tree + 1;
+  /** Switches to a new tree that contains the writes up to `version`. */
+  async #switchTree({ root = EMPTY, pages, values }: Merged, version: number): Promise<void> {
+    const tree = this.#view.tree + 1;
     this.#old.push({ tree, pages, values });
     const record: TreeRecord = {
       format: FORMAT,
@@ -400,13 +404,13 @@ export class EncryptedStore implements OrderedStore {
     for (let number = this.#merged + 1; number <= version; number++) batch.del(keyOf(RECENT, number));
     await batch.write({ sync: false });
     this.#merged = version;
-    this.#now = { ...this.#now, root, tree, tables: this.#now.tables.slice(0, 1) };
+    this.#view = { ...this.#view, root, tree, tables: this.#view.tables.slice(0, 1) };
     await this.#removeOld();
   }
 
-  /** What nobody reads any more. */
+  /** Removes the obsolete pages and values that no reader needs any more. */
   async #removeOld(): Promise<void> {
-    let oldest = this.#now.tree;
+    let oldest = this.#view.tree;
     for (const { tree } of this.#readers) oldest = Math.min(oldest, tree);
     const free = this.#old.filter(({ tree }) => tree <= oldest);
     this.#old = this.#old.slice(free.length);
@@ -416,12 +420,12 @@ export class EncryptedStore implements OrderedStore {
     }
   }
 
-  // ---- the rest ----
+  // ---- clearing, compaction and closing ----
 
   async clear(gte: Uint8Array, lt: Uint8Array): Promise<void> {
     for (;;) {
       const keys = this.iterate({ gte, lt, keysOnly: true });
-      const entries = await keys.nextMany(AT_ONCE);
+      const entries = await keys.nextMany(BATCH_RECORDS);
       await keys.close();
       if (entries.length === 0) return;
       const batch = this.batch();
@@ -443,7 +447,7 @@ export class EncryptedStore implements OrderedStore {
     const { keyId } = this.#sealer;
     // A write in flight may be sealed with an older key. Once it is in the table, the merge removes its record.
     await this.batch().write({ sync: false });
-    const { version } = this.#now;
+    const { version } = this.#view;
     if (this.#compacted.version === version && this.#compacted.keyId === keyId && this.#old.length === 0) return;
     await this.#exclusively(() => this.#merge());
     if (keyId > 1 && this.#compacted.keyId !== keyId) {
@@ -455,7 +459,10 @@ export class EncryptedStore implements OrderedStore {
     this.#compacted = { version, keyId };
   }
 
-  /** Re-encrypts the records numbered below `end` in short tasks, so that merges, and the writes that wait for them, go on. */
+  /**
+   * Re-encrypts the records numbered below `end` in short tasks, so that merges, and the writes that wait for them, can
+   * run in between.
+   */
   async #reseal(kind: number, end: number): Promise<void> {
     for (let next = 0; next < end; ) {
       const range = { kind, from: next, end };

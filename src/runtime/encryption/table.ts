@@ -1,5 +1,5 @@
-// Changes that are not in the tree yet, in the order of their keys, with the moments at which they were made. Nothing is
-// taken out of it: whoever reads an earlier moment finds what was there then.
+// An in-memory table of the changes that are not merged into the tree yet, sorted by key and tagged with their
+// versions. Entries are never removed, so a reader of an earlier version still finds the values of that version.
 
 import { toName } from '../../bytes.js';
 import type { KeyRange } from '../ports.js';
@@ -10,7 +10,7 @@ import { referredBy } from './leaf.js';
 export class Entry extends ListedChange {
   readonly name = toName(this.key);
   readonly version: number;
-  /** What the key had before in this table. */
+  /** The previous change of the same key in this table. */
   older: Entry | undefined;
 
   constructor(list: Buffer, at: number, version: number) {
@@ -19,21 +19,21 @@ export class Entry extends ListedChange {
   }
 }
 
-/** Names that lie together; more than that are cut in two. */
+/** Maximum number of keys in a row of the sorted index. A longer row is split in two. */
 const ROW_MAX = 512;
-/** Entries that are looked up at a time: others may come between them meanwhile. */
+/** Keys that an iterator takes at a time. It searches again afterwards, because keys may be inserted meanwhile. */
 const READ_AT_ONCE = 64;
 
 export class Table {
   readonly #entries = new Map<string, Entry>();
-  /** All names in order. No row is empty. */
+  /** All keys, sorted and divided into rows. No row is empty. */
   readonly #rows: string[][] = [];
 
   get size(): number {
     return this.#entries.size;
   }
 
-  /** Versions never go back. */
+  /** Entries must be added in non-decreasing order of version. */
   add(entry: Entry): void {
     entry.older = this.#entries.get(entry.name);
     this.#entries.set(entry.name, entry);
@@ -49,12 +49,12 @@ export class Table {
     }
     row.splice(search(row, name, false), 0, name);
     if (row.length <= ROW_MAX) return;
-    // Names that come in order leave full rows behind.
+    // When keys arrive in ascending order, split at the end so that rows stay full.
     const at = row.at(-1) === name ? row.length - 1 : row.length >> 1;
     this.#rows.splice(i + 1, 0, row.splice(at));
   }
 
-  /** The last row that does not begin above `name`; -1 when all do. */
+  /** Index of the last row whose first key is <= `name`, or -1 if there is none. */
   #rowOf(name: string): number {
     let [low, high] = [0, this.#rows.length];
     while (low < high) {
@@ -65,14 +65,14 @@ export class Table {
     return low - 1;
   }
 
-  /** What a key had at a moment, if it had changed in this table by then. */
+  /** The key's latest change at or before `version`, or undefined if this table has none. */
   find(name: string, version: number): Entry | undefined {
     let entry = this.#entries.get(name);
     while (entry !== undefined && entry.version > version) entry = entry.older;
     return entry;
   }
 
-  /** The last change of each key, in order. */
+  /** Yields the latest change of each key, in key order. */
   *all(): Generator<Entry> {
     for (const row of this.#rows) for (const name of row) yield this.#entries.get(name) as Entry;
   }
@@ -86,7 +86,9 @@ export class Table {
     }
   }
 
-  /** What the keys of a range had at a moment, in its direction and without its limit. */
+  /**
+   * Yields the latest change at or before `version` of each key in the range. Honours `reverse` and ignores `limit`.
+   */
   *at(range: KeyRange, version: number): Generator<Entry, undefined> {
     const isReverse = range.reverse === true;
     const { gt, gte, lt, lte } = range;
@@ -97,7 +99,7 @@ export class Table {
     let from = bound && toName(bound);
     let after = isAfter;
     for (;;) {
-      const names = isReverse ? this.#before(from, after) : this.#behind(from, after);
+      const names = isReverse ? this.#before(from, after) : this.#following(from, after);
       for (const name of names) {
         if (last !== undefined && (isReverse ? name < last : name > last)) return undefined;
         if (name === last && !hasLast) return undefined;
@@ -110,15 +112,15 @@ export class Table {
     }
   }
 
-  /** Some names from `name` on, or behind it. */
-  #behind(name: string | undefined, after: boolean): string[] {
+  /** The next few keys that are >= `name`, or > `name` if `after` is set. */
+  #following(name: string | undefined, after: boolean): string[] {
     let row = name === undefined ? 0 : Math.max(0, this.#rowOf(name));
     let at = name === undefined ? 0 : search(this.#rows[row] ?? [], name, after);
     if (at === (this.#rows[row]?.length ?? 0)) [row, at] = [row + 1, 0];
     return this.#rows[row]?.slice(at, at + READ_AT_ONCE) ?? [];
   }
 
-  /** Some names before `name`, or with `also` up to it; the last of them first. */
+  /** The next few keys that are < `name`, or <= `name` if `also` is set, in descending order. */
   #before(name: string | undefined, also: boolean): string[] {
     let row = name === undefined ? this.#rows.length - 1 : this.#rowOf(name);
     let end = name === undefined ? (this.#rows[row]?.length ?? 0) : search(this.#rows[row] ?? [], name, also);

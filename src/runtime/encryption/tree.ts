@@ -1,18 +1,18 @@
-// An ordered tree whose nodes never change: a change makes new leaves and a new way to them. So whoever holds a root sees
-// one moment of the store.
+// A copy-on-write B+ tree. Nodes are immutable: a change creates new leaves and a new path to them. So a root is a
+// point-in-time view of the store.
 
 import { asBuffer } from '../../bytes.js';
 import { type Change, changeLeaf, cut, joinLeaves, Leaf, referredBy, sizeOf } from './leaf.js';
 
 export type Node = Leaf | Inner;
 
-/** Where a node is: in memory until it has been written, then in a page. */
+/** A reference to a node, which is in memory until it is written, and in a page afterwards. */
 export class Ref {
-  /** 0: in none yet. */
+  /** Page number, or 0 if the node is not written yet. */
   page: number;
-  /** Not needed any more once its page is written. */
+  /** The node itself. Cleared once its page is written. */
   node: Node | undefined;
-  /** Of keys and values below, roughly. */
+  /** Approximate bytes of the keys and values in the subtree. */
   readonly size: number;
 
   constructor(page: number, node: Node | undefined, size: number) {
@@ -23,7 +23,10 @@ export class Ref {
 }
 
 interface Child {
-  /** Not above any key in it, and above every key before it. Of the first child it may be lower. */
+  /**
+   * Separator: <= every key in this child, and > every key in the previous children. The first child may hold lower
+   * keys.
+   */
   readonly key: Buffer;
   readonly ref: Ref;
 }
@@ -39,7 +42,7 @@ export class Inner {
     this.children = children;
   }
 
-  /** Which child has `key`, if any does. */
+  /** Index of the child whose key range covers `key`. */
   search(key: Uint8Array): number {
     let [low, high] = [0, this.children.length - 1];
     while (low < high) {
@@ -51,7 +54,7 @@ export class Inner {
   }
 }
 
-/** The children must have their pages. */
+/** Serializes a node. All its children must already have page numbers. */
 export function encode(node: Node): Buffer {
   if (node instanceof Leaf) return node.bytes;
   const { children } = node;
@@ -86,11 +89,11 @@ export function decode(page: Uint8Array): Node {
 const bytesOf = (children: readonly Child[]): number =>
   children.reduce((sum, { key }) => sum + CHILD_HEAD_BYTES + key.length, 0);
 
-/** What a node takes in memory, about. */
+/** Approximate memory that a node occupies, in bytes. */
 export const memoryOf = (node: Node): number =>
   node instanceof Leaf ? node.bytes.length + 200 : 300 * node.children.length;
 
-/** The shortest that is above `left` and not above `right`. */
+/** The shortest key that is > `left` and <= `right`. */
 function between(left: Buffer, right: Buffer): Buffer {
   let same = 0;
   while (same < left.length && left[same] === right[same]) same++;
@@ -98,12 +101,12 @@ function between(left: Buffer, right: Buffer): Buffer {
 }
 
 const NO_KEY = Buffer.alloc(0);
-/** A node that has got smaller than this part of a page is joined with one beside it. */
+/** A node that shrinks below this fraction of a page is joined with its left sibling. */
 const SMALL = 1 / 4;
-/** Unless they fill more than this. */
+/** Two nodes are not joined if together they would exceed this fraction of a page. */
 const JOINED = 3 / 4;
 
-/** First change from `from` on whose key is not below `key`. */
+/** Index of the first change at or after `from` whose key is >= `key`. */
 function firstFrom(changes: readonly Change[], key: Buffer, from: number): number {
   let [low, high] = [from, changes.length];
   while (low < high) {
@@ -114,7 +117,9 @@ function firstFrom(changes: readonly Change[], key: Buffer, from: number): numbe
   return low;
 }
 
-/** Calls `visit` for each child that has changes of [from, to), with its share of them. */
+/**
+ * Distributes changes [from, to) over the children: calls `visit` for each affected child with its range of changes.
+ */
 export function share(
   node: Inner,
   changes: readonly Change[],
@@ -133,13 +138,13 @@ export function share(
 export interface Rewriting {
   readonly pageBytes: number;
   node(ref: Ref): Node;
-  /** The new tree does not have the node any more. */
+  /** Called for each node that the new tree no longer uses. */
   drop(ref: Ref): void;
-  /** Nor the large value with this number. */
+  /** Called with the number of each large value that the new tree no longer uses. */
   dropValue(number: number): void;
 }
 
-/** Makes a tree out of another one. */
+/** Builds a new tree from an old tree and a list of changes. */
 class Rewriter {
   readonly #with: Rewriting;
   readonly #changes: readonly Change[];
@@ -154,7 +159,7 @@ class Rewriter {
     return new Ref(0, node, size);
   }
 
-  /** What takes the child's place. */
+  /** Applies a range of changes to a child, and returns the children that replace it. */
   rewrite({ key, ref }: Child, range: readonly [number, number]): Child[] {
     const node = this.#with.node(ref);
     this.#with.drop(ref);
@@ -188,7 +193,7 @@ class Rewriter {
     return out;
   }
 
-  /** Joins a node that has got small with the one before it. */
+  /** Joins a node that has become small with its left sibling. Returns undefined if they should stay separate. */
   #join(left: Child, right: Child, former: Ref): Child | undefined {
     const { pageBytes } = this.#with;
     const small = this.#with.node(right.ref);
@@ -207,12 +212,12 @@ class Rewriter {
     return { key: left.key, ref: this.make(node) };
   }
 
-  /** Nodes over `children`, the first of them under `key`. */
+  /** Builds the parent nodes of `children`. The first parent gets `key` as its separator. */
   parents(key: Buffer, children: readonly Child[]): Child[] {
     if (children.length === 0) return [];
     const sizes = children.map((child) => CHILD_HEAD_BYTES + child.key.length);
     const growsAtEnd = (children.at(-1) as Child).ref.page === 0;
-    // A node with one child only would not bring the tree together.
+    // At least two children per node, or the levels would never converge to a single root.
     const ends = cut(sizes, this.#with.pageBytes, growsAtEnd, 2);
     return ends.map((end, i) => {
       const from = ends[i - 1] ?? 0;
@@ -224,7 +229,10 @@ class Rewriter {
 
 const lengthOf = (node: Node): number => (node instanceof Leaf ? node.bytes.length : bytesOf(node.children));
 
-/** The tree with the changes, which are in order and name no key twice. Undefined: it is empty. */
+/**
+ * Applies the changes, which must be sorted and have unique keys. Returns the new root, or undefined if the tree is
+ * empty.
+ */
 export function rewrite(root: Ref, changes: readonly Change[], rewriting: Rewriting): Ref | undefined {
   const rewriter = new Rewriter(rewriting, changes);
   let top = rewriter.rewrite({ key: NO_KEY, ref: root }, [0, changes.length]);

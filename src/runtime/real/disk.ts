@@ -1,4 +1,4 @@
-// Files and stores.
+// The Disk port on the real file system.
 
 import { randomInt } from 'node:crypto';
 import { open, readFile, realpath, rename, rm, stat, unlink } from 'node:fs/promises';
@@ -17,13 +17,13 @@ import { syncFolder } from './sync.js';
 const explain = (path: string, error: unknown): Error =>
   error instanceof CorruptionError || error instanceof ConfigError ? error : explainIo(path, error);
 
-/** Settles as `work` does, with an error for the operator in place of the system's. */
+/** Settles as `work` does, but replaces a system error with an explanation for the operator. */
 const explained = <T>(path: string, work: Promise<T>): Promise<T> =>
   work.catch((error: unknown) => Promise.reject(explain(path, error)));
 
 const makeFolder = (path: string): Promise<void> => explained(path, makeFolders(path));
 
-/** Whether a process holds a lock on a file, as far as the kernel tells (Linux); else false. */
+/** Whether a process holds a lock on the file. Always false without Linux's /proc/locks. */
 async function isLocked(file: string): Promise<boolean> {
   try {
     const { ino } = await stat(file);
@@ -34,7 +34,7 @@ async function isLocked(file: string): Promise<boolean> {
   }
 }
 
-/** A crash in between leaves what is cut again at the next start. */
+/** Truncates or removes files. If a crash interrupts this, the next start finds the remaining cuts again. */
 async function cutOff(cuts: readonly Cut[]): Promise<void> {
   for (const { file, length } of cuts) {
     if (length === undefined) {
@@ -56,7 +56,7 @@ export class RealDisk implements Disk {
   readonly #sync: boolean;
   readonly #workload: Workload;
 
-  /** `sync` false: stores ignore requests to be durable (--unsafe-no-fsync). */
+  /** If `sync` is false, stores and logs ignore sync requests (--unsafe-no-fsync). */
   constructor(sync = true, workload: Workload = { busy: 0 }) {
     this.#sync = sync;
     this.#workload = workload;
@@ -83,7 +83,7 @@ export class RealDisk implements Disk {
         await cutOff(cuts);
       }
     } catch (error) {
-      // The files of a store at work change while they are looked at: that is no damage.
+      // If another process has the store open, its files change during the check. That is not corruption.
       if (await isLocked(join(path, 'LOCK'))) throw inUse(path);
       throw explain(path, error);
     }

@@ -1,4 +1,4 @@
-// How much this process has to do.
+// Measures the load of this process.
 
 import { readFileSync } from 'node:fs';
 import { performance } from 'node:perf_hooks';
@@ -7,13 +7,16 @@ import { processorShare } from './processor-share.js';
 
 const BUSY_FOR_MS = 1_000;
 
-/** Of all threads. */
+/** CPU time of all threads. */
 function processMs(): number {
   const { user, system } = process.cpuUsage();
   return (user + system) / 1_000;
 }
 
-/** Of this thread alone, where the system tells: others compile, and merge tables, whatever is asked of the server. */
+/**
+ * CPU time of this thread, or of the process if the system does not report it. Other threads compile code and compact
+ * tables regardless of the request load.
+ */
 function threadMs(): number {
   try {
     return Number.parseInt(readFileSync('/proc/thread-self/schedstat', 'latin1'), 10) / 1e6 || processMs();
@@ -23,8 +26,8 @@ function threadMs(): number {
 }
 
 /**
- * Measured anew by who asks after a second or more. On a crowded machine an event loop that waits for the processor looks
- * busy, too: so no more counts than it has had of that.
+ * Event-loop utilization, measured again on access at most once a second. On an overloaded machine a loop that waits
+ * for a CPU also looks busy, so the result is capped by the CPU time that the thread received.
  */
 export class EventLoop implements Workload {
   #since = performance.eventLoopUtilization();
@@ -35,13 +38,13 @@ export class EventLoop implements Workload {
   get busy(): number {
     const nowMs = performance.now();
     if (nowMs - this.#sinceMs < BUSY_FOR_MS) return this.#busy;
-    // Limits change while a process runs: those of a service, or of a container.
+    // The CPU quota of a service or container can change while the process runs.
     const share = processorShare();
     const now = performance.eventLoopUtilization();
     const cpuMs = { process: processMs(), thread: threadMs() };
     const worked = (who: keyof typeof cpuMs): number => (cpuMs[who] - this.#cpuMs[who]) / (nowMs - this.#sinceMs);
     const { utilization } = performance.eventLoopUtilization(now, this.#since);
-    // Where the processor is limited the event loop has what other threads leave, and what it may not use it does not have.
+    // Under a CPU quota all threads share the quota, so the load is the fraction of it that the whole process has used.
     this.#busy = share < 1 ? Math.min(1, worked('process') / share) : Math.min(worked('thread'), utilization);
     this.#cpuMs = cpuMs;
     this.#since = now;

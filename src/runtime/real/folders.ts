@@ -12,7 +12,7 @@ import { syncFolder } from './sync.js';
 const DATA_FILE =
   /^(?:CURRENT|LOCK|LOG|LOG\.old|MANIFEST-\d+|\d+\.(?:log|ldb|sst|dbtmp|damaged|segment|segment\.new))$/;
 
-/** Not mkdir's own recursion: that never ends where a file system answers ENOENT for ever (/proc). */
+/** Avoids mkdir's `recursive` option, which loops forever on a file system that always returns ENOENT (/proc). */
 export async function makeFolders(path: string): Promise<void> {
   if (await isFolder(path)) return;
   const parent = dirname(path);
@@ -48,7 +48,7 @@ export async function folderInfo(path: string): Promise<FolderInfo | undefined> 
   return { id: `${dev}:${ino}`, isVolume: dev !== parent.dev || (await lstat(path)).isSymbolicLink() };
 }
 
-/** Empty when the folder does not exist. */
+/** The names in a folder, or an empty array if the folder does not exist. */
 export async function namesIn(path: string): Promise<string[]> {
   try {
     return await readdir(path);

@@ -1,9 +1,9 @@
-// Loopback ports for servers that other processes have to find.
+// Finds free loopback TCP ports for servers whose addresses other processes must know in advance.
 
 import { createServer } from 'node:net';
 
-// Below the range from which the kernel takes the ports of outgoing connections: a port that is free
-// now is not taken by somebody's client a moment later.
+// This range is below the kernel's ephemeral ports, so an outgoing connection cannot take a port that was just found
+// free.
 const FIRST = 20_000;
 const LAST = 31_999;
 const given = new Set<number>();
@@ -16,7 +16,7 @@ export function isFree(port: number): Promise<boolean> {
   });
 }
 
-/** `count` ports that nobody listens on and that this process was not given before. */
+/** Returns `count` ports that have no listener and that this process has not returned before. */
 export async function freePorts(count: number): Promise<number[]> {
   const ports: number[] = [];
   for (let attempt = 0; ports.length < count; attempt++) {

@@ -1,9 +1,10 @@
-// Looks for damage in a LevelDB's files before LevelDB opens them. LevelDB would drop a damaged record of
-// its log, or begin a new database where the name of the present one is lost, without a word.
+// Checks a LevelDB's files for corruption before LevelDB opens them. LevelDB would silently drop a damaged log record,
+// or create a new database if the file CURRENT is lost.
 // Formats: LevelDB's doc/log_format.md and doc/table_format.md.
 //
-// What a power failure leaves is no damage. LevelDB syncs a table before a manifest names it, each edit of the manifest,
-// and a manifest before CURRENT names it. Logs, and files that nothing names yet, may end anywhere, or in zeros.
+// The normal results of a power failure are not corruption. LevelDB syncs a table before a manifest refers to it, each
+// edit of the manifest, and a manifest before CURRENT refers to it. Logs and unreferenced files may end anywhere, or in
+// zeros.
 
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -13,19 +14,19 @@ import { type Manifest, readManifest } from './level-manifest.js';
 import { DAMAGE_MARKER } from './level-scrub.js';
 import { damaged, readable, verifyTable } from './level-table.js';
 
-/** LevelDB makes it for an empty database, and another one at once when it opens that. */
+/** LevelDB creates this manifest for an empty database, and replaces it as soon as it opens that database. */
 const FIRST_MANIFEST = 'MANIFEST-000001';
 
-/** What has to go for LevelDB to open the rest. */
+/** A file that must be truncated or removed before LevelDB opens the database. */
 export interface Cut {
   readonly file: string;
-  /** How much of it stays; undefined: the file itself goes. */
+  /** The length to truncate to, or undefined to remove the file. */
   readonly length: number | undefined;
 }
 
 /**
- * Rejects with CorruptionError at the first damage found. A folder without a database is fine. Resolves to what a power
- * failure has left that must not be read, in the order in which it has to go.
+ * Rejects with CorruptionError at the first corruption found. A folder without a database passes. Resolves to the
+ * remains of a power failure that LevelDB must not read, in the order in which they must be cut.
  */
 export async function checkLevel(folder: string): Promise<Cut[]> {
   const names = await readdir(folder);
@@ -44,7 +45,7 @@ export async function checkLevel(folder: string): Promise<Cut[]> {
   if (fault === 'damage' || hasWholeBehind(data, end)) {
     throw damaged(file, at, 'a record is damaged (checksum does not match)');
   }
-  // LevelDB syncs every manifest but the very first, which names nothing yet.
+  // LevelDB syncs every manifest except the very first, which refers to no files yet.
   if (end === 0 && name === FIRST_MANIFEST && tables.length === 0 && (await areEmpty(folder, logs))) {
     return [...logs, ...manifests.filter((n) => n !== name), 'CURRENT'].map((n) => ({
       file: join(folder, n),
@@ -86,9 +87,9 @@ async function currentManifest(folder: string, manifests: readonly string[]): Pr
 const numberOf = (name: string): number => Number.parseInt(name, 10);
 
 /**
- * LevelDB begins a new log without syncing the one before, and reads whatever it finds of both: a power failure can
- * take writes out of the middle. Here they end where the first one is missing, and everything behind it is cut off.
- * `oldest`: number of the first log that is not in tables.
+ * LevelDB starts a new log without syncing the previous one, and replays whatever survives of both, so a power failure
+ * can leave a gap in the writes. Returns the cuts that remove everything after the first missing write. `oldest` is the
+ * number of the first log that is not flushed to tables.
  */
 async function checkLogs(folder: string, names: readonly string[], oldest: number): Promise<Cut[]> {
   const live = names.filter((name) => numberOf(name) >= oldest).sort((a, b) => numberOf(a) - numberOf(b));
@@ -109,15 +110,18 @@ async function checkLogs(folder: string, names: readonly string[], oldest: numbe
   const whole = readableLogs(read.map(({ log }) => log));
   for (const [i, { file, data, log }] of read.entries()) {
     if (i >= whole) cuts.push({ file, length: undefined });
-    // The file stays, even when nothing is left in it: until LevelDB has opened the rest, the manifest names it.
+    // Keep the file even if it becomes empty: the manifest refers to it until LevelDB has opened the database.
     else if (isReadOn(data, log.end)) cuts.push({ file, length: log.end });
   }
   return cuts.reverse();
 }
 
-/** Every block of every table: once LevelDB runs, it may merge a damaged block into a new table with a valid checksum. */
+/**
+ * Verifies every block of every table: once LevelDB runs, it may merge a damaged block into a new table with a valid
+ * checksum.
+ */
 async function checkTables(folder: string, names: readonly string[], live: ReadonlyMap<number, number>): Promise<void> {
-  // A table that the manifest names and that is missing is reported by LevelDB itself.
+  // LevelDB itself reports a table that is listed in the manifest but missing.
   for (const name of names) {
     const size = live.get(numberOf(name));
     if (size !== undefined) await verifyTable(join(folder, name), size);

@@ -1,21 +1,26 @@
-// LevelDB leaves two kinds of work to moments when everybody waits for it. While a store is written, they are done beside it:
+// LevelDB does two kinds of work at times when they stall requests. While a store receives writes, this class does them
+// in the background:
 //
-// - It does not sync its log, so the system writes many MiB of it at once, and the Raft log's writes wait behind them. A log that
-//   grows slowly is synced in pieces. One that outgrows a piece is left alone: it may be removed before the system comes to it.
-// - It removes files while it holds the lock that the event loop takes for each read. Of a file that is open only the name goes
-//   then: its blocks are given back when it is closed here.
+// - LevelDB does not sync its log, so the kernel flushes many MiB at once, and Raft log writes queue behind them. So a
+//   slowly growing log is synced in pieces. A fast-growing log is left alone, because it may be deleted before the
+//   kernel flushes it.
+// - LevelDB deletes files while it holds the mutex that the event loop takes for each read. If a file is kept open
+//   here, deleting it removes only the name, and its blocks are freed when it is closed here.
 
 import { type FileHandle, open, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { startTimer } from '../../timer.js';
 import { patientWrites } from './pool.js';
 
-const LOOK_MS = 1_000;
-/** After so many looks without a write all files are closed, and nothing wakes the process any more. */
-const QUIET_LOOKS = 10;
-/** The newest ones, which are the first to be merged. */
+const POLL_MS = 1_000;
+/** After this many polls without a write, all files are closed and polling stops. */
+const IDLE_POLLS = 10;
+/** Number of tables kept open. The newest are chosen, because they are compacted first. */
 const TABLES_MAX = 128;
-/** Of a lower limit, the fifth that clients leave to the tables may all be LevelDB's, which opens 1,000 at most. */
+/**
+ * Below this open-file limit no tables are kept open: LevelDB, which opens up to 1,000, may need the whole fifth of the
+ * limit that client connections leave free.
+ */
 const OPEN_FILES_MIN = 8_192;
 const PIECE_BYTES = { min: 256 * 1024, max: 2 * 1024 * 1024 };
 
@@ -30,27 +35,27 @@ export class LevelFiles {
   readonly #open = new Map<string, FileHandle>();
   /** The newest log, and its length when it was last synced. */
   #log = { name: '', synced: 0 };
-  #looksLeft = 0;
-  /** Until the look that it begins is over. */
+  #pollsLeft = 0;
+  /** Set from when a poll is scheduled until that poll has finished. */
   #timer: ReturnType<typeof startTimer> | undefined;
-  #looking: Promise<void> = Promise.resolve();
+  #polling: Promise<void> = Promise.resolve();
   #syncing: Promise<void> = Promise.resolve();
   #isClosed = false;
 
-  /** `sync` false: nothing is synced. `openFiles`: how many the process may have. */
+  /** If `sync` is false, nothing is synced. `openFiles` is the process's open-file limit. */
   constructor(folder: string, sync: boolean, openFiles: number) {
     this.#folder = folder;
     this.#sync = sync;
     this.#tablesMax = openFiles < OPEN_FILES_MIN ? 0 : TABLES_MAX;
   }
 
-  /** The store is being written. */
+  /** Called on every write to the store, to start or prolong polling. */
   written(): void {
-    this.#looksLeft = QUIET_LOOKS;
-    if (this.#timer === undefined) this.#lookLater();
+    this.#pollsLeft = IDLE_POLLS;
+    if (this.#timer === undefined) this.#schedulePoll();
   }
 
-  /** Rejects from the first sync on that has failed: the system need not tell of that a second time. */
+  /** Rejects permanently once a background sync has failed, because the kernel may report such a failure only once. */
   checkSyncs(): Promise<void> {
     return this.#syncing;
   }
@@ -58,31 +63,34 @@ export class LevelFiles {
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#timer?.cancel();
-    await this.#looking;
+    await this.#polling;
     await this.#keep([]);
   }
 
-  #lookLater(): void {
+  #schedulePoll(): void {
     if (this.#isClosed) return;
-    this.#timer = startTimer(LOOK_MS, () => {
-      this.#looking = this.look().then(() => {
+    this.#timer = startTimer(POLL_MS, () => {
+      this.#polling = this.look().then(() => {
         this.#timer = undefined;
-        if (this.#looksLeft > 0) this.#lookLater();
+        if (this.#pollsLeft > 0) this.#schedulePoll();
       });
     });
     this.#timer.unref();
   }
 
-  /** One at a time. Never rejects: what can not be done here, LevelDB and the system do as they would have. */
+  /**
+   * Polls the folder once. Calls must not overlap. Never rejects: if a step fails, LevelDB and the kernel do that work
+   * as usual.
+   */
   async look(): Promise<void> {
-    const names = --this.#looksLeft > 0 ? await readdir(this.#folder).catch(() => []) : [];
+    const names = --this.#pollsLeft > 0 ? await readdir(this.#folder).catch(() => []) : [];
     const logs = names.filter(isLog).sort(newestFirst);
     await this.#keep([...logs, ...names.filter(isTable).sort(newestFirst).slice(0, this.#tablesMax)]);
     const [log] = logs;
     if (this.#sync && log !== undefined) await this.#syncPiece(log).catch(() => {});
   }
 
-  /** One after the other, so that it takes one thread of the pool. */
+  /** Keeps exactly these files open. Works sequentially, so that it occupies only one thread of the pool. */
   async #keep(names: readonly string[]): Promise<void> {
     for (const [name, file] of this.#open) {
       if (names.includes(name)) continue;
@@ -99,7 +107,7 @@ export class LevelFiles {
   async #syncPiece(name: string): Promise<void> {
     const file = this.#open.get(name);
     if (file === undefined) return;
-    // At the first look it is not known how quickly it grows.
+    // When a log is first seen, its growth rate is unknown.
     if (this.#log.name !== name) {
       this.#log = { name, synced: 0 };
       return;
@@ -108,7 +116,8 @@ export class LevelFiles {
     const piece = size - this.#log.synced;
     if (piece < PIECE_BYTES.min || piece > PIECE_BYTES.max) return;
     this.#log.synced = size;
-    // A write that asks for `checkSyncs` has a place in that lane: it must not wait for one who waits for a place.
+    // `#syncing` is extended only once the sync has a slot in the lane. A write that awaits `checkSyncs` holds a slot
+    // itself, and could deadlock if it waited for a sync that still needs one.
     await patientWrites.run(() => {
       this.#syncing = this.#syncing.then(() => file.datasync());
       return this.#syncing;

@@ -1,4 +1,5 @@
-// LevelDB's log files: which records are whole, and whether what stands behind them is the trace of a crash or damage.
+// Parses LevelDB's log files: finds the intact records, and decides whether what follows them is due to a crash or to
+// corruption.
 // Format: LevelDB's doc/log_format.md. A record is a batch and begins with [sequence number u64][operations u32].
 
 import { crc32c } from '@node-rs/crc32';
@@ -6,9 +7,9 @@ import { crc32c } from '@node-rs/crc32';
 const BLOCK_BYTES = 32_768;
 const HEADER_BYTES = 7;
 const BATCH_HEAD_BYTES = 12;
-/** What a disk writes as a whole. */
+/** The unit that a disk writes atomically. */
 const SECTOR_BYTES = 512;
-/** A sector that ends in so many zeros may be one that a power failure left unwritten. */
+/** A sector that ends in this many zeros may have been left unwritten by a power failure. */
 const BLANK_BYTES = 16;
 
 const FULL = 1;
@@ -18,38 +19,38 @@ const LAST = 4;
 export const masked = (crc: number): number => (((crc >>> 15) | (crc << 17)) + 0xa282ead8) >>> 0;
 
 /**
- * Key of no record. Its removal ends every batch that is synced: LevelDB appends nothing until that is on disk, so with a
- * record behind it all before it had been there.
+ * An unused key whose deletion ends every synced batch. LevelDB appends nothing until a synced batch is on disk, so any
+ * record after this mark proves that everything before the mark was durable.
  */
 export const SYNC_MARK: Buffer = Buffer.from('hexkeep:synced');
-/** As it stands in a batch: the type of a removal, the length of the key, the key. */
+/** The mark as it is encoded in a batch: deletion type, key length, key. */
 const SYNCED = Buffer.concat([Buffer.from([0, SYNC_MARK.length]), SYNC_MARK]);
 
 /**
- * What is wrong with a record: a sector of it was not written, or no crash explains it. Undefined: nothing, or its append
- * was cut short, by a crash or by a full disk, maybe with later ones behind it.
+ * `blank`: a sector of the record was not written. `damage`: no crash can explain the record. Undefined: there is no
+ * fault, or a crash or a full disk cut the append short, in which case later records may follow.
  */
 export type Fault = 'blank' | 'damage' | undefined;
 
 export interface LogEnd {
-  /** Up to here the records are whole and follow each other. */
+  /** The offset up to which the records are intact and consecutive. */
   readonly end: number;
-  /** Of the record behind them. */
+  /** The fault of the record that follows `end`. */
   readonly fault: Fault;
-  /** Where the part of it begins that has the fault. */
+  /** The offset of the record fragment that has the fault. */
   readonly at: number;
 }
 
 export interface BatchLogEnd extends LogEnd {
-  /** Sequence number of the first operation; undefined when no record is whole. */
+  /** Sequence number of the first operation, or undefined if no record is intact. */
   readonly first: number | undefined;
-  /** Sequence number that the next operation has. */
+  /** Sequence number of the next operation. */
   readonly next: number;
 }
 
 /**
- * Reads the records of a log or a manifest; `accept` gets the first bytes of each, and may refuse one, which ends the log
- * there.
+ * Reads the records of a log or a manifest. `accept` receives the first bytes of each record, and can end the log
+ * before that record by returning false.
  */
 export function readRecords(data: Buffer, accept: (head: Buffer) => boolean = () => true): LogEnd {
   let end = 0;
@@ -61,14 +62,14 @@ export function readRecords(data: Buffer, accept: (head: Buffer) => boolean = ()
       continue;
     }
     if (at + HEADER_BYTES > data.length) return { end, fault: undefined, at };
-    if (!isWhole(data, at)) return { end, fault: faultAt(data, at), at };
+    if (!isIntact(data, at)) return { end, fault: faultAt(data, at), at };
     const type = data[at + 6];
     const next = endOf(data, at);
     const begins = type === FULL || type === FIRST;
-    // A part without its others is what an append leaves that failed on a full disk.
+    // An append that failed on a full disk leaves a fragment without the rest of its record.
     if (begins !== (head === undefined)) return { end, fault: undefined, at };
     const part = data.subarray(at + HEADER_BYTES, next);
-    // The first part has only a few bytes, or none, where a record begins at the end of a block.
+    // If a record starts at the end of a block, its first fragment has few or no bytes.
     if (head === undefined) head = part;
     else if (head.length < BATCH_HEAD_BYTES) head = Buffer.concat([head, part]);
     at = next;
@@ -80,8 +81,8 @@ export function readRecords(data: Buffer, accept: (head: Buffer) => boolean = ()
 }
 
 /**
- * Reads a log of batches. LevelDB numbers operations without a gap, but reads over one: a page that was lost, with
- * later ones there, would take writes out of the middle.
+ * Reads a log of batches up to the first gap in the sequence numbers. LevelDB itself would read past a gap, so a lost
+ * page followed by surviving ones would drop writes from the middle.
  */
 export function readBatches(data: Buffer): BatchLogEnd {
   let first: number | undefined;
@@ -97,19 +98,22 @@ export function readBatches(data: Buffer): BatchLogEnd {
   return { ...ended, first, next };
 }
 
-/** Whether LevelDB would read anything behind `end`: a whole record there, or, after one that is not, in the next block. */
+/** Whether LevelDB would read anything after `end`: an intact record there, or any data from the next block on. */
 export function isReadOn(data: Buffer, end: number): boolean {
-  return isWhole(data, end) || data.subarray(blockBehind(end)).some((byte) => byte !== 0);
+  return isIntact(data, end) || data.subarray(blockAfter(end)).some((byte) => byte !== 0);
 }
 
-/** Whether a sector that is blank had been on disk: then no crash explains it. `end`: of what is whole before it. */
+/**
+ * Whether a later sync mark proves that the blank sector after `end` was once durable, so that no crash explains it.
+ * `end` is where the intact records end.
+ */
 export function wasSynced(data: Buffer, end: number): boolean {
-  const nextBlock = blockBehind(end);
+  const nextBlock = blockAfter(end);
   let isMarked = false;
   for (let at = end + 1; at + HEADER_BYTES <= data.length; ) {
-    if (!isWhole(data, at)) {
-      // Every block begins with a record. Elsewhere what users store may look like one.
-      at = at < nextBlock ? at + 1 : blockBehind(at);
+    if (!isIntact(data, at)) {
+      // Every block starts with a record. At other offsets user data may look like one.
+      at = at < nextBlock ? at + 1 : blockAfter(at);
       continue;
     }
     if (isMarked) return true;
@@ -119,13 +123,13 @@ export function wasSynced(data: Buffer, end: number): boolean {
   return false;
 }
 
-/** Where the block after that of `at` begins. */
-const blockBehind = (at: number): number => at - (at % BLOCK_BYTES) + BLOCK_BYTES;
+/** The offset of the block after the one that contains `at`. */
+const blockAfter = (at: number): number => at - (at % BLOCK_BYTES) + BLOCK_BYTES;
 
 const endOf = (data: Buffer, at: number): number => at + HEADER_BYTES + data.readUInt16LE(at + 4);
 
-/** Whether there is a record at `at` that has its checksum. */
-function isWhole(data: Buffer, at: number): boolean {
+/** Whether a record with a valid checksum starts at `at`. */
+function isIntact(data: Buffer, at: number): boolean {
   if (at + HEADER_BYTES > data.length) return false;
   const type = data[at + 6] as number;
   if (type < FULL || type > LAST) return false;
@@ -134,12 +138,13 @@ function isWhole(data: Buffer, at: number): boolean {
   return masked(crc32c(data.subarray(at + 6, next))) === data.readUInt32LE(at);
 }
 
-/** Of a record that is not whole. */
+/** Classifies the record at `at`, which is not intact. */
 function faultAt(data: Buffer, at: number): Fault {
-  const blockEnd = blockBehind(at);
+  const blockEnd = blockAfter(at);
   const claimed = endOf(data, at);
-  const follower = wholeAfter(data, at, blockEnd);
-  // Unless it is whole but for its length.
+  const follower = intactAfter(data, at, blockEnd);
+  // An intact record inside the claimed length means that the append was cut short, unless only the length field is
+  // damaged.
   const isOver = follower !== undefined && follower < claimed;
   if (isOver && masked(crc32c(data.subarray(at + 6, follower))) !== data.readUInt32LE(at)) return undefined;
   if (hasBlankSector(data, at, Math.min(claimed, blockEnd, data.length))) return 'blank';
@@ -147,8 +152,8 @@ function faultAt(data: Buffer, at: number): Fault {
 }
 
 /**
- * A file system makes a file longer before it has written what stands there. So a sector that a power failure left out
- * is zeros, all of it or from some place to its end.
+ * A file system extends a file before it writes the new data. So a sector that a power failure left unwritten reads as
+ * zeros, entirely or from some offset to its end.
  */
 function hasBlankSector(data: Buffer, from: number, to: number): boolean {
   for (let sector = from - (from % SECTOR_BYTES); sector < to; sector += SECTOR_BYTES) {
@@ -158,16 +163,16 @@ function hasBlankSector(data: Buffer, from: number, to: number): boolean {
   return false;
 }
 
-/** Where the first whole record behind `at` begins. */
-function wholeAfter(data: Buffer, at: number, to: number): number | undefined {
-  for (let next = at + 1; next < to && next + HEADER_BYTES <= data.length; next++) if (isWhole(data, next)) return next;
+/** The offset of the first intact record between `at` and `to`. */
+function intactAfter(data: Buffer, at: number, to: number): number | undefined {
+  for (let next = at + 1; next < to && next + HEADER_BYTES <= data.length; next++) if (isIntact(data, next)) return next;
   return undefined;
 }
 
-/** Whether a whole record begins anywhere behind `end`. */
+/** Whether an intact record starts anywhere after `end`. */
 export function hasWholeBehind(data: Buffer, end: number): boolean {
   for (let at = end + 1; at + HEADER_BYTES <= data.length; at++) {
-    if ((data[at + 6] as number) <= FIRST && isWhole(data, at)) return true;
+    if ((data[at + 6] as number) <= FIRST && isIntact(data, at)) return true;
   }
   return false;
 }

@@ -1,5 +1,5 @@
-// Which tables a LevelDB's manifest names. A process that was killed while it wrote a table leaves a part
-// of one behind that nothing names; LevelDB removes it, and it is no damage.
+// Reads which tables a LevelDB manifest lists. A process that is killed while it writes a table leaves a partial,
+// unlisted table. That is not corruption: LevelDB removes it.
 
 const TYPE_FULL = 1;
 const TYPE_FIRST = 2;
@@ -7,7 +7,7 @@ const TYPE_LAST = 4;
 const BLOCK_BYTES = 32_768;
 const HEADER_BYTES = 7;
 
-/** Where a varint64 below 2^53 ends, and its value. Throws RangeError. */
+/** Decodes a varint64 below 2^53, and returns its value and end offset. Throws RangeError if it is malformed. */
 export function varint(bytes: Buffer, start: number): [value: number, next: number] {
   let value = 0;
   let at = start;
@@ -19,7 +19,7 @@ export function varint(bytes: Buffer, start: number): [value: number, next: numb
   }
 }
 
-/** The records of a manifest whose checksums were checked before; an incomplete last one is left out. */
+/** Yields the records of a manifest whose checksums are already verified. An incomplete last record is skipped. */
 function* records(data: Buffer): Generator<Buffer> {
   let parts: Buffer[] = [];
   for (let at = 0; at + HEADER_BYTES <= data.length; ) {
@@ -42,7 +42,7 @@ function* records(data: Buffer): Generator<Buffer> {
 export interface Manifest {
   /** Sizes of the tables that make up the database, by number. */
   readonly tables: ReadonlyMap<number, number>;
-  /** Number of the first log whose records are not all in them. */
+  /** Number of the first log whose records are not all flushed to tables. */
   readonly log: number;
 }
 

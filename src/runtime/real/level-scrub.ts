@@ -21,9 +21,9 @@ export interface ScrubOptions {
   readonly folder: string;
   /** The tables that are complete and in use. */
   readonly liveTables: () => readonly Pick<LevelTable, 'number' | 'size'>[];
-  /** How many tables may be kept open. The others are verified only while they are in use. */
+  /** How many tables may be kept open. Other tables can be verified only until LevelDB deletes them. */
   readonly openTablesMax: number;
-  /** Called once, for the first damage. */
+  /** Called once, for the first corruption found. */
   readonly onDamage: (error: CorruptionError) => void;
 }
 
@@ -39,7 +39,10 @@ export class LevelScrub {
   /** By file name, the least recently verified first. Only tasks of the queue use it. */
   readonly #tables = new Map<string, Tracked>();
   readonly #queue = new SerialQueue();
-  /** Table files of the previous round. Under heavy writes most tables are merged before their second round, at no cost here. */
+  /**
+   * Table files seen in the previous round. Only tables that survive two rounds are tracked, which skips most tables
+   * under heavy writes.
+   */
   #seen: ReadonlySet<string> = new Set();
   #round = 0;
   #openCount = 0;
@@ -51,11 +54,12 @@ export class LevelScrub {
     this.#options = options;
   }
 
-  /** Runs rounds until it is closed or has found damage. */
+  /** Runs rounds until the scrub is closed or finds damage. */
   start(): void {
     if (this.#isClosed || this.#damage !== undefined) return;
     this.#timer = startTimer(limits.scrubRoundMs, () => {
-      // Damage has been reported. After any other error, such as EMFILE, the next round tries again.
+      // Corruption is already reported through `onDamage`. After any other error, such as EMFILE, the next round
+      // retries.
       const next = (): void => this.start();
       this.round().then(next, next);
     });
@@ -81,7 +85,7 @@ export class LevelScrub {
     });
   }
 
-  /** Verifies tables at once, before a manual compaction rewrites them. Rejects with CorruptionError. */
+  /** Verifies tables immediately, before a manual compaction rewrites them. Rejects with CorruptionError. */
   verify(tables: readonly Pick<LevelTable, 'number' | 'size'>[]): Promise<void> {
     const sizes = new Map(tables.map(({ number, size }) => [number, size]));
     return this.#run(async (names) => {
@@ -153,7 +157,7 @@ export class LevelScrub {
     try {
       await (handle === undefined ? verifyTable(file, size) : verifyOpenTable(handle, file, size));
     } catch (error) {
-      // LevelDB has merged it since the folder was listed.
+      // LevelDB has merged and deleted the table since the folder was listed.
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return;
       if (error instanceof CorruptionError) await this.#report(name, error);
       throw error;
@@ -163,7 +167,8 @@ export class LevelScrub {
   async #report(name: string, error: CorruptionError): Promise<void> {
     const { folder, onDamage } = this.#options;
     this.#damage = error;
-    // First, because the report ends the process. The member must stop even if the disk refuses the marker.
+    // Write the marker first, because `onDamage` ends the process. The member must stop even if the marker cannot be
+    // written.
     await open(join(folder, name.replace(/\.\w+$/, '.damaged')), 'w', 0o600)
       .then((marker) => marker.close())
       .then(() => syncFolder(folder))

@@ -1,5 +1,5 @@
-// Compacting a whole store in one call would keep LevelDB from everything else that its thread has to do, and writes end up
-// waiting for that. So a range is compacted in slices.
+// Splits a manual compaction into slices. Compacting a whole store in one call would occupy LevelDB's only background
+// thread, and writes would stall.
 
 import { randomBytes } from 'node:crypto';
 
@@ -9,7 +9,7 @@ const ESCAPED = /\\x([0-9a-f]{2})/g;
 
 export interface LevelTable {
   readonly number: number;
-  /** Of the file, in bytes. */
+  /** File size in bytes. */
   readonly size: number;
   /** Its smallest and largest key. LevelDB does not escape backslashes, so a key that holds the text `\x41` is misread. */
   readonly first: Buffer;
@@ -36,7 +36,7 @@ export function tablesIn(property: string): LevelTable[] {
   }));
 }
 
-/** Zeros keep the key close to the one that it extends; the random bytes make it a key that nobody has written. */
+/** The zeros keep the key close to the one that it extends. The random bytes ensure that it has never been written. */
 const UNUSED_SUFFIX = Buffer.concat([Buffer.alloc(8), randomBytes(16)]);
 
 /**
@@ -48,7 +48,7 @@ export function unusedKeyIn({ first, last }: LevelTable, gte: Buffer, lt: Buffer
   return key.compare(last) < 0 && key.compare(lt) < 0 ? key : undefined;
 }
 
-/** Keys at which to cut [gte, lt), so that tables of about `bytes` lie between two of them. */
+/** Returns the keys that split [gte, lt) into slices of about `bytes` of tables each. */
 export function cutsOf(tables: string, gte: Uint8Array, lt: Uint8Array, bytes: number): Buffer[] {
   const ends: { readonly key: Buffer; readonly size: number }[] = [];
   for (const { last: key, size } of tablesIn(tables)) {

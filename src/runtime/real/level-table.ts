@@ -11,14 +11,14 @@ import { decompress } from './snappy.js';
 const FOOTER_BYTES = 48;
 const TABLE_MAGIC = Buffer.from('57fb808b247547db', 'hex');
 const TRAILER_BYTES = 5;
-/** Data blocks that are read and verified in one event-loop tick, unless a single block is larger. */
+/** Bytes of data blocks that are read and verified in one event-loop tick, unless a single block is larger. */
 const READ_BYTES = 512 * 1024;
 
 export function damaged(file: string, offset: number, what: string): CorruptionError {
   return new CorruptionError(file, offset, what, DAMAGE_REMEDY);
 }
 
-/** Settles as `read` does; a place that the disk cannot read is damage, too. */
+/** Settles as `read` does, but reports an I/O error (EIO) as corruption. */
 export async function readable<T>(file: string, read: Promise<T>): Promise<T> {
   try {
     return await read;
@@ -48,7 +48,7 @@ export async function verifyOpenTable(handle: FileHandle, file: string, size: nu
     return out;
   };
   const indexes = indexesIn(file, size, await read(size - FOOTER_BYTES, FOOTER_BYTES));
-  // The meta-index lists the Bloom filter: a damaged one would hide keys that are there.
+  // The meta-index lists the Bloom filter, which is verified too: a damaged filter would hide existing keys.
   for (const index of indexes) {
     const stored = await read(index.offset, index.size + TRAILER_BYTES);
     for (const run of runsOf(listedIn(file, index.offset, block(file, index.offset, stored)))) {
@@ -60,10 +60,13 @@ export async function verifyOpenTable(handle: FileHandle, file: string, size: nu
   }
 }
 
-/** The meta-index block and the index block. The footer has no checksum, but a wrong position fails that of the block. */
+/**
+ * Locates the meta-index block and the index block. The footer has no checksum, but a wrong position fails the block's
+ * checksum.
+ */
 function indexesIn(file: string, size: number, footer: Buffer): Handle[] {
   if (!footer.subarray(-TABLE_MAGIC.length).equals(TABLE_MAGIC)) {
-    throw damaged(file, size - TABLE_MAGIC.length, 'the table does not end as one');
+    throw damaged(file, size - TABLE_MAGIC.length, 'the table does not end with the magic number');
   }
   try {
     const [metaIndex, next] = blockHandle(footer, 0);
@@ -120,7 +123,7 @@ function block(file: string, offset: number, stored: Buffer): Buffer {
   return compressed ? decompress(body) : body;
 }
 
-/** Values of an index or meta-index block: where other blocks are. Keys are prefix-compressed; only their lengths matter. */
+/** The block locations that an index or meta-index block lists. Its keys are prefix-compressed, and are skipped. */
 function listedIn(file: string, offset: number, body: Buffer): Handle[] {
   try {
     const restarts = body.readUInt32LE(body.length - 4);

@@ -12,8 +12,8 @@ import { explainIo, inUse, isLockHeld } from './store-errors.js';
 const LOCK_FILE = 'LOCK';
 
 /**
- * Device and inode of the folders that this process has locked. They are refused here: fcntl does not exclude the same
- * process, and a failed attempt closes a descriptor of the file, which would release the lock.
+ * Device and inode of the folders that this process has locked. A second attempt is refused here: fcntl does not
+ * exclude the same process, and a failed attempt closes a descriptor of the file, which would release the lock.
  */
 const held = new Set<string>();
 

@@ -1,29 +1,32 @@
-// When the event loop writes to the log itself. It waits for the disk then, but saves two changes of threads, which take as long
-// as a quick disk, and who writes alone waits for them at every member.
+// Decides when the event loop writes to the log synchronously. That blocks the loop, but saves two thread switches,
+// which take as long as a write to a fast disk and delay a single client at every member.
 //
-// Invariant: the loop waits for the disk only while it has time, for what few callers have written, and while the disk is quick.
-// After a slow write the log is left to threads until they have found it quick again: for longer each time, and the
-// longer the more time it took.
+// Invariant: the loop blocks only while it is lightly loaded, the batch is small and the disk is fast. After a slow
+// write, the thread pool takes over until it has seen enough fast writes. That number grows with each slow write, and
+// with its duration.
 
 import { performance } from 'node:perf_hooks';
 import type { Workload } from '../ports.js';
 
-/** Larger batches hold what many callers write, who share the cost of a thread. */
+/** Larger batches hold the writes of many clients, which share the cost of a thread switch. */
 const BYTES_MAX = 2 * 1024;
 const BUSY_MAX = 0.5;
 const SLOW_MS = 0.3;
-/** By a thread, the way there and back included. */
+/** The threshold for a slow write on the thread pool, including both thread switches. */
 const SLOW_BY_THREAD_MS = 1;
 const TRIALS_MAX = 1_000;
-/** For each ms that the loop has stood still: a disk that is slow now and then must not take much of its time either. */
+/**
+ * Fast writes required per ms that the loop was blocked, so that an occasionally slow disk also takes little of the
+ * loop's time.
+ */
 const TRIALS_PER_MS = 10;
 
 export class LoopWrites {
   readonly #workload: Workload;
   readonly #now: () => number;
-  /** Quick writes of threads that are wanted before the loop tries again. */
-  #wanted = 0;
-  /** How many there will be after the next slow write. */
+  /** Fast thread-pool writes that are still required before the loop writes synchronously again. */
+  #fastWritesNeeded = 0;
+  /** The minimum number of fast writes that the next slow write will require. */
   #trials = 1;
 
   constructor(workload: Workload, now: () => number = () => performance.now()) {
@@ -32,28 +35,28 @@ export class LoopWrites {
   }
 
   isTimeFor(bytes: number): boolean {
-    return this.#wanted === 0 && bytes <= BYTES_MAX && this.#workload.busy <= BUSY_MAX;
+    return this.#fastWritesNeeded === 0 && bytes <= BYTES_MAX && this.#workload.busy <= BUSY_MAX;
   }
 
-  /** `write` waits for the disk. */
+  /** Runs and times a blocking write. */
   run<T>(write: () => T): T {
     const startMs = this.#now();
     const outcome = write();
     const ms = this.#now() - startMs;
     if (ms <= SLOW_MS) this.#trials = Math.max(1, this.#trials / 2);
     else {
-      this.#wanted = Math.min(TRIALS_MAX, Math.max(this.#trials, Math.round(ms * TRIALS_PER_MS)));
+      this.#fastWritesNeeded = Math.min(TRIALS_MAX, Math.max(this.#trials, Math.round(ms * TRIALS_PER_MS)));
       this.#trials = Math.min(TRIALS_MAX, 2 * this.#trials);
     }
     return outcome;
   }
 
-  /** Wraps what is called when a thread has written. */
+  /** Wraps the callback of a thread-pool write, to count the write if it is fast. */
   watch<Args extends unknown[]>(done: (...args: Args) => void): (...args: Args) => void {
-    if (this.#wanted === 0) return done;
+    if (this.#fastWritesNeeded === 0) return done;
     const startMs = this.#now();
     return (...args) => {
-      if (this.#wanted > 0 && this.#now() - startMs <= SLOW_BY_THREAD_MS) this.#wanted--;
+      if (this.#fastWritesNeeded > 0 && this.#now() - startMs <= SLOW_BY_THREAD_MS) this.#fastWritesNeeded--;
       done(...args);
     };
   }

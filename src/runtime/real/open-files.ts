@@ -1,8 +1,11 @@
-// How many files this process may have open.
+// The open-file limit of this process.
 
 let known: number | undefined;
 
-/** Infinity where there is no limit. Node is asked once: it makes a whole report for that. */
+/**
+ * Returns Infinity if there is no limit. The result is cached, because Node.js builds a whole diagnostic report to get
+ * it.
+ */
 export function openFilesMax(): number {
   known ??= reported();
   return known;
@@ -11,7 +14,7 @@ export function openFilesMax(): number {
 function reported(): number {
   const { report } = process as { report?: { getReport(): object; excludeNetwork?: boolean } };
   if (report === undefined) return Number.POSITIVE_INFINITY;
-  // It would look up the names of all peers.
+  // Without `excludeNetwork` the report does a reverse DNS lookup for every open socket.
   const { excludeNetwork = false } = report;
   report.excludeNetwork = true;
   const { userLimits } = report.getReport() as { userLimits?: { open_files?: { soft?: number | string } } };

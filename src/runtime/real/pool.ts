@@ -1,15 +1,16 @@
-// LevelDB's binding works on the threads of libuv's pool, as files and names of hosts do: four, unless told otherwise. Behind
-// them one thread of LevelDB's own, for all stores of the process, writes memtables to tables and compacts. A call that waits
-// for it keeps its thread for as long. So those that may wait for long take a few threads only, and the writes that callers
-// wait for always find one.
+// Limits how many threads of libuv's pool slow operations may occupy. LevelDB's binding, file I/O and DNS lookups share
+// that pool, which has four threads by default. LevelDB has one background thread for all stores, which flushes
+// memtables and compacts, and a call that waits for it blocks its pool thread. The limits keep a thread free for the
+// writes that clients wait for.
 
-/** What a process of servers has, unless its environment says otherwise. */
+/** The pool size of a server process, unless UV_THREADPOOL_SIZE is set. */
 const THREADS = '16';
 
-// The pool has its size from its first use on. Node 20 reads ES modules with it: there kvd.cjs comes first, or the user.
+// The pool's size is fixed at its first use. Node 20 already uses it to load ES modules, so there kvd.cjs or the user
+// must set the variable.
 process.env['UV_THREADPOOL_SIZE'] ??= THREADS;
 
-/** Runs so many at a time; the others wait for their turn, in order. */
+/** Runs at most `widthMax` tasks concurrently. The others wait in FIFO order. */
 export class Lane {
   readonly #widthMax: number;
   #running = 0;
@@ -25,7 +26,7 @@ export class Lane {
     try {
       return await work();
     } finally {
-      // Whoever is next takes over the place.
+      // The next waiting task inherits the slot.
       const next = this.#waiting.shift();
       if (next === undefined) this.#running--;
       else next();
@@ -33,8 +34,14 @@ export class Lane {
   }
 }
 
-/** Compactions and removals of whole ranges, of all stores: LevelDB's thread does one after the other in any case. */
+/**
+ * The lane for compactions and range deletions of all stores. LevelDB's background thread runs them one at a time
+ * anyway.
+ */
 export const longWork = new Lane(1);
 
-/** Writes that nobody's answer waits for, of all stores. With long work they leave one of four threads to the others. */
+/**
+ * The lane for writes that no response waits for, of all stores. Together with `longWork` it leaves one of four threads
+ * free.
+ */
 export const patientWrites = new Lane(2);

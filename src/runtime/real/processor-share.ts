@@ -1,5 +1,5 @@
-// How much of a processor this process may use: in a container, or as a service, less than one is common. The files are those of
-// Linux's control groups: cpu.max of version 2, cpu.cfs_quota_us and cpu.cfs_period_us of version 1.
+// Reads this process's CPU quota, which is often less than one core in a container or a service. It comes from Linux's
+// cgroup files: cpu.max in version 2, cpu.cfs_quota_us and cpu.cfs_period_us in version 1.
 
 import { readFileSync } from 'node:fs';
 
@@ -7,7 +7,7 @@ type Read = (path: string) => string;
 
 const ROOT = '/sys/fs/cgroup';
 
-/** From 0 to 1. Where nothing is said of a limit there is none. */
+/** The quota as a fraction of one core, at most 1. Returns 1 if no limit is found. */
 export function processorShare(read: Read = (path) => readFileSync(path, 'utf8')): number {
   const textOf = (path: string): string => {
     try {
@@ -17,7 +17,7 @@ export function processorShare(read: Read = (path) => readFileSync(path, 'utf8')
     }
   };
   const groups = textOf('/proc/self/cgroup');
-  // In a container the group's own folder may be the root.
+  // In a container the process's own cgroup may be mounted as the root.
   const own = (line: RegExp): string[] => [...new Set([line.exec(groups)?.[1] ?? '', ''])];
   const limits = [
     ...own(/^0::\/(.*)$/m).map((group) => textOf(`${ROOT}/${group}/cpu.max`)),
@@ -25,7 +25,7 @@ export function processorShare(read: Read = (path) => readFileSync(path, 'utf8')
       ['quota', 'period'].map((what) => textOf(`${ROOT}/cpu/${group}/cpu.cfs_${what}_us`)).join(' '),
     ),
   ];
-  // "max", and -1, stand for none.
+  // A quota of "max" or -1 means no limit.
   const shares = limits
     .map((text) => text.trim().split(/\s+/).map(Number))
     .map(([quota = 0, period = 0]) => quota / period);

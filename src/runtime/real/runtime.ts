@@ -1,4 +1,4 @@
-// The real world.
+// The real implementations of the ports, on Node.js.
 
 import { randomBytes, scrypt } from 'node:crypto';
 import { performance } from 'node:perf_hooks';
@@ -25,11 +25,11 @@ export const realRandom: Random = {
   uint64: () => randomBytes(8).readBigUInt64LE(0),
 };
 
-/** On a thread of Node's pool. */
+/** Runs on libuv's thread pool. */
 export const realScrypt: Scrypt = (password, salt, { log2N, r, p }, bytes) =>
   new Promise((resolve, reject) => {
     const N = 2 ** log2N;
-    // Node refuses what takes more than it is told, and reckons a little more than the memory that RFC 7914 names.
+    // Node.js refuses to exceed `maxmem`, and needs slightly more than the 128 · N · r bytes of RFC 7914.
     scrypt(password, salt, bytes, { N, r, p, maxmem: 256 * N * r }, (error, key) => {
       if (error === null) resolve(key);
       else reject(error);
@@ -47,17 +47,20 @@ export const realTimers: Timers = {
 export interface RealRuntimeOptions {
   readonly logLevel: LogLevel | 'panic';
   readonly logDestination: LogDestination | readonly LogDestination[];
-  /** For the files among the destinations. Default: none. */
+  /** Rotation of the log destinations that are files. Default: none. */
   readonly logRotation?: LogRotation | undefined;
   /** Default json. */
   readonly logFormat?: LogFormat;
-  /** A peer that does not answer for so long is lost. Default 1 s, which is the least. */
+  /** A peer that is silent for this long is considered disconnected. The default and minimum is 1 s. */
   readonly electionMs?: number;
-  /** Members are reached through the proxy that the environment names for gRPC. */
+  /** Whether to connect to peers through the gRPC proxy that the environment variables specify. */
   readonly isProxied?: boolean;
-  /** What members know each other by. Default: nothing, and whoever reaches a peer port can change everything. */
+  /**
+   * The TLS identity with which members authenticate each other. Without it, anyone who can reach a peer port can
+   * change all data.
+   */
   readonly peerTls?: TlsIdentity | undefined;
-  /** Nothing is ever forced to stable storage. Loses acknowledged writes when the machine stops. */
+  /** Disables all syncs. Acknowledged writes are lost if the machine crashes. */
   readonly unsafeNoFsync?: boolean;
 }
 

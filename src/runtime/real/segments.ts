@@ -1,4 +1,4 @@
-// Segments of a log as files.
+// Log segments as real files.
 
 import { closeSync, constants, fdatasync, openSync, readSync, write, writeSync } from 'node:fs';
 import { open, readdir, rename, stat, unlink } from 'node:fs/promises';
@@ -13,14 +13,14 @@ import { isDsyncDurable, syncFolder } from './sync.js';
 const MiB = 1024 * 1024;
 const NAME = /^(\d+)\.segment$/;
 const UNFINISHED = '.new';
-/** A disk takes some ms to discard a segment's blocks. With this a log shrinks by 160 MiB a second. */
+/** A disk takes several ms to discard a segment's blocks. This pause limits removal to 160 MiB per second. */
 const REST_AFTER_REMOVAL_MS = 50;
-/** Segments that are open at a time, each with one or two descriptors. A log may have thousands. */
+/** Maximum number of open segments, each with one or two descriptors. A log may have thousands of segments. */
 const OPEN_SEGMENTS_MAX = 8;
 
 export const isSegment = (name: string): boolean => NAME.test(name);
 
-/** What the segments of one log share. */
+/** State shared by the segments of one log. */
 interface Shared {
   readonly sync: boolean;
   readonly loop: LoopWrites;
@@ -63,7 +63,7 @@ export class RealSegmentFolder implements SegmentFolder {
       await this.#fill(path + UNFINISHED, length, isAwaited);
       await rename(path + UNFINISHED, path);
     } catch (error) {
-      // On a full disk it would take the room that the next attempt needs.
+      // On a full disk the partial file would take the space that the next attempt needs.
       await unlink(path + UNFINISHED).catch(() => {});
       throw error;
     }
@@ -72,8 +72,9 @@ export class RealSegmentFolder implements SegmentFolder {
   }
 
   /**
-   * Zeros, not only room: else a write would also have to say which blocks hold something by now. While the log is written they
-   * go to the disk piece by piece, since its writes wait behind all that the disk has been given.
+   * Writes zeros instead of only allocating space, so that later writes need no metadata updates. Unless a batch is
+   * waiting for this segment, the zeros are synced one MiB at a time, because log writes queue behind all pending disk
+   * writes.
    */
   async #fill(path: string, length: number, isAwaited: () => boolean): Promise<void> {
     const file = await open(path, 'w', 0o600);
@@ -107,19 +108,19 @@ function writeAllNow(file: number, at: number, data: Uint8Array): Error | undefi
   }
 }
 
-/** Opens its file on demand, and gives the descriptors up when other segments need them. */
+/** Opens its file on demand, and closes its descriptors when other segments need them. */
 class RealSegment implements SegmentFile {
   readonly path: string;
   readonly length: number;
   readonly #sync: boolean;
   readonly #loop: LoopWrites;
   readonly #open: Set<RealSegment>;
-  /** Each write through the descriptor `#synced` returns when the disk has it: one call where there were two. */
+  /** Whether synced writes use the O_DSYNC descriptor `#synced`, which writes and syncs in one system call. */
   readonly #usesDsync: boolean;
   #file: number | undefined;
   #synced: number | undefined;
-  /** Written without sync. */
-  #isBehind = false;
+  /** Whether the file has unsynced writes. */
+  #isDirty = false;
   /** Writes and syncs in flight. */
   #pending = 0;
   #isClosed = false;
@@ -133,9 +134,12 @@ class RealSegment implements SegmentFile {
     this.#usesDsync = sync && isDsyncDurable();
   }
 
-  /** A descriptor stays open until its writes are synced: the kernel need not report a failed write to a later one. */
+  /**
+   * Whether the descriptors may be closed. They stay open until their writes are synced, because the kernel may not
+   * report a failed write to a descriptor that is opened later.
+   */
   get #isIdle(): boolean {
-    return this.#pending === 0 && !(this.#sync && this.#isBehind);
+    return this.#pending === 0 && !(this.#sync && this.#isDirty);
   }
 
   #descriptor(isSynced: boolean): number {
@@ -171,7 +175,7 @@ class RealSegment implements SegmentFile {
   }
 
   write(at: number, data: Uint8Array, sync: boolean, done: Done): void {
-    const isThrough = sync && this.#usesDsync && !this.#isBehind;
+    const isThrough = sync && this.#usesDsync && !this.#isDirty;
     let file: number;
     try {
       file = (isThrough ? this.#synced : this.#file) ?? this.#descriptor(isThrough);
@@ -180,7 +184,7 @@ class RealSegment implements SegmentFile {
     }
     const ended = this.#track(done);
     if (isThrough) return this.#writeThrough(file, at, data, ended);
-    this.#isBehind = true;
+    this.#isDirty = true;
     writeAll(file, at, data, (error) => {
       if (error === undefined && sync && this.#sync) this.#flush(file, ended);
       else ended(error);
@@ -196,7 +200,10 @@ class RealSegment implements SegmentFile {
     };
   }
 
-  /** What the turn of the event loop has answered and sent leaves before the loop waits for the disk. */
+  /**
+   * A blocking write is deferred with setImmediate, so that the responses and messages of this event-loop tick are sent
+   * first.
+   */
   #writeThrough(file: number, at: number, data: Uint8Array, done: Done): void {
     const loop = this.#loop;
     if (loop.isTimeFor(data.length)) setImmediate(() => done(loop.run(() => writeAllNow(file, at, data))));
@@ -205,7 +212,7 @@ class RealSegment implements SegmentFile {
 
   #flush(file: number, done: Done): void {
     fdatasync(file, (error) => {
-      if (error === null) this.#isBehind = false;
+      if (error === null) this.#isDirty = false;
       done(error ?? undefined);
     });
   }
@@ -222,7 +229,8 @@ class RealSegment implements SegmentFile {
   async remove(): Promise<void> {
     await this.close();
     await unlink(this.path);
-    // Else the file system collects what is removed, and tells the disk of all at once. Nothing depends on it.
+    // Without this sync the file system batches removals and discards all their blocks at once. Correctness does not
+    // depend on it.
     if (this.#sync) await syncFolder(dirname(this.path)).catch(() => {});
     await new Promise<void>((resolve) => startTimer(REST_AFTER_REMOVAL_MS, resolve).unref());
   }

@@ -44,7 +44,10 @@ export function systemCodeOf(error: unknown): string | undefined {
 export const isMissing = (error: unknown): boolean => systemCodeOf(error) === 'ENOENT';
 export const isFull = (error: unknown): boolean => systemCodeOf(error) === 'ENOSPC';
 
-/** LevelDB brings its logs into tables before it removes them, and begins a few small files. */
+/**
+ * Estimates the space that opening needs: LevelDB flushes its logs to tables before it removes them, and creates a few
+ * small files.
+ */
 export async function explainFull(path: string): Promise<ConfigError> {
   const logs = (await readdir(path)).filter((name) => /^\d+\.log$/.test(name));
   const sizes = await Promise.all(logs.map(async (name) => (await stat(join(path, name))).size));
@@ -73,7 +76,7 @@ export function explainOpenFailure(path: string, error: unknown): Error {
   return explainIo(path, status);
 }
 
-/** Of a read that failed. A table that was cut short is found when LevelDB reads beyond its end. */
+/** Converts the error of a failed read. A truncated table shows up as a read beyond the end of the file. */
 export function explainRead(path: string, error: unknown): unknown {
   const { code, message = '' } = error as { code?: string; message?: string };
   // A synchronous read reports I/O errors without a code.
@@ -92,7 +95,7 @@ export const inUse = (path: string): ConfigError =>
     `data directory ${path} is in use by another process: stop it, or choose another --data-dir or --wal-dir`,
   );
 
-/** An I/O error, with what to do about it. */
+/** Converts an I/O error into a message that includes the remedy. */
 export const explainIo = (path: string, error: unknown): ConfigError =>
   explainCode(path, systemCodeOf(error), error instanceof Error ? error.message : String(error));
 
@@ -101,7 +104,7 @@ function explainCode(path: string, code: string | undefined, text: string): Conf
     case 'EACCES':
     case 'EPERM':
       return new ConfigError(
-        `${path} cannot be written (${text}): give this user the right to, or choose another --data-dir`,
+        `${path} cannot be written (${text}): give this user write permission, or choose another --data-dir`,
       );
     case 'ENOSPC':
       return new ConfigError(`${path}: no space left on the device: free some and start again`);

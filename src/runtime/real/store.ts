@@ -23,7 +23,7 @@ const DEFAULT_CACHE_BYTES = 32 * 1024 * 1024;
 /** Bytes after which nextMany returns early. LevelDB's binding would stop at 16 KiB. */
 const READ_AHEAD_BYTES = 128 * 1024;
 const DEFAULT_WRITE_BUFFER_BYTES = 16 * 1024 * 1024;
-/** Of tables that are compacted at a time. */
+/** Bytes of tables that one slice of a manual compaction covers. */
 const SLICE_BYTES = 32 * 1024 * 1024;
 
 /** A background merge can move a table out of a pass's reach. Then the slice is compacted again. */
@@ -31,10 +31,10 @@ const PASSES_MAX = 3;
 /** The part of the process's file descriptors that the scrub may hold. */
 const SCRUB_FILES_SHARE = 1 / 16;
 
-/** Of a staggered store's write buffer: so much may be left out. */
+/** The largest fraction by which a staggered store's write buffer is reduced. */
 const STAGGER = 1 / 4;
 
-/** In bytes. `chance`: from 0 to 1. */
+/** The write buffer size in bytes. `chance` is a random number from 0 to 1. */
 export function writeBufferOf({ writeBufferBytes, staggered }: StoreOptions, chance: number): number {
   return Math.round((writeBufferBytes ?? DEFAULT_WRITE_BUFFER_BYTES) * (staggered === true ? 1 - STAGGER * chance : 1));
 }
@@ -53,12 +53,12 @@ export async function openLevel(path: string, options: StoreOptions = {}, sync =
   } catch (error) {
     throw isFull(error) ? await explainFull(path) : explainOpenFailure(path, error);
   }
-  // LevelDB has synced what it read from old logs, and the manifest, but not the name of that.
+  // LevelDB has synced the recovered log data and the manifest, but not the manifest's directory entry.
   if (sync) await syncFolder(path);
   return new LevelStore(path, db, sync, options);
 }
 
-/** Files without which there is no LevelDB: its lock and its diary may be left of one that was removed. */
+/** Files that indicate a LevelDB. LOCK and LOG do not: they may be left over from a removed database. */
 const LEVEL_FILE = /^(?:CURRENT|MANIFEST-\d+|\d+\.(?:log|ldb|sst|dbtmp))$/;
 
 export async function hasLevel(path: string): Promise<boolean> {
@@ -71,13 +71,13 @@ export async function hasLevel(path: string): Promise<boolean> {
 
 export async function removeLevel(path: string): Promise<void> {
   await ClassicLevel.destroy(path);
-  // An empty folder went, too.
+  // LevelDB also removes the folder if it is empty. Then the parent is synced instead.
   await syncFolder(path).catch(() => syncFolder(dirname(path)));
 }
 
-/** Rejects with ConfigError when a process uses the LevelDB that is there. Changes nothing in it. */
+/** Rejects with ConfigError if a process has the existing LevelDB in `path` open. Does not change the database. */
 export async function refuseIfOpen(path: string): Promise<void> {
-  // Takes the lock, finds the database, and gives the lock back.
+  // This open takes the lock, fails because the database exists, and releases the lock.
   const db = new ClassicLevel(path, { errorIfExists: true });
   const error = await db.open().then(
     () => db.close(),
@@ -98,15 +98,15 @@ function bounds(range: KeyRange): Record<string, unknown> {
   return out;
 }
 
-/** No key of any store is empty. */
+/** The empty key, which no store uses. */
 const NO_KEY = Buffer.alloc(0);
-/** Behind a key, the next one. */
+/** Appending this byte to a key gives its immediate successor. */
 const ZERO = Buffer.alloc(1);
 
-/** Runs a write when it may take a thread. */
+/** Schedules a write on the thread pool, immediately or through a lane. */
 type Pace = (write: () => Promise<void>) => Promise<void>;
 
-const AT_ONCE: Pace = (write) => write();
+const IMMEDIATELY: Pace = (write) => write();
 const PATIENTLY: Pace = (write) => patientWrites.run(write);
 
 class LevelStore implements OrderedStore {
@@ -151,7 +151,7 @@ class LevelStore implements OrderedStore {
 
   batch(): StoreBatch {
     this.#files.written();
-    return new LevelBatch(this.#db, this.#writes, this.#sync, this.#isPatient ? PATIENTLY : AT_ONCE);
+    return new LevelBatch(this.#db, this.#writes, this.#sync, this.#isPatient ? PATIENTLY : IMMEDIATELY);
   }
 
   iterate(range: KeyRange): StoreIterator {
@@ -174,7 +174,7 @@ class LevelStore implements OrderedStore {
    * Rejects with CorruptionError before it rewrites a damaged table.
    */
   async compactRange(gte: Uint8Array, lt: Uint8Array): Promise<void> {
-    // A flush keeps all versions of a key, and may put its table straight into the last level. So it comes first.
+    // Flush first: a flush keeps all versions of a key, and may put its table straight into the last level.
     await longWork.run(() => this.#compact(NO_KEY, NO_KEY, []));
     const property = this.#property();
     const old = new Set(tablesIn(property).map(({ number }) => number));
@@ -200,19 +200,20 @@ class LevelStore implements OrderedStore {
 
   /** Deletes `unusedKeys`, flushes the memtable and merges [from, to] into the last level. */
   async #compact(from: Buffer, to: Buffer, unusedKeys: readonly Buffer[]): Promise<void> {
-    // LevelDB starts a new log. The previous one must not be empty: level-check.ts takes an empty log with another behind
-    // it for one that has lost its records.
+    // The compaction makes LevelDB start a new log. The previous one must not be empty: level-check.ts treats an empty
+    // log that is followed by another as one that has lost its records.
     await this.#delete(unusedKeys.length > 0 ? unusedKeys : [NO_KEY]);
     this.#refuseIfClosing();
     await this.#db.compactRange(from, to);
-    // The binding reports no failure of a compaction, such as a full disk. LevelDB fails the next write with it.
+    // The binding does not report a failed compaction, for example on a full disk. LevelDB returns that error from the
+    // next write.
     await this.#delete([NO_KEY]);
   }
 
   #delete(keys: readonly Buffer[]): Promise<void> {
     this.#refuseIfClosing();
     this.#files.written();
-    const batch = new LevelBatch(this.#db, this.#writes, this.#sync, AT_ONCE);
+    const batch = new LevelBatch(this.#db, this.#writes, this.#sync, IMMEDIATELY);
     for (const key of keys) batch.del(key);
     return batch.write({ sync: false });
   }
@@ -234,7 +235,7 @@ class LevelStore implements OrderedStore {
     return this.#db.approximateSize(asBuffer(gte), asBuffer(lt));
   }
 
-  /** A compaction ends after its current slice, and rejects. */
+  /** A running compaction stops after its current slice, and rejects. */
   close(): Promise<void> {
     this.#closing ??= Promise.all([this.#db.close(), this.#files.close()])
       .then(() => {})
@@ -246,10 +247,10 @@ class LevelStore implements OrderedStore {
 class LevelBatch implements StoreBatch {
   readonly #db: Db;
   /**
-   * Made when there is something to put in. The binding frees its memory, which V8 does not see, when it is collected: an
-   * old object would be kept for long.
+   * Created at the first operation. The binding frees its native memory, which V8 does not see, only on garbage
+   * collection, and a batch that was created early would reach the old generation and be kept for long.
    */
-  #made: ReturnType<Db['batch']> | undefined;
+  #lazyBatch: ReturnType<Db['batch']> | undefined;
   readonly #writes: StoreWrites;
   readonly #sync: boolean;
   readonly #pace: Pace;
@@ -262,8 +263,8 @@ class LevelBatch implements StoreBatch {
   }
 
   get #batch(): ReturnType<Db['batch']> {
-    this.#made ??= this.#db.batch();
-    return this.#made;
+    this.#lazyBatch ??= this.#db.batch();
+    return this.#lazyBatch;
   }
 
   put(key: Uint8Array, value: Uint8Array): void {
@@ -275,7 +276,7 @@ class LevelBatch implements StoreBatch {
   }
 
   get length(): number {
-    return this.#made?.length ?? 0;
+    return this.#lazyBatch?.length ?? 0;
   }
 
   write(options: { readonly sync: boolean }): Promise<void> {

@@ -10,7 +10,10 @@ import { open, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isMissing, systemCodeOf } from './store-errors.js';
 
-/** How Windows reports a file system that cannot open or flush a folder. There is no other call to use then. */
+/**
+ * The errors with which Windows reports that a file system cannot open or flush a folder. They are ignored, as there is
+ * no alternative call.
+ */
 const NO_FOLDER_SYNC: readonly (string | undefined)[] = ['EISDIR', 'EPERM', 'EINVAL', 'ENOTSUP'];
 
 /** Whether a write to a file that was opened with O_DSYNC is on stable storage when it returns. */
@@ -36,7 +39,10 @@ export async function flushDriveCache(folder: string): Promise<void> {
   if (process.platform === 'darwin') await syncFolder(folder);
 }
 
-/** Syncs every log of a LevelDB but the newest. One that has gone is in tables, which LevelDB has synced. */
+/**
+ * Syncs every log of a LevelDB except the newest. A log that has disappeared was flushed to tables, which LevelDB has
+ * synced.
+ */
 export async function syncOlderLogs(folder: string): Promise<void> {
   const logs = (await readdir(folder)).filter((name) => /^\d+\.log$/.test(name));
   const numbers = logs.map((name) => Number.parseInt(name, 10));

@@ -1,4 +1,4 @@
-// Folders that go again.
+// Temporary folders.
 
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

@@ -1,15 +1,15 @@
-// Intervals that wake an idle process as seldom as can be.
+// Interval timers that wake an idle process as rarely as possible.
 
 import { performance } from 'node:perf_hooks';
 import { checkDelay, startTimer } from '../../timer.js';
 import type { Timer } from '../ports.js';
 
-/** Timers of Node keep whole milliseconds. */
+/** Node.js timers have a resolution of one millisecond. */
 const INTERVAL_MS_MIN = 1;
 
 /**
- * At the multiples of the interval, counted from the start of the process, so that those that have a multiple in common
- * wake it once: an idle node does little else than wake up.
+ * Fires at multiples of the interval since the start of the process, so that timers with a common multiple share one
+ * wake-up. Wake-ups are most of an idle node's work.
  */
 export function every(givenMs: number, fn: () => void): Timer {
   checkDelay(givenMs);
@@ -19,7 +19,8 @@ export function every(givenMs: number, fn: () => void): Timer {
   let timer: Timer;
   const wait = (): void => {
     const nowMs = performance.now();
-    // Node counts from when the turn of its event loop began, and may be early by as much.
+    // Node.js measures delays from the start of the event-loop tick, so a timer can fire early. Never schedule the same
+    // multiple twice.
     dueMs = Math.max(Math.floor(nowMs / intervalMs) + 1, Math.round(dueMs / intervalMs) + 1) * intervalMs;
     timer = startTimer(Math.ceil(dueMs - nowMs), fire);
   };

@@ -1,20 +1,20 @@
 import type { Clock } from '../ports.js';
 import type { SimWorld } from './world.js';
 
-/** A machine's clock: may run faster or slower than the world's; its wall clock may jump. */
+/** A simulated machine's clock. It may run faster or slower than the simulation's time, and its wall clock may jump. */
 export class SimClock implements Clock {
   readonly #world: SimWorld;
   #baseMs = 0;
   #sinceMs = 0;
   #rate = 1;
-  /** The wall clock's distance from the monotonic one; jumps do no harm, since nothing may depend on it. */
+  /** The offset of the wall clock from the monotonic clock. Changing it simulates a jump, which must be harmless. */
   wallOffsetMs = 0;
 
   constructor(world: SimWorld) {
     this.#world = world;
   }
 
-  /** Its milliseconds in one of the world's. */
+  /** Milliseconds on this clock per millisecond of simulated time. */
   get rate(): number {
     return this.#rate;
   }

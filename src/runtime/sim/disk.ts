@@ -1,4 +1,4 @@
-// A node's disk in a simulated world: survives its crashes, can be slow, full, broken or lying.
+// A node's simulated disk. It survives the node's crashes, and can be slow, full or failing, or return wrong data.
 
 import { ConfigError } from '../../errors.js';
 import { type Disk, type DiskLock, type DiskLog, type OrderedStore, STAMP_FILE } from '../ports.js';
@@ -13,22 +13,22 @@ import type { SimWorld } from './world.js';
 const WRITE_MS = 0.1;
 const SYNC_MS = 0.6;
 const BYTES_PER_MS = 500_000;
-/** From the moment when a log is full until its contents are in a table. */
+/** Maximum time from when a LevelDB log is full until it is flushed to a table. */
 const FLUSH_MS = 400;
 const READ_MS = 0.3;
-/** Some reads find no free thread, or wait for a disk that compacts. */
+/** Some reads are slow, as if they waited for a free thread or for a compaction. */
 const SLOW_READ_MS = 3;
 const SLOW_SHARE = 0.1;
 const SLOWEST_READ_MS = 25;
 const SLOWEST_SHARE = 0.02;
 
-/** A stored value that was damaged, and what it was before. */
+/** An injected corruption, with a function that undoes it. */
 export interface Damage {
   readonly store: string;
   repair(): void;
 }
 
-/** Bytes at the end of a key. */
+/** Two keys of equal length count as similar if this many trailing bytes match. */
 const SAME_BYTES = 2;
 
 const isAlike = (a: string, b: string): boolean =>
@@ -39,19 +39,22 @@ const inUse = (path: string): ConfigError =>
     `data directory ${path} is in use by another process: stop it, or choose another --data-dir or --wal-dir`,
   );
 
-/** Where a node ends: at the first write for which `isAt` holds. */
+/** A crash point: the node crashes at the first write for which `isAt` returns true. */
 export interface WriteStop {
   isAt(store: string): boolean;
-  /** `before`: the write does not reach the disk. `after`: it does, and nobody is told. */
+  /**
+   * `before`: the write does not reach the disk. `after`: it reaches the disk, but the node crashes before the writer
+   * continues.
+   */
   readonly when: 'before' | 'after';
-  /** Ends the node's life. */
+  /** Crashes the node. */
   end(): void;
 }
 
 export class SimDisk implements Disk, SimDiskBehaviour {
   readonly #world: SimWorld;
   readonly #random: SimRandom;
-  /** Of its own: how much is read changes nothing else of a seed. */
+  /** A separate generator, so that the number of reads does not change other random choices of a seed. */
   readonly #readRandom: SimRandom;
   readonly #logRandom: SimRandom;
   readonly #run: (fn: () => void) => void;
@@ -60,23 +63,26 @@ export class SimDisk implements Disk, SimDiskBehaviour {
   readonly #open = new Map<string, SimStore>();
   readonly #logs = new Map<string, Set<SimSegmentData>>();
   readonly #locks = new Map<string, DiskLock>();
-  /** Lives of the node so far: what an earlier one had under way ends with it. */
+  /** Incremented at each crash. Operations that were in flight before a crash never complete. */
   #life = 0;
-  /** Multiplies how long writes take. */
+  /** Multiplies the duration of writes. */
   slowness = 1;
-  /** Every write fails with this and leaves nothing, as on a full disk. */
+  /** If set, every write fails with this error and stores nothing, as on a full disk. */
   failure: Error | undefined;
-  /** Every synced write fails with this; what it wrote may be on the disk all the same. */
+  /** If set, every synced write fails with this error, although its data may still reach the disk. */
   syncFailure: Error | undefined;
   /** Probability that a read returns another record. */
   misdirected = 0;
-  /** Told of every write that has ended. */
+  /** Called after every completed or failed write. */
   onWrite: ((store: string, records: number, bytes: number, sync: boolean, outcome: WriteOutcome) => void) | undefined;
 
-  /** Asked at every write, until it has ended the node once. */
+  /** Checked at every write, and cleared once it has crashed the node. */
   stop: WriteStop | undefined;
 
-  /** `run` runs a function as the disk's machine does, whose name is `name`. */
+  /**
+   * `run` executes a function on the disk's machine, which delays it while the machine is frozen. `name` is the
+   * machine's name.
+   */
   constructor(world: SimWorld, run: (fn: () => void) => void = (fn) => fn(), name = '') {
     this.#world = world;
     this.#random = world.randomOf(`disk ${name}`);
@@ -149,7 +155,7 @@ export class SimDisk implements Disk, SimDiskBehaviour {
     });
   }
 
-  /** Gives `replay` what a log holds, synced or not. */
+  /** Passes every batch of a log to `replay`, whether synced or not. */
   readLog(path: string, replay: (data: Uint8Array, batch: number) => void): void {
     findBatches(path, this.#folderOf(path).files, replay);
   }
@@ -177,7 +183,7 @@ export class SimDisk implements Disk, SimDiskBehaviour {
       if (error !== undefined) outcome = this.failure === undefined && this.#random.float() < 0.5 ? 'unknown' : 'lost';
       this.onWrite?.(store, records, bytes, sync, outcome);
       done(outcome, error);
-      // Before anybody who waits for the write goes on: that takes another turn.
+      // The crash comes before any code that awaits the write, because promise callbacks run later.
       stop?.end();
     });
   }
@@ -198,7 +204,7 @@ export class SimDisk implements Disk, SimDiskBehaviour {
     });
   }
 
-  /** Runs `fn` as the machine does, if that still lives then. */
+  /** Runs `fn` on the machine after `tookMs`, unless the machine has crashed by then. */
   #later(tookMs: number, fn: () => void): void {
     const life = this.#life;
     const end = (): void => {
@@ -207,7 +213,7 @@ export class SimDisk implements Disk, SimDiskBehaviour {
     this.#world.after(tookMs, () => this.#run(end));
   }
 
-  /** Ends in a later turn, as a read of a thread pool does: whatever else is under way may end before it. */
+  /** Resolves after a random delay, like a read on a thread pool, so other operations in flight may overtake it. */
   read<T>(found: T): Promise<T> {
     return new Promise((resolve) => this.#later(this.#readMs(), () => resolve(found)));
   }
@@ -218,17 +224,17 @@ export class SimDisk implements Disk, SimDiskBehaviour {
     return (0.05 + 0.95 * this.#readRandom.float()) * mostMs;
   }
 
-  /** The key whose record a read of `key` returns. */
+  /** Returns the key whose record a read of `key` gets: another key with probability `misdirected`. */
   misdirect(key: string, keys: () => readonly string[]): string {
     if (this.misdirected === 0 || this.#random.float() >= this.misdirected) return key;
     const all = keys();
     const wrong = all[this.#random.below(all.length)] ?? key;
-    // Of half of them what is hardest to tell from the right one: a record of the same kind, of somebody else.
+    // Half of the misdirected reads return what is hardest to detect: the same kind of record of another group.
     const alike = this.#random.float() < 0.5 ? all.filter((other) => isAlike(other, key)) : [];
     return alike[this.#random.below(alike.length)] ?? wrong;
   }
 
-  /** Flips a bit of a stored value, or of a log; undefined when there is none. */
+  /** Flips a random bit in a stored value or a log. Returns undefined if it found nothing to damage. */
   flipBit(): Damage | undefined {
     const paths = [...this.#stores].filter(([, file]) => file.keys().length > 0).map(([path]) => path);
     for (const [path, files] of this.#logs) if ([...files].some(({ end }) => end > 0)) paths.push(path);
@@ -259,12 +265,12 @@ export class SimDisk implements Disk, SimDiskBehaviour {
     return { store: path, repair: segment.flip(at, 1 << this.#random.below(8)) };
   }
 
-  /** What a store holds, synced or not. */
+  /** The contents of a store, whether synced or not. */
   contents(path: string): ReadonlyMap<string, Uint8Array> {
     return this.#stores.get(path)?.contents() ?? new Map();
   }
 
-  /** The node is gone; what it had not synced may be lost, unless only its process ended. */
+  /** Crashes the node. Unsynced data may be lost if `powerFails`; otherwise only the process dies. */
   crash(powerFails = true): void {
     this.#life++;
     for (const store of this.#open.values()) store.die();

@@ -3,7 +3,7 @@
 import type { Link } from '../ports.js';
 import type { Machine, SimNetwork } from './network.js';
 
-/** Frames under way beyond which a sender is told to wait. */
+/** Number of queued frames above which `send` signals backpressure. */
 const BUFFER_FRAMES = 256;
 
 export class SimLink implements Link {
@@ -14,9 +14,9 @@ export class SimLink implements Link {
   closed = false;
   #isOpen = false;
   #queue: Uint8Array[] = [];
-  #moving = false;
+  #isDelivering = false;
   #full = false;
-  /** Frames that came before anybody asked for them. */
+  /** Frames that arrived before `onFrame` registered a listener. */
   readonly #early: Uint8Array[] = [];
   #onFrame: ((frame: Uint8Array) => void) | undefined;
   #onDrain: (() => void) | undefined;
@@ -56,19 +56,19 @@ export class SimLink implements Link {
     return other !== undefined && this.#network.isCut(this.machine.name, other.machine.name);
   }
 
-  /** Moves what is queued, one delivery at a time, so that none overtakes another. */
+  /** Delivers the queued frames. Only one delivery is in flight at a time, so frames stay in order. */
   #pump(): void {
     const { other } = this;
-    if (!this.#isOpen || this.#moving || this.closed || this.#queue.length === 0 || other === undefined) return;
+    if (!this.#isOpen || this.#isDelivering || this.closed || this.#queue.length === 0 || other === undefined) return;
     if (this.#isCut) return;
-    this.#moving = true;
+    this.#isDelivering = true;
     this.#network.world.after(this.#network.delay(this.machine.name, other.machine.name), () => {
-      this.#moving = false;
-      // A cut that came meanwhile holds the frames back.
+      this.#isDelivering = false;
+      // If the network was cut during the delay, the frames stay queued.
       if (this.closed || this.#isCut) return;
       const frames = this.#queue;
       this.#queue = [];
-      for (const frame of frames) this.#hand(other, frame);
+      for (const frame of frames) this.#deliver(other, frame);
       if (this.#full) {
         this.#full = false;
         this.machine.run(() => {
@@ -79,7 +79,7 @@ export class SimLink implements Link {
     });
   }
 
-  #hand(other: SimLink, frame: Uint8Array): void {
+  #deliver(other: SimLink, frame: Uint8Array): void {
     const mangled = this.#network.mangle?.(this.machine.name, other.machine.name, frame);
     if (mangled === undefined) return other.#arrive(frame);
     for (const part of mangled) {
@@ -110,17 +110,18 @@ export class SimLink implements Link {
     this.#onClose = fn;
   }
 
-  /** After a cut has ended. */
+  /** Resumes delivery after a network cut has healed. */
   resume(): void {
     const { other } = this;
-    // The other side went away unheard: its machine answers with a reset now.
+    // The other side closed during the cut, so its machine now responds with a reset.
     if (other?.closed === true && !this.#network.isApart(this.machine.name, other.machine.name)) {
       this.end('connection reset');
     } else this.#pump();
   }
 
   close(): void {
-    // What was sent before still arrives, and the end follows it; but a call of gRPC that its caller cancels drops it.
+    // Queued frames arrive before the close, except on the dialling side: gRPC drops them when the client cancels its
+    // call.
     const { other } = this;
     const rest = this.#hasDialled ? [] : this.#queue;
     this.#queue = [];
@@ -128,26 +129,26 @@ export class SimLink implements Link {
     if (other === undefined) return;
     this.#network.world.after(this.#network.delay(this.machine.name, other.machine.name), () => {
       if (this.#isCut) return;
-      for (const frame of rest) this.#hand(other, frame);
+      for (const frame of rest) this.#deliver(other, frame);
       other.end('closed by the other side');
     });
   }
 
-  /** Ends it from outside; its machine hears of it when it moves. */
+  /** Breaks the link because of a network event. A frozen machine notices only when it thaws. */
   end(reason: string): void {
     this.machine.run(() => {
       const { other } = this;
       if (this.closed) return;
       this.#finish(reason);
       if (other === undefined) return;
-      // The other side hears of it, unless a cut keeps that away; then it does when that has ended.
+      // Notify the other side. During a network cut it is notified by `resume` instead, once the cut heals.
       this.#network.world.after(this.#network.delay(this.machine.name, other.machine.name), () => {
         if (!this.#network.isApart(this.machine.name, other.machine.name)) other.end('connection reset');
       });
     });
   }
 
-  /** The process is gone: it hears nothing any more, the other side does. */
+  /** Closes the link because its process crashed. Only the other side is notified. */
   die(): void {
     this.#onClose = undefined;
     this.close();

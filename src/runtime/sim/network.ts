@@ -1,6 +1,5 @@
-// Streams between simulated machines. A cut stalls streams; when it lasts, both sides notice by
-// keep-alive and the stream ends, as with TCP. Frames of a stream keep their order, unless somebody
-// who knows their contents mangles them.
+// Streams between simulated machines. A network cut stalls streams; if it lasts, keep-alive ends them on both sides, as
+// with TCP. The frames of a stream stay in order, unless a `Mangler` interferes.
 
 import { ConfigError } from '../../errors.js';
 import type { Link, Listener, Network } from '../ports.js';
@@ -10,18 +9,20 @@ import type { SimWorld } from './world.js';
 
 const DELAY_MIN_MS = 0.1;
 const DELAY_SPREAD_MS = 0.4;
-/** How long a silent stream lives. */
+/** Time after which keep-alive ends a stalled stream. */
 const KEEP_ALIVE_MS = 2_000;
 const CONNECT_TIMEOUT_MS = 1_000;
 
-/** A machine as the network sees it. */
+/** The part of a simulated machine that the network needs. */
 export interface Machine {
   readonly name: string;
   readonly isFrozen: boolean;
   run(fn: () => void): void;
 }
 
-/** What becomes of a frame: those that arrive instead of it, each so many milliseconds late. */
+/**
+ * Returns the frames to deliver in place of `frame`, each with an extra delay, or undefined to deliver it unchanged.
+ */
 export type Mangler = (from: string, to: string, frame: Uint8Array) => readonly MangledFrame[] | undefined;
 
 export interface MangledFrame {
@@ -35,14 +36,14 @@ export class SimNetwork {
   readonly #machines = new Map<string, Machine>();
   readonly #listeners = new Map<string, { readonly machine: Machine; readonly accept: (link: Link) => void }>();
   readonly #links = new Set<SimLink>();
-  /** `from>to` of what does not pass. */
+  /** The blocked directions, as `from>to`. */
   readonly #cuts = new Set<string>();
   readonly #slow = new Map<string, number>();
-  /** Multiplies how long a frame takes, between all. */
+  /** Multiplies the latency between all machines. */
   slowness = 1;
-  /** Asked for every frame; undefined leaves it as it is. */
+  /** Called for every frame, to drop, duplicate, delay or change it. */
   mangle: Mangler | undefined;
-  /** Told of every frame that arrives. */
+  /** Called for every frame that arrives. */
   onFrame: ((from: string, to: string, frame: Uint8Array) => void) | undefined;
 
   constructor(world: SimWorld) {
@@ -54,7 +55,7 @@ export class SimNetwork {
     this.#machines.set(machine.name, machine);
   }
 
-  /** The network as one machine sees it. */
+  /** Returns the Network port of one machine. */
   of(machine: Machine): Network {
     return {
       listen: (address, accept) => this.#listen(machine, address, accept),
@@ -92,7 +93,7 @@ export class SimNetwork {
       near.join(far);
       this.#links.add(near);
       this.#links.add(far);
-      // The process itself has to accept it.
+      // The listening process must accept the connection, which it cannot do while frozen.
       there.run(() => {
         if (this.#listeners.get(address) !== listener || near.closed) return near.end('connection refused');
         listener.accept(far);
@@ -103,7 +104,7 @@ export class SimNetwork {
     return near;
   }
 
-  /** Of a frame, in ms. */
+  /** A random latency for one frame, in ms. */
   delay(from: string, to: string): number {
     const slowness = this.slowness * (this.#slow.get(`${from}>${to}`) ?? 1);
     return (DELAY_MIN_MS + this.#random.float() * DELAY_SPREAD_MS) * slowness;
@@ -113,18 +114,18 @@ export class SimNetwork {
     return this.#cuts.has(`${from}>${to}`);
   }
 
-  /** In either direction: no stream can begin or live long. */
+  /** Whether either direction is cut. Then no stream can be opened, and existing streams time out. */
   isApart(a: string, b: string): boolean {
     return this.isCut(a, b) || this.isCut(b, a);
   }
 
-  /** Nothing passes between two machines any more. */
+  /** Blocks traffic between two machines in both directions. */
   cut(a: string, b: string): void {
     this.cutOneWay(a, b);
     this.cutOneWay(b, a);
   }
 
-  /** What `from` sends does not reach `to`. */
+  /** Blocks traffic from `from` to `to`. */
   cutOneWay(from: string, to: string): void {
     this.#cuts.add(`${from}>${to}`);
     this.world.after(KEEP_ALIVE_MS, () => {
@@ -152,18 +153,21 @@ export class SimNetwork {
     for (const link of [...this.#links]) link.resume();
   }
 
-  /** What `from` sends to `to` takes so many times as long; 1 ends it. */
+  /** Multiplies the latency from `from` to `to` by `factor`. A factor of 1 restores it. */
   slow(from: string, to: string, factor: number): void {
     if (factor === 1) this.#slow.delete(`${from}>${to}`);
     else this.#slow.set(`${from}>${to}`, factor);
   }
 
-  /** Streams between the two break, and what was under way on them is lost. */
+  /** Resets all streams between two machines. Frames in flight are lost. */
   reset(a: string, b: string): void {
     this.#endBetween(a, b, 'connection reset');
   }
 
-  /** A machine stands still: when it does for long, the others give their streams to it up. */
+  /**
+   * Called when a machine freezes. If it is still frozen after the keep-alive time, its peers close their streams to
+   * it.
+   */
   frozen(machine: Machine): void {
     this.world.after(KEEP_ALIVE_MS, () => {
       if (!machine.isFrozen) return;
@@ -171,7 +175,7 @@ export class SimNetwork {
     });
   }
 
-  /** A machine's process is gone: its ports close, and the other sides hear of it. */
+  /** Called when a machine's process crashes. Closes its listeners and streams, and notifies its peers. */
   crash(machine: Machine): void {
     for (const [address, listener] of this.#listeners) {
       if (listener.machine === machine) this.#listeners.delete(address);

@@ -1,4 +1,4 @@
-// One machine of a simulated world: its runtime, its clock, its crashes, and the times when it stands still.
+// A simulated machine: its runtime, clock, crashes and freezes.
 
 import { createHash } from 'node:crypto';
 import { checkDelay } from '../../timer.js';
@@ -17,28 +17,28 @@ const SILENT: Logger = {
   child: () => SILENT,
 };
 
-/** Cheap, and at once: threads would answer in any order. */
+/** A cheap, synchronous substitute for scrypt. Real threads would complete in a nondeterministic order. */
 export const simScrypt: Scrypt = async (password, salt, _cost, bytes) =>
   createHash('sha512').update(salt).update(password).digest().subarray(0, bytes);
 
 /** A nanosecond. */
 const STEP_MS_MIN = 1e-6;
 
-/** A stream of a process that is gone. */
+/** The link that a crashed process gets when it dials. It does nothing. */
 const DEAD: Link = { send: () => true, onFrame: () => {}, onDrain: () => {}, onClose: () => {}, close: () => {} };
 
 export class SimNode {
   readonly name: string;
   readonly disk: SimDisk;
   readonly clock: SimClock;
-  /** What a test says of it. */
+  /** The simulated load, which tests set. */
   readonly workload = { busy: 0 };
   readonly #world: SimWorld;
   readonly #network: SimNetwork;
   readonly #random: SimRandom;
   #life = 0;
   #frozen = 0;
-  /** What happened to it while it stood still. */
+  /** Events that became due while the machine was frozen. */
   #held: (() => void)[] = [];
 
   constructor(name: string, world: SimWorld, network: SimNetwork) {
@@ -51,7 +51,7 @@ export class SimNode {
     network.attach(this);
   }
 
-  /** A runtime for the node's present life. `logger` defaults to silence. */
+  /** Returns a runtime that works until the node's next crash. By default nothing is logged. */
   runtime(logger: Logger = SILENT): Runtime {
     return {
       clock: this.clock,
@@ -65,7 +65,7 @@ export class SimNode {
     };
   }
 
-  /** What a process that is gone still has in hand reaches the disk no more, and is not told so. */
+  /** After a crash, calls from the old process never reach the disk and never settle. */
   #diskOfThisLife(): Disk {
     const { disk } = this;
     const life = this.#life;
@@ -95,7 +95,7 @@ export class SimNode {
     };
   }
 
-  /** How often it has crashed: what one life began, a later one does not see. */
+  /** The number of crashes so far. Work that was started before a crash does not continue after it. */
   get life(): number {
     return this.#life;
   }
@@ -104,7 +104,7 @@ export class SimNode {
     return this.#frozen > 0;
   }
 
-  /** Runs `fn` as this machine does: not before it moves again, and never in another life. */
+  /** Runs `fn` now, or when the machine thaws if it is frozen. A crash discards the delayed calls. */
   run(fn: () => void): void {
     if (this.#frozen > 0) this.#held.push(fn);
     else fn();
@@ -135,7 +135,7 @@ export class SimNode {
     };
   }
 
-  /** A timer of the machine's own clock, whatever happens to its rate meanwhile. */
+  /** Starts a timer that follows the machine's own clock, even if the clock's rate changes meanwhile. */
   #startTimer(delayMs: number, fn: () => void, life: number): Timer {
     checkDelay(delayMs);
     const { clock } = this;
@@ -149,7 +149,7 @@ export class SimNode {
       else fn();
     };
     const wait = (leftMs: number): void => {
-      // Time must pass for sure: what is below the precision of the world's clock would be waited for for ever.
+      // Enforce a minimum step: a delay below the precision of the simulated time would repeat forever.
       const delayMs = leftMs > 0 ? Math.max(leftMs / clock.rate, STEP_MS_MIN) : 0;
       timer = this.#world.after(delayMs, () => this.run(fire));
     };
@@ -162,7 +162,7 @@ export class SimNode {
     };
   }
 
-  /** Stands still, as a stopped process: its clock goes on, nothing of it runs. Calls nest. */
+  /** Pauses the machine like SIGSTOP: its clock advances, but none of its code runs. Calls nest. */
   freeze(): void {
     if (this.#frozen++ === 0) this.#network.frozen(this);
   }
@@ -172,7 +172,7 @@ export class SimNode {
     const held = this.#held;
     this.#held = [];
     const life = this.#life;
-    // Each in a turn of its own, in the order in which they came.
+    // Run each delayed event in its own tick, in the original order.
     for (const fn of held) {
       this.#world.after(0, () => {
         if (life === this.#life) this.run(fn);
@@ -180,7 +180,10 @@ export class SimNode {
     }
   }
 
-  /** The process ends without a word: no timer of it fires, no frame of it arrives, unsynced data may be lost. */
+  /**
+   * Kills the process abruptly: its timers stop, its queued frames may be lost, and so may unsynced data if
+   * `powerFails`.
+   */
   crash(powerFails = true): void {
     this.#life++;
     this.#frozen = 0;

@@ -1,6 +1,6 @@
 import type { Random } from '../ports.js';
 
-/** mulberry32: small, fast, and spread well enough to decide schedules. */
+/** The mulberry32 generator: small, fast, and uniform enough to decide schedules. */
 export class SimRandom implements Random {
   #state: number;
 
@@ -20,7 +20,7 @@ export class SimRandom implements Random {
     return (BigInt(this.#uint32()) << 32n) | BigInt(this.#uint32());
   }
 
-  /** A generator of its own, so that more draws here do not change what happens there. */
+  /** Returns an independent generator, so that draws from one do not change the sequence of the other. */
   fork(): SimRandom {
     return new SimRandom(this.#uint32());
   }

@@ -1,4 +1,4 @@
-// Segments of a log in memory. When the power fails, of what was not synced any sectors may be there, and others not.
+// Simulated log segments in memory. After a power failure, any subset of the unsynced sectors may survive.
 
 import { SECTOR_BYTES } from '../log-batch.js';
 import type { SegmentFile, SegmentFolder } from '../segments.js';
@@ -13,21 +13,21 @@ interface Write {
   readonly data: Uint8Array;
 }
 
-/** A bit that has flipped and not been written over. */
+/** A flipped bit that has not been overwritten yet. */
 interface Flip {
   readonly at: number;
   readonly mask: number;
 }
 
-/** What is on the disk, whoever has it open. */
+/** The on-disk content of a segment. It outlives the process that has it open. */
 export class SimSegmentData {
   readonly #bytes: Buffer;
-  /** What stood in the sectors that were written and not synced. */
+  /** The previous content of each sector that was written but not synced, by offset. */
   readonly #before = new Map<number, Buffer>();
-  /** Writes that have begun. */
+  /** Writes in flight. */
   readonly #begun = new Set<Write>();
   #flips: Flip[] = [];
-  /** Behind it nothing was ever written. */
+  /** The offset after the last sector ever written. */
   #end = 0;
 
   constructor(length: number) {
@@ -77,11 +77,12 @@ export class SimSegmentData {
     this.#before.clear();
   }
 
-  /** `chance`: for each sector whether it was written. */
+  /** Simulates a power failure. `chance` decides for each unsynced sector whether it reached the disk. */
   failPower(chance: () => boolean): void {
     for (const [at, sector] of this.#before) if (!chance()) this.#replace(at, sector);
     for (const write of this.#begun) {
-      // Never all of it: whoever waits for the write may have been told that it does not reach the disk.
+      // Skip the first sector, so a write in flight never survives completely: the simulation may have declared it
+      // lost.
       for (let at = SECTOR_BYTES; at < write.data.length; at += SECTOR_BYTES) if (chance()) this.#put(write, at);
     }
     this.sync();
@@ -92,30 +93,32 @@ export class SimSegmentData {
     this.#begun.clear();
   }
 
-  /** Returns what flips it back, unless something else stands there by then. */
+  /** Flips a bit. Returns a function that flips it back, unless the sector has been overwritten by then. */
   flip(at: number, mask: number): () => void {
     const flip = { at, mask };
-    const turn = (): void => {
+    const toggle = (): void => {
       this.#bytes[at] = (this.#bytes[at] as number) ^ mask;
     };
-    turn();
+    toggle();
     this.#flips.push(flip);
     return () => {
       if (!this.#flips.includes(flip)) return;
       this.#flips = this.#flips.filter((other) => other !== flip);
-      turn();
+      toggle();
     };
   }
 }
 
-/** What the disk under a log decides. */
+/** The timing and faults that the simulated disk applies to a log. */
 export interface SimSegmentBehaviour {
-  /** The process that has opened the log still runs. */
+  /** Whether the process that opened the log is still running. */
   isAlive(): boolean;
-  /** Calls `done` when a write has ended, with the error that its caller gets; never for a process that is gone. */
+  /**
+   * Calls `done` when a write finishes, with the error for its caller. Never calls it after the process has crashed.
+   */
   write(bytes: number, sync: boolean, done: (outcome: WriteOutcome, error: Error | undefined) => void): void;
   syncLog(): Promise<void>;
-  /** What a read of `right` returns: that, unless the disk lies. */
+  /** The segment that a read of `right` actually gets: `right` itself, unless the read is misdirected. */
   misdirect(right: SimSegmentData): SimSegmentData;
 }
 
@@ -147,7 +150,7 @@ export class SimSegmentFolder implements SegmentFolder {
     return this.#file(data);
   }
 
-  /** Never resolves for a process that is gone. */
+  /** Never resolves after the process has crashed. */
   #sync(): Promise<void> {
     return this.#behaviour.isAlive() ? this.#behaviour.syncLog() : new Promise(() => {});
   }
@@ -161,7 +164,7 @@ export class SimSegmentFolder implements SegmentFolder {
     return {
       path: this.path,
       length: data.length,
-      // A start reads all of a file.
+      // Whole-file reads, which recovery uses, are never misdirected.
       read: (at, bytes) => (bytes === data.length ? data : behaviour.misdirect(data)).read(at, bytes),
       write: (at, bytes, isSynced, done) => {
         if (!behaviour.isAlive()) return;

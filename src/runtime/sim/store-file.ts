@@ -1,14 +1,14 @@
-// What LevelDB keeps of a store: tables, which are on stable storage, and the logs of what is not in tables yet.
+// Models LevelDB's files: durable tables, and logs of the writes that are not flushed to tables yet.
 //
-// A full log is followed by another, and nobody syncs it: a synced write covers its own log only. The older one is
-// durable when its contents are in a table, some time later. Until then a power failure may take the end of the older log
-// and leave the newer one, each torn at any record (DBImpl::MakeRoomForWrite and CompactMemTable).
+// LevelDB starts a new log without syncing the full one, and a synced write covers only its own log. The older log
+// becomes durable later, when it is flushed to a table. Until then a power failure may truncate each of the two logs at
+// any record, independently (DBImpl::MakeRoomForWrite and CompactMemTable).
 
 import { readableLogs } from '../store-logs.js';
 
 export type Op = readonly [key: string, value: Uint8Array | undefined];
 
-/** Small, so that logs are switched often: LevelDB's hold as much as its write buffer. */
+/** Small, so that logs are switched often. A real log is as large as LevelDB's write buffer. */
 const LOG_BYTES = 3_000;
 
 export function apply(map: Map<string, Uint8Array>, ops: readonly Op[]): void {
@@ -20,21 +20,23 @@ export function apply(map: Map<string, Uint8Array>, ops: readonly Op[]): void {
 
 export class SimStoreFile {
   readonly #records = new Map<string, Uint8Array>();
-  /** Not yet in the records: hardly any run asks for all of them. */
+  /**
+   * Batches that are not applied to `#records` yet. They are applied lazily, because few runs read the file's contents.
+   */
   #batches: Op[][] = [];
-  /** Of the batches: how many are on the disk for good, without a gap. */
+  /** Length of the prefix of `#batches` that is durable. */
   #durable = 0;
-  /** Where in the batches the newest log begins, and up to where it is synced. */
+  /** Indexes into `#batches`: where the newest log begins, and up to where it is synced. */
   #begins = 0;
   #synced = 0;
   #bytes = 0;
-  /** Counts logs. */
+  /** Number of log switches so far. */
   #log = 0;
-  /** A write was cut short: LevelDB does not find what it puts behind that. */
+  /** Whether a write was cut short. LevelDB cannot recover anything that it appends after such a write. */
   #torn = false;
 
   write(ops: Op[], bytes: number, sync: boolean): void {
-    // LevelDB keeps two logs at most: it would wait for the flush.
+    // LevelDB keeps at most two logs: it would wait for the flush before it starts a third.
     if (this.#bytes > LOG_BYTES && this.olderLog === undefined) this.#beginLog();
     this.#bytes += bytes;
     if (this.#torn) return;
@@ -56,17 +58,17 @@ export class SimStoreFile {
     this.#settle();
   }
 
-  /** A full disk has cut a write short. */
+  /** Simulates a write that a full disk cut short. */
   tear(): void {
     this.#torn = true;
   }
 
-  /** The log before the newest one, while it is not known to be on stable storage. */
+  /** Identifies the previous log while it is not known to be durable; otherwise undefined. */
   get olderLog(): number | undefined {
     return this.#durable < this.#begins ? this.#log : undefined;
   }
 
-  /** `log` has been synced, or is in a table. */
+  /** Marks `log` as durable, because it was synced or flushed to a table. */
   settleOlderLog(log: number): void {
     if (log !== this.olderLog) return;
     this.#durable = this.#begins;
@@ -77,7 +79,7 @@ export class SimStoreFile {
     if (this.olderLog === undefined) this.#durable = Math.max(this.#durable, this.#synced);
   }
 
-  /** The power has failed: of what was not synced, each log keeps as many batches as `keep` chooses. */
+  /** Simulates a power failure. `keep` chooses how many unsynced batches of each log survive. */
   failPower(keep: (most: number) => number): void {
     const olderEnd = this.olderLog === undefined ? this.#begins : this.#durable + keep(this.#begins - this.#durable);
     const from = Math.max(this.#synced, this.#durable);
@@ -92,7 +94,7 @@ export class SimStoreFile {
     this.open();
   }
 
-  /** LevelDB writes what it finds in logs to a table when it opens them. */
+  /** Makes all batches durable, because LevelDB flushes its logs to a table when it opens. */
   open(): void {
     this.#begins = this.#batches.length;
     this.#synced = this.#begins;
@@ -101,7 +103,7 @@ export class SimStoreFile {
     this.#torn = false;
   }
 
-  /** Records that are on the disk for good. */
+  /** The durable records. */
   get #stable(): Map<string, Uint8Array> {
     const count = this.#durable;
     for (const batch of this.#batches.splice(0, count)) apply(this.#records, batch);
@@ -111,7 +113,7 @@ export class SimStoreFile {
     return this.#records;
   }
 
-  /** Keys of records that are on the disk for good. */
+  /** The keys of the durable records. */
   keys(): string[] {
     return [...this.#stable.keys()];
   }
@@ -120,7 +122,7 @@ export class SimStoreFile {
     return this.#stable.get(key);
   }
 
-  /** Puts `to` in the place of `from`, unless something else stands there by now. */
+  /** Replaces the key's value `from` with `to`, unless the value has changed meanwhile. */
   replace(key: string, from: Uint8Array, to: Uint8Array): void {
     if (this.#stable.get(key) === from) this.#stable.set(key, to);
   }

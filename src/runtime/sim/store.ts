@@ -1,4 +1,4 @@
-// An ordered store in memory, over a file that forgets what LevelDB's forget when the power fails.
+// An in-memory OrderedStore, backed by a simulated file that loses data in a power failure as LevelDB does.
 
 import { fromName, toName } from '../../bytes.js';
 import { errors } from '../../errors.js';
@@ -8,7 +8,7 @@ import { StoreWrites } from '../store-writes.js';
 import { apply, type Op, type SimStoreFile } from './store-file.js';
 
 const ENTRIES_AT_ONCE = 5;
-/** Records of a batch beyond which the keys are sorted anew. */
+/** After a batch with more operations than this, the keys are sorted again instead of being inserted one by one. */
 const INSERTED_MAX = 64;
 
 /** Records that one slice of a compaction covers. */
@@ -16,12 +16,12 @@ const SLICE_RECORDS = 200;
 
 type Before = Map<string, Uint8Array | undefined>;
 
-/** `unknown`: it failed, and may be on the disk all the same. */
+/** `unknown`: the write failed, but may still have reached the disk. */
 export type WriteOutcome = 'written' | 'lost' | 'unknown';
 
-/** What the disk under a store decides. */
+/** The timing and faults that the simulated disk applies to a store. */
 export interface SimDiskBehaviour {
-  /** Calls `done` when a write has ended, with the error that its caller gets. */
+  /** Calls `done` when a write finishes, with the error for its caller. */
   write(
     store: string,
     records: number,
@@ -29,13 +29,13 @@ export interface SimDiskBehaviour {
     sync: boolean,
     done: (outcome: WriteOutcome, error: Error | undefined) => void,
   ): void;
-  /** Syncs a log. Rejects when the disk can not. */
+  /** Syncs a log. Rejects if the disk is failing. */
   syncLog(): Promise<void>;
-  /** Calls `done` when the contents of a log have come to a table. */
+  /** Calls `done` when a log has been flushed to a table. */
   flush(done: () => void): void;
-  /** Resolves to what a read has found when it has taken its time. */
+  /** Resolves to `found` after a simulated read latency. */
   read<T>(found: T): Promise<T>;
-  /** The key whose record a read of `key` returns: itself, unless the disk lies. */
+  /** The key whose record a read of `key` gets: `key` itself, unless the read is misdirected. */
   misdirect(key: string, keys: () => readonly string[]): string;
 }
 
@@ -46,11 +46,11 @@ export class SimStore implements OrderedStore {
   readonly #onClose: () => void;
   #data: Map<string, Uint8Array>;
   #sorted: string[] | undefined;
-  /** Of the snapshots that are in use. */
+  /** For each open snapshot, the old values of the keys that have changed since it was taken. */
   readonly #snapshots = new Set<Before>();
   #closed = false;
   #dead = false;
-  /** After a failed fsync LevelDB writes nothing any more: the log's end is not known. */
+  /** The error of a failed fsync. LevelDB rejects all later writes, because the end of its log is unknown. */
   #broken: Error | undefined;
   readonly #writes: StoreWrites;
 
@@ -73,13 +73,14 @@ export class SimStore implements OrderedStore {
     return this.#data.get(this.#behaviour.misdirect(key, () => this.#keys())) ?? value;
   }
 
-  /** Puts `to` in the place of `from`, unless something else stands there by now. */
+  /** Replaces the key's value `from` with `to`, unless the value has changed meanwhile. */
   replace(key: string, from: Uint8Array, to: Uint8Array): void {
     if (this.#data.get(key) === from) this.#data.set(key, to);
   }
 
   getMany(keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
-    // What is stored now, whatever is written before it is told: LevelDB reads from a snapshot of this moment.
+    // Read the values now: LevelDB reads from a snapshot taken at the call, and ignores writes made before the result
+    // arrives.
     return this.#behaviour.read(keys.map((key) => this.getSync(key)));
   }
 
@@ -112,7 +113,7 @@ export class SimStore implements OrderedStore {
   }
 
   #write(ops: Op[], bytes: number, sync: boolean): Promise<void> {
-    // Never settles for a process that is gone; a closed store of a living one is a mistake to be told.
+    // A write of a crashed process never settles. A write to a closed store is a bug, and is rejected.
     if (this.#dead) return new Promise(() => {});
     if (this.#closed) return Promise.reject(new Error(`${this.path} is closed`));
     if (this.#broken !== undefined) return Promise.reject(this.#broken);
@@ -142,7 +143,7 @@ export class SimStore implements OrderedStore {
   }
 
   snapshot(): StoreSnapshot {
-    /** What the keys that have changed since held then. */
+    /** The values that changed keys had when the snapshot was taken. */
     const before: Before = new Map();
     this.#snapshots.add(before);
     const valueThen = (key: string): Uint8Array | undefined =>
@@ -173,7 +174,7 @@ export class SimStore implements OrderedStore {
       for (const [key] of ops) if (!before.has(key)) before.set(key, this.#data.get(key));
     }
     const sorted = this.#sorted;
-    // Many new keys are sorted at once when somebody asks for them; a few are put in their places.
+    // After a large batch the keys are sorted lazily; the keys of a small batch are inserted in place.
     if (ops.length > INSERTED_MAX) this.#sorted = undefined;
     else if (sorted !== undefined) for (const [key, value] of ops) place(sorted, key, value !== undefined);
     apply(this.#data, ops);
@@ -215,7 +216,7 @@ export class SimStore implements OrderedStore {
     return Promise.resolve(bytes);
   }
 
-  /** Its process is gone: whatever of it still runs reaches the disk no more. */
+  /** Called when the process crashes. Code that still runs can no longer write to the disk. */
   die(): void {
     this.#closed = true;
     this.#dead = true;
@@ -228,7 +229,7 @@ export class SimStore implements OrderedStore {
   }
 }
 
-/** Keeps `keys` sorted while `key` comes or goes. */
+/** Inserts `key` into the sorted `keys`, or removes it if `present` is false. */
 function place(keys: string[], key: string, present: boolean): void {
   const at = search(keys, key, false);
   if (keys[at] === key) {
@@ -258,7 +259,7 @@ function iterateOver(
   let at = 0;
   return {
     nextMany: (count) => {
-      // Shorter than asked for, as a real store may be: only an empty answer is the end.
+      // Return fewer entries than requested, as a real store may. Only an empty result marks the end.
       const part = entries.slice(at, at + Math.min(count, ENTRIES_AT_ONCE));
       at += part.length;
       return behaviour.read(part.map(([key, value]) => [fromName(key), Buffer.from(value)]));

@@ -1,15 +1,15 @@
-// A world inside one process: virtual time, and everything that happens in it in one order that the
-// seed decides. Between two events all promises run to their end, so nothing depends on the real clock.
+// The simulation's scheduler: virtual time, and events that run in an order determined by the seed. All promise
+// callbacks run between two events, so nothing depends on the real clock.
 
 import { crc32 } from 'node:zlib';
 import type { Timer } from '../ports.js';
 import { SimRandom } from './random.js';
 
 /**
- * Immediates that are set together run in one round of Node's event loop, and all promises run to their end after each
- * of them. A round asks the system for I/O, of which there is none here: one for each event took a fifth of the time.
+ * Events per event-loop tick. Immediates that are set together run in one tick, and promise callbacks run after each of
+ * them. Every tick polls for I/O, and with one tick per event that took a fifth of the run time.
  */
-const TURNS_AT_ONCE = 32;
+const EVENTS_PER_TICK = 32;
 
 interface Scheduled {
   readonly atMs: number;
@@ -26,9 +26,9 @@ export class SimWorld {
   #order = 0;
   /** Binary heap by (atMs, order). */
   readonly #heap: Scheduled[] = [];
-  /** What was scheduled for the moment that is now: behind all of the heap that is due by now. */
+  /** Events scheduled with no delay. They run after all heap events that are already due. */
   #soon: Scheduled[] = [];
-  /** How much of it has run. */
+  /** Number of events in `#soon` that have run. */
   #soonDone = 0;
 
   constructor(seed: number) {
@@ -37,8 +37,8 @@ export class SimWorld {
   }
 
   /**
-   * A stream of chance of its own for everything that has a name: who else is in the world changes
-   * nothing of it, so that a run with less in it stays as close to the other as can be.
+   * Returns an independent random generator for a name. Other components do not affect its sequence, so a run with
+   * fewer components stays as close as possible to the original.
    */
   randomOf(name: string): SimRandom {
     return new SimRandom(crc32(name, this.#seed >>> 0));
@@ -65,7 +65,7 @@ export class SimWorld {
     const end = this.#nowMs + ms;
     return new Promise((resolve, reject) => {
       let over = false;
-      const turn = (): void => {
+      const runEvent = (): void => {
         if (over) return;
         try {
           over = !this.#next(end);
@@ -75,16 +75,16 @@ export class SimWorld {
           reject(error);
         }
       };
-      const turns = (): void => {
+      const scheduleEvents = (): void => {
         if (over) return;
-        for (let i = 0; i < TURNS_AT_ONCE; i++) setImmediate(turn);
-        setImmediate(turns);
+        for (let i = 0; i < EVENTS_PER_TICK; i++) setImmediate(runEvent);
+        setImmediate(scheduleEvents);
       };
-      turns();
+      scheduleEvents();
     });
   }
 
-  /** Runs what is due next; false when nothing is before `end`, which is now then. */
+  /** Runs the next event. If none is due by `end`, advances the time to `end` and returns false. */
   #next(end: number): boolean {
     for (;;) {
       const next = this.#take(end);
@@ -101,7 +101,7 @@ export class SimWorld {
 
   #take(end: number): Scheduled | undefined {
     const first = this.#heap[0];
-    // All that the heap holds for this moment was scheduled before it came.
+    // Heap events that are due now were scheduled earlier than those in `#soon`, so they go first.
     if (this.#soonDone < this.#soon.length && (first === undefined || first.atMs > this.#nowMs)) {
       return this.#soon[this.#soonDone++];
     }
@@ -114,7 +114,7 @@ export class SimWorld {
     return first;
   }
 
-  /** Advances until `holds`, in steps; throws after `limitMs` of virtual time. */
+  /** Advances time in steps until `holds` returns true. Throws after `limitMs` of virtual time. */
   async until(what: string, limitMs: number, holds: () => boolean, stepMs = 5): Promise<void> {
     const end = this.#nowMs + limitMs;
     while (!holds()) {
@@ -123,7 +123,7 @@ export class SimWorld {
     }
   }
 
-  /** The value of a promise that virtual time has to pass for. */
+  /** Advances time until the promise settles, and returns its value. */
   async wait<T>(promise: Promise<T>, limitMs: number): Promise<T> {
     let settled = false;
     const done = promise.finally(() => {
