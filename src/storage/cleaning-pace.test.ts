@@ -8,12 +8,12 @@ it.each([
   ['little is written', [0, 1, 1, 1], [64, 0, 0, 0]],
   ['it adds up to a quarter of a step', [0, 8, 8, 8], [64, 0, 64, 0]],
   ['much is written', [100, 100, 20, 0], [400, 400, 80, 0]],
-])('steps within a pause, in KiB, when %s', (_, written, steps) => {
+])('returns the expected step sizes during a pause when %s', (_, written, steps) => {
   const pace = new CleaningPace(new SimWorld(1), () => {});
   expect(written.map((kib) => pace.step(kib * KiB) / KiB)).toEqual(steps);
 });
 
-it('a short batch counts as the sector that it takes, and one of the cleaner alone as nothing', () => {
+it('a small batch counts as one sector, and a batch with only cleaner writes counts as nothing', () => {
   const pace = new CleaningPace(new SimWorld(1), () => {});
   const steps = (written: number): number =>
     Array.from({ length: 64 }, () => pace.step(written)).filter(Boolean).length;
@@ -21,7 +21,7 @@ it('a short batch counts as the sector that it takes, and one of the cleaner alo
   expect([steps(0), steps(50)]).toEqual([0, 2]);
 });
 
-it('a pause counts from the last step, and its end is told once', async () => {
+it('a pause starts at the last step, and its end is reported once', async () => {
   const [world, rested] = [new SimWorld(1), vi.fn()];
   const pace = new CleaningPace(world, rested);
   pace.step(0);

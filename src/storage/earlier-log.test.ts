@@ -15,7 +15,7 @@ const entry = (index: number): Entry => ({ index, term: index > 20 ? 2 : 1, type
 
 type Put = (key: Buffer, value: Buffer | undefined) => void;
 
-/** Three groups: one that was never cut, one that was, and one that was given up. */
+/** Writes three groups: one with a complete log, one with a truncated log, and one that was discarded. */
 function fill(put: Put): void {
   const [plain, cut, given] = GROUPS as [number, number, number];
   const state = (group: number, commit: number): void => {
@@ -36,7 +36,7 @@ function fill(put: Put): void {
   entries(plain, 1, 30);
   state(cut, 35);
   begin(cut, 15);
-  // Of what was being removed, some is left.
+  // Leftovers of an interrupted removal.
   entries(cut, 4, 6);
   entries(cut, 12, 40);
   state(given, 0);
@@ -65,7 +65,7 @@ class Machine {
     return this.world.wait(promise, 10_000);
   }
 
-  /** Writes as earlier releases did. */
+  /** Writes to the log in the LevelDB format of earlier releases. */
   async level(write: (put: Put) => void): Promise<void> {
     const store = await this.disk.openStore('log');
     const batch = store.batch();
@@ -87,7 +87,10 @@ class Machine {
     return shown;
   }
 
-  /** The power fails, or only the process ends, `steps` after `work` began; true when that was over, and the power fails then. */
+  /**
+   * Crashes the machine or only the process `steps` after `work` began. Returns true if the work had finished; then the
+   * power always fails.
+   */
   async cut(work: () => Promise<unknown>, steps: number): Promise<boolean> {
     let isOver = false;
     void work().then(() => {
@@ -109,7 +112,7 @@ async function expected(): Promise<string[]> {
   return shown;
 }
 
-it('the log of an earlier release is taken over as a whole, wherever a crash comes', async () => {
+it('the log of an earlier release is migrated completely despite a crash at any step', async () => {
   const all = await expected();
   let isOver = false;
   for (let steps = 0; !isOver; steps++) {
@@ -122,9 +125,9 @@ it('the log of an earlier release is taken over as a whole, wherever a crash com
   }
 });
 
-it('it is given back as a whole, and taken over again, wherever a crash comes', async () => {
+it('the log is converted back and migrated again completely despite a crash at any step', async () => {
   const all = await expected();
-  // Then the power fails, which takes another part of what was not synced each time.
+  // Repeat the completed run, because each power failure loses a different part of the unsynced data.
   let over = 0;
   for (let steps = 0; over < 5; steps++) {
     const machine = new Machine(steps);
@@ -137,7 +140,7 @@ it('it is given back as a whole, and taken over again, wherever a crash comes', 
     await machine.wait(machine.open().then((store) => store.close()));
     if (await machine.cut(leave, steps)) {
       over++;
-      // An earlier release goes on from it.
+      // An earlier release appends to the converted log.
       const key = entryKey(0, 31);
       await machine.level((put) => put(key, encodeEntry(key, entry(31))));
       expect(await machine.shown()).toEqual([`${all[0]} 31.2.e31`, ...all.slice(1)]);
@@ -154,7 +157,7 @@ it.each<[what: string, change: (put: Put) => void, says: string]>([
     'log entry 2 is dam',
   ],
   ['no end', (put) => put(entryKey(0, 30), undefined), 'its end is lost'],
-])('one with %s is refused, and left as it is', async (_, change, says) => {
+])('a LevelDB log with %s is refused and left unchanged', async (_, change, says) => {
   const machine = new Machine(1);
   await machine.level(fill);
   await machine.level(change);

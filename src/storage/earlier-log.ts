@@ -12,8 +12,7 @@
 import { CorruptionError, DAMAGE_REMEDY } from '../errors.js';
 import type { Entry } from '../raft/types.js';
 import type { Disk, DiskLog, OrderedStore } from '../runtime/ports.js';
-import { checkStored } from './group-log.js';
-import type { LogStore } from './log.js';
+import { checkStored, type SharedLog } from './group-log.js';
 import { Owner, RecordKind, RecordWriter } from './log-records.js';
 import {
   decodeEntry,
@@ -32,6 +31,12 @@ import type { GroupLog } from './types.js';
 
 const RECORDS = 1_000;
 const BATCH_BYTES = 1024 * 1024;
+
+/** What the conversion back to LevelDB needs from a `LogStore`. */
+interface SourceLog extends Pick<SharedLog, 'submit'> {
+  openAll(): Promise<GroupLog[]>;
+  onFailure(fn: (error: Error) => void): void;
+}
 
 /**
  * Migrates a LevelDB log, if there is one. Call it before the log is used. Rejects with CorruptionError if the
@@ -115,7 +120,7 @@ function copyRecord(
  * Converts the log back to the LevelDB format of earlier releases. The log must not be written to afterwards. `opened`
  * are its groups, if they are already open.
  */
-export async function giveBack(disk: Disk, path: string, log: LogStore, opened?: readonly GroupLog[]): Promise<void> {
+export async function giveBack(disk: Disk, path: string, log: SourceLog, opened?: readonly GroupLog[]): Promise<void> {
   const store = await disk.openStore(path);
   try {
     for (const group of opened ?? (await log.openAll())) await copyBack(store, group);

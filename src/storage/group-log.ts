@@ -4,7 +4,6 @@ import { CorruptionError, DAMAGE_REMEDY, invariant } from '../errors.js';
 import type { Entry, HardState } from '../raft/types.js';
 import { NO_NODE } from '../raft/types.js';
 import { type EntryCache, GroupEntries } from './entry-cache.js';
-import type { LogStore } from './log.js';
 import type { LogPlaces } from './log-places.js';
 import { entriesIn, RecordKind, type RecordWriter } from './log-records.js';
 import type { Terms } from './terms.js';
@@ -35,6 +34,13 @@ export interface StoredGroup {
 /** Writes records into the batch with the given number. */
 export type Fill = (writer: RecordWriter, batch: number) => void;
 
+/** What a group's log needs from the write-ahead log that all groups share (`LogStore`). */
+export interface SharedLog {
+  readonly path: string;
+  submit(fill: Fill, sync: boolean, done: () => void): void;
+  read(batch: number): Uint8Array;
+}
+
 /** Throws CorruptionError if the group's log has a gap or lacks committed entries. */
 export function checkStored(path: string, group: number, { places, hardState, point }: StoredGroup): void {
   const damaged = (what: string): never => {
@@ -55,7 +61,7 @@ export function checkStored(path: string, group: number, { places, hardState, po
 /** Invariant: entries (snapshot.index, lastIndex] are all stored, each under its own index. */
 export class StoredGroupLog implements GroupLog {
   readonly group: number;
-  readonly #file: LogStore;
+  readonly #file: SharedLog;
   /**
    * Locations of the records that are already in a batch. The other fields also reflect writes that are still queued.
    */
@@ -69,7 +75,7 @@ export class StoredGroupLog implements GroupLog {
   #writing: { last: number }[] = [];
 
   /** Throws CorruptionError if the group's log has a gap or lacks committed entries. */
-  constructor(group: number, file: LogStore, stored: StoredGroup, cache: EntryCache) {
+  constructor(group: number, file: SharedLog, stored: StoredGroup, cache: EntryCache) {
     this.group = group;
     this.#file = file;
     this.#places = stored.places;

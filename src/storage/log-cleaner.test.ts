@@ -1,4 +1,4 @@
-// Many groups in one log, most of them quiet, while segments are used again.
+// Tests segment reuse in a log that is shared by many groups, most of them idle.
 
 import { describe, expect, it, vi } from 'vitest';
 import type { Entry, HardState } from '../raft/types.js';
@@ -28,10 +28,10 @@ class Groups {
   readonly disk: SimDisk;
   store!: LogStore;
   readonly logs: GroupLog[] = [];
-  /** Set: the log is encrypted. */
+  /** If set, the log is encrypted. */
   keys: DataKeys | undefined;
   #life = 0;
-  /** Of each group: what it was after each write since the last one that was reported. */
+  /** For each group, its state after each write since the last acknowledged one. */
   readonly #states: string[][] = Array.from({ length: GROUPS }, () => []);
 
   constructor(seed: number) {
@@ -54,13 +54,13 @@ class Groups {
     }
   }
 
-  /** Of one life: those of the life before do not run any more. */
+  /** Timers that stop firing once the log is reopened after a crash. */
   #timers(): Pick<Timers, 'after'> {
     const life = ++this.#life;
     return { after: (ms, fn) => this.world.after(ms, () => life === this.#life && fn()) };
   }
 
-  /** Some entries more for a group, or others in the place of its last ones. */
+  /** Appends a few entries to a group, sometimes replacing its last ones. */
   write(group: number, backMax = this.world.random.float() < 0.3 ? this.world.random.below(4) : 0): void {
     const { random } = this.world;
     const log = this.logs[group] as GroupLog;
@@ -73,7 +73,7 @@ class Groups {
       type: 0,
       data: Buffer.alloc(ENTRY_BYTES, `${random.below(1e6)} `),
     }));
-    // As Raft does: one that stays is not written again.
+    // As in Raft, an unchanged hard state is not written again.
     const hardState: HardState | undefined = term === log.hardState.term ? undefined : { term, vote: 1n, commit: 0 };
     const states = this.#states[group] as string[];
     let number = 0;
@@ -83,7 +83,7 @@ class Groups {
     number = states.push(shown(log)) - 1;
   }
 
-  /** What is written again meanwhile is there all the time. */
+  /** Checks that the group's log is fully readable, even while the cleaner moves its records. */
   check(group: number): void {
     expect(shown(this.logs[group] as GroupLog)).toBe(this.#states[group]?.at(-1));
   }
@@ -97,7 +97,7 @@ class Groups {
   }
 }
 
-it('nothing of a quiet group is lost when others fill the log, wherever a crash comes, and the log stays small', async () => {
+it('idle groups lose nothing while others fill the log, despite crashes, and the log stays small', async () => {
   let usedMost = 0;
   for (let seed = 1; seed <= 2; seed++) {
     const groups = new Groups(seed);
@@ -107,7 +107,7 @@ it('nothing of a quiet group is lost when others fill the log, wherever a crash 
     for (let life = 0; life < 4; life++) {
       for (let i = 0; i < 150; i++) {
         groups.write(0);
-        // They come to a batch together, and what is written again with them.
+        // These writes share a batch with each other and with the cleaner's rewrites.
         for (let more = world.random.below(20) - 16; more > 0; more--) groups.write(world.random.below(GROUPS));
         groups.check(world.random.below(GROUPS));
         if (i % 10 === 0) groups.cut(0, 10);
@@ -121,11 +121,11 @@ it('nothing of a quiet group is lost when others fill the log, wherever a crash 
       });
     }
   }
-  // About 100 entries are needed at a time, of 1,500 that are written.
+  // About 100 of the 1,500 written entries are live at any time.
   expect(usedMost).toBeLessThan(250_000);
 });
 
-it('what is replaced is not written again, at whichever moment it comes', async () => {
+it('replaced entries are not rewritten, whenever the replacement happens', async () => {
   for (let before = 28; before < 44; before++) {
     const groups = new Groups(1);
     await groups.open();
@@ -180,7 +180,7 @@ describe('re-encryption of the log', () => {
         disk.crash(world.random.float() < 0.7);
         await groups.open();
       }
-      // Format, key number and salt.
+      // The record header: format, data key ID and salt.
       const older = new Set(sealed.mock.results.map(({ value }) => value.toString('hex', 0, 21)));
       const first = groups.store.reencrypt();
       await work(3);
@@ -199,7 +199,7 @@ describe('re-encryption of the log', () => {
     }
   });
 
-  it('writes nothing while the key stays, and is rejected when the log closes or fails', async () => {
+  it('writes nothing if the key is unchanged, and rejects if the log closes or fails', async () => {
     for (const end of ['close', 'fail']) {
       const { groups, rotate } = await filled(1);
       const { world, store, disk } = groups;
@@ -216,7 +216,7 @@ describe('re-encryption of the log', () => {
   });
 });
 
-describe('when one group has cut a long log through which the entries of another are strewn', () => {
+describe('after one group truncates a long log that is interleaved with the entries of another', () => {
   const BATCHES = 1_000;
   const ignore = (): void => {};
   const append = (log: GroupLog, bytes: number): void => {
@@ -241,7 +241,7 @@ describe('when one group has cut a long log through which the entries of another
     return { groups, world: groups.world, file, busy, quiet, reads, segments: () => file.segments.length };
   }
 
-  it('they are written again in steps with pauses, to the end although nothing else is written', async () => {
+  it('live entries are rewritten in paced steps until done, even without other writes', async () => {
     const { world, quiet, reads, segments } = await justCut();
     await world.advance(100);
     expect(reads.mock.calls.length).toBeGreaterThan(0);
@@ -251,14 +251,14 @@ describe('when one group has cut a long log through which the entries of another
     expect(quiet.entries(1, BATCHES + 1, Number.POSITIVE_INFINITY)).toHaveLength(BATCHES);
   });
 
-  it('the disk gets its room back although nothing else is written', async () => {
+  it('disk space is freed even without other writes', async () => {
     const { groups, world } = await justCut();
     const before = await groups.disk.usedBytes('log');
     await world.advance(5_000);
     expect(await groups.disk.usedBytes('log')).toBeLessThan(before / 10);
   });
 
-  it('steps do not pile up behind a write that takes many pauses, and go on after it', async () => {
+  it('steps do not pile up during a long write, and resume after it', async () => {
     const { groups, world, file, busy, segments } = await justCut();
     await world.advance(10);
     const write = file.append.bind(file);
@@ -273,7 +273,7 @@ describe('when one group has cut a long log through which the entries of another
     expect(segments()).toBeLessThan(10);
   });
 
-  it('the log shrinks although more is written than steps with pauses would clean', async () => {
+  it('the log shrinks even if writes exceed what paced steps would clean', async () => {
     const { world, busy, segments } = await justCut();
     const before = segments();
     for (let i = 0; i < 1_500; i++) {
@@ -284,9 +284,9 @@ describe('when one group has cut a long log through which the entries of another
     expect(segments()).toBeLessThan(before / 2);
   });
 
-  it('what is cut off meanwhile is not read any more', async () => {
+  it('entries that are truncated during cleaning are not read', async () => {
     const { world, busy, quiet, reads, segments } = await justCut();
-    // Behind the cut, and before the first step.
+    // This runs after the truncation and before the first cleaning step.
     busy.submit({ entries: [], hardState: undefined, snapshot: undefined }, true, () => {
       cut(quiet);
     });
@@ -295,7 +295,7 @@ describe('when one group has cut a long log through which the entries of another
     expect(segments()).toBeLessThan(4);
   });
 
-  it('nothing is read of it after it was closed in a pause', async () => {
+  it('the log is not read after it is closed during a pause', async () => {
     const { groups, world, reads } = await justCut();
     await world.advance(10);
     await world.wait(groups.store.close(), 1_000);

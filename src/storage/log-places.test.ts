@@ -4,7 +4,7 @@ import { LogPlaces } from './log-places.js';
 
 const BYTES = 10;
 
-/** As `first-last@batch`. */
+/** Formats each run as `first-last@batch`. */
 function runsOf(places: LogPlaces): string {
   const runs: string[] = [];
   for (let run = places.runAt(0); run !== undefined; run = places.runAt(run.last + 1)) {
@@ -13,14 +13,14 @@ function runsOf(places: LogPlaces): string {
   return runs.join(' ');
 }
 
-it('a merge makes one run of what lies together, and looks at no others than it is asked for', () => {
+it('a merge coalesces adjacent runs of one batch, only within the given range', () => {
   const places = new LogPlaces({ bytes: 0 });
   for (const [i, batch] of [1, 1, 2, 2, 2, 3, 3, 3].entries()) places.append(i + 1, i + 1, batch, BYTES);
   places.merge(3, 7);
   expect(runsOf(places)).toBe('1-1@1 2-2@1 3-5@2 6-7@3 8-8@3');
 });
 
-it('moved entries that a start finds before all others become one run for each batch, unless some are missing', () => {
+it('moved entries that are replayed before all other entries form one run per batch, unless there is a gap', () => {
   const places = new LogPlaces({ bytes: 0 });
   places.append(9, 9, 1, BYTES);
   for (const index of [1, 2, 3, 5]) places.move(index, index, 2, BYTES);
@@ -28,7 +28,7 @@ it('moved entries that a start finds before all others become one run for each b
   expect(runsOf(places)).toBe('1-3@2 5-5@2 6-7@3 9-9@1');
 });
 
-it('whatever is moved, merged and cut, each entry is found in its batch, and no byte is left over', () => {
+it('after any moves, merges and truncations, each entry is found in its batch and the byte count is exact', () => {
   for (let seed = 1; seed <= 100; seed++) {
     const random = new SimRandom(seed);
     const live = { bytes: 0 };

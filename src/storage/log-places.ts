@@ -18,7 +18,7 @@ export class LogPlaces {
   #runs: number[] = [];
   /** Offset of the first live run in `#runs`. Earlier runs have been dropped. */
   #begin = 0;
-  /** Batch number and size of the hard state record, and below of the snapshot point record. 0 if there is none. */
+  /** Batch number and size of the hard state record and the snapshot point record. 0 if there is none. */
   #hardState = 0;
   #hardStateBytes = 0;
   #point = 0;

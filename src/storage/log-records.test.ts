@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import type { Entry } from '../raft/types.js';
 import { entriesIn, RecordKind, RecordWriter } from './log-records.js';
 
-it('gives no entry of a batch that a later one in it has replaced', () => {
+it('does not return entries that a later record of the same batch has replaced', () => {
   const writer = new RecordWriter();
   const write = (first: number, last: number, term: number, kind: RecordKind): void => {
     const entries: Entry[] = [];

@@ -1,4 +1,5 @@
-// The log of several groups does what plain lists do: at any moment, and after a crash up to some write, the same one for all groups.
+// Checks that the log of several groups behaves like plain lists. After a crash it must hold a prefix of the writes,
+// the same prefix for all groups.
 
 import { expect, it } from 'vitest';
 import type { Entry, HardState } from '../raft/types.js';
@@ -36,7 +37,7 @@ class Run {
   store!: LogStore;
   logs: GroupLog[] = [];
   models: Model[] = [];
-  /** What all groups held after each write, and how many of those are on disk for sure. */
+  /** The content of all groups after each write. `synced` says how many of these states are known to be durable. */
   past: string[] = [];
   synced = 0;
 
@@ -73,7 +74,7 @@ class Run {
       if (sync) this.synced = Math.max(this.synced, number);
     };
     if (dice < 0.8) {
-      // Now and then in the place of those that are not committed.
+      // Sometimes replace uncommitted entries.
       const back = random.float() < 0.4 ? random.below(Math.min(5, last - hardState.commit) + 1) : 0;
       const from = last + 1 - back;
       const term = Math.max(1, hardState.term) + (back > 0 ? 1 : 0);

@@ -43,7 +43,7 @@ class Machine {
     return this.open();
   }
 
-  /** Submits and runs the world until it is on disk. */
+  /** Submits entries, and runs the simulation until they are on disk. */
   async append(list: readonly Entry[]): Promise<void> {
     let done = false;
     this.log.submit(write(list), true, () => {
@@ -58,7 +58,7 @@ class Machine {
 }
 
 describe('a log', () => {
-  it('has all that was submitted before a synced write, also before one without content', async () => {
+  it('makes all earlier writes durable with a synced write, even an empty one', async () => {
     const m = await new Machine().open();
     m.log.submit(write(entries(1, 3, 1)), false, () => {});
     await m.world.advance(100);
@@ -67,7 +67,7 @@ describe('a log', () => {
     expect(m.log.lastIndex).toBe(3);
   });
 
-  it('that starts anew finds nothing of what it was, killed while it was cut or cut at that moment', async () => {
+  it('has no old entries after it restarts from a snapshot, even if a truncation was interrupted or in flight', async () => {
     const anew = { index: 5, term: 1, id: 0, confState: conf };
     // The seed decides how much of the removal is on the disk.
     for (let seed = 1; seed <= 12; seed++) {
@@ -103,19 +103,19 @@ describe('a log', () => {
     expect(m.log.hardState).toEqual({ term: 4, vote: 0xffffffffffffffffn, commit: 5 });
   });
 
-  it('shows what was submitted before it is on disk', async () => {
+  it('returns submitted entries before they are on disk', async () => {
     const m = await new Machine().open();
     m.log.submit(write(entries(1, 2, 1)), true, () => {});
     expect(m.log.lastIndex).toBe(2);
     expect(m.texts()).toEqual(['e1.1', 'e2.1']);
   });
 
-  it('shows it also when nothing may be kept in memory', async () => {
+  it('returns submitted entries even with a cache size of zero', async () => {
     const m = await new Machine(1, 0).open();
     m.log.submit(write(entries(1, 6, 1)), true, () => {});
     expect(m.texts()).toEqual(['e1.1', 'e2.1', 'e3.1', 'e4.1', 'e5.1', 'e6.1']);
     await m.world.advance(100);
-    // The disk still has what these replace, also when the first of the two writes is done.
+    // The disk still holds the entries that these writes replace, even after the first write completes.
     m.log.submit(write(entries(4, 6, 2)), true, () => {});
     m.log.submit(write(entries(5, 5, 3)), true, () => {});
     const now = ['e1.1', 'e2.1', 'e3.1', 'e4.2', 'e5.3'];
@@ -124,7 +124,7 @@ describe('a log', () => {
     expect(m.texts()).toEqual(now);
   });
 
-  it('shows what has been released from memory, on its way to the disk and from there', async () => {
+  it('returns released entries, both while they are in flight and from disk', async () => {
     const m = await new Machine().open();
     await m.append(entries(1, 3, 1));
     m.log.submit(write(entries(4, 6, 1)), true, () => {});
@@ -135,7 +135,7 @@ describe('a log', () => {
     expect(m.log.entries(1, 8, 1e9)).toEqual(entries(1, 7, 1));
   });
 
-  it('reads a bounded number of batches for who takes a part', async () => {
+  it('reads a bounded number of batches for a size-limited read', async () => {
     const m = await new Machine().open();
     for (let index = 1; index <= 100; index++) await m.append(entries(index, index, 1));
     m.log.release(99);
@@ -144,7 +144,7 @@ describe('a log', () => {
     expect(m.log.entries(1, 101, Number.POSITIVE_INFINITY)).toEqual(entries(1, 100, 1));
   });
 
-  it('shows what comes behind a snapshot also when nothing may be kept in memory', async () => {
+  it('returns the entries after a snapshot even with a cache size of zero', async () => {
     const m = await new Machine(1, 0).open();
     m.log.submit(write(entries(1, 12, 1)), true, () => {});
     const snapshot = { index: 9, term: 3, confState: conf, id: 4 };
@@ -153,7 +153,7 @@ describe('a log', () => {
     for (let ms = 0; ms < 20; ms++, await m.world.advance(1)) expect(m.texts()).toEqual(['e10.3', 'e11.3']);
   });
 
-  it('replaces a suffix that conflicts, and nothing of the old one comes back', async () => {
+  it('replaces a conflicting suffix, and the old entries never reappear', async () => {
     const m = await new Machine().open();
     await m.append(entries(1, 6, 1));
     await m.append(entries(3, 4, 2));
@@ -163,7 +163,7 @@ describe('a log', () => {
     expect(m.log.term(5)).toBeUndefined();
   });
 
-  it('is cut at its beginning, and remembers where', async () => {
+  it('truncates its prefix, and persists the snapshot point', async () => {
     const m = await new Machine().open();
     await m.append(entries(1, 2_500, 1));
     m.log.truncatePrefix({ index: 2_400, term: 1, confState: conf, id: 0 });
@@ -175,7 +175,7 @@ describe('a log', () => {
     expect(() => m.log.entries(2_400, 2_402, 1e9)).toThrow('not in the log');
   });
 
-  it('that was given up holds nothing, whatever was left in it', async () => {
+  it('is empty once discarded, even if entries were left in it', async () => {
     const m = await new Machine().open();
     m.log.submit({ ...write([]), snapshot: { index: 0, term: 0, confState: conf, id: 0 } }, true, () => {});
     await m.append(entries(1, 3, 1));
@@ -183,7 +183,7 @@ describe('a log', () => {
     expect([m.log.isDiscarded, m.log.lastIndex]).toEqual([true, 0]);
   });
 
-  it('starts anew behind a snapshot', async () => {
+  it('restarts after a snapshot', async () => {
     const m = await new Machine().open();
     await m.append(entries(1, 5, 1));
     m.log.submit(
@@ -207,7 +207,7 @@ describe('a log', () => {
     expect((await m.world.wait(m.store.openGroup(70_000), 1_000)).term(2)).toBe(9);
   });
 
-  it('cuts a read by bytes, but never to none', async () => {
+  it('limits a read by bytes, but returns at least one entry', async () => {
     const m = await new Machine().open();
     await m.append(entries(1, 4, 1));
     expect(m.log.entries(1, 5, 9).map((e) => e.index)).toEqual([1, 2]);
@@ -216,7 +216,7 @@ describe('a log', () => {
 });
 
 describe('the write queue', () => {
-  it('puts everything that waits into one write, and reports each after it', async () => {
+  it('batches all queued submissions into one write, and acknowledges each afterwards', async () => {
     const m = await new Machine().open();
     const synced: number[] = [];
     m.store.onSynced((ms) => synced.push(ms));
@@ -227,11 +227,11 @@ describe('the write queue', () => {
     expect(done).toEqual([]);
     await m.world.advance(50);
     expect(done).toEqual(Array.from({ length: 40 }, (_, i) => i + 1));
-    // Those of one turn together, and those that came meanwhile.
+    // One write for the submissions of the first tick, and one for those that arrived meanwhile.
     expect(synced).toHaveLength(2);
   });
 
-  it('after a failed write reports nothing more as written, and says so once', async () => {
+  it('acknowledges nothing after a failed write, and reports the failure once', async () => {
     const m = await new Machine().open();
     const failures: string[] = [];
     m.store.onFailure((error) => failures.push(error.message));
@@ -247,7 +247,7 @@ describe('the write queue', () => {
     expect(failures).toEqual(['no space left on the device']);
   });
 
-  it('loses nothing that was reported, wherever a crash comes', async () => {
+  it('loses no acknowledged write, whenever a crash happens', async () => {
     for (let seed = 1; seed <= 60; seed++) {
       const m = await new Machine(seed).open();
       const { random } = m.world;
@@ -255,7 +255,8 @@ describe('the write queue', () => {
       let state: Entry[] = [];
       let term = 1;
       for (let round = 0; round < 4; round++) {
-        // What the log was after each write; after a crash it must be one of those, and none before the last reported.
+        // The log after each write. After a crash it must equal one of these, no older than the last acknowledged
+        // write.
         const states = [text(state)];
         let reported = 0;
         for (let i = 0; i < 12; i++) {

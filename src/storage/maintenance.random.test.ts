@@ -1,5 +1,6 @@
-// Every maintenance operation of the state runs twice at once and beside all others, with commits, restarts and crashes. The
-// state must always equal a map, and a finished defragmentation must leave nothing under an older data key.
+// Runs every maintenance operation of the state concurrently with itself and all others, mixed with commits, restarts
+// and crashes. The state must always equal a map, and a finished defragmentation must leave nothing encrypted with an
+// older data key.
 
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -50,7 +51,7 @@ async function contents(view: Pick<GroupState, 'iterate'>): Promise<Model> {
 
 /** What one group must hold. */
 class Expected {
-  /** By applied index. A state after a crash is one of these. */
+  /** The expected content at each applied index. After a crash the state must equal one of these. */
   readonly models = new Map<number, Model>([[0, new Map()]]);
   durableIndex = 0;
   lastIndex = 0;
@@ -71,7 +72,7 @@ class Replica {
   readonly state: GroupState;
   readonly #expected: Expected;
   readonly #machine: Machine;
-  /** As in a real replica, commits and the switch to another state follow each other. */
+  /** Serializes commits and state replacements, as a real replica does. */
   readonly #applying = new SerialQueue();
   #replacement: StateReplacement | undefined;
 
@@ -112,7 +113,7 @@ class Replica {
     this.#expected.durableIndex = Math.max(this.#expected.durableIndex, index);
   }
 
-  /** A slow reader of a frozen view, as a snapshot for a client or a hash is. */
+  /** Reads a snapshot slowly, as a client's backup or a state hash does. */
   async readView(): Promise<void> {
     const view = this.state.snapshot();
     await this.#machine.pause(this.#machine.random.below(20));
@@ -120,7 +121,9 @@ class Replica {
     await view.close();
   }
 
-  /** Installs a snapshot; without chunks it discards the replica. A later call supersedes it, and its abort comes late. */
+  /**
+   * Installs a snapshot, or discards the replica if `chunks` is 0. If a later call supersedes this one, it aborts late.
+   */
   async replace(chunks: number): Promise<void> {
     const { random } = this.#machine;
     const replacement = this.state.replace();
@@ -154,7 +157,7 @@ class Run {
   /** Defragmentations, which a close may interrupt. */
   #compactions: Promise<unknown>[] = [];
   #isClosing = false;
-  /** The first bytes of sealed blocks: format, data key number and salt. */
+  /** The headers of encrypted records: format, data key ID and salt. */
   readonly #heads = new Map<string, number>();
 
   constructor(machine: Machine, isEncrypted: boolean) {
@@ -224,7 +227,7 @@ class Run {
   async #close(): Promise<void> {
     await Promise.all(this.#running);
     for (const [group, replica] of this.#replicas.entries()) {
-      // Completes, or is interrupted at any point.
+      // The defragmentation may complete, or be interrupted at any point.
       this.#compactions.push(this.#defragment(replica).catch((error) => this.#failures.push(error)));
       await replica.sync();
       expect(await contents(replica.state)).toEqual(this.#expected[group]?.at(replica.state.appliedIndex));
@@ -281,7 +284,7 @@ function filesIn(folder: string): Buffer[] {
       // Closing LOCK would release LevelDB's lock.
       return name === 'LOCK' ? [] : [readFileSync(join(folder, name))];
     } catch (error) {
-      // LevelDB has merged it meanwhile.
+      // LevelDB has compacted and removed the file meanwhile.
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return [];
       throw error;
     }

@@ -1,7 +1,7 @@
 // The keys and checksummed records of the log in the LevelDB format of earlier releases.
-//    [group u32][0x00]              hard state
-//    [group u32][0x01]              snapshot point
-//    [group u32][0x02][index u64]   log entry
+//   [group u32][0x00]              hard state
+//   [group u32][0x01]              snapshot point
+//   [group u32][0x02][index u64]   log entry
 // Every value starts with a CRC-32 over its key and the rest of the value, which detects damaged and misplaced records.
 
 import { crc32 } from 'node:zlib';

@@ -1,4 +1,4 @@
-// A disk that is full for a moment.
+// Tests the state store on a disk that is briefly full.
 
 import { expect, it } from 'vitest';
 import { SimDisk } from '../runtime/sim/disk.js';
@@ -8,7 +8,7 @@ import type { GroupState } from './types.js';
 
 const KEY = Buffer.from('a');
 
-it('after a write of the state that failed, nothing of any group is written, and the node is told', async () => {
+it('after a failed state write, no group can write and the failure is reported', async () => {
   const world = new SimWorld(1);
   const disk = new SimDisk(world);
   const store = await openStateStore({ disk }, 'state');
@@ -41,7 +41,7 @@ it('after a write of the state that failed, nothing of any group is written, and
   ];
   expect(later).toEqual(later.map(() => 'no space left on device'));
   expect(failures.map(({ message }) => message)).toEqual(['no space left on device']);
-  // The node starts again from what was written before.
+  // After a restart, the state contains only writes from before the failure.
   disk.crash();
   const again = await openStateStore({ disk }, 'state');
   for (const group of [1, 2]) expect((await again.openGroup(group)).appliedIndex).toBeLessThanOrEqual(1);

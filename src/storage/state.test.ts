@@ -51,7 +51,7 @@ class Machine {
 }
 
 describe('the state of a group', () => {
-  it('moves with its applied position, also through crashes', async () => {
+  it('stays consistent with its applied position across crashes', async () => {
     for (let seed = 1; seed <= 40; seed++) {
       const m = await new Machine(seed).open();
       const commits = 1 + m.world.random.below(8);
@@ -64,7 +64,7 @@ describe('the state of a group', () => {
     }
   });
 
-  it('is whole up to the last sync', async () => {
+  it('is durable up to the last sync', async () => {
     const m = await new Machine(3).open();
     await m.put({ a: '1' }, 1);
     await m.put({ a: '2' }, 2);
@@ -74,13 +74,13 @@ describe('the state of a group', () => {
     expect(m.state.appliedIndex).toBeGreaterThanOrEqual(2);
   });
 
-  it('refuses to go back', async () => {
+  it('refuses to lower its applied index', async () => {
     const m = await new Machine().open();
     await m.put({ a: '1' }, 5);
     await expect(m.put({ a: '2' }, 4)).rejects.toThrow('applied index would go from 5 to 4');
   });
 
-  it('of one group is not seen by another', async () => {
+  it('is not visible to another group', async () => {
     const m = await new Machine().open();
     const other = await m.run(m.store.openGroup(2));
     await m.put({ a: '1' }, 1);
@@ -88,7 +88,7 @@ describe('the state of a group', () => {
     expect(await m.contents(other)).toEqual({});
   });
 
-  it('does not take the record of another group for its own', async () => {
+  it('detects a misdirected record of another group', async () => {
     const m = await new Machine().open();
     const other = await m.run(m.store.openGroup(2));
     const batch = other.batch();
@@ -120,7 +120,7 @@ describe('the state of a group', () => {
     }
   });
 
-  it('of the first versions is written anew, with checksums that cover the place', async () => {
+  it('is rewritten with location-dependent checksums if an early release wrote it', async () => {
     const m = new Machine();
     const raw = await m.disk.openStore('state');
     const batch = raw.batch();
@@ -156,7 +156,7 @@ describe('the state of a group', () => {
     await view.close();
   });
 
-  it('that took the place of another stays there, whatever was being synced meanwhile', async () => {
+  it('stays replaced, even if a sync was in flight during the replacement', async () => {
     for (let seed = 1; seed <= 20; seed++) {
       const m = await new Machine(seed).open();
       await m.put({ old: '1' }, 3);
@@ -169,7 +169,7 @@ describe('the state of a group', () => {
     }
   });
 
-  it('is replaced as a whole, or not at all', async () => {
+  it('is replaced atomically', async () => {
     for (let seed = 1; seed <= 60; seed++) {
       const m = await new Machine(seed).open();
       await m.put({ old: '1', both: 'old' }, 3);
@@ -192,7 +192,7 @@ describe('the state of a group', () => {
     }
   });
 
-  it('goes on in the new generation, and the old one leaves nothing behind', async () => {
+  it('continues in the new generation, and the old one is removed completely', async () => {
     const m = await new Machine().open();
     await m.put({ old: '1' }, 1);
     const replacement = m.state.replace();
@@ -214,7 +214,7 @@ describe('the state of a group', () => {
     expect(keys).not.toContain('old');
   });
 
-  it('keeps the present one when a replacement is given up', async () => {
+  it('is kept when a replacement is aborted', async () => {
     const m = await new Machine().open();
     await m.put({ a: '1' }, 1);
     const replacement = m.state.replace();

@@ -1,4 +1,4 @@
-// The real world and the simulated one keep the same promises.
+// Checks that the real and the simulated runtime give the same guarantees.
 
 import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
@@ -52,7 +52,7 @@ function simWorld(): TestWorld {
 const key = { id: 1, secret: Buffer.alloc(32, 1) };
 const keys = { current: key, find: () => key };
 
-/** The same machines, whose disks are encrypted. */
+/** Wraps a test world so that its machines have encrypted disks. */
 function encrypted(world: TestWorld): TestWorld {
   const machine = () => {
     const runtime = world.machine();

@@ -40,7 +40,8 @@ export const logCases: readonly Case[] = [
         await append(world, log, batch, i % 3 > 0);
         same(log.next, i + 2, 'next');
       }
-      for (const [i, batch] of data.entries()) holds(read(log, i + 1) === batch, `batch ${i + 1} has the wrong content`);
+      for (const [i, batch] of data.entries())
+        holds(read(log, i + 1) === batch, `batch ${i + 1} has the wrong content`);
       await world.wait(log.close());
       const again = await open(world, machine, path);
       same([again.log.next, again.found.size], [data.length + 1, data.length], 'again');

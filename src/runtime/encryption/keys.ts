@@ -47,7 +47,8 @@ function sealerOf(secret: Uint8Array, random: Random, file: string): Sealer {
   return new Sealer({ current: key, find: () => key }, random, 'data keys', file);
 }
 
-const associatedDataOf = ({ phase, ids }: Pick<KeyFile, 'phase' | 'ids'>): Buffer => Buffer.from(`${phase} ${ids.join()}`);
+const associatedDataOf = ({ phase, ids }: Pick<KeyFile, 'phase' | 'ids'>): Buffer =>
+  Buffer.from(`${phase} ${ids.join()}`);
 
 async function readKeyFile(disk: Disk, file: string): Promise<KeyFile | undefined> {
   const bytes = await disk.readFile(file);

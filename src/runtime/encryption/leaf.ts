@@ -1,5 +1,5 @@
 // A leaf of the tree: entries sorted by key, in one immutable buffer.
-//    [kind u8 = 0][count u32][end offset of each entry u32 …][entries]
+//   [kind u8 = 0][count u32][end offset of each entry u32 …][entries]
 // An entry is [key length u32, top bit set if the value is stored separately][key][value or reference].
 
 import { asBuffer } from '../../bytes.js';

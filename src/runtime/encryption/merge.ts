@@ -24,7 +24,7 @@ export interface Merging {
 export interface Merged {
   /** Undefined if the tree is empty. */
   readonly root: Ref | undefined;
-  /** Numbers of the pages, and below of the large values, that the new tree no longer uses. */
+  /** Numbers of the pages and large values that the new tree no longer uses. */
   readonly pages: readonly number[];
   readonly values: readonly number[];
 }

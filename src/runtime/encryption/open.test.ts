@@ -22,7 +22,7 @@ const BATCHES_FOUND = ['user-data 0', 'user-data 1', 'user-data 2'];
 
 const given = (...keys: Buffer[]): EncryptionConfig => ({ keys: async () => keys });
 
-/** A machine whose processes end at the operation of its disk with the number `endsAt`. */
+/** A machine whose process crashes at disk operation number `endsAt`. */
 class Machine {
   readonly world = new SimWorld(1);
   readonly disk = new SimDisk(this.world);
@@ -30,13 +30,13 @@ class Machine {
   readonly #random = this.world.randomOf('test');
   endsAt = Number.POSITIVE_INFINITY;
 
-  /** Resolves to undefined when the process has ended. */
+  /** Resolves to undefined if the process crashed. */
   async open(encryption: EncryptionConfig | undefined): Promise<Disk | undefined> {
     let ends: (() => void) | undefined;
     const ended = new Promise<undefined>((resolve) => {
       ends = () => resolve(undefined);
     });
-    /** Every second one is done, and nobody hears of it. */
+    /** Half of the time, the operation at which the process crashes still reaches the disk. */
     const change = async <T>(work: () => Promise<T>): Promise<T> => {
       this.endsAt--;
       if (this.endsAt > 0) return work();
@@ -93,7 +93,7 @@ class Machine {
     return found;
   }
 
-  /** How many records there are, all of them right. */
+  /** Verifies all records, and returns their number. */
   async count(disk: Disk): Promise<number> {
     let count = 0;
     for (const path of [LOG, STATE]) {
@@ -174,11 +174,11 @@ async function withData(encryption?: EncryptionConfig): Promise<Machine> {
   return machine;
 }
 
-describe('data that is there', () => {
+describe('existing data', () => {
   it.each([
     ['is encrypted', undefined, given(KEY)],
     ['is decrypted', given(KEY), { ...given(KEY), isOff: true }],
-  ])('%s, over a crash at any step', async (_what, before, after) => {
+  ])('%s despite a crash at any step', async (_what, before, after) => {
     let steps = 0;
     for (let isDone = false; !isDone; ) {
       const machine = await withData(before);
@@ -186,7 +186,7 @@ describe('data that is there', () => {
       isDone = (await machine.open(after)) !== undefined;
       machine.disk.crash(steps % 3 > 0);
       machine.endsAt = Number.POSITIVE_INFINITY;
-      // Whoever changes their mind after a crash gets what they ask for, too.
+      // Reversing the direction of the conversion after a crash must work too.
       if (steps % 4 === 0) await machine.open(after.isOff === true ? given(KEY) : { ...given(KEY), isOff: true });
       const disk = (await machine.open(after)) as Disk;
       expect(await machine.count(disk), `after a crash at step ${steps}`).toBe(2 * RECORDS);
@@ -200,15 +200,15 @@ describe('data that is there', () => {
   });
 });
 
-it('a file that was encrypted twice, as releases did that were interrupted, is read', async () => {
+it('is readable if an interrupted earlier release encrypted a file twice', async () => {
   const machine = await withData(given(KEY));
   const disk = (await machine.open(given(KEY))) as Disk;
   await disk.writeFile(IDENTITY, (await machine.disk.readFile(IDENTITY)) as Uint8Array);
   expect(Buffer.from((await disk.readFile(IDENTITY)) ?? []).toString()).toBe(MARK);
 });
 
-describe('a key', () => {
-  it('that is missing or wrong is named, and nothing is touched', async () => {
+describe('the operator key', () => {
+  it('is named in the error if it is missing or wrong, and no data is changed', async () => {
     const machine = await withData(given(KEY));
     machine.endsAt = 1;
     const missing = `the data is encrypted with the key ${nameOfKey(KEY)}: give it with --encryption-key-file`;
@@ -220,7 +220,7 @@ describe('a key', () => {
     expect(machine.endsAt).toBe(1);
   });
 
-  it('can be changed while the member runs, and while it does not', async () => {
+  it('can be rotated while the member is running or stopped', async () => {
     const machine = await withData(given(KEY));
     let keys = [KEY];
     let changed = (_renews: boolean): void => {};
@@ -241,7 +241,7 @@ describe('a key', () => {
     expect(await machine.count((await machine.open(given(KEY))) as Disk)).toBe(2 * RECORDS);
   });
 
-  it('that stays gets a new data key when one is asked for, and only then', async () => {
+  it('gets a new data key only on request if it is unchanged', async () => {
     const machine = new Machine();
     let changed = (_renews: boolean): void => {};
     await machine.open({ keys: async () => [KEY], onChange: (fn) => (changed = fn) });
@@ -253,7 +253,7 @@ describe('a key', () => {
     }
   });
 
-  it('that changes into none leaves the former one', async () => {
+  it('stays in use if the new key is unusable', async () => {
     const machine = await withData(given(KEY));
     const failure = new ConfigError('the file is empty');
     let isBad = false;
@@ -266,15 +266,15 @@ describe('a key', () => {
     isBad = true;
     changed(false);
     await machine.world.advance(1);
-    expect(machine.lines.at(-1)).toContain('the former one stays');
+    expect(machine.lines.at(-1)).toContain('keeping the previous key');
   });
 });
 
-describe('damage', () => {
-  it('is found with file and remedy: a changed bit, and a page in the place of another', async () => {
+describe('corruption', () => {
+  it('is reported with file and remedy, for a flipped bit and for a misplaced page', async () => {
     const machine = await withData(given(KEY));
     const disk = (await machine.open(given(KEY))) as Disk;
-    // More than a page.
+    // Write more than one page of data.
     await machine.fill(disk, 600);
     const store = await machine.world.wait(disk.openStore(STATE), 1_000);
     await machine.world.wait(store.compactRange(Buffer.alloc(0), Buffer.from([255])), 60_000);

@@ -171,7 +171,12 @@ class Converter {
 }
 
 /** Applies key changes while the member runs. */
-function watchKeyChanges(encryption: EncryptionConfig, keys: KeyRing, resealFiles: () => Promise<void>, logger: Logger): void {
+function watchKeyChanges(
+  encryption: EncryptionConfig,
+  keys: KeyRing,
+  resealFiles: () => Promise<void>,
+  logger: Logger,
+): void {
   let pending = Promise.resolve();
   const take = async (renews: boolean): Promise<void> => {
     const [key] = await encryption.keys();
@@ -188,10 +193,7 @@ function watchKeyChanges(encryption: EncryptionConfig, keys: KeyRing, resealFile
     pending = pending
       .then(() => take(renews))
       .catch((error: Error) => {
-        logger.error(
-          { reason: error.message },
-          'the new encryption key is unusable; keeping the previous key',
-        );
+        logger.error({ reason: error.message }, 'the new encryption key is unusable; keeping the previous key');
       });
   });
 }

@@ -23,10 +23,10 @@ async function* texts(): AsyncGenerator<Uint8Array> {
 const open = (data: Uint8Array, keys?: readonly Uint8Array[]): Promise<Buffer> =>
   all(openFile('FILE', piecesOf(data), keys, realRandom));
 
-describe('a sealed file', async () => {
+describe('an encrypted file', async () => {
   const sealed = await all(sealFile(texts(), KEY, realRandom));
 
-  it('holds what was put in, for who has the key', async () => {
+  it('returns its content only with the right key', async () => {
     expect(sealed.includes('second')).toBe(false);
     expect((await open(sealed, [OTHER, KEY])).toString()).toBe(TEXTS.join(''));
     await expect(open(sealed)).rejects.toThrow(
@@ -35,13 +35,13 @@ describe('a sealed file', async () => {
     await expect(open(sealed, [OTHER])).rejects.toThrow('wrong encryption key: FILE');
   });
 
-  it('is read as it is when it is not sealed', async () => {
+  it('is passed through unchanged if it is not encrypted', async () => {
     const plain = Buffer.concat(TEXTS.map((text) => Buffer.from(text)));
     expect((await open(plain, [KEY])).equals(plain)).toBe(true);
     expect((await open(Buffer.from('short'))).toString()).toBe('short');
   });
 
-  it('is whole: damage, a lost end and pieces in another order are found', async () => {
+  it('is rejected if it is damaged, truncated or reordered', async () => {
     const damaged = Buffer.from(sealed);
     damaged[sealed.length >> 1] = (damaged[sealed.length >> 1] as number) ^ 1;
     await expect(open(damaged, [KEY])).rejects.toThrow(/FILE: piece \d is damaged/);

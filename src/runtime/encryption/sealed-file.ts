@@ -1,8 +1,8 @@
 // An encrypted file that is read and written sequentially.
-//    magic     16 bytes
-//    name      fingerprint of the key, 16 characters
-//    pieces    length u32, then the piece, encrypted with its number as associated data
-//    end       an empty piece whose associated data marks the end and holds the number of pieces
+//   magic     16 bytes
+//   name      fingerprint of the key, 16 characters
+//   pieces    length u32, then the piece, encrypted with its number as associated data
+//   end       an empty piece whose associated data marks the end and holds the number of pieces
 
 import { ConfigError, CorruptionError } from '../../errors.js';
 import type { Random } from '../ports.js';
@@ -19,7 +19,8 @@ const sealerOf = (secret: Uint8Array, random: Random, path: string): Sealer => {
   const key = { id: 0, secret };
   return new Sealer({ current: key, find: () => key }, random, 'file', path);
 };
-const associatedDataOf = (number: number, isEnd: boolean): Buffer => Buffer.from(`${isEnd ? 'end' : 'piece'} ${number}`);
+const associatedDataOf = (number: number, isEnd: boolean): Buffer =>
+  Buffer.from(`${isEnd ? 'end' : 'piece'} ${number}`);
 
 function framed(sealed: Buffer): Buffer {
   const length = Buffer.alloc(4);

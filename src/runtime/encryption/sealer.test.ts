@@ -8,13 +8,13 @@ import { type DataKey, Sealer } from './sealer.js';
 
 const SECRETS = [1, 2].map((id): DataKey => ({ id, secret: Buffer.alloc(32, id) }));
 const PLACE = Buffer.from('place');
-/** Up to the ciphertext: which key, and which nonce. */
+/** Length of the header before the ciphertext, which identifies the key and the nonce. */
 const HEAD_BYTES = 29;
 
 const keys = { current: SECRETS[0] as DataKey, find: (id: number) => SECRETS[id - 1] };
 const sealer = (): Sealer => new Sealer(keys, realRandom, 'name', '/file');
 
-it('no key seals twice with one nonce, over restarts and changes of the data key', () => {
+it('no nonce is reused with the same key, across restarts and data key rotations', () => {
   const heads: string[] = [];
   for (let start = 0; start < 3; start++) {
     const started = sealer();
@@ -26,7 +26,7 @@ it('no key seals twice with one nonce, over restarts and changes of the data key
   expect(new Set(heads).size).toBe(heads.length);
 });
 
-it('a batch of a log opens under its own number only', () => {
+it('a log batch decrypts only under its own number', () => {
   let sealed: Uint8Array = Buffer.alloc(0);
   const log = { next: 7, append: (data: Uint8Array) => (sealed = data) } as unknown as DiskLog;
   new EncryptedLog(log, sealer()).append(Buffer.from('data'), true, () => {});
@@ -34,7 +34,7 @@ it('a batch of a log opens under its own number only', () => {
   expect(() => openBatch(sealer(), sealed, 8)).toThrow(CorruptionError);
 });
 
-it('nothing is sealed with a data key before the file has it', async () => {
+it('a data key is not used before it is stored in the key file', async () => {
   const written: (() => void)[] = [];
   const disk = { writeFile: () => new Promise<void>((done) => written.push(done)) } as unknown as Disk;
   const created = KeyRing.create({ disk, random: realRandom, file: '/keys' }, 'encrypted', Buffer.alloc(32, 1));

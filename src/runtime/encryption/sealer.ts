@@ -1,6 +1,6 @@
 // Seals (encrypts and authenticates) records with AES-256-GCM. Opening one needs the data key and the record's
 // location, which is the associated data.
-//    [format u8][data key u32][salt, 16 bytes][number u64][ciphertext][tag, 16 bytes]
+//   [format u8][data key u32][salt, 16 bytes][number u64][ciphertext][tag, 16 bytes]
 //
 // Each sealer derives its own key from the data key and a random salt (HKDF, RFC 5869), and uses a counter as the nonce
 // (NIST SP 800-38D, 8.2.1). So a nonce never repeats under one key: a counter value that is reused after a crash, a

@@ -1,4 +1,5 @@
-// An encrypted store does what a simple map does, over crashes and power failures, and no key or value is in its files.
+// Checks that an encrypted store behaves like a map across crashes and power failures, and that its files contain no
+// plaintext key or value.
 
 import { describe, expect, it, vi } from 'vitest';
 import type { KeyRange, OrderedStore, StoreSnapshot } from '../ports.js';
@@ -10,7 +11,7 @@ import { EncryptedStore } from './store.js';
 
 const key = { id: 1, secret: Buffer.alloc(32, 7) };
 const KEYS: DataKeys = { current: key, find: (id) => (id === key.id ? key : undefined) };
-/** Small, so that everything there is to do is done often. */
+/** Small sizes, so that splits, merges and evictions are frequent. */
 const SIZES = { pageBytes: 256, tableBytes: 2_000, cacheBytes: 5_000 };
 const MARK = 'user-data';
 
@@ -135,7 +136,7 @@ class Run {
     const [gte, lt] = [this.name(), this.name()].sort() as [string, string];
     await this.world.wait(this.store.clear(Buffer.from(gte), Buffer.from(lt)), 60_000);
     this.model = new Map([...this.model].filter(([name]) => name < gte || name >= lt));
-    // It takes several writes: a synced one makes an end of that.
+    // A clear takes several writes. Sync them, so that a crash cannot leave it half done.
     await this.world.wait(this.store.batch().write({ sync: true }), 60_000);
     this.past = [this.model];
   }
@@ -158,13 +159,13 @@ describe('an encrypted store', () => {
       ([name, value]) => name + Buffer.from(value).toString('latin1'),
     );
     expect(stored.join().includes(MARK)).toBe(false);
-    // What is left over is removed: the tree, a few of its former nodes, and recent writes.
+    // Garbage is removed: only the tree, a few obsolete nodes and recent writes remain.
     const bytes = stored.reduce((sum, text) => sum + text.length, 0);
     const held = inModel(run.model, {}).reduce((sum, text) => sum + text.length, 0);
     expect(bytes).toBeLessThan(6 * held + 60_000);
   });
 
-  it('has nothing left under a former data key when all space was given back', async () => {
+  it('has no record encrypted with an old data key after a compaction', async () => {
     const run = new Run(1);
     const next = { id: 2, secret: Buffer.alloc(32, 8) };
     const keys = { current: key, find: (id: number) => (id === key.id ? key : next) };
@@ -181,7 +182,7 @@ describe('an encrypted store', () => {
     expect(new Set(ids)).toEqual(new Set([next.id]));
   });
 
-  it('refuses to open, and removes no page, when its root is gone', async () => {
+  it('refuses to open, and removes no page, if its root is missing', async () => {
     const run = new Run(1);
     await run.open();
     for (let i = 0; i < 5; i++) await run.write();
@@ -197,7 +198,7 @@ describe('an encrypted store', () => {
     expect(run.inner.contents('/store')).toEqual(before);
   });
 
-  it('reads no large value for whoever wants keys only', async () => {
+  it('does not read large values for a keys-only scan', async () => {
     const run = new Run(1);
     const inner = await run.inner.openStore('/store');
     const sealer = new Sealer(KEYS, run.random, 'store', '/store');
@@ -210,7 +211,7 @@ describe('an encrypted store', () => {
       const { length } = await run.world.wait(store.iterate({ keysOnly: true }).nextMany(100), 60_000);
       return length;
     };
-    // Before they are in the tree, and after.
+    // Check both before and after the keys are merged into the tree.
     expect(await keys()).toBe(30);
     await run.world.wait(store.compactRange(), 60_000);
     expect(await keys()).toBe(30);

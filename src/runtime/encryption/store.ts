@@ -46,7 +46,7 @@ interface TreeRecord {
   readonly version: number;
   readonly nextPage: number;
   readonly nextValue: number;
-  /** Pages, and below large values, that the tree no longer uses but readers of an older tree may still need. */
+  /** Pages and large values that the tree no longer uses but readers of an older tree may still need. */
   readonly oldPages: readonly number[];
   readonly oldValues: readonly number[];
 }
@@ -158,7 +158,11 @@ export class EncryptedStore implements OrderedStore {
   async #replayRecentWrites(): Promise<void> {
     const recent = this.#store.iterate({ gte: keyOf(RECENT, 0), lt: keyOf(RECENT + 1, 0) });
     try {
-      for (let writes = await recent.nextMany(BATCH_RECORDS); writes.length > 0; writes = await recent.nextMany(BATCH_RECORDS)) {
+      for (
+        let writes = await recent.nextMany(BATCH_RECORDS);
+        writes.length > 0;
+        writes = await recent.nextMany(BATCH_RECORDS)
+      ) {
         for (const [key, sealed] of writes) {
           const number = numberIn(key);
           if (number !== this.#view.version + 1) {

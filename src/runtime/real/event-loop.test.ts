@@ -10,11 +10,11 @@ afterEach(() => {
 });
 
 it.each([
-  ['its event loop is, where nothing limits the processor', 'max 100000', 350, 0.3],
-  ['the thread of that works, on a crowded machine', 'max 100000', 200, 0.2],
-  ['its event loop is, where nothing is told of threads', 'max 100000', Number.NaN, 0.3],
-  ['all its threads are, of what it may use, where that is limited', '50000 100000', 200, 0.8],
-])('a process is as busy as %s', (_, limit, threadMs, busy) => {
+  ['its event-loop utilization, without a CPU quota', 'max 100000', 350, 0.3],
+  ['the CPU time of its main thread, on an overloaded machine', 'max 100000', 200, 0.2],
+  ['its event-loop utilization, without per-thread statistics', 'max 100000', Number.NaN, 0.3],
+  ['the used share of its CPU quota, if it has one', '50000 100000', 200, 0.8],
+])('the load of a process is %s', (_, limit, threadMs, busy) => {
   let seconds = 1;
   vi.spyOn(fs, 'readFileSync').mockImplementation((path) =>
     String(path).endsWith('schedstat') ? `${seconds * threadMs * 1e6} 0 0` : limit,

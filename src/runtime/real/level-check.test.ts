@@ -33,7 +33,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
-/** A store with a log of `records` records, and, for large ones, tables. */
+/** Creates a store with `records` records. A large number also produces tables. */
 async function fill(records: number, writeBufferBytes = 64 * 1024, sync = false): Promise<void> {
   const store = await disk.openStore(folder, { writeBufferBytes });
   for (let i = 0; i < records; i++) {
@@ -52,7 +52,7 @@ const files = (suffix: RegExp): string[] =>
 
 const newest = (suffix: RegExp): string => files(suffix).at(-1) as string;
 
-/** The newest table that the database consists of: a compaction may have left others that it has replaced. */
+/** The newest table that the manifest lists. A compaction may have left obsolete tables in the folder. */
 function newestTable(): string {
   const manifest = readFileSync(join(folder, readFileSync(join(folder, 'CURRENT'), 'utf8').trim()));
   const live = readManifest(manifest).tables;
@@ -89,33 +89,36 @@ async function opens(): Promise<number> {
 }
 
 describe('a store', () => {
-  it('that is whole opens', async () => {
+  it('opens if it is intact', async () => {
     await fill(2_000);
     expect(files(/\.ldb$/).length).toBeGreaterThan(0);
     expect(await opens()).toBe(2_000);
   });
 
-  it.each([false, true])('whose records begin anywhere near the end of a block is whole (synced: %s)', async (sync) => {
-    const store = await disk.openStore(folder);
-    const log = newest(/\.log$/);
-    const put = async (key: string, valueBytes: number): Promise<void> => {
-      const batch = store.batch();
-      batch.put(Buffer.from(key), Buffer.alloc(valueBytes, 'v'));
-      await batch.write({ sync });
-    };
-    // Headers of record and batch, type of the operation, key and value with their lengths, maybe a mark.
-    const overhead = 7 + 12 + 1 + 2 + 3 + (sync ? 16 : 0);
-    for (let left = 0; left < 26; left++) {
-      const key = String.fromCharCode(97 + left);
-      await put(key, 32_768 - (statSync(log).size % 32_768) - overhead - left);
-      expect(statSync(log).size % 32_768).toBe((32_768 - left) % 32_768);
-      await put(key.toUpperCase(), 10);
-    }
-    await store.close();
-    expect(await opens()).toBe(52);
-  });
+  it.each([false, true])(
+    'opens with records that start at any offset near the end of a block (synced: %s)',
+    async (sync) => {
+      const store = await disk.openStore(folder);
+      const log = newest(/\.log$/);
+      const put = async (key: string, valueBytes: number): Promise<void> => {
+        const batch = store.batch();
+        batch.put(Buffer.from(key), Buffer.alloc(valueBytes, 'v'));
+        await batch.write({ sync });
+      };
+      // Record and batch headers, operation type, key and value with their lengths, and the sync mark if synced.
+      const overhead = 7 + 12 + 1 + 2 + 3 + (sync ? 16 : 0);
+      for (let left = 0; left < 26; left++) {
+        const key = String.fromCharCode(97 + left);
+        await put(key, 32_768 - (statSync(log).size % 32_768) - overhead - left);
+        expect(statSync(log).size % 32_768).toBe((32_768 - left) % 32_768);
+        await put(key.toUpperCase(), 10);
+      }
+      await store.close();
+      expect(await opens()).toBe(52);
+    },
+  );
 
-  it('with a flipped bit in the middle of its log is damaged, and says where', async () => {
+  it('reports the location of a flipped bit in the middle of its log', async () => {
     await fill(20);
     const log = newest(/\.log$/);
     flip(log, 1_000);
@@ -133,7 +136,7 @@ describe('a store', () => {
     expect((await damage()).file).toBe(log);
   });
 
-  it('whose log ends in the middle of a record, or in zeros, was cut short by a crash: opens', async () => {
+  it('opens if a crash left its log ending in a partial record or in zeros', async () => {
     await fill(20);
     const log = newest(/\.log$/);
     truncateSync(log, statSync(log).size - 30);
@@ -145,14 +148,14 @@ describe('a store', () => {
     expect(await opens()).toBe(19);
   });
 
-  it('with a damaged manifest says so', async () => {
+  it('reports a damaged manifest', async () => {
     await fill(20);
     const manifest = newest(/^MANIFEST-/);
     flip(manifest, 12);
     expect(await damage()).toMatchObject({ file: manifest, offset: 0 });
   });
 
-  it('without CURRENT is not taken for a new one', async () => {
+  it('without CURRENT is not mistaken for a new store', async () => {
     await fill(20);
     unlinkSync(join(folder, 'CURRENT'));
     expect((await damage()).file).toBe(join(folder, 'CURRENT'));
@@ -177,7 +180,7 @@ describe('a store', () => {
     expect(error.offset).toBeGreaterThanOrEqual(0);
   });
 
-  it('with a table cut short, without its end, or missing is damaged', async () => {
+  it('with a truncated, footerless or missing table is damaged', async () => {
     await fill(2_000);
     const table = newestTable();
     const whole = readFileSync(table);
@@ -191,16 +194,16 @@ describe('a store', () => {
     expect(await opens()).toBe(2_000);
   });
 
-  it('with a table that nothing names, half written when its process was killed, opens', async () => {
+  it('opens despite a half-written table that the manifest does not list', async () => {
     await fill(2_000);
     const whole = readFileSync(newestTable());
     writeFileSync(join(folder, '009999.ldb'), whole.subarray(0, whole.length / 2));
-    // A manifest that was being made when the process was killed.
+    // A manifest that was being written when the process was killed.
     writeFileSync(join(folder, 'MANIFEST-009998'), whole.subarray(0, 50));
     expect(await opens()).toBe(2_000);
   });
 
-  it('in use is refused as that, not as damaged', async () => {
+  it('that is open is reported as in use, not as damaged', async () => {
     const store = await disk.openStore(folder);
     await expect(disk.openStore(folder)).rejects.toThrow(ConfigError);
     await expect(disk.openStore(folder)).rejects.toThrow('in use by another process');
@@ -221,7 +224,7 @@ describe('after a power failure', () => {
   };
   const all = (count: number): string[] => Array.from({ length: count }, (_, i) => `key-${String(i).padStart(6, '0')}`);
 
-  /** As if LevelDB had begun another log in the middle of the one that is there; returns both. */
+  /** Splits the log in two, as if LevelDB had switched logs halfway, and returns both files. */
   function split(): [older: string, newer: string] {
     const older = newest(/\.log$/);
     const data = readFileSync(older);
@@ -234,7 +237,7 @@ describe('after a power failure', () => {
     return [older, newer];
   }
 
-  it('two logs of which both are whole are read', async () => {
+  it('two intact logs are both replayed', async () => {
     await fill(20);
     split();
     expect(await keys()).toEqual(all(20));
@@ -244,7 +247,7 @@ describe('after a power failure', () => {
     ['some of the older log', 1_000],
     ['exactly its last record', -1],
     ['all of the older log', 0],
-  ])('without %s nothing of the newer one is read, and what is written next stays', async (_what, length) => {
+  ])('without %s the newer log is not replayed, and later writes persist', async (_what, length) => {
     await fill(20);
     const [older] = split();
     const data = readFileSync(older);
@@ -256,7 +259,7 @@ describe('after a power failure', () => {
     expect(await keys()).toEqual(all(12));
   });
 
-  it('a page that was not written ends the log, whatever stands behind it', async () => {
+  it('an unwritten page ends the log, whatever follows it', async () => {
     await fill(300, 1024 * 1024);
     const log = newest(/\.log$/);
     const data = readFileSync(log);
@@ -268,7 +271,7 @@ describe('after a power failure', () => {
     expect(left.length).toBeGreaterThan(20);
   });
 
-  it('a page that had been synced is damage, unless it is of the last write', async () => {
+  it('a blank page that had been synced is corruption, unless it belongs to the last write', async () => {
     await fill(60, 1024 * 1024, true);
     const log = newest(/\.log$/);
     const data = readFileSync(log);
@@ -282,7 +285,7 @@ describe('after a power failure', () => {
     expect(await keys()).toEqual(all(59));
   });
 
-  it('a log that a full disk cut short, with a later record behind that, ends there', async () => {
+  it('a log ends at a record that a full disk cut short, even if another record follows', async () => {
     await fill(20);
     const log = newest(/\.log$/);
     const data = readFileSync(log);
@@ -291,7 +294,7 @@ describe('after a power failure', () => {
     expect(await keys()).toEqual(all(9));
   });
 
-  it('a full disk may have cut a write short before others that were under way, and synced', async () => {
+  it('a write that a full disk cut short is not corruption, even if synced writes in flight follow it', async () => {
     await fill(20, undefined, true);
     const log = newest(/\.log$/);
     const data = readFileSync(log);
@@ -306,11 +309,11 @@ describe('after a power failure', () => {
     }
   });
 
-  it('a log of which nothing is left can be opened again and again', async () => {
+  it('a store whose log lost all its records can be opened repeatedly', async () => {
     await fill(300, 1024 * 1024);
     const log = newest(/\.log$/);
     writeFileSync(log, readFileSync(log).fill(0, 0, 4_096));
-    // LevelDB finds no place for its next manifest.
+    // Make LevelDB fail to create its next manifest.
     const number = Number.parseInt(basename(log), 10) + 1;
     const taken = join(folder, `MANIFEST-${String(number).padStart(6, '0')}`);
     mkdirSync(taken);
@@ -329,7 +332,7 @@ describe('after a power failure', () => {
     expect(await keys()).toEqual(all(20));
   });
 
-  it('a store that was being made is made', async () => {
+  it('an interrupted creation of a store is completed', async () => {
     writeFileSync(join(folder, 'MANIFEST-000001'), '');
     expect(await keys()).toEqual([]);
     for (const file of files(/./)) unlinkSync(file);
@@ -339,7 +342,7 @@ describe('after a power failure', () => {
     expect(await keys()).toEqual([]);
   });
 
-  it('a log that is gone is damage', async () => {
+  it('a missing log is corruption', async () => {
     await fill(20);
     const log = newest(/\.log$/);
     unlinkSync(log);
@@ -348,13 +351,13 @@ describe('after a power failure', () => {
 });
 
 describe('snappy', () => {
-  it('literals and copies, also overlapping ones', () => {
+  it('decodes literals and copies, including overlapping copies', () => {
     // "abcd", then a copy of 8 bytes from 4 back: "abcdabcdabcd".
     const packed = Buffer.from([12, (4 - 1) << 2, ...Buffer.from('abcd'), ((8 - 1) << 2) | 2, 4, 0]);
     expect(decompress(packed).toString()).toBe('abcdabcdabcd');
   });
 
-  it('refuses what is cut short or points before its beginning', () => {
+  it('rejects truncated input, and a copy from before the start of the output', () => {
     expect(() => decompress(Buffer.from([12, 3 << 2, 97]))).toThrow(RangeError);
     expect(() => decompress(Buffer.from([4, ((4 - 1) << 2) | 2, 9, 0]))).toThrow(RangeError);
     expect(() => decompress(Buffer.from([200]))).toThrow(RangeError);

@@ -37,8 +37,8 @@ async function spyOnSyncs() {
   return vi.spyOn(Object.getPrototypeOf(any) as FileHandle, 'datasync');
 }
 
-/** Lets the next look begin, and waits until it is over. */
-async function nextLook(): Promise<void> {
+/** Triggers the next poll, and waits until it has finished. */
+async function nextPoll(): Promise<void> {
   const look = vi.spyOn(LevelFiles.prototype, 'look');
   look.mockClear();
   await vi.advanceTimersByTimeAsync(1_000);
@@ -52,7 +52,7 @@ describe('the newest log', () => {
   it.each([
     ['is synced in pieces while it grows slowly', true, [100, 100, 100, 100, 300], [0, 0, 1, 1, 2]],
     ['is left alone once it has grown quickly', true, [300, 100, 3_000, 300], [0, 1, 1, 1]],
-    ['is not synced where nothing is', false, [300, 300], [0, 0]],
+    ['is not synced when syncing is disabled', false, [300, 300], [0, 0]],
   ])('%s', async (_, sync, growths, syncs) => {
     const synced = await spyOnSyncs();
     grow('999999.log', 500);
@@ -60,13 +60,13 @@ describe('the newest log', () => {
     const seen: number[] = [];
     for (const kib of growths) {
       grow('1000000.log', kib);
-      await nextLook();
+      await nextPoll();
       seen.push(synced.mock.calls.length);
     }
     expect(seen).toEqual(syncs);
   });
 
-  it('fails the next synced write of its store when a piece could not be synced', async () => {
+  it('fails the next synced write of its store if a background sync failed', async () => {
     const store = await openLevel(folder, { compression: false });
     (await spyOnSyncs()).mockRejectedValueOnce(new Error('EIO'));
     const put = (sync: boolean): Promise<void> => {
@@ -75,34 +75,34 @@ describe('the newest log', () => {
       return batch.write({ sync });
     };
     await put(false);
-    await nextLook();
-    await nextLook();
+    await nextPoll();
+    await nextPoll();
     await expect(put(true)).rejects.toThrow('EIO');
     await store.close();
   });
 
-  it('is not taken for synced when a piece has failed and the next one would not', async () => {
+  it('does not count as synced after a failed sync, even if the next one would succeed', async () => {
     (await spyOnSyncs()).mockRejectedValueOnce(new Error('EIO'));
     const one = written(true, MANY);
     for (let i = 0; i < 3; i++) {
       grow('000003.log', 300);
-      await nextLook();
+      await nextPoll();
     }
     await expect(one.checkSyncs()).rejects.toThrow('EIO');
   });
 
-  it('does not make writes wait for a piece that waits for their places in the lane', async () => {
+  it('does not deadlock writes that hold the lane slots that a background sync waits for', async () => {
     const synced = await spyOnSyncs();
     grow('000003.log', 300);
     const one = written(true, MANY);
-    await nextLook();
+    await nextPoll();
     let goOn = (): void => {};
     const isQueued = new Promise<void>((resolve) => {
       goOn = resolve;
     });
     const write = async (): Promise<string> => {
       await isQueued;
-      // It gives up, so that a failure does not leave the lane blocked.
+      // Time out, so that a test failure does not leave the lane blocked.
       const stuck = new Promise<string>((resolve) => setImmediate(resolve, 'stuck'));
       return Promise.race([one.checkSyncs().then(() => 'done'), stuck]);
     };
@@ -112,7 +112,7 @@ describe('the newest log', () => {
       goOn();
       return run(work);
     });
-    await nextLook();
+    await nextPoll();
     expect(await Promise.all(writes)).toEqual(['done', 'done']);
     expect(synced).toHaveBeenCalledOnce();
   });
@@ -137,38 +137,38 @@ describe.runIf(process.platform === 'linux')('open files', () => {
     for (const name of names) writeFileSync(join(folder, name), '');
   };
 
-  it('are logs and tables, until the look after their removal; never the lock, which closing would give up', async () => {
+  it('are logs and tables until the poll after their removal, and never LOCK, since closing it would release the lock', async () => {
     make('000003.log', '000004.ldb', '000005.ldb', 'LOCK', 'LOG', 'MANIFEST-000002');
     written(true, MANY);
-    await nextLook();
+    await nextPoll();
     rmSync(join(folder, '000004.ldb'));
     expect(opened()).toEqual(['000003.log', '000004.ldb (deleted)', '000005.ldb']);
-    await nextLook();
+    await nextPoll();
     expect(opened()).toEqual(['000003.log', '000005.ldb']);
   });
 
   it.each([
     [MANY, 129, '1073.ldb'],
     [4_096, 1, '9.log'],
-  ])('are few: with a limit of %d, %d', async (limit, count, first) => {
+  ])('are bounded: with an open-file limit of %d there are %d', async (limit, count, first) => {
     make('9.log', ...Array.from({ length: 200 }, (_, i) => `${1_001 + i}.ldb`));
     written(true, limit);
-    await nextLook();
+    await nextPoll();
     expect(opened()).toHaveLength(count);
     expect(opened()[0]).toBe(first);
   });
 
-  it('are none, and no timer runs, while the store is not written', async () => {
+  it('are all closed, and no timer runs, while the store receives no writes', async () => {
     make('000004.ldb');
     const one = written(true, MANY);
-    for (let i = 0; i < 10; i++) await nextLook();
+    for (let i = 0; i < 10; i++) await nextPoll();
     expect([opened(), vi.getTimerCount()]).toEqual([[], 0]);
     one.written();
-    await nextLook();
+    await nextPoll();
     expect(opened()).toEqual(['000004.ldb']);
   });
 
-  it('are none after the store was closed in the middle of a look', async () => {
+  it('are all closed if the store is closed during a poll', async () => {
     const store = await openLevel(folder);
     store.batch();
     vi.advanceTimersByTime(1_000);

@@ -165,7 +165,8 @@ function hasBlankSector(data: Buffer, from: number, to: number): boolean {
 
 /** The offset of the first intact record between `at` and `to`. */
 function intactAfter(data: Buffer, at: number, to: number): number | undefined {
-  for (let next = at + 1; next < to && next + HEADER_BYTES <= data.length; next++) if (isIntact(data, next)) return next;
+  for (let next = at + 1; next < to && next + HEADER_BYTES <= data.length; next++)
+    if (isIntact(data, next)) return next;
   return undefined;
 }
 

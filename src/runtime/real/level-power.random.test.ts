@@ -1,5 +1,5 @@
-// Random writes by LevelDB itself, and a power failure at a random moment: what was synced is there, with everything before it, and
-// the rest is a prefix of what was written.
+// Writes randomly to a real LevelDB and simulates a power failure at a random moment. The store must then hold a prefix
+// of the writes that includes all synced ones.
 
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -19,7 +19,7 @@ const BLOCK_BYTES = 32_768;
 const PAGE_BYTES = 4_096;
 const SECTOR_BYTES = 512;
 const SHORTEST_LOSS_BYTES = 16;
-/** The least that LevelDB takes: logs are switched often. */
+/** LevelDB's minimum write buffer, so that logs are switched often. */
 const OPTIONS = { writeBufferBytes: 64 * 1024 };
 const disk = new RealDisk();
 
@@ -32,11 +32,11 @@ function currentManifest(folder: string): Buffer {
 class Run {
   readonly #random: SimRandom;
   readonly #folder: string;
-  /** Writes of each wave: they are under way together, and may come in any order. */
+  /** Number of writes in each wave. A wave's writes are concurrent, and may be applied in any order. */
   readonly waves: number[] = [];
-  /** Waves of which everything is on stable storage. */
+  /** Number of waves that are completely durable. */
   durable = 0;
-  /** Up to where each log is. */
+  /** The synced length of each log. */
   #synced = new Map<string, number>();
 
   readonly #life: number;
@@ -51,7 +51,7 @@ class Run {
     return `${this.#life}/${String(wave).padStart(4, '0')}.${write}`;
   }
 
-  /** So that records begin and end everywhere in blocks, and some take several. */
+  /** Picks value sizes so that records start and end anywhere in a block, and some span several blocks. */
   #valueBytes(): number {
     const kind = this.#random.below(8);
     if (kind === 0) return this.#random.below(3 * BLOCK_BYTES);
@@ -81,7 +81,7 @@ class Run {
       );
       this.waves.push(writes);
       if (!sync) continue;
-      // Others of the same wave may stand behind the one that is synced.
+      // Other writes of the same wave may be ordered after the synced one.
       this.durable = alone ? wave + 1 : wave;
       this.#synced = alone ? this.#sizes() : before;
       if (this.#random.below(10) === 0) await store.compactRange(Buffer.from([0]), Buffer.from([255]));
@@ -93,7 +93,7 @@ class Run {
     return new Map(logsIn(this.#folder).map((name) => [name, sizeOf(name)]));
   }
 
-  /** What the disk holds at one moment, though LevelDB compacts meanwhile. */
+  /** Takes a consistent copy of the folder, although LevelDB may be compacting. */
   copy(): string {
     for (;;) {
       const copy = mkdtempSync(join(tmpdir(), 'hexkeep-power-'));
@@ -104,13 +104,13 @@ class Run {
         cpSync(this.#folder, copy, { recursive: true });
         if (files() === before && currentManifest(this.#folder).equals(manifest)) return copy;
       } catch {
-        // A file has gone meanwhile.
+        // LevelDB removed a file during the copy; retry.
       }
       rmSync(copy, { recursive: true });
     }
   }
 
-  /** Undoes writes that were not synced, as the kernel had written some pages and not others. */
+  /** Undoes unsynced writes, as if the kernel had flushed only some pages. */
   failPower(copy: string): string[] {
     const done: string[] = [];
     const named = readManifest(currentManifest(copy)).log;
@@ -119,7 +119,7 @@ class Run {
       const data = readFileSync(file);
       const from = Math.min(this.#synced.get(name) ?? 0, data.length);
       if (from === data.length) continue;
-      // A few bytes are not lost by themselves.
+      // A real power failure does not lose just a few bytes.
       const at = from + this.#random.below(Math.max(1, data.length - from - SHORTEST_LOSS_BYTES));
       const how = this.#random.below(5);
       done.push(
@@ -142,7 +142,7 @@ class Run {
     return data;
   }
 
-  /** Throws when something is missing in the middle, or was synced. */
+  /** Throws if the surviving writes have a gap, or a synced write is missing. */
   check(found: ReadonlySet<string>): void {
     const complete = this.waves.findIndex((writes, wave) => {
       for (let i = 0; i < writes; i++) if (!found.has(this.#key(wave, i))) return true;
@@ -164,7 +164,7 @@ async function keysOf(store: OrderedStore): Promise<Set<string>> {
   return found;
 }
 
-/** A start that ends before it has cut off all that it wanted to. */
+/** Simulates a start that crashes before it has applied all its cuts. */
 async function beginToStart(folder: string, random: SimRandom): Promise<void> {
   const cuts = await checkLevel(folder);
   for (const { file, length } of cuts.slice(0, random.below(cuts.length + 1))) {
@@ -173,33 +173,36 @@ async function beginToStart(folder: string, random: SimRandom): Promise<void> {
   }
 }
 
-it.each(Array.from({ length: SEEDS }, (_, i) => FIRST_SEED + i))('seed %i', async (seed) => {
-  const random = new SimRandom(seed);
-  let folder = mkdtempSync(join(tmpdir(), 'hexkeep-power-'));
-  const done: string[] = [];
-  try {
-    let kept: ReadonlySet<string> = new Set();
-    for (let life = 0; life < LIVES; life++) {
-      const store = await disk.openStore(folder, OPTIONS);
-      const run = new Run(random, folder, life);
-      await run.work(store);
-      const copy = run.copy();
-      await store.close();
+it.each(Array.from({ length: SEEDS }, (_, i) => FIRST_SEED + i))(
+  'a power failure leaves a prefix of the writes that includes all synced ones, seed %i',
+  async (seed) => {
+    const random = new SimRandom(seed);
+    let folder = mkdtempSync(join(tmpdir(), 'hexkeep-power-'));
+    const done: string[] = [];
+    try {
+      let kept: ReadonlySet<string> = new Set();
+      for (let life = 0; life < LIVES; life++) {
+        const store = await disk.openStore(folder, OPTIONS);
+        const run = new Run(random, folder, life);
+        await run.work(store);
+        const copy = run.copy();
+        await store.close();
+        rmSync(folder, { recursive: true });
+        folder = copy;
+        done.push(...run.failPower(folder));
+        if (random.below(2) === 0) await beginToStart(folder, random);
+        const again = await disk.openStore(folder, OPTIONS);
+        const found = await keysOf(again);
+        await again.close();
+        run.check(found);
+        // Data that survived one start must survive all later power failures.
+        expect([...kept].filter((key) => !found.has(key))).toEqual([]);
+        kept = found;
+      }
+    } catch (error) {
+      throw new Error(`after ${done.join('; ')}`, { cause: error });
+    } finally {
       rmSync(folder, { recursive: true });
-      folder = copy;
-      done.push(...run.failPower(folder));
-      if (random.below(2) === 0) await beginToStart(folder, random);
-      const again = await disk.openStore(folder, OPTIONS);
-      const found = await keysOf(again);
-      await again.close();
-      run.check(found);
-      // What was there after a start is there for good.
-      expect([...kept].filter((key) => !found.has(key))).toEqual([]);
-      kept = found;
     }
-  } catch (error) {
-    throw new Error(`after ${done.join('; ')}`, { cause: error });
-  } finally {
-    rmSync(folder, { recursive: true });
-  }
-});
+  },
+);

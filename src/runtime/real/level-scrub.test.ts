@@ -32,7 +32,7 @@ const named = (suffix: string): string[] =>
     .sort()
     .map((name) => join(folder, name));
 
-/** In place, as a disk would do it. A second call restores the byte. */
+/** Flips a bit in place, as a faulty disk would. A second call restores the byte. */
 function flip(file: string, offset: number): void {
   const byte = readFileSync(file).readUInt8(offset);
   const fd = openSync(file, 'r+');
@@ -83,7 +83,7 @@ describe('a flipped bit in a key', () => {
     for (const file of named('.ldb')) await verifyTable(file, statSync(file).size);
   });
 
-  it('prevents the start, also in a table behind more than 256 MiB of newer ones', async () => {
+  it('prevents the start, even in a table that is older than 256 MiB of other tables', async () => {
     const value = 'x'.repeat(16 * MiB);
     const { db, table, damage } = await openRaw(value);
     // Tables that overlap no other are not merged with it.

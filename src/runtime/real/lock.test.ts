@@ -32,7 +32,7 @@ async function openElsewhere(path: string): Promise<{ isOpen: boolean; kill(): P
 }
 
 it.each(['lock', 'state'])(
-  'is refused while another process has %s open, and free when that is killed',
+  'the lock is refused while another process has %s open, and is free once that process is killed',
   async (name) => {
     const lock = () => disk.lock(join(folder, 'lock'), [join(folder, 'state')]);
     const other = await openElsewhere(join(folder, name));
@@ -43,7 +43,7 @@ it.each(['lock', 'state'])(
   },
 );
 
-it('still excludes other processes after this one has tried again, also under another name', async () => {
+it('the lock still excludes other processes after this process has tried to take it again, even through a symlink', async () => {
   const lock = await disk.lock(join(folder, 'a/lock'), []);
   symlinkSync(join(folder, 'a'), join(folder, 'b'));
   for (const name of ['a/lock', 'b/lock']) await expect(disk.lock(join(folder, name), [])).rejects.toThrow(IN_USE);
@@ -51,7 +51,7 @@ it('still excludes other processes after this one has tried again, also under an
   await lock.release();
 });
 
-it('is taken after a power failure has torn its files', async () => {
+it('the lock can be taken after a power failure has torn its files', async () => {
   await (await disk.lock(folder, [])).release();
   writeFileSync(join(folder, 'CURRENT'), '');
   const lock = await disk.lock(folder, []);

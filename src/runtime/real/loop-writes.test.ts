@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { LoopWrites } from './loop-writes.js';
 
-/** Writes once, as a log does; `ms`: what the disk takes. Returns who has written. */
+/** A simulated log writer. `write` takes `ms` of disk time, and returns whether the event loop or a thread wrote. */
 function writer(): { write(ms: number, bytes?: number): 'loop' | 'thread'; readonly workload: { busy: number } } {
   let nowMs = 0;
   const workload = { busy: 0 };
@@ -22,26 +22,26 @@ function writer(): { write(ms: number, bytes?: number): 'loop' | 'thread'; reado
   return { write, workload };
 }
 
-it('the loop writes what is short, while the disk is quick and nothing else is to be done', () => {
+it('the event loop writes small batches while the disk is fast and the load is low', () => {
   const { write, workload } = writer();
   expect([write(0.2), write(0.2, 10_000), write(0.2)]).toEqual(['loop', 'thread', 'loop']);
   workload.busy = 0.6;
   expect(write(0.2)).toBe('thread');
 });
 
-it('after a slow write threads do it until the disk is quick again', () => {
+it('after a slow write, threads write until the disk is fast again', () => {
   const { write } = writer();
   const taken = [0.2, 0.4, 20, 20, 0.2, 0.2, 0.2, 0.2, 0.2].map((ms) => write(ms));
   expect(taken).toEqual(['loop', 'loop', ...Array(6).fill('thread'), 'loop']);
 });
 
-it('a disk that stands still for every tenth write rarely does so for the loop', () => {
+it('a disk that stalls on every tenth write rarely blocks the event loop', () => {
   const { write } = writer();
   const taken = Array.from({ length: 10_000 }, (_, i) => (i % 10 === 9 ? write(20) : write(0.2) && 'quick'));
   expect(taken.filter((by) => by === 'loop').length).toBeLessThan(60);
 });
 
-it('a disk that is never quick enough for the loop is tried ever more rarely', () => {
+it('the event loop retries a disk that is always too slow less and less often', () => {
   const { write } = writer();
   const taken = Array.from({ length: 10_000 }, () => write(0.5));
   expect(taken.filter((by) => by === 'loop').length).toBeLessThan(20);

@@ -5,7 +5,10 @@ import { expect, it } from 'vitest';
 import { removeFolder, temporaryFolder } from '../../../test/harness/cleanup.js';
 import { ROOT } from '../../../test/harness/paths.js';
 
-/** In a process of its own: LevelDB's thread begins once. Prints the priorities that are not the usual one. */
+/**
+ * Runs in its own process, because LevelDB starts its thread only once. Prints the thread priorities that differ from
+ * the default.
+ */
 const PROGRAM = `
   import { readdirSync } from 'node:fs';
   import { getPriority } from 'node:os';
@@ -21,13 +24,16 @@ const PROGRAM = `
   await store.close();
 `;
 
-it.runIf(process.platform === 'linux' && getPriority() < 19)('one thread steps back: that of LevelDB', () => {
-  const folder = temporaryFolder('merging');
-  const options = { cwd: join(ROOT, 'dist', 'src', 'runtime', 'real'), encoding: 'utf8', timeout: 20_000 } as const;
-  try {
-    const printed = execFileSync(process.execPath, ['--input-type=module', '--eval', PROGRAM, folder], options);
-    expect(printed).toBe(`${Math.min(19, getPriority() + 10)}\n`);
-  } finally {
-    removeFolder(folder);
-  }
-});
+it.runIf(process.platform === 'linux' && getPriority() < 19)(
+  'only the compaction thread of LevelDB gets a lower priority',
+  () => {
+    const folder = temporaryFolder('merging');
+    const options = { cwd: join(ROOT, 'dist', 'src', 'runtime', 'real'), encoding: 'utf8', timeout: 20_000 } as const;
+    try {
+      const printed = execFileSync(process.execPath, ['--input-type=module', '--eval', PROGRAM, folder], options);
+      expect(printed).toBe(`${Math.min(19, getPriority() + 10)}\n`);
+    } finally {
+      removeFolder(folder);
+    }
+  },
+);

@@ -9,7 +9,7 @@ import { removeFolder, temporaryFolder } from './temporary.js';
 const FIRST = Buffer.from([0]);
 const LAST = Buffer.from([0xff]);
 
-/** Holds what calls it until `release`, and knows how many there are. */
+/** Blocks its callers until `release`, and counts them. */
 class Gate {
   held: (() => void)[] = [];
 
@@ -44,7 +44,7 @@ afterEach(async () => {
   await Promise.all(folders.splice(0).map(removeFolder));
 });
 
-it('a lane runs so many at a time, in order, also after one that failed', async () => {
+it('a lane limits concurrency and runs tasks in order, even after a task fails', async () => {
   const lane = new Lane(2);
   const gate = new Gate();
   const begun: number[] = [];
@@ -64,7 +64,7 @@ it('a lane runs so many at a time, in order, also after one that failed', async 
   expect((await ended).map(({ status }) => status)).toEqual(['rejected', 'fulfilled', 'fulfilled', 'fulfilled']);
 });
 
-it('stores that are compacted at the same time take one thread', async () => {
+it('concurrent compactions of several stores occupy one thread', async () => {
   const gate = new Gate();
   const compact = vi.spyOn(ClassicLevel.prototype, 'compactRange').mockImplementation(() => gate.wait());
   const all = await Promise.all([open(true), open(true), open(true), open(false)]);
@@ -77,7 +77,7 @@ it('stores that are compacted at the same time take one thread', async () => {
   await compacted;
 });
 
-it('writes that nobody waits for take two threads, others find one', async () => {
+it('background writes occupy two threads, and other writes still get one', async () => {
   const gate = new Gate();
   const patient = await Promise.all([open(true), open(true), open(true), open(true)]);
   const log = await open(false);
@@ -95,7 +95,7 @@ it('writes that nobody waits for take two threads, others find one', async () =>
   await Promise.all(written);
 });
 
-it('a store is cut where tables end, by what lies between', () => {
+it('a range is split into slices at table boundaries, by table size', () => {
   const table = (bytes: number, first: string, last: string): string =>
     ` 7:${bytes}['${first}' @ 12 : 1 .. '${last}' @ 9 : 0]\n`;
   const tables = `--- level 0 ---\n${table(10, 'a', 'z')}--- level 1 ---\n${table(10, 'a', 'c\\x00')}${table(10, 'd', 'f')}${table(10, 'g', 'k')}${table(10, 'l', 'p')}`;

@@ -32,7 +32,7 @@ it.each<[string, number, Record<string, string>]>([
       [`${ROOT}/cpu/kvd/cpu.cfs_period_us`]: '100000\n',
     },
   ],
-])('the share of a processor that a process may use: %s', (_, share, files) => {
+])('reads the CPU quota: %s', (_, share, files) => {
   const read = (path: string): string => {
     const text = files[path];
     if (text === undefined) throw new Error(`ENOENT: ${path}`);

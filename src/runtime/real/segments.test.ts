@@ -24,7 +24,7 @@ import { RealSegmentFolder } from './segments.js';
 
 const SECTOR = 512;
 const BATCH = 300_000;
-/** Of one batch in a segment, stamps included. */
+/** Sectors that one batch occupies in a segment, including stamps. */
 const BATCH_SECTORS = Math.ceil((BATCH + 48) / 4 / 127);
 const MiB = 1024 * 1024;
 
@@ -53,7 +53,7 @@ async function open(): Promise<{ log: DiskLog; found: number[] }> {
 const append = (log: DiskLog, data: Buffer, sync = true): Promise<void> =>
   new Promise((resolve, reject) => log.append(data, sync, (error) => (error ? reject(error) : resolve())));
 
-/** Three batches in each of the first two segments, one in the third. */
+/** Writes three batches to each of the first two segments, and one to the third. */
 async function fill(): Promise<void> {
   const { log } = await open();
   for (let i = 1; i <= 7; i++) await append(log, Buffer.alloc(BATCH, i));
@@ -66,11 +66,11 @@ function write(file: string, at: number, bytes: Uint8Array): void {
   closeSync(opened);
 }
 
-/** Of the batch with this number in its segment. */
+/** The offset of the batch at position `place` in its segment. */
 const begin = (place: number): number => place * BATCH_SECTORS * SECTOR;
 const zeros = Buffer.alloc(SECTOR);
 
-/** Files that hold what a power failure would take, at any time. Only on Linux does O_DSYNC reach stable storage. */
+/** Returns a live set of the files that have unsynced data. O_DSYNC counts as a sync only on Linux. */
 function watchSyncs(): ReadonlySet<string> {
   const behind = new Set<string>();
   const opened = new Map<number, { readonly path: string; readonly syncs: boolean }>();
@@ -94,14 +94,14 @@ function watchSyncs(): ReadonlySet<string> {
       done(error);
     }),
   );
-  // For those who have imported them by name.
+  // Apply the mocks to named imports too.
   syncBuiltinESMExports();
   return behind;
 }
 
 describe('a log in files', () => {
   it.each(['linux', 'darwin', 'win32'] as const)(
-    'has on the disk what was synced and all before it: %s',
+    'makes a synced batch and all earlier ones durable: %s',
     async (platform) => {
       runOn(platform);
       const behind = watchSyncs();
@@ -115,7 +115,7 @@ describe('a log in files', () => {
     },
   );
 
-  it('has the name of a new segment on stable storage before a batch in it is acknowledged', async () => {
+  it('makes the name of a new segment durable before a batch in it is acknowledged', async () => {
     const any = await openFile(folder, 'r');
     const handles: FileHandle = Object.getPrototypeOf(any);
     await any.close();
@@ -165,8 +165,8 @@ describe('a log in files', () => {
     expect(most).toBeLessThanOrEqual(16);
   });
 
-  it('takes nothing more after a write that failed, whoever has written', async () => {
-    // As if the disk were always quick: after a slow write threads write what is short, too.
+  it('rejects all appends after a failed write, by the event loop or by a thread', async () => {
+    // Make the disk look fast: after a slow write, threads would write small batches too.
     vi.spyOn(performance, 'now').mockReturnValue(1);
     for (const [by, bytes] of [['writeSync', 10] as const, ['write', BATCH] as const]) {
       const { log } = await open();
@@ -182,8 +182,8 @@ describe('a log in files', () => {
     }
   });
 
-  it('writes a short batch behind the turn in which it comes, and all of it where the disk takes a part', async () => {
-    // As if the disk were always quick.
+  it('writes a small batch after the current tick, and completes a partial write', async () => {
+    // Make the disk look fast.
     vi.spyOn(performance, 'now').mockReturnValue(1);
     const { log } = await open();
     await append(log, Buffer.from('first'));
@@ -214,7 +214,7 @@ describe('a log in files', () => {
     await again.log.close();
   });
 
-  it('finds its end among the bytes of an earlier use', async () => {
+  it('finds its end among stale bytes in a reused segment', async () => {
     const { log } = await open();
     for (let i = 1; i <= 40; i++) {
       await append(log, Buffer.alloc(BATCH, i));
@@ -227,7 +227,7 @@ describe('a log in files', () => {
     await again.close();
   });
 
-  it('removes segments that are left over one at a time, none after it was closed, and the rest after the next start', async () => {
+  it('removes surplus segments one at a time, stops when it is closed, and resumes after the next start', async () => {
     const { log } = await open();
     while (log.segments.length < 7) await append(log, Buffer.alloc(3 * BATCH));
     const removals: (() => void)[] = [];
@@ -248,12 +248,12 @@ describe('a log in files', () => {
     const { log: again } = await open();
     expect([files(), again.next]).toEqual([before - 2, log.next]);
     await append(again, Buffer.from('more'));
-    // The one that is written, and two for later.
+    // The active segment and two free ones.
     await vi.waitFor(() => expect(files()).toBe(3), 5_000);
     await again.close();
   });
 
-  it('syncs a new segment at once for a batch that waits, and piece by piece beside those that do not', async () => {
+  it('syncs a new segment once if a batch waits for it, and in pieces otherwise', async () => {
     const { log } = await open();
     const any = await openFile(folder, 'r');
     const handles: FileHandle = Object.getPrototypeOf(any);
@@ -265,13 +265,13 @@ describe('a log in files', () => {
       if (stats.isFile()) syncedMiB.push(Math.floor(stats.size / MiB));
       return sync.call(this);
     });
-    // It fills its segment, so the next one is made ahead, as large.
+    // This batch fills its segment, so the next segment is prepared with the same size.
     await append(log, Buffer.alloc(3 * MiB));
     await log.close();
     expect(syncedMiB).toEqual([3, 1, 2, 3, 3]);
   });
 
-  it('leaves nothing of a segment that can not be made', async () => {
+  it('leaves no partial file if a segment cannot be created', async () => {
     const taken = segment(1);
     mkdirSync(taken);
     await expect(new RealSegmentFolder(folder, false).create(MiB)).rejects.toThrow();
@@ -288,7 +288,7 @@ describe('a log in files', () => {
     ['a segment that is gone', () => rmSync(segment(2)), 1, begin(3)],
     ['the first segment, gone', () => rmSync(segment(1)), 0, -1],
     ['a segment that was cut short', () => truncateSync(segment(1), MiB / 2), 1, begin(1)],
-  ])('names the place of damage: %s', async (_, damage, file, at) => {
+  ])('reports the location of corruption: %s', async (_, damage, file, at) => {
     await fill();
     damage();
     const contents = (): number[] => readdirSync(folder).map((name) => crc32(readFileSync(join(folder, name))));

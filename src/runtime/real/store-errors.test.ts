@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { explainFull, explainIo, explainOpenFailure, explainRead, isFull, systemCodeOf } from './store-errors.js';
 
-it('a store that does not open on a full disk tells how much room it needs', async () => {
+it('a store that cannot open on a full disk reports how much space it needs', async () => {
   const cause = new Error('IO error: /d/000005.ldb: No space left on device');
   expect(isFull(new Error('Database failed to open', { cause }))).toBe(true);
   expect(isFull(new Error('Database failed to open'))).toBe(false);
@@ -40,7 +40,7 @@ it.each([
   expect(opening('LEVEL_LOCKED', `IO error: lock ${path}/LOCK: Resource temporarily unavailable`)).toMatch(/in use/);
   expect(opening('LEVEL_LOCKED', `IO error: lock ${path}/LOCK: No locks available`)).not.toMatch(/in use/);
   expect(opening('LEVEL_CORRUPTION', `Corruption: 1 missing files; e.g.: ${path}/000005.ldb`)).toMatch(/Nothing was/);
-  expect(opening(ioCode, `IO error: ${path}/LOCK: Permission denied`)).toMatch(/give this user the right/);
+  expect(opening(ioCode, `IO error: ${path}/LOCK: Permission denied`)).toMatch(/give this user write permission/);
   expect(opening(ioCode, broken)).toBe(`${path}: ${broken}`);
   expect(systemCodeOf(failedOpen(ioCode, broken))).toBe('EIO');
   expect(explainIo(path, coded('EIO', `EIO: open '${path}'`)).message).toBe(`${path}: EIO: open '${path}'`);

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { writeBufferOf } from './store.js';
 
-it('only a staggered store has a write buffer by chance, and none above what was asked for', () => {
+it('only a staggered store has a randomized write buffer, which never exceeds the requested size', () => {
   const sizes = (staggered: boolean): number[] =>
     [0, 0.333, 1].map((chance) => writeBufferOf({ writeBufferBytes: 1_000, staggered }, chance));
   expect(sizes(false)).toEqual([1_000, 1_000, 1_000]);

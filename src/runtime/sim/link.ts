@@ -1,13 +1,41 @@
 // One side of a stream between two simulated machines.
 
 import type { Link } from '../ports.js';
-import type { Machine, SimNetwork } from './network.js';
+import type { SimWorld } from './world.js';
 
 /** Number of queued frames above which `send` signals backpressure. */
 const BUFFER_FRAMES = 256;
 
+/** The part of a simulated machine that the network needs. */
+export interface Machine {
+  readonly name: string;
+  readonly isFrozen: boolean;
+  run(fn: () => void): void;
+}
+
+/**
+ * Returns the frames to deliver in place of `frame`, each with an extra delay, or undefined to deliver it unchanged.
+ */
+export type Mangler = (from: string, to: string, frame: Uint8Array) => readonly MangledFrame[] | undefined;
+
+export interface MangledFrame {
+  readonly frame: Uint8Array;
+  readonly lateMs: number;
+}
+
+/** What a link needs from the `SimNetwork` that carries it. */
+export interface LinkNetwork {
+  readonly world: SimWorld;
+  readonly mangle: Mangler | undefined;
+  readonly onFrame: ((from: string, to: string, frame: Uint8Array) => void) | undefined;
+  delay(from: string, to: string): number;
+  isCut(from: string, to: string): boolean;
+  isApart(a: string, b: string): boolean;
+  forget(link: SimLink): void;
+}
+
 export class SimLink implements Link {
-  readonly #network: SimNetwork;
+  readonly #network: LinkNetwork;
   readonly machine: Machine;
   readonly #hasDialled: boolean;
   other: SimLink | undefined;
@@ -22,7 +50,7 @@ export class SimLink implements Link {
   #onDrain: (() => void) | undefined;
   #onClose: ((reason: string) => void) | undefined;
 
-  constructor(network: SimNetwork, machine: Machine, hasDialled: boolean) {
+  constructor(network: LinkNetwork, machine: Machine, hasDialled: boolean) {
     this.#network = network;
     this.machine = machine;
     this.#hasDialled = hasDialled;

@@ -3,9 +3,11 @@
 
 import { ConfigError } from '../../errors.js';
 import type { Link, Listener, Network } from '../ports.js';
-import { SimLink } from './link.js';
+import { type LinkNetwork, type Machine, type Mangler, SimLink } from './link.js';
 import type { SimRandom } from './random.js';
 import type { SimWorld } from './world.js';
+
+export type { MangledFrame, Mangler } from './link.js';
 
 const DELAY_MIN_MS = 0.1;
 const DELAY_SPREAD_MS = 0.4;
@@ -13,24 +15,7 @@ const DELAY_SPREAD_MS = 0.4;
 const KEEP_ALIVE_MS = 2_000;
 const CONNECT_TIMEOUT_MS = 1_000;
 
-/** The part of a simulated machine that the network needs. */
-export interface Machine {
-  readonly name: string;
-  readonly isFrozen: boolean;
-  run(fn: () => void): void;
-}
-
-/**
- * Returns the frames to deliver in place of `frame`, each with an extra delay, or undefined to deliver it unchanged.
- */
-export type Mangler = (from: string, to: string, frame: Uint8Array) => readonly MangledFrame[] | undefined;
-
-export interface MangledFrame {
-  readonly frame: Uint8Array;
-  readonly lateMs: number;
-}
-
-export class SimNetwork {
+export class SimNetwork implements LinkNetwork {
   readonly world: SimWorld;
   readonly #random: SimRandom;
   readonly #machines = new Map<string, Machine>();

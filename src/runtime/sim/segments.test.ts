@@ -8,12 +8,12 @@ const LIVES = 6;
 const WRITES = 25;
 const BYTES_MAX = 3_000;
 
-/** A log that is written to, and what must be in it. */
+/** Writes to a log, and tracks what the log must contain. */
 class Writer {
   readonly world: SimWorld;
   readonly disk: SimDisk;
   log!: DiskLog;
-  /** What each batch holds, also those that nobody was answered for. */
+  /** The content of each batch, including unacknowledged ones. */
   readonly #written = new Map<number, string>();
   #synced = 0;
   #needed = 1;
@@ -23,7 +23,7 @@ class Writer {
     this.disk = new SimDisk(this.world);
   }
 
-  /** Opens it, and checks what is there. */
+  /** Opens the log and verifies its content. */
   async open(): Promise<void> {
     const found = new Map<number, string>();
     const opened = this.disk.openLog('log', (data, batch) => found.set(batch, Buffer.from(data).toString('latin1')));
@@ -34,19 +34,19 @@ class Writer {
       expect(found.get(batch), `batch ${batch}`).toBe(this.#written.get(batch));
     }
     for (const batch of found.keys()) expect(batch).toBeLessThanOrEqual(last);
-    // What was lost stays lost.
+    // A lost batch must never reappear.
     for (const batch of this.#written.keys()) if (batch > last) this.#written.delete(batch);
     this.#synced = last;
     this.#needed = Math.min(this.#needed, last + 1);
   }
 
-  /** Some writes; the last one may be under way. */
+  /** Appends a few batches. The last one may still be in flight. */
   async write(): Promise<void> {
     const { random } = this.world;
     for (let i = random.below(WRITES); i >= 0; i--) {
       const sync = random.float() < 0.6;
       const batch = this.log.next;
-      // The same bytes again and again: only the numbers tell batches apart.
+      // Use identical content, so that only the batch numbers distinguish batches.
       const data = Buffer.alloc(random.float() < 0.8 ? 600 : random.below(BYTES_MAX));
       this.#written.set(batch, data.toString('latin1'));
       const done = new Promise<void>((resolve) => {
@@ -58,7 +58,7 @@ class Writer {
       if (i === 0) return this.world.advance(random.float());
       await this.world.wait(done, 1_000);
       if (random.float() < 0.2) {
-        // What is released is not missed, once a later batch is there for good.
+        // Released batches may disappear once a later batch is durable.
         this.#needed = Math.max(this.#needed, this.#synced - random.below(5));
         this.log.release(this.#needed);
       }
@@ -66,7 +66,7 @@ class Writer {
   }
 }
 
-it('a log holds all batches up to some one, behind the last one that was synced, wherever power fails', async () => {
+it('after a power failure at any point, a log holds a prefix of its batches that includes the last synced one', async () => {
   for (let seed = 1; seed <= 40; seed++) {
     const writer = new Writer(seed);
     await writer.open().catch((error) => {
@@ -82,7 +82,7 @@ it('a log holds all batches up to some one, behind the last one that was synced,
   }
 });
 
-it('what the last batch needs stays there until another one is, also where a segment ends between them', async () => {
+it('batches that the last batch needs are kept until the next batch is durable, even across a segment switch', async () => {
   for (let ms = 0.25; ms < 4; ms += 0.25) {
     const world = new SimWorld(1);
     const disk = new SimDisk(world);
@@ -96,7 +96,7 @@ it('what the last batch needs stays there until another one is, also where a seg
     for (let batch = 1; batch <= 5; batch++) await append(3_000, true);
     await append(100, false);
     log.release(log.next - 1);
-    // It fits into no segment.
+    // This batch fits in no existing segment.
     log.append(Buffer.alloc(31_000), true, () => {});
     await world.advance(ms);
     disk.crash();
@@ -109,7 +109,7 @@ it('what the last batch needs stays there until another one is, also where a seg
   }
 });
 
-it('a segment is not used again before what needs it no more is there for good', async () => {
+it('a segment is not reused before its release is durable', async () => {
   for (let ms = 0.25; ms < 4; ms += 0.25) {
     const world = new SimWorld(1);
     const disk = new SimDisk(world);
@@ -119,12 +119,12 @@ it('a segment is not used again before what needs it no more is there for good',
     );
     const append = (bytes: number, sync: boolean): Promise<void> =>
       world.wait(new Promise((resolve) => log.append(Buffer.alloc(bytes), sync, () => resolve())), 1_000);
-    // One in each segment. The last of them is not half full, so that the one behind it is looked for late.
+    // One batch per segment. The last segment is less than half full, so its successor is chosen late.
     for (const bytes of [10_000, 12_000, 10_000]) await append(bytes, true);
     log.release(2);
     await append(100, false);
     log.release(4);
-    // It fits into the second segment.
+    // This batch fits in the second segment.
     log.append(Buffer.alloc(11_900), true, () => {});
     await world.advance(ms);
     disk.crash();
@@ -133,12 +133,12 @@ it('a segment is not used again before what needs it no more is there for good',
       disk.openLog('log', (_, batch) => found.push(batch)),
       1_000,
     );
-    // What the last batch says that is needed.
+    // The log must contain the oldest batch that its last batch records as needed.
     expect(found, `after ${ms} ms`).toContain(found.at(-1) === 4 ? 2 : 4);
   }
 });
 
-it('a bit that flips is found, or changes nothing', async () => {
+it('a flipped bit is either detected or harmless', async () => {
   let found = 0;
   for (let seed = 1; seed <= 40; seed++) {
     const writer = new Writer(seed);

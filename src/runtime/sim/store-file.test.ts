@@ -5,7 +5,7 @@ import { SimWorld } from './world.js';
 const KEYS_MAX = 60;
 const VALUE = Buffer.alloc(400);
 
-it('a power failure leaves all writes up to some point, behind the last one that was synced', async () => {
+it('a power failure leaves a prefix of the writes that includes the last synced one', async () => {
   let [lost, switched] = [0, 0];
   for (let seed = 1; seed <= 300; seed++) {
     const world = new SimWorld(seed);
@@ -27,7 +27,7 @@ it('a power failure leaves all writes up to some point, behind the last one that
     if (left.length < count) lost++;
     if (count * VALUE.length > 4_000) switched++;
   }
-  // Else it shows nothing.
+  // The test is only meaningful if many runs lost writes and switched logs.
   expect(lost).toBeGreaterThan(50);
   expect(switched).toBeGreaterThan(50);
 });
