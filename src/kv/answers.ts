@@ -2,7 +2,7 @@
 // objects nor copied together, and others have their turn while it is made.
 
 import type { KeyValue } from '../../proto/gen/kv.js';
-import { RangeResponse, ResponseHeader } from '../../proto/gen/rpc.js';
+import { RangeResponse, ResponseHeader, TxnResponse } from '../../proto/gen/rpc.js';
 import { type Codec, Writer } from '../../proto/wire.js';
 import { Code, RpcError } from '../errors.js';
 import type { GroupHandle } from '../multiraft/types.js';
@@ -11,6 +11,7 @@ import type { MemoryHold } from '../runtime/memory-budget.js';
 import type { Timers } from '../runtime/ports.js';
 import { type CallContext, LongMessage } from '../runtime/rpc.js';
 import { FIELD_HEAD_BYTES_MAX, kvBytes, writeKv, writeVarint } from './encode-kv.js';
+import { encodeLongTxn, isLong } from './encode-txn.js';
 import type { NodeServices } from './services.js';
 
 type Message = Uint8Array | LongMessage;
@@ -89,6 +90,8 @@ export class Answers implements LongAnswers {
 
   /** Encodes `response` with the header put before it; what `response.header` holds is left out. */
   encode<T extends WithHeader>(codec: Codec<T, T>, response: T, group: GroupHandle, revision: number): Uint8Array {
+    const txn = codec.name === TxnResponse.name ? (response as unknown as TxnResponse) : undefined;
+    if (txn !== undefined && isLong(txn)) return encodeLongTxn({ ...txn, header: this.header(group, revision) });
     const header = this.message(group, revision);
     const writer = Writer.create().uint32(0x0a).bytes(header.subarray(2));
     const body = response.header === undefined ? response : { ...response, header: undefined };

@@ -21,7 +21,6 @@ import type { CallContext } from '../runtime/rpc.js';
 import { revisionNamed } from '../txn/evaluation.js';
 import { atNewest, LINEARIZABLE, type ReadSnapshot, ReadSnapshots, SERIALIZABLE } from '../txn/read-snapshots.js';
 import type { Answers, Encoded } from './answers.js';
-import { encodeLongTxn, isLong } from './encode-txn.js';
 import { evaluateReads, isSerializable, readAt } from './read-txn.js';
 import { rangeBytesMax, UnknownResponses } from './response-bounds.js';
 import type { NodeServices } from './services.js';
@@ -205,10 +204,7 @@ export class Reads {
     const read = (now: ReadSnapshot) =>
       this.#inTurn(context, rangesOf(request), async () => {
         const response = await evaluateReads(bounded(router, now, context.memory), request);
-        const group = groups[0] as GroupHandle;
-        return isLong(response)
-          ? encodeLongTxn({ ...response, header: this.#answers.header(group, now.revision) })
-          : this.#answers.encode(TxnResponse, response, group, now.revision);
+        return this.#answers.encode(TxnResponse, response, groups[0] as GroupHandle, now.revision);
       });
     return (await readAt(snapshot, read)).response;
   }
