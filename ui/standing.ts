@@ -58,6 +58,15 @@ async function lostPeers(signal: AbortSignal): Promise<ReadonlySet<string>> {
   return new Set([...text.matchAll(/^hexkeep_peer_up\{peer="(\w+)"\} 0$/gm)].map(([, id = '']) => id));
 }
 
+/** Members and status may be served without a login. This request never is, and it works without a leader. */
+async function checkLogin(signal: AbortSignal): Promise<void> {
+  try {
+    await call('hexkeep/partitions/locate', { key: btoa('/') }, signal);
+  } catch (error) {
+    if (error instanceof LoginNeeded) throw error;
+  }
+}
+
 /** Looks anew. */
 export async function look(): Promise<Standing> {
   const signal = AbortSignal.timeout(ANSWER_MS);
@@ -67,6 +76,7 @@ export async function look(): Promise<Standing> {
       call<Status>('maintenance/status', {}, signal),
       lostPeers(signal),
       fetch('/health', { signal }),
+      checkLogin(signal),
     ]);
     standing = {
       self: header?.member_id,

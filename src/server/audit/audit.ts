@@ -80,8 +80,9 @@ export class Audit {
     };
     const succeeded = (response: unknown): void => {
       if (!isChosen) return;
-      // Health checks and pages need no login, so they can be a flood, too.
-      if (method.callers === 'everybody' && verb !== 'auth') return this.#recordRefusal(audited(Code.ok, user));
+      // Health checks, pages and the cluster's status need no login, so they can be a flood, too.
+      if (method.callersOf(request, false) === 'everybody' && verb !== 'auth')
+        return this.#recordRefusal(audited(Code.ok, user));
       if (verb !== 'write') return this.#record(audited(Code.ok, user));
       if (tracked === undefined) return this.#record(audited(Code.ok, user, effectsOf(path, request, response)));
       const record = audited(Code.ok, user);
