@@ -33,7 +33,7 @@ const bundle = await rolldown({
   input: server,
   platform: 'node',
   // They load compiled code from their own folders.
-  external: ['classic-level', /^@node-rs\//],
+  external: ['classic-level', 'snappy', /^@node-rs\//],
 });
 await bundle.write({
   file: server,

@@ -22,7 +22,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { ConfigError, CorruptionError } from '../../errors.js';
 import { RealDisk } from './disk.js';
 import { readManifest } from './level-manifest.js';
-import { decompress } from './snappy.js';
+import { decompress } from './level-table.js';
 
 let folder: string;
 const disk = new RealDisk();
@@ -361,5 +361,11 @@ describe('snappy', () => {
     expect(() => decompress(Buffer.from([12, 3 << 2, 97]))).toThrow(RangeError);
     expect(() => decompress(Buffer.from([4, ((4 - 1) << 2) | 2, 9, 0]))).toThrow(RangeError);
     expect(() => decompress(Buffer.from([200]))).toThrow(RangeError);
+  });
+
+  it('rejects output that is shorter or longer than the declared size', () => {
+    const literal = [(2 - 1) << 2, ...Buffer.from('ab')];
+    expect(decompress(Buffer.from([2, ...literal])).toString()).toBe('ab');
+    for (const size of [1, 3]) expect(() => decompress(Buffer.from([size, ...literal]))).toThrow(RangeError);
   });
 });

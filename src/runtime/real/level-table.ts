@@ -3,10 +3,10 @@
 
 import { type FileHandle, open } from 'node:fs/promises';
 import { crc32c } from '@node-rs/crc32';
+import { uncompressSync } from 'snappy';
 import { CorruptionError, DAMAGE_REMEDY } from '../../errors.js';
 import { masked } from './level-log.js';
 import { varint } from './level-manifest.js';
-import { decompress } from './snappy.js';
 
 const FOOTER_BYTES = 48;
 const TABLE_MAGIC = Buffer.from('57fb808b247547db', 'hex');
@@ -113,6 +113,15 @@ function verify(file: string, offset: number, stored: Buffer): void {
   const end = stored.length - 4;
   if (masked(crc32c(stored.subarray(0, end))) !== stored.readUInt32LE(end)) {
     throw damaged(file, offset, 'a block is damaged (checksum does not match)');
+  }
+}
+
+/** Decodes a Snappy block. Throws RangeError if it is malformed, or decodes to more or fewer bytes than it declares. */
+export function decompress(input: Buffer): Buffer {
+  try {
+    return uncompressSync(input, { asBuffer: true }) as Buffer;
+  } catch (error) {
+    throw new RangeError((error as Error).message, { cause: error });
   }
 }
 
