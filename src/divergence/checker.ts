@@ -1,5 +1,5 @@
-// When the replicas of a group are compared: by each member after its start, and by the leader after compactions and
-// periodically (docs/design/divergence.md).
+// Schedules comparisons of a group's replicas. Each member compares after it starts; the leader also compares after
+// compactions and periodically (docs/design/divergence.md).
 
 import { StateHashRequest, StateHashResponse } from '../../proto/gen/divergence.js';
 import type { AlarmMember } from '../../proto/gen/rpc.js';
@@ -16,7 +16,7 @@ import type { Verdict } from './verdict.js';
 
 export type CheckConfig = Pick<NodeConfig, 'initialCorruptCheck' | 'corruptCheckMs' | 'compactHashCheckMs'>;
 
-/** What the metrics show. */
+/** Counters exposed as metrics. */
 export interface CheckCounters {
   readonly results: Readonly<Record<'match' | 'mismatch' | 'inconclusive', number>>;
   readonly hashingMs: number;
@@ -26,7 +26,10 @@ interface Schedule {
   /** Monotonic time and compaction revision of the last comparison that this replica ran or was asked to take part in. */
   comparedMs: number;
   compactRevision: number;
-  /** A comparison is owed whether or not this member leads: after a start, a disarm or an inconclusive one. */
+  /**
+   * A comparison is due even if this member is not the leader: after a start, an alarm disarm or an inconclusive
+   * result.
+   */
   isOwed: boolean;
   notBeforeMs: number;
   retryMs: number;
@@ -47,11 +50,11 @@ export class DivergenceChecker implements CheckCounters {
   readonly #comparison: Comparison;
   readonly #schedules = new Map<GroupHandle, Schedule>();
   #timer: Timer | undefined;
-  /** As of the last poll. The store replaces the array whenever an alarm changes. */
+  /** The alarms at the last poll. The store replaces the array whenever an alarm changes. */
   #alarms: readonly AlarmMember[] = [];
   #isClosed = false;
 
-  /** Responds to peers from now on, also if this member's own checks are disabled. */
+  /** Starts serving hash requests from peers, even if this member's own checks are disabled. */
   constructor(host: ComparisonHost, router: Router, config: CheckConfig) {
     this.#host = host;
     this.#router = router;
@@ -61,7 +64,7 @@ export class DivergenceChecker implements CheckCounters {
     this.#hasher = new Hasher(host.self, host.runtime);
     this.#comparison = new Comparison(host, router.system, this.#hasher);
     for (const group of new Set([router.system, ...router.groups])) {
-      // Followers respond too.
+      // Followers serve this request too.
       group.setLeaderHandler(
         PeerMethod.stateHash,
         (body) => this.#respond(group, body),
@@ -74,12 +77,15 @@ export class DivergenceChecker implements CheckCounters {
     return this.#hasher.busyMs;
   }
 
-  /** Call it when the member has caught up. With --experimental-initial-corrupt-check it resolves after the first comparisons. */
+  /**
+   * Call once the member has caught up. With --experimental-initial-corrupt-check, resolves after the first
+   * comparisons.
+   */
   async start(): Promise<void> {
     this.#alarms = this.#router.system.store.alarms;
     for (const group of this.#groups) this.#scheduleOf(group).isOwed = this.#atStart !== false;
     if (this.#atStart === true) await this.#checkBeforeServing();
-    this.#pollLater();
+    this.#schedulePoll();
   }
 
   close(): void {
@@ -118,7 +124,10 @@ export class DivergenceChecker implements CheckCounters {
     return StateHashResponse.encode(await this.#hasher.hash(group, request));
   }
 
-  /** Peers may still be connecting, so it waits a while for them. A mismatch has to be decided, however long that takes. */
+  /**
+   * Retries for a limited time, since peers may still be connecting. After a mismatch, retries until there is a
+   * verdict.
+   */
   async #checkBeforeServing(): Promise<void> {
     const deadlineMs = this.#nowMs + limits.requestTimeoutMs;
     const isOpen = (group: GroupHandle): boolean => {
@@ -132,16 +141,16 @@ export class DivergenceChecker implements CheckCounters {
     }
   }
 
-  #pollLater(): void {
+  #schedulePoll(): void {
     if (this.#isClosed) return;
     this.#timer = this.#host.runtime.timers.after(limits.hashCheckPollMs, () => {
-      void this.#checkDue(false).then(() => this.#pollLater());
+      void this.#checkDue(false).then(() => this.#schedulePoll());
     });
   }
 
-  /** One group at a time. Never rejects. */
+  /** Runs the comparisons that are due, one group at a time. Never rejects. */
   async #checkDue(isUrgent: boolean): Promise<void> {
-    // Any change of the alarms calls for a comparison: an alarm that was disarmed without a repair must come back.
+    // Any alarm change triggers a comparison, so an alarm that was disarmed without a repair is raised again.
     const { alarms } = this.#router.system.store;
     const isEnabled = this.#atStart !== false || this.#periodMs > 0 || this.#afterCompactionMs > 0;
     if (alarms !== this.#alarms && isEnabled) {
@@ -175,7 +184,7 @@ export class DivergenceChecker implements CheckCounters {
     const verdict = await this.#comparison.run(group, isUrgent);
     if (this.#isClosed) return;
     this.results[verdict.kind === 'match' || verdict.kind === 'inconclusive' ? verdict.kind : 'mismatch']++;
-    const isSettled = await this.#actOn(group, verdict, schedule);
+    const isSettled = await this.#handleVerdict(group, verdict, schedule);
     schedule.comparedMs = this.#nowMs;
     schedule.isOwed = !isSettled;
     if (isSettled) schedule.undecided = 0;
@@ -186,13 +195,13 @@ export class DivergenceChecker implements CheckCounters {
   }
 
   /** Resolves to false if the comparison has to be repeated. */
-  async #actOn(group: GroupHandle, verdict: Verdict, schedule: Schedule): Promise<boolean> {
+  async #handleVerdict(group: GroupHandle, verdict: Verdict, schedule: Schedule): Promise<boolean> {
     if (verdict.kind === 'minority') {
       const raised = await Promise.all(verdict.members.map((member) => this.#comparison.raiseAlarm(group, member)));
       return raised.every(Boolean);
     }
     if (verdict.kind !== 'noMajority') return verdict.kind === 'match';
-    // A voter that is only restarting gets the chance to decide it, before all writes stop.
+    // Retry before raising the alarm that stops all writes: a voter that is only restarting may still break the tie.
     schedule.undecided = Math.min(schedule.undecided + 1, limits.hashCheckUndecidedMax);
     if (!verdict.isFinal && schedule.undecided < limits.hashCheckUndecidedMax) return false;
     return this.#comparison.raiseAlarm(group, WHOLE_CLUSTER);

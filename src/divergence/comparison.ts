@@ -1,4 +1,4 @@
-// One comparison of a group's replicas, and the alarm that follows from a mismatch. Any replica can run it.
+// Compares the replicas of a group and raises the CORRUPT alarm on a mismatch. Any replica can run a comparison.
 
 import { StateHashRequest, StateHashResponse } from '../../proto/gen/divergence.js';
 import { AlarmAction, AlarmRequest, AlarmType } from '../../proto/gen/rpc.js';
@@ -31,7 +31,7 @@ export class Comparison {
     this.#hasher = hasher;
   }
 
-  /** A mismatch counts only if a second comparison finds it too, so that one bad read stops no member. Never rejects. */
+  /** A mismatch counts only if a second comparison confirms it, so one bad read cannot stop a member. Never rejects. */
   async run(group: GroupHandle, urgent: boolean): Promise<Verdict> {
     const first = await this.#compare(group, urgent);
     if (first.kind === 'match' || first.kind === 'inconclusive') return first;
@@ -42,14 +42,16 @@ export class Comparison {
     return members.length === 0 ? INCONCLUSIVE : { kind: 'minority', members };
   }
 
-  /** Resolves to whether the alarm is active. `member`: WHOLE_CLUSTER if no majority tells who is corrupt. */
+  /**
+   * Resolves to whether the alarm is active. `member` is WHOLE_CLUSTER if no majority identifies the corrupt member.
+   */
   async raiseAlarm(group: GroupHandle, member: NodeId): Promise<boolean> {
     if (hasCorruptAlarm(this.#system.store.alarms, member)) return true;
     const { logger } = this.#host.runtime;
     const fields = { group: group.id, member: member.toString(16) };
-    const whom =
+    const subject =
       member === WHOLE_CLUSTER ? 'the cluster, because no hash has a majority' : 'the member in the minority';
-    logger.error(fields, `replicas have diverged; raising the CORRUPT alarm for ${whom}`);
+    logger.error(fields, `replicas have diverged; raising the CORRUPT alarm for ${subject}`);
     const request = AlarmRequest.encode({ action: AlarmAction.ACTIVATE, memberID: member, alarm: AlarmType.CORRUPT });
     try {
       return (await this.#system.propose(CommandKind.alarm, request)).error === undefined;
@@ -64,11 +66,11 @@ export class Comparison {
     const { confState: conf, appliedIndex: index, revision, compactRevision } = group.store;
     const replicas = membersOf(conf);
     if (isJoint(conf) || !replicas.has(self)) return INCONCLUSIVE;
-    // A member that is known to be corrupt would only make every comparison a mismatch.
+    // Skip members that are known to be corrupt: they would turn every comparison into a mismatch.
     const isSound = (id: NodeId): boolean => !hasCorruptAlarm(this.#system.store.alarms, id);
     if (!isSound(self)) return INCONCLUSIVE;
     if (replicas.size === 1) return { kind: 'match' };
-    // Earlier releases do not know the request.
+    // Skip peers on older releases, which do not support the hash request.
     const peers = [...replicas]
       .filter(isSound)
       .flatMap((id) => this.#host.peer(id) ?? [])
@@ -87,7 +89,7 @@ export class Comparison {
       const hashes = [...responses].map(([id, response]) => `${id.toString(16)}: ${summaryOf(response)}`).join('; ');
       runtime.logger.warn({ group: group.id, index, revision, compactRevision, hashes }, 'state hashes differ');
     }
-    // A match among the others says nothing about this replica.
+    // If this replica has no hash, a match among the others does not verify it.
     return verdict.kind === 'match' && responses.get(self)?.keys.length === 0 ? INCONCLUSIVE : verdict;
   }
 

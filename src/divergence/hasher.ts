@@ -1,4 +1,4 @@
-// Computes the state hashes of this member's replicas, for itself and for its peers, within one budget for all groups.
+// Computes the state hashes of this member's replicas, for local and peer requests. All groups share one time budget.
 
 import type { StateHashRequest, StateHashResponse } from '../../proto/gen/divergence.js';
 import { CorruptionError, errors } from '../errors.js';
@@ -18,11 +18,14 @@ type HashedGroup = Pick<GroupHandle, 'id' | 'store'>;
 export class Hasher {
   readonly #self: NodeId;
   readonly #runtime: Pick<Runtime, 'clock' | 'timers' | 'logger'>;
-  /** By group and request. Members that start together ask for the same state. */
+  /** Hashes in progress, by group and request. Members that start together request the same hash. */
   readonly #pending = new Map<string, Promise<StateHashResponse>>();
-  /** Invariant: one slice runs at a time, followed by its pause. Hashes take turns, so a large one delays no other for long. */
+  /**
+   * Invariant: one slice runs at a time, followed by its pause. Hashes interleave, so a large one cannot block the
+   * others.
+   */
   #lastSlice: Promise<unknown> = Promise.resolve();
-  /** Monotonic time at which all slices so far, and their pauses, would be over. */
+  /** Monotonic time at which all slices so far would have ended if no pause had been skipped. */
   #pausedUntilMs = Number.NEGATIVE_INFINITY;
   #isClosed = false;
   /** Time spent in slices, without the pauses. */
@@ -61,7 +64,7 @@ export class Hasher {
     } catch (error) {
       if (this.#isClosed) return NO_HASHES;
       logger.warn({ group: id, error: String(error) }, 'computing the state hash failed');
-      // A damaged replica agrees with no other, not even with another damaged one.
+      // Return a value unique to this member, so a damaged replica matches no other, not even another damaged one.
       return error instanceof CorruptionError
         ? { ...NO_HASHES, keys: Buffer.from(`damaged ${this.#self}`) }
         : NO_HASHES;
@@ -86,7 +89,10 @@ export class Hasher {
     return result;
   }
 
-  /** Elapsed time includes waiting for the disk and the event loop, so a busy member hashes more slowly. */
+  /**
+   * Returns the pause to take after a slice. Elapsed time includes disk and event-loop waits, so a busy member hashes
+   * more slowly.
+   */
   #pauseAfter(beganMs: number, isUrgent: boolean): number {
     const nowMs = this.#runtime.clock.monotonicMs();
     const tookMs = nowMs - beganMs;

@@ -1,16 +1,20 @@
-// Keeps a member with a CORRUPT alarm from leading. It still votes and stores the log, which does not depend on its state.
+// Prevents a member with a CORRUPT alarm from leading. The member still votes and stores the log, which does not depend
+// on its state machine.
 //
-// Only a leader hands state to other members: snapshots, reads for members without a replica, and keys that move.
+// This contains the corruption, because only leaders pass state to other members: snapshots, reads for members without
+// a replica, and migrated keys.
 
 import type { MultiRaft } from '../multiraft/host.js';
 import type { Group } from '../multiraft/replica/group.js';
 import { hasCorruptAlarm } from '../mvcc/corrupt-alarm.js';
 
-/** Follows the alarms of `system` for the life of the node. `onQuarantined` is called whenever this member gets the alarm. */
+/**
+ * Watches the alarms of `system` for the life of the node. Calls `onQuarantined` each time this member gets the alarm.
+ */
 export function followCorruptAlarm(host: MultiRaft, system: Group, onQuarantined: () => void): void {
   let isQuarantined = false;
   const updateGroup = (group: Group): void => {
-    // If all voters have the alarm, one of them must lead, or it could never be disarmed.
+    // If all voters have the alarm, one of them must still lead, or the alarm could never be disarmed.
     const hasSoundVoter = (): boolean => group.voters.some((id) => !hasCorruptAlarm(system.store.alarms, id));
     group.abstain(isQuarantined && hasSoundVoter());
   };
@@ -27,7 +31,7 @@ export function followCorruptAlarm(host: MultiRaft, system: Group, onQuarantined
     onQuarantined();
   };
   system.onVisible(update);
-  // A partition's voters change in its own log.
+  // A partition's voters change through its own log, so watch each group as well.
   for (const group of host.groups) group.onVisible(() => isQuarantined && updateGroup(group));
   update();
 }

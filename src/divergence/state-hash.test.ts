@@ -39,7 +39,7 @@ async function smallStore(state = new MemoryState()): Promise<MvccStore> {
 
 describe('the state hash', () => {
   it.each([false, true])(
-    'is equal or missing at a replica that goes on applying (sequenced: %s)',
+    'is equal or missing on a replica that keeps applying entries (sequenced: %s)',
     async (sequenced) => {
       const counts = { equal: 0, missing: 0 };
       for (let seed = 1; seed <= 5; seed++) {
@@ -59,7 +59,8 @@ describe('the state hash', () => {
           if (index % 20 === 0) expected.push([requestOf(first), await hashReplica(first, requestOf(first), atOnce)]);
         }
 
-        // The second replica writes many entries at a time, so it keeps changes in blocks. It applies and compacts between slices.
+        // The second replica applies many entries at a time, so it stores changes in blocks. It applies and compacts
+        // between slices.
         Object.assign(limits, { hashSliceRecords: 2 });
         const { timers } = new Scheduler().host().runtime;
         const second = await openMvcc({ self: 2n, state: new MemoryState(), quotaBytes: 0, sequenced, timers });
@@ -97,7 +98,7 @@ describe('the state hash', () => {
     expect(PARTS.filter((name) => Buffer.compare(before[name], after[name]) !== 0)).toEqual([part]);
   });
 
-  it('is missing at a replica that has not applied the index', async () => {
+  it('is missing on a replica that has not applied the index', async () => {
     const store = await smallStore();
     const hashes = await hashReplica(store, { ...requestOf(store), index: store.appliedIndex + 1 }, atOnce);
     expect(PARTS.map((part) => hashes[part].length)).toEqual([0, 0, 0]);

@@ -1,7 +1,7 @@
-// The hashes of one replica's state at a revision, read from its disk in paced slices.
+// Hashes one replica's state at a revision, reading it from disk in rate-limited slices.
 //
-// Invariant: replicas that have applied the same log get the same hashes, whatever each has applied since, has physically removed
-// or keeps in blocks. A hash that a replica cannot compute exactly is left empty.
+// Invariant: replicas that have applied the same log get the same hashes, regardless of what each has applied since,
+// has physically removed or stores in blocks. A hash that a replica cannot compute exactly is left empty.
 
 import { createHash } from 'node:crypto';
 import type { StateHashRequest, StateHashResponse } from '../../proto/gen/divergence.js';
@@ -24,16 +24,16 @@ import { scanAt, scanCurrent } from '../mvcc/scan.js';
 import type { MvccStore } from '../mvcc/store.js';
 import type { StateSnapshot } from '../storage/types.js';
 
-/** Must change whenever the same state would get other hashes. */
+/** Must be incremented whenever the same state would produce different hashes. */
 export const HASH_FORMAT = 1;
 
 export const NO_HASHES: StateHashResponse = { keys: EMPTY, history: EMPTY, tables: EMPTY };
 
-/** Runs one slice of the work, and pauses as the cost requires. */
+/** Runs one slice of the work, pausing in proportion to its cost. */
 export type Pace = <T>(slice: () => Promise<T>) => Promise<T>;
 
 const TO_LAST = Buffer.of(0);
-/** Outcomes of a slice other than the position of the next one. */
+/** A slice returns the position of the next slice, or one of these symbols. */
 const DONE = Symbol('done');
 const UNAVAILABLE = Symbol('unavailable');
 type Next<Position> = Position | typeof DONE | typeof UNAVAILABLE;
@@ -44,7 +44,7 @@ class Digest {
   #sliceRecords = 0;
   #sliceBytes = 0;
 
-  /** `revision`: of the change; 0 for a version that is not hashed as a change. */
+  /** `revision` is the revision of a history event, or 0 when hashing a key rather than an event. */
   add(revision: number, { key, value, createRevision, modRevision, version, lease }: KeyValue): void {
     const head = this.#head;
     head.writeDoubleLE(revision, 0);
@@ -59,7 +59,7 @@ class Digest {
     this.#sliceBytes += key.length + value.length;
   }
 
-  /** Whether the current slice is full; the next one begins if so. */
+  /** Returns whether the current slice is full, and if so starts the next one. */
   endsSlice(): boolean {
     if (this.#sliceRecords < limits.hashSliceRecords && this.#sliceBytes < limits.hashSliceBytes) return false;
     this.#sliceRecords = 0;
@@ -105,7 +105,7 @@ async function historySlice(
       const revision = revisionOfChange(place);
       if (revision !== last && digest.endsSlice()) return revision;
       last = revision;
-      // A deletion has version 0, which no put has.
+      // A deletion is hashed with version 0, which distinguishes it from any put.
       const { type, kv } = decodeChange(revision, record);
       digest.add(revision, type === 'put' ? kv : { ...kv, createRevision: 0, version: 0, lease: 0n });
     }
@@ -127,13 +127,14 @@ async function hashTables(view: StateSnapshot, { index }: StateHashRequest): Pro
   return hash.update(UserTable.encode(UserTable.decode(view.getSync(metaKey('users')) ?? EMPTY))).digest();
 }
 
-/** Rejects with CorruptionError if a record is damaged or missing, and as `pace` does. */
+/** Rejects with CorruptionError if a record is damaged or missing, and with any error from `pace`. */
 export async function hashReplica(
   store: Pick<MvccStore, 'frozen'>,
   at: StateHashRequest,
   pace: Pace,
 ): Promise<StateHashResponse> {
-  // No view stays open during a pause: it would keep removed data, and data under a retired encryption key, on disk.
+  // Each slice opens its own view. A view held during a pause would keep deleted data, and data under a retired
+  // encryption key, on disk.
   const inView = <T>(read: (view: StateSnapshot) => Promise<T>): Promise<T | typeof UNAVAILABLE> =>
     pace(async () => {
       const view = await store.frozen();
@@ -156,7 +157,8 @@ export async function hashReplica(
       from = next;
     }
   };
-  // In the order in which they become unavailable: by the next entry, the next compaction, a compaction beyond the revision.
+  // Hash first what becomes unavailable first: tables with the next entry, history with the next compaction, keys with
+  // a compaction beyond the revision.
   const tables = await inView((view) => hashTables(view, at));
   const history = await inSlices(at.compactRevision + 1, historySlice);
   const keys = await inSlices<Buffer>(Buffer.alloc(0), keysSlice);

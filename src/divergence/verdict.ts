@@ -1,4 +1,4 @@
-// What the hashes of a group's replicas say about them.
+// Derives a verdict from the state hashes of a group's replicas.
 
 import type { StateHashResponse } from '../../proto/gen/divergence.js';
 import type { NodeId } from '../raft/types.js';
@@ -6,11 +6,14 @@ import type { NodeId } from '../raft/types.js';
 export type Verdict =
   /** A quorum of voters has the same keys, and no replica that responded differs in anything. */
   | { readonly kind: 'match' }
-  /** No difference, but too few responses. */
+  /** No difference was found, but too few replicas responded. */
   | { readonly kind: 'inconclusive' }
   /** These replicas differ from a quorum of voters. */
   | { readonly kind: 'minority'; readonly members: readonly NodeId[] }
-  /** Voters differ and no hash has a quorum. `isFinal`: none can get one from the voters that did not respond. */
+  /**
+   * Voters differ and no hash has a quorum. `isFinal`: the voters that did not respond could not complete a quorum
+   * either.
+   */
   | { readonly kind: 'noMajority'; readonly isFinal: boolean };
 
 type Responses = ReadonlyMap<NodeId, StateHashResponse>;
@@ -31,7 +34,7 @@ function judgePart(voters: readonly NodeId[], responses: Responses, part: keyof 
   return { kind: 'noMajority', isFinal: most + voters.length - votes.length < quorum };
 }
 
-/** Learners are judged, but have no vote. */
+/** Learners are checked against the voters' hash, but do not count towards the quorum. */
 export function judge(voters: readonly NodeId[], responses: Responses): Verdict {
   const keys = judgePart(voters, responses, 'keys');
   const all = [keys, judgePart(voters, responses, 'history'), judgePart(voters, responses, 'tables')];

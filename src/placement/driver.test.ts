@@ -10,7 +10,7 @@ import { PlacementDriver } from './driver.js';
 
 const REPLACE_AFTER_MS = 300_000;
 
-/** Five members, and one partition on three of them. */
+/** Five members and one partition, placed on three of them. */
 function start() {
   const scheduler = new Scheduler();
   const { runtime } = scheduler.host();
@@ -46,7 +46,7 @@ function start() {
     isConnected: (id) => !down.has(id),
     standings: { conf: () => ({ ...NO_CONF, voters: [1n, 2n, 3n] }) },
   });
-  /** What it writes when it looks after so long. */
+  /** Advances the clock by `ms`, runs the driver once and returns what it wrote. */
   const lookAfter = async (ms: number): Promise<string[]> => {
     await scheduler.advance(ms);
     driver.look();
@@ -56,7 +56,7 @@ function start() {
   return { leadership, voters, down, lookAfter };
 }
 
-it('a member is replaced when it was down for long enough in this term: between two terms nobody has looked', async () => {
+it('replaces a member only after it has been down long enough within the current term', async () => {
   const { leadership, down, lookAfter } = start();
   down.add(3n);
   expect(await lookAfter(0)).toEqual([]);
@@ -66,7 +66,7 @@ it('a member is replaced when it was down for long enough in this term: between 
   expect(await lookAfter(1)).toEqual([expect.stringMatching(/^1 2 [45]$/)]);
 });
 
-it('each move of a replica has its whole time before it is taken back, also one that follows another at once', async () => {
+it('gives each replica move its full timeout before rolling it back, even directly after another move', async () => {
   const { voters, lookAfter } = start();
   voters.set(1, [1n, 2n, 4n]);
   expect(await lookAfter(0)).toEqual([]);

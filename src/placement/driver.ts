@@ -1,5 +1,5 @@
-// The placement driver: runs wherever the system group's leader is, and decides by writing the placement table. The
-// groups' own leaders carry it out (reconfigurer.ts).
+// The placement driver runs on the system group's leader and records its decisions in the placement table. Each group's
+// own leader carries them out (reconfigurer.ts).
 
 import { Placement as PlacementChange, type PlacementInit } from '../../proto/gen/placement.js';
 import { limits } from '../limits.js';
@@ -14,10 +14,10 @@ import { nextFactor } from './replication-factor.js';
 import type { Standings } from './standings.js';
 
 export interface DriverOptions {
-  /** Of the partitions. */
+  /** The partitions' groups. */
   readonly groups: readonly GroupHandle[];
   readonly system: GroupHandle;
-  /** Those of them that own keys. Undefined: all. */
+  /** The partitions that own keys. Undefined: all of them. */
   readonly owners?: () => readonly number[];
   readonly self: NodeId;
   readonly runtime: Pick<Runtime, 'clock' | 'logger'>;
@@ -26,29 +26,31 @@ export interface DriverOptions {
   readonly grows?: boolean;
   /** This member's `--replication-factor`; undefined: it is not set. */
   readonly replicationFactor: number | undefined;
-  /** A member that is down for so long is replaced. */
+  /** A member that has been down for this long is replaced. */
   readonly replaceAfterMs: number;
   readonly isConnected: (id: NodeId) => boolean;
   readonly standings: Pick<Standings, 'conf'>;
 }
 
-/** Of a partition that nobody has told of yet: as if something were under way there. */
+/**
+ * Placeholder for a partition whose configuration is not known yet. It is joint, so it counts as a change in progress.
+ */
 const UNKNOWN: ConfState = { ...NO_CONF, votersOutgoing: [0n] };
 
 interface Move {
-  /** What the table says, to tell one move from the next. */
+  /** The voters in the placement table; identifies this move. */
   readonly voters: readonly NodeId[];
   readonly sinceMs: number;
 }
 
-/** What of this is in memory only may be lost with the driver: the next one waits a little longer, no more. */
+/** The driver's in-memory state is safe to lose: the next driver only restarts the timeouts. */
 export class PlacementDriver {
   readonly #options: DriverOptions;
   readonly #downSince = new Map<NodeId, number>();
   readonly #moves = new Map<number, Move>();
-  /** Until when a replica is not to be tried again there, by `partition/member`. */
+  /** Time until which a failed placement is not retried, by `partition/member`. */
   readonly #quarantine = new Map<string, number>();
-  /** What was seen when there was nothing to do. */
+  /** The planner's inputs when it last found nothing to do. */
   #idle: readonly unknown[] | undefined;
   #term = 0;
   #writing = false;
@@ -57,7 +59,7 @@ export class PlacementDriver {
     this.#options = options;
   }
 
-  /** What it goes by now. */
+  /** The current input for the planner. */
   view(): PlannerView {
     const { system, replicationFactor = limits.replicationFactorDefault, owners } = this.#options;
     const { members, leaving, zones } = system.store.memberTable;
@@ -67,10 +69,10 @@ export class PlacementDriver {
       places: [...members.values()]
         .filter((m) => !m.isLearner && !leaving.has(m.ID))
         .map((m) => ({ id: m.ID, zone: zones.get(m.ID) ?? '', down: this.#isDown(m.ID, now) })),
-      // Of one that leaves nobody waits to hear again.
+      // A member that is being removed gets no grace period: it counts as down as soon as it disconnects.
       present: new Set([...members.keys()].filter((id) => !this.#isDown(id, now, leaving.has(id) ? 0 : undefined))),
       partitions: this.#groups.map((group) => ({ number: group.id, conf: this.#conf(group) })),
-      // While keys move all partitions count alike: replicas move for the sake of those keys afterwards.
+      // During a key move all partitions are weighted equally; replicas are rebalanced for the moved keys afterwards.
       owners: system.store.routing.table.pending ? undefined : owners?.(),
       replicationFactor,
       ...(this.#quarantine.size + this.#downSince.size === 0 ? {} : { avoid: this.#avoid(now) }),
@@ -89,7 +91,8 @@ export class PlacementDriver {
     const others = view.partitions.filter(({ number }) => number !== partition);
     const planned: PlannerView = {
       ...view,
-      // Nothing else moves to make room, and an earlier release's entry for the partition does not count.
+      // Pin all partitions so that no other replica moves, and ignore any entry that an older release wrote for this
+      // one.
       table: {
         ...table,
         voters: new Map([...table.voters].filter(([number]) => number !== partition)),
@@ -106,24 +109,27 @@ export class PlacementDriver {
     return conf === undefined || conf.voters.length === 0 ? UNKNOWN : conf;
   }
 
-  /** Everything is where it should be, as far as this node knows. */
+  /** Whether all replicas are at their target, as far as this node knows. */
   get isIdle(): boolean {
     return this.#idle !== undefined && this.#moves.size === 0;
   }
 
-  /** Who is not connected may be back in a moment, and keeps what it has; it is given nothing, and counted on least. */
+  /**
+   * Avoids quarantined placements and disconnected members. A disconnected member may return soon, so it keeps its
+   * replicas, but it gets no new ones and is the first to lose a surplus one.
+   */
   #avoid(now: number): (partition: number, member: NodeId) => boolean {
     return (partition, member) =>
       this.#downSince.has(member) || (this.#quarantine.get(`${partition}/${member}`) ?? 0) > now;
   }
 
-  /** What could not be brought somewhere may be tried there again. */
+  /** Clears the quarantine, so that failed placements may be retried. */
   forgive(): void {
     this.#quarantine.clear();
     this.#idle = undefined;
   }
 
-  /** To be called again and again while this node leads the system group. */
+  /** Call periodically while this node leads the system group. */
   look(): void {
     const { system } = this.#options;
     const { term } = system.leadership;
@@ -132,13 +138,13 @@ export class PlacementDriver {
     if (this.#writing) return;
     const factor = this.#nextFactor();
     if (factor !== undefined) return this.#write(factor, term);
-    const stuck = this.#stuck();
+    const stuck = this.#rollbackOfStuckMove();
     const view = this.view();
-    // Working the target out costs milliseconds: not ten times a second for nothing.
-    const seen = seenIn(view, system.store.placement.version, system.store.memberTable.version);
-    if (stuck === undefined && this.#idle !== undefined && sameItems(this.#idle, seen)) return;
+    // Planning takes milliseconds and this runs ten times a second, so skip it if the inputs are unchanged.
+    const inputs = plannerInputs(view, system.store.placement.version, system.store.memberTable.version);
+    if (stuck === undefined && this.#idle !== undefined && sameItems(this.#idle, inputs)) return;
     const change = stuck ?? nextPlacement(view);
-    this.#idle = change === undefined ? seen : undefined;
+    this.#idle = change === undefined ? inputs : undefined;
     if (change !== undefined) this.#write(change, term);
   }
 
@@ -169,8 +175,8 @@ export class PlacementDriver {
     return since !== undefined && now - since >= afterMs;
   }
 
-  /** A move that has not come to its end in time is taken back, and not tried again for a while. */
-  #stuck(): PlacementInit | undefined {
+  /** Returns the change that rolls back a timed-out move, if any, and quarantines the move's destination. */
+  #rollbackOfStuckMove(): PlacementInit | undefined {
     const { system } = this.#options;
     const now = this.#now();
     for (const group of this.#groups) {
@@ -184,21 +190,24 @@ export class PlacementDriver {
       const move = this.#moves.get(id);
       if (move === undefined || move.voters !== voters) this.#moves.set(id, { voters, sinceMs: now });
       else if (now - move.sinceMs >= limits.replicaMoveTimeoutMs && !isJoint(confState)) {
-        const coming = voters.filter((member) => !confState.voters.includes(member));
-        if (coming.length === 0) continue;
-        this.#takeBack(id, coming, now);
+        const incoming = voters.filter((member) => !confState.voters.includes(member));
+        if (incoming.length === 0) continue;
+        this.#abortMove(id, incoming, now);
         return { partitions: [{ partition: id, voters: [...confState.voters] }] };
       }
     }
     return undefined;
   }
 
-  #takeBack(partition: number, coming: readonly NodeId[], now: number): void {
+  #abortMove(partition: number, incoming: readonly NodeId[], now: number): void {
     for (const [key, until] of this.#quarantine) if (until <= now) this.#quarantine.delete(key);
-    for (const member of coming) this.#quarantine.set(`${partition}/${member}`, now + limits.replicaQuarantineMs);
+    for (const member of incoming) this.#quarantine.set(`${partition}/${member}`, now + limits.replicaQuarantineMs);
     this.#moves.delete(partition);
-    const members = coming.map((id) => id.toString(16));
-    this.#options.runtime.logger.warn({ partition, members }, 'a replica did not catch up in time: its move is undone');
+    const members = incoming.map((id) => id.toString(16));
+    this.#options.runtime.logger.warn(
+      { partition, members },
+      'replica did not catch up in time; rolling back its move',
+    );
   }
 
   #write(change: PlacementInit, term: number): void {
@@ -209,7 +218,7 @@ export class PlacementDriver {
     if (shown.length > 0) this.#options.runtime.logger.info({ partitions: shown }, 'placing replicas');
     this.#options.system
       .propose(CommandKind.place, PlacementChange.encode(change), undefined, term)
-      // Whoever leads next decides anew.
+      // On failure, the current or next leader plans again.
       .catch(() => {})
       .finally(() => {
         this.#writing = false;
@@ -221,8 +230,11 @@ export class PlacementDriver {
   }
 }
 
-/** Everything that a decision depends on; who may be tried again some time is looked at together with the rest. */
-function seenIn(view: PlannerView, placement: number, members: number): unknown[] {
+/**
+ * All inputs of a planning decision, flattened for comparison. Includes `avoid`, so an expired quarantine counts as a
+ * change.
+ */
+function plannerInputs(view: PlannerView, placement: number, members: number): unknown[] {
   const down = view.places.map((p) => p.down);
   const { avoid } = view;
   const avoided =

@@ -1,4 +1,4 @@
-// At the system group's leader: creates the Raft group of a partition that is about to get its first keys.
+// Runs on the system group's leader and creates the Raft group of a partition that is about to get its first keys.
 
 import { Placement } from '../../proto/gen/placement.js';
 import { errors } from '../errors.js';
@@ -18,7 +18,7 @@ export interface GroupCreatorOptions {
   readonly self: NodeId;
   readonly runtime: Pick<Runtime, 'logger'>;
   readonly isConnected: (id: NodeId) => boolean;
-  /** Makes this member follow the placement table at once. */
+  /** Triggers immediate reconciliation with the placement table on this member. */
   readonly kick: () => void;
 }
 
@@ -55,7 +55,7 @@ export class GroupCreator {
 
   #checkedFounders(partition: number): readonly NodeId[] {
     const { system, self, isConnected } = this.#options;
-    // A member of an earlier release would go on with its own idle group for the partition.
+    // A member on an older release would keep using its own idle group for the partition.
     if (system.store.memberTable.incarnation === 0n) throw errors.upgradeUnfinished();
     const founders = this.foundersFor(partition);
     const running = founders.filter((id) => id === self || isConnected(id));

@@ -26,7 +26,7 @@ const cluster = (
 });
 const first = partition(1, [1n, 2n, 3n]);
 
-describe('a cluster that grows', () => {
+describe('automatic splits and merges', () => {
   it.each<[string, ClusterLoad, string]>([
     ['three members: two partitions would only cost', cluster(3, { 1: 1 }, [first, asleep(2, 1n, 2n, 3n)]), 'nothing'],
     [

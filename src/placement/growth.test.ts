@@ -7,7 +7,7 @@ import { limits } from '../limits.js';
 import { Growth } from './growth.js';
 import type { Router } from './types.js';
 
-/** A busy partition on three members of four, and one in reserve. A split that is asked for never comes. */
+/** A busy partition on three of four members, and one partition in reserve. Requested splits never take effect. */
 function start() {
   const scheduler = new Scheduler();
   const { runtime } = scheduler.host();
@@ -43,9 +43,9 @@ function start() {
   return { growth, alarms, asked, looks };
 }
 
-it('a partition is split when that was wanted for some looks in a row, each time anew', async () => {
+it('requests a split after enough consecutive samples, and counts again from zero afterwards', async () => {
   const { growth, alarms, asked, looks } = start();
-  // With the first one nobody knows yet how much is written.
+  // The first sample gives no write rate yet.
   const first = 1 + limits.growthLooksToSplit;
   await looks(first + limits.growthLooksToSplit);
   const steps = [first, first + limits.growthLooksToSplit];

@@ -1,5 +1,5 @@
-// A cluster that grows splits its partitions by itself, and joins them again. The system group's leader looks how much there is
-// to do, and acts when it has wanted the same step for a while: one at a time, and nothing else meanwhile.
+// Automatic splits and merges for `--partitions auto`. The system group's leader samples the load periodically and acts
+// once several consecutive samples call for the same step. It takes one step at a time.
 
 import { RoutingEdit } from '../../proto/gen/routing.js';
 import { FIRST_PARTITION } from '../../proto/slots.js';
@@ -21,7 +21,7 @@ export interface GrowthOptions {
   readonly isConnected: (id: NodeId) => boolean;
 }
 
-/** Where a partition's log stood at the last look. */
+/** A partition's applied index at the previous sample. */
 interface Mark {
   readonly index: number;
   readonly atMs: number;
@@ -30,24 +30,24 @@ interface Mark {
 export class Growth {
   readonly #options: GrowthOptions;
   readonly #marks = new Map<number, Mark>();
-  /** Partitions whose keys nearly all stay together, and when to look again. */
-  readonly #whole = new Map<number, number>();
+  /** Partitions whose keys cannot be divided, with the time at which to check them again. */
+  readonly #indivisibleUntil = new Map<number, number>();
   readonly #timer: { cancel(): void };
   #wanted: GrowthStep | undefined;
-  /** For how many looks in a row. */
-  #looks = 0;
+  /** Number of consecutive samples that called for the wanted step. */
+  #samples = 0;
   #isBusy = false;
 
   constructor(options: GrowthOptions) {
     this.#options = options;
-    this.#timer = options.runtime.timers.every(limits.growthLookMs, () => void this.#look());
+    this.#timer = options.runtime.timers.every(limits.growthLookMs, () => void this.#sample());
   }
 
   close(): void {
     this.#timer.cancel();
   }
 
-  async #look(): Promise<void> {
+  async #sample(): Promise<void> {
     const { system } = this.#options.router;
     if (this.#isBusy) return;
     const { routing, alarms } = system.store;
@@ -57,9 +57,9 @@ export class Growth {
       const load = await this.#load();
       this.#want(load && nextGrowth(load));
       const step = this.#wanted;
-      if (step === undefined || this.#looks < looksTo(step)) return;
+      if (step === undefined || this.#samples < samplesNeeded(step)) return;
       this.#want(undefined);
-      await this.#take(step);
+      await this.#execute(step);
     } finally {
       this.#isBusy = false;
     }
@@ -67,16 +67,16 @@ export class Growth {
 
   #want(step: GrowthStep | undefined): void {
     const isSame = step !== undefined && step.kind === this.#wanted?.kind && step.from === this.#wanted.from;
-    this.#looks = isSame ? this.#looks + 1 : 1;
+    this.#samples = isSame ? this.#samples + 1 : 1;
     this.#wanted = step;
   }
 
-  /** Undefined: somebody does not tell, or was not asked before. */
+  /** Samples the load. Undefined if a partition did not respond or has no previous sample. */
   async #load(): Promise<ClusterLoad | undefined> {
     const { router, creator, self, isConnected } = this.#options;
     const { memberTable, placement, quotaBytes } = router.system.store;
     const busy = new Map<NodeId, number>();
-    // Partitions without a group are all alike: one of them is enough to choose from.
+    // Partitions without a group are interchangeable, so one is enough as a split target.
     const unused = router.groups.find(({ id }) => !creator.has(id));
     const groups = router.groups.filter((group) => creator.has(group.id) || group === unused);
     const partitions = await Promise.all(groups.map((group) => this.#loadOf(group, busy)));
@@ -94,7 +94,7 @@ export class Growth {
     const placed = router.system.store.placement.voters.get(group.id) ?? [];
     const voters = creator.has(group.id) ? placed : creator.foundersFor(group.id);
     const about = { number: group.id, slots, voters };
-    // Those that sleep are let sleep.
+    // Do not query empty partitions: that would wake their quiescent groups.
     if (slots === 0) return { ...about, leader: 0n, writes: 0, sizeBytes: 0 };
     const standing = await askStanding(group, limits.standingAskMs, { unconfirmed: true }).catch(() => undefined);
     if (standing === undefined) return undefined;
@@ -104,24 +104,24 @@ export class Growth {
     const atMs = runtime.clock.monotonicMs();
     this.#marks.set(group.id, { index, atMs });
     if (before === undefined || atMs <= before.atMs) return undefined;
-    const isWhole = atMs < (this.#whole.get(group.id) ?? 0);
+    const isWhole = atMs < (this.#indivisibleUntil.get(group.id) ?? 0);
     return { ...about, isWhole, leader, sizeBytes, writes: (1_000 * (index - before.index)) / (atMs - before.atMs) };
   }
 
-  /** Else all that it does goes to another partition, or stays. */
+  /** Splitting a partition whose keys cannot be divided would move either all of its load or none. */
   async #canSplit(partition: number): Promise<boolean> {
     const { router, runtime } = this.#options;
     const group = router.groups[partition - FIRST_PARTITION] as GroupHandle;
     if (await isDivisible(group.reader, router.routes.view.slots)) return true;
-    this.#whole.set(partition, runtime.clock.monotonicMs() + limits.growthWholeMs);
+    this.#indivisibleUntil.set(partition, runtime.clock.monotonicMs() + limits.growthWholeMs);
     runtime.logger.warn(
       { partition },
-      'a busy partition is not split, as nearly all of its keys belong together: a routing rule can spread them',
+      'cannot split a busy partition: nearly all of its keys hash to one slot; a routing rule can spread them',
     );
     return false;
   }
 
-  async #take({ kind, from, to }: GrowthStep): Promise<void> {
+  async #execute({ kind, from, to }: GrowthStep): Promise<void> {
     const { router, runtime } = this.#options;
     const edit = RoutingEdit.encode({ slots: { from, to, all: kind === 'merge' } });
     try {
@@ -131,11 +131,11 @@ export class Growth {
         runtime.logger.warn({ from, to }, 'splitting a busy partition automatically; --auto-split=false prevents this');
       await router.system.callLeader(PeerMethod.routingChange, edit, undefined, true);
     } catch (error) {
-      // Whoever leads then looks anew.
-      runtime.logger.warn({ from, to, error: String(error) }, 'keys do not move to another partition now');
+      // The current or next leader decides again from later samples.
+      runtime.logger.warn({ from, to, error: String(error) }, 'automatic split or merge failed to start');
     }
   }
 }
 
-const looksTo = ({ kind }: GrowthStep): number =>
+const samplesNeeded = ({ kind }: GrowthStep): number =>
   kind === 'split' ? limits.growthLooksToSplit : limits.growthLooksToMerge;

@@ -62,7 +62,7 @@ describe('an incarnation', () => {
   });
 });
 
-it('a member that is being removed does not hold new kinds of log entries back', () => {
+it('a member that is being removed does not block new kinds of log entries', () => {
   const unaware = (isLeaving: boolean) => unawareMember(scene({ isLeaving }).system, 1n, (id) => id !== 3n)?.ID;
   expect([unaware(false), unaware(true)]).toEqual([3n, undefined]);
 });

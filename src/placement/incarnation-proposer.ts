@@ -1,4 +1,4 @@
-// Gives a cluster its incarnation ID through the system group's log (docs/design/incarnations.md).
+// Proposes the cluster's incarnation ID through the system group's log (docs/design/incarnations.md).
 
 import { limits } from '../limits.js';
 import { LogVersion } from '../multiraft/log-version.js';
@@ -27,7 +27,7 @@ export class IncarnationProposer {
     this.#options = options;
   }
 
-  /** Call it whenever the leadership, the applied state or a peer's connection may have changed. */
+  /** Call whenever the leadership, the applied state or a peer's connection may have changed. */
   propose(): void {
     const { system, lineage } = this.#options;
     if (this.#isApplied || this.#isProposing) return;
@@ -35,14 +35,14 @@ export class IncarnationProposer {
     const { incarnation, legacy } = lineage();
     if (incarnation !== 0n) {
       if (leader !== NO_NODE) this.#run(this.#proposeAgain(incarnation));
-    } else if (ready && (!legacy || this.#isUnderstood())) this.#run(this.#proposeNew());
+    } else if (ready && (!legacy || this.#isSupportedByAll())) this.#run(this.#proposeNew());
   }
 
   get #isApplied(): boolean {
     return this.#options.system.store.memberTable.incarnation !== 0n;
   }
 
-  /** A proposal that fails is repeated at the next call of `propose`. */
+  /** A failed proposal is retried at the next call of `propose`. */
   #run(proposal: Promise<unknown>): void {
     this.#isProposing = true;
     const done = (): void => {
@@ -53,25 +53,28 @@ export class IncarnationProposer {
 
   #proposeNew(): Promise<unknown> {
     const { system, runtime, lineage } = this.#options;
-    // After a downgrade, a member may still have the entry of the former incarnation to apply.
+    // Reuse the former incarnation after a downgrade: some member may not have applied its entry yet.
     const payload = encodeIncarnation(lineage().formerIncarnation || runtime.random.uint64() || 1n);
     return system.propose(CommandKind.changeMember, payload, limits.requestTimeoutMs, system.leadership.term);
   }
 
-  /** A state that is up to date lacks the incarnation only after a downgrade of this member alone. The others ignore the entry. */
+  /**
+   * Proposes the known incarnation again if the up-to-date local state lacks it, which happens only when this member
+   * alone was downgraded. The other members ignore the entry.
+   */
   async #proposeAgain(incarnation: bigint): Promise<void> {
     const { system } = this.#options;
     await system.readIndex();
     if (!this.#isApplied) await system.propose(CommandKind.changeMember, encodeIncarnation(incarnation));
   }
 
-  #isUnderstood(): boolean {
+  #isSupportedByAll(): boolean {
     const { system, self, peer } = this.#options;
     const { members, leaving } = system.store.memberTable;
     return [...members.keys(), ...membersOf(system.store.confState)].every((id) => {
       const { up = false, logVersion = 0 } = peer(id) ?? {};
       if (id === self || logVersion >= LogVersion.incarnations) return true;
-      // A connected member of an earlier release may be needed for a quorum, even while it is being removed.
+      // A connected member on an older release may be needed for a quorum, even while it is being removed.
       return !up && leaving.has(id);
     });
   }

@@ -1,4 +1,4 @@
-// A node joins its cluster: it asks the members that it was told of who it is there, and tells the cluster its name.
+// Joining a cluster: the node asks the configured members for its member ID, then publishes its name and client URLs.
 
 import type { MemberAnswer } from '../../proto/gen/peer.js';
 import { Member } from '../../proto/gen/rpc.js';
@@ -27,33 +27,33 @@ export interface FounderOptions {
 }
 
 /**
- * For a founder without data: how many partitions the cluster has, if one of its members runs. Rejects with ConfigError or
- * RemovedError when the founder has been part of that cluster before.
+ * For a founding member without data: returns the cluster's partition settings, or undefined if no other member is
+ * running. Rejects with ConfigError or RemovedError if this member has already been part of that cluster.
  */
 export async function partitionsThere(
   options: FounderOptions,
 ): Promise<Pick<MemberAnswer, 'partitions' | 'grows'> | undefined> {
   const { addresses, clusterId, memberId, peerUrls = [], dataDir = 'its data directory', runtime } = options;
-  const standings = await askStanding(runtime, addresses, { clusterId, memberId, peerUrls });
-  refuseRestartWithoutData(standings, { memberId, directoryId: 0n, dataDir });
-  const [there] = standings;
+  const responses = await askStanding(runtime, addresses, { clusterId, memberId, peerUrls });
+  refuseRestartWithoutData(responses, { memberId, directoryId: 0n, dataDir });
+  const [there] = responses;
   return there && { partitions: there.partitions, grows: there.grows };
 }
 
 export interface JoinOptions {
-  /** `host:port` of the members that the configuration names, without this one's. */
+  /** `host:port` of the other members in the configuration. */
   readonly addresses: readonly string[];
   readonly peerUrls: readonly string[];
-  /** 0: whatever the cluster has. */
+  /** Expected number of partitions. 0: accept the cluster's. */
   readonly partitions: number;
-  /** Undefined: whatever the cluster has. */
+  /** Expected routing rules. Undefined: accept the cluster's. */
   readonly routingRules?: readonly string[] | undefined;
   readonly runtime: Runtime;
 }
 
 /**
- * Resolves to a member's answer. A member may not know yet of the addition that another one answered: all are asked
- * again for a while. Rejects with ConfigError, which holds the last refusal.
+ * Resolves to the response of the first member that accepts the join. Retries all members until the timeout, because
+ * some may not have applied the `member add` yet. Rejects with a ConfigError that contains the last refusal.
  */
 export async function askToJoin(options: JoinOptions): Promise<MemberAnswer> {
   const { addresses, peerUrls, partitions, routingRules, runtime } = options;
@@ -67,26 +67,27 @@ export async function askToJoin(options: JoinOptions): Promise<MemberAnswer> {
   let refused: string | undefined;
   do {
     for (const address of addresses) {
-      const answer = await askMember(runtime, address, { peerUrls: [...peerUrls], partitions, ...rules });
-      if (answer !== undefined && answer.refused === '') return answer;
-      if (answer !== undefined) refused = answer.refused;
-      // It knows the cluster: asking again would not change that.
-      if (answer !== undefined && answer.partitions > 0) throw new ConfigError(answer.refused);
+      const response = await askMember(runtime, address, { peerUrls: [...peerUrls], partitions, ...rules });
+      if (response !== undefined && response.refused === '') return response;
+      if (response !== undefined) refused = response.refused;
+      // A refusal that includes the cluster's settings is final, so do not retry.
+      if (response !== undefined && response.partitions > 0) throw new ConfigError(response.refused);
     }
     await sleep(runtime.timers, PAUSE_MS);
   } while (runtime.clock.monotonicMs() < deadline);
   throw new ConfigError(
     refused ??
-      `cannot fetch cluster info from peer urls: none of ${addresses.join(', ')} answered: correct --initial-cluster, or start the members there`,
+      `cannot fetch cluster info from peer urls: none of ${addresses.join(', ')} responded: correct --initial-cluster, or start the members there`,
   );
 }
 
 const PUBLISH_PAUSE_MS = 10;
 
 /**
- * A member tells its name and client URLs through the log, as etcd's members do. Resolves when it has caught up with a leader and the cluster knows its attributes; tries
- * again until then, since without a quorum there is nothing else to do. Rejects when the node stops.
- * `needsIncarnation`: it also waits for the cluster's incarnation, which the leader of a new cluster proposes at once.
+ * Publishes this member's name and client URLs through the log, as etcd does. Resolves once the member has caught up
+ * with a leader and its attributes are applied. Retries until then, and rejects when the node stops. If
+ * `needsIncarnation` returns true, also waits for the cluster's incarnation, which the leader of a new cluster proposes
+ * immediately.
  */
 export async function publishSelf(
   group: Group,
@@ -124,11 +125,13 @@ export async function publishSelf(
       return;
     } catch (error) {
       if (!(error instanceof RpcError) || errors.stopped.is(error)) throw error;
-      runtime.logger.warn({ error: error.message }, 'not joined yet: waiting for a leader');
+      runtime.logger.warn({ error: error.message }, 'not yet joined to the cluster; waiting for a leader');
       await sleep(runtime.timers, PUBLISH_PAUSE_MS);
     }
   }
 }
 
-/** In what a member says of itself: where the others reach it, and whether it votes, is for the table to say. */
+/**
+ * Compares only the attributes that a member publishes itself. Peer URLs and learner status belong to the member table.
+ */
 const sameMember = (a: Member, b: Member): boolean => a.name === b.name && a.clientURLs.join() === b.clientURLs.join();

@@ -1,5 +1,5 @@
-// When a member that joins, or a learner that is promoted, really counts. The system group is small, so a member catches up with it
-// long before it has the keys. An operator who sees a ready member expects the failure tolerance that etcd would have then.
+// Decides when a joining member or a promoted learner is ready. The system group is small, so a member catches up with
+// it long before it has the keys. A member that reports ready should provide the same failure tolerance as in etcd.
 
 import { membersOf } from '../raft/conf-change.js';
 import type { NodeId } from '../raft/types.js';
@@ -8,13 +8,13 @@ import type { Runtime } from '../runtime/ports.js';
 import type { PlacementOperations } from './operations.js';
 import type { Router } from './types.js';
 
-/** A learner may be promoted when it has this share of the leader's log (etcd's figure). */
+/** A learner may be promoted once it has this fraction of the leader's log (the same threshold as etcd). */
 const READY_SHARE = 0.9;
 const POLL_MS = 20;
 
 export const isInSync = (matchIndex: number, leaderIndex: number): boolean => matchIndex >= leaderIndex * READY_SHARE;
 
-/** Whether a learner has caught up with every partition in use. Rejects with RpcError when one has no leader. */
+/** Whether a learner has caught up with every partition in use. Rejects with RpcError if a partition has no leader. */
 export async function hasCaughtUp(
   { inUse, system }: Pick<Router, 'inUse' | 'system'>,
   operations: Pick<PlacementOperations, 'show'>,
@@ -31,12 +31,15 @@ export function votesWhereNeeded({ inUse, system }: Pick<Router, 'inUse' | 'syst
   const { confState, memberTable, placement } = system.store;
   if (!confState.voters.includes(id)) return false;
   const voters = [...memberTable.members.values()].filter((m) => !m.isLearner && !memberTable.leaving.has(m.ID));
-  // With several partitions, one that has no quorum must not keep this member from serving the others.
+  // With several partitions, a partition without quorum must not keep this member from serving the others.
   if (inUse.length > 1 || voters.length > placement.replicationFactor) return true;
   return inUse.every(({ store }) => store.confState.voters.includes(id));
 }
 
-/** Resolves when this member's vote counts, or when a learner has the keys; at once after a stop or the start of its removal. */
+/**
+ * Resolves when this member votes or, for a learner, has the keys. Resolves immediately if it is stopping or being
+ * removed.
+ */
 export async function untilVoting(
   router: Pick<Router, 'inUse' | 'system'>,
   self: NodeId,

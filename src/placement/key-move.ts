@@ -1,4 +1,5 @@
-// What a pending change of routing moves: which keys, between which partitions, and the tables that follow each other meanwhile.
+// Computes what a pending routing change moves: which keys, between which partitions, and the routing table after each
+// step.
 
 import type { KeyMove, SlotRun } from '../../proto/gen/hexkeep.js';
 import type { RoutingPast, RoutingStamp, RoutingTable, SlotMove } from '../../proto/gen/routing.js';
@@ -14,13 +15,17 @@ export interface KeyRange {
 }
 
 export interface PagePlan {
-  /** The table that the page continues, and the term of the system group's leader that drives the move. */
+  /**
+   * Identifies the table that the page was planned on, and the term of the system group's leader that drives the move.
+   */
   readonly stamp: RoutingStamp;
-  /** Of each partition. 0: as many as a page may have. */
+  /** Maximum keys per partition. 0: the page size limit. */
   readonly keysMax: number;
 }
 
-/** `behind`: a page was decided, and the next one is due at once. `stuck`: no key could move. */
+/**
+ * `behind`: the page was committed, but the move lags and the next page is due immediately. `stuck`: no key could move.
+ */
 export type PageOutcome = 'moved' | 'behind' | 'stuck';
 
 const TO_LAST = Buffer.of(0);
@@ -28,7 +33,7 @@ const FIRST_KEY = Buffer.of(0);
 
 type Pending = Pick<RoutingTable, 'rules' | 'next' | 'moved'>;
 
-/** Where keys may still have to move, in order. */
+/** The key ranges that may still contain keys to move, in key order. */
 export function rangesToMove({ rules, next, moved }: Pending): KeyRange[] {
   const prefixes = outermost(differing(rules, next).map(({ prefix }) => prefix)).sort(Buffer.compare);
   const ranges = sameRules(rules, next)
@@ -40,7 +45,10 @@ export function rangesToMove({ rules, next, moved }: Pending): KeyRange[] {
   });
 }
 
-/** A change of the rules moves keys between all that own some; one of the slot table between those whose slots it changes. */
+/**
+ * The partitions involved in a move: all key owners for a rule change, or the old and new slot owners for a slot
+ * change.
+ */
 export function partitionsOfMove({ rules, next }: Pending, now: SlotMap, then: SlotMap): readonly number[] {
   if (!sameRules(rules, next)) return now.owners;
   const found = new Set(
@@ -49,18 +57,18 @@ export function partitionsOfMove({ rules, next }: Pending, now: SlotMap, then: S
   return [...found].sort((a, b) => a - b);
 }
 
-/** Those of them that may lose keys. */
+/** The partitions that may lose keys in the move. */
 export const givers = ({ rules, next }: Pending, now: SlotMap, then: SlotMap): readonly number[] =>
   sameRules(rules, next) ? ownersOf(movedRuns(now, then), now) : now.owners;
 
-/** Each once, however many runs it has. */
+/** The distinct owners of the slot runs. */
 const ownersOf = (runs: readonly { first: number }[], map: SlotMap): number[] => [
   ...new Set(runs.map(({ first }) => map.partitionOfSlot(first))),
 ];
 
-/** Slots that have another owner in the second table. */
+/** The slot runs whose owner differs between the two maps. */
 function movedRuns(now: SlotMap, then: SlotMap): { first: number; last: number }[] {
-  // Within one of these both tables name one owner each.
+  // Between two consecutive boundaries, each map has a single owner.
   const firsts = [...new Set([...now.runs, ...then.runs].map(({ first }) => first))].sort((a, b) => a - b);
   return firsts.flatMap((first, i) => {
     if (now.partitionOfSlot(first) === then.partitionOfSlot(first)) return [];
@@ -68,7 +76,7 @@ function movedRuns(now: SlotMap, then: SlotMap): { first: number; last: number }
   });
 }
 
-/** For those who look on. Undefined: no keys are moving. */
+/** Describes the current key move for status output. Undefined if no keys are moving. */
 export function moveUnderWay(view: Pick<RoutingView, 'table' | 'slots' | 'next'>): KeyMove | undefined {
   const { table, slots: now, next: then } = view;
   if (!table.moving) return undefined;
@@ -79,7 +87,7 @@ export function moveUnderWay(view: Pick<RoutingView, 'table' | 'slots' | 'next'>
   return { from, to: then.partitionOfSlot(run.first), all: then.slotsOf(from) === 0, keysMoved };
 }
 
-/** A slot table in which slots of one partition are another one's. */
+/** Returns the slot table after half or all of the slots of `from` have moved to `to`. */
 export function movedSlots(now: SlotMap, { from, to, all }: SlotMove): SlotRun[] {
   const known = (partition: number): boolean => partition >= 1 && partition <= now.partitions;
   if (!known(from) || !known(to)) throw errors.noSuchPartition();
@@ -105,7 +113,7 @@ export function movedSlots(now: SlotMap, { from, to, all }: SlotMove): SlotRun[]
   return runs;
 }
 
-/** Of the same pending change, when all keys before `moved` are in their new places. */
+/** The pending table after another page: all keys before `moved` are in their new partitions. */
 export const movedOn = (table: RoutingTable, moved: Uint8Array, keys: number): RoutingTable => ({
   ...table,
   step: table.step + 1,
@@ -113,7 +121,7 @@ export const movedOn = (table: RoutingTable, moved: Uint8Array, keys: number): R
   keysMoved: table.keysMoved + keys,
 });
 
-/** With a pending change in force. `past`: what history from before it needs. */
+/** The table after the pending change has taken effect. `past` records where older history is stored. */
 export const inForce = (pending: RoutingTable, past: readonly RoutingPast[]): RoutingTable => ({
   ...pending,
   pending: false,
@@ -130,7 +138,10 @@ export const inForce = (pending: RoutingTable, past: readonly RoutingPast[]): Ro
   throttled: false,
 });
 
-/** H6: in force since `until`. History from before may lie in partitions that have the keys no more. */
+/**
+ * H6: the `past` records for a change that took effect at revision `until`. Older history stays in the keys' former
+ * partitions.
+ */
 export function pastOf(pending: RoutingTable, now: SlotMap, then: SlotMap, until: number): readonly RoutingPast[] {
   const { past, rules, next } = pending;
   const runs = movedRuns(now, then);
@@ -138,11 +149,11 @@ export function pastOf(pending: RoutingTable, now: SlotMap, then: SlotMap, until
     const slots = runs.flatMap(({ first, last }) => [first, last]);
     return [...past, { prefix: EMPTY, until, slots, partitions: ownersOf(runs, now) }];
   }
-  // One that has always had everything keeps it.
+  // If one partition has always owned all keys, it also has all history.
   if (now.owners.length === 1 && past.length === 0) return past;
   const prefixes = differing(rules, next).map(({ prefix }) => prefix);
   const others = past.filter((one) => one.slots.length > 0 || !prefixes.some((prefix) => isSame(prefix, one.prefix)));
-  // By other rules a key had another slot: what was told of slots before does not find it.
+  // Under the old rules a key hashed to a different slot, so slots cannot locate its history: list all former owners.
   const known = past.every((one) => one.partitions.length > 0);
   const partitions = known ? [...new Set([...now.owners, ...past.flatMap((one) => one.partitions)])] : [];
   return [...others, ...prefixes.map((prefix) => ({ prefix, until, slots: [], partitions }))];

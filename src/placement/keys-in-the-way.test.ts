@@ -17,7 +17,7 @@ const names = Array.from({ length: KEYS }, (_, i) => Buffer.from(`fleet/v${Strin
 const OWNER = new SlotMap(P).partitionOf(names[0] as Buffer);
 const MOVED = names.filter((name) => new SlotMap(P, [RULE]).partitionOf(name) !== OWNER);
 
-/** At the partition that has them. `onRead`: called for each batch that is read. */
+/** Yields the keys of the partition that owns them. Calls `onRead` for each batch. */
 async function* keysFrom(from: Uint8Array, end: Uint8Array, onRead: (count: number) => void) {
   const found = names.filter((key) => Buffer.compare(key, from) >= 0 && Buffer.compare(key, end) < 0);
   for (let at = 0; at < found.length; at += limits.rangeBatchKeys) {
@@ -27,7 +27,7 @@ async function* keysFrom(from: Uint8Array, end: Uint8Array, onRead: (count: numb
   }
 }
 
-/** `answered`: called for each page with how many keys were read for it. Throws what the page fails with. */
+/** Calls `answered` for each page with the number of keys read. If it throws, the page fails with that error. */
 function groupsOf(answered: (read: number) => void): readonly GroupHandle[] {
   return Array.from({ length: P }, (_, i) => {
     const id = i + 1;
@@ -48,7 +48,7 @@ function groupsOf(answered: (read: number) => void): readonly GroupHandle[] {
   });
 }
 
-it('all keys that a rule would move are counted, a bounded number at a time', async () => {
+it('counts all keys that a rule would move, in pages of bounded size', async () => {
   const pages: number[] = [];
   const groups = groupsOf((read) => pages.push(read));
   expect(await countKeysInTheWay(groups, TABLE, () => 1_000, timers)).toEqual({
@@ -67,7 +67,7 @@ it.each([
       throw errors.timeout();
     },
   ],
-])('what was counted is told where the caller waits no longer, %s a page is looked at', async (_, fail) => {
+])('returns a partial count if the caller runs out of time %s a page is scanned', async (_, fail) => {
   let leftMs = 1_000;
   const groups = groupsOf((read) => {
     if (read === 0) return;
@@ -80,7 +80,7 @@ it.each([
   expect(keys).toBeLessThan(MOVED.length);
 });
 
-it('a partition that does not answer is no caller without time', async () => {
+it('rejects if a partition does not respond while the caller still has time', async () => {
   const groups = groupsOf(() => {
     throw errors.timeout();
   });
@@ -89,7 +89,7 @@ it('a partition that does not answer is no caller without time', async () => {
   );
 });
 
-it('neither is one that answers nothing to a caller who waits for a moment only', async () => {
+it('rejects if a partition returns no page at all, even when the caller has a short timeout', async () => {
   let asked = 0;
   const groups = groupsOf((read) => {
     if (read > 0 && ++asked === 1) throw errors.timeout();
@@ -97,7 +97,7 @@ it('neither is one that answers nothing to a caller who waits for a moment only'
   await expect(countKeysInTheWay(groups, TABLE, () => 1_000, timers)).rejects.toThrow(errors.rulesUnanswered().message);
 });
 
-it('a page that is given up a moment before the caller goes is not asked for again and again', async () => {
+it('does not keep retrying a page that times out just before the deadline of the caller', async () => {
   let asked = 0;
   const groups = groupsOf((read) => {
     if (read > 0 && ++asked > 1 && asked < 100) throw errors.timeout();
@@ -106,7 +106,7 @@ it('a page that is given up a moment before the caller goes is not asked for aga
   expect([isPart, asked]).toEqual([true, 2]);
 });
 
-it('H2: a partition looks no longer than it takes to know that there are many', async () => {
+it('H2: a partition stops scanning once the count reaches its limit', async () => {
   let read = 0;
   const keys = (from: Uint8Array, end: Uint8Array) =>
     keysFrom(from, end, (count) => {

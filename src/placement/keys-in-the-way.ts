@@ -1,4 +1,4 @@
-// How many keys a change of the routing rules would move: what a partition finds, and all of them together.
+// Counts the keys that a change of routing rules would move, per partition and in total.
 
 import {
   RoutingFollow,
@@ -16,8 +16,9 @@ import { rangesToMove } from './key-move.js';
 import { RoutingView } from './routing-view.js';
 
 /**
- * At a partition. H2: looked for after the pending change is applied, which lets no more of them in. So what this finds, or does not
- * find, holds whoever leads the partition by now. `page`: only among the next keys.
+ * Counts this partition's keys that the change would move. H2: once the pending change is applied, no more such keys
+ * can be written, so a count taken then stays valid across leader changes. With `page`, scans only the next page of
+ * keys.
  */
 export async function keysInTheWay(
   { id, store }: Pick<GroupHandle, 'id' | 'store'>,
@@ -26,9 +27,9 @@ export async function keysInTheWay(
   page: boolean,
 ): Promise<Pick<RoutingFollowedInit, 'keys' | 'example' | 'moreFrom'>> {
   const { next } = new RoutingView(partitions, table);
-  // Nobody waits until all of its keys are read where none can be in the way: I11 keeps writes waiting meanwhile.
+  // Skip the scan if this partition keeps all keys. Under I11, writes are blocked until this returns.
   if (next.owners.every((owner) => owner === id)) return { keys: 0 };
-  let [keys, looked, bytes] = [0, 0, 0];
+  let [keys, scanned, bytes] = [0, 0, 0];
   let example: Uint8Array | undefined;
   for (const { key: from, end } of rangesToMove(table)) {
     for await (const batch of store.keys(from, end)) {
@@ -38,9 +39,9 @@ export async function keysInTheWay(
         keys++;
         example ??= key;
       }
-      looked += batch.length;
+      scanned += batch.length;
       const last = batch.at(-1)?.key;
-      if (page && last !== undefined && (looked >= limits.routingPageKeys || bytes >= limits.routingPageBytes))
+      if (page && last !== undefined && (scanned >= limits.routingPageKeys || bytes >= limits.routingPageBytes))
         return { keys, example, moreFrom: Buffer.concat([last, NEXT_KEY]) };
       if (!page && keys >= limits.routingKeysCountedMax) break;
     }
@@ -48,19 +49,19 @@ export async function keysInTheWay(
   return { keys, example };
 }
 
-/** Behind a key: the first one that can come after it. */
+/** Appended to a key, gives its immediate successor. */
 const NEXT_KEY = Buffer.of(0);
 
 export interface KeysCounted {
   readonly keys: number;
   readonly example: Uint8Array;
-  /** Nobody waited until all were looked at. */
+  /** The count is partial: the scan stopped before the last key. */
   readonly isPart: boolean;
 }
 
 /**
- * Of all partitions, page by page: so none is busy with it for long after the caller has gone. `leftMs`: how long that one still
- * waits. Rejects with rulesUnanswered.
+ * Counts in all partitions page by page, so that scanning stops soon after the caller gives up. `leftMs` returns the
+ * caller's remaining time. Rejects with rulesUnanswered if a partition does not respond.
  */
 export async function countKeysInTheWay(
   groups: readonly GroupHandle[],
@@ -87,22 +88,22 @@ async function countIn(
   let keys = 0;
   let example: Uint8Array = EMPTY;
   for (let moved = table.moved; ; ) {
-    const patienceMs = leftMs();
-    if (patienceMs <= 0) return { keys, example, isPart: true };
+    const remainingMs = leftMs();
+    if (remainingMs <= 0) return { keys, example, isPart: true };
     const body = RoutingFollow.encode({ table: { ...table, moved }, countsOnly: true, page: true });
-    const timeoutMs = Math.min(patienceMs, limits.routingAnswersTimeoutMs);
+    const timeoutMs = Math.min(remainingMs, limits.routingAnswersTimeoutMs);
     try {
       const call = group.callLeader(PeerMethod.routingFollow, body, timeoutMs);
       const page = RoutingFollowed.decode(await within(call, timeoutMs, timers));
       if (keys === 0) example = page.example;
       keys += page.keys;
-      // An earlier release knows no pages, and stops counting.
+      // Older releases do not paginate; they stop counting at a limit.
       if (page.moreFrom.length === 0) return { keys, example, isPart: page.keys >= limits.routingKeysCountedMax };
       moved = page.moreFrom;
     } catch (error) {
-      const hasAnswered = moved !== table.moved;
+      const hasResponded = moved !== table.moved;
       const isCallerGone = timeoutMs < limits.routingAnswersTimeoutMs && errors.timeout.is(error);
-      if (!hasAnswered || !isCallerGone) throw errors.rulesUnanswered();
+      if (!hasResponded || !isCallerGone) throw errors.rulesUnanswered();
       return { keys, example, isPart: true };
     }
   }

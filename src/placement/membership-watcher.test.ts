@@ -53,8 +53,8 @@ function scene(initial: readonly PeerAddress[] = []) {
   return { following, table, told, ask, removals: () => removals, changes: () => changes };
 }
 
-describe('a node that asks', () => {
-  it('is told who it is, and who the others are', () => {
+describe('a node that queries a member', () => {
+  it('gets its own ID and the member list', () => {
     expect(scene().ask({ peerUrls: [url(4)] })).toEqual({
       clusterId: CLUSTER,
       memberId: 4n,
@@ -81,26 +81,26 @@ describe('a node that asks', () => {
     expect(scene().ask(query).refused).toContain(why);
   });
 
-  it('whether it still belongs is told', () => {
+  it('learns whether it has been removed', () => {
     expect(scene().ask({ clusterId: CLUSTER, memberId: 3n }).removed).toBe(true);
     expect(scene().ask({ clusterId: CLUSTER, memberId: 2n }).removed).toBe(false);
   });
 });
 
-describe('a node that follows the table', () => {
+describe('a node that watches the member table', () => {
   const first = [2, 3, 9, 8].map((n) => ({ id: BigInt(n), addresses: [`first${n}:1`] }));
 
-  it('talks to who is in it, under the addresses that stand there', () => {
+  it('uses the members and addresses in the table as its peers', () => {
     const { following } = scene(first);
     expect(following.peers()).toEqual([
       { id: 2n, addresses: ['n2:2380'] },
-      // Votes, and has not published itself: the configuration counts.
+      // A voter that has not published itself keeps its initial address.
       { id: 9n, addresses: ['first9:1'] },
       { id: 4n, addresses: ['n4:2380'] },
     ]);
   });
 
-  it('knows when the flags that it was founded with are no more', () => {
+  it('detects when the table differs from its bootstrap flags', () => {
     const founders = [1, 2, 4].map((n) => ({ id: BigInt(n), addresses: [`n${n}:2380`] }));
     const same = scene(founders);
     same.table.removed.clear();
@@ -119,7 +119,7 @@ describe('a node that follows the table', () => {
     expect(one.changes()).toBe(1);
   });
 
-  it('tells the transport when it has changed, and once that it is removed itself', () => {
+  it('updates the transport when the table changes, and reports its own removal once', () => {
     const { following, table, told, removals } = scene();
     following.follow();
     following.follow();

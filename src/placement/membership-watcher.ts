@@ -1,4 +1,4 @@
-// How a node follows the member table: whom it talks to, what it tells those that ask, and whether it belongs itself.
+// Watches the member table: updates the node's peers, responds to member queries, and detects the node's own removal.
 
 import type { MemberAnswer, MemberAnswerInit, MemberQuery } from '../../proto/gen/peer.js';
 import type { Member } from '../../proto/gen/rpc.js';
@@ -18,29 +18,29 @@ export interface MembershipWatcherOptions {
   readonly system: GroupHandle;
   readonly transport: Transport;
   readonly runtime: Runtime;
-  /** Whom the node knows from elsewhere, until the table tells. */
+  /** The peers to use until the member table is available. */
   readonly initial: readonly PeerAddress[];
   readonly electionMs: number;
-  /** The table says something else than `initial`. Called once in the life of a process at most. */
+  /** Called at most once per process, when the member table differs from `initial`. */
   readonly onChanged: () => void;
-  /** The removal of this member has begun. Called once. */
+  /** Called once, when the removal of this member begins. */
   readonly onLeaving: () => void;
-  /** This member was removed. Called once. */
+  /** Called once, when this member has been removed. */
   readonly onRemoved: () => void;
 }
 
-/** Election timeouts without a leader after which a node asks whether it still belongs. */
+/** Election timeouts without a leader after which a node asks a peer whether it is still a member. */
 const LEADERLESS_TIMEOUTS = 2;
 const COMPARE_PEER_URLS = 'compare it with --initial-advertise-peer-urls';
 
 export class MembershipWatcher {
   readonly #options: MembershipWatcherOptions;
-  /** Learned from others while no leader is known: the own table may be old. */
-  readonly #heard = new Map<NodeId, readonly string[]>();
+  /** Peer addresses learned from other members while there is no leader, since the local table may be stale. */
+  readonly #learnedAddresses = new Map<NodeId, readonly string[]>();
   #version = -1;
   #timer: Timer | undefined;
   #leaderless = false;
-  #asked = 0;
+  #queryCount = 0;
   #leaving = false;
   #removed = false;
   #changed = false;
@@ -55,8 +55,8 @@ export class MembershipWatcher {
     const { runtime, electionMs } = this.#options;
     this.follow();
     this.#timer = runtime.timers.every(electionMs * LEADERLESS_TIMEOUTS, () => {
-      this.#askIfLeaderless();
-      this.#callOnAbsent();
+      this.#queryIfLeaderless();
+      this.#contactDisconnected();
     });
   }
 
@@ -65,7 +65,7 @@ export class MembershipWatcher {
     this.#timer?.cancel();
   }
 
-  /** The system group's state may have moved on. */
+  /** Call whenever the system group's state may have changed. */
   follow(): void {
     const { memberTable } = this.#options.system.store;
     if (memberTable.version === this.#version) return;
@@ -95,11 +95,11 @@ export class MembershipWatcher {
     const { initial, system, self } = this.#options;
     const { members, removed } = system.store.memberTable;
     const voting = membersOf(system.store.confState);
-    // Once there is a table, the configuration counts for those only that have not published themselves yet.
+    // Once the member table exists, `initial` matters only for members that have not published their addresses yet.
     const first = initial.filter(({ id }) => members.size === 0 || voting.has(id));
     const addresses = new Map<NodeId, readonly string[]>(first.map((p) => [p.id, p.addresses]));
     for (const [id, { peerURLs }] of members) if (peerURLs.length > 0) addresses.set(id, peerURLs.map(addressOf));
-    for (const [id, heard] of this.#heard) addresses.set(id, heard);
+    for (const [id, heard] of this.#learnedAddresses) addresses.set(id, heard);
     return [...addresses]
       .filter(([id]) => id !== self && !removed.has(id))
       .map(([id, addresses]) => ({ id, addresses }));
@@ -116,10 +116,12 @@ export class MembershipWatcher {
     const { members, removed } = system.store.memberTable;
     if (query.clusterId !== 0n && query.clusterId !== clusterId) {
       const [theirs, ours] = [query.clusterId.toString(16), clusterId.toString(16)];
-      return { refused: `cluster ID mismatch: this is cluster ${ours}, the asking node belongs to ${theirs}` };
+      return { refused: `cluster ID mismatch: this is cluster ${ours}, the requesting node belongs to ${theirs}` };
     }
     if (grows && !query.knowsGrowing) {
-      return { refused: 'the cluster was started with --partitions auto, which the asking version does not know' };
+      return {
+        refused: "the cluster was started with --partitions auto, which the requesting node's version does not support",
+      };
     }
     const all = [...members.values()].map((m) => ({ memberId: m.ID, peerUrls: m.peerURLs }));
     const known = { clusterId, partitions, grows, members: all };
@@ -133,7 +135,7 @@ export class MembershipWatcher {
     }
     if (member.name !== '') {
       const id = member.ID.toString(16);
-      // It would come back without what it has acknowledged and voted for.
+      // Refuse, because the member would rejoin without the entries it acknowledged and the votes it cast.
       return {
         ...known,
         refused: `member ${id} (${member.name}) has been started before: start it with its data directory, or, if that is lost, run "kvctl member remove ${id}" and add it again`,
@@ -142,7 +144,7 @@ export class MembershipWatcher {
     if (query.partitions !== 0 && query.partitions !== partitions) {
       return {
         ...known,
-        refused: `the cluster has ${grows ? 'as many partitions as it needs' : `${partitions} partitions`}, which can not change: start this node without --partitions ${query.partitions}`,
+        refused: `the cluster has ${grows ? 'automatic partitioning' : `${partitions} partitions`}, which cannot be changed: start this node without --partitions ${query.partitions}`,
       };
     }
     const refused = query.hasRoutingRules ? mismatch(system.store.routing.table, query.routingRules) : undefined;
@@ -150,25 +152,28 @@ export class MembershipWatcher {
     return { ...known, memberId: member.ID };
   }
 
-  /** Nobody may dial a member that was removed, or whose address is not known: it has to ask by itself. */
-  #askIfLeaderless(): void {
+  /**
+   * Peers do not dial a member that was removed or whose address they lack, so a leaderless member must query them
+   * itself.
+   */
+  #queryIfLeaderless(): void {
     const { system, runtime, clusterId, self } = this.#options;
     const leaderless = system.leadership.leader === 0n;
     const again = leaderless && this.#leaderless;
     this.#leaderless = leaderless;
     if (!again) return;
     const peers = this.peers();
-    const peer = peers[this.#asked++ % Math.max(1, peers.length)];
-    const address = peer?.addresses[this.#asked % peer.addresses.length];
+    const peer = peers[this.#queryCount++ % Math.max(1, peers.length)];
+    const address = peer?.addresses[this.#queryCount % peer.addresses.length];
     if (address === undefined) return;
-    void askMember(runtime, address, { clusterId, memberId: self }).then((answer) => this.#heardFrom(answer));
+    void askMember(runtime, address, { clusterId, memberId: self }).then((answer) => this.#onQueryResponse(answer));
   }
 
   /**
-   * A member that founded the cluster alone and lost its data founds it again, and knows no peer to ask or to dial. The leader
-   * tells it that the cluster exists; if the loss has cost the quorum, every remaining member does.
+   * Contacts disconnected members. A sole founder that lost its data bootstraps a new cluster and knows no peer to
+   * contact, so the leader notifies it that the cluster exists. If there is no leader, every remaining member does so.
    */
-  #callOnAbsent(): void {
+  #contactDisconnected(): void {
     const { system, transport, runtime, clusterId, self } = this.#options;
     const { isLeader, leader } = system.leadership;
     if (!isLeader && leader !== 0n) return;
@@ -179,13 +184,13 @@ export class MembershipWatcher {
     }
   }
 
-  #heardFrom(answer: MemberAnswer | undefined): void {
+  #onQueryResponse(answer: MemberAnswer | undefined): void {
     if (answer === undefined || answer.clusterId !== this.#options.clusterId) return;
-    // Another history has other members, and may have removed one with this ID.
+    // Ignore a different incarnation: it has other members, and may have removed one with this ID.
     if (this.#options.transport.admission?.examine(answer.lineage) !== undefined) return;
     if (answer.removed) return this.wasRemoved();
     if (this.#options.system.leadership.leader !== 0n) return;
-    for (const { memberId, peerUrls } of answer.members) this.#heard.set(memberId, peerUrls.map(addressOf));
+    for (const { memberId, peerUrls } of answer.members) this.#learnedAddresses.set(memberId, peerUrls.map(addressOf));
     this.#options.transport.update(this.peers(), this.#options.system.store.memberTable.removed);
   }
 }

@@ -1,5 +1,6 @@
-// Changes of the member table: checked and proposed by the system group's leader, waited for by whoever was asked.
-// What is refused, and in which words, is etcd's (server.go: mayAddMember, mayRemoveMember, promoteMember).
+// Membership changes. The system group's leader validates and proposes a change; the member that received the request
+// waits for it to take effect. The checks and error texts are etcd's (server.go: mayAddMember, mayRemoveMember,
+// promoteMember).
 
 import { MemberChange } from '../../proto/gen/placement.js';
 import type { Member, MemberInit } from '../../proto/gen/rpc.js';
@@ -20,16 +21,16 @@ export interface MembershipOptions {
   readonly system: GroupHandle;
   readonly self: NodeId;
   readonly runtime: Runtime;
-  /** etcd's --strict-reconfig-check: refuse what could cost the cluster its quorum. */
+  /** etcd's --strict-reconfig-check: reject changes that could cost the cluster its quorum. */
   readonly strict: boolean;
   readonly learnersMax: number;
-  /** Since when, by the monotonic clock, a member is connected to this one; undefined: it is not. */
+  /** Monotonic time since which a member has been connected to this one. Undefined if it is disconnected. */
   readonly connectedSinceMs: (id: NodeId) => number | undefined;
-  /** At the system group's leader: whether a learner has caught up with the partitions, too. */
+  /** Whether a learner has also caught up with the partitions. Called on the system group's leader. */
   readonly hasCaughtUp: (id: NodeId) => Promise<boolean>;
-  /** Whether the member's vote counts wherever the keys need it. */
+  /** Whether the member is a voter in all groups where a ready member must be one. */
   readonly votes: (id: NodeId) => boolean;
-  /** Looks at the groups at once instead of a moment later. */
+  /** Reconciles the groups immediately instead of at the next interval. */
   readonly kick: () => void;
 }
 
@@ -38,9 +39,9 @@ const NOTHING = Buffer.alloc(0);
 
 export class Membership {
   readonly #options: MembershipOptions;
-  /** One change at a time. */
+  /** Serializes changes. */
   #tail: Promise<unknown> = Promise.resolve();
-  #ended = false;
+  #isRemoved = false;
 
   constructor(options: MembershipOptions) {
     this.#options = options;
@@ -49,37 +50,37 @@ export class Membership {
     );
   }
 
-  // ---- where the client asks ----
+  // ---- on the member that receives the request ----
 
-  /** Resolves when the member is in the table and in the system group, where it learns at first. */
+  /** Resolves when the member is in the member table and in the system group, initially as a learner. */
   async add(member: Member, caller?: Caller): Promise<void> {
     await this.#change(MemberAction.add, member, caller);
-    await this.#until(() => this.#members.has(member.ID) && membersOf(this.#store.confState).has(member.ID));
+    await this.#waitUntil(() => this.#members.has(member.ID) && membersOf(this.#store.confState).has(member.ID));
   }
 
   async update(id: NodeId, peerURLs: readonly string[], caller?: Caller): Promise<void> {
     await this.#change(MemberAction.update, { ID: id, peerURLs: [...peerURLs] }, caller);
     const same = (urls: readonly string[]): boolean => urls.join(',') === peerURLs.join(',');
-    await this.#until(() => same(this.#members.get(id)?.peerURLs ?? peerURLs));
+    await this.#waitUntil(() => same(this.#members.get(id)?.peerURLs ?? peerURLs));
   }
 
   /** Resolves when the member's vote counts. */
   async promote(id: NodeId, caller?: Caller): Promise<void> {
     await this.#change(MemberAction.promote, { ID: id }, caller);
-    await this.#until(() => this.#options.votes(id) || this.#store.memberTable.removed.has(id));
+    await this.#waitUntil(() => this.#options.votes(id) || this.#store.memberTable.removed.has(id));
   }
 
-  /** Resolves when no group has the member any more. */
+  /** Resolves when the member has been removed from every group. */
   async remove(id: NodeId, caller?: Caller): Promise<void> {
     await this.#change(MemberAction.leave, { ID: id }, caller);
-    // One that removes itself may never see its own end.
-    const gone = (): boolean => this.#store.memberTable.removed.has(id) || this.#ended;
-    await this.#until(gone);
+    // A member that removes itself may never apply its own removal.
+    const gone = (): boolean => this.#store.memberTable.removed.has(id) || this.#isRemoved;
+    await this.#waitUntil(gone);
   }
 
-  /** This member was removed: nothing more is to be seen here. */
+  /** Call when this member has been removed and will apply no more entries. Lets pending `remove` calls resolve. */
   wasRemoved(): void {
-    this.#ended = true;
+    this.#isRemoved = true;
   }
 
   async #change(action: MemberAction, member: MemberInit, caller: Caller | undefined): Promise<void> {
@@ -88,7 +89,7 @@ export class Membership {
     await this.#options.system.callLeader(PeerMethod.changeMember, body);
   }
 
-  async #until(holds: () => boolean): Promise<void> {
+  async #waitUntil(holds: () => boolean): Promise<void> {
     if (!(await poll(this.#options.runtime, holds, POLL_MS, limits.requestTimeoutMs))) throw errors.timeout();
   }
 
@@ -100,7 +101,7 @@ export class Membership {
     return this.#store.memberTable.members;
   }
 
-  // ---- at the leader ----
+  // ---- on the leader ----
 
   #serve(change: MemberChange, caller: Caller | undefined): Promise<Uint8Array> {
     const work = this.#tail.then(() => this.#decide(change, caller));
@@ -112,7 +113,7 @@ export class Membership {
     if (member === undefined) throw errors.memberNotFound();
     const { system } = this.#options;
     const { ready, term } = system.leadership;
-    // Before that, what an earlier leader has decided is not all applied.
+    // Until the leader is ready, it may not have applied all changes from earlier terms.
     if (!ready) throw errors.notLeader();
     if (this.#isDone(action as MemberAction, member)) return NOTHING;
     this.#check(action as MemberAction, member);
@@ -125,14 +126,14 @@ export class Membership {
     return NOTHING;
   }
 
-  /** A repetition, after an answer that was lost. */
+  /** Whether the change is already applied, i.e. this is a retry after a lost response. */
   #isDone(action: MemberAction, { ID, peerURLs }: Member): boolean {
     const known = this.#members.get(ID);
     if (action === MemberAction.add) return known !== undefined && known.peerURLs.join() === peerURLs.join();
     return action === MemberAction.leave && this.#store.memberTable.leaving.has(ID);
   }
 
-  /** The state machine checks the rest when it applies the change. */
+  /** The state machine makes the remaining checks when it applies the change. */
   #check(action: MemberAction, member: Member): void {
     const { strict } = this.#options;
     if (action === MemberAction.add && strict) this.#mayAdd(member);
@@ -148,7 +149,7 @@ export class Membership {
   #mayAdd({ isLearner }: Member): void {
     const voting = this.#voting;
     const started = startedIn(voting);
-    // A second member may always be added to one: it counts only once it has caught up.
+    // A single-member cluster may always add a second member, which votes only once it has caught up.
     const first = started === 1 && voting.length === 1;
     if (!isLearner && !first && started < majority(voting.length + 1)) throw errors.notEnoughStarted();
     if (voting.some((m) => !this.#isHealthy(m.ID))) throw errors.unhealthy();
@@ -173,7 +174,7 @@ export class Membership {
     const voting = this.#voting;
     const left = voting.filter((m) => m.ID !== id);
     if (startedIn(left) < majority(left.length)) throw errors.notEnoughStarted();
-    // One that is down is not part of the majority that answers.
+    // Removing a disconnected member does not reduce the number of active voters.
     if (id !== this.#options.self && this.#options.connectedSinceMs(id) === undefined) return;
     const healthy = voting.filter((m) => this.#isHealthy(m.ID)).length;
     if (healthy - 1 < 1 + Math.floor((voting.length - 1) / 2)) throw errors.unhealthy();

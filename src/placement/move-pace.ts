@@ -1,34 +1,43 @@
-// When the next page of keys moves, and how large it is. A page is work for every member, and its partitions take no writes meanwhile. So it
-// takes a bounded share of the time; and where pages take longer than they did, the processors or disks have other work,
-// and the move steps aside.
+// Paces a key move: the pause before the next page, and the page's size. A page loads every member and blocks writes to
+// its partitions, so the move uses a bounded share of the time. When pages become slower than usual, the CPUs or disks
+// have other work, and the move backs off.
 
 import { limits } from '../limits.js';
 
-/** With each page the usual time comes nearer to what pages take, by these: a third of them are quicker, or few in a row slow. */
+/**
+ * Factors by which each page adjusts the baseline time. It settles where a third of the pages are faster, and a few
+ * slow pages barely move it.
+ */
 const [UP, DOWN] = [1.02, 0.96];
 
-/** For each ms of the quickest page: the work on so many takes a fraction of it, and the rest is the way between members. */
+/**
+ * Page size per ms of the fastest page. Processing that many keys takes a fraction of the time; the rest is network
+ * latency.
+ */
 const KEYS_PER_MS = 4;
 
-/** Of one change. */
+/** The pacing state of one key move. */
 export class MovePace {
-  /** What a page takes while the cluster has time for it. 0: not known. */
-  #usualMs = 0;
-  /** Of the quickest page. 0: not known. */
-  #leastMs = 0;
+  /** Baseline duration of a page while the cluster has spare capacity. 0: unknown. */
+  #baselineMs = 0;
+  /** Duration of the fastest page. 0: unknown. */
+  #fastestMs = 0;
 
-  /** Of the next page. Between members that are far apart small pages would only make more of them, which hold up writers as long. */
+  /**
+   * Size of the next page. It grows with network latency, because small pages would then block writers just as long,
+   * but more often.
+   */
   get keysMax(): number {
-    return Math.min(limits.movePageKeys, Math.max(limits.movePageKeysMin, Math.round(KEYS_PER_MS * this.#leastMs)));
+    return Math.min(limits.movePageKeys, Math.max(limits.movePageKeysMin, Math.round(KEYS_PER_MS * this.#fastestMs)));
   }
 
   /** How long to wait after a page that took `pageMs`. */
   pauseMs(pageMs: number): number {
     const ms = Math.max(1, pageMs);
-    this.#leastMs = Math.min(ms, this.#leastMs || ms);
-    const usualMs = this.#usualMs || ms;
-    this.#usualMs = ms > usualMs ? usualMs * UP : Math.max(ms, usualMs * DOWN);
+    this.#fastestMs = Math.min(ms, this.#fastestMs || ms);
+    const baselineMs = this.#baselineMs || ms;
+    this.#baselineMs = ms > baselineMs ? baselineMs * UP : Math.max(ms, baselineMs * DOWN);
     const pause = Math.min(limits.movePauseOfPage * ms, limits.movePauseMsMax);
-    return pause * Math.min(Math.max(1, ms / this.#usualMs), limits.movePauseStretchMax);
+    return pause * Math.min(Math.max(1, ms / this.#baselineMs), limits.movePauseStretchMax);
   }
 }

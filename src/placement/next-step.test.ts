@@ -4,7 +4,7 @@ import type { ConfState, NodeId } from '../raft/types.js';
 import { SimRandom } from '../runtime/sim/random.js';
 import { checkStep, nextStep, type Step } from './reconfigurer.js';
 
-/** `1 2 3 | 4`: voters and learners. */
+/** Parses `1 2 3 | 4` as voters, then learners. */
 function conf(text: string): ConfState {
   const [voters = [], learners = []] = text.split('|').map((part) => part.match(/\d+/g)?.map(BigInt) ?? []);
   return { voters, learners, votersOutgoing: [], learnersNext: [], autoLeave: false };
@@ -29,24 +29,24 @@ const CASES: readonly Case[] = [
   { has: '1 2 3', wants: '1 2 3 4', step: 'addLearner 4' },
   { has: '1 2 3', wants: '1 2 3 | 4', step: 'addLearner 4' },
   { has: '1 2 3 | 4', wants: '1 2 3 4', step: 'addVoter 4' },
-  // Never counted before it has caught up, nor while nothing is heard of it.
+  // A learner is not promoted while it lags or is inactive.
   { has: '1 2 3 | 4', wants: '1 2 3 4', step: 'wait', behind: [4n] },
   { has: '1 2 3 | 4', wants: '1 2 3 4', step: 'wait', silent: [4n] },
   { has: '1 2 3 | 4 5', wants: '1 2 3 4 5', step: 'addVoter 5', behind: [4n] },
-  // One for another, as one change: the old one does not go before.
+  // A replacement is a single change: the old voter is not removed earlier.
   { has: '1 2 3 | 4', wants: '1 2 4', step: 'addVoter 4, remove 3' },
   { has: '1 2 3 | 4', wants: '1 2 4 | 3', step: 'addVoter 4, addLearner 3' },
   { has: '1 2 3 | 4', wants: '1 2 4', step: 'wait', behind: [4n] },
   { has: '1 2 3 | 4', wants: '1 2 4', step: 'addVoter 4, remove 3', silent: [3n] },
   { has: '1 2 3', wants: '1 2', step: 'remove 3' },
   { has: '1 2 3', wants: '1 2 | 3', step: 'addLearner 3' },
-  // Not without a majority that answers.
+  // No step may leave the group without a reachable quorum.
   { has: '1 2 3', wants: '1 2', step: 'wait', silent: [2n] },
   { has: '1 2 3', wants: '1 2', step: 'remove 3', silent: [3n] },
   { has: '1 2 3 4', wants: '1 2', step: 'remove 3', silent: [3n] },
-  // Who is silent first: without 2, nobody would be left to make a majority with.
+  // The inactive voter is removed first: removing 2 would leave no reachable quorum.
   { has: '1 2 3', wants: '1', step: 'remove 3', silent: [3n] },
-  // Who leads goes last, and hands over first.
+  // The leader is removed last, and transfers leadership first.
   { has: '1 2 3', wants: '2 3', step: 'transfer 2' },
   { has: '1 2 3', wants: '2 3', step: 'transfer 3', behind: [2n] },
   { has: '1 2 3', wants: '2 3', step: 'wait', silent: [2n, 3n] },
@@ -88,7 +88,7 @@ describe('the next step', () => {
   });
 
   it.each([1, 2, 3, 4, 5, 6, 7, 8].map((n) => n * 100))(
-    'leads from any configuration to any other, by steps that keep a majority that answers (from seed %i)',
+    'leads from any configuration to any other and keeps a reachable quorum (from seed %i)',
     (first) => {
       for (let seed = first; seed < first + 100; seed++) walk(new SimRandom(seed));
     },
@@ -111,16 +111,16 @@ describe('a step', () => {
         { type: 'addVoter', node: 3n },
         { type: 'remove', node: 1n },
       ],
-      'the vote of the leader',
+      'remove the leader',
     ],
-    [[{ type: 'remove', node: 3n }], 'no majority', { voters: set([1n, 2n]), learners: set([]) }],
-  ] as const)('that is %o is stopped: %s', (changes, why, goal = wanted) => {
-    const base = why === 'the vote of the leader' ? { voters: set([3n]), learners: set([]) } : goal;
+    [[{ type: 'remove', node: 3n }], 'no reachable quorum', { voters: set([1n, 2n]), learners: set([]) }],
+  ] as const)('with the changes %o is rejected: %s', (changes, why, goal = wanted) => {
+    const base = why === 'remove the leader' ? { voters: set([3n]), learners: set([]) } : goal;
     expect(() => checkStep(all, base, changes)).toThrow(why);
   });
 });
 
-/** From one configuration to another one, with replicas that are slow and silent for a while. */
+/** Steps from one random configuration to another, with replicas that lag or are inactive for a while. */
 function walk(random: SimRandom): void {
   const pick = (): { voters: Set<NodeId>; learners: Set<NodeId> } => {
     const ids = [1n, 2n, 3n, 4n, 5n, 6n, 7n];
@@ -163,7 +163,7 @@ function walk(random: SimRandom): void {
   throw new Error(`no end: ${now.voters} | ${now.learners} is not yet ${[...wanted.voters]} | ${[...wanted.learners]}`);
 }
 
-it('a leader that is to go hands over to another voter after one has declined', () => {
+it('a leader that is being removed picks another voter after a failed leadership transfer', () => {
   const conf = { voters: [1n, 2n, 3n], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false };
   const replicas = { self: 1n, conf, caughtUp: () => true, active: () => true, declined: 2n };
   const wanted = { voters: new Set([2n, 3n]), learners: new Set<bigint>() };

@@ -1,4 +1,4 @@
-// What an operator asks of placement: answered, and decided, by the leader who knows.
+// The operator's placement requests (ring, show, move, balance). Each is forwarded to the responsible leader.
 
 import {
   PartitionBalanceRequest,
@@ -27,14 +27,14 @@ import { followingMembers, setByOperator, shownFactor } from './replication-fact
 import type { Standings } from './standings.js';
 
 export interface OperationsOptions {
-  /** Of the partitions. */
+  /** The partitions' groups. */
   readonly groups: readonly GroupHandle[];
   readonly system: GroupHandle;
   /** Partitions that have keys, or are about to. */
   readonly owners: () => readonly number[];
   readonly existing: Pick<PartitionGroups, 'has' | 'among'>;
   readonly self: NodeId;
-  /** Undefined with one partition. */
+  /** Undefined if the cluster has a single partition. */
   readonly driver: PlacementDriver | undefined;
   /** This member's `--replication-factor`; undefined: it is not set. */
   readonly replicationFactor: number | undefined;
@@ -68,7 +68,7 @@ export class PlacementOperations {
     }
   }
 
-  // ---- where the client asks ----
+  // ---- on the member that receives the request ----
 
   async ring(): Promise<PartitionRingResponse> {
     return PartitionRingResponse.decode(await this.#options.system.callLeader(PeerMethod.placementRing, NOTHING));
@@ -96,10 +96,10 @@ export class PlacementOperations {
     const { groups } = this.#options;
     const last = groups.length;
     const group = groups.find((g) => g.id === partition);
-    return group ?? refuse(Code.notFound, `there is no partition ${partition}: they are 1 to ${last}`);
+    return group ?? refuse(Code.notFound, `there is no partition ${partition}: partitions are numbered 1 to ${last}`);
   }
 
-  // ---- at a partition's leader ----
+  // ---- on a partition's leader ----
 
   #replicas(group: GroupHandle): PartitionShowResponseInit {
     const { system, self } = this.#options;
@@ -123,7 +123,7 @@ export class PlacementOperations {
     };
   }
 
-  // ---- at the system group's leader ----
+  // ---- on the system group's leader ----
 
   #ring(): PartitionRingResponseInit {
     const { system, groups, driver, existing } = this.#options;
@@ -136,7 +136,7 @@ export class PlacementOperations {
       const [number, leaderMemberId] = [group.id, this.#options.standings.leader(group)];
       return { number, position: Ring.positionOf(number), leaderMemberId, voters, wanted, target };
     });
-    // The others cost a member nothing.
+    // Count only partitions that own keys; empty ones put no load on a member.
     const owners = this.#options.owners();
     const owning = partitions.filter(({ number }) => owners.includes(number));
     const places = new Map(driver?.view().places.map((p) => [p.id, p]));
@@ -169,8 +169,7 @@ export class PlacementOperations {
 
   #driver(): PlacementDriver {
     const { driver, system } = this.#options;
-    const why =
-      'with one partition every member has all of it: only a cluster with --partitions 2 or more places replicas';
+    const why = 'every member holds the only partition: replica placement requires --partitions 2 or more';
     if (driver === undefined) return refuse(Code.failedPrecondition, why);
     if (!system.leadership.ready) throw errors.notLeader();
     return driver;
@@ -194,34 +193,37 @@ export class PlacementOperations {
     if (!isSettled(conf, wanted)) {
       refuse(
         Code.failedPrecondition,
-        `a replica of partition ${partition} is moving already: wait for its end, see "kvctl partition show ${partition}"`,
+        `a replica of partition ${partition} is moving already: wait for the move to finish, see "kvctl partition show ${partition}"`,
       );
     }
     if (!wanted.includes(fromMember)) {
       const who = wanted.map(hex).join(', ');
-      refuse(Code.failedPrecondition, `member ${hex(fromMember)} has no vote in partition ${partition}: ${who} have`);
+      refuse(
+        Code.failedPrecondition,
+        `member ${hex(fromMember)} has no vote in partition ${partition}: the voters are ${who}`,
+      );
     }
-    this.#checkComer(partition, wanted, toMember);
+    this.#checkDestination(partition, wanted, toMember);
     const voters = wanted.map((id) => (id === fromMember ? toMember : id)).sort((a, b) => (a < b ? -1 : 1));
-    this.#checkStays(driver, partition, voters);
+    this.#checkStable(driver, partition, voters);
     await this.#write({ partitions: [{ partition, voters, pinned: true }] }, caller);
     return voters;
   }
 
-  #checkComer(partition: number, wanted: readonly NodeId[], id: NodeId): void {
+  #checkDestination(partition: number, wanted: readonly NodeId[], id: NodeId): void {
     const { system, self, isConnected } = this.#options;
     const { members, leaving } = system.store.memberTable;
     const member = members.get(id);
     if (member === undefined) throw errors.memberNotFound();
-    const no = (why: string): never => refuse(Code.failedPrecondition, `member ${hex(id)} ${why}`);
-    if (wanted.includes(id)) no(`votes in partition ${partition} already: choose another`);
-    if (leaving.has(id)) no('is being removed: choose another');
-    if (member.isLearner) no(`is a learner: promote it with "kvctl member promote ${hex(id)}", or choose another`);
-    if (id !== self && !isConnected(id)) no('is down: start it, or choose another');
+    const reject = (why: string): never => refuse(Code.failedPrecondition, `member ${hex(id)} ${why}`);
+    if (wanted.includes(id)) reject(`is already a voter in partition ${partition}: choose another`);
+    if (leaving.has(id)) reject('is being removed: choose another');
+    if (member.isLearner) reject(`is a learner: promote it with "kvctl member promote ${hex(id)}", or choose another`);
+    if (id !== self && !isConnected(id)) reject('is down: start it, or choose another');
   }
 
-  /** What the driver would undo is better refused. */
-  #checkStays(driver: PlacementDriver, partition: number, voters: readonly NodeId[]): void {
+  /** Rejects a move that the driver would undo. */
+  #checkStable(driver: PlacementDriver, partition: number, voters: readonly NodeId[]): void {
     const view = driver.view();
     const { replicationFactor } = view.table;
     const table = {
@@ -234,7 +236,7 @@ export class PlacementOperations {
     const zones = zonesOf(view.places);
     refuse(
       Code.failedPrecondition,
-      `partition ${partition} would move on to ${target.map(hex).join(', ')}, since replicas share no zone while another has room (${zones}): choose a member of another zone`,
+      `partition ${partition} would be moved again, to ${target.map(hex).join(', ')}, because replicas are spread evenly over zones (${zones}): choose a member of another zone`,
     );
   }
 
@@ -246,7 +248,7 @@ export class PlacementOperations {
     if (replicationFactor > places.length) {
       refuse(
         Code.invalidArgument,
-        `a replication factor of ${replicationFactor} needs as many members that vote: there are ${places.length}`,
+        `a replication factor of ${replicationFactor} needs that many voting members: the cluster has ${places.length}`,
       );
     }
     const change = this.#factorChange(request);
@@ -271,7 +273,7 @@ export class PlacementOperations {
       refuse(Code.invalidArgument, 'the replication factor is either a number or follows the member count, not both');
     }
     const { system, replicationFactor: configured } = this.#options;
-    // Members of earlier releases would not store where the factor came from.
+    // Members on older releases would not store the source of the factor.
     const isUpgraded = system.store.memberTable.incarnation !== 0n;
     if (!followMembers) return isUpgraded ? setByOperator(replicationFactor) : { replicationFactor };
     if (!isUpgraded) throw errors.upgradeUnfinished();

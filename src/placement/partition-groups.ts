@@ -7,12 +7,12 @@ import type { GroupHandle } from '../multiraft/types.js';
 import { RoutingView } from './routing-view.js';
 
 /**
- * The Raft term at which a created group begins. Earlier releases kept an idle group for every partition; its terms stay far below this
- * one, so a replica's own term says whether it belongs to the created group.
+ * The Raft term at which a created group begins. Older releases kept an idle group for every partition, whose terms
+ * stay far below this value. A replica's term therefore shows whether it belongs to the created group.
  */
 export const CREATION_TERM = 1_000_000;
 
-/** According to this member's applied state of the system group. */
+/** Reports which partitions have a group, according to this member's applied state of the system group. */
 export class PartitionGroups {
   readonly #system: Pick<GroupHandle, 'store'>;
   readonly #partitions: number;
@@ -27,11 +27,11 @@ export class PartitionGroups {
 
   has(partition: number): boolean {
     if (!this.#grows || partition === FIRST_PARTITION) return true;
-    // Earlier releases recorded no creation: their groups count if they hold keys or history.
+    // Older releases did not record group creation, so a group also exists if it holds keys or history.
     return this.#system.store.placement.founders.has(partition) || this.#holdersEver().includes(partition);
   }
 
-  /** Those of `groups` that exist. */
+  /** Filters `groups` to those that exist. */
   among<T extends { readonly id: number }>(groups: readonly T[]): T[] {
     return groups.filter(({ id }) => this.has(id));
   }

@@ -1,6 +1,6 @@
-// Brings the groups of this node to what the tables say, wherever this node leads; and, at the system group's leader,
-// ends removals of members. All of it can be taken over at any point: the tables and the groups' own configurations
-// hold everything that there is to know.
+// Reconciles the groups that this node leads with the member and placement tables. On the system group's leader it also
+// completes member removals. Another node can take over at any point, because all state is in the tables and the
+// groups' configurations.
 
 import { limits } from '../limits.js';
 import { encodeMemberChange, MemberAction } from '../mvcc/member-table.js';
@@ -22,22 +22,22 @@ export interface PlacementOptions
   readonly system: PlacedGroup;
   readonly owners: () => readonly number[];
   readonly runtime: Runtime;
-  /** Between two looks, in ms. */
+  /** Interval between reconciliations. */
   readonly intervalMs: number;
-  /** An assertion does not hold: the node must stop. */
+  /** Called when an assertion fails. The node must stop. */
   readonly fail: (error: unknown) => void;
 }
 
 interface Driven {
   readonly group: PlacedGroup;
   readonly reconfigurer: Reconfigurer;
-  /** The state in which nothing was left to do; undefined: look. */
-  done: Seen | undefined;
-  /** Whether this node has the tables that there were when the term began. */
+  /** The state in which reconciliation last found nothing to do. Undefined: reconcile again. */
+  done: ReconciledState | undefined;
+  /** Whether this node's tables are at least as new as they were when the group's term began. */
   tables: { readonly term: number; known: boolean } | undefined;
 }
 
-interface Seen {
+interface ReconciledState {
   readonly conf: ConfState;
   readonly members: number;
   readonly placement: number;
@@ -47,23 +47,23 @@ interface Seen {
 export class Placement {
   readonly #options: PlacementOptions;
   readonly #driven: readonly Driven[];
-  /** Those of the partitions, without the system group. */
+  /** The partitions' groups, without the system group. */
   readonly #partitions: readonly PlacedGroup[];
   readonly #standings: Standings;
   readonly #lifecycle: ReplicaLifecycle;
   readonly #departures: Departures;
-  /** Undefined with one partition, which every member has. */
+  /** Undefined if the cluster has a single partition, which every member then holds. */
   readonly driver: PlacementDriver | undefined;
   readonly operations: PlacementOperations;
   readonly existing: PartitionGroups;
-  /** Undefined with one partition. */
+  /** Undefined if the cluster has a single partition. */
   readonly creator: GroupCreator | undefined;
   readonly #timer: Timer;
-  /** When this node first saw that a member leaves. */
+  /** When this node first saw that each member is being removed. */
   readonly #leavingSince = new Map<NodeId, number>();
-  /** When this node first saw that a replica is wanted no more, by `group/member`. */
+  /** When this node first saw that a replica is no longer wanted, by `group/member`. */
   readonly #surplusSince = new Map<string, number>();
-  #ending = false;
+  #isCompletingRemoval = false;
   #kicked = false;
 
   constructor(options: PlacementOptions) {
@@ -87,7 +87,7 @@ export class Placement {
     this.driver = partitions.length > 0 ? new PlacementDriver({ ...shared, groups: partitions }) : undefined;
     this.creator = this.driver && new GroupCreator({ ...shared, driver: this.driver, kick: () => this.kick() });
     this.operations = new PlacementOperations({ ...shared, driver: this.driver });
-    this.#timer = runtime.timers.every(options.intervalMs, () => this.#look());
+    this.#timer = runtime.timers.every(options.intervalMs, () => this.#reconcile());
   }
 
   close(): void {
@@ -95,17 +95,17 @@ export class Placement {
     this.#lifecycle.close();
   }
 
-  /** Looks at the end of this turn instead of a moment later. */
+  /** Reconciles at the end of this event-loop tick instead of at the next interval. */
   kick(): void {
     if (this.#kicked) return;
     this.#kicked = true;
     this.#options.runtime.timers.defer(() => {
       this.#kicked = false;
-      this.#look();
+      this.#reconcile();
     });
   }
 
-  #look(): void {
+  #reconcile(): void {
     try {
       this.#driveAll();
     } catch (error) {
@@ -123,7 +123,7 @@ export class Placement {
     const moving = store.memberTable.leaving.size > 0 || this.driver?.isIdle === false;
     for (const group of this.existing.among(this.#partitions)) this.#standings.look(group, moving);
     this.driver?.look();
-    this.#endRemovals();
+    this.#completeRemovals();
   }
 
   #drive(driven: Driven): void {
@@ -135,12 +135,12 @@ export class Placement {
     const now = { conf, members: memberTable.version, placement: placement.version, term: group.leadership.term };
     if (driven.done !== undefined && same(driven.done, now) && memberTable.leaving.size === 0) return;
     const isSystem = group === this.#options.system;
-    if (!isSystem && !this.#knowsTables(driven)) return;
+    if (!isSystem && !this.#hasCurrentTables(driven)) return;
     const placed = isSystem ? undefined : placement.voters.get(group.id);
-    // Who leaves votes on until another one is to vote instead, and follows the tables for as long as it may have to
-    // hand something over by them.
+    // A leaving member keeps its vote in a partition until a replacement is placed. It stays in the system group while
+    // it may still need the tables to hand over its partitions.
     const keep = (id: NodeId): boolean =>
-      isSystem ? this.#drains(id) || !this.#departures.hasLeft(id) : placed?.includes(id) === true;
+      isSystem ? this.#isDraining(id) || !this.#departures.hasLeft(id) : placed?.includes(id) === true;
     let lingering = false;
     const lingers = (id: NodeId): boolean => {
       const stays = !isSystem && this.#lingers(group.id, id);
@@ -156,10 +156,10 @@ export class Placement {
   }
 
   /**
-   * M6: a leader that went by older tables than the one before it might give a vote to a member that is gone. In a term it
-   * begins with those that there were then.
+   * M6: a leader with older tables than its predecessor might give a vote to a removed member. So in each term it first
+   * catches up with the system group through ReadIndex.
    */
-  #knowsTables(driven: Driven): boolean {
+  #hasCurrentTables(driven: Driven): boolean {
     const { term } = driven.group.leadership;
     if (driven.tables?.term === term) return driven.tables.known;
     const tables = { term, known: false };
@@ -187,8 +187,8 @@ export class Placement {
     for (const key of this.#surplusSince.keys()) if (key.startsWith(`${group}/`)) this.#surplusSince.delete(key);
   }
 
-  /** Its clients are still on their way to others. */
-  #drains(id: NodeId): boolean {
+  /** Whether a leaving member is still in the grace period in which its clients switch to other members. */
+  #isDraining(id: NodeId): boolean {
     const { runtime, self, isConnected } = this.#options;
     const now = runtime.clock.monotonicMs();
     const since = this.#leavingSince.get(id) ?? now;
@@ -196,22 +196,22 @@ export class Placement {
     return (id === self || isConnected(id)) && now - since < limits.leaverDrainMs;
   }
 
-  #endRemovals(): void {
+  #completeRemovals(): void {
     const { system } = this.#options;
     const isGone = (id: NodeId): boolean => !membersOf(system.store.confState).has(id) && this.#departures.hasLeft(id);
     const gone = [...system.store.memberTable.leaving].find(isGone);
-    if (gone === undefined || this.#ending) return;
-    this.#ending = true;
+    if (gone === undefined || this.#isCompletingRemoval) return;
+    this.#isCompletingRemoval = true;
     const { term } = system.leadership;
     system
       .propose(CommandKind.changeMember, encodeMemberChange(MemberAction.remove, { ID: gone }), undefined, term)
-      // Whoever leads next finds it still to be done.
+      // On failure, the current or next leader retries the removal.
       .catch(() => {})
       .finally(() => {
-        this.#ending = false;
+        this.#isCompletingRemoval = false;
       });
   }
 }
 
-const same = (a: Seen, b: Seen): boolean =>
+const same = (a: ReconciledState, b: ReconciledState): boolean =>
   a.conf === b.conf && a.members === b.members && a.placement === b.placement && a.term === b.term;

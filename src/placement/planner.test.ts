@@ -14,7 +14,7 @@ const place = (id: number, more: Partial<PlaceState> = {}): PlaceState => ({
 });
 const places = (count: number): PlaceState[] => Array.from({ length: count }, (_, i) => place(i + 1));
 
-/** A cluster in which every group is what the table says. */
+/** A cluster in which every group's configuration matches the table. */
 function settled(table: Record<number, number[]>, members: PlaceState[], replicationFactor = 3): PlannerView {
   const entries = Object.entries(table).map(([number, ids]) => [Number(number), ids] as const);
   return {
@@ -27,7 +27,7 @@ function settled(table: Record<number, number[]>, members: PlaceState[], replica
 }
 
 describe('the planner', () => {
-  it('first decides how many replicas there are, then where they are', () => {
+  it('first sets the replication factor, then places the replicas', () => {
     const view = { ...settled({ 1: [1, 2, 3, 4, 5], 2: [1, 2, 3, 4, 5] }, places(5)), replicationFactor: 2 };
     const fresh = { ...view, table: { replicationFactor: 0, voters: new Map(), pinned: new Set<number>() } };
     expect(nextPlacement(fresh)).toEqual({ replicationFactor: 2, partitions: [] });
@@ -38,12 +38,12 @@ describe('the planner', () => {
     expect(decided?.partitions?.map((p) => p.voters?.length)).toEqual([2, 2]);
   });
 
-  it('has nothing to do where everything is in its place', () => {
+  it('does nothing when all replicas are at their target', () => {
     expect(nextPlacement(settled({ 1: [1, 2, 3], 2: [1, 2, 3] }, places(3)))).toBeUndefined();
     expect(nextPlacement(settled({ 1: [1, 2], 2: [1, 2] }, places(2)))).toBeUndefined();
   });
 
-  it('moves one replica of a partition at a time, to a member that came', () => {
+  it('moves one replica of a partition at a time to a new member', () => {
     const change = nextPlacement(settled({ 1: [1, 2, 3], 2: [1, 2, 3], 3: [1, 2, 3], 4: [1, 2, 3] }, places(6)));
     const moved = change?.partitions ?? [];
     expect(moved.length).toBeGreaterThan(0);
@@ -77,7 +77,7 @@ describe('the planner', () => {
     expect(held(Object.keys(table).map(Number))).toEqual([6, 6, 6, 6, 6]);
   });
 
-  it('begins no more moves than are allowed at a time, those under way included', () => {
+  it('limits concurrent moves, counting those in progress', () => {
     const table = Object.fromEntries(Array.from({ length: 40 }, (_, i) => [i + 1, [1, 2, 3]]));
     const view = settled(table, places(6));
     expect(nextPlacement(view)?.partitions).toHaveLength(limits.replicaMovesMax);
@@ -91,7 +91,7 @@ describe('the planner', () => {
     expect(due.map((p) => p.partition)).not.toContain(7);
   });
 
-  it('replaces a member that is down where there is another one, and first there', () => {
+  it('replaces a down member where another is available, and moves its replicas first', () => {
     const members = [place(1), place(2), place(3, { down: true }), place(4)];
     const change = nextPlacement(settled({ 1: [1, 2, 4], 2: [1, 2, 4], 3: [1, 2, 3], 4: [1, 3, 4] }, members));
     expect(change?.partitions).toEqual([
@@ -101,7 +101,7 @@ describe('the planner', () => {
     expect(nextPlacement(settled({ 1: [1, 2, 3] }, members.slice(0, 3)))).toBeUndefined();
   });
 
-  it('gives up copies of a member that does not answer first, and brings it none', () => {
+  it('drops replicas of an unreachable member first, and gives it no new ones', () => {
     const view = settled({ 1: [1, 2, 3], 2: [1, 2, 3], 3: [1, 2, 3] }, places(3), 2);
     for (const silent of [1n, 2n, 3n]) {
       const avoid = (_: number, member: NodeId): boolean => member === silent;
@@ -114,26 +114,26 @@ describe('the planner', () => {
     }
   });
 
-  it('takes a member away that leaves, also where nobody can take its place', () => {
+  it('removes a leaving member even if there is no replacement', () => {
     expect(nextPlacement(settled({ 1: [1, 2, 3] }, [place(1), place(3)]))?.partitions).toEqual([
       { partition: 1, voters: voters(1, 3) },
     ]);
   });
 
-  it('waits for nobody who was to come and has left meanwhile', () => {
+  it('does not wait for an incoming member that has since been removed', () => {
     const view = settled({ 1: [1, 2, 9], 2: [1, 2, 3] }, places(3));
     const partitions = view.partitions.map((p) => (p.number === 1 ? { ...p, conf: conf(1, 2) } : p));
     expect(nextPlacement({ ...view, partitions })).toEqual({ partitions: [{ partition: 1, voters: voters(1, 2) }] });
-    // Where nobody else was to come, who is there stays: the next look moves it on from there.
+    // If no other member was planned, the current voter stays. The next round plans from there.
     const only = settled({ 1: [9] }, places(3), 1);
     const there = only.partitions.map((p) => ({ ...p, conf: conf(2) }));
     expect(nextPlacement({ ...only, partitions: there })?.partitions).toEqual([{ partition: 1, voters: voters(2) }]);
-    // One that votes has to be taken out first.
+    // A removed member that already votes is replaced by a normal move.
     expect(nextPlacement(view)?.partitions).toEqual([{ partition: 1, voters: voters(1, 2, 3) }]);
   });
 
-  it('decides anew where those that are to vote would be no majority any more', () => {
-    // It was to shrink to two, and then one of these died, or leaves.
+  it('plans again if too few of the planned voters are present for a quorum', () => {
+    // The partition was to shrink to two voters, and then one of them died or began to leave.
     const shrinking = (members: PlaceState[]): PlannerView => {
       const view = settled({ 1: [1, 3] }, members, 2);
       return { ...view, partitions: view.partitions.map((p) => ({ ...p, conf: conf(1, 2, 3) })) };
@@ -144,7 +144,7 @@ describe('the planner', () => {
     expect(nextPlacement(shrinking(places(2)))?.partitions).toEqual(anew);
   });
 
-  it('does not try again what is to be avoided', () => {
+  it('does not retry a placement that must be avoided', () => {
     const view = settled({ 1: [1, 2, 3] }, [place(1), place(2), place(3, { down: true }), place(4), place(5)]);
     const avoid = (_: number, member: NodeId): boolean => member === 4n;
     expect(nextPlacement({ ...view, avoid })?.partitions).toEqual([{ partition: 1, voters: voters(1, 2, 5) }]);

@@ -1,6 +1,6 @@
-// What the placement driver writes into the table next: the target is where replicas should be, the table is what was
-// decided so far, and the groups' configurations are where they are. Pure, so that each driver goes on where the last
-// one stopped.
+// Plans the next change of the placement table. The target is where replicas should be, the table is what has been
+// decided so far, and the groups' configurations are where replicas are now. Pure, so a new driver continues where the
+// last one stopped.
 
 import { createHash } from 'node:crypto';
 import type { PartitionReplicasInit, PlacementInit } from '../../proto/gen/placement.js';
@@ -11,7 +11,7 @@ import type { ConfState, NodeId } from '../raft/types.js';
 
 /** A member that may hold replicas. */
 export interface PlaceState extends Place {
-  /** For longer than the grace time: its replicas go elsewhere, if there is an elsewhere. */
+  /** Down for longer than the grace period. Its replicas move to other members if there are any. */
   readonly down: boolean;
 }
 
@@ -23,26 +23,26 @@ export interface PartitionState {
 export interface PlannerView {
   readonly table: Pick<PlacementView, 'replicationFactor' | 'voters' | 'pinned'>;
   readonly places: readonly PlaceState[];
-  /** Members that vote where they are to, those that leave included: all but those that are gone. */
+  /** Members that can be relied on to vote: all that are not down, including those being removed. */
   readonly present: ReadonlySet<NodeId>;
   readonly partitions: readonly PartitionState[];
-  /** Partitions that own keys: the others are no work. Undefined: all count alike. */
+  /** Partitions that own keys; the others carry no load. Undefined: all are weighted equally. */
   readonly owners?: readonly number[] | undefined;
-  /** For a table that has none yet. */
+  /** Used if the table has no replication factor yet. */
   readonly replicationFactor: number;
   readonly avoid?: (partition: number, member: NodeId) => boolean;
 }
 
-/** Whether a group has become what the table says of it. */
+/** Whether a group's configuration matches its voters in the placement table. */
 export function isSettled(conf: ConfState, voters: readonly NodeId[]): boolean {
   return !isJoint(conf) && conf.voters.length === voters.length && voters.every((id) => conf.voters.includes(id));
 }
 
-/** Those that may be chosen: who is down only where there would be too few without. */
+/** The members that may be chosen. Down members are included only as needed to reach the replication factor. */
 export function eligible(places: readonly PlaceState[], replicationFactor: number): readonly PlaceState[] {
   const up = places.filter((p) => !p.down);
-  const few = Math.min(replicationFactor, places.length) - up.length;
-  return few > 0 ? [...up, ...places.filter((p) => p.down).slice(0, few)] : up;
+  const shortfall = Math.min(replicationFactor, places.length) - up.length;
+  return shortfall > 0 ? [...up, ...places.filter((p) => p.down).slice(0, shortfall)] : up;
 }
 
 export function targetsOf(view: PlannerView, replicationFactor: number): Map<number, NodeId[]> {
@@ -58,12 +58,12 @@ export function targetsOf(view: PlannerView, replicationFactor: number): Map<num
   const owning = all.partitions.filter((number) => owners?.includes(number) !== false);
   const first = targetOf({ ...all, partitions: owning });
   if (owning.length === partitions.length) return first;
-  // The reserve makes up for what is uneven then.
+  // Then place the empty partitions so that they even out the remaining imbalance.
   const current = new Map([...all.current, ...first]);
   return targetOf({ ...all, current, pinned: new Set([...table.pinned, ...owning]) });
 }
 
-/** The next change of the table; undefined: nothing is to be done now. */
+/** The next change of the placement table, or undefined if there is nothing to do now. */
 export function nextPlacement(view: PlannerView): PlacementInit | undefined {
   const { table, partitions, places } = view;
   if (places.length === 0) return undefined;
@@ -73,15 +73,15 @@ export function nextPlacement(view: PlannerView): PlacementInit | undefined {
   if (undecided.length > 0) {
     return { partitions: undecided.map(({ number }) => ({ partition: number, voters: targets.get(number) ?? [] })) };
   }
-  const again = partitions.flatMap((p) => revised(p, view));
-  if (again.length > 0) return { partitions: again };
+  const revisions = partitions.flatMap((p) => revised(p, view));
+  if (revisions.length > 0) return { partitions: revisions };
   const moving = partitions.filter(({ number, conf }) => !isSettled(conf, table.voters.get(number) ?? []));
   const may = new Set(places.filter((p) => !p.down).map((p) => p.id));
   const due = partitions
     .filter((p) => !moving.includes(p))
     .map(({ number }) => ({ number, from: table.voters.get(number) ?? [], to: targets.get(number) ?? [] }))
     .filter(({ from, to }) => !sameSet(from, to))
-    // Those that miss a replica first.
+    // Under-replicated partitions first.
     .sort((a, b) => missing(b.from, may) - missing(a.from, may) || a.number - b.number)
     .slice(0, Math.max(0, limits.replicaMovesMax - moving.length));
   if (due.length === 0) return undefined;
@@ -89,8 +89,9 @@ export function nextPlacement(view: PlannerView): PlacementInit | undefined {
 }
 
 /**
- * A decision that can not come to pass any more is made anew. Who was to come and has left meanwhile is not waited for. Where so
- * many of those that are to vote are gone that they would be no majority, who is there stays. The next look goes on from there.
+ * Revises a decision that can no longer be carried out. An incoming member that has since been removed is dropped. If
+ * too few of the planned voters are present for a quorum, the current voters that are present stay. The next round
+ * plans from there.
  */
 function revised({ number, conf }: PartitionState, view: PlannerView): PartitionReplicasInit[] {
   const { table, places, present, avoid } = view;
@@ -101,8 +102,8 @@ function revised({ number, conf }: PartitionState, view: PlannerView): Partition
   const awaitsAbsent = voters.some((id) => !conf.voters.includes(id) && avoid?.(number, id) === true);
   if (awaitsAbsent && remaining.length < conf.voters.length && remaining.length > conf.voters.length / 2)
     return [{ partition: number, voters: remaining }];
-  const would = voters.filter((id) => present.has(id)).length > voters.length / 2;
-  const left = would
+  const hasQuorum = voters.filter((id) => present.has(id)).length > voters.length / 2;
+  const left = hasQuorum
     ? voters.filter((id) => places.some((p) => p.id === id) || conf.voters.includes(id))
     : conf.voters.filter((id) => present.has(id));
   const next = left.length > 0 ? left : [...conf.voters];
@@ -113,43 +114,43 @@ const sameSet = (a: readonly NodeId[], b: readonly NodeId[]): boolean =>
   a.length === b.length && a.every((id) => b.includes(id));
 const missing = (ids: readonly NodeId[], may: ReadonlySet<NodeId>): number => ids.filter((id) => !may.has(id)).length;
 
-/** One replica at a time: one comes, or one goes, or one for another. */
+/** One step from `from` towards `to`: adds, removes or replaces a single replica. */
 export function oneStep(from: readonly NodeId[], to: readonly NodeId[], may: ReadonlySet<NodeId>): NodeId[] {
-  const comes = to.find((id) => !from.includes(id));
-  const going = from.filter((id) => !to.includes(id));
-  const goes = going.find((id) => !may.has(id)) ?? going[0];
-  const next = from.filter((id) => id !== goes);
-  return comes === undefined ? next : [...next, comes].sort((a, b) => (a < b ? -1 : 1));
+  const added = to.find((id) => !from.includes(id));
+  const surplus = from.filter((id) => !to.includes(id));
+  const removed = surplus.find((id) => !may.has(id)) ?? surplus[0];
+  const next = from.filter((id) => id !== removed);
+  return added === undefined ? next : [...next, added].sort((a, b) => (a < b ? -1 : 1));
 }
 
 export interface Place {
   readonly id: NodeId;
-  /** Empty: none, which is a zone like any other. */
+  /** Empty if unset. Members without a zone count as one zone. */
   readonly zone: string;
 }
 
 export interface TargetOptions {
-  /** Who may hold replicas. */
+  /** The members that may hold replicas. */
   readonly places: readonly Place[];
   readonly partitions: readonly number[];
   readonly replicationFactor: number;
-  /** By partition: who holds it now. */
+  /** The current voters, by partition. */
   readonly current: ReadonlyMap<number, readonly NodeId[]>;
-  /** What does not move for the sake of balance alone. */
+  /** Partitions that are not moved merely to balance the load. */
   readonly pinned?: ReadonlySet<number>;
-  /** What must not be for now: a replica that could not be brought there, or of a member that does not answer. */
+  /** Placements to avoid for now: a recent move there failed, or the member is disconnected. */
   readonly avoid?: (partition: number, member: NodeId) => boolean;
 }
 
 /**
- * Where the replicas of all partitions should be: nothing moves that need not. What counts, in this order:
- * 1. Every partition has as many voters as the replication factor says, or as there are members.
- * 2. Zones differ by one of its voters at most, as far as they have members to offer.
- * 3. Members differ by one replica at most, as far as the zones allow that.
+ * Computes the target voters of all partitions. The goals, by priority:
+ * 1. Every partition has as many voters as the replication factor, or all members if there are fewer.
+ * 2. A partition's voter counts per zone differ by at most one, as far as the zones have members.
+ * 3. Replica counts per member differ by at most one, as far as the zones allow.
  * 4. As few replicas move as possible.
- * 5. Partitions lie together on the same few members: then each exchanges frames with few others, and fewer combinations of
- *    members that fail together leave some partition without a majority (copysets, Cidon et al. 2013).
- * What can be chosen then, the ring chooses.
+ * 5. Partitions share the same small sets of members (copysets, Cidon et al. 2013). Each member then exchanges frames
+ * with few peers, and fewer combinations of failures cost some partition its quorum.
+ * The consistent-hash ring breaks the remaining ties.
  */
 export function targetOf(options: TargetOptions): Map<number, NodeId[]> {
   return new Assignment(options).run();
@@ -174,7 +175,7 @@ class Assignment {
     for (const partition of partitions) {
       this.#orders.set(partition, ring.order(partition));
       this.#held.set(partition, new Set());
-      for (const id of current.get(partition) ?? []) if (this.#zones.has(id)) this.#give(partition, id);
+      for (const id of current.get(partition) ?? []) if (this.#zones.has(id)) this.#assign(partition, id);
     }
   }
 
@@ -187,13 +188,13 @@ class Assignment {
     return new Map([...this.#held].map(([partition, ids]) => [partition, ascending(ids)]));
   }
 
-  #give(partition: number, id: NodeId): void {
+  #assign(partition: number, id: NodeId): void {
     this.#shared.add(id, this.#holders(partition), 1);
     this.#held.get(partition)?.add(id);
     this.#loads.set(id, this.#load(id) + 1);
   }
 
-  #take(partition: number, id: NodeId): void {
+  #unassign(partition: number, id: NodeId): void {
     this.#held.get(partition)?.delete(id);
     this.#shared.add(id, this.#holders(partition), -1);
     this.#loads.set(id, this.#load(id) - 1);
@@ -207,7 +208,7 @@ class Assignment {
     return this.#held.get(partition) ?? new Set();
   }
 
-  /** Replicas of a partition beside `except` in the zone of `id`. */
+  /** Number of the partition's replicas in the zone of `id`, not counting `id` and `except`. */
   #inZoneOf(partition: number, id: NodeId, except?: NodeId): number {
     let count = 0;
     for (const other of this.#holders(partition)) {
@@ -223,40 +224,40 @@ class Assignment {
   #candidates(partition: number): NodeId[] {
     const free = (this.#orders.get(partition) ?? []).filter((id) => !this.#holders(partition).has(id));
     const may = free.filter((id) => !this.#avoids(partition, id));
-    // Rather a place that was to be avoided than none.
+    // Fall back to an avoided member if there is no other.
     return may.length > 0 ? may : free;
   }
 
   #fill(partition: number): void {
     while (this.#holders(partition).size < this.#factor) {
       const rank = (id: NodeId): number =>
-        this.#inZoneOf(partition, id) * ZONE + this.#load(id) * REPLICA - this.#nearness(partition, id);
+        this.#inZoneOf(partition, id) * ZONE + this.#load(id) * REPLICA - this.#affinity(partition, id);
       const best = lowest(this.#candidates(partition), rank);
       if (best === undefined) return;
-      this.#give(partition, best);
+      this.#assign(partition, best);
     }
   }
 
   #shrink(partition: number): void {
     while (this.#holders(partition).size > this.#factor) {
       const order = this.#orders.get(partition) ?? [];
-      // Those that answer are needed most: without them the others may be no majority.
+      // Drop avoided members first: the reachable ones may be needed for a quorum.
       const rank = (id: NodeId): number =>
         (this.#avoids(partition, id) ? -AVOIDED : 0) -
         this.#inZoneOf(partition, id) * ZONE -
         this.#load(id) * REPLICA +
-        this.#nearness(partition, id);
-      // The least preferred of equals.
+        this.#affinity(partition, id);
+      // On a tie, drop the member that comes last in ring order.
       const worst = lowest(
         [...order].reverse().filter((id) => this.#holders(partition).has(id)),
         rank,
       );
       if (worst === undefined) return;
-      this.#take(partition, worst);
+      this.#unassign(partition, worst);
     }
   }
 
-  /** Moves replicas out of the fullest zones, until no zone with a free member has two fewer than another one. */
+  /** Moves replicas out of the fullest zones until no zone with a free member has two fewer than another zone. */
   #spread(partition: number): void {
     for (;;) {
       const rank = (id: NodeId): number => -this.#inZoneOf(partition, id) * ZONE - this.#load(id);
@@ -266,15 +267,17 @@ class Assignment {
       const free = this.#candidates(partition).filter((id) => beside(id) < beside(from));
       const to = lowest(
         free,
-        (id) => beside(id) * ZONE + this.#load(id) * REPLICA - this.#nearness(partition, id, from),
+        (id) => beside(id) * ZONE + this.#load(id) * REPLICA - this.#affinity(partition, id, from),
       );
       if (to === undefined) return;
-      this.#take(partition, from);
-      this.#give(partition, to);
+      this.#unassign(partition, from);
+      this.#assign(partition, to);
     }
   }
 
-  /** One move from a member that has two more than another one, if zones allow any. */
+  /**
+   * Moves one replica to a member that has at least two fewer, if the zones allow it. Returns whether a replica moved.
+   */
   #balance(): boolean {
     const byLoad = [...this.#loads.keys()].sort((a, b) => this.#load(a) - this.#load(b) || (a < b ? -1 : 1));
     for (const to of byLoad) {
@@ -282,20 +285,23 @@ class Assignment {
         if (this.#load(from) - this.#load(to) < 2) break;
         const partition = this.#movable(from, to);
         if (partition === undefined) continue;
-        this.#take(partition, from);
-        this.#give(partition, to);
+        this.#unassign(partition, from);
+        this.#assign(partition, to);
         return true;
       }
     }
     return false;
   }
 
-  /** How many partitions `id` shares with those that hold this one beside `except`. */
-  #nearness(partition: number, id: NodeId, except?: NodeId): number {
+  /** How many partitions `id` shares with this partition's holders, not counting `except`. */
+  #affinity(partition: number, id: NodeId, except?: NodeId): number {
     return this.#shared.count(id, this.#holders(partition), except);
   }
 
-  /** The partition that fits best with what both have, then the one for which the new place is preferred most. */
+  /**
+   * Picks the partition to move from `from` to `to`: the best fit for copysets, then the one whose ring order prefers
+   * `to` most.
+   */
   #movable(from: NodeId, to: NodeId): number | undefined {
     const may = [...this.#held.keys()].filter(
       (partition) =>
@@ -306,18 +312,18 @@ class Assignment {
         this.#inZoneOf(partition, to, from) <= this.#inZoneOf(partition, from),
     );
     return lowest(may, (partition) => {
-      const strangeness = this.#nearness(partition, from) - this.#nearness(partition, to, from);
-      return strangeness * REPLICA + (this.#orders.get(partition)?.indexOf(to) ?? 0);
+      const affinityLoss = this.#affinity(partition, from) - this.#affinity(partition, to, from);
+      return affinityLoss * REPLICA + (this.#orders.get(partition)?.indexOf(to) ?? 0);
     });
   }
 }
 
-/** What one counts for in a rank: more than everything that comes after it. */
+/** Weights in a rank. Each outweighs all criteria of lower priority. */
 const REPLICA = 1e6;
 const ZONE = 1e12;
 const AVOIDED = 1e15;
 
-/** For two members each: how many partitions both hold. */
+/** Counts, for each pair of members, the partitions that both hold. */
 class SharedPartitions {
   readonly #counts = new Map<NodeId, Map<NodeId, number>>();
 
@@ -330,7 +336,7 @@ class SharedPartitions {
     return counts;
   }
 
-  /** `id` holds one partition more, or fewer, together with `others`. */
+  /** Records that `id` shares one partition more, or one fewer, with each of `others`. */
   add(id: NodeId, others: Iterable<NodeId>, change: 1 | -1): void {
     for (const other of others) {
       this.#of(id).set(other, (this.#of(id).get(other) ?? 0) + change);
@@ -346,7 +352,7 @@ class SharedPartitions {
   }
 }
 
-/** The first of those with the lowest rank. */
+/** The first item with the lowest rank. */
 function lowest<T>(items: readonly T[], rank: (item: T) => number): T | undefined {
   let best: T | undefined;
   let bestRank = Number.POSITIVE_INFINITY;
@@ -359,7 +365,7 @@ function lowest<T>(items: readonly T[], rank: (item: T) => number): T | undefine
   return best;
 }
 
-/** Points of one member: enough that shares differ by a few per cent. */
+/** Ring points per member: enough that the members' shares differ by only a few per cent. */
 export const POINTS_PER_MEMBER = 128;
 
 export interface RingPoint {
@@ -370,7 +376,7 @@ export interface RingPoint {
 
 const hash = (text: string): number => createHash('sha1').update(text).digest().readUInt32BE(0);
 
-/** The members that were asked for last: a ring is made for every decision about placement, mostly of the same ones. */
+/** Cache of ring points by member. Every placement decision builds a ring, usually from the same members. */
 const recent = new Map<NodeId, readonly RingPoint[]>();
 const RECENT_MAX = 64;
 
@@ -387,9 +393,9 @@ function pointsOf(member: NodeId): readonly RingPoint[] {
 }
 
 /**
- * A consistent-hash ring of members: each stands at many points of a circle, a partition at one, and the members are
- * preferred in the order in which one meets them from there on (Karger et al. 1997). Who comes or goes changes the
- * order only where it stands.
+ * A consistent-hash ring of members (Karger et al. 1997). Each member has many points on the ring and each partition
+ * has one. A partition prefers members in the order of their points after its own. Adding or removing a member does not
+ * reorder the others.
  */
 export class Ring {
   readonly points: readonly RingPoint[];
@@ -400,12 +406,12 @@ export class Ring {
     this.points = members.flatMap(pointsOf).sort((a, b) => a.at - b.at || (a.member < b.member ? -1 : 1));
   }
 
-  /** Where a partition stands. */
+  /** A partition's position on the ring. */
   static positionOf(partition: number): number {
     return hash(`partition ${partition}`);
   }
 
-  /** Every member, by preference for this partition. */
+  /** All members, in this partition's order of preference. */
   order(partition: number): NodeId[] {
     const start = this.#firstAt(Ring.positionOf(partition));
     const found = new Set<NodeId>();

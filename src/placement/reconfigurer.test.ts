@@ -9,7 +9,10 @@ const CONF: ConfState = { ...NO_CONF, voters: [1n, 2n, 3n], learners: [4n] };
 const WANTED = { voters: new Set([1n, 2n, 3n, 4n]), learners: new Set<bigint>() };
 const WRITES_PER_LOOK = 20;
 
-/** After how many looks a learner votes whose answers are so many looks old, while others write; undefined: not in a hundred. */
+/**
+ * Number of steps until a learner is promoted if it lags by `looksBehind` steps under constant writes. Undefined: not
+ * within 100.
+ */
 function votesAfter(looksBehind: number): number | undefined {
   let commit = 1_000;
   let changes: readonly ConfChange[] = [];
@@ -45,7 +48,7 @@ it.each<[what: string, looksBehind: number, votes: boolean]>([
   ['is near', 0, true],
   ['is far away', 3, true],
   ['is an election timeout behind', 10, true],
-  ['can not keep up', 11, false],
-])('a learner that %s while others write', (_, looksBehind, votes) => {
+  ['cannot keep up', 11, false],
+])('a learner that %s under constant writes', (_, looksBehind, votes) => {
   expect(votesAfter(looksBehind) !== undefined).toBe(votes);
 });

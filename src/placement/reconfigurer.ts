@@ -1,10 +1,10 @@
-// Brings one group's configuration, at whoever leads it, to what the tables say: one safe step at a time, each worked out by a
-// pure function, so that whoever leads the group can go on where the last leader stopped.
+// Runs on a group's leader and reconciles the group's Raft configuration with the tables, one safe step at a time. A
+// pure function computes each step, so a new leader continues where the last one stopped.
 //
-// - A replica comes as a learner, and votes once it has caught up: never counted before.
-// - A voter goes only when every voter that is to replace it votes, in the same joint change at the earliest.
-// - Who leads and is to go hands over first.
-// - No step leaves a configuration without a majority that answers.
+// - A new replica starts as a learner and becomes a voter only after it has caught up.
+// - A voter is removed no earlier than in the joint change that promotes its replacement.
+// - A leader that is to be removed transfers leadership first.
+// - No step produces a configuration without a reachable quorum.
 
 import { errors, invariant } from '../errors.js';
 import type { GroupHandle } from '../multiraft/types.js';
@@ -15,22 +15,26 @@ import type { Logger } from '../runtime/ports.js';
 
 /** A group whose configuration can be changed. */
 export interface PlacedGroup extends GroupHandle {
-  /** At the leader: appends a change, none: leaves a joint configuration. See RaftCore. */
+  /** On the leader, proposes a configuration change. An empty list leaves the joint configuration. See RaftCore. */
   changeConf(changes: readonly ConfChange[]): ProposeResult;
 }
 
-/** In so many looks, an election timeout by the defaults, a learner that is to vote may be behind (thesis 4.2.1). */
-const CATCH_UP_LOOKS = 10;
+/**
+ * A learner may lag by this many `step` calls (one election timeout by default) and still be promoted (thesis 4.2.1).
+ */
+const CATCH_UP_STEPS = 10;
 
 export class Reconfigurer {
   readonly #group: PlacedGroup;
   readonly #self: NodeId;
   readonly #logger: Logger;
   #term = 0;
-  /** What was committed at the last looks of this term since there was nothing to do, oldest first. */
+  /**
+   * The commit index at the latest `step` calls, oldest first. Cleared in a new term and when nothing is left to do.
+   */
   #commits: number[] = [];
   #transferring = false;
-  /** Did not take over at the last attempt, as a member with a CORRUPT alarm never does. */
+  /** The target of the last failed leadership transfer. For example, a member with a CORRUPT alarm never takes over. */
   #declined: NodeId | undefined;
 
   constructor(group: PlacedGroup, self: NodeId, logger: Logger) {
@@ -39,56 +43,62 @@ export class Reconfigurer {
     this.#logger = logger;
   }
 
-  /** One look, and at most one step; to be called again and again. True when nothing is left to do. */
+  /** Takes at most one step; call periodically. Returns true when nothing is left to do. */
   step(wanted: Wanted): boolean {
     const { leadership } = this.#group;
     if (!leadership.ready || this.#transferring) return false;
     const status = this.#group.status();
-    // A new leader does not know yet what its replicas have.
+    // A new leader does not know its followers' progress yet.
     if (this.#term !== status.term) {
       this.#term = status.term;
       this.#commits = [];
       return false;
     }
     const replicas = { ...replicasOf(status, this.#self, this.#commits), declined: this.#declined };
-    this.#commits = [...this.#commits, status.commit].slice(-CATCH_UP_LOOKS);
+    this.#commits = [...this.#commits, status.commit].slice(-CATCH_UP_STEPS);
     const step = nextStep(replicas, wanted);
     if (step.kind === 'change') checkStep(replicas, wanted, step.changes);
-    this.#take(step);
+    this.#execute(step);
     if (step.kind !== 'done') return false;
     this.#commits = [];
     return true;
   }
 
-  #take(step: Step): void {
+  #execute(step: Step): void {
     if (step.kind === 'leaveJoint') this.#group.changeConf([]);
     else if (step.kind === 'change') {
       const { ok } = this.#group.changeConf(step.changes);
-      if (ok) this.#log({ changes: step.changes.map(({ type, node }) => `${type} ${node.toString(16)}`) }, 'changing');
+      if (ok)
+        this.#log(
+          { changes: step.changes.map(({ type, node }) => `${type} ${node.toString(16)}`) },
+          'changing the configuration',
+        );
     } else if (step.kind === 'transfer') this.#transfer(step.to);
   }
 
   #transfer(to: NodeId): void {
-    this.#log({ to: to.toString(16) }, 'handing leadership over for a change of');
+    this.#log({ to: to.toString(16) }, 'transferring leadership before a configuration change');
     this.#transferring = true;
     this.#group
       .transferLeadership(to)
       .catch((error) => {
         this.#declined = to;
-        if (!errors.stopped.is(error)) this.#log({ error: String(error) }, 'no handover, no change of');
+        if (!errors.stopped.is(error))
+          this.#log({ error: String(error) }, 'leadership transfer failed; configuration change postponed');
       })
       .finally(() => {
         this.#transferring = false;
       });
   }
 
-  #log(fields: Record<string, unknown>, what: string): void {
-    this.#logger.info({ group: this.#group.id, ...fields }, `${what} the configuration`);
+  #log(fields: Record<string, unknown>, message: string): void {
+    this.#logger.info({ group: this.#group.id, ...fields }, message);
   }
 }
 
 function replicasOf({ conf, progress, commit }: RaftStatus, self: NodeId, commits: readonly number[]) {
-  // What a learner far away, or a slow one, has just said is older than a look: while others write it would never vote.
+  // Compare learners with an older commit index. A distant or slow learner always lags by more than one interval, so
+  // under constant writes it would otherwise never be promoted.
   const [earlier = commit] = commits;
   const before = commits.at(-1) ?? commit;
   const needed = (id: NodeId): number => (conf.voters.includes(id) ? before : earlier);
@@ -101,20 +111,20 @@ function replicasOf({ conf, progress, commit }: RaftStatus, self: NodeId, commit
 }
 
 export interface WantedOptions {
-  /** The group's configuration now. */
+  /** The group's current configuration. */
   readonly conf: ConfState;
   readonly table: Pick<MemberTableView, 'members' | 'leaving' | 'removed'>;
-  /** Who is to vote here of those that may; undefined: all of them. */
+  /** The voters according to the placement table. Undefined: all eligible members. */
   readonly placed?: readonly NodeId[] | undefined;
-  /** Members on their way out that have to vote on here for now. */
+  /** Whether a leaving member must remain a voter for now. */
   readonly keep?: (id: NodeId) => boolean;
-  /** Replicas that are wanted no more and learn on for now: what they have begun has to come to its end. */
+  /** Whether an unwanted replica stays as a learner for now, so that its in-flight requests can complete. */
   readonly lingers?: (id: NodeId) => boolean;
-  /** Members that are not connected. */
+  /** Whether a member is disconnected. */
   readonly isAbsent?: (id: NodeId) => boolean;
 }
 
-/** What a group's configuration should be, by the tables. */
+/** Derives a group's desired configuration from the tables. */
 export function wantedOf({ conf, table, placed, keep, lingers, isAbsent = () => false }: WantedOptions): Wanted {
   const voters = new Set<NodeId>();
   const learners = new Set<NodeId>();
@@ -128,37 +138,38 @@ export function wantedOf({ conf, table, placed, keep, lingers, isAbsent = () => 
     else if (!leaves && (placed?.includes(id) ?? true)) voters.add(id);
     else if (present.has(id) && lingers?.(id) === true) learners.add(id);
   }
-  // States of the first version know a member only once it has published itself: what is not known stays as it is.
+  // In the first state format, a member enters the table only when it publishes itself. Leave unknown members
+  // unchanged.
   for (const id of present) {
     if (table.members.has(id) || table.removed.has(id)) continue;
     (conf.voters.includes(id) ? voters : learners).add(id);
   }
-  // Those that were placed are all gone: better nothing changes than nobody votes.
+  // All placed voters are gone. Keep the current configuration rather than have no voters.
   if (voters.size === 0) return { voters: new Set(conf.voters), learners: new Set(conf.learners) };
   return { voters, learners };
 }
 
-/** What a group's configuration is to become. Invariant: nobody is in both. */
+/** A group's desired configuration. Invariant: the two sets are disjoint. */
 export interface Wanted {
   readonly voters: ReadonlySet<NodeId>;
   readonly learners: ReadonlySet<NodeId>;
 }
 
-/** What the leader knows of its replicas. */
+/** The leader's view of its replicas. */
 export interface Replicas {
   readonly self: NodeId;
   readonly conf: ConfState;
-  /** Whether a replica has all that was committed a moment ago. */
+  /** Whether a replica has all entries up to a recent commit index. */
   readonly caughtUp: (id: NodeId) => boolean;
-  /** Whether a replica was heard from within an election timeout. */
+  /** Whether a replica has responded within an election timeout. */
   readonly active: (id: NodeId) => boolean;
-  /** Gets the leadership only if no other voter can. */
+  /** A voter that is chosen as the new leader only if no other voter qualifies. */
   readonly declined?: NodeId | undefined;
 }
 
 export type Step =
   | { readonly kind: 'done' }
-  /** Nothing is to be done until a replica has caught up or is heard from. */
+  /** Nothing can be done until a replica catches up or responds. */
   | { readonly kind: 'wait' }
   | { readonly kind: 'leaveJoint' }
   | { readonly kind: 'transfer'; readonly to: NodeId }
@@ -182,26 +193,26 @@ export function nextStep(replicas: Replicas, wanted: Wanted): Step {
 
 function voters(replicas: Replicas, wanted: Wanted): Step {
   const { self, conf, caughtUp, active } = replicas;
-  const promising = ascending(wanted.voters).filter((id) => !conf.voters.includes(id));
+  const toPromote = ascending(wanted.voters).filter((id) => !conf.voters.includes(id));
   const surplus = conf.voters.filter((id) => !wanted.voters.has(id));
-  if (promising.length === 0 && surplus.length === 0) return DONE;
-  const ready = promising.find((id) => caughtUp(id) && active(id));
-  if (promising.length > 0 && ready === undefined) return WAIT;
-  // Who is silent goes first: as long as it counts, the others are needed. And the leader last.
+  if (toPromote.length === 0 && surplus.length === 0) return DONE;
+  const ready = toPromote.find((id) => caughtUp(id) && active(id));
+  if (toPromote.length > 0 && ready === undefined) return WAIT;
+  // Remove inactive voters first, because they reduce the failure tolerance, and the leader last.
   const others = surplus.filter((id) => id !== self);
-  const going = others.find((id) => !active(id)) ?? others[0] ?? surplus[0];
-  if (ready !== undefined && (going === undefined || going === self)) {
+  const outgoing = others.find((id) => !active(id)) ?? others[0] ?? surplus[0];
+  if (ready !== undefined && (outgoing === undefined || outgoing === self)) {
     if (!hasMajority([...conf.voters, ready], active)) return WAIT;
     return change({ type: 'addVoter', node: ready });
   }
-  if (going === undefined) return WAIT;
-  if (going === self) {
+  if (outgoing === undefined) return WAIT;
+  if (outgoing === self) {
     const able = conf.voters.filter((id) => wanted.voters.has(id) && caughtUp(id) && active(id));
     const to = able.find((id) => id !== replicas.declined) ?? able[0];
     return to === undefined ? WAIT : { kind: 'transfer', to };
   }
-  const leave: ConfChange = { type: wanted.learners.has(going) ? 'addLearner' : 'remove', node: going };
-  const left = conf.voters.filter((id) => id !== going);
+  const leave: ConfChange = { type: wanted.learners.has(outgoing) ? 'addLearner' : 'remove', node: outgoing };
+  const left = conf.voters.filter((id) => id !== outgoing);
   if (ready !== undefined) left.push(ready);
   if (!hasMajority(left, active)) return WAIT;
   return ready === undefined ? change(leave) : change({ type: 'addVoter', node: ready }, leave);
@@ -210,7 +221,10 @@ function voters(replicas: Replicas, wanted: Wanted): Step {
 const hasMajority = (ids: readonly NodeId[], active: (id: NodeId) => boolean): boolean =>
   ids.filter(active).length > ids.length / 2;
 
-/** What every step must keep, asserted where it is taken: whatever led to it. Throws InvariantViolation. */
+/**
+ * Asserts the safety rules of a step just before it is taken, independently of how it was chosen. Throws
+ * InvariantViolation.
+ */
 export function checkStep(
   { self, conf, caughtUp, active }: Replicas,
   wanted: Wanted,
@@ -218,13 +232,12 @@ export function checkStep(
 ): void {
   const { voters } = changeConf(conf, encodeConfChange(changes, true));
   const shown = changes.map(({ type, node }) => `${type} ${node.toString(16)}`).join(', ');
-  const promise = (holds: boolean, what: string): void =>
-    invariant(holds, `a change of configuration (${shown}) ${what}`);
+  const check = (holds: boolean, what: string): void => invariant(holds, `configuration change (${shown}) ${what}`);
   if (voters.length === conf.voters.length && voters.every((id) => conf.voters.includes(id))) return;
-  const comers = voters.filter((id) => !conf.voters.includes(id));
-  promise(comers.every(caughtUp), 'would count a replica that has not caught up');
-  // Copies are not given up for ones that are still to come.
-  promise(voters.length >= Math.min(conf.voters.length, wanted.voters.size), 'would leave too few voters');
-  promise(voters.includes(self) || !conf.voters.includes(self), 'would take the vote of the leader');
-  promise(voters.filter(active).length > voters.length / 2, 'would leave no majority that answers');
+  const promoted = voters.filter((id) => !conf.voters.includes(id));
+  check(promoted.every(caughtUp), 'would promote a replica that has not caught up');
+  // Existing replicas must not be removed before their replacements vote.
+  check(voters.length >= Math.min(conf.voters.length, wanted.voters.size), 'would leave too few voters');
+  check(voters.includes(self) || !conf.voters.includes(self), 'would remove the leader from the voters');
+  check(voters.filter(active).length > voters.length / 2, 'would leave no reachable quorum');
 }

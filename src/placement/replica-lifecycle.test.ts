@@ -5,7 +5,7 @@ import { limits } from '../limits.js';
 import type { NodeId } from '../raft/types.js';
 import { type MovableGroup, ReplicaLifecycle, type ReplicaLifecycleOptions } from './replica-lifecycle.js';
 
-it('a copy is kept for a while each time that it is not wanted any more', async () => {
+it('keeps a replica for the grace period each time it becomes unwanted', async () => {
   const scheduler = new Scheduler();
   const voters = new Map<number, readonly NodeId[]>([[1, [2n, 3n]]]);
   let asked = 0;
@@ -15,7 +15,7 @@ it('a copy is kept for a while each time that it is not wanted any more', async 
     leadership: { isLeader: false },
     store: { confState: { voters: [1n, 2n], votersOutgoing: [], learners: [], learnersNext: [] } },
     setElsewhere: () => {},
-    // Whether it may be removed.
+    // Called to check whether the replica may be discarded.
     callLeader: async () => {
       asked++;
       throw errors.noLeader();

@@ -1,5 +1,6 @@
-// Which partitions this node holds a copy of, and whether its services read that copy (rules M6 and M10 of
-// docs/design/rules.md). The tables say who should hold one; the partition's leader puts that into effect.
+// Creates and discards this node's partition replicas, and decides whether its services read the local replica (rules
+// M6 and M10 of docs/design/rules.md). The tables say which members should hold a replica; the partition's leader adds
+// and removes them.
 
 import type { RoutingTable } from '../../proto/gen/routing.js';
 import { limits } from '../limits.js';
@@ -14,20 +15,20 @@ import { sleep } from '../runtime/sleep.js';
 import { CREATION_TERM, type PartitionGroups } from './partition-groups.js';
 import { askStanding, confOf } from './standings.js';
 
-/** A partition that may be held here or not. */
+/** A partition's group, which may or may not have a replica on this node. */
 export interface MovableGroup extends GroupHandle {
   setElsewhere(members: readonly NodeId[] | undefined): void;
-  /** See Group. */
+  /** Bootstraps the group's first replica state. See Group. */
   found(term: number, voters: readonly NodeId[], routing: RoutingTable | undefined): Promise<void>;
   connected(): void;
-  /** Resolves when the replica here has everything that was acknowledged before the call. */
+  /** Resolves when the local replica has everything that was acknowledged before the call. */
   catchUp(): Promise<void>;
   setDormant(dormant: boolean): Promise<void>;
   discard(): Promise<void>;
 }
 
 export interface ReplicaLifecycleOptions {
-  /** Of the partitions. */
+  /** The partitions' groups. */
   readonly groups: readonly MovableGroup[];
   readonly system: GroupHandle;
   readonly existing: Pick<PartitionGroups, 'has'>;
@@ -36,41 +37,41 @@ export interface ReplicaLifecycleOptions {
   readonly fail: (error: unknown) => void;
 }
 
-interface Seen {
-  /** Being created, catching up, or going. */
+interface ReplicaState {
+  /** The replica is being created, catching up or being discarded. */
   busy: boolean;
   /** M15: the replica is dormant, since the partition has no group or the replica does not belong to it yet. */
   isAbsent: boolean;
-  /** The replica holds nothing from before the creation of the group. */
+  /** The replica holds no data from before the group was created. */
   isOfCreation: boolean;
-  /** Since when the copy here is not wanted any more; undefined: it is. */
+  /** Time since which the local replica has been unwanted. Undefined while it is wanted. */
   unwantedMs: number | undefined;
 }
 
-/** Whether a member is to hold a copy of a partition. */
+/** Whether a member should hold a replica of a partition. */
 export function isPlacedIn(
   partition: number,
   id: NodeId,
   { members }: Pick<MemberTableView, 'members'>,
   { voters }: Pick<PlacementView, 'voters'>,
 ): boolean {
-  // A learner that was added as one holds everything, as etcd's do.
+  // A member that was added as a learner holds all partitions, like an etcd learner.
   return members.get(id)?.isLearner === true || (voters.get(partition)?.includes(id) ?? true);
 }
 
 export class ReplicaLifecycle {
   readonly #options: ReplicaLifecycleOptions;
-  readonly #seen = new Map<number, Seen>();
+  readonly #states = new Map<number, ReplicaState>();
   #closed = false;
 
   constructor(options: ReplicaLifecycleOptions) {
     this.#options = options;
     for (const group of options.groups) {
-      const seen = { busy: false, isAbsent: false, isOfCreation: false, unwantedMs: undefined };
-      this.#seen.set(group.id, seen);
-      // Before the first message or tick.
-      if (!options.existing.has(group.id)) void this.#withdraw(group, seen);
-      else this.#followCreation(group, seen);
+      const state = { busy: false, isAbsent: false, isOfCreation: false, unwantedMs: undefined };
+      this.#states.set(group.id, state);
+      // This must happen before the group's first message or tick.
+      if (!options.existing.has(group.id)) void this.#withdraw(group, state);
+      else this.#followCreation(group, state);
     }
   }
 
@@ -78,74 +79,77 @@ export class ReplicaLifecycle {
     this.#closed = true;
   }
 
-  /** To be called again and again. */
+  /** Call periodically. */
   look(): void {
-    for (const group of this.#options.groups) this.#lookAt(group, this.#seen.get(group.id) as Seen);
+    for (const group of this.#options.groups) this.#reconcile(group, this.#states.get(group.id) as ReplicaState);
   }
 
-  #lookAt(group: MovableGroup, seen: Seen): void {
-    this.#followCreation(group, seen);
-    if (seen.isAbsent) return;
+  #reconcile(group: MovableGroup, state: ReplicaState): void {
+    this.#followCreation(group, state);
+    if (state.isAbsent) return;
     const { system, self } = this.#options;
     const { memberTable, placement } = system.store;
     const wanted = isPlacedIn(group.id, self, memberTable, placement);
-    if (wanted) seen.unwantedMs = undefined;
+    if (wanted) state.unwantedMs = undefined;
     if (wanted && membersOf(group.store.confState).has(self)) {
-      // The other founders of a new group may have been too late for the first pre-vote.
-      if (seen.isOfCreation && group.leadership.leader === NO_NODE) group.connected();
-      if (!group.isHere && !seen.busy) this.#while(seen, () => this.#arrive(group));
+      // Prompt another election attempt: the other founders of a new group may have missed the first pre-vote.
+      if (state.isOfCreation && group.leadership.leader === NO_NODE) group.connected();
+      if (!group.isHere && !state.busy) this.#runExclusive(state, () => this.#startServing(group));
       return;
     }
     const holders = placement.voters.get(group.id) ?? [...memberTable.members.keys()];
     group.setElsewhere(holders.filter((id) => id !== self));
-    if (!wanted) this.#leave(group, seen);
+    if (!wanted) this.#discardIfDue(group, state);
   }
 
-  /** M15: a replica takes part only once this member has applied the creation of its group. */
-  #followCreation(group: MovableGroup, seen: Seen): void {
+  /** M15: a replica participates only after this member has applied the creation of its group. */
+  #followCreation(group: MovableGroup, state: ReplicaState): void {
     const { system, existing } = this.#options;
-    if (seen.busy || !existing.has(group.id)) return;
+    if (state.busy || !existing.has(group.id)) return;
     const founders = system.store.placement.founders.get(group.id);
-    if (founders !== undefined && !seen.isOfCreation) {
-      seen.isOfCreation = true;
-      // A founder has this term on disk from the moment it has founded the group, so it never does that twice (M14).
-      if (group.status().term < CREATION_TERM) return this.#while(seen, () => this.#create(group, seen, founders));
+    if (founders !== undefined && !state.isOfCreation) {
+      state.isOfCreation = true;
+      // Founding the group persists this term, so a founder never founds it twice (M14).
+      if (group.status().term < CREATION_TERM)
+        return this.#runExclusive(state, () => this.#create(group, state, founders));
     }
-    if (seen.isAbsent) this.#admit(group, seen);
+    if (state.isAbsent) this.#admit(group, state);
   }
 
-  async #create(group: MovableGroup, seen: Seen, founders: readonly NodeId[]): Promise<void> {
-    await this.#withdraw(group, seen);
-    // The idle group that an earlier release kept for this partition. It never held a key.
+  async #create(group: MovableGroup, state: ReplicaState, founders: readonly NodeId[]): Promise<void> {
+    await this.#withdraw(group, state);
+    // Discard the idle group that an older release kept for this partition. It never held a key.
     if (group.store.confState.voters.length > 0 || group.status().lastIndex > 0) await group.discard();
     if (founders.includes(this.#options.self)) await group.found(CREATION_TERM, founders, firstTable([], true));
-    this.#admit(group, seen);
+    this.#admit(group, state);
   }
 
-  #withdraw(group: MovableGroup, seen: Seen): Promise<void> {
-    seen.isAbsent = true;
+  #withdraw(group: MovableGroup, state: ReplicaState): Promise<void> {
+    state.isAbsent = true;
     group.setElsewhere([]);
     return group.setDormant(true);
   }
 
-  #admit(group: MovableGroup, seen: Seen): void {
-    seen.isAbsent = false;
+  #admit(group: MovableGroup, state: ReplicaState): void {
+    state.isAbsent = false;
     void group.setDormant(false);
   }
 
-  #while(seen: Seen, work: () => Promise<void>): void {
-    seen.busy = true;
+  #runExclusive(state: ReplicaState, work: () => Promise<void>): void {
+    state.busy = true;
     work()
       .catch((error) => {
         if (!this.#closed) this.#options.fail(error);
       })
       .finally(() => {
-        seen.busy = false;
+        state.busy = false;
       });
   }
 
-  /** Services read the copy only when it is not behind what they have told clients already. */
-  async #arrive(group: MovableGroup): Promise<void> {
+  /**
+   * Switches services to the local replica once it has caught up with everything they have already returned to clients.
+   */
+  async #startServing(group: MovableGroup): Promise<void> {
     const caughtUp = await group.catchUp().then(
       () => true,
       () => false,
@@ -155,36 +159,38 @@ export class ReplicaLifecycle {
     if (caughtUp && stays && !this.#closed) group.setElsewhere(undefined);
   }
 
-  #leave(group: MovableGroup, seen: Seen): void {
+  #discardIfDue(group: MovableGroup, state: ReplicaState): void {
     const now = this.#options.runtime.clock.monotonicMs();
-    seen.unwantedMs ??= now;
-    if (seen.busy || group.leadership.isLeader || group.store.confState.voters.length === 0) return;
-    if (now - seen.unwantedMs < limits.replicaKeepMs) return;
-    // Not again at once, if the group still counts on it.
-    seen.unwantedMs = now;
-    this.#while(seen, () => this.#discard(group));
+    state.unwantedMs ??= now;
+    if (state.busy || group.leadership.isLeader || group.store.confState.voters.length === 0) return;
+    if (now - state.unwantedMs < limits.replicaKeepMs) return;
+    // Restart the timer, so that the discard is not retried immediately if the group still includes this replica.
+    state.unwantedMs = now;
+    this.#runExclusive(state, () => this.#discard(group));
   }
 
   /**
-   * M10: silent first, then asked, then gone. What the replica acknowledged before can not be taken for what it has when
-   * the group counts on it anew: that is after the answer, and old messages have long arrived.
+   * M10: makes the replica dormant, confirms with the leader that the group excludes it, then discards it. The group
+   * can add the replica again only after that response. By then its old acknowledgements have arrived, so they cannot
+   * be mistaken for its new progress.
    */
   async #discard(group: MovableGroup): Promise<void> {
     const { timers, logger } = this.#options.runtime;
-    if (await this.#counts(group)) return;
-    // It may have been elected meanwhile, by those that did not know: a leader that fell silent would hand over to nobody.
+    if (await this.#isInConfiguration(group)) return;
+    // Members with a stale configuration may have elected this replica meanwhile. A dormant leader could not transfer
+    // leadership.
     if (group.status().role === 'leader') return;
     await group.setDormant(true);
     await sleep(timers, limits.replicaDormantMs);
-    if (!(await this.#counts(group)) && !group.isHere && !this.#closed) {
+    if (!(await this.#isInConfiguration(group)) && !group.isHere && !this.#closed) {
       await group.discard();
-      logger.info({ group: group.id }, 'removed a copy that is held elsewhere now');
+      logger.info({ group: group.id }, 'removed the local replica, which has moved to another member');
     }
     await group.setDormant(false);
   }
 
-  /** Whether the group counts on the replica here. Taken for granted where nobody can tell. */
-  async #counts(group: MovableGroup): Promise<boolean> {
+  /** Whether the group's configuration includes this replica. Assumes so if the leader does not respond. */
+  async #isInConfiguration(group: MovableGroup): Promise<boolean> {
     const standing = await askStanding(group, limits.standingAskMs).catch(() => undefined);
     return standing === undefined || membersOf(confOf(standing)).has(this.#options.self);
   }

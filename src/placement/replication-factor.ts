@@ -1,5 +1,5 @@
-// How many members vote in each partition. Unless an operator has set a number, every member does, up to five: so a cluster of up to
-// five members tolerates the same failures as etcd.
+// Determines the number of voters per partition. Unless an operator has set it, every member votes, up to five. A
+// cluster of up to five members therefore tolerates the same failures as etcd.
 
 import { FactorSource, type PlacementInit } from '../../proto/gen/placement.js';
 import { limits } from '../limits.js';
@@ -12,7 +12,7 @@ export interface FactorSettings {
   readonly configured: number | undefined;
   /** The cluster was started with `--partitions auto`. */
   readonly grows: boolean;
-  /** Every member stores the source of the factor. */
+  /** All members run a release that stores the source of the factor. */
   readonly isUpgraded: boolean;
 }
 
@@ -27,7 +27,7 @@ export const setByOperator = (replicationFactor: number): PlacementInit => ({
   factorSource: FactorSource.OPERATOR,
 });
 
-/** The change that the placement table needs; undefined: none. */
+/** The change of factor that the placement table needs, or undefined if none. */
 export function nextFactor(table: Table, { configured, grows, isUpgraded }: FactorSettings): PlacementInit | undefined {
   const { replicationFactor: stored, factorSource: source } = table;
   if (source === FactorSource.OPERATOR) return undefined;
@@ -38,10 +38,10 @@ export function nextFactor(table: Table, { configured, grows, isUpgraded }: Fact
   return stored === 0 || wasDefault(stored, grows) ? followingMembers() : setByOperator(stored);
 }
 
-/** Earlier releases did not record where a factor came from. They chose 3, or with `--partitions auto` 3 to 5, by themselves. */
+/** Older releases did not record the source of the factor. Their default was 3, or 3 to 5 with `--partitions auto`. */
 const wasDefault = (factor: number, grows: boolean): boolean =>
   factor === 3 || factor === limits.replicationFactorDefault || (grows && factor === 4);
 
-/** The factor as operators are told it. `votingMembers`: of the cluster. */
+/** The factor as shown to operators. `votingMembers` is the number of voting members in the cluster. */
 export const shownFactor = ({ replicationFactor, factorSource }: Table, votingMembers: number): number =>
   factorSource === FactorSource.OPERATOR ? replicationFactor : Math.min(replicationFactor, votingMembers);

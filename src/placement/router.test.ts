@@ -14,7 +14,10 @@ const first = { version: 3, slots: [{ first: 0, partition: 1 }], holdersKnown: t
 const past = [{ until: 20, partitions: [2] }];
 const viewOf = (table: RoutingTableInit) => new RoutingView(P, RoutingTable.decode(RoutingTable.encode(table)));
 
-/** What is closed here in each partition, before and after; `knows`: what all of them have applied. */
+/**
+ * Runs `closesHere` on the given closed revisions and returns the new ones, or false. `knows` is the table that all
+ * partitions have applied.
+ */
 function closed(table: RoutingTableInit, knows: RoutingTableInit, ...revisions: readonly number[]) {
   const groups = revisions.map((revision, i) => {
     const ownsKeys = viewOf(knows).belongingTo(i + 1)?.isOwner;
@@ -25,30 +28,30 @@ function closed(table: RoutingTableInit, knows: RoutingTableInit, ...revisions: 
   return isTold && groups.map((group) => group.closed.revision);
 }
 
-it('H8: a partition that has lost its keys has closed what its heirs have, once it has applied all that it had', () => {
+it('H8: a partition that has lost its keys takes the closed revision of the owners once it has applied all its writes', () => {
   const merged = { ...first, past };
   expect(closed(merged, merged, 50, 20)).toEqual([50, 50]);
   expect(closed(merged, merged, 50, 19)).toEqual([50, 19]);
 });
 
-it('H8: where a partition does not know here that it gets its first keys, its closed revision says nothing', () => {
+it('H8: closed revisions are unusable until the local replica knows that it gets its first keys', () => {
   const pending = { ...first, version: 4, pending: true, moving: true, nextSlots: [{ first: 0, partition: 3 }] };
   expect(closed(pending, first, 50, 1, 1)).toBe(false);
   expect(closed(pending, pending, 50, 1, 49)).toEqual([50, 49, 49]);
 });
 
-it('H8: before keys have ever moved, partitions that own none have closed what the owner has', () => {
+it('H8: before the first key move, partitions without keys take the closed revision of the owner', () => {
   const settled = { ...first, leaseHomes: 1, holdersKnown: false, hasMoved: false };
   expect(closed(settled, settled, 50, 1, 1)).toEqual([50, 50, 50]);
 });
 
-it('by a table of an earlier release all partitions are asked, and so all close revisions', () => {
+it('with a table from an older release, all partitions are queried and close their own revisions', () => {
   const earlier = { ...first, holdersKnown: false, past: [{ until: 20 }] };
   expect(closed(earlier, earlier, 50, 49, 48)).toEqual([50, 49, 48]);
   expect(viewOf(earlier).belongingTo(2)?.isAsked).toBe(true);
 });
 
-/** Of a cluster that began with one partition, which has given all its keys to the third. */
+/** A cluster that began with one partition, which has since moved all its keys to the third. */
 function setup() {
   const tableOf = (version: number, ...partitions: readonly number[]) =>
     RoutingTable.decode(
@@ -78,7 +81,7 @@ function setup() {
   return { router, follow, asked };
 }
 
-it('H6: what is read from now on is read behind all that has moved keys', () => {
+it('H6: later reads use a revision at or after all completed key moves', () => {
   const table = RoutingTable.decode(RoutingTable.encode({ ...first, past: [{ until: 30 }, { until: 20 }] }));
   const store = { routing: { table, onChange: () => {} } };
   const seen = new SeenRevision();
@@ -92,14 +95,14 @@ it('H6: what is read from now on is read behind all that has moved keys', () => 
 
 const idsOf = (groups: readonly GroupHandle[]): number[] => groups.map(({ id }) => id);
 
-it('H8: partitions that own keys are in use, and those where leases have their home', () => {
+it('H8: the partitions in use are the key owners and the home partitions of leases', () => {
   const { router, follow } = setup();
   expect(idsOf(router.inUse)).toEqual([1, 3]);
   follow(2, 2);
   expect(idsOf(router.inUse)).toEqual([1, 2]);
 });
 
-it('H8: a new owner counts once it has closed what others had when the node heard of it, also after further changes', () => {
+it('H8: a new owner is usable once it has closed what the others had closed when the node learned of it, even after further changes', () => {
   const { router, follow } = setup();
   const [, heir, giver] = router.groups as [GroupHandle, GroupHandle, GroupHandle];
   const isToldAt = (revision: number): boolean => {
@@ -114,7 +117,7 @@ it('H8: a new owner counts once it has closed what others had when the node hear
   expect([49, 50].map(isToldAt)).toEqual([false, true]);
 });
 
-it('H8: of several earlier owners, the one that had closed most tells how far a new one must come', () => {
+it('H8: a new owner must reach the highest closed revision of the previous owners', () => {
   const { router, follow } = setup();
   const [behind, heir, ahead] = router.groups as [GroupHandle, GroupHandle, GroupHandle];
   follow(2, 1, 3);
@@ -128,7 +131,7 @@ it('H8: of several earlier owners, the one that had closed most tells how far a 
   expect([10, 49, 50].map(isToldAt)).toEqual([false, false, true]);
 });
 
-it('H8: what is done with all of them counts only if an owner knows of no others by then', async () => {
+it('H8: work on all partitions in use is accepted only if an owner knows of no newer table afterwards', async () => {
   const { router, follow, asked } = setup();
   const rerouting = { run: <T>(attempt: (leftMs: number) => Promise<T>) => attempt(1) };
   const work = async (groups: readonly GroupHandle[]) => idsOf(groups);

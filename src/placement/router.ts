@@ -1,5 +1,5 @@
-// Which partition a key belongs to, by the newest routing rules that this node knows; and what is routed again when those were
-// not the newest.
+// Maps keys to partitions using the newest routing table that this node knows, and reroutes requests when that table
+// was stale.
 
 import { RoutingTable } from '../../proto/gen/routing.js';
 import type { TxnRequest } from '../../proto/gen/rpc.js';
@@ -21,7 +21,7 @@ class ViewRoutes implements Routes {
   readonly ownsSince: ReadonlyMap<number, number>;
   readonly #groups: readonly GroupHandle[];
 
-  /** `before`: those that these take the place of. */
+  /** `before`: the routes that these replace. */
   constructor(groups: readonly GroupHandle[], table: RoutingTable, before?: ViewRoutes) {
     this.view = new RoutingView(groups.length, table);
     this.#groups = groups;
@@ -31,7 +31,7 @@ class ViewRoutes implements Routes {
   #ownsSince(owners: readonly number[]): ReadonlyMap<number, number> {
     const now = this.view.owners;
     const closedNow = (): number =>
-      Math.max(0, ...this.#numbered(now).map(({ isHere, closed }) => (isHere ? closed.revision : 0)));
+      Math.max(0, ...this.#groupsByNumber(now).map(({ isHere, closed }) => (isHere ? closed.revision : 0)));
     return new Map(owners.map((id) => [id, now.includes(id) ? (this.ownsSince.get(id) ?? 0) : closedNow()]));
   }
 
@@ -52,25 +52,28 @@ class ViewRoutes implements Routes {
 
   forRange(key: Uint8Array, rangeEnd: Uint8Array, revision?: number): readonly GroupHandle[] {
     if (this.#groups.length === 1) return this.#groups;
-    return this.#numbered(this.view.partitionsOf(key, rangeEnd, revision));
+    return this.#groupsByNumber(this.view.partitionsOf(key, rangeEnd, revision));
   }
 
   holdersSince(revision: number): readonly GroupHandle[] {
-    return this.#numbered(this.view.holdersSince(revision));
+    return this.#groupsByNumber(this.view.holdersSince(revision));
   }
 
-  #numbered(partitions: readonly number[]): readonly GroupHandle[] {
+  #groupsByNumber(partitions: readonly number[]): readonly GroupHandle[] {
     return partitions.map((partition) => this.#groups[partition - 1] as GroupHandle);
   }
 }
 
-/** `groups`: of the partitions, by number. `system`: with one partition there is none of its own. */
+/**
+ * `groups`: the partitions' groups, by number. `system` defaults to the first: with one partition there is no separate
+ * system group.
+ */
 export function createRouter(
   groups: readonly GroupHandle[],
   system: GroupHandle | undefined = groups[0],
   known: RulesKnown = new SeenRevision(),
 ): Router {
-  invariant(system !== undefined && groups.length > 0, 'a router without groups was asked for');
+  invariant(system !== undefined && groups.length > 0, 'a router needs at least one group');
   return new NodeRouter(groups, system, known);
 }
 
@@ -96,30 +99,30 @@ class NodeRouter implements Router {
   #follow(table: RoutingTable): void {
     if (rankOf(table) > this.routes.view.rank) {
       this.routes = new ViewRoutes(this.groups, table, this.routes);
-      // H6: what is read from now on is read at a moment behind the change.
+      // H6: all later reads must use a revision at or after the change.
       this.#known.learn(this.routes.view.pastUntil);
     } else if (followsOn(table, this.routes.view.table)) this.routes.view.moveOn(table);
     for (const listener of this.#listeners) listener();
   }
 
-  /** I11: until the sequencer numbers, everything lies in the first partition. */
-  get #isOfOne(): boolean {
+  /** I11: until the sequencer assigns revisions, all data is in the first partition. */
+  get #isSinglePartition(): boolean {
     return this.routes.view.table.numbering !== Numbering.settled;
   }
 
   get inUse(): readonly GroupHandle[] {
-    if (this.#isOfOne) return this.groups.slice(0, 1);
+    if (this.#isSinglePartition) return this.groups.slice(0, 1);
     const holders = new Set([...this.groups.slice(0, this.#leaseHomes), ...this.routes.holdersSince(0)]);
     return this.groups.filter((group) => holders.has(group));
   }
 
-  /** The first ones are homes of leases. */
+  /** Number of partitions, counted from the first, that are home partitions of leases. */
   get #leaseHomes(): number {
     return this.routes.view.table.leaseHomes || this.groups.length;
   }
 
   get main(): GroupHandle {
-    return this.#isOfOne ? (this.groups[0] as GroupHandle) : this.system;
+    return this.#isSinglePartition ? (this.groups[0] as GroupHandle) : this.system;
   }
 
   isCurrent(routes: Routes): boolean {
@@ -140,9 +143,9 @@ class NodeRouter implements Router {
 }
 
 /**
- * The groups that a transaction touches: those of its compares and of both branches, taken or not. By ascending ID, each once.
- * `writes`: it may change something, so that each group checks whether it holds the keys. Throws misrouted when a key is to be put
- * that belongs nowhere until a pending change is decided.
+ * The distinct groups that a transaction's compares and both of its branches touch, by ascending ID. `writes`: the
+ * transaction may write, so each group will check that it holds the keys. Throws misrouted if a key to be put has no
+ * owner until a pending change is decided.
  */
 export function groupsOf(routes: Routes, request: TxnRequest, writes: boolean): readonly GroupHandle[] {
   const found = new Set<GroupHandle>();
@@ -155,15 +158,17 @@ export function groupsOf(routes: Routes, request: TxnRequest, writes: boolean): 
 }
 
 /**
- * H8: whether closed revisions tell how old this node's state of `groups` is. That of a partition which is about to get its first
- * keys is from long ago, until it knows of that here and has closed a revision since. One that has lost its keys closes nothing any
- * more: what is closed here in those that have some is closed there, too, as no key comes back before they know.
+ * H8: whether the local closed revisions of `groups` show how fresh this node's state is. They do not for a partition
+ * that is about to get its first keys, until its local replica has applied that change and closed a revision since.
+ *
+ * A partition that has lost all its keys closes no more revisions. This function advances it to the lowest closed
+ * revision of the owners, which is safe because no key can return to it before they know.
  */
 export function closesHere({ view, ownsSince }: Routes, groups: readonly GroupHandle[]): boolean {
   const owners = groups.filter(({ id }) => view.heldUntil(id) === Number.POSITIVE_INFINITY);
-  const isOfLongAgo = ({ id, isHere, store, closed }: GroupHandle): boolean =>
+  const isStale = ({ id, isHere, store, closed }: GroupHandle): boolean =>
     isHere && view.owners.includes(id) && (!store.routing.ownsKeys || closed.revision < (ownsSince.get(id) ?? 0));
-  if (owners.some(isOfLongAgo)) return false;
+  if (owners.some(isStale)) return false;
   if (owners.length === groups.length || owners.length === 0) return true;
   const revision = Math.min(...owners.map(({ closed }) => closed.revision));
   for (const { id, closed } of groups) {
@@ -175,8 +180,8 @@ export function closesHere({ view, ownsSince }: Routes, groups: readonly GroupHa
 }
 
 /**
- * H8: does `work` with the groups in use; once more where others have begun to hold something before it was done. Rejects as
- * `work` does, and with rulesPending.
+ * H8: runs `work` on the groups in use, and runs it again if the routes changed before it finished. Rejects with the
+ * errors of `work`, or with rulesPending.
  */
 export const overHolders = <T>(
   { router, rerouting }: { readonly router: Router; readonly rerouting: Pick<Rerouting, 'run'> },
@@ -186,23 +191,23 @@ export const overHolders = <T>(
     const { routes } = router;
     const done = await work(router.inUse);
     const [owner = FIRST_PARTITION] = routes.view.owners;
-    // Whoever owns keys knew of a change before that gave the first one to another partition (I5).
+    // Query a current owner: it learns of a change before another partition gets its first key (I5).
     if (router.groups.length > 1) await router.groups[owner - FIRST_PARTITION]?.reader.closedRevision();
     if (!router.isCurrent(routes)) throw errors.misrouted();
     return done;
   });
 
 /**
- * Calls that were refused because of their keys belonging elsewhere: by rules that this node had not heard of, or that a
- * partition has not taken in yet, or that may come to hold. They are routed again; nobody who called is told.
+ * Transparently retries requests that were rejected as misrouted. That happens when this node's routing table is stale,
+ * when a partition has not applied the table yet, or when a change is pending.
  */
 export class Rerouting {
   readonly #runtime: Pick<Runtime, 'clock' | 'timers'>;
-  /** Shared by all who wait: it ends with the next step of a change, or after a while. */
+  /** Shared by all waiting requests. Resolves at the next step of a routing change, or after a timeout. */
   #pause: Promise<void> | undefined;
   #wake: (() => void) | undefined;
   #waiting = 0;
-  /** Steps of changes so far: one that comes during an attempt is not waited for. */
+  /** Number of routing steps seen. If one occurs during an attempt, the retry does not wait. */
   #steps = 0;
 
   constructor(router: Pick<Router, 'onChange'>, runtime: Pick<Runtime, 'clock' | 'timers'>) {
@@ -214,8 +219,8 @@ export class Rerouting {
   }
 
   /**
-   * Runs `attempt`, which routes anew each time, until it is not refused with misrouted. Such a refusal says that nothing
-   * happened. `attempt` is told how many ms are left. Rejects with rulesPending when there are none.
+   * Runs `attempt`, which must route afresh each time, until it no longer fails with misrouted. That error guarantees
+   * that the request had no effect. `attempt` receives the remaining ms. Rejects with rulesPending on timeout.
    */
   async run<T>(attempt: (leftMs: number) => Promise<T>, timeoutMs: number = limits.requestTimeoutMs): Promise<T> {
     const { clock } = this.#runtime;

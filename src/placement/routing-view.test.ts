@@ -26,7 +26,7 @@ const decided = viewOf({
 });
 
 describe('while a change is pending', () => {
-  it('H4: what it may move lies in the partitions of both rules, and is put nowhere', () => {
+  it('H4: an affected key is read from both its old and its new partition, and cannot be put', () => {
     expect(old).not.toBe(next);
     expect(pending.partitionsOf(key, NO_END)).toEqual(both);
     expect(pending.partitionsOf(bytes('cells/c1/'), bytes('cells/c10'))).toEqual(both);
@@ -38,7 +38,7 @@ describe('while a change is pending', () => {
     }
   });
 
-  it('everything else stays as it is', () => {
+  it('other keys are unaffected', () => {
     const other = bytes('other/x');
     expect(pending.partitionsOf(other, NO_END)).toEqual([none.partitionOf(other)]);
     expect(pending.belongingTo(none.partitionOf(other))?.mayPut(other)).toBe(true);
@@ -58,12 +58,12 @@ describe('after a change', () => {
     ['cells/c1/', 'cells/c10', 51, false],
     ['other/x', '', 50, false],
     ['other/', 'other0', 50, false],
-  ])('H6: history of [%s, %s) since %i may lie anywhere: %s', (from, to, revision, anywhere) => {
+  ])('H6: history of [%s, %s) since %i may be in any partition: %s', (from, to, revision, anywhere) => {
     expect(decided.partitionsOf(bytes(from), bytes(to), revision).length === P).toBe(anywhere);
   });
 });
 
-it('H4: slots that a pending change gives to another partition lie in both', () => {
+it('H4: slots that a pending change reassigns are read from both partitions', () => {
   const runs = (partition: number) => [{ first: 0, partition }];
   const view = viewOf({ version: 1, pending: true, slots: runs(5), nextSlots: runs(2) });
   expect(view.partitionsOf(key, NO_END)).toEqual([2, 5]);
@@ -74,7 +74,7 @@ it.each([
   ['before the cursor', 'b', 2],
   ['at the cursor, where the next page begins', 'c', 5],
   ['behind the cursor', 'd', 5],
-])('I2: while keys move, one %s is in its place', (_, name, partition) => {
+])('I2: during a key move, a key %s has the correct owner', (_, name, partition) => {
   const runs = (owner: number) => [{ first: 0, partition: owner }];
   const pending = { version: 1, pending: true, moving: true, moved: bytes('c') };
   const view = viewOf({ ...pending, slots: runs(5), nextSlots: runs(2) });
@@ -83,7 +83,7 @@ it.each([
 
 describe('H8: in a cluster that began with one partition', () => {
   const EVERYTHING = [bytes('\0'), bytes('\0')] as const;
-  /** As when keys have moved, at `revision`. */
+  /** The table after a key move that completed at `revision`. */
   const moved = (table: RoutingTable, pending: Partial<RoutingTable>, revision: number): RoutingTable => {
     const next = { next: table.rules, nextSlots: table.slots, ...pending };
     const change = { ...table, ...next, version: table.version + 1, pending: true, moving: true };
@@ -94,25 +94,25 @@ describe('H8: in a cluster that began with one partition', () => {
     moved(table, { nextSlots: movedSlots(new SlotMap(P, table.rules, table.slots), move) }, revision);
   const first = { ...RoutingTable.empty(), version: 1, slots: [{ first: 0, partition: 1 }], holdersKnown: true };
 
-  it('only partitions that own keys are asked, or that did at the revision', () => {
+  it('queries only partitions that own keys, or owned some at the revision', () => {
     const two = split(first, { from: 1, to: 3, all: false }, 10);
     const one = split(two, { from: 1, to: 3, all: true }, 20);
     const asked = (table: RoutingTable, revision?: number) => viewOf(table).partitionsOf(...EVERYTHING, revision);
     expect([asked(first), asked(two), asked(two, 5), asked(one)]).toEqual([[1], [1, 3], [1, 3], [3]]);
     expect([asked(one, 21), asked(one, 20), viewOf(one).holdersSince(0)]).toEqual([[3], [1, 3], [1, 3]]);
     expect([21, 20].map((revision) => viewOf(one).holdersSince(revision))).toEqual([[3], [1, 3]]);
-    // Of the first and the last slot that have moved.
+    // Check the first and the last of the moved slots.
     const { slots } = viewOf(two);
     for (const slot of [SLOTS / 2, SLOTS - 1]) {
       let n = 0;
       while (slots.slotOf(bytes(`k${n}`)) !== slot) n++;
       expect(viewOf(two).partitionsOf(bytes(`k${n}`), NO_END, 5)).toEqual([1, 3]);
     }
-    // As earlier releases have it.
+    // A table written by an older release does not record the holders.
     expect(asked({ ...two, holdersKnown: false })).toEqual(ALL);
   });
 
-  it('whoever had a key at a revision is asked for it, whatever has moved since', () => {
+  it('queries the partition that held a key at a revision, whatever has moved since', () => {
     const random = seeded(3);
     const keys = Array.from({ length: 40 }, (_, i) => bytes(`a/${i % 5}/${i}`)).concat(bytes('b/x'), bytes('c'));
     for (let round = 0; round < 15; round++) {
@@ -140,7 +140,7 @@ describe('H8: in a cluster that began with one partition', () => {
   });
 });
 
-it('a partition that gives several runs of slots gives keys once', () => {
+it('lists a partition once even if it loses several slot runs', () => {
   const now = new SlotMap(
     P,
     [],
@@ -150,12 +150,12 @@ it('a partition that gives several runs of slots gives keys once', () => {
   expect(givers(RoutingTable.empty(), now, then)).toEqual([3]);
 });
 
-it('with one partition rules say nothing', () => {
+it('rules have no effect with one partition', () => {
   const one = viewOf({ version: 1, pending: true, next: parseRules('cells/ +1') }, 1);
   expect([one.partitionsOf(key, NO_END), one.isMoving(key), one.belongingTo(1)]).toEqual([[1], false, undefined]);
 });
 
-it('names every partition that a key of a range may be in, by any rules', () => {
+it('returns every partition that may hold a key of a range, under any rules', () => {
   const random = seeded(7);
   const pick = <T>(list: readonly T[]): T => list[random.below(list.length)] as T;
   const parts = ['a', 'b', 'ab', '{t}', 'a{t}b'];

@@ -1,10 +1,10 @@
-// What a table of routing rules and slots says about keys and ranges.
+// Queries on a table of routing rules and slots.
 
 import type { RoutingPast, RoutingTable } from '../../proto/gen/routing.js';
 import { overlaps, SlotMap } from '../../proto/slots.js';
 import { type Belonging, rankOf } from '../mvcc/routing-record.js';
 
-/** `runs`: first and last slots; none: all. */
+/** `runs` holds pairs of first and last slot. An empty list matches all slots. */
 function isAmong(slot: number | undefined, runs: readonly number[]): boolean {
   if (slot === undefined || runs.length === 0) return true;
   return runs.some((first, i) => i % 2 === 0 && first <= slot && slot <= (runs[i + 1] as number));
@@ -16,26 +16,29 @@ const union = (...lists: readonly (readonly number[])[]): readonly number[] =>
   lists.length === 1 ? (lists[0] as readonly number[]) : [...new Set(lists.flat())].sort((a, b) => a - b);
 
 /**
- * What a table of routing rules says about keys and ranges: where they lie, also while a change is pending and nobody knows yet
- * whether it comes, and where their history lies (H4, H6 and H8 of docs/design/rules.md).
+ * Locates keys and ranges under one routing table, including while a change is pending and undecided, and locates their
+ * history (H4, H6 and H8 of docs/design/rules.md).
  */
 export class RoutingView {
   table: RoutingTable;
-  /** Grows with every step of a change. */
+  /** Increases with every step of a routing change. */
   readonly rank: number;
-  /** By the rules in force. */
+  /** The slot map under the current rules. */
   readonly slots: SlotMap;
-  /** By those of a pending change, if there is one. */
+  /** The slot map under the pending change. Same as `slots` if there is none. */
   readonly next: SlotMap;
-  /** The pending change moves keys: all before this one are where it puts them. Undefined: it moves none. */
+  /** Cursor of the key move: all keys before it are in their new partitions. Undefined if no keys are moving. */
   #moved: Uint8Array | undefined;
   readonly #past: readonly RoutingPast[];
-  /** Since then all that the rules in force have moved lies where they say. */
+  /** The revision since which all keys moved by completed changes are in their current partitions. */
   readonly pastUntil: number;
   readonly #all: readonly number[];
-  /** H8: the table says which partitions may hold keys. Before keys have ever moved in a cluster that grows, only the first does. */
+  /**
+   * H8: whether the table records which partitions may hold keys. With `--partitions auto`, only the first does until
+   * the first key move.
+   */
   readonly #holdersKnown: boolean;
-  /** Partitions that own keys, also by a pending change. */
+  /** Partitions that own keys now or under the pending change. */
   readonly owners: readonly number[];
 
   constructor(partitions: number, table: RoutingTable) {
@@ -60,7 +63,7 @@ export class RoutingView {
     );
   }
 
-  /** H8: the last revision at which the partition may hold something: infinity while it may get more. */
+  /** H8: the last revision at which the partition may hold data. Infinity if it may still receive some. */
   heldUntil(partition: number): number {
     if (!this.#holdersKnown || this.owners.includes(partition)) return Number.POSITIVE_INFINITY;
     const held = this.#past.filter(({ partitions }) => partitions.length === 0 || partitions.includes(partition));
@@ -68,25 +71,25 @@ export class RoutingView {
   }
 
   #with(now: readonly number[], past: readonly RoutingPast[]): readonly number[] {
-    // As members of earlier releases tell it.
+    // Tables written by older releases do not record the holders, so assume all partitions.
     if (!this.#holdersKnown || past.some(({ partitions }) => partitions.length === 0)) return this.#all;
     return past.length === 0 ? now : union(now, ...past.map(({ partitions }) => partitions));
   }
 
-  /** The pending change has moved more keys. Who reads asks the same partitions as before. */
+  /** Advances the cursor of the key move. Reads go to the same partitions as before. */
   moveOn(table: RoutingTable): void {
     this.table = table;
     this.#moved = table.moved;
   }
 
-  /** The key belongs elsewhere if the pending change comes. */
+  /** Whether the pending change would put the key in a different partition. */
   isMoving(key: Uint8Array): boolean {
     return this.next !== this.slots && this.next.partitionOf(key) !== this.slots.partitionOf(key);
   }
 
   /**
-   * I2: the partition that has the key, if it exists, and where it may be put. Undefined: nowhere, until a pending change is
-   * decided.
+   * I2: the partition that has the key, if the key exists, and that accepts puts of it. Undefined if the key has no
+   * owner until a pending change is decided.
    */
   ownerOf(key: Uint8Array): number | undefined {
     const now = this.slots.partitionOf(key);
@@ -97,7 +100,7 @@ export class RoutingView {
     return Buffer.compare(key, this.#moved) < 0 ? next : now;
   }
 
-  /** The partitions that may hold something of [key, rangeEnd) now or held it since `revision` (0: now), by number. */
+  /** The partitions that may hold keys of [key, rangeEnd) now or held some since `revision` (0: now), by number. */
   partitionsOf(key: Uint8Array, rangeEnd: Uint8Array, revision = 0): readonly number[] {
     const now = this.slots.partitionOfRange(key, rangeEnd);
     const then = this.next === this.slots ? now : this.next.partitionOfRange(key, rangeEnd);
@@ -107,7 +110,7 @@ export class RoutingView {
     return past.length === 0 ? both : this.#with(both, past);
   }
 
-  /** H6: changes behind `revision` that may have moved something of [key, rangeEnd). */
+  /** H6: the changes at or after `revision` that may have moved keys of [key, rangeEnd). */
   #pastOf(key: Uint8Array, rangeEnd: Uint8Array, revision: number): readonly RoutingPast[] {
     if (revision === 0 || revision > this.pastUntil) return NOTHING;
     const slot = this.slots.slotOfRange(key, rangeEnd);
@@ -116,7 +119,10 @@ export class RoutingView {
     );
   }
 
-  /** H1. Undefined: there were never other rules than those of every node. */
+  /**
+   * H1: describes which keys belong to `partition`. Undefined if there is one partition or the routing has never
+   * changed.
+   */
   belongingTo(partition: number): Belonging | undefined {
     if (this.table.version === 0 || this.slots.partitions === 1) return undefined;
     return {
@@ -124,7 +130,7 @@ export class RoutingView {
       isAsked: this.heldUntil(partition) === Number.POSITIVE_INFINITY,
       mayPut: (key) => this.ownerOf(key) === partition,
       holds: (key, rangeEnd, revision) => {
-        // One key is in one partition, also while keys move.
+        // A single key is in exactly one partition, even during a key move.
         if (rangeEnd.length === 0 && revision === 0 && this.ownerOf(key) === partition) return true;
         const found = this.partitionsOf(key, rangeEnd, revision);
         return found.length === 1 && found[0] === partition;

@@ -1,4 +1,4 @@
-// A change of the routing rules, step by step, with what can come between.
+// Tests each step of a routing change, with failures and writes between the steps.
 
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import {
@@ -29,9 +29,9 @@ const ADD = { add: RULE };
 const REMOVE = { remove: RULE.prefix };
 const bytes = (text: string): Buffer => Buffer.from(text);
 const [before, after] = [new SlotMap(P), new SlotMap(P, [RULE])];
-/** Where all keys below `cells/` are without a rule. */
+/** The partition of all keys under `cells/` when there is no rule. */
 const OLD = before.partitionOf(bytes('cells/a'));
-/** A key that the rule moves, and where to. */
+/** A key that the rule moves. NEW is its new partition. */
 const KEY =
   Array.from({ length: 20 }, (_, i) => `cells/c${i}/x`).find((k) => after.partitionOf(bytes(k)) !== OLD) ?? '';
 const NEW = after.partitionOf(bytes(KEY));
@@ -100,14 +100,14 @@ class World {
     return this.groups[number - 1] as FakeTxnGroup;
   }
 
-  /** Undefined: done. */
+  /** Resolves to the error message, or undefined on success. */
   async put(partition: number, key: string): Promise<string | undefined> {
     const payload = PutRequest.encode({ key: bytes(key), value: bytes('1') });
     const { error } = await this.partition(partition).propose(CommandKind.put, payload);
     return error?.message;
   }
 
-  /** Version of the newest table, whether it is pending, and its rules, in every group. */
+  /** For every group: the version of its table, `?` if it is pending, and its rules. */
   get tables(): string[] {
     const all = [this.system, ...this.groups].map(({ store }) => store.routing.table);
     return all.map((t) => `${t.version}${t.pending ? '?' : ''} ${t.rules.map(formatRule).join()}`.trim());
@@ -125,7 +125,7 @@ const everywhere = (table: string): string[] => Array.from({ length: P + 1 }, ()
 const MISROUTED = errors.misrouted().message;
 
 describe('a change of the rules', () => {
-  it('H2, I11: is not answered by a copy that was given up while another leader logged it', async () => {
+  it('H2, I11: gets no response from a replica that was discarded while another leader logged the change', async () => {
     await start();
     const group = world.partition(OLD);
     vi.spyOn(group, 'propose').mockResolvedValue({ error: undefined } as ApplyResult);
@@ -133,7 +133,7 @@ describe('a change of the rules', () => {
     await expect(group.callLeader(PeerMethod.routingFollow, body)).rejects.toThrow(errors.leaderChanged().message);
   });
 
-  it('comes to all groups, and from then on keys belong elsewhere', async () => {
+  it('reaches all groups, which then route keys by the new rules', async () => {
     const { scheduler } = await start();
     expect(await world.put(OLD, 'cells/other')).toBeUndefined();
     const payload = DeleteRangeRequest.encode({ key: bytes('cells/other') });
@@ -145,7 +145,7 @@ describe('a change of the rules', () => {
     expect([await world.put(OLD, KEY), await world.put(NEW, KEY)]).toEqual([MISROUTED, undefined]);
   });
 
-  it('is refused while keys are in the way, and nothing has changed then', async () => {
+  it('is rejected without effect if it would move existing keys', async () => {
     const { scheduler } = await start();
     await world.put(OLD, KEY);
     const added = world.edit(ADD);
@@ -154,7 +154,7 @@ describe('a change of the rules', () => {
     expect(world.tables).toEqual(everywhere('0'));
   });
 
-  it('is refused the other way round, too', async () => {
+  it('that removes a rule is also rejected if it would move existing keys', async () => {
     const { scheduler } = await start();
     world.edit(ADD);
     await scheduler.settle();
@@ -169,10 +169,10 @@ describe('a change of the rules', () => {
     expect(world.tables).toEqual(everywhere('2'));
   });
 
-  it('H1, H2: is dropped for a key that comes before a partition has heard of it, which then takes no other', async () => {
+  it('H1, H2: is dropped if a conflicting key is put before the partition logs the change, which blocks further such puts', async () => {
     const { scheduler } = await start();
     const old = world.partition(OLD);
-    // The partition says that it has no such key; before the change is in its log, one is put.
+    // The partition reports no conflicting key; one is then put before the change reaches its log.
     const { callLeader } = old;
     let asked = 0;
     old.callLeader = async (method, body) => {
@@ -186,13 +186,13 @@ describe('a change of the rules', () => {
     expect(await world.put(OLD, KEY)).toBeUndefined();
   });
 
-  it('H2: is dropped when a partition does not answer, which follows later', async () => {
+  it('H2: is dropped if a partition does not respond; that partition catches up later', async () => {
     const { scheduler } = await start();
     const late = world.partition(NEW);
     late.cutOff = true;
     const added = world.edit(ADD);
     await scheduler.settle();
-    // Meanwhile the key is put nowhere.
+    // Meanwhile no partition accepts the key.
     expect(world.tables[0]).toBe('1?');
     expect(await world.put(OLD, KEY)).toBe(MISROUTED);
     await scheduler.advance(limits.routingAnswersTimeoutMs);
@@ -219,7 +219,7 @@ describe('a change of the rules', () => {
     expect(world.tables).toEqual(everywhere('1 cells/ +1'));
   });
 
-  it('is decided although the log of the system group has no room for a moment', async () => {
+  it('completes even if the system group briefly rejects proposals under backpressure', async () => {
     const { scheduler, system } = await start();
     const { propose } = system;
     let routes = 0;
@@ -233,7 +233,7 @@ describe('a change of the rules', () => {
     expect(world.tables).toEqual(everywhere('1 cells/ +1'));
   });
 
-  it('H6: leaves no history elsewhere while the first partition has everything', async () => {
+  it('H6: records no former history locations while the first partition owns all keys', async () => {
     const { scheduler, system } = await start();
     const first = firstTable([], true) ?? RoutingTable.empty();
     await system.propose(CommandKind.route, RoutingTable.encode(first));
@@ -242,7 +242,7 @@ describe('a change of the rules', () => {
     expect(added.value?.table).toMatchObject({ version: 2, pending: false, past: [] });
   });
 
-  it('waits for the one before it, and a bounded number do', async () => {
+  it('waits for the previous change, in a bounded queue', async () => {
     const { scheduler } = await start();
     const rules = Array.from({ length: limits.routingChangesWaitingMax + 1 }, (_, i) => parseRule(`r${i}/ +1`));
     const all = rules.map((add) => world.edit({ add }));
@@ -254,7 +254,7 @@ describe('a change of the rules', () => {
     expect(new Set(world.tables).size).toBe(1);
   });
 
-  it('is told to partitions again by every leader, and what they know better does them no harm', async () => {
+  it('is resent to the partitions by every new leader, and a partition with a newer table ignores it', async () => {
     const { scheduler, system } = await start();
     const late = world.partition(OLD);
     world.edit(ADD);
@@ -270,7 +270,7 @@ describe('a change of the rules', () => {
   });
 });
 
-describe('where the first partition has everything and numbers it', () => {
+describe('while the first partition owns all keys and assigns revisions', () => {
   const grown = async (): Promise<World> => {
     await start(true);
     const first = RoutingTable.encode(firstTable([], true) ?? RoutingTable.empty());
@@ -282,8 +282,8 @@ describe('where the first partition has everything and numbers it', () => {
 
   it.each<[string, RoutingEditInit]>([
     ['the sequencer takes over', { settle: true }],
-    ['a rule comes', ADD],
-  ])('I11: %s however many keys there are: none is read for it', async (_, request) => {
+    ['a rule is added', ADD],
+  ])('I11: %s without reading any key', async (_, request) => {
     const { scheduler } = await grown();
     const { store } = world.partition(1);
     store.keys = () => {
@@ -294,7 +294,7 @@ describe('where the first partition has everything and numbers it', () => {
     expect(edited.value?.table).toMatchObject({ version: 2, pending: false });
   });
 
-  it('I11: the sequencer begins above all revisions that the first partition has given', async () => {
+  it('I11: the sequencer starts above all revisions that the first partition has assigned', async () => {
     const { scheduler, system } = await grown();
     await world.put(1, 'a');
     const { propose } = system;
@@ -309,7 +309,7 @@ describe('where the first partition has everything and numbers it', () => {
     expect(system.store.revisionBound).toBe(given);
   });
 
-  it('I11: the sequencer takes over under the next leader when the first one fails between both steps', async () => {
+  it('I11: the next leader completes the switch to the sequencer if the first fails between the two steps', async () => {
     const { scheduler, system } = await grown();
     world.partition(1).lost.add(PeerMethod.routingFollow);
     world.edit({ settle: true });
@@ -327,7 +327,7 @@ describe('where the first partition has everything and numbers it', () => {
     ['to a partition that does not exist', { from: 1, to: P + 1 }, errors.noSuchPartition],
     ['from one that has nothing, to itself', { from: 2, to: 2, all: false }, errors.partitionEmpty],
     ['from one that has nothing', { from: 2, to: 1, all: true }, errors.partitionEmpty],
-  ])('I11: it goes on to do so after a move was asked for %s', async (_, slots, why) => {
+  ])('I11: the first partition keeps assigning revisions after an invalid move %s', async (_, slots, why) => {
     const { scheduler } = await grown();
     const edited = world.edit({ slots });
     await scheduler.settle();
@@ -335,7 +335,7 @@ describe('where the first partition has everything and numbers it', () => {
     expect(numbering()).toEqual([Numbering.first, Numbering.first]);
   });
 
-  it('I11: it goes on to do so while there is an alarm, which lets nothing move', async () => {
+  it('I11: the first partition keeps assigning revisions while an alarm blocks key moves', async () => {
     const { scheduler, system } = await grown();
     await system.propose(
       CommandKind.alarm,
@@ -348,7 +348,7 @@ describe('where the first partition has everything and numbers it', () => {
   });
 });
 
-it('a cluster with one partition for good says so when that is to be split', async () => {
+it('a cluster with a fixed single partition rejects a split', async () => {
   const scheduler = new Scheduler();
   const { runtime } = scheduler.host();
   const only = await FakeTxnGroup.open({ id: 1, take: async () => 1, timers: runtime.timers });
@@ -370,7 +370,7 @@ describe('H8: partitions in reserve', () => {
   const logged = ({ log }: FakeTxnGroup): number => log.length;
   const tableOf = ({ store }: FakeTxnGroup): RoutingTable => store.routing.table;
 
-  it('sleep while keys move between others, also under the next leader, and learn of all when they get some', async () => {
+  it('stay quiescent while keys move between others, even under a new leader, and catch up when they get keys', async () => {
     const cluster = await begun();
     const { scheduler, system } = cluster;
     const [one, two, three] = cluster.groups as [FakeTxnGroup, FakeTxnGroup, FakeTxnGroup];
@@ -390,7 +390,7 @@ describe('H8: partitions in reserve', () => {
     cluster.close();
   });
 
-  it('learn that a change is dropped by which they were to get keys', async () => {
+  it('learn that a change which would have given them keys was dropped', async () => {
     const cluster = await begun();
     const [one, , three] = cluster.groups as [FakeTxnGroup, FakeTxnGroup, FakeTxnGroup];
     const { callLeader } = one;
@@ -406,9 +406,13 @@ describe('H8: partitions in reserve', () => {
   });
 });
 
-describe('an edit that can not be', () => {
+describe('an invalid edit', () => {
   it.each<[string, RoutingEditInit, string]>([
-    ['another rule for a prefix', { add: { ...RULE, segments: 2 } }, 'there is the rule "cells/ +1": remove it first'],
+    [
+      'another rule for a prefix',
+      { add: { ...RULE, segments: 2 } },
+      'rule "cells/ +1" already exists: remove it first',
+    ],
     ['a prefix without its slash', { add: { prefix: bytes('cells'), segments: 1 } }, 'must end with a "/"'],
     ['no segments', { add: { prefix: bytes('x/'), segments: 0 } }, 'at least +1'],
     [
@@ -426,7 +430,7 @@ describe('an edit that can not be', () => {
     expect(world.tables).toEqual(everywhere('1 cells/ +1'));
   });
 
-  it('is none when it is so already, or was decided before', async () => {
+  it('is a no-op if the rule already exists or the initial rules are already set', async () => {
     const { scheduler } = await start();
     world.edit({ first: true, rules: [RULE] });
     await scheduler.settle();

@@ -1,15 +1,15 @@
-// Changes of the routing rules, decided by the system group's leader and followed by every partition's (section H of
+// Routing changes. The system group's leader decides them, and each partition's leader follows (section H of
 // docs/design/rules.md).
 //
-// A change is logged as pending, and every partition takes that into its own log. All of it stands in the logs: the next leader
-// goes on from there.
+// A change is logged as pending, first in the system group and then in every partition. All state is in the logs, so a
+// new leader can resume the change.
 //
-// Then the keys that belong elsewhere are moved, page by page, by transactions over the partitions (txn/key-moves.ts). The last one
-// puts the change in force. Once a page has moved there is no way back.
+// The affected keys then move page by page, in cross-partition transactions (txn/key-moves.ts). The last page puts the
+// change into effect. After the first page, the change cannot be dropped.
 //
-// While a member has a version that does not know how, a change is made only where no key is in its way, and none is let in
-// meanwhile: each partition looks, and only when all have answered that they have none is the change logged as decided, else
-// as dropped. The partitions follow.
+// While some member runs a release without key moves, a change is possible only if it moves no keys. Each partition
+// rejects new keys that would have to move, and scans for existing ones. The change is committed if all partitions
+// report none, and dropped otherwise.
 
 import {
   RoutingEdit,
@@ -48,40 +48,40 @@ import { RoutingView } from './routing-view.js';
 import { editedRules, formatRules, sameRules } from './rules.js';
 
 export interface RuleChangesOptions {
-  /** Of the partitions. */
+  /** The partitions' groups. */
   readonly groups: readonly GroupHandle[];
   readonly system: GroupHandle;
   readonly runtime: Pick<Runtime, 'clock' | 'timers' | 'logger'>;
-  /** Undefined: keys stay where they are, and are in the way of changes that would move them. */
+  /** Undefined: keys never move, and a change that would move any is rejected. */
   readonly mover?: KeyMover | undefined;
   /** Undefined: every partition has a group. */
   readonly creator?: Pick<GroupCreator, 'has' | 'check' | 'create'> | undefined;
 }
 
 export interface KeyMover {
-  /** Whether all members can take part. */
+  /** Whether all members support key moves. */
   isPossible(): boolean;
-  /** H8: whether all members understand a table that says who may hold keys. */
+  /** H8: whether all members support a table that records which partitions may hold keys. */
   tellsHolders(): boolean;
   /**
-   * Moves the next keys of a pending change; the last page puts it in force. Rejects if it has to be retried, and with
-   * stalePlan if the table or the term is not the planned one any more.
+   * Moves the next page of keys; the last page puts the change into effect. Rejects if the page has to be retried, and
+   * with stalePlan if the table or the term has changed since the plan.
    */
   movePage(plan: PagePlan): Promise<PageOutcome>;
 }
 
-/** What the partitions say together. */
-interface Answer {
+/** The combined responses of the partitions. */
+interface PartitionsReport {
   readonly keys: number;
   readonly example: Uint8Array;
-  /** Of the last change of a key that lay where it does not belong by the next rules, at most. */
+  /** Upper bound on the revision of the last write to a key that the next rules place in another partition. */
   readonly revision: number;
-  /** Everywhere history below it is gone. */
+  /** History below this revision is compacted in all partitions. */
   readonly compactRevision: number;
 }
 
-/** Those of one leader term, one after another. */
-interface Turns {
+/** Serializes the routing changes of one leader term. */
+interface ChangeQueue {
   readonly term: LeaderTerm;
   last: Promise<unknown>;
   waiting: number;
@@ -91,8 +91,8 @@ const UNTIL_TERM_ENDS = Number.POSITIVE_INFINITY;
 
 export class RuleChanges {
   readonly #options: RuleChangesOptions;
-  readonly #leading: WhileLeading<Turns>;
-  /** Partitions that were to log a pending change, and may not know yet what became of it. */
+  readonly #leading: WhileLeading<ChangeQueue>;
+  /** Partitions that were sent a pending change and may not know its outcome yet. */
   readonly #involved = new Set<GroupHandle>();
 
   constructor(options: RuleChangesOptions) {
@@ -101,7 +101,7 @@ export class RuleChanges {
     system.setLeaderHandler(PeerMethod.routingChange, async (body) => {
       const edit = RoutingEdit.decode(body);
       const change = (term: LeaderTerm) => this.#change(edit, term, callerIn(body));
-      return RoutingEdited.encode(await this.#inTurn(this.#leading.get(), change));
+      return RoutingEdited.encode(await this.#enqueue(this.#leading.get(), change));
     });
     this.#leading = new WhileLeading(system, (term) => this.#begin(term));
   }
@@ -110,44 +110,45 @@ export class RuleChanges {
     this.#leading.close();
   }
 
-  #begin(term: LeaderTerm): Turns {
-    const turns: Turns = { term, last: Promise.resolve(), waiting: 0 };
+  #begin(term: LeaderTerm): ChangeQueue {
+    const queue: ChangeQueue = { term, last: Promise.resolve(), waiting: 0 };
     const { table } = this.#options.system.store.routing;
-    if (table.numbering === Numbering.passing) this.#inTurn(turns, () => this.#settle(term)).catch(() => {});
-    else if (table.moving) this.#inTurn(turns, () => this.#follow(table, term)).catch(() => {});
-    else if (table.pending) this.#inTurn(turns, () => this.#decide(table, term)).catch(() => {});
-    else if (table.version > 0 && !isFirstTable(table)) this.#spread(table, term);
-    return turns;
+    if (table.numbering === Numbering.passing) this.#enqueue(queue, () => this.#settle(term)).catch(() => {});
+    else if (table.moving) this.#enqueue(queue, () => this.#follow(table, term)).catch(() => {});
+    else if (table.pending) this.#enqueue(queue, () => this.#decide(table, term)).catch(() => {});
+    else if (table.version > 0 && !isFirstTable(table)) this.#broadcast(table, term);
+    return queue;
   }
 
-  #inTurn<T>(turns: Turns, work: (term: LeaderTerm) => Promise<T>): Promise<T> {
-    const { term } = turns;
-    if (turns.waiting >= limits.routingChangesWaitingMax) return Promise.reject(errors.tooManyRequests());
-    turns.waiting++;
-    const done = turns.last
+  #enqueue<T>(queue: ChangeQueue, work: (term: LeaderTerm) => Promise<T>): Promise<T> {
+    const { term } = queue;
+    if (queue.waiting >= limits.routingChangesWaitingMax) return Promise.reject(errors.tooManyRequests());
+    queue.waiting++;
+    const done = queue.last
       .then(() => term.check())
       .then(() => work(term))
       .finally(() => {
-        turns.waiting--;
+        queue.waiting--;
       });
-    turns.last = done.catch(() => {});
+    queue.last = done.catch(() => {});
     return done;
   }
 
   async #change(edit: RoutingEdit, term: LeaderTerm, caller: Caller | undefined): Promise<RoutingEditedInit> {
     if (edit.settle) return { table: await this.#settle(term) };
     const { groups, system, mover } = this.#options;
-    // U5: the entry that begins the change is checked when it is applied. This spares the preparations.
+    // U5: the entry that begins the change is authorized when it is applied. This early check only avoids wasted
+    // preparation.
     if (caller !== undefined) checkAdministrator(system.store.users, caller);
     const { slots } = edit;
-    const knowsHow = !edit.first && mover?.isPossible() === true;
+    const supportsMoves = !edit.first && mover?.isPossible() === true;
     if (slots !== undefined && groups.length === 1) throw errors.onePartition();
-    if (slots !== undefined && !knowsHow) throw errors.movesUnknown();
+    if (slots !== undefined && !supportsMoves) throw errors.movesUnknown();
     const table =
       slots === undefined || edit.countsOnly ? system.store.routing.table : await this.#settleFor(slots, term);
     if (table.moving) {
       const { add } = edit;
-      // The same once more: it is under way.
+      // A retry of the change that is already in progress.
       if (add !== undefined && table.next.some((rule) => sameRules([rule], [add]))) return { table };
       throw errors.keysMoving();
     }
@@ -156,18 +157,18 @@ export class RuleChanges {
     if (next === undefined) return { table };
     const nextSlots =
       slots === undefined ? table.slots : movedSlots(new RoutingView(groups.length, table).slots, slots);
-    const canMove = knowsHow && table.numbering === Numbering.settled;
-    // It would wait for the alarm to end, and hold up deletions, which make room.
+    const canMove = supportsMoves && table.numbering === Numbering.settled;
+    // The move would stall until the alarm is disarmed, and would block the deletions that free space.
     if (canMove && !edit.countsOnly && system.store.alarms.length > 0) throw errors.keysStay();
     const pending = { ...table, version: table.version + 1, pending: true, next, nextSlots, moving: canMove };
     if (edit.countsOnly && edit.plan) return { table: { ...pending, moving: false }, canMove };
     if (slots !== undefined && !edit.countsOnly) await this.#options.creator?.create(slots.to, term);
-    // What is in the way of one that can not move it is found before anybody is kept waiting.
-    const found = await this.#ask({ table: { ...pending, moving: canMove && !edit.countsOnly }, countsOnly: true });
+    // If keys cannot move, find the conflicting ones now, before the pending change blocks any writes.
+    const found = await this.#query({ table: { ...pending, moving: canMove && !edit.countsOnly }, countsOnly: true });
     const { keys, example } = found;
     if (edit.countsOnly) return { table, keys, example, canMove };
     if (keys > 0) return { table, keys, example };
-    const past = stillToBeRead(table, found);
+    const past = retainedPast(table, found);
     if (past.length >= limits.routingPastMax) throw errors.tooManyRuleChanges();
     if (!canMove) {
       await this.#write(table, pending, term, caller);
@@ -182,10 +183,13 @@ export class RuleChanges {
     return { table: begun };
   }
 
-  /** I5: before the first key goes, every partition knows that keys may be elsewhere. If one does not answer, none goes. */
+  /**
+   * I5: every partition must log the pending change before the first key moves. If one does not respond, the change is
+   * dropped.
+   */
   async #follow(moving: RoutingTable, term: LeaderTerm): Promise<void> {
     if (moving.step === 0) {
-      const isKnown = await this.#ask({ table: moving }).then(
+      const isKnown = await this.#query({ table: moving }).then(
         () => true,
         () => false,
       );
@@ -195,14 +199,14 @@ export class RuleChanges {
         throw errors.rulesUnanswered();
       }
     }
-    this.#move(moving.version, term).catch(() => {}); // The term is over.
+    this.#move(moving.version, term).catch(() => {}); // Rejects when the term ends.
   }
 
   async #drop(pending: RoutingTable, term: LeaderTerm): Promise<void> {
-    invariant(pending.step === 0, 'a move was to be dropped after its first page');
+    invariant(pending.step === 0, 'cannot drop a key move after its first page');
     const table = dropped(pending);
     await this.#write(pending, table, term);
-    this.#spread(table, term);
+    this.#broadcast(table, term);
   }
 
   async #move(version: number, term: LeaderTerm): Promise<void> {
@@ -211,12 +215,13 @@ export class RuleChanges {
     const pace = new MovePace();
     for (;;) {
       const { table } = system.store.routing;
-      // I5: the next change may have begun during the last pause, and not every partition knows of that yet.
+      // I5: stop if another change began during the last pause, since not every partition knows of it yet.
       if (term.isOver || table.version !== version) return;
       if (!table.moving) break;
       if (system.store.alarms.length > 0) {
         if (table.step === 0) return this.#drop(table, term);
-        // History of what moves stays where it was until it is compacted: there is no room for both.
+        // Pause the move: moved keys keep their history in the old partition until compaction, and there is no space
+        // for both.
         await sleep(timers, limits.moveRetryMs);
         continue;
       }
@@ -232,10 +237,12 @@ export class RuleChanges {
       if (system.store.routing.table.moving) await sleep(timers, pauseMs);
     }
     logger.info({}, 'all keys have moved');
-    this.#spread(system.store.routing.table, term);
+    this.#broadcast(system.store.routing.table, term);
   }
 
-  /** Keys move only where the sequencer numbers. There is no way back from that, so a move that can not be is refused before. */
+  /**
+   * Keys can move only once the sequencer assigns revisions. That switch is irreversible, so validate the move first.
+   */
   async #settleFor(slots: SlotMove, term: LeaderTerm): Promise<RoutingTable> {
     const { groups, system } = this.#options;
     const { table } = system.store.routing;
@@ -248,8 +255,8 @@ export class RuleChanges {
   }
 
   /**
-   * I11: the sequencer takes over from the first partition, which has numbered all writes itself. Once that has applied the
-   * first step nothing gets a revision any more, until the sequencer begins above all that were given.
+   * I11: transfers revision assignment from the first partition to the sequencer. Once the first partition has applied
+   * the `passing` table, no revision is assigned until the sequencer starts above all earlier ones.
    */
   async #settle(term: LeaderTerm): Promise<RoutingTable> {
     const { system, runtime } = this.#options;
@@ -267,70 +274,76 @@ export class RuleChanges {
       };
       await this.#write(first, table, term);
     }
-    const answer = await this.#askUntilAnswered(table, term);
-    await this.#log(CommandKind.raiseBound, packNumbers(answer.revision), term);
+    const report = await this.#queryUntilSuccess(table, term);
+    await this.#log(CommandKind.raiseBound, packNumbers(report.revision), term);
     const settled = { ...table, pending: false, next: [], nextSlots: [], numbering: Numbering.settled };
     await this.#write(table, settled, term);
-    this.#spread(settled, term);
+    this.#broadcast(settled, term);
     runtime.logger.warn(
-      { revision: answer.revision },
-      'revisions now come from the sequencer and may have gaps; this can not be undone',
+      { revision: report.revision },
+      'revisions now come from the sequencer and may have gaps; this cannot be undone',
     );
     return settled;
   }
 
-  /** The first partition alone: the others have nothing that it is about. There is no way back, and writes wait for it. */
-  async #askUntilAnswered(table: RoutingTable, term: LeaderTerm): Promise<Answer> {
+  /**
+   * Retries the first partition, the only one with data, until it responds. The switch cannot be undone, and writes
+   * wait for it.
+   */
+  async #queryUntilSuccess(table: RoutingTable, term: LeaderTerm): Promise<PartitionsReport> {
     for (;;) {
-      const answer = await this.#ask({ table }, this.#options.groups.slice(0, 1)).catch(() => undefined);
+      const report = await this.#query({ table }, this.#options.groups.slice(0, 1)).catch(() => undefined);
       term.check();
-      if (answer !== undefined) return answer;
+      if (report !== undefined) return report;
       await sleep(this.#options.runtime.timers, limits.routingTellPauseMs);
     }
   }
 
-  /** H2. Nothing is decided for good before the entry of the outcome: a leader that fails leaves the change pending. */
+  /**
+   * H2: commits or drops a change that moves no keys. Until the outcome is logged, a leader failure leaves the change
+   * pending.
+   */
   async #decide(pending: RoutingTable, term: LeaderTerm): Promise<RoutingEditedInit> {
-    const answer = await this.#ask({ table: pending }).catch(() => undefined);
+    const report = await this.#query({ table: pending }).catch(() => undefined);
     term.check();
-    const table = answer?.keys === 0 ? changed(pending, answer, this.#options.groups.length) : dropped(pending);
+    const table = report?.keys === 0 ? changed(pending, report, this.#options.groups.length) : dropped(pending);
     await this.#write(pending, table, term);
-    this.#spread(table, term);
-    if (answer === undefined) throw errors.rulesUnanswered();
-    return { table, keys: answer.keys, example: answer.example };
+    this.#broadcast(table, term);
+    if (report === undefined) throw errors.rulesUnanswered();
+    return { table, keys: report.keys, example: report.example };
   }
 
   /**
-   * Asks the partitions that own keys, or will, unless others are named (H8). Rejects with rulesUnanswered when one does not
-   * answer in time.
+   * Sends the table to `groups`, by default the partitions that own keys or will (H8). Rejects with rulesUnanswered if
+   * one does not respond in time.
    */
-  async #ask(
+  async #query(
     request: RoutingFollowInit & { readonly table: RoutingTable },
     groups = this.#ownersBy(request.table),
-  ): Promise<Answer> {
+  ): Promise<PartitionsReport> {
     const { runtime } = this.#options;
     const body = RoutingFollow.encode(request);
     const timeoutMs = limits.routingAnswersTimeoutMs;
     if (!request.countsOnly) for (const group of groups) this.#involved.add(group);
-    const answers = await Promise.all(
+    const responses = await Promise.all(
       groups.map(async (group) => {
         const call = group.callLeader(PeerMethod.routingFollow, body, timeoutMs);
         const response = RoutingFollowed.decode(await within(call, timeoutMs, runtime.timers));
-        // H9: a replica that has not applied the table cannot say what the partition holds under it.
+        // H9: a replica that has not applied the table cannot report what the partition holds under it.
         const { stamp } = response;
         if (!request.countsOnly && stamp !== undefined && rankOf(stamp) < rankOf(request.table))
           throw errors.stalePlan();
         return response;
       }),
     ).catch((error: unknown) => {
-      runtime.logger.warn({ error: String(error) }, 'a partition does not tell what a change of the rules would move');
+      runtime.logger.warn({ error: String(error) }, 'a partition did not respond to a routing change');
       throw errors.rulesUnanswered();
     });
     return {
-      keys: answers.reduce((sum, { keys }) => sum + keys, 0),
-      example: answers.find(({ keys }) => keys > 0)?.example ?? Buffer.alloc(0),
-      revision: Math.max(...answers.map(({ revision }) => revision)),
-      compactRevision: Math.min(...answers.map(({ compactRevision }) => compactRevision)),
+      keys: responses.reduce((sum, { keys }) => sum + keys, 0),
+      example: responses.find(({ keys }) => keys > 0)?.example ?? Buffer.alloc(0),
+      revision: Math.max(...responses.map(({ revision }) => revision)),
+      compactRevision: Math.min(...responses.map(({ compactRevision }) => compactRevision)),
     };
   }
 
@@ -349,7 +362,7 @@ export class RuleChanges {
     return this.#log(CommandKind.route, withCaller(entry, caller), term);
   }
 
-  /** Until it is there: nobody else would go on with a change that has begun, and writes wait for it. */
+  /** Logs the entry, retrying under backpressure: no other node would continue the change, and writes wait for it. */
   async #log(kind: CommandKind, payload: Uint8Array, term: LeaderTerm): Promise<void> {
     for (;;) {
       try {
@@ -363,19 +376,19 @@ export class RuleChanges {
     }
   }
 
-  /** Tells the partitions until they know, or something newer is to be told. */
-  #spread(table: RoutingTable, term: LeaderTerm): void {
+  /** Sends the table to the partitions, retrying until each has applied it or a newer table exists. */
+  #broadcast(table: RoutingTable, term: LeaderTerm): void {
     const { groups, system, runtime } = this.#options;
     const body = RoutingFollow.encode({ table });
     const isNewest = (): boolean => system.store.routing.table.version === table.version;
-    const tell = async (group: GroupHandle): Promise<void> => {
+    const notify = async (group: GroupHandle): Promise<void> => {
       while (!term.isOver && isNewest()) {
         const call = group.callLeader(PeerMethod.routingFollow, body, limits.routingTellTimeoutMs);
-        const isTold = await within(call, limits.routingTellTimeoutMs, runtime.timers).then(
+        const isDelivered = await within(call, limits.routingTellTimeoutMs, runtime.timers).then(
           () => true,
           () => false,
         );
-        if (isTold) {
+        if (isDelivered) {
           if (isNewest()) this.#involved.delete(group);
           return;
         }
@@ -383,11 +396,12 @@ export class RuleChanges {
       }
     };
     const holders = new RoutingView(groups.length, table).holdersSince(0);
-    // H8: nobody asks the others for anything. Those that know that they are in reserve sleep on, until they are to get keys.
-    const sleepsOn = (group: GroupHandle): boolean =>
+    // H8: no request goes to a partition without keys or history. One that knows it is in reserve stays quiescent until
+    // it gets keys.
+    const staysQuiescent = (group: GroupHandle): boolean =>
       !holders.includes(group.id) && !this.#involved.has(group) && group.isHere && group.store.routing.isInReserve;
     for (const group of groups)
-      if (this.#options.creator?.has(group.id) !== false && !sleepsOn(group)) void tell(group);
+      if (this.#options.creator?.has(group.id) !== false && !staysQuiescent(group)) void notify(group);
   }
 }
 
@@ -399,17 +413,20 @@ const dropped = (pending: RoutingTable): RoutingTable => ({
   moving: false,
 });
 
-/** H6: whoever reads history from before the change is to find it. */
-function changed(pending: RoutingTable, answer: Answer, partitions: number): RoutingTable {
-  const past = stillToBeRead(pending, answer);
-  // H6: where one partition has had everything all the time, no history lies elsewhere.
+/** H6: the table with the change in effect. It records where history from before the change is stored. */
+function changed(pending: RoutingTable, report: PartitionsReport, partitions: number): RoutingTable {
+  const past = retainedPast(pending, report);
+  // H6: if one partition has always owned all keys, no history is stored elsewhere.
   if (pending.numbering !== Numbering.settled) return inForce(pending, past);
   const { slots, next } = new RoutingView(partitions, pending);
-  return inForce(pending, pastOf({ ...pending, past }, slots, next, answer.revision));
+  return inForce(pending, pastOf({ ...pending, past }, slots, next, report.revision));
 }
 
-/** Of changes whose history is compacted one line is left: a member that is far behind may be asked about them. */
-function stillToBeRead({ past, holdersKnown }: RoutingTable, { compactRevision }: Answer): RoutingPast[] {
+/**
+ * Collapses the `past` records whose history is compacted into one, which is kept because a lagging member may still
+ * serve reads of it.
+ */
+function retainedPast({ past, holdersKnown }: RoutingTable, { compactRevision }: PartitionsReport): RoutingPast[] {
   const isGone = ({ until }: RoutingPast): boolean => until < compactRevision;
   const gone = past.filter(isGone);
   const partitions = [...new Set(gone.flatMap((one) => one.partitions))];
@@ -418,24 +435,31 @@ function stillToBeRead({ past, holdersKnown }: RoutingTable, { compactRevision }
   return [{ prefix: EMPTY, until: Math.max(...gone.map(({ until }) => until)), slots: [], partitions }, ...rest];
 }
 
-/** At a partition's leader. `partitions`: how many there are. */
+/**
+ * Registers the handler with which a partition's leader follows routing changes. `partitions` is the number of
+ * partitions.
+ */
 export function followRules(group: GroupHandle, partitions: number): void {
   const respond = async (body: Uint8Array): Promise<Uint8Array> => {
     const { table, countsOnly, page } = RoutingFollow.decode(body);
-    invariant(table !== undefined, 'a partition is to follow no table of routing rules');
+    invariant(table !== undefined, 'routing request without a routing table');
     if (!countsOnly) await follow(group, table);
     if (!table.pending) return EMPTY;
-    // H2, I11: another leader may have applied the table for this node. That leader responds then.
+    // H2, I11: another leader may have applied the table instead of this replica. The request must then go to that
+    // leader.
     const replica = ReplicaView.of(group, { routingRank: countsOnly ? 0 : rankOf(table) });
     if (replica === undefined) throw errors.leaderChanged();
     const found = table.moving ? undefined : await keysInTheWay(group, partitions, table, page);
     const stamp = stampOf(replica.store.routing.table, group.leadership.term);
-    return RoutingFollowed.encode({ ...found, ...standingOf(replica), stamp });
+    return RoutingFollowed.encode({ ...found, ...revisionsOf(replica), stamp });
   };
   group.setLeaderHandler(PeerMethod.routingFollow, fromOneReplica(group, respond));
 }
 
-/** Resolves when the table, or a newer one, is applied: here, unless this replica has gone meanwhile. */
+/**
+ * Resolves when the table, or a newer one, is applied. It is applied locally unless this replica was discarded
+ * meanwhile.
+ */
 async function follow(group: GroupHandle, table: RoutingTable): Promise<void> {
   if (rankOf(group.store.routing.table) >= rankOf(table)) return;
   const payload = RoutingTable.encode(table);
@@ -443,7 +467,7 @@ async function follow(group: GroupHandle, table: RoutingTable): Promise<void> {
   if (error !== undefined) throw error;
 }
 
-const standingOf = ({ store }: Pick<GroupHandle, 'store'>): RoutingFollowedInit => ({
+const revisionsOf = ({ store }: Pick<GroupHandle, 'store'>): RoutingFollowedInit => ({
   revision: store.revision,
   compactRevision: Math.max(0, store.compactRevision),
 });

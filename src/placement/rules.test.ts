@@ -21,21 +21,21 @@ describe('a rule as text', () => {
     ['cells/', 'write PREFIX/ +N'],
     ['cells +1', 'write PREFIX/ +N'],
     ['cells/ 1', 'write PREFIX/ +N'],
-    ['cells/ +10', '+10 is too much: +9 is possible'],
+    ['cells/ +10', '+10 is too large: the maximum is +9'],
     ['cells/ +0', 'write at least +1'],
     [`${'x'.repeat(limits.routingPrefixBytesMax)}/ +1`, 'bytes'],
   ])('"%.20s" is refused', (text, why) => {
     expect(() => parseRule(text)).toThrow(why);
   });
 
-  it('is meant as one also with a number that is too large', () => {
+  it('is recognized as a rule even if its number is too large', () => {
     expect(['cells/ +10', 'cells/+1'].map(isRule)).toEqual([true, false]);
   });
 
-  it('may stand beside others, in any order', () => {
+  it('can be listed with others in any order', () => {
     expect(formatRules(parseRules('b/ +1, a/ +2,c,d/ +1'))).toBe('"a/ +2", "b/ +1", "c,d/ +1"');
     expect(formatRules(parseRules(''))).toBe('none');
-    expect(() => parseRules('a/ +1,a/ +2')).toThrow('two for a/: leave one');
+    expect(() => parseRules('a/ +1,a/ +2')).toThrow('duplicate prefix a/: keep one rule');
     const many = Array.from({ length: limits.routingRulesMax + 1 }, (_, i) => `r${i}/ +1`);
     expect(() => parseRules(many.join())).toThrow('too many');
   });
@@ -46,14 +46,14 @@ describe('a rule as text', () => {
   });
 });
 
-describe('rules that a node was started with', () => {
+describe('the startup rules of a node', () => {
   const table = (init: RoutingTableInit): RoutingTable => ({ ...RoutingTable.empty(), ...init }) as RoutingTable;
   const [one, two] = [parseRules('cells/ +1'), parseRules('cells/ +1,x/ +1')];
 
   it.each([
     ['are those of the cluster', ['cells/ +1', 'x/ +1']],
     ['are those that it began with', ['cells/ +1']],
-  ])('fit when they %s', (_, given) => {
+  ])('match when they %s', (_, given) => {
     expect(mismatch(table({ rules: two, first: one }), given)).toBeUndefined();
   });
 
@@ -61,7 +61,7 @@ describe('rules that a node was started with', () => {
     ['others', { rules: one, first: one }, ['x/ +1'], 'of the cluster are "cells/ +1", not "x/ +1"'],
     ['some, and it has none', {}, ['x/ +1'], 'are none, not "x/ +1": start this node without --routing-rules'],
     ['none, and it has some', { rules: one, first: one }, [], 'are "cells/ +1", not none'],
-  ])('do not fit when they are %s', (_, init, given, why) => {
+  ])('do not match when they are %s', (_, init, given, why) => {
     expect(mismatch(table(init), given)).toContain(why);
   });
 });

@@ -1,5 +1,5 @@
-// How the partitions stand, as the system group's leader has to know it: from its own replica, or, where it holds none,
-// as the partition's leader says.
+// The status ("standing") of each partition, as the system group's leader needs it. It comes from the local replica or,
+// if there is none, from the partition's leader.
 
 import { Standing, StandingQuery, type StandingQueryInit } from '../../proto/gen/remote.js';
 import { errors } from '../errors.js';
@@ -10,8 +10,8 @@ import type { ConfState, NodeId } from '../raft/types.js';
 import type { Clock, Workload } from '../runtime/ports.js';
 
 /**
- * Answers as the partition's leader. The configuration is that of a moment after the question; with a `tablesIndex` also
- * none is under way that goes by older tables.
+ * Serves status requests on the partition's leader. The returned configuration is at least as new as the request. With
+ * a `tablesIndex`, the response also guarantees that no configuration change based on older tables is in progress.
  */
 export function serveStanding(group: GroupHandle, self: NodeId, system: GroupHandle, workload: Workload): void {
   group.setLeaderHandler(PeerMethod.standing, async (body) => {
@@ -35,8 +35,8 @@ export function serveStanding(group: GroupHandle, self: NodeId, system: GroupHan
 }
 
 /**
- * Asks the partition's leader, wherever it is. With a `tablesIndex` of the system group's log it must go by the tables from there
- * on, and with it every later leader. Rejects with RpcError.
+ * Requests the status from the partition's leader. With a `tablesIndex`, that leader, and so every later one, must have
+ * applied the system group's log up to that index. Rejects with RpcError.
  */
 export async function askStanding(
   group: GroupHandle,
@@ -48,7 +48,7 @@ export async function askStanding(
 
 export const confOf = ({ configuration }: Standing): ConfState => configuration ?? NO_CONF;
 
-interface Heard {
+interface CachedStanding {
   conf: ConfState;
   leader: NodeId;
   atMs: number;
@@ -57,48 +57,48 @@ interface Heard {
 
 export class Standings {
   readonly #clock: Clock;
-  readonly #heard = new Map<number, Heard>();
+  readonly #cache = new Map<number, CachedStanding>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
-  /** Undefined: not known yet. */
+  /** The partition's configuration, or undefined if it is not known yet. */
   conf(group: GroupHandle): ConfState | undefined {
-    return group.isHere ? group.store.confState : this.#heard.get(group.id)?.conf;
+    return group.isHere ? group.store.confState : this.#cache.get(group.id)?.conf;
   }
 
   leader(group: GroupHandle): NodeId {
-    return group.isHere ? group.leadership.leader : (this.#heard.get(group.id)?.leader ?? 0n);
+    return group.isHere ? group.leadership.leader : (this.#cache.get(group.id)?.leader ?? 0n);
   }
 
-  /** To be called again and again. `moving`: the partition may change now, so that what was heard is soon old. */
+  /** Call periodically to refresh the cache. `moving`: the configuration may be changing, so refresh more often. */
   look(group: GroupHandle, moving: boolean): void {
-    if (group.isHere) return void this.#heard.delete(group.id);
-    let heard = this.#heard.get(group.id);
-    if (heard === undefined) {
-      heard = { conf: NO_CONF, leader: 0n, atMs: Number.NEGATIVE_INFINITY, asking: false };
-      this.#heard.set(group.id, heard);
+    if (group.isHere) return void this.#cache.delete(group.id);
+    let cached = this.#cache.get(group.id);
+    if (cached === undefined) {
+      cached = { conf: NO_CONF, leader: 0n, atMs: Number.NEGATIVE_INFINITY, asking: false };
+      this.#cache.set(group.id, cached);
     }
-    const age = this.#clock.monotonicMs() - heard.atMs;
-    if (heard.asking || age < (moving ? limits.standingFreshMs : limits.standingOldMs)) return;
-    this.#ask(group, heard);
+    const age = this.#clock.monotonicMs() - cached.atMs;
+    if (cached.asking || age < (moving ? limits.standingFreshMs : limits.standingOldMs)) return;
+    this.#query(group, cached);
   }
 
-  #ask(group: GroupHandle, heard: Heard): void {
-    heard.asking = true;
+  #query(group: GroupHandle, cached: CachedStanding): void {
+    cached.asking = true;
     askStanding(group, limits.standingAskMs)
       .then((standing) => {
         const conf = confOf(standing);
-        // The same object while nothing has changed: who looks for changes compares them.
-        if (!sameConf(conf, heard.conf)) heard.conf = conf;
-        heard.leader = standing.leaderMemberId;
-        heard.atMs = this.#clock.monotonicMs();
+        // Keep the same object while nothing has changed, because callers detect changes by identity.
+        if (!sameConf(conf, cached.conf)) cached.conf = conf;
+        cached.leader = standing.leaderMemberId;
+        cached.atMs = this.#clock.monotonicMs();
       })
-      // Without a leader it does not change.
+      // Keep the cached status: the configuration cannot change while there is no leader.
       .catch(() => {})
       .finally(() => {
-        heard.asking = false;
+        cached.asking = false;
       });
   }
 }
@@ -108,32 +108,35 @@ const sameConf = (a: ConfState, b: ConfState): boolean =>
   (['voters', 'learners', 'votersOutgoing', 'learnersNext'] as const).every((ids) => a[ids].join() === b[ids].join());
 
 interface Departure {
-  /** Leadership of the system group in which it was asked. */
+  /** The system group's term in which the partitions were queried. */
   readonly term: number;
-  /** Of the system group's log: from there on the tables give it no vote. */
+  /** Index in the system group's log from which the tables give the member no vote. */
   readonly index: number;
-  /** Those that have not said yet that they do without it. */
+  /** Partitions that have not yet confirmed that the member is no longer a voter. */
   readonly open: Set<GroupHandle>;
   readonly asked: Set<GroupHandle>;
 }
 
 /**
- * Members on their way out: when no partition counts their votes any more, and none ever will (M6 of docs/design/rules.md).
- * What this node has heard of a partition, or holds a copy of, may be old: only the partition's leader knows, and only once it
- * goes by tables in which the member leaves.
+ * Determines when a leaving member is no longer a voter in any partition and cannot become one again (M6 of
+ * docs/design/rules.md). Cached status and local replicas may be stale. Only a partition's leader can confirm this, and
+ * only after it has applied the tables in which the member is leaving.
  */
 export class Departures {
   readonly #system: GroupHandle;
   readonly #partitions: () => readonly GroupHandle[];
   readonly #departures = new Map<NodeId, Departure>();
 
-  /** `partitions`: those that have a group now. A group that is created later has no leaving member (M13). */
+  /**
+   * `partitions` returns those that currently have a group. A group created later never includes a leaving member
+   * (M13).
+   */
   constructor(system: GroupHandle, partitions: () => readonly GroupHandle[]) {
     this.#system = system;
     this.#partitions = partitions;
   }
 
-  /** To be called again and again while this node leads the system group. */
+  /** Call periodically while this node leads the system group. */
   look(): void {
     const { store, leadership } = this.#system;
     const { leaving } = store.memberTable;
@@ -143,11 +146,11 @@ export class Departures {
     for (const id of leaving) {
       const placed = this.#partitions().some((group) => store.placement.voters.get(group.id)?.includes(id));
       if (placed) this.#departures.delete(id);
-      else this.#askAbout(id);
+      else this.#queryPartitions(id);
     }
   }
 
-  #askAbout(id: NodeId): void {
+  #queryPartitions(id: NodeId): void {
     const { store, leadership } = this.#system;
     let departure = this.#departures.get(id);
     if (departure === undefined) {
@@ -155,12 +158,12 @@ export class Departures {
       departure = { term, index: store.appliedIndex, open: new Set(this.#partitions()), asked: new Set() };
       this.#departures.set(id, departure);
     }
-    for (const group of departure.open) if (!departure.asked.has(group)) void this.#ask(group, id, departure);
+    for (const group of departure.open) if (!departure.asked.has(group)) void this.#query(group, id, departure);
   }
 
-  async #ask(group: GroupHandle, id: NodeId, { index, open, asked }: Departure): Promise<void> {
+  async #query(group: GroupHandle, id: NodeId, { index, open, asked }: Departure): Promise<void> {
     asked.add(group);
-    // Nobody leads it, or its leader is not that far: asked again at the next look.
+    // This fails if the partition has no leader or its leader's tables are too old. The next `look` retries.
     const standing = await askStanding(group, limits.standingAskMs, { tablesIndex: index }).catch(() => undefined);
     if (standing !== undefined && !votesIn(confOf(standing), id)) open.delete(group);
     asked.delete(group);

@@ -18,7 +18,7 @@ function loads(assigned: Assigned, nodes: Place[]): number[] {
 }
 const spread = (all: number[]): number => Math.max(...all) - Math.min(...all);
 
-/** Replicas that are somewhere where they were not. */
+/** Number of replicas that are on a different member than before. */
 function moved(before: Assigned, after: Assigned): number {
   let count = 0;
   for (const [partition, ids] of after) count += ids.filter((n) => before.get(partition)?.includes(n) !== true).length;
@@ -26,8 +26,8 @@ function moved(before: Assigned, after: Assigned): number {
 }
 
 /**
- * Replicas that have to move when `gone` goes, for members to be even again: its own, and some for those that can not take enough
- * of them, since they hold the others of the same partitions.
+ * Number of replicas that must move to restore the balance after `gone` is lost: its own, plus some for members that
+ * cannot take enough of those because they already hold the same partitions.
  */
 function due(before: Assigned, gone: NodeId, nodes: Place[]): number {
   const lost = [...before.values()].filter((ids) => ids.includes(gone));
@@ -45,21 +45,18 @@ const CASES = [3, 4, 5, 7, 12].flatMap((nodes) =>
 );
 
 describe('the target', () => {
-  it.each(CASES)(
-    'of %i members, %i partitions, factor %i is even, and stays where it is',
-    (count, partitions, factor) => {
-      const nodes = places(count);
-      const first = target(nodes, partitions, factor);
-      for (const ids of first.values()) expect(new Set(ids).size).toBe(Math.min(factor, count));
-      expect(spread(loads(first, nodes))).toBeLessThanOrEqual(1);
-      expect(target(nodes, partitions, factor, { current: first })).toEqual(first);
-      // Independent of the order in which members are told.
-      expect(target([...nodes].reverse(), partitions, factor)).toEqual(first);
-    },
-  );
+  it.each(CASES)('of %i members, %i partitions, factor %i is balanced and stable', (count, partitions, factor) => {
+    const nodes = places(count);
+    const first = target(nodes, partitions, factor);
+    for (const ids of first.values()) expect(new Set(ids).size).toBe(Math.min(factor, count));
+    expect(spread(loads(first, nodes))).toBeLessThanOrEqual(1);
+    expect(target(nodes, partitions, factor, { current: first })).toEqual(first);
+    // The result does not depend on the order of the members.
+    expect(target([...nodes].reverse(), partitions, factor)).toEqual(first);
+  });
 
   it.each(CASES)(
-    'of %i members, %i partitions, factor %i moves to a new member its share only',
+    'of %i members, %i partitions, factor %i moves only its share to a new member',
     (count, partitions, factor) => {
       const before = target(places(count), partitions, factor);
       const nodes = places(count + 1);
@@ -78,7 +75,7 @@ describe('the target', () => {
   );
 
   it.each(CASES)(
-    'of %i members, %i partitions, factor %i moves for a lost member what it has to',
+    'of %i members, %i partitions, factor %i moves only the necessary replicas after a member is lost',
     (count, partitions, factor) => {
       const before = target(places(count), partitions, factor);
       const nodes = places(count).slice(1);
@@ -95,16 +92,19 @@ describe('the target', () => {
     [9, 3, 2],
     [5, 2, 2],
     [7, 3, 3],
-  ])('of %i members in %i zones with factor %i shares no zone that it need not', (count, zones, factor) => {
-    const nodes = places(count, zones);
-    const zoneOf = new Map(nodes.map((n) => [n.id, n.zone]));
-    for (const current of [NOTHING, target(places(count), 40, factor)]) {
-      const assigned = target(nodes, 40, factor, { current });
-      for (const ids of assigned.values()) {
-        expect(new Set(ids.map((n) => zoneOf.get(n))).size).toBe(Math.min(zones, factor));
+  ])(
+    'of %i members in %i zones with factor %i spreads replicas over as many zones as possible',
+    (count, zones, factor) => {
+      const nodes = places(count, zones);
+      const zoneOf = new Map(nodes.map((n) => [n.id, n.zone]));
+      for (const current of [NOTHING, target(places(count), 40, factor)]) {
+        const assigned = target(nodes, 40, factor, { current });
+        for (const ids of assigned.values()) {
+          expect(new Set(ids.map((n) => zoneOf.get(n))).size).toBe(Math.min(zones, factor));
+        }
       }
-    }
-  });
+    },
+  );
 
   it.each([
     [4, 2, 0],
@@ -113,38 +113,35 @@ describe('the target', () => {
     [9, 3, 3],
     [12, 3, 0],
     [12, 3, 4],
-  ])(
-    'of %i members with factor %i in %i zones has partitions on as few sets of members as there can be',
-    (count, factor, zones) => {
-      const nodes = places(count, zones);
-      const everywhere = new Map(range(24).map((partition) => [partition, nodes.map((n) => n.id)]));
-      for (const current of [NOTHING, everywhere]) {
-        expect(setsOf(target(nodes, 24, factor, { current }))).toBe(count / factor);
-      }
-    },
-  );
+  ])('of %i members with factor %i in %i zones uses as few copysets as possible', (count, factor, zones) => {
+    const nodes = places(count, zones);
+    const everywhere = new Map(range(24).map((partition) => [partition, nodes.map((n) => n.id)]));
+    for (const current of [NOTHING, everywhere]) {
+      expect(setsOf(target(nodes, 24, factor, { current }))).toBe(count / factor);
+    }
+  });
 
-  it('of three members that become six has two sets, for which nothing moves that would not move without', () => {
+  it('forms two copysets without extra moves when three members become six', () => {
     const before = target(places(3), 24, 3);
     const after = target(places(6), 24, 3, { current: before });
     expect([setsOf(after), moved(before, after)]).toEqual([2, 36]);
   });
 
-  it('leaves partitions that are even where they are, on many sets of members', () => {
+  it('does not move balanced partitions merely to reduce the number of copysets', () => {
     const nodes = places(9);
     const at = (n: number): NodeId => (nodes[n % 9] as Place).id;
     const current = new Map(range(27).map((n) => [n, [at(n), at(n + 1), at(n + 3)]]));
     expect(moved(current, target(nodes, 27, 3, { current }))).toBe(0);
   });
 
-  it('keeps a zone apart even where that costs the balance', () => {
+  it('spreads replicas over zones even at the cost of balance', () => {
     const nodes = [...places(4).map((p) => ({ ...p, zone: 'a' })), { id: id(9), zone: 'b' }];
     const assigned = target(nodes, 20, 2);
     expect([...assigned.values()].every((ids) => ids.includes(id(9)))).toBe(true);
     expect(spread(loads(assigned, nodes.slice(0, 4)))).toBeLessThanOrEqual(1);
   });
 
-  it('follows a changed factor with as few changes as there must be', () => {
+  it('follows a changed factor with the fewest moves', () => {
     const nodes = places(5);
     const two = target(nodes, 20, 2);
     const three = target(nodes, 20, 3, { current: two });
@@ -154,7 +151,7 @@ describe('the target', () => {
     expect(spread(loads(one, nodes))).toBeLessThanOrEqual(1);
   });
 
-  it('leaves alone what is pinned, and makes up for it elsewhere', () => {
+  it('leaves pinned partitions in place and balances with the others', () => {
     const nodes = places(4);
     const even = target(nodes, 8, 1);
     const [[partition, [from]] = [0, []]] = [...even];
@@ -166,7 +163,7 @@ describe('the target', () => {
     expect(spread(loads(after, nodes))).toBeLessThanOrEqual(1);
   });
 
-  it('avoids a place as long as there is another', () => {
+  it('uses an avoided member only if there is no other', () => {
     const nodes = places(4);
     const avoid = (partition: number, member: NodeId): boolean => partition === 3 && member === id(2);
     expect(target(nodes, 8, 3, { avoid }).get(3)).not.toContain(id(2));

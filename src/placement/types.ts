@@ -1,16 +1,21 @@
 import type { GroupHandle } from '../multiraft/types.js';
 import type { RoutingView } from './routing-view.js';
 
-/** Where keys lie by one table of routing rules. */
+/** Maps keys to groups according to one routing table. */
 export interface Routes {
-  /** H8, by partition: how far others were closed on this node when it learnt that this one is to own keys. */
+  /**
+   * H8, by partition: the highest local closed revision of the other owners when this node learned that the partition
+   * will own keys.
+   */
   readonly ownsSince: ReadonlyMap<number, number>;
   readonly view: Pick<RoutingView, 'rank' | 'slots' | 'next' | 'table' | 'pastUntil' | 'owners' | 'heldUntil'>;
-  /** The group that owns `key`, by what this node knows: while keys move, readers ask more than that one. */
+  /** The group that owns `key`, as far as this node knows. During a key move, reads must query more than this group. */
   forKey(key: Uint8Array): GroupHandle;
-  /** The same, for putting it there. Throws misrouted while it belongs nowhere, until a pending change is decided. */
+  /**
+   * The group that accepts a put of `key`. Throws misrouted if the key has no owner until a pending change is decided.
+   */
   forPut(key: Uint8Array): GroupHandle;
-  /** As `forRange`, for a write, which each group refuses where it does not hold the keys. */
+  /** Like `forRange`, but for a write. A group that does not hold the keys rejects the write. */
   forWrite(key: Uint8Array, rangeEnd: Uint8Array): readonly GroupHandle[];
   /**
    * The groups that may hold keys of [key, rangeEnd), with etcd's meaning of an empty and a `\0` rangeEnd, or held
@@ -21,25 +26,27 @@ export interface Routes {
   holdersSince(revision: number): readonly GroupHandle[];
 }
 
-/** Which groups hold which keys, by the newest rules that this node knows. */
+/** Maps keys to groups according to the newest routing table that this node knows. */
 export interface Router extends Pick<Routes, 'forKey'> {
-  /** Another object whenever the rules have changed. */
+  /** Replaced by a new object whenever the routing changes. */
   readonly routes: Routes;
   /**
-   * H5: whether what was asked of groups by `routes`, and answered, may be relied on: none of them, here or elsewhere,
-   * has answered by newer rules.
+   * H5: whether responses to requests that were routed by `routes` can be trusted, i.e. no local or remote group has
+   * responded under a newer routing table.
    */
   isCurrent(routes: Routes): boolean;
-  /** After every step of a change that a group of this node has applied. */
+  /** Calls `fn` whenever a local group applies a step of a routing change. */
   onChange(fn: () => void): void;
   /** The home group of a lease. */
   forLease(id: bigint): GroupHandle;
   /** The groups of the partitions, by number. */
   readonly groups: readonly GroupHandle[];
-  /** Those that may hold keys, leases and history. In a cluster that grows others are in reserve. */
+  /** The groups that may hold keys, leases or history. With `--partitions auto`, the others are in reserve. */
   readonly inUse: readonly GroupHandle[];
-  /** The group that holds membership, alarms and the sequencer: with one partition, that partition's. */
+  /** The group that holds membership, alarms and the sequencer. With one partition, it is that partition's group. */
   readonly system: GroupHandle;
-  /** The group that stands for the cluster, to clients that know of one only: the system group, or the only one in use. */
+  /**
+   * The group reported to clients that assume a single Raft group: the only partition in use, or else the system group.
+   */
   readonly main: GroupHandle;
 }

@@ -3,12 +3,12 @@
 import { invariant } from '../errors.js';
 import type { ConfChange, ConfState, NodeId } from './types.js';
 
-/** Of a replica that has nothing of its group. */
+/** The configuration of a replica that has no state of its group yet. */
 export const NO_CONF: ConfState = { voters: [], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false };
 
 const KINDS: readonly ConfChange['type'][] = ['addVoter', 'addLearner', 'remove'];
 
-/** [auto-leave u8] then [type u8][node u64 LE] each; no change at all means: leave the joint configuration. */
+/** Format: [auto-leave u8], then [type u8][node u64 LE] per change. No changes means: leave the joint configuration. */
 export function encodeConfChange(changes: readonly ConfChange[], autoLeave: boolean): Buffer {
   const out = Buffer.alloc(1 + changes.length * 9);
   out[0] = autoLeave ? 1 : 0;
@@ -35,7 +35,7 @@ export const isJoint = (conf: ConfState): boolean => conf.votersOutgoing.length 
 
 const sorted = (ids: Iterable<NodeId>): NodeId[] => [...ids].sort((a, b) => (a < b ? -1 : a > b ? 1 : 0));
 
-/** The configuration after an entry. One change applies at once; several enter a joint configuration. */
+/** The configuration after an entry. A single change applies directly; several changes enter a joint configuration. */
 export function changeConf(conf: ConfState, data: Uint8Array): ConfState {
   const { changes, autoLeave } = decodeConfChange(data);
   if (changes.length === 0) return leaveJoint(conf);
@@ -62,7 +62,7 @@ export function changeConf(conf: ConfState, data: Uint8Array): ConfState {
   };
 }
 
-/** Whether a change leaves anybody to vote. */
+/** Whether at least one voter remains after the change. */
 export function keepsVoters(conf: ConfState, data: Uint8Array): boolean {
   const left = new Set(conf.voters);
   for (const { type, node } of decodeConfChange(data).changes) {
@@ -82,12 +82,12 @@ function leaveJoint(conf: ConfState): ConfState {
   };
 }
 
-/** Every node of a configuration, each once. */
+/** All voters and learners of a configuration. */
 export function membersOf(conf: ConfState): Set<NodeId> {
   return new Set([...conf.voters, ...conf.votersOutgoing, ...conf.learners, ...conf.learnersNext]);
 }
 
-/** What a group begins with. */
+/** A group's initial configuration. */
 export const firstConf = (voters: readonly NodeId[]): ConfState => ({
   voters: [...voters].sort((a, b) => (a < b ? -1 : 1)),
   learners: [],

@@ -5,7 +5,7 @@ import { Raft } from './raft.js';
 import { firstOfThree } from './testing/three.js';
 import { type Entry, EntryType, type Message, MessageType } from './types.js';
 
-/** A follower of node 2 in term 1 that knows of a change of the configuration, and is still applying it. */
+/** A follower of node 2 in term 1 that has a committed configuration change which it has not applied yet. */
 function follower() {
   const { log, config } = firstOfThree();
   const raft = new Raft(config);
@@ -27,7 +27,7 @@ function follower() {
   return { raft, step, apply };
 }
 
-it('who is handed leadership takes over once it has applied the configuration: the leader refuses writes until then', () => {
+it('a transferee campaigns as soon as it has applied a pending configuration change', () => {
   const { raft, step, apply } = follower();
   step(MessageType.timeoutNow);
   expect(raft.role).toBe('follower');
@@ -35,7 +35,7 @@ it('who is handed leadership takes over once it has applied the configuration: t
   expect([raft.role, raft.term]).toEqual(['candidate', 2]);
 });
 
-it('not when the leader has gone on meanwhile', () => {
+it('a transferee does not campaign if the leader has resumed appending meanwhile', () => {
   const { raft, step, apply } = follower();
   step(MessageType.timeoutNow);
   step(MessageType.append, {

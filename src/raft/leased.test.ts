@@ -34,8 +34,8 @@ function setup({ isKeptBy = () => true }: { isKeptBy?: () => boolean } = {}) {
   return { raft, time, pump, step, types };
 }
 
-describe('a voter that has answered a round (A3)', () => {
-  it('answers who asks for its vote when its promise has ended', () => {
+describe('a voter that has acknowledged a round (A3)', () => {
+  it('responds to a vote request only after its promise has expired', () => {
     const { raft, time, pump, step, types } = setup();
     time.nowMs = 1_000;
     step(MessageType.heartbeat, 2n, 1, { context: 7 });
@@ -49,7 +49,7 @@ describe('a voter that has answered a round (A3)', () => {
     expect(types(pump())).toEqual([MessageType.voteResponse]);
   });
 
-  it('does not stand before that either', () => {
+  it('does not campaign before its promise has expired', () => {
     const { raft, time, pump, step, types } = setup();
     time.nowMs = 1_000;
     step(MessageType.heartbeat, 2n, 1, { context: 7 });
@@ -62,7 +62,7 @@ describe('a voter that has answered a round (A3)', () => {
     expect(types(pump())).toEqual([MessageType.preVote, MessageType.preVote]);
   });
 
-  it('stands as late as those that have answered a later one', () => {
+  it('campaigns no earlier than voters that acknowledged a later round', () => {
     const { raft, time, pump, step, types } = setup();
     time.nowMs = 1_000;
     step(MessageType.heartbeat, 2n, 1, { context: 7 });
@@ -76,7 +76,7 @@ describe('a voter that has answered a round (A3)', () => {
     expect(types(pump())).toEqual([MessageType.preVote, MessageType.preVote]);
   });
 
-  it('stands at once when the last round was long ago', () => {
+  it('campaigns immediately if the last round was long ago', () => {
     const { raft, time, pump, step, types } = setup();
     step(MessageType.heartbeat, 2n, 1, { context: 7 });
     time.nowMs = 1_000;
@@ -85,7 +85,7 @@ describe('a voter that has answered a round (A3)', () => {
     expect(types(pump())).toEqual([MessageType.preVote, MessageType.preVote]);
   });
 
-  it('forgets that it was to stand when it hears of a leader', () => {
+  it('cancels a deferred campaign when it hears from a leader', () => {
     const { raft, time, pump, step } = setup();
     raft.campaign();
     step(MessageType.heartbeat, 2n, 1);
@@ -95,14 +95,14 @@ describe('a voter that has answered a round (A3)', () => {
     expect(pump()).toEqual([]);
   });
 
-  it('votes at once when the leader hands over', () => {
+  it('votes immediately in a leadership transfer', () => {
     const { time, step, types } = setup();
     time.nowMs = 1_000;
     step(MessageType.heartbeat, 2n, 1, { context: 7 });
     expect(types(step(MessageType.vote, 3n, 2, { force: true }))).toEqual([MessageType.voteResponse]);
   });
 
-  it('keeps still after a restart, too', () => {
+  it('also withholds its vote after a restart', () => {
     const { time, step, types } = setup();
     expect(step(MessageType.vote, 3n, 2)).toEqual([]);
     time.nowMs = PROMISED_MS;
@@ -112,8 +112,8 @@ describe('a voter that has answered a round (A3)', () => {
 
 describe('the only voter', () => {
   it.each([
-    ['stands at once after a restart', EntryType.normal, false],
-    ['keeps still if others may have come', EntryType.confChange, true],
+    ['campaigns immediately after a restart', EntryType.normal, false],
+    ['waits after a restart if voters may have been added', EntryType.confChange, true],
   ])('%s', (_, type, isStill) => {
     const { log, config } = firstOfThree();
     log.append([{ index: 1, term: 1, type, data: new Uint8Array() }]);
@@ -143,7 +143,7 @@ describe('a leader (A3)', () => {
     step(MessageType.voteResponse, 2n, 1);
     step(MessageType.appendResponse, 2n, 1, { index: 1 });
     expect(raft.leaderReady).toBe(true);
-    /** The number of a round that begins now. */
+    /** Starts a round and returns its number. */
     const begin = (): number => {
       raft.readIndex(time.nowMs);
       return pump().find(({ type }) => type === MessageType.heartbeat)?.context ?? 0;
@@ -151,7 +151,7 @@ describe('a leader (A3)', () => {
     return { ...all, begin };
   }
 
-  it('has a lease from the moment at which the round began that a quorum has answered', () => {
+  it('has a lease that counts from the start of the round that a quorum acknowledged', () => {
     const { raft, time, step, begin } = leading();
     const context = begin();
     time.nowMs += 30;
@@ -168,12 +168,12 @@ describe('a leader (A3)', () => {
     time.nowMs += 30;
     for (let i = 0; i < 4; i++) raft.tick();
     expect(pump()).toContainEqual(expect.objectContaining({ type: MessageType.heartbeat, context }));
-    // It may answer the first one, and its promise ends accordingly.
+    // The response may be to the first heartbeat, so the promise may count from then.
     step(MessageType.heartbeatResponse, 3n, 1, { context });
     expect(raft.leaseLeftMs).toBe(HELD_MS - 30);
   });
 
-  it('has none by the answers of members that promise nothing', () => {
+  it('gets no lease from members that do not keep promises', () => {
     const { raft, step, begin } = leading({ isKeptBy: () => false });
     step(MessageType.heartbeatResponse, 3n, 1, { context: begin() });
     expect(raft.leaseLeftMs).toBe(0);
@@ -181,7 +181,7 @@ describe('a leader (A3)', () => {
 
   it.each([
     ['has none while the configuration changes, and one again afterwards', 3n, HELD_MS],
-    ['has none from the moment at which it proposes to be removed', 1n, 0],
+    ['loses its lease as soon as it proposes its own removal', 1n, 0],
   ])('%s', (_, node, afterwardsMs) => {
     const { raft, step, begin, pump } = leading();
     const answerRound = (): void => {
@@ -201,7 +201,7 @@ describe('a leader (A3)', () => {
     expect(raft.leaseLeftMs).toBe(afterwardsMs);
   });
 
-  it('has none any more in a term in which it was to hand over', () => {
+  it('has no lease for the rest of a term in which it started a leadership transfer', () => {
     const { raft, step, begin, pump } = leading();
     step(MessageType.heartbeatResponse, 2n, 1, { context: begin() });
     expect(raft.leaseLeftMs).toBe(HELD_MS);

@@ -1,6 +1,7 @@
-// A replica whose leader may have a lease (rule A3 of docs/design/rules.md): for a while after the heartbeat of a read round, a
-// voter elects nobody else. So a leader whose round a quorum has answered knows without asking that it is the only one,
-// for a shorter while. The one part of consensus that goes by clocks: it relies on how far apart their rates are.
+// Raft with leader leases (rule A3 of docs/design/rules.md). After the heartbeat of a ReadIndex round, a voter promises
+// not to elect another leader for a fixed time. Once a quorum has acknowledged the round, the leader knows for a
+// slightly shorter time that it is the only leader. This is the only part of consensus that uses clocks; it assumes
+// bounded clock drift.
 
 import { invariant } from '../errors.js';
 import { RaftLog } from './log.js';
@@ -18,60 +19,65 @@ import {
 } from './types.js';
 
 export interface LeaseConfig {
-  /** Monotonic; goes on while the process stands still. */
+  /** A monotonic clock that keeps running while the process is paused. */
   readonly nowMs: () => number;
-  /** A lease ends so long after its round began, by the leader's clock. */
+  /** Lease duration from the start of its round, on the leader's clock. */
   readonly heldMs: number;
-  /** A promise ends so long after the heartbeat came, by the voter's clock. */
+  /** Promise duration from the arrival of the heartbeat, on the voter's clock. */
   readonly promisedMs: number;
-  /** By how much a clock may be too slow or too fast. */
+  /** Maximum clock drift, as a fraction of the true rate. */
   readonly rateErrorMax: number;
-  /** Whether `node` keeps promises: earlier versions do not. */
+  /** Whether `node` keeps promises. Older releases do not. */
   readonly isKeptBy: (node: NodeId) => boolean;
 }
 
-/** Lengths of a promise within which each voter is asked, while rounds go on. */
-const ASKED_LATELY = 3;
+/** While rounds continue, each voter gets a round's heartbeat within this many promise durations. */
+const RECENT_PROMISES = 3;
 
-const isVoteAsked = ({ type, force }: Message): boolean =>
+const isVoteRequest = ({ type, force }: Message): boolean =>
   (type === MessageType.vote || type === MessageType.preVote) && !force;
 
-/** Nobody else can lead: it is the only voter, whatever of its log is committed. */
-function isAlone({ id, confState, log, applied }: RaftConfig): boolean {
+/** Whether this node is the only voter, however much of its log turns out to be committed. */
+function isSoleVoter({ id, confState, log, applied }: RaftConfig): boolean {
   if ([...confState.voters, ...confState.votersOutgoing].join() !== String(id)) return false;
   return !new RaftLog(log).hasConfChange(applied + 1, log.lastIndex);
 }
 
 export class LeasedRaft extends Raft {
   readonly #lease: LeaseConfig;
-  /** Voter: until then it elects nobody, and does not stand, unless the leader hands over. */
+  /** As a voter: until this time the node neither votes nor campaigns, except in a leadership transfer. */
   #promisedUntilMs = Number.NEGATIVE_INFINITY;
-  /** What was asked of it meanwhile, the newest of each candidate. */
-  readonly #asked = new Map<NodeId, Message>();
-  #isToStand = false;
-  /** Leader: when the rounds of this term began. */
-  readonly #begun = new Map<number, number>();
-  /** When the newest round began that each voter has answered. */
-  readonly #answered = new Map<NodeId, number>();
+  /** Vote requests deferred during the promise: the newest from each candidate. */
+  readonly #deferredVotes = new Map<NodeId, Message>();
+  #isCampaignDeferred = false;
+  /** As leader: start times of this term's rounds, by round number. */
+  readonly #roundStarts = new Map<number, number>();
+  /** By voter, the start time of the newest round that it has acknowledged. */
+  readonly #acknowledged = new Map<NodeId, number>();
   #leasedTerm = 0;
   #leasedUntilMs = Number.NEGATIVE_INFINITY;
-  /** Leadership was handed over in this term, or was to be: the message may still arrive. */
+  /**
+   * The last term in which this leader sent timeoutNow. That message may still arrive, so the term gets no more leases.
+   */
   #givenUpTerm = 0;
 
   constructor(config: RaftConfig, lease: LeaseConfig) {
     super(config);
     const { heldMs, promisedMs, rateErrorMax } = lease;
-    invariant(heldMs / (1 - rateErrorMax) <= promisedMs / (1 + rateErrorMax), 'leases last longer than promises');
+    invariant(
+      heldMs / (1 - rateErrorMax) <= promisedMs / (1 + rateErrorMax),
+      'a leader lease must not outlast the promises of its voters',
+    );
     this.#lease = lease;
-    // What it promised before it was restarted, it does not know.
-    if (!isAlone(config)) this.#promise();
+    // Promises are not persisted, so after a restart assume that one was just made.
+    if (!isSoleVoter(config)) this.#promise();
   }
 
-  // ---- a voter ----
+  // ---- voter ----
 
   #promise(): void {
     this.#promisedUntilMs = this.#lease.nowMs() + this.#lease.promisedMs;
-    this.#asked.clear();
+    this.#deferredVotes.clear();
   }
 
   get #isBound(): boolean {
@@ -79,38 +85,43 @@ export class LeasedRaft extends Raft {
   }
 
   override step(m: Message): void {
-    if (isVoteAsked(m) && this.#isBound) return void this.#asked.set(m.from, m);
+    if (isVoteRequest(m) && this.#isBound) return void this.#deferredVotes.set(m.from, m);
     super.step(m);
-    // Somebody else leads, or is about to.
-    if (this.leader !== NO_NODE || m.type === MessageType.vote) this.#isToStand = false;
+    // Cancel a deferred campaign if another node leads or is about to.
+    if (this.leader !== NO_NODE || m.type === MessageType.vote) this.#isCampaignDeferred = false;
     if (m.term !== this.term) return;
     if (m.type === MessageType.heartbeat && m.context !== 0) this.#promise();
-    else if (m.type === MessageType.heartbeatResponse && m.context !== 0) this.#answer(m);
+    else if (m.type === MessageType.heartbeatResponse && m.context !== 0) this.#onHeartbeatResponse(m);
   }
 
-  /** Rounds ask some voters only, so promises end at different times: that would upset the order in which they stand. */
+  /**
+   * Renews the promise. Rounds reach only some voters, so promises would otherwise expire unevenly and change the
+   * campaign order.
+   */
   override peerLost(node: NodeId, delayTicks?: number): void {
-    const wasAsked = this.#lease.nowMs() < this.#promisedUntilMs + ASKED_LATELY * this.#lease.promisedMs;
-    if (node === this.leader && wasAsked) this.#promisedUntilMs = this.#lease.nowMs() + this.#lease.promisedMs;
+    const promisedRecently = this.#lease.nowMs() < this.#promisedUntilMs + RECENT_PROMISES * this.#lease.promisedMs;
+    if (node === this.leader && promisedRecently) this.#promisedUntilMs = this.#lease.nowMs() + this.#lease.promisedMs;
     super.peerLost(node, delayTicks);
   }
 
-  /** A voter's election clock stands still while it is bound: who stands first afterwards is decided as ever. */
+  /**
+   * A voter's election timer is paused during a promise, so the usual timeouts decide who campaigns first afterwards.
+   */
   override tick(): void {
     if (this.role !== 'leader' && this.#isBound) return;
-    const asked = [...this.#asked.values()];
-    this.#asked.clear();
-    for (const m of asked) this.step(m);
-    if (this.#isToStand && this.leader === NO_NODE) this.campaign();
+    const deferred = [...this.#deferredVotes.values()];
+    this.#deferredVotes.clear();
+    for (const m of deferred) this.step(m);
+    if (this.#isCampaignDeferred && this.leader === NO_NODE) this.campaign();
     super.tick();
   }
 
   override campaign(): void {
-    this.#isToStand = this.#isBound;
-    if (!this.#isToStand) super.campaign();
+    this.#isCampaignDeferred = this.#isBound;
+    if (!this.#isCampaignDeferred) super.campaign();
   }
 
-  // ---- a leader ----
+  // ---- leader ----
 
   override ready(moreToCome?: boolean): Ready {
     const rd = super.ready(moreToCome);
@@ -121,24 +132,28 @@ export class LeasedRaft extends Raft {
     return rd;
   }
 
-  /** Before its heartbeats go out. Later ones repeat its number. */
+  /**
+   * Records a round's start before its first heartbeats are sent. Later heartbeats repeat the round number and are
+   * ignored.
+   */
   #begin(round: number, term: number): void {
     if (term !== this.#leasedTerm) {
       this.#leasedTerm = term;
       this.#leasedUntilMs = Number.NEGATIVE_INFINITY;
-      this.#begun.clear();
-      this.#answered.clear();
+      this.#roundStarts.clear();
+      this.#acknowledged.clear();
     }
-    if (this.#begun.has(round)) return;
+    if (this.#roundStarts.has(round)) return;
     const nowMs = this.#lease.nowMs();
-    for (const [old, beganMs] of this.#begun) if (beganMs + this.#lease.heldMs < nowMs) this.#begun.delete(old);
-    this.#begun.set(round, nowMs);
+    for (const [old, beganMs] of this.#roundStarts)
+      if (beganMs + this.#lease.heldMs < nowMs) this.#roundStarts.delete(old);
+    this.#roundStarts.set(round, nowMs);
   }
 
-  #answer({ from, context }: Message): void {
-    const beganMs = this.#begun.get(context);
+  #onHeartbeatResponse({ from, context }: Message): void {
+    const beganMs = this.#roundStarts.get(context);
     if (beganMs === undefined || !this.#lease.isKeptBy(from)) return;
-    this.#answered.set(from, Math.max(beganMs, this.#answered.get(from) ?? beganMs));
+    this.#acknowledged.set(from, Math.max(beganMs, this.#acknowledged.get(from) ?? beganMs));
     this.#extend();
   }
 
@@ -149,15 +164,15 @@ export class LeasedRaft extends Raft {
   }
 
   /**
-   * The quorum is one of the present configuration: who is elected by another one has applied at most one change more, and quorums
-   * of neighbouring configurations share a voter. There is no lease while the configuration changes, or is to be without the leader:
-   * the only voter that is left keeps no promise over a restart.
+   * Recomputes the lease from a quorum of the current configuration. That is safe because a new leader has applied at
+   * most one more change, and quorums of consecutive configurations intersect. There is no lease during a configuration
+   * change or when the leader is not a voter: a sole remaining voter does not keep its promise across a restart.
    */
   #extend(): void {
     const { conf, confPending } = this.status();
     this.#leasedUntilMs = Number.NEGATIVE_INFINITY;
     if (confPending || !conf.voters.includes(this.id)) return;
-    const since = (id: NodeId): number => this.#answered.get(id) ?? Number.NEGATIVE_INFINITY;
+    const since = (id: NodeId): number => this.#acknowledged.get(id) ?? Number.NEGATIVE_INFINITY;
     const quorumMs = jointCommittedIndex(conf, (id) => (id === this.id ? Number.POSITIVE_INFINITY : since(id)));
     this.#leasedUntilMs = quorumMs + this.#lease.heldMs;
   }

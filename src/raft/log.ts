@@ -1,20 +1,20 @@
-// The log as the core sees it: what the host has stored, behind it the tail not handed out yet.
+// The core's view of the log: the entries that the host stores, followed by a tail not yet handed to the host.
 
 import { invariant } from '../errors.js';
 import { type Entry, EntryType, type LogReader, type SnapshotMeta } from './types.js';
 
-/** Entries are looked through in parts of this size. */
-const LOOK_BYTES = 1024 * 1024;
+/** Chunk size for scanning entries. */
+const SCAN_BYTES = 1024 * 1024;
 
 export class RaftLog {
   readonly #stored: LogReader;
-  /** Appended, not yet handed to the host; contiguous, right behind `handed`. */
+  /** Entries appended but not yet handed to the host. Contiguous, starting at `handed + 1`. */
   #tail: Entry[] = [];
   /** Last index that the host was given to store. */
   handed: number;
   /** Last index that is durable here. Invariant: durable <= handed. */
   durable: number;
-  /** Accepted, not yet installed by the host. */
+  /** A snapshot that was accepted but that the host has not installed yet. */
   installing: SnapshotMeta | undefined;
 
   constructor(stored: LogReader) {
@@ -50,7 +50,7 @@ export class RaftLog {
     return this.installing ?? this.#stored.snapshot();
   }
 
-  /** Entries [lo, hi), cut after bytesMax bytes but never to none. */
+  /** Entries [lo, hi), limited to `bytesMax` but always at least one. */
   entries(lo: number, hi: number, bytesMax: number): readonly Entry[] {
     if (lo >= hi) return [];
     if (lo > this.handed) return cut(this.#tail, lo - this.handed - 1, hi - this.handed - 1, bytesMax);
@@ -62,12 +62,12 @@ export class RaftLog {
     return stored.concat(cut(this.#tail, 0, hi - this.handed - 1, rest));
   }
 
-  /** The entry would have to be read from the disk. */
+  /** Whether the entry would have to be read from disk. */
   mustRead(index: number): boolean {
     return index <= this.handed && this.#stored.mustRead?.(index) === true;
   }
 
-  /** Of the data of entries [from, to]. */
+  /** Total payload size of entries [from, to]. */
   bytes(from: number, to: number): number {
     return this.entries(from, to + 1, Number.POSITIVE_INFINITY).reduce((sum, { data }) => sum + data.length, 0);
   }
@@ -75,7 +75,7 @@ export class RaftLog {
   /** Whether one of the entries [from, to] changes the configuration. */
   hasConfChange(from: number, to: number): boolean {
     for (let at = from; at <= to; ) {
-      const part = this.entries(at, to + 1, LOOK_BYTES);
+      const part = this.entries(at, to + 1, SCAN_BYTES);
       if (part.some((entry) => entry.type === EntryType.confChange)) return true;
       if (part.length === 0) return false;
       at += part.length;
@@ -84,7 +84,7 @@ export class RaftLog {
   }
 
   append(entry: Entry): void {
-    invariant(entry.index === this.lastIndex + 1, `append of entry ${entry.index} behind ${this.lastIndex}`);
+    invariant(entry.index === this.lastIndex + 1, `append of entry ${entry.index} after last index ${this.lastIndex}`);
     this.#tail.push(entry);
   }
 
@@ -99,7 +99,7 @@ export class RaftLog {
     this.durable = Math.min(this.durable, index - 1);
   }
 
-  /** The tail, for the host to store. */
+  /** Removes and returns the tail, for the host to store. */
   handOut(): Entry[] {
     const tail = this.#tail;
     this.#tail = [];
@@ -107,7 +107,7 @@ export class RaftLog {
     return tail;
   }
 
-  /** A report for entries that were replaced meanwhile does not count. */
+  /** Advances `durable`, unless the reported entries have been overwritten meanwhile. */
   persisted(term: number, index: number): void {
     if (index > this.durable && index <= this.handed && this.term(index) === term) this.durable = index;
   }
@@ -129,7 +129,7 @@ export class RaftLog {
     let at = index;
     for (; at > 0; at--) {
       const own = this.term(at);
-      // Below the snapshot point everything is committed, so it agrees.
+      // Everything below the snapshot point is committed, so the logs match there.
       if (own === undefined) return { index: at, term: 0 };
       if (own <= term) return { index: at, term: own };
     }

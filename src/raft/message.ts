@@ -1,4 +1,4 @@
-// Messages with their unused fields at zero.
+// Builds messages with their unused fields set to zero.
 
 import { type Message, type MessageType, NO_NODE, type NodeId } from './types.js';
 

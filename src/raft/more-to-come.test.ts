@@ -4,16 +4,16 @@ import { Raft } from './raft.js';
 import { firstOfThree } from './testing/three.js';
 import { type Entry, EntryType, type Message, MessageType } from './types.js';
 
-/** Leads three in term 1, and always says that more will soon be proposed. */
+/** The leader of three voters in term 1. It always passes `moreToCome` to `ready`. */
 function leader() {
   const { log, config } = firstOfThree();
   const raft = new Raft(config);
-  /** What each node was told last to be committed. */
-  const told = new Map<bigint, number>();
-  const turn = (): void => {
+  /** The last commit index sent to each node. */
+  const sentCommit = new Map<bigint, number>();
+  const pump = (): void => {
     while (raft.hasReady()) {
       const { entries, messages, committed } = raft.ready(true);
-      for (const { to, commit } of messages) told.set(to, Math.max(commit, told.get(to) ?? 0));
+      for (const { to, commit } of messages) sentCommit.set(to, Math.max(commit, sentCommit.get(to) ?? 0));
       log.append(entries);
       log.flush();
       raft.persisted(raft.term, log.lastIndex);
@@ -26,36 +26,36 @@ function leader() {
   };
   const hear = (type: MessageType, from: bigint, fields: Partial<Message> = {}): void => {
     raft.step(message(type, 1n, raft.term, { from, ...fields }));
-    turn();
+    pump();
   };
   const reach = (index: number): void => {
     for (const from of [2n, 3n]) hear(MessageType.appendResponse, from, { index });
   };
   raft.campaign();
-  turn();
+  pump();
   raft.step(message(MessageType.preVoteResponse, 1n, 1, { from: 2n }));
-  turn();
+  pump();
   hear(MessageType.voteResponse, 2n);
   reach(1);
-  return { raft, told, turn, reach };
+  return { raft, told: sentCommit, turn: pump, reach };
 }
 
-it('what is committed waits for the next entries, and no longer than for a heartbeat or two', () => {
-  const { raft, told, turn, reach } = leader();
+it('a new commit index waits for the next entries, but at most for two heartbeats', () => {
+  const { raft, told: sentCommit, turn: pump, reach } = leader();
   raft.propose([Buffer.of(1)]);
-  turn();
+  pump();
   reach(2);
-  expect([raft.commit, told.get(2n)]).toEqual([2, 1]);
+  expect([raft.commit, sentCommit.get(2n)]).toEqual([2, 1]);
   for (let tick = 0; tick < 8; tick++) raft.tick();
-  turn();
-  expect(told.get(2n)).toBe(2);
+  pump();
+  expect(sentCommit.get(2n)).toBe(2);
 });
 
-it('a member that is removed hears that: nobody tells it later', () => {
-  const { raft, told, turn, reach } = leader();
+it('a removed member is sent the commit index of its removal immediately', () => {
+  const { raft, told: sentCommit, turn: pump, reach } = leader();
   raft.proposeConfChange([{ type: 'remove', node: 3n }]);
-  turn();
+  pump();
   reach(2);
   expect(raft.followers).toEqual([2n]);
-  expect(told.get(3n)).toBe(2);
+  expect(sentCommit.get(3n)).toBe(2);
 });

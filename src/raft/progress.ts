@@ -1,8 +1,8 @@
-// What a leader knows of one follower.
+// The leader's replication state for one follower.
 
 import type { NodeId, Progress } from './types.js';
 
-/** Append messages sent and not acknowledged: their last indexes and sizes, oldest first. */
+/** Unacknowledged append messages: their last indexes and sizes, oldest first. */
 export class Inflights {
   #indexes: number[] = [];
   #bytes: number[] = [];
@@ -19,7 +19,7 @@ export class Inflights {
     this.totalBytes += bytes;
   }
 
-  /** Everything up to `index` arrived. */
+  /** Frees all messages up to `index`, which the follower has acknowledged. */
   freeUpTo(index: number): void {
     while (this.#head < this.#indexes.length && (this.#indexes[this.#head] as number) <= index) {
       this.totalBytes -= this.#bytes[this.#head] as number;
@@ -47,8 +47,8 @@ export class Inflights {
 }
 
 /**
- * States: `probe` (one append at a time until the logs are known to agree), `replicate` (optimistic,
- * pipelined), `snapshot` (waits for the host to move the state).
+ * States: `probe` (one append at a time until the logs are known to match), `replicate` (optimistic, pipelined),
+ * `snapshot` (waiting for the host to transfer a snapshot).
  * Invariant: match < next.
  */
 export class FollowerProgress {
@@ -57,20 +57,23 @@ export class FollowerProgress {
   next: number;
   state: Progress['state'] = 'probe';
   learner: boolean;
-  /** Tick of the leadership at which it last answered. Not before it did: whom to count on is decided by it. */
+  /**
+   * Leader tick of the follower's last response. Set only by a real response, because it decides which followers count
+   * as active.
+   */
   heardAtTick = Number.NEGATIVE_INFINITY;
-  /** Tick at which it last had something new of the log. */
+  /** Tick at which the follower last acknowledged new entries. */
   acknowledgedAtTick = Number.NEGATIVE_INFINITY;
-  /** Check-quorum gives it time to answer from this tick on. */
+  /** Tick at which check-quorum's grace period for this follower began. */
   awaitedSinceTick: number;
-  /** Probe: an append is out; wait for its answer or the next heartbeat's. */
+  /** In the probe state: an append is in flight. Wait for its response or for the next heartbeat response. */
   probeSent = false;
   pendingSnapshot = 0;
-  /** Tick at which a snapshot was delivered: nothing is heard from it while it installs one. */
+  /** Tick at which a snapshot was delivered. The follower is silent while it installs the snapshot. */
   deliveredAtTick = Number.NEGATIVE_INFINITY;
-  /** Send an append even if empty: its answer tells whether the logs still agree. */
+  /** Send an append even if it is empty: the response shows whether the logs still match. */
   verify = false;
-  /** Commit index that the follower was last told. */
+  /** The last commit index sent to the follower. */
   sentCommit = 0;
   readonly inflights = new Inflights();
 
@@ -100,12 +103,12 @@ export class FollowerProgress {
     this.state = state;
     this.probeSent = false;
     this.pendingSnapshot = 0;
-    // The follower may not have seen what it was told in the former state.
+    // Messages sent in the previous state may have been lost.
     this.sentCommit = 0;
     this.inflights.reset();
   }
 
-  /** The follower has everything up to `index`. False when that is no news. */
+  /** Records that the follower has all entries up to `index`. Returns false if that was already known. */
   acknowledged(index: number): boolean {
     this.next = Math.max(this.next, index + 1);
     if (index <= this.match) return false;
@@ -114,7 +117,10 @@ export class FollowerProgress {
     return true;
   }
 
-  /** An append at `rejected` did not fit; `hint` is where it may. False when the answer is stale. */
+  /**
+   * Handles a rejected append at index `rejected`; `hint` is where the logs may match. Returns false if the response is
+   * stale.
+   */
   rejected(rejected: number, hint: number): boolean {
     if (this.state === 'replicate') {
       if (rejected <= this.match) return false;

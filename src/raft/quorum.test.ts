@@ -76,13 +76,13 @@ describe('quorums', () => {
     }
   });
 
-  it('decide elections as soon as they are decided, and not before', () => {
+  it('decide an election as soon as the outcome is certain, and not before', () => {
     for (let n = 1; n <= 6; n++) {
       const voters = ids(n);
       for (const answers of assignments(n, 3)) {
         const votes = new Map(voters.flatMap((id, i) => (answers[i] === 2 ? [] : [[id, answers[i] === 1] as const])));
         const open = answers.filter((a) => a === 2).length;
-        // What every way to fill in the missing votes would bring.
+        // The outcome for every possible combination of the missing votes.
         const ends = [...assignments(open, 2)].map((rest) => {
           const yes = answers.filter((a) => a === 1).length + rest.filter((a) => a === 1).length;
           return yes * 2 > n;

@@ -1,8 +1,11 @@
-// Majorities, also of joint configurations (thesis 4.3: both halves must agree).
+// Quorum calculations. A joint configuration needs a majority of both halves (thesis 4.3).
 
 import type { ConfState, NodeId } from './types.js';
 
-/** Highest index that a majority of `voters` has reached. Infinity for no voters: imposes nothing. */
+/**
+ * Highest index that a majority of `voters` has reached. Infinity if there are no voters, so an empty half imposes no
+ * limit.
+ */
 export function committedIndex(voters: readonly NodeId[], reached: (id: NodeId) => number): number {
   const n = voters.length;
   if (n === 0) return Number.POSITIVE_INFINITY;

@@ -1,5 +1,5 @@
-// The consensus core: roles, elections, terms, and what a Ready holds. Replication, reads and
-// configurations have files of their own.
+// The consensus core: roles, elections, terms, and the contents of a Ready. Replication, reads and configuration
+// changes are in separate files.
 
 import { invariant } from '../errors.js';
 import { changeConf, encodeConfChange, isJoint, keepsVoters, NO_CONF } from './conf-change.js';
@@ -54,12 +54,12 @@ export class Raft implements RaftCore {
   #votes = new Map<NodeId, boolean>();
   /** Set while leader. */
   #replication: Replication | undefined;
-  /** Index of the no-op of the own term, while leader. */
+  /** While leader: index of the current term's no-op. */
   #noopIndex = 0;
   #transferee: NodeId = NO_NODE;
-  /** The term whose leader hands over to this node, which may not stand before it has applied a configuration. */
-  #calledIn = 0;
-  /** A configuration entry at or below this may not be applied yet: no second one until it is. */
+  /** Term of the last timeoutNow received. The campaign may have to wait until a configuration change is applied. */
+  #timeoutNowTerm = 0;
+  /** An unapplied configuration entry may exist at or below this index. No new one is allowed until then. */
   #pendingConf = 0;
   #uncommittedBytes = 0;
   #abstains = false;
@@ -137,7 +137,7 @@ export class Raft implements RaftCore {
     if (this.#role === 'leader') return this.#tickLeader();
     if (this.#electionElapsed < this.#electionTimeout) return;
     if (this.#promotable()) this.campaign();
-    // Whoever may not stand would wait for ever for a leader that is gone, or that has removed it.
+    // A node that cannot campaign forgets the leader, which may be gone or may have removed this node.
     else this.#leader = NO_NODE;
   }
 
@@ -147,7 +147,7 @@ export class Raft implements RaftCore {
     if (this.#electionElapsed >= this.#config.electionTicks) {
       this.#electionElapsed = 0;
       this.#transferee = NO_NODE;
-      // Thesis 6.2: a leader that hears from no majority for an election timeout steps down. So does one that failed to hand over.
+      // Step down after an election timeout without a quorum (thesis 6.2), or if abstaining and the transfer failed.
       const isCutOff = this.#config.checkQuorum && this.#replication?.hearsQuorum(this.#conf) !== true;
       if (isCutOff || this.#abstains) {
         this.#becomeFollower(this.#term, NO_NODE);
@@ -162,8 +162,8 @@ export class Raft implements RaftCore {
   }
 
   /**
-   * A leader that does not vote any more hands over, and leads until then: it may be the only one who knows that the
-   * change is committed, and the others may need its vote until they know, which a longer log would refuse them.
+   * A leader that is no longer a voter, or abstains, transfers leadership and leads until then. It may be the only node
+   * that knows the change is committed, and its longer log would deny the others a vote that they still need.
    */
   #leaveIfDemoted(): void {
     const stays = !this.#abstains && (this.#isVoter() || isJoint(this.#conf));
@@ -180,7 +180,7 @@ export class Raft implements RaftCore {
     if (m.term > this.#term) {
       if (!this.#meetsHigherTerm(m)) return;
     } else if (m.term < this.#term) {
-      this.#answerLowerTerm(m);
+      this.#rejectLowerTerm(m);
       return;
     }
     switch (m.type) {
@@ -200,7 +200,7 @@ export class Raft implements RaftCore {
         this.#follow(m);
         return this.#onSnapshot(m);
       case MessageType.timeoutNow:
-        this.#calledIn = this.#term;
+        this.#timeoutNowTerm = this.#term;
         return this.#takeOver();
       case MessageType.transferLeader:
         if (this.#role === 'leader') this.transferLeadership(m.from);
@@ -210,15 +210,15 @@ export class Raft implements RaftCore {
     }
   }
 
-  /** False when the message is to be ignored. */
+  /** Returns false if the message must be ignored. */
   #meetsHigherTerm(m: Message): boolean {
-    const asksForVote = m.type === MessageType.vote || m.type === MessageType.preVote;
-    if (asksForVote) {
-      // Leader stickiness (thesis 4.2.3): whoever hears from a leader helps nobody to depose it.
+    const isVoteRequest = m.type === MessageType.vote || m.type === MessageType.preVote;
+    if (isVoteRequest) {
+      // Leader stickiness (thesis 4.2.3): a node that hears from a leader ignores vote requests.
       const hearsLeader = this.#leader !== NO_NODE && this.#electionElapsed < this.#config.electionTicks;
       if (this.#config.checkQuorum && hearsLeader && !m.force) return false;
     }
-    // A pre-vote and its grant carry a term that nobody is in yet.
+    // A pre-vote and its grant carry a future term, which must not be adopted.
     if (m.type === MessageType.preVote || (m.type === MessageType.preVoteResponse && !m.reject)) return true;
     const fromLeader =
       m.type === MessageType.append || m.type === MessageType.heartbeat || m.type === MessageType.snapshot;
@@ -226,9 +226,9 @@ export class Raft implements RaftCore {
     return true;
   }
 
-  #answerLowerTerm(m: Message): void {
+  #rejectLowerTerm(m: Message): void {
     if (m.type === MessageType.append || m.type === MessageType.heartbeat) {
-      // Lets a leader that was cut off learn the term; it would never be answered otherwise.
+      // Send the new term to a stale leader, which would otherwise get no response.
       this.#out.sendAfterPersist(message(MessageType.appendResponse, m.from, this.#term, { index: 0, reject: true }));
     } else if (m.type === MessageType.preVote) {
       this.#out.sendAfterPersist(message(MessageType.preVoteResponse, m.from, this.#term, { reject: true }));
@@ -240,7 +240,7 @@ export class Raft implements RaftCore {
     if (this.#transferee !== NO_NODE || this.#abstains) return refuse('transferring');
     let bytes = 0;
     for (const d of data) bytes += d.length;
-    // A first proposal always passes, however large: it could never otherwise.
+    // With nothing uncommitted, accept any size, or an oversized proposal could never succeed.
     if (this.#uncommittedBytes > 0 && this.#uncommittedBytes + bytes > this.#config.uncommittedBytesMax) {
       return refuse('uncommittedFull');
     }
@@ -266,8 +266,8 @@ export class Raft implements RaftCore {
     if (this.#role !== 'leader') return refuse(this.#leader === NO_NODE ? 'noLeader' : 'notLeader');
     if (this.#transferee !== NO_NODE) return refuse('transferring');
     if (this.#pendingConf > this.#applied) return refuse('confChangePending');
-    // Until the term's own no-op is committed, a change of an earlier term may still be undecided
-    // (the bug of single-server changes, raft-dev 2015).
+    // Until this term's no-op is committed, a change from an earlier term may still be undecided (the single-server
+    // change bug, raft-dev 2015).
     if (this.#commit < this.#noopIndex) return refuse('noopPending');
     const firstIndex = this.#log.lastIndex + 1;
     this.#append(EntryType.confChange, data);
@@ -305,7 +305,7 @@ export class Raft implements RaftCore {
     return { ok: true };
   }
 
-  /** The transferee takes over when it has the whole log (thesis 3.10). */
+  /** Sends timeoutNow once the transferee has the whole log (thesis 3.10). */
   #continueTransfer(): void {
     if (this.#transferee === NO_NODE || this.#replication === undefined) return;
     if (this.#replication.reached(this.#transferee) === this.#log.lastIndex) {
@@ -314,7 +314,7 @@ export class Raft implements RaftCore {
   }
 
   #takeOver(): void {
-    if (this.#calledIn === this.#term && this.#promotable()) this.#startElection('candidate', true);
+    if (this.#timeoutNowTerm === this.#term && this.#promotable()) this.#startElection('candidate', true);
   }
 
   abstain(abstains: boolean): void {
@@ -363,22 +363,22 @@ export class Raft implements RaftCore {
     this.#handedCommitted = Math.max(this.#handedCommitted, index);
     const leave = this.#role === 'leader' && isJoint(this.#conf) && this.#conf.autoLeave && this.#pendingConf <= index;
     if (leave) this.#proposeConf(encodeConfChange([], false));
-    // Else the leader would refuse writes until it gives the handover up.
+    // Resume a deferred takeover, or the leader would reject writes until its transfer times out.
     this.#takeOver();
   }
 
   forget(): void {
-    invariant(this.#role !== 'leader' && this.#persisting.length === 0, 'a replica that takes part was to forget');
+    invariant(this.#role !== 'leader' && this.#persisting.length === 0, 'cannot reset an active replica');
     this.#enter('follower', NO_NODE);
     this.#out.take();
     this.#log = new RaftLog(this.#config.log);
-    invariant(this.#log.lastIndex === 0, 'a replica forgets, but not its log');
+    invariant(this.#log.lastIndex === 0, 'replica was reset, but its log is not empty');
     this.#conf = NO_CONF;
     this.#commit = 0;
     this.#applied = 0;
     this.#handedCommitted = 0;
     this.#pendingConf = 0;
-    // Term and vote stay: it may have voted in this term, and may vote again.
+    // Keep the term and vote, so that this node cannot vote twice in this term.
     this.#lastHard = { term: this.#term, vote: this.#vote, commit: 0 };
   }
 
@@ -405,15 +405,15 @@ export class Raft implements RaftCore {
     return this.#lastSoft.role !== this.#role || this.#lastSoft.leader !== this.#leader;
   }
 
-  /** The commit index alone is not worth a write: it rides along with the next one, and is only a hint. */
+  /** The commit index is only a hint, so it does not trigger a write; it is stored with the next one. */
   #hardChanged(): boolean {
     return this.#lastHard.term !== this.#term || this.#lastHard.vote !== this.#vote;
   }
 
   ready(moreToCome = false): Ready {
     if (this.#role === 'leader') this.#beginReads();
-    // Before handing out: what is handed out can be read back only once the host has taken it.
-    // A change of members is told at once: when the leader has applied it, it says nothing more to those that are out.
+    // Flush before handOut: handed-out entries cannot be read back until the host has taken them. Do not delay the
+    // commit index of a configuration change: once it is applied, removed members get no more messages.
     this.#replication?.flush(this.#commit, moreToCome && this.#pendingConf <= this.#applied);
     const entries = this.#log.handOut();
     const softState = this.#softChanged() ? { role: this.#role, leader: this.#leader } : undefined;
@@ -477,8 +477,8 @@ export class Raft implements RaftCore {
   }
 
   /**
-   * Not before every configuration that is known to be committed is applied: an entry behind one that leaves a joint
-   * configuration may have been committed without a majority of the voters that this node still counts on.
+   * A node must apply all configuration changes known to be committed before it campaigns. Entries after the end of a
+   * joint configuration may have been committed without a majority of this node's stale voters.
    */
   #mayCampaign(): boolean {
     if (this.#log.installing !== undefined || this.#snapshot !== undefined) return false;
@@ -497,7 +497,7 @@ export class Raft implements RaftCore {
     const voters = new Set([...this.#conf.voters, ...this.#conf.votersOutgoing]);
     for (const id of voters)
       if (id !== this.id) this.#out.send(message(type, id, real ? this.#term : this.#term + 1, fields));
-    // The own vote counts when it is on disk (see persisted); the intention to campaign at once.
+    // A candidate's own vote counts only once it is durable (see persisted). Its own pre-vote counts immediately.
     if (!real) this.#countVote(this.id, true);
   }
 
@@ -505,8 +505,8 @@ export class Raft implements RaftCore {
     const pre = m.type === MessageType.preVote;
     const free =
       this.#vote === m.from || (this.#vote === NO_NODE && this.#leader === NO_NODE) || (pre && m.term > this.#term);
-    // Without a configuration there is no state either: what this replica once acknowledged it would not miss in the log of
-    // whoever asks, who may count by a configuration that still has it (M12).
+    // M12: a replica without state must not vote. It has lost the entries that it once acknowledged, and the
+    // candidate's stale configuration may still count it as a voter.
     const hasState = this.#conf.voters.length > 0;
     const grant = free && hasState && this.#log.isUpToDate(m.index, m.logTerm);
     const type = pre ? MessageType.preVoteResponse : MessageType.voteResponse;
@@ -519,13 +519,13 @@ export class Raft implements RaftCore {
       this.#electionElapsed = 0;
       this.#vote = m.from;
     }
-    // A granted pre-vote answers in the term it was asked for, else the asker would drop it as old.
+    // A granted pre-vote echoes the requested term, or the candidate would drop it as stale.
     this.#out.sendAfterPersist(message(type, m.from, m.term));
   }
 
   /**
-   * Asked for a vote by somebody who does not know yet that this node has none, and unable to give it because its own
-   * log holds more: then nobody can win but this node, by the votes of those who count. It hands over at once.
+   * This non-voting or abstaining node rejected a vote because its log is longer, so it may be the only node that can
+   * win. It campaigns with the voters' votes, then transfers leadership immediately.
    */
   #campaignForOthers(): void {
     if (this.#role === 'follower' && this.#leader === NO_NODE && this.#mayCampaign())
@@ -551,7 +551,7 @@ export class Raft implements RaftCore {
     invariant(this.#role === 'candidate', `a ${this.#role} won an election`);
     this.#enter('leader', this.id);
     this.#replication = new Replication(this.#config, this.#log, this.#term, this.#conf, (m) => this.#out.send(m));
-    // An unapplied configuration entry may be anywhere in the tail: none may be added before it is applied.
+    // The log may hold an unapplied configuration entry, so block new ones until all of it is applied.
     this.#pendingConf = this.#log.lastIndex;
     this.#uncommittedBytes = 0;
     this.#append(EntryType.normal, NO_DATA);
@@ -596,11 +596,11 @@ export class Raft implements RaftCore {
   }
 
   #onAppend(m: Message): void {
-    // The leader goes on.
-    if (m.entries.length > 0) this.#calledIn = 0;
+    // New entries mean that the leader has abandoned its transfer.
+    if (m.entries.length > 0) this.#timeoutNowTerm = 0;
     if (this.#log.installing !== undefined) return;
     if (this.#conf.voters.length === 0) {
-      // It joined a group that began without it: entries alone do not tell the configuration that they change.
+      // This replica joined later and needs a snapshot: entries alone do not give the initial configuration.
       const fields = { index: m.index, reject: true, context: NEEDS_STATE };
       this.#out.sendAfterPersist(message(MessageType.appendResponse, m.from, this.#term, fields));
       return;
@@ -641,7 +641,7 @@ export class Raft implements RaftCore {
     if (meta.index <= this.#commit || this.#log.installing !== undefined)
       return this.#acknowledge(m.from, this.#commit);
     if (this.#log.term(meta.index) === meta.term) {
-      // Everything of it is in the log already.
+      // The log already contains everything in the snapshot.
       this.#commitTo(meta.index);
       return this.#acknowledge(m.from, this.#commit);
     }
@@ -682,7 +682,7 @@ export class Raft implements RaftCore {
     }
   }
 
-  /** Only entries of the own term commit by counting (thesis 3.6.2). */
+  /** Only entries of the current term are committed by counting replicas (thesis 3.6.2). */
   #maybeCommit(): void {
     const replication = this.#replication;
     if (replication === undefined) return;

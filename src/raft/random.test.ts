@@ -39,7 +39,7 @@ function explore(
         throw new Error(`seed ${seed} (${name}, ${size} nodes): ${(error as Error).message}`, { cause: error });
       }
     }
-    // A cluster that never gets anything done would keep every safety property, too.
+    // Also check progress: a cluster that commits nothing would satisfy every safety property.
     expect(committed / seeds).toBeGreaterThan(10);
     expect(reads / seeds).toBeGreaterThan(1);
   });
@@ -56,7 +56,7 @@ describe('random schedules', () => {
   explore('leases', 3, { ...wild, leases: true });
   explore('leases', 5, leased);
   explore('membership changes that are applied late', 3, late);
-  // A leader that had removed itself stepped down; nobody else knew that the change was committed, and all others
-  // counted on its vote, which its longer log refused them.
+  // If a leader that removed itself stepped down, no other node would know that the change is committed. They would all
+  // need its vote, which it would refuse because its log is longer.
   explore('a demoted leader knows more than the others', 3, moving, [6973, 1]);
 });

@@ -1,5 +1,5 @@
-// ReadIndex rounds of a leader (thesis 6.4). A round confirms leadership for every read that was
-// asked before its heartbeats went out; an acknowledgement of a later round confirms earlier ones.
+// A leader's ReadIndex rounds (thesis 6.4). A round confirms leadership for every read requested before its heartbeats
+// were sent. An acknowledgement of a later round also counts for earlier ones.
 
 import { isQuorum } from './quorum.js';
 import type { ConfState, NodeId, ReadState } from './types.js';
@@ -13,7 +13,7 @@ interface Round {
 
 export class ReadRounds {
   readonly #pendingMax: number;
-  #asked: number[] = [];
+  #queued: number[] = [];
   #rounds: Round[] = [];
   #nextNumber = 1;
   #size = 0;
@@ -23,32 +23,32 @@ export class ReadRounds {
   }
 
   get asked(): boolean {
-    return this.#asked.length > 0;
+    return this.#queued.length > 0;
   }
 
-  /** Reads that wait. */
+  /** Number of pending reads. */
   get size(): number {
     return this.#size;
   }
 
-  /** Number of the newest round that waits; 0 when none does. Heartbeats repeat it. */
+  /** Number of the newest pending round, or 0 if there is none. Periodic heartbeats repeat it. */
   get newest(): number {
     return this.#rounds.at(-1)?.number ?? 0;
   }
 
-  /** False when too many wait already. */
+  /** Queues a read for the next round. Returns false if too many reads are pending. */
   ask(context: number): boolean {
     if (this.#size >= this.#pendingMax) return false;
     this.#size++;
-    this.#asked.push(context);
+    this.#queued.push(context);
     return true;
   }
 
-  /** Begins a round for what was asked, at the commit index of this moment. */
+  /** Starts a round for the queued reads at the current commit index. Returns the round's number. */
   begin(self: NodeId, commit: number): number {
     const number = this.#nextNumber++;
-    this.#rounds.push({ number, index: commit, contexts: this.#asked, acks: new Set([self]) });
-    this.#asked = [];
+    this.#rounds.push({ number, index: commit, contexts: this.#queued, acks: new Set([self]) });
+    this.#queued = [];
     return number;
   }
 
@@ -59,7 +59,7 @@ export class ReadRounds {
     }
   }
 
-  /** Takes the reads of all rounds that a quorum confirmed. */
+  /** Removes and returns the reads of all rounds that a quorum has confirmed. */
   confirmed(conf: ConfState): ReadState[] {
     let last = -1;
     this.#rounds.forEach((round, i) => {
@@ -73,11 +73,11 @@ export class ReadRounds {
     return states;
   }
 
-  /** Takes every read that waits: leadership is lost. */
+  /** Removes and returns all pending reads. Called when leadership is lost. */
   drop(): number[] {
-    const contexts = this.#rounds.flatMap((r) => [...r.contexts]).concat(this.#asked);
+    const contexts = this.#rounds.flatMap((r) => [...r.contexts]).concat(this.#queued);
     this.#rounds = [];
-    this.#asked = [];
+    this.#queued = [];
     this.#size = 0;
     return contexts;
   }

@@ -1,5 +1,5 @@
-// A leader's side of log replication: what to send to whom, and what its answers mean
-// (thesis 3.5, 10.2.1 for the pipeline), for one leadership; and what any replica has to send.
+// The leader's side of log replication for one term: what to send to each follower and how to handle its responses
+// (thesis 3.5; 10.2.1 for pipelining). Also contains the outbox that every replica uses.
 
 import { isJoint, membersOf } from './conf-change.js';
 import type { RaftLog } from './log.js';
@@ -16,14 +16,14 @@ import {
   type ReadState,
 } from './types.js';
 
-/** `context` of an append that only tells the commit index: answered only when it does not fit. */
+/** `context` of an append that only carries the commit index. The follower responds only if it rejects the append. */
 export const COMMIT_ONLY = 1;
-/** `context` of a rejected append: the replica has no configuration yet, and so can use a whole state only. */
+/** `context` of an append rejection: the replica has no configuration yet, so it needs a snapshot. */
 export const NEEDS_STATE = 1;
 
 /**
- * Appends to one follower whose entries are read from the disk in one turn: a new leader may have many groups with a follower that is
- * behind. More than one, so that what is under way grows with each answer.
+ * Maximum appends per follower and flush whose entries must be read from disk, since a new leader may have many groups
+ * with lagging followers. More than one, so that the number in flight grows with each response.
  */
 const READ_APPENDS_MAX = 2;
 
@@ -33,9 +33,9 @@ export class Replication {
   readonly #term: number;
   readonly #send: (m: Message) => void;
   readonly followers = new Map<NodeId, FollowerProgress>();
-  /** Of this leadership so far. */
+  /** Ticks since this node became leader. */
   #ticks = 0;
-  /** Something may have to be sent: new entries, a new commit index, room in a window. */
+  /** Something may need sending: there are new entries, a new commit index, or free space in a follower's window. */
   due = true;
 
   constructor(config: RaftConfig, log: RaftLog, term: number, conf: ConfState, send: (m: Message) => void) {
@@ -68,8 +68,8 @@ export class Replication {
   }
 
   /**
-   * Whoever follows, or is sent a snapshot, goes on behind this index. A log that is cut beyond it means another snapshot,
-   * and one that is always cut sooner than a snapshot arrives means that the follower never catches up.
+   * Active followers and snapshot recipients still need the entries after this index. Truncating the log beyond it
+   * forces another snapshot, and if that happens during every transfer, the follower never catches up.
    */
   get neededBehind(): number {
     let needed = Number.POSITIVE_INFINITY;
@@ -81,7 +81,7 @@ export class Replication {
     return needed;
   }
 
-  /** Every member is known to have the log up to here on disk. */
+  /** Highest index that every member is known to have on disk. */
   get deliveredTo(): number {
     let to = this.#log.durable;
     for (const { match } of this.followers.values()) to = Math.min(to, match);
@@ -104,33 +104,33 @@ export class Replication {
     return this.#ticks - tick <= this.#config.electionTicks;
   }
 
-  /** Whether `id` has answered this leader within an election timeout. */
+  /** Whether `id` has responded to this leader within an election timeout. */
   hears(id: NodeId): boolean {
     return this.#isRecent(this.followers.get(id)?.heardAtTick ?? Number.NEGATIVE_INFINITY);
   }
 
-  /** The candidate with the longest log, to hand leadership to. */
+  /** The active candidate with the longest log, as the target of a leadership transfer. */
   successor(candidates: readonly NodeId[]): NodeId | undefined {
     let best: NodeId | undefined;
     for (const id of candidates) {
-      // One that is gone would be waited for again and again, and nothing is proposed meanwhile.
+      // Skip inactive nodes: each transfer to one would time out, and proposals are blocked meanwhile.
       if (!this.hears(id)) continue;
       if (best === undefined || this.reached(id) > this.reached(best)) best = id;
     }
     return best;
   }
 
-  /** Whether the node itself and those that it has heard from within an election timeout are a quorum. */
+  /** Whether this node and the followers that responded within an election timeout form a quorum. */
   hearsQuorum(conf: ConfState): boolean {
     return isQuorum(conf, (id) => {
       if (id === this.#config.id) return true;
       const follower = this.followers.get(id);
-      // Else a leader would be deposed that has just added somebody.
+      // The grace period keeps a leader that has just added a voter from stepping down.
       return follower !== undefined && this.#isRecent(Math.max(follower.heardAtTick, follower.awaitedSinceTick));
     });
   }
 
-  /** Whoever is heard from counts from now on. */
+  /** Marks all followers as inactive until they respond again. */
   forgetHeard(): void {
     for (const follower of this.followers.values()) {
       follower.heardAtTick = Number.NEGATIVE_INFINITY;
@@ -149,8 +149,8 @@ export class Replication {
   }
 
   /**
-   * Sends whatever is due; once a turn, so that everything of the turn shares messages. With `moreToCome` a new commit index waits
-   * for the next entries, or for a heartbeat if none come after all.
+   * Sends everything that is due. Called once per event-loop tick, so entries are batched. With `moreToCome`, a new
+   * commit index is sent with the next entries, or with a heartbeat if no entries follow.
    */
   flush(commit: number, moreToCome = false): void {
     this.due = false;
@@ -167,8 +167,8 @@ export class Replication {
       if (this.#log.mustRead(to.next) && ++read > READ_APPENDS_MAX) break;
       if (!this.#append(to, commit, false)) return;
     }
-    const tell = Math.min(commit, to.next - 1);
-    if ((tell > to.sentCommit && !moreToCome) || to.verify) this.#append(to, commit, true);
+    const commitToSend = Math.min(commit, to.next - 1);
+    if ((commitToSend > to.sentCommit && !moreToCome) || to.verify) this.#append(to, commit, true);
     to.verify = false;
   }
 
@@ -177,7 +177,7 @@ export class Replication {
     return to.inflights.count >= inflightAppendsMax || to.inflights.totalBytes >= inflightAppendBytesMax;
   }
 
-  /** False when the follower needs a snapshot instead. */
+  /** Returns false if no append was sent: the follower needs a snapshot, or there is nothing to send. */
   #append(to: FollowerProgress, commit: number, evenEmpty: boolean): boolean {
     const previous = to.next - 1;
     const logTerm = this.#log.term(previous);
@@ -185,9 +185,9 @@ export class Replication {
       this.#snapshot(to);
       return false;
     }
-    // An empty append past a full window still carries the commit index.
-    const room = to.state === 'probe' || !this.#windowFull(to);
-    const entries = room ? this.#log.entries(to.next, this.#log.lastIndex + 1, this.#config.appendBytesMax) : [];
+    // If the window is full, an empty append can still carry the commit index.
+    const hasCapacity = to.state === 'probe' || !this.#windowFull(to);
+    const entries = hasCapacity ? this.#log.entries(to.next, this.#log.lastIndex + 1, this.#config.appendBytesMax) : [];
     if (entries.length === 0 && !evenEmpty) return false;
     const context = entries.length === 0 && to.state === 'replicate' && !to.verify ? COMMIT_ONLY : 0;
     this.#send(message(MessageType.append, to.id, this.#term, { index: previous, logTerm, entries, commit, context }));
@@ -209,7 +209,7 @@ export class Replication {
     this.#send(message(MessageType.snapshot, to.id, this.#term, { snapshot }));
   }
 
-  /** For who has lately answered an append the next one does as well, unless a read waits (`context`). */
+  /** Skips followers that recently acknowledged an append, unless a read is pending (`context` is not 0). */
   heartbeat(commit: number, context: number): void {
     for (const to of this.followers.values()) {
       if (context === 0 && this.#ticks - to.acknowledgedAtTick < this.#config.heartbeatTicks) continue;
@@ -221,16 +221,19 @@ export class Replication {
     this.#send(message(MessageType.heartbeat, to.id, this.#term, { commit: Math.min(to.match, commit), context }));
   }
 
-  /** Begins a round of reads: with who makes a quorum, and one more. If they do not answer, the next heartbeats ask everybody. */
+  /**
+   * Starts a ReadIndex round with enough followers for a quorum, plus one. If they do not respond, the next heartbeats
+   * go to all.
+   */
   askQuorum(conf: ConfState, commit: number, round: number): void {
     const enough = (conf.voters.length >> 1) + 1;
-    const near: FollowerProgress[] = [];
+    const responsive: FollowerProgress[] = [];
     for (const to of this.followers.values()) {
-      if (!to.learner && this.#ticks - to.heardAtTick <= 2 * this.#config.heartbeatTicks) near.push(to);
+      if (!to.learner && this.#ticks - to.heardAtTick <= 2 * this.#config.heartbeatTicks) responsive.push(to);
     }
-    if (isJoint(conf) || near.length <= enough) return this.heartbeat(commit, round);
+    if (isJoint(conf) || responsive.length <= enough) return this.heartbeat(commit, round);
     for (let i = 0; i < enough; i++)
-      this.#heartbeat(near[(round + i) % near.length] as FollowerProgress, commit, round);
+      this.#heartbeat(responsive[(round + i) % responsive.length] as FollowerProgress, commit, round);
   }
 
   /** True when the follower's match advanced. */
@@ -238,7 +241,7 @@ export class Replication {
     const from = this.followers.get(m.from);
     if (from === undefined) return false;
     from.heardAtTick = this.#ticks;
-    // The usual answer leaves nothing to send but a new commit index, which is due by itself.
+    // After a normal response, only a new commit index may need sending, and advancing it sets `due`.
     const isUsual = !m.reject && from.state === 'replicate' && m.index < from.next && from.next > this.#log.lastIndex;
     if (!isUsual) this.due = true;
     if (m.reject && m.context === NEEDS_STATE) {
@@ -268,10 +271,10 @@ export class Replication {
       follower.probeSent = false;
       this.due = true;
     }
-    // A lost append leaves the window full for ever: let one through to find out.
+    // A lost append would keep the window full forever, so let one more through to detect the loss.
     if (follower.state === 'replicate' && this.#windowFull(follower)) follower.inflights.freeFirst();
     if (follower.match < this.#log.lastIndex) {
-      // If the newest append was lost, nothing else would find out while no more is written.
+      // Without further writes, nothing else would detect that the last append was lost.
       follower.verify = true;
       this.due = true;
     }
@@ -289,23 +292,23 @@ export class Replication {
     if (ok) follower.deliveredAtTick = this.#ticks;
     else follower.pendingSnapshot = 0;
     follower.becomeProbe();
-    // After a failure wait for the next heartbeat's answer before trying again.
+    // After a failure, wait for the next heartbeat response before retrying.
     follower.probeSent = !ok;
     this.due = true;
   }
 }
 
-const nothing = () => ({
+const emptyOutput = () => ({
   messages: [] as Message[],
   messagesAfterPersist: [] as Message[],
   readStates: [] as ReadState[],
   readsDropped: [] as number[],
 });
 
-/** What the core has to say since the last Ready. */
+/** Collects the core's outgoing messages and read results for the next Ready. */
 export class Outbox {
   readonly #from: NodeId;
-  #next = nothing();
+  #next = emptyOutput();
 
   constructor(from: NodeId) {
     this.#from = from;
@@ -320,7 +323,7 @@ export class Outbox {
     this.#next.messages.push(Object.assign(message, { from: this.#from }));
   }
 
-  /** Not before everything that the next Ready wants written is on disk. */
+  /** Queues a message that must not be sent until the next Ready's writes are durable. */
   sendAfterPersist(message: Message): void {
     this.#next.messagesAfterPersist.push(Object.assign(message, { from: this.#from }));
   }
@@ -333,9 +336,9 @@ export class Outbox {
     for (const context of contexts) this.#next.readsDropped.push(context);
   }
 
-  take(): ReturnType<typeof nothing> {
+  take(): ReturnType<typeof emptyOutput> {
     const contents = this.#next;
-    this.#next = nothing();
+    this.#next = emptyOutput();
     return contents;
   }
 }

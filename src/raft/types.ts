@@ -1,4 +1,4 @@
-// The vocabulary of the consensus core. See docs/design/raft.md for how a host drives it.
+// Types of the consensus core. See docs/design/raft.md for how a host drives it.
 
 /** A member of the cluster; 0n means "none". */
 export type NodeId = bigint;
@@ -15,7 +15,7 @@ export interface Entry {
   readonly data: Uint8Array;
 }
 
-/** What a node must never forget (thesis figure 3.1: currentTerm, votedFor), and the commit index. */
+/** A node's persistent state (thesis figure 3.1: currentTerm, votedFor), plus the commit index. */
 export interface HardState {
   readonly term: number;
   readonly vote: NodeId;
@@ -36,7 +36,7 @@ export interface SnapshotMeta {
   readonly index: number;
   readonly term: number;
   readonly confState: ConfState;
-  /** Names one transfer of the snapshot's chunks; chosen by the sending host, 0 where there is none. */
+  /** Identifies one transfer of the snapshot's chunks. Chosen by the sending host; 0 if there is no transfer. */
   readonly id: number;
 }
 
@@ -49,11 +49,11 @@ export const MessageType = {
   preVoteResponse: 6,
   heartbeat: 7,
   heartbeatResponse: 8,
-  /** Metadata only: the host moves the state itself, in chunks. */
+  /** Metadata only: the host transfers the state itself, in chunks. */
   snapshot: 9,
   timeoutNow: 10,
-  // 11 and 12 are taken: earlier versions had them.
-  /** Follower asks the leader to hand leadership over to it or to `context`. */
+  // 11 and 12 are reserved: older releases used them.
+  /** A follower asks the leader to transfer leadership to the sender. */
   transferLeader: 13,
 } as const;
 export type MessageType = (typeof MessageType)[keyof typeof MessageType];
@@ -70,9 +70,9 @@ export interface Message {
   readonly reject: boolean;
   /** On a rejected append: the highest index at which the logs may agree (fast back-off). */
   readonly rejectHint: number;
-  /** Vote of a leadership transfer: overrides leader stickiness (thesis 4.2.3, 3.10). */
+  /** Marks a vote request that is part of a leadership transfer. Overrides leader stickiness (thesis 4.2.3, 3.10). */
   readonly force: boolean;
-  /** Number of the ReadIndex round that a heartbeat carries and its response gives back; 0 = none. On an append: COMMIT_ONLY or 0. */
+  /** On a heartbeat and its response: the ReadIndex round, or 0 for none. On an append: COMMIT_ONLY or 0. */
   readonly context: number;
   readonly entries: readonly Entry[];
   readonly snapshot: SnapshotMeta | undefined;
@@ -85,13 +85,13 @@ export interface SoftState {
   readonly leader: NodeId;
 }
 
-/** A linearizable read that waits under `context` may be answered once `index` is applied. */
+/** The linearizable read identified by `context` may be served once `index` is applied. */
 export interface ReadState {
   readonly context: number;
   readonly index: number;
 }
 
-/** Why a proposal or a read was not taken. Nothing of it will ever happen; it may be sent again. */
+/** Why a proposal or a read was rejected. It had no effect and is safe to retry. */
 export type DropReason =
   | 'notLeader'
   | 'noLeader'
@@ -122,14 +122,17 @@ export interface Ready {
   readonly hardState: HardState | undefined;
   /** To append; entries already stored from entries[0].index on are replaced. */
   readonly entries: readonly Entry[];
-  /** A snapshot to install (its chunks are with the host) before anything later is applied. */
+  /** A snapshot to install before any later entry is applied. The host already has its chunks. */
   readonly snapshot: SnapshotMeta | undefined;
   readonly messages: readonly Message[];
   readonly messagesAfterPersist: readonly Message[];
-  /** Committed and durable here: may be applied. Never above what has been reported persisted. */
+  /**
+   * Entries that are committed and locally durable, so they may be applied. Never beyond what was reported as
+   * persisted.
+   */
   readonly committed: readonly Entry[];
   readonly readStates: readonly ReadState[];
-  /** Contexts of reads that were given up (leadership lost): ask again. */
+  /** Contexts of reads that were dropped because leadership was lost. The host should retry them. */
   readonly readsDropped: readonly number[];
   /** False when nothing in the write needs to be synced. */
   readonly mustSync: boolean;
@@ -142,11 +145,14 @@ export interface LogReader {
   readonly lastIndex: number;
   /** Term of an entry in [firstIndex - 1, lastIndex]; undefined outside. */
   term(index: number): number | undefined;
-  /** Entries [lo, hi), cut after `bytesMax` bytes but never to none. With a finite bound also where more would take long to read. */
+  /**
+   * Entries [lo, hi), limited to `bytesMax` but always at least one. With a finite limit, may also stop early if
+   * reading more would be slow.
+   */
   entries(lo: number, hi: number, bytesMax: number): readonly Entry[];
-  /** The entry would have to be read from the disk. Absent: none would. */
+  /** Whether the entry would have to be read from disk. If this method is absent, all entries are in memory. */
   mustRead?(index: number): boolean;
-  /** Metadata of the newest snapshot point: what a follower too far behind must be sent. */
+  /** Metadata of the newest snapshot point, which is sent to a follower that is too far behind. */
   snapshot(): SnapshotMeta;
 }
 
@@ -159,9 +165,12 @@ export interface RaftConfig {
   readonly confState: ConfState;
   /** Applied index that the state machine starts from. */
   readonly applied: number;
-  /** Uniform in [0, bound): spreads election timeouts. */
+  /** Returns a uniform integer in [0, bound). Used to randomize election timeouts. */
   readonly random: (bound: number) => number;
-  /** Ticks since the last moment at which all groups of the host send heartbeats: a new leader joins in. Default 0. */
+  /**
+   * Ticks since the host's groups last sent their heartbeats together, so that a new leader can align with them.
+   * Default 0.
+   */
   readonly heartbeatPhase?: () => number;
   readonly preVote: boolean;
   readonly checkQuorum: boolean;
@@ -177,7 +186,7 @@ export interface Progress {
   readonly match: number;
   readonly next: number;
   readonly state: 'probe' | 'replicate' | 'snapshot';
-  /** It has answered this leader within an election timeout. */
+  /** The follower has responded to this leader within an election timeout. */
   readonly recentlyActive: boolean;
   readonly learner: boolean;
   readonly inflight: number;
@@ -194,23 +203,23 @@ export interface RaftStatus {
   readonly applied: number;
   readonly lastIndex: number;
   readonly conf: ConfState;
-  /** At a leader: another configuration may be in the log, and not applied. */
+  /** On a leader: the log may contain an unapplied configuration change. */
   readonly confPending: boolean;
   readonly transferee: NodeId;
   /** Empty unless leader. */
   readonly progress: ReadonlyMap<NodeId, Progress>;
 }
 
-/** What of its log a leader still has to send. */
+/** Which parts of the leader's log its followers still need. */
 export interface FollowerNeeds {
-  /** Every member is known to have the log up to here on disk. */
+  /** Highest index that every member is known to have on disk. */
   readonly deliveredTo: number;
-  /** Entries behind this index are still to be sent to somebody who follows. Infinite: nobody does. */
+  /** Some active follower still needs the entries after this index. Infinity if no follower is active. */
   readonly neededBehind: number;
 }
 
 /**
- * One replica of one group. No I/O, no clock, no promise: inputs below, then `ready()`.
+ * One replica of one group. It uses no I/O, clocks or promises: the host calls the input methods, then `ready()`.
  * Implemented by raft/raft.ts.
  */
 export interface RaftCore {
@@ -219,29 +228,29 @@ export interface RaftCore {
   readonly role: Role;
   readonly leader: NodeId;
   readonly commit: number;
-  /** Of the whole log, what is not stored yet included. */
+  /** Last index of the log, including entries that are not stored yet. */
   readonly lastIndex: number;
-  /** Undefined: this node does not lead. */
+  /** Undefined unless this node is the leader. */
   readonly needs: FollowerNeeds | undefined;
-  /** A leader that has applied the no-op of its own term, i.e. may answer reads (thesis 6.4). */
+  /** This node is a leader that has applied its term's no-op, so it may serve reads (thesis 6.4). */
   readonly leaderReady: boolean;
   /**
-   * A leader that owes nobody anything: its whole log is replicated to every member, committed and applied, and no
-   * read, change of membership or transfer is under way.
+   * This node is a leader with no outstanding work: its whole log is replicated to every member, committed and applied,
+   * and no read, membership change or leadership transfer is in progress.
    */
   readonly settled: boolean;
-  /** Of a leader that has a lease: for so long nobody else leads. See leased.ts. */
+  /** Remaining time of the leader lease, during which no other node can lead. See leased.ts. */
   readonly leaseLeftMs?: number;
   /** Members that a leader replicates to; empty unless leader. */
   readonly followers: readonly NodeId[];
   tick(): void;
   /**
-   * The host has left ticks out, and goes on with them. `silentTicks`: since the host last knew that the leader which
-   * this replica follows leads; a leader counts whom it hears from anew.
+   * Resumes after the host has skipped ticks. On a follower, `silentTicks` is the time since the host last knew that
+   * the leader was still leading. A leader treats its followers as inactive until they respond again.
    */
   resume(silentTicks: number): void;
   step(message: Message): void;
-  /** Appends at the leader only; forwarding is the host's, so that a drop is always explicit. */
+  /** Succeeds only on the leader. Forwarding is the host's job, so a proposal is never dropped silently. */
   propose(data: readonly Uint8Array[]): ProposeResult;
   proposeConfChange(changes: readonly ConfChange[]): ProposeResult;
   /** Leaves a joint configuration that was entered without autoLeave. */
@@ -249,31 +258,31 @@ export interface RaftCore {
   /** Called for each applied confChange entry; returns the new configuration. */
   applyConfChange(entry: Entry): ConfState;
   /**
-   * Starts a ReadIndex round at the leader; the answer comes as a ReadState under `context`
-   * (> 0, unique for this core's life). Calls before the next ready() share one round.
+   * Starts a ReadIndex round on the leader. The result is a ReadState with this `context`, which must be > 0 and unique
+   * for the life of this core. All calls before the next ready() share one round.
    */
   readIndex(context: number): { readonly ok: true } | { readonly ok: false; readonly reason: DropReason };
   transferLeadership(to: NodeId): ProposeResult | { readonly ok: true };
   /**
-   * While true, this replica votes and replicates but does not lead: it hands leadership over and proposes nothing. It campaigns only
-   * if its longer log keeps the others from winning, in order to pass that log on.
+   * While true, this replica votes and replicates but does not lead: it transfers leadership and proposes nothing. It
+   * campaigns only if its longer log keeps the others from winning, in order to replicate that log.
    */
   abstain(abstains: boolean): void;
-  /** Starts a (pre-)election at once, as when the election timeout had passed. */
+  /** Starts a (pre-)election immediately, as if the election timeout had passed. */
   campaign(): void;
   /**
-   * The transport lost its connection to `node`. If that is the leader, this replica stops
-   * counting on it and campaigns after `delayTicks`, by default a short random number of them; pre-vote guards.
+   * Reports a lost connection to `node`. If that is the leader, this replica forgets it and campaigns after
+   * `delayTicks` (by default a few, chosen at random). Pre-vote keeps this from disrupting a healthy leader.
    */
   peerLost(node: NodeId, delayTicks?: number): void;
-  /** An append to `node` could not be sent: probe it. */
+  /** Reports that an append to `node` could not be sent. The leader then probes that follower. */
   reportUnreachable(node: NodeId): void;
-  /** The chunks of a snapshot were delivered and installed (ok) or not. */
+  /** Reports whether a snapshot's chunks were delivered to `node` and installed. */
   reportSnapshot(node: NodeId, ok: boolean): void;
   hasReady(): boolean;
   /**
-   * Everything new since the last call. The host may call it again before the last was persisted. `moreToCome`: more will soon be
-   * proposed, and followers hear with that what is committed.
+   * Everything new since the last call. The host may call this again before the previous Ready is persisted.
+   * `moreToCome`: more proposals follow soon, so the new commit index can be sent with them.
    */
   ready(moreToCome?: boolean): Ready;
   /** Entries up to (term, index) and the hard state of that Ready are durable. */
@@ -282,8 +291,8 @@ export interface RaftCore {
   snapshotInstalled(meta: SnapshotMeta): void;
   applied(index: number): void;
   /**
-   * The host has removed log and state: the group does not count on this replica any more. It goes on as one that has
-   * nothing yet, but for its term and its vote.
+   * Resets this replica after the host has deleted its log and state because the group no longer includes it. It
+   * continues as an empty replica that keeps only its term and vote.
    */
   forget(): void;
   status(): RaftStatus;

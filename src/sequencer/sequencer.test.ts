@@ -10,7 +10,7 @@ import { Revisions, Sequencer } from './sequencer.js';
 
 const settled = () => new Promise<void>((resolve) => setImmediate(resolve));
 
-/** One node's view of the system group; the test says who leads, and when rounds and entries go through. */
+/** One node's view of the system group. The test controls who leads and when rounds and entries complete. */
 function setup() {
   let handler: LeaderHandler | undefined;
   const listeners: ((l: Leadership) => void)[] = [];
@@ -61,7 +61,7 @@ function setup() {
 }
 
 describe('the sequencer', () => {
-  it('hands out what follows, to each its own, and tells the newest', async () => {
+  it('assigns consecutive, distinct revisions and reports the newest', async () => {
     const { lead, ask, seen } = setup();
     lead(3);
     expect(await ask(0)).toBe(1);
@@ -70,7 +70,7 @@ describe('the sequencer', () => {
     expect(seen.revision).toBe(6);
   });
 
-  it('A2: asks a quorum for every batch, unless it has a lease then', async () => {
+  it('A2: confirms leadership with a quorum for every batch, unless it holds a lease', async () => {
     const { group, lead, ask } = setup();
     lead(3);
     expect(await ask(1)).toBe(2);
@@ -83,7 +83,7 @@ describe('the sequencer', () => {
     expect(group.confirmations).toBe(2);
   });
 
-  it('A1: begins where the log lets it, and only once its own entry is applied', async () => {
+  it('A1: starts at the logged bound, and only once its own entry is applied', async () => {
     const { group, lead, ask } = setup();
     group.store.revisionBound = 500;
     let commit = (): void => {};
@@ -99,7 +99,7 @@ describe('the sequencer', () => {
     expect(group.store.revisionBound).toBe(500 + limits.revisionStride);
   });
 
-  it('A1: a later leadership goes on above everything that an earlier one may have handed out', async () => {
+  it('A1: a later term starts above every revision that an earlier term may have assigned', async () => {
     const { lead, ask } = setup();
     lead(3);
     await ask(5);
@@ -107,28 +107,28 @@ describe('the sequencer', () => {
     expect(await ask(1)).toBe(1 + limits.revisionStride + 1);
   });
 
-  it('raises the bound for what is beyond it', async () => {
+  it('raises the bound for a request that exceeds it', async () => {
     const { group, lead, ask } = setup();
     lead(3);
     const first = await ask(3 * limits.revisionStride);
     expect(group.store.revisionBound).toBeGreaterThanOrEqual(first + 3 * limits.revisionStride - 1);
   });
 
-  it('I11: hands out nothing before it takes over, and then what lies above all that the first partition has given', async () => {
+  it('I11: assigns nothing before it takes over, and then starts above all revisions of the first partition', async () => {
     const { group, lead, ask } = setup();
     group.store.routing.table.numbering = Numbering.first;
     lead(5);
     await settled();
     await expect(ask(1)).rejects.toThrow('no leader');
     expect(group.store.revisionBound).toBe(1);
-    // The bound comes first, then the table.
+    // The bound is logged before the table.
     group.store.revisionBound = 7_000;
     group.store.routing.table.numbering = Numbering.settled;
     expect(await ask(2, 7_000)).toBe(7_001);
     expect(await ask(1)).toBe(7_003);
   });
 
-  it('A2: confirms the leadership after the last ask that it answers', async () => {
+  it('A2: confirms leadership after the last request of a batch has arrived', async () => {
     const { group, lead, ask } = setup();
     lead(3);
     await settled();
@@ -142,13 +142,13 @@ describe('the sequencer', () => {
     pending.shift()?.();
     await early;
     await settled();
-    // The one that came during the first round has a round of its own.
+    // The request that arrived during the first round gets its own round.
     expect(group.confirmations).toBe(2);
     pending.shift()?.();
     expect(await late).toBe(3);
   });
 
-  it('A2: a leadership that ended meanwhile hands out nothing', async () => {
+  it('A2: assigns nothing if its term ends during the confirmation', async () => {
     const { group, lead, ask } = setup();
     lead(3);
     await settled();
@@ -158,14 +158,14 @@ describe('the sequencer', () => {
     await expect(ask(1)).rejects.toThrow(errors.noLeader().message);
   });
 
-  it('A4: stops where somebody knows of more than it has handed out', async () => {
+  it('A4: stops the node if a caller knows a revision above the counter', async () => {
     const { lead, ask, failures } = setup();
     lead(3);
-    await expect(ask(1, 900)).rejects.toThrow(/handed out by somebody else/);
-    expect(failures).toEqual(['revision 900 was handed out by somebody else: the counter is 1']);
+    await expect(ask(1, 900)).rejects.toThrow(/assigned by another sequencer/);
+    expect(failures).toEqual(['revision 900 was assigned by another sequencer: the counter is 1']);
   });
 
-  it('A4: answers what was asked before somebody else took over, of which it hears at the same time', async () => {
+  it('A4: does not stop the node if it learns of a higher revision during the confirmation', async () => {
     const { group, lead, ask, seen, failures } = setup();
     lead(3);
     await settled();
@@ -175,7 +175,7 @@ describe('the sequencer', () => {
   });
 });
 
-describe('asking', () => {
+describe('the sequencer client', () => {
   function asking() {
     const s = setup();
     const revisions = new Revisions(s.seen, realTimers);
@@ -183,7 +183,7 @@ describe('asking', () => {
     return { ...s, revisions };
   }
 
-  it('puts what is asked for in one turn into one message', async () => {
+  it('batches the requests of one event-loop tick into one message', async () => {
     const { lead, group, revisions } = asking();
     lead(3);
     await settled();
@@ -195,7 +195,7 @@ describe('asking', () => {
     expect(revisions.known).toBe(4);
   });
 
-  it('I11: asks the partition that numbers all writes, and the sequencer if that has taken over meanwhile', async () => {
+  it('I11: queries the first partition while it assigns revisions, and the sequencer if that has taken over meanwhile', async () => {
     const { group, lead, seen, revisions } = asking();
     group.store.revisionBound = 9;
     lead(3);
@@ -213,7 +213,7 @@ describe('asking', () => {
     expect(await revisions.current()).toBe(9);
   });
 
-  it('lets writers not wait for readers, and answers nobody by what was asked before he came', async () => {
+  it('does not make writers wait for readers, and never serves a request from an earlier batch', async () => {
     const { lead, group, revisions } = asking();
     lead(3);
     await settled();
@@ -228,13 +228,13 @@ describe('asking', () => {
     await settled();
     expect(confirmed).toHaveLength(2);
     confirmed[1]?.();
-    // The second reader went with the writer.
+    // The second read was batched with the write.
     expect(await Promise.all([write, reads[1]])).toEqual([2, 1]);
     confirmed[0]?.();
     expect(await reads[0]).toBe(1);
   });
 
-  it('lets readers ask the next leader, and writers know that what they asked for is lost', async () => {
+  it('retries reads with the next leader, and fails allocations', async () => {
     const { lead, follow, system, revisions } = asking();
     lead(3);
     await settled();
@@ -251,7 +251,7 @@ describe('asking', () => {
     expect(await read).toBeGreaterThanOrEqual(1);
   });
 
-  it('tells readers that nobody answers, until somebody does', async () => {
+  it('fails reads while the sequencer is unresponsive, and recovers when it responds', async () => {
     const { lead, system, revisions } = asking();
     lead(3);
     await settled();
@@ -260,14 +260,14 @@ describe('asking', () => {
     expect(revisions.hasSequencer).toBe(true);
     await expect(revisions.current()).rejects.toThrow(errors.timeout().message);
     expect(revisions.hasSequencer).toBe(false);
-    // At once: others have waited already.
+    // Fails immediately, because an earlier request has already timed out.
     await expect(revisions.current()).rejects.toThrow(errors.noLeader().message);
     system.callLeader = callLeader;
     while (!revisions.hasSequencer) await settled();
     expect(await revisions.current()).toBe(1);
   });
 
-  it('does not wait for a node that leads no more', async () => {
+  it('does not wait for a node that is no longer the leader', async () => {
     const { lead, follow, group, revisions } = asking();
     lead(3);
     await settled();

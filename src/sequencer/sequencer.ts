@@ -1,5 +1,5 @@
-// Revisions of the whole cluster: the leader of the system group hands them out, and every node asks it for those of its
-// groups. Rules A1 to A4 of docs/design/rules.md.
+// Cluster-wide revisions. The system group's leader assigns them, and every node requests them for its groups (rules A1
+// to A4 of docs/design/rules.md).
 
 import type { RoutingTable } from '../../proto/gen/routing.js';
 import { errors, invariant } from '../errors.js';
@@ -14,45 +14,45 @@ import { NO_NODE } from '../raft/types.js';
 import type { Timers } from '../runtime/ports.js';
 import { sleep } from '../runtime/sleep.js';
 
-interface Ask<T> {
-  /** Revisions that are wanted; 0: only to know the newest one. */
+interface RevisionRequest<T> {
+  /** Number of revisions to allocate. 0: only read the newest revision. */
   readonly count: number;
-  readonly resolve: (answer: T) => void;
+  readonly resolve: (response: T) => void;
   readonly reject: (error: unknown) => void;
 }
 
 /**
- * One batch at a time; but while one of those is under way that only want to know, which readers send all the time, writers
- * do not wait for it. Invariant: a batch holds nothing that came after it was begun.
+ * Serves requests one batch at a time, except that allocations do not wait for an in-flight read-only batch, since
+ * readers send those constantly. Invariant: a batch contains no request that arrived after the batch was started.
  */
-class AskQueue<T> {
-  readonly #serve: (batch: readonly Ask<T>[]) => Promise<void>;
-  readonly #underWay = { takes: false, reads: false };
-  #waiting: Ask<T>[] = [];
+class RequestQueue<T> {
+  readonly #serve: (batch: readonly RevisionRequest<T>[]) => Promise<void>;
+  readonly #inFlight = { takes: false, reads: false };
+  #waiting: RevisionRequest<T>[] = [];
   #takesWait = false;
 
-  /** `serve` settles what it is given. */
-  constructor(serve: (batch: readonly Ask<T>[]) => Promise<void>) {
+  /** `serve` must settle every request in its batch. */
+  constructor(serve: (batch: readonly RevisionRequest<T>[]) => Promise<void>) {
     this.#serve = serve;
   }
 
-  /** Nothing is sent before `pump`. Rejects the ask when too many wait. */
-  add(ask: Ask<T>): void {
-    if (this.#waiting.length >= limits.revisionAsksPendingMax) return ask.reject(errors.tooManyRequests());
-    this.#waiting.push(ask);
-    if (ask.count > 0) this.#takesWait = true;
+  /** Queues a request until the next `pump`. Rejects it if too many are pending. */
+  add(request: RevisionRequest<T>): void {
+    if (this.#waiting.length >= limits.revisionAsksPendingMax) return request.reject(errors.tooManyRequests());
+    this.#waiting.push(request);
+    if (request.count > 0) this.#takesWait = true;
   }
 
   pump(): void {
     const takes = this.#takesWait;
     const kind = takes ? 'takes' : 'reads';
-    if (this.#waiting.length === 0 || this.#underWay.takes || this.#underWay[kind]) return;
+    if (this.#waiting.length === 0 || this.#inFlight.takes || this.#inFlight[kind]) return;
     const batch = this.#waiting;
     this.#waiting = [];
     this.#takesWait = false;
-    this.#underWay[kind] = true;
+    this.#inFlight[kind] = true;
     const over = (): void => {
-      this.#underWay[kind] = false;
+      this.#inFlight[kind] = false;
       this.pump();
     };
     this.#serve(batch).then(over, (error) => {
@@ -65,45 +65,47 @@ class AskQueue<T> {
 export interface SequencerOptions {
   readonly system: GroupHandle;
   readonly seen: SeenRevision;
-  /** The node must stop: revisions would be handed out twice. */
+  /** Called when the node must stop because revisions would be assigned twice. */
   readonly fail: (error: unknown) => void;
 }
 
-/** One leadership's right to hand out revisions. */
+/** The revision counter of one leader term. */
 interface Counter {
-  /** Invariant: while false nobody has been handed any in this term. */
+  /** Invariant: while false, no revision has been assigned in this term. */
   isOpen: boolean;
   readonly term: LeaderTerm;
-  /** The revision handed out last, in this term or an earlier one. */
+  /** The last revision assigned, in this term or an earlier one. */
   last: number;
-  /** A1: an entry of this term that allows revisions up to here is applied. */
+  /** A1: the highest revision that an applied entry of this term allows. */
   bound: number;
   raising: Promise<void> | undefined;
 }
 
 /**
- * The counter is in memory; how far it may go stands in the group's log. Create it before the system group starts. It answers `PeerMethod.sequence` while this
- * node leads that group.
+ * Serves `PeerMethod.sequence` while this node leads the system group. The counter is in memory, and its upper bound is
+ * in the group's log. Create the sequencer before the system group starts.
  */
 export class Sequencer {
   readonly #options: SequencerOptions;
   readonly #leading: WhileLeading<Counter>;
-  readonly #asks = new AskQueue<Uint8Array>((batch) => this.#answer(batch));
+  readonly #requests = new RequestQueue<Uint8Array>((batch) => this.#serveBatch(batch));
 
   constructor(options: SequencerOptions) {
     this.#options = options;
-    options.system.setLeaderHandler(PeerMethod.sequence, (body) => this.#asked(body));
+    options.system.setLeaderHandler(PeerMethod.sequence, (body) => this.#onRequest(body));
     this.#leading = new WhileLeading(options.system, (term) => this.#begin(term));
   }
 
-  /** A1: begins at the highest bound of its whole log, which is applied when the term's no-op is. */
+  /** A1: the counter starts at the highest bound in the log. The whole log is applied once the term's no-op is. */
   #begin(term: LeaderTerm): Counter {
     const counter: Counter = { isOpen: false, term, last: 0, bound: 0, raising: undefined };
     if (this.#isInCharge) this.#open(counter);
     return counter;
   }
 
-  /** I11: until then the first partition numbers its writes itself, and the log holds no bound above them. */
+  /**
+   * I11: until this is true, the first partition assigns its own revisions, and the logged bound does not cover them.
+   */
   get #isInCharge(): boolean {
     return this.#options.system.store.routing.table.numbering === Numbering.settled;
   }
@@ -115,47 +117,52 @@ export class Sequencer {
     this.#raise(counter, 0).catch(() => {});
   }
 
-  #asked(body: Uint8Array): Promise<Uint8Array> {
+  #onRequest(body: Uint8Array): Promise<Uint8Array> {
     const [known = 0, count = 0] = unpackNumbers(body, 2);
     this.#options.seen.learn(known);
     return new Promise((resolve, reject) => {
-      this.#asks.add({ count, resolve, reject });
-      this.#asks.pump();
+      this.#requests.add({ count, resolve, reject });
+      this.#requests.pump();
     });
   }
 
   /**
-   * A2: the lease is looked at, or a quorum confirms the leadership, after the last ask was read; nothing needs to be checked after
-   * that.
+   * A2: checks the lease, or confirms leadership with a quorum, after the batch's last request has arrived. No later
+   * check is needed.
    */
-  async #answer(batch: readonly Ask<Uint8Array>[]): Promise<void> {
+  async #serveBatch(batch: readonly RevisionRequest<Uint8Array>[]): Promise<void> {
     const counter = this.#leading.get();
     if (!this.#isInCharge) throw errors.noLeader();
     this.#open(counter);
-    // Of now: while this node stood still, somebody else may have taken over after it was confirmed.
+    // Capture these before confirming leadership: if this node pauses afterwards, a new leader may assign higher
+    // revisions.
     const known = this.#options.seen.revision;
     const newest = counter.last;
     if (this.#options.system.isLeased?.() !== true) {
       await this.#options.system.confirmLeadership();
       counter.term.check();
     }
-    const count = batch.reduce((sum, ask) => sum + ask.count, 0);
+    const count = batch.reduce((sum, request) => sum + request.count, 0);
     while (counter.last + count > counter.bound) await this.#raise(counter, count);
     this.#checkKnown(counter, known);
-    for (const ask of batch) {
-      // Where nobody takes any: what was handed out to others meanwhile, none of those who ask can have heard of.
-      ask.resolve(packNumbers(count === 0 ? newest : ask.count === 0 ? counter.last : counter.last + 1));
-      counter.last += ask.count;
+    for (const request of batch) {
+      // A read-only batch gets the earlier value, which suffices: its callers cannot have seen revisions assigned since
+      // then.
+      request.resolve(packNumbers(count === 0 ? newest : request.count === 0 ? counter.last : counter.last + 1));
+      counter.last += request.count;
     }
     this.#options.seen.learn(counter.last);
-    // In time, so that nobody has to wait for it.
+    // Raise the bound early, so that no request has to wait for it.
     if (counter.bound - counter.last < limits.revisionStride / 2) this.#raise(counter, 0).catch(() => {});
   }
 
-  /** A4: what was known before the leadership was confirmed, nobody else can have handed out. */
+  /**
+   * A4: a revision known before leadership was confirmed cannot be above the counter. If it is, another node assigned
+   * it.
+   */
   #checkKnown(counter: Counter, known: number): void {
     if (known <= counter.last) return;
-    const error = new Error(`revision ${known} was handed out by somebody else: the counter is ${counter.last}`);
+    const error = new Error(`revision ${known} was assigned by another sequencer: the counter is ${counter.last}`);
     this.#options.fail(error);
     invariant(false, error.message);
   }
@@ -176,140 +183,144 @@ export class Sequencer {
   }
 }
 
-/** What is asked of the router. */
+/** The part of the router that `Revisions` needs. */
 interface FirstPartition {
   readonly routes: { readonly view: { readonly table: Pick<RoutingTable, 'numbering'> } };
   readonly groups: readonly GroupHandle[];
   onChange(fn: () => void): void;
 }
 
-/** Leaders may follow each other quickly. */
+/** Attempts of `current`. Several leader changes may happen in quick succession. */
 const ATTEMPTS_MAX = 4;
 
-/** What a node asks of the sequencer, wherever that is: the asks of all its groups share messages. */
+/** A node's client of the sequencer, local or remote. It batches the requests of all the node's groups. */
 export class Revisions {
   #system: GroupHandle | undefined;
   readonly #seen: SeenRevision;
   readonly #timers: Pick<Timers, 'defer' | 'after'>;
-  readonly #asks = new AskQueue<number>((batch) => this.#send(batch));
+  readonly #requests = new RequestQueue<number>((batch) => this.#send(batch));
   #isDeferred = false;
-  /** End the wait for answers: who was asked does not lead any more. */
+  /** Callbacks that abort the in-flight requests when the leader changes. */
   readonly #abandoning = new Set<() => void>();
-  /** The last answer told nothing that this node did not know: the next one may be like that. */
+  /** The last response revealed no revision that this node did not know, so the next one probably will not either. */
   isStill = false;
-  /** I11: the partition that numbers all writes itself, for the time being. It knows what the sequencer would. */
-  #numbersAll: GroupHandle | undefined;
-  /** Nobody has answered for as long as readers wait. Until somebody does, or another one leads, they do without. */
-  #isSilent = false;
-  #isListening = false;
+  /** I11: the partition that assigns all revisions until the sequencer takes over. It knows the newest revision. */
+  #soleNumberer: GroupHandle | undefined;
+  /** A request to the sequencer timed out. Reads proceed without it until it responds or a new leader is elected. */
+  #isUnresponsive = false;
+  #isProbing = false;
 
   constructor(seen: SeenRevision, timers: Pick<Timers, 'defer' | 'after'>) {
     this.#seen = seen;
     this.#timers = timers;
   }
 
-  /** Whom to ask. Groups of partitions are opened with this object, the system group beside them. */
+  /** Sets the group to query. This is not a constructor argument, because the groups are opened with this object. */
   connect(system: GroupHandle): void {
     this.#system = system;
     let { leader } = system.leadership;
     system.onLeadership((now) => {
       if (now.leader === leader) return;
       leader = now.leader;
-      if (leader !== NO_NODE) this.#isSilent = false;
+      if (leader !== NO_NODE) this.#isUnresponsive = false;
       for (const abandon of this.#abandoning) abandon();
     });
   }
 
   /**
-   * Resolves to the first of `count` consecutive revisions, handed out after this call and to nobody else. Rejects
-   * with RpcError when no sequencer answers in time; whatever was handed out then is lost.
+   * Resolves to the first of `count` consecutive revisions, assigned after this call and exclusively to the caller.
+   * Rejects with RpcError if no sequencer responds in time; any revisions assigned to the request then stay unused.
    */
   take(count: number): Promise<number> {
-    return this.#ask(count);
+    return this.#request(count);
   }
 
-  /** Goes over to the sequencer when that takes over. */
+  /**
+   * Follows the routing table, and switches from the first partition to the sequencer when the sequencer takes over.
+   */
   follow(router: FirstPartition): void {
     const look = (): void => {
       const { numbering } = router.routes.view.table;
-      this.#numbersAll = numbering === Numbering.settled ? undefined : router.groups[0];
+      this.#soleNumberer = numbering === Numbering.settled ? undefined : router.groups[0];
     };
     router.onChange(look);
     look();
   }
 
-  /** One partition holds everything, and has the newest revision itself. */
+  /** Whether a single partition holds all data and so knows the newest revision itself. */
   get isOfOne(): boolean {
-    return this.#numbersAll !== undefined;
+    return this.#soleNumberer !== undefined;
   }
 
-  /** Somebody hands revisions out, or will in a moment, as far as this node knows. */
+  /** Whether a sequencer is available or expected shortly, as far as this node knows. */
   get hasSequencer(): boolean {
-    return this.#system !== undefined && !this.#isSilent;
+    return this.#system !== undefined && !this.#isUnresponsive;
   }
 
-  /** `revision` was handed out: another node says so, or it is applied here; never a client. */
+  /**
+   * Records that `revision` was assigned. It must come from another node or from applied state, never from a client.
+   */
   learn(revision: number): void {
     this.#seen.learn(revision);
   }
 
-  /** What this node knows to have been handed out. */
+  /** The highest revision that this node knows to be assigned. */
   get known(): number {
     return this.#seen.revision;
   }
 
-  /** The newest revision handed out: at least those of all writes acknowledged before this call. Rejects as `take`. */
+  /** The newest assigned revision, which covers all writes acknowledged before this call. Rejects like `take`. */
   async current(): Promise<number> {
     for (let attempt = 1; ; attempt++) {
       try {
-        const first = this.#numbersAll;
-        if (first === undefined) return await this.#ask(0);
+        const first = this.#soleNumberer;
+        if (first === undefined) return await this.#request(0);
         const revision = await first.reader.closedRevision();
-        // C3: what partitions close from now on is at or above it.
+        // C3: from now on, partitions close revisions at or above this one.
         this.#seen.learn(revision);
-        // I11: if the sequencer has taken over meanwhile, others may have higher ones.
-        if (this.#numbersAll === first) return revision;
+        // I11: retry if the sequencer has taken over meanwhile, since other partitions may have higher revisions.
+        if (this.#soleNumberer === first) return revision;
       } catch (error) {
-        // Nothing is lost by that: the next leader tells as well.
+        // After a leader change it is safe to retry with the new leader.
         if (!errors.leaderChanged.is(error) || attempt === ATTEMPTS_MAX) throw error;
       }
     }
   }
 
-  #ask(count: number): Promise<number> {
+  #request(count: number): Promise<number> {
     return new Promise((resolve, reject) => {
-      this.#asks.add({ count, resolve, reject });
+      this.#requests.add({ count, resolve, reject });
       if (this.#isDeferred) return;
       this.#isDeferred = true;
-      // All that are asked for in this turn go together.
+      // Batch all requests of this event-loop tick.
       this.#timers.defer(() => {
         this.#isDeferred = false;
-        this.#asks.pump();
+        this.#requests.pump();
       });
     });
   }
 
-  async #send(batch: readonly Ask<number>[]): Promise<void> {
-    const count = batch.reduce((sum, ask) => sum + ask.count, 0);
-    // They came while others waited in vain.
-    if (this.#isSilent && count === 0 && batch.length > 0) throw errors.noLeader();
+  async #send(batch: readonly RevisionRequest<number>[]): Promise<void> {
+    const count = batch.reduce((sum, request) => sum + request.count, 0);
+    // Fail reads that queued up behind a request that timed out.
+    if (this.#isUnresponsive && count === 0 && batch.length > 0) throw errors.noLeader();
     const known = this.#seen.revision;
     const first = await this.#call(count);
     this.isStill = first <= (count === 0 ? known : known + 1);
-    // Without a count the answer is the newest revision itself.
+    // For a count of 0, the response is the newest revision itself.
     let next = count === 0 ? first + 1 : first;
     this.#seen.learn(next + count - 1);
-    for (const ask of batch) {
-      // Who only asks for the newest may get one that others of this batch take: it was handed out just now.
-      ask.resolve(ask.count === 0 ? next - 1 : next);
-      next += ask.count;
+    for (const request of batch) {
+      // A read may get a revision that this batch allocated. That is valid, since the revision has just been assigned.
+      request.resolve(request.count === 0 ? next - 1 : next);
+      next += request.count;
     }
   }
 
   async #call(count: number): Promise<number> {
     const system = this.#system;
     if (system === undefined) throw errors.noLeader();
-    // A leader that is lost has a successor soon, or none at all.
+    // Without a leader, use a separate timeout: a successor is either elected soon or not at all.
     const timeoutMs = system.leadership.leader === NO_NODE ? limits.sequencerAwaitedMs : limits.revisionCallTimeoutMs;
     const call = system.callLeader(PeerMethod.sequence, packNumbers(this.#seen.revision, count), timeoutMs);
     let abandon = (): void => {};
@@ -318,28 +329,28 @@ export class Revisions {
     });
     this.#abandoning.add(abandon);
     try {
-      const answer = await Promise.race([call, abandoned]);
-      this.#isSilent = false;
-      return unpackNumbers(answer, 1)[0] as number;
+      const response = await Promise.race([call, abandoned]);
+      this.#isUnresponsive = false;
+      return unpackNumbers(response, 1)[0] as number;
     } catch (error) {
-      if (errors.timeout.is(error)) this.#missed();
+      if (errors.timeout.is(error)) this.#onTimeout();
       throw error;
     } finally {
       this.#abandoning.delete(abandon);
-      // What an abandoned call comes to is of no interest.
+      // Ignore the outcome of an abandoned request.
       call.catch(() => {});
     }
   }
 
-  #missed(): void {
-    this.#isSilent = true;
-    if (!this.#isListening) void this.#listen();
+  #onTimeout(): void {
+    this.#isUnresponsive = true;
+    if (!this.#isProbing) void this.#probe();
   }
 
-  /** Readers do without a sequencer only until there is one again. */
-  async #listen(): Promise<void> {
-    this.#isListening = true;
-    while (this.#isSilent) {
+  /** Probes an unresponsive sequencer, so that reads use it again as soon as it responds. */
+  async #probe(): Promise<void> {
+    this.#isProbing = true;
+    while (this.#isUnresponsive) {
       await sleep(this.#timers, limits.sequencerProbeMs);
       const error = await this.#send([]).then(
         () => undefined,
@@ -347,6 +358,6 @@ export class Revisions {
       );
       if (errors.stopped.is(error)) break;
     }
-    this.#isListening = false;
+    this.#isProbing = false;
   }
 }

@@ -1,6 +1,6 @@
-// A cluster of cores on a network that loses, delays, duplicates and reorders, on disks that forget
-// what was not flushed. One seed decides everything. Every safety property of the thesis (figure
-// 3.2) is checked after every step.
+// A simulated cluster of Raft cores. The network loses, delays, duplicates and reorders messages, and disks lose
+// unflushed writes. The seed determines the whole run. Every safety property of the thesis (figure 3.2) is checked
+// after every step.
 
 import { invariant } from '../../errors.js';
 import { createRaft } from '../raft.js';
@@ -38,14 +38,14 @@ export function seeded(seed: number): Rng {
   return { float, below: (bound) => Math.floor(float() * bound) };
 }
 
-/** Nodes that a cluster may grow to. */
+/** Maximum cluster size. */
 const NODES_MAX = 6;
-/** Steps that a state machine stands still at most. */
+/** Maximum number of steps for which a state machine stalls. */
 const STALL_STEPS = 2_000;
-/** Of the steps that change partitions, those that do while leaders are stranded. */
+/** With the `strand` or `forget` fault, the probability that a network-partition step changes the partition. */
 const STRAND_CHANGES = 0.05;
 
-/** A round of settling is a tick for everybody. */
+/** Simulated time per settling round, in which every member ticks once. */
 const SETTLING_MS = 30;
 
 const NO_CONF: ConfState = { voters: [], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false };
@@ -54,18 +54,18 @@ export class TestCluster {
   readonly rng: Rng;
   readonly #faults: Faults;
   readonly #firstConf: ConfState;
-  /** In half of the clusters leaders always say that more will soon be proposed. */
+  /** In half of the clusters, leaders always pass `moreToCome` to `ready`. */
   readonly #moreToCome: boolean;
-  /** Steps so far: the time that clocks tell, too slowly or too fast. */
+  /** True simulated time, one ms per step. The members' clocks drift from it. */
   #nowMs = 0;
   readonly members = new Map<NodeId, Member>();
   #network: Message[] = [];
-  /** One side of a partition: it hears itself, and nothing of the others. */
+  /** One side of a network partition. These nodes reach only each other. */
   #cut = new Set<NodeId>();
   #leaders = new Map<number, NodeId>();
   /** The one true sequence of committed entries. */
   readonly committed = new Map<number, Entry>();
-  /** The term in which somebody first applied the entry: it was committed in that term or before. */
+  /** By index, the term in which the entry was first applied. It was committed in that term or earlier. */
   readonly #committedIn = new Map<number, number>();
   #reads: { context: number; node: NodeId; floor: number }[] = [];
   #nextContext = 1;
@@ -136,13 +136,13 @@ export class TestCluster {
     else if (rng.float() < this.#faults.compact) this.#compact(member);
     for (const m of this.members.values()) {
       this.#pump(m);
-      if (this.#takes(m)) this.#applyWaiting(m);
+      if (this.#appliesNow(m)) this.#applyWaiting(m);
     }
     this.#check();
   }
 
-  /** Whether the state machine takes what is committed in this step. */
-  #takes(m: Member): boolean {
+  /** Whether the state machine applies committed entries in this step. */
+  #appliesNow(m: Member): boolean {
     const { lag = 0, stall = 0 } = this.#faults;
     if (!m.up) return false;
     if (m.stalled > 0) m.stalled--;
@@ -150,7 +150,7 @@ export class TestCluster {
     return m.stalled === 0 && this.rng.float() >= lag;
   }
 
-  /** No faults any more: everything must come to agree within `rounds`. */
+  /** Runs `rounds` without faults, after which all members should have converged. */
   settle(rounds: number): void {
     this.#cut.clear();
     for (const m of this.members.values()) if (!m.up) this.#restart(m);
@@ -165,7 +165,7 @@ export class TestCluster {
       }
       const batch = this.#network;
       this.#network = [];
-      for (const message of batch) this.#hand(message);
+      for (const message of batch) this.#receive(message);
       for (const m of this.members.values()) {
         this.#pump(m);
         while (m.writes.length > 0) this.#finishWrite(m);
@@ -175,7 +175,7 @@ export class TestCluster {
     }
   }
 
-  /** The host always learns whether a transfer arrived. */
+  /** A real host always learns the outcome of a snapshot transfer, so report the lost ones. */
   #reportLostSnapshots(): void {
     for (const m of this.members.values()) {
       for (const [id, progress] of m.core.status().progress) {
@@ -211,7 +211,7 @@ export class TestCluster {
     const m = this.#faults.leases === true ? this.#leaderOr(any) : any;
     if (!m.up) return;
     const context = this.#nextContext++;
-    // Everything that anybody has applied by now was acknowledged to somebody, maybe.
+    // Any entry that some member has applied may have been acknowledged to a client.
     const floor = Math.max(...[...this.members.values()].map((x) => x.applied));
     if (m.core.readIndex(context).ok) this.#reads.push({ context, node: m.id, floor });
   }
@@ -229,7 +229,7 @@ export class TestCluster {
     if (m.up) m.core.peerLost(this.#any().id);
   }
 
-  /** It is cut off, and all others hear of that at once: they elect another one as soon as they may. */
+  /** Isolates the leader and notifies all other members immediately, so they elect a new one as early as they can. */
   #loseLeader(): void {
     const { id } = this.#leaderOr(this.#any());
     this.#cut = new Set([id]);
@@ -252,7 +252,7 @@ export class TestCluster {
       return this.#replaceMost(m);
     }
     const node = BigInt(1 + this.rng.below(NODES_MAX));
-    // A new member either starts from the first configuration and replays the log, or it knows none and needs a state.
+    // A new member either starts from the initial configuration and replays the log, or has none and needs a snapshot.
     if (!this.members.has(node)) this.#addMember(node, node % 2n === 0n ? this.#firstConf : NO_CONF);
     const kinds = ['addVoter', 'addLearner', 'remove'] as const;
     const change = { type: kinds[this.rng.below(3)] as (typeof kinds)[number], node };
@@ -271,7 +271,9 @@ export class TestCluster {
     if (m.core.proposeConfChange(changes).ok) this.confChanges++;
   }
 
-  /** M10: the group's leader, who has applied everything, does not count on it, and nothing that it said is under way. */
+  /**
+   * M10: discards a replica if an up-to-date leader's configuration excludes it. Its in-flight messages are dropped.
+   */
   #forget(m: Member): void {
     const leader = this.members.get(this.#leaders.get(Math.max(0, ...this.#leaders.keys())) ?? 0n);
     if (leader === undefined || !leader.up || leader.core.role !== 'leader' || !leader.core.leaderReady) return;
@@ -294,13 +296,13 @@ export class TestCluster {
     if (unaware !== undefined) this.#cut = new Set([m.id, unaware]);
   }
 
-  /** Other voters at once: the majorities before and after need not share a member, but for the joint one between. */
+  /** Replaces several voters at once, so that only the joint configuration connects the old and new quorums. */
   #replaceMost(leader: Member): void {
     const { voters } = leader.conf;
     const next = new Set([leader.id]);
     while (next.size < 3) {
       const id = BigInt(1 + this.rng.below(NODES_MAX));
-      // Who has no state votes only after it has got one (M12 of docs/design/rules.md).
+      // A member without state cannot vote until it has received a snapshot (M12 of docs/design/rules.md).
       if (this.members.get(id)?.conf.voters.length !== 0) next.add(id);
     }
     const added = [...next].filter((id) => !voters.includes(id));
@@ -316,7 +318,7 @@ export class TestCluster {
     if (!m.up) return;
     const index = m.applied - this.rng.below(3);
     const term = m.log.term(index);
-    // Only what is durable may be cut away.
+    // Only durable entries may be truncated.
     if (index <= m.log.firstIndex || term === undefined || m.writes.length > 0) return;
     m.log.truncatePrefix({ index, term, confState: m.conf, id: 0 });
     m.log.flush();
@@ -325,7 +327,7 @@ export class TestCluster {
   #cutOrHeal(m: Member): void {
     const leader = [...this.members.values()].find((each) => each.core.role === 'leader');
     if (this.#faults.strand !== undefined) {
-      // Seldom: the others must have the time for an election.
+      // Change the partition rarely, so that the other members have time for an election.
       const dice = this.rng.float();
       if (dice < STRAND_CHANGES) this.#cut.clear();
       else if (dice < 2 * STRAND_CHANGES && leader !== undefined) this.#strand(leader);
@@ -345,7 +347,7 @@ export class TestCluster {
     m.writes = [];
     m.toApply = [];
     m.log.crash();
-    // Before a lease can end that it helped to.
+    // Restart immediately, while a lease that this member promised may still be valid.
     if (this.#faults.leases === true && this.rng.float() < 0.7) this.#restart(m);
   }
 
@@ -363,10 +365,10 @@ export class TestCluster {
     const [message] = this.#network.splice(at, 1) as [Message];
     if (rng.float() < this.#faults.duplicate) this.#network.push(message);
     if (rng.float() < this.#faults.loss || this.#cut.has(message.from) !== this.#cut.has(message.to)) return;
-    this.#hand(message);
+    this.#receive(message);
   }
 
-  #hand(message: Message): void {
+  #receive(message: Message): void {
     const to = this.members.get(message.to);
     if (to === undefined || !to.up) return;
     to.core.step(message);
@@ -392,7 +394,7 @@ export class TestCluster {
       for (const entry of rd.committed) this.#sameAsOthers(entry, m.core.term);
       m.toApply.push(...rd.committed);
       if (this.#faults.lag === undefined) this.#applyWaiting(m);
-      for (const { context, index } of rd.readStates) this.#answer(m, context, index);
+      for (const { context, index } of rd.readStates) this.#checkRead(m, context, index);
       this.#reads = this.#reads.filter((r) => r.node !== m.id || !rd.readsDropped.includes(r.context));
     }
   }
@@ -404,7 +406,7 @@ export class TestCluster {
     }
   }
 
-  /** The host moves the sender's present state, which may be newer than the point that was named. */
+  /** The host sends the leader's current state, which may be newer than the snapshot point in the message. */
   #sendSnapshot(m: Member, message: Message): void {
     const meta: SnapshotMeta = { index: m.applied, term: m.appliedTerm, confState: m.conf, id: 1 };
     this.#network.push({ ...message, snapshot: meta });
@@ -444,7 +446,7 @@ export class TestCluster {
     }
   }
 
-  /** State machine safety: nobody applies anything else at the same index. */
+  /** State machine safety: all members apply the same entry at each index. */
   #sameAsOthers(entry: Entry, term: number): void {
     const known = this.committed.get(entry.index);
     if (known === undefined) {
@@ -456,12 +458,12 @@ export class TestCluster {
     }
   }
 
-  /** Linearizable reads: the index covers whatever anybody had applied when the read was asked. */
-  #answer(m: Member, context: number, index: number): void {
+  /** Linearizable reads: the read index covers everything that any member had applied when the read was requested. */
+  #checkRead(m: Member, context: number, index: number): void {
     const at = this.#reads.findIndex((r) => r.context === context && r.node === m.id);
-    invariant(at >= 0, `an answer to read ${context} that nobody waits for`);
+    invariant(at >= 0, `result for read ${context}, which is not pending`);
     const [read] = this.#reads.splice(at, 1);
-    invariant(index >= (read?.floor ?? 0), `read at ${index} misses ${read?.floor}`);
+    invariant(index >= (read?.floor ?? 0), `read index ${index} is below applied index ${read?.floor}`);
     this.readsAnswered++;
   }
 
@@ -469,8 +471,8 @@ export class TestCluster {
     for (const m of this.members.values()) {
       if (!m.up) continue;
       const { term, role, commit } = m.core;
-      invariant(term >= m.lastTerm || !m.up, `term of ${m.id} went back`);
-      invariant(commit >= m.lastCommit, `commit index of ${m.id} went back from ${m.lastCommit} to ${commit}`);
+      invariant(term >= m.lastTerm || !m.up, `term of ${m.id} decreased`);
+      invariant(commit >= m.lastCommit, `commit index of ${m.id} decreased from ${m.lastCommit} to ${commit}`);
       m.lastCommit = commit;
       if (role !== 'leader') continue;
       const known = this.#leaders.get(term);

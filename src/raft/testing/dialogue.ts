@@ -1,5 +1,5 @@
-// Plays a dialogue: a text whose lines `> command` drive a few cores, and answers with what each node
-// does and sends. Lines that start with `#` are kept; everything else is the expected answer.
+// Runs a dialogue: a script whose `> command` lines drive a few Raft cores. Returns the script with what each node does
+// and sends after each command. Lines that start with `#` are kept; all other lines are the expected output.
 
 import { createRaft } from '../raft.js';
 import {
@@ -28,7 +28,7 @@ interface Node {
   readonly log: MemoryLog;
   core: RaftCore;
   up: boolean;
-  /** Writes wait for `persist` instead of being done at once. */
+  /** Writes complete only on a `persist` command instead of immediately. */
   held: boolean;
   applied: number;
   appliedTerm: number;
@@ -67,7 +67,7 @@ export function play(script: string): string {
 class Player {
   readonly #nodes = new Map<NodeId, Node>();
   #network: Message[] = [];
-  #said: string[] = [];
+  #output: string[] = [];
   #random: number[] = [];
   readonly #limits: Limits = {
     inflight: 8,
@@ -79,14 +79,14 @@ class Player {
   };
 
   command([name = '', ...args]: string[]): string[] {
-    this.#said = [];
+    this.#output = [];
     this.#run(name, args);
     for (const node of this.#nodes.values()) this.#pump(node);
-    return this.#said.map((line) => `  ${line}`);
+    return this.#output.map((line) => `  ${line}`);
   }
 
-  #say(line: string): void {
-    this.#said.push(line);
+  #print(line: string): void {
+    this.#output.push(line);
   }
 
   #node(id: string | undefined): Node {
@@ -200,8 +200,8 @@ class Player {
   }
 
   #outcome(result: { ok: boolean; reason?: string; firstIndex?: number }): void {
-    if (!result.ok) this.#say(`refused: ${result.reason}`);
-    else if (result.firstIndex !== undefined) this.#say(`taken at ${result.firstIndex}`);
+    if (!result.ok) this.#print(`refused: ${result.reason}`);
+    else if (result.firstIndex !== undefined) this.#print(`taken at ${result.firstIndex}`);
   }
 
   #pump(node: Node): void {
@@ -214,7 +214,7 @@ class Player {
     const { id } = node;
     if (rd.softState !== undefined) {
       const leader = rd.softState.leader === 0n ? 'no leader' : `leader ${rd.softState.leader}`;
-      this.#say(`${id} is ${rd.softState.role}, ${leader}, term ${node.core.term}`);
+      this.#print(`${id} is ${rd.softState.role}, ${leader}, term ${node.core.term}`);
     }
     for (const m of rd.messages) this.#send(m);
     if (rd.snapshot !== undefined) node.log.restore(rd.snapshot);
@@ -222,8 +222,8 @@ class Player {
     if (rd.hardState !== undefined) node.log.hardState = rd.hardState;
     this.#persist(node, rd);
     for (const entry of rd.committed) this.#apply(node, entry);
-    for (const { context, index } of rd.readStates) this.#say(`${id} may answer read ${context} at ${index}`);
-    for (const context of rd.readsDropped) this.#say(`${id} drops read ${context}`);
+    for (const { context, index } of rd.readStates) this.#print(`${id} may answer read ${context} at ${index}`);
+    for (const context of rd.readsDropped) this.#print(`${id} drops read ${context}`);
   }
 
   #persist(node: Node, rd: Ready): void {
@@ -254,7 +254,7 @@ class Player {
     if (hardState !== undefined) parts.push(`term ${hardState.term} vote ${hardState.vote} commit ${hardState.commit}`);
     if (entries.length > 0) parts.push(`entries ${text(entries)}`);
     if (snapshot !== undefined) parts.push(`snapshot ${snapshot.index}/${snapshot.term}`);
-    this.#say(`${node.id} has on disk: ${parts.join(', ')}`);
+    this.#print(`${node.id} has on disk: ${parts.join(', ')}`);
     if (snapshot !== undefined) {
       node.applied = snapshot.index;
       node.conf = snapshot.confState;
@@ -271,10 +271,10 @@ class Player {
       const { voters, votersOutgoing, learners, learnersNext } = node.conf;
       const joint = votersOutgoing.length > 0 ? ` and ${nodes(votersOutgoing)}` : '';
       const next = learnersNext.length > 0 ? ` (next ${nodes(learnersNext)})` : '';
-      this.#say(
+      this.#print(
         `${node.id} applies ${entry.index}: voters ${nodes(voters)}${joint}, learners ${nodes(learners)}${next}`,
       );
-    } else this.#say(`${node.id} applies ${text([entry])}`);
+    } else this.#print(`${node.id} applies ${text([entry])}`);
     node.applied = entry.index;
     node.appliedTerm = entry.term;
     node.core.applied(entry.index);
@@ -290,7 +290,7 @@ class Player {
       };
     }
     this.#network.push(message);
-    this.#say(describe(message));
+    this.#print(describe(message));
   }
 
   #matches(m: Message, pattern: string): boolean {
@@ -325,7 +325,7 @@ class Player {
   }
 
   #drop(args: string[]): void {
-    this.#say(`${this.#take(args).length} lost`);
+    this.#print(`${this.#take(args).length} lost`);
   }
 
   #settle(): void {
@@ -334,7 +334,7 @@ class Player {
       if (this.#network.length === 0) return;
       this.#deliver([]);
     }
-    throw new Error('it never settles');
+    throw new Error('the network still has messages after 100 rounds');
   }
 
   #crash(node: Node): void {
@@ -355,12 +355,12 @@ class Player {
 
   #status(node: Node): void {
     const s = node.core.status();
-    this.#say(
+    this.#print(
       `${s.id}: ${s.role}, term ${s.term}, vote ${s.vote}, commit ${s.commit}, applied ${s.applied}, last ${s.lastIndex}`,
     );
     for (const [id, p] of s.progress) {
       const active = p.recentlyActive ? '' : ', silent';
-      this.#say(
+      this.#print(
         `  ${id}: ${p.state}, match ${p.match}, next ${p.next}, in flight ${p.inflight}${active}${p.learner ? ', learner' : ''}`,
       );
     }

@@ -1,4 +1,4 @@
-/** Of a random schedule: probabilities for each step, or for each message. */
+/** Fault probabilities of a random schedule, per step or per message. */
 export interface Faults {
   readonly loss: number;
   readonly duplicate: number;
@@ -6,17 +6,17 @@ export interface Faults {
   readonly confChange: number;
   readonly compact: number;
   /**
-   * Leaders are left alone with at most one follower again and again, and with this probability right after
-   * they were given commands: what it takes for entries of several terms to compete (figure 8 of the Raft paper).
+   * Repeatedly isolates the leader with at most one follower, and does so with this probability right after a proposal.
+   * This makes entries of several terms compete (figure 8 of the Raft paper).
    */
   readonly strand?: number;
-  /** Probability that a state machine takes nothing in a step, although something is committed. */
+  /** Probability that a state machine skips applying committed entries in a step. */
   readonly lag?: number;
-  /** Probability that a state machine stands still for a long while: changes of membership go on without it. */
+  /** Probability that a state machine stalls for a long time while membership changes continue. */
   readonly stall?: number;
   /**
-   * Probability, of the steps that could change the membership, that a member which is not counted on gives its
-   * copy up. Voters are replaced while one of them is cut off, and that one then meets only who gave up.
+   * Probability, per step that could change the membership, that a removed member discards its replica. Voters are
+   * replaced while one of them is isolated, and that voter then reaches only the member that discarded its replica.
    */
   readonly forget?: number;
   /** Leaders have leases, and clocks run at different rates. */

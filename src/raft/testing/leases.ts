@@ -1,17 +1,17 @@
-// Leases in a cluster of cores, whose clocks run at different rates.
+// Leader leases for the simulated cluster, whose clocks run at different rates.
 
 import { invariant } from '../../errors.js';
 import { LeasedRaft } from '../leased.js';
 import type { RaftConfig, RaftCore } from '../types.js';
 import type { Member } from './member.js';
 
-/** In steps; an election takes some hundred. */
+/** One ms is one simulation step; an election takes a few hundred. */
 const LEASE_MS = 200;
 const PROMISE_MS = 220;
 const RATE_ERROR = 0.02;
 
 export function leasedCore(config: RaftConfig, nowMs: () => number): RaftCore {
-  // Each member's own, and always the same.
+  // Each member has its own constant clock rate.
   const rate = 1 + RATE_ERROR * (((Number(config.id) * 2) % 5) / 2 - 1);
   return new LeasedRaft(config, {
     nowMs: () => nowMs() * rate,
@@ -22,13 +22,13 @@ export function leasedCore(config: RaftConfig, nowMs: () => number): RaftCore {
   });
 }
 
-/** A3: who has a lease is the newest leader. */
+/** A3: only the newest leader may hold a lease. */
 export function checkLeases(members: Iterable<Member>, newestTerm: number): void {
   for (const { id, up, core } of members) {
     const isLeased = up && (core.leaseLeftMs ?? 0) > 0;
     invariant(
       !isLeased || core.term === newestTerm,
-      `${id} has a lease in term ${core.term}, and somebody leads in ${newestTerm}`,
+      `${id} has a lease in term ${core.term}, but term ${newestTerm} has a leader`,
     );
   }
 }

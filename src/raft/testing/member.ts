@@ -1,4 +1,4 @@
-// One member of a cluster of cores: its core, its log, and what its state machine has taken.
+// One member of the simulated cluster: its Raft core, its log and its applied state.
 
 import type { ConfState, Entry, NodeId, RaftCore, Ready } from '../types.js';
 import { MemoryLog } from './memory-log.js';
@@ -15,14 +15,14 @@ export class Member {
   readonly log: MemoryLog;
   core: RaftCore;
   up = true;
-  /** Applied commands and the configuration, as a state machine would hold them; survives crashes. */
+  /** The applied index, term and configuration, as a state machine would store them. They survive crashes. */
   applied = 0;
   appliedTerm = 0;
   conf: ConfState;
   writes: Write[] = [];
-  /** Committed, not yet taken by the state machine. */
+  /** Entries that are committed but not yet applied. */
   toApply: Entry[] = [];
-  /** Steps that the state machine still stands still. */
+  /** Remaining steps of the state machine's stall. */
   stalled = 0;
   lastTerm = 0;
   lastCommit = 0;

@@ -1,4 +1,4 @@
-// A log in memory for tests of the core: what is not flushed is lost in a crash.
+// An in-memory log for tests of the core. A crash loses everything that was not flushed.
 
 import type { Entry, HardState, LogReader, SnapshotMeta } from '../types.js';
 
@@ -61,12 +61,12 @@ export class MemoryLog implements LogReader {
     this.#snapshot = meta;
   }
 
-  /** What is here now survives a crash. */
+  /** Makes the current contents survive a crash. */
   flush(): void {
     this.#durable = { snapshot: this.#snapshot, entries: this.#entries.slice(), hardState: this.hardState };
   }
 
-  /** A copy of what a flush of this moment would leave, to be made durable later. */
+  /** Captures the current contents and returns a function that makes them durable. */
   mark(): () => void {
     const state = { snapshot: this.#snapshot, entries: this.#entries.slice(), hardState: this.hardState };
     return () => {

@@ -1,4 +1,4 @@
-// One of three voters, which begins with an empty log: for tests of the core.
+// Test fixture: the first of three voters, with an empty log.
 
 import type { ConfState, RaftConfig } from '../types.js';
 import { MemoryLog } from './memory-log.js';
