@@ -28,37 +28,41 @@ const first = partition(1, [1n, 2n, 3n]);
 
 describe('automatic splits and merges', () => {
   it.each<[string, ClusterLoad, string]>([
-    ['three members: two partitions would only cost', cluster(3, { 1: 1 }, [first, asleep(2, 1n, 2n, 3n)]), 'nothing'],
+    ['does not split on three members', cluster(3, { 1: 1 }, [first, asleep(2, 1n, 2n, 3n)]), 'nothing'],
     [
-      'a member that is still to get its replica',
+      'does not split for a member that is about to get a replica',
       { ...cluster(4, { 1: 0.9 }, [first, asleep(2, 2n, 3n, 4n)]), replicationFactor: 5 },
       'nothing',
     ],
-    ['a member more, and little to do', cluster(4, { 1: 0.3 }, [first, asleep(2, 2n, 3n, 4n)]), 'nothing'],
+    ['does not split under low load', cluster(4, { 1: 0.3 }, [first, asleep(2, 2n, 3n, 4n)]), 'nothing'],
     [
-      'a member that stands idle beside a busy one',
+      'splits when the leader is busy and another member is idle',
       cluster(4, { 1: 0.9 }, [first, asleep(2, 2n, 3n, 4n)]),
       'split 1 2',
     ],
     [
-      'a leader that is busy with something else',
+      'does not split when the leader is busy with other work',
       cluster(4, { 1: 0.9 }, [partition(1, [1n, 2n, 3n], { writes: 20 }), asleep(2, 2n, 3n, 4n)]),
       'nothing',
     ],
-    ['all are busy', cluster(4, { 1: 0.9, 4: 0.8 }, [first, asleep(2, 2n, 3n, 4n)]), 'nothing'],
-    ['no partition is left to split into', cluster(4, { 1: 0.9 }, [first]), 'nothing'],
     [
-      'the one with the idlest voters takes over',
+      'does not split when all members are busy',
+      cluster(4, { 1: 0.9, 4: 0.8 }, [first, asleep(2, 2n, 3n, 4n)]),
+      'nothing',
+    ],
+    ['does not split without an empty partition', cluster(4, { 1: 0.9 }, [first]), 'nothing'],
+    [
+      'splits into the partition with the least busy voters',
       cluster(6, { 1: 0.9, 2: 0.2 }, [first, asleep(2, 1n, 2n, 3n), asleep(3, 4n, 5n, 6n)]),
       'split 1 3',
     ],
     [
-      'nothing is given to members that are down',
+      'does not move keys to members that are down',
       cluster(5, { 1: 0.9 }, [first, asleep(2, 4n, 5n, 6n), asleep(3, 1n, 2n, 4n)]),
       'split 1 3',
     ],
     [
-      'the greater part of what the leader does',
+      'splits the partition with the most writes on a busy leader',
       cluster(6, { 1: 0.9 }, [
         partition(1, [1n, 2n, 3n], { writes: 10 }),
         partition(2, [1n, 2n, 3n]),
@@ -67,7 +71,7 @@ describe('automatic splits and merges', () => {
       'split 2 3',
     ],
     [
-      'one that has become big',
+      'splits a large partition',
       cluster(4, { 1: 0.1 }, [
         partition(1, [1n, 2n, 3n], { sizeBytes: limits.partitionSplitBytes }),
         asleep(2, 2n, 3n, 4n),
@@ -75,7 +79,7 @@ describe('automatic splits and merges', () => {
       'split 1 2',
     ],
     [
-      'what would move has room on nobody who holds the partition, too',
+      'skips targets whose members lack space because they also hold the source',
       cluster(
         6,
         { 1: 0.9 },
@@ -85,12 +89,12 @@ describe('automatic splits and merges', () => {
       'split 1 4',
     ],
     [
-      'what would move has room nowhere',
+      'does not split if no target has space',
       cluster(4, { 1: 0.9 }, [{ ...first, sizeBytes: 70 }, asleep(2, 2n, 3n, 4n)], 100),
       'nothing',
     ],
     [
-      'two that have next to nothing to do, and no room for both',
+      'does not merge idle partitions if a member lacks space for both copies',
       cluster(
         6,
         {},
@@ -100,22 +104,22 @@ describe('automatic splits and merges', () => {
       'nothing',
     ],
     [
-      'a single slot can not be split',
+      'does not split a single slot',
       cluster(4, { 1: 0.9 }, [{ ...first, slots: 1 }, asleep(2, 2n, 3n, 4n)]),
       'nothing',
     ],
     [
-      'neither can one whose keys stay together',
+      'does not split a partition whose keys cannot be divided',
       cluster(4, { 1: 0.9 }, [{ ...first, isWhole: true }, asleep(2, 2n, 3n, 4n)]),
       'nothing',
     ],
     [
-      'two that have next to nothing to do',
+      'merges two nearly idle partitions',
       cluster(6, {}, [partition(1, [1n], { writes: 1 }), partition(2, [2n], { writes: 1 }), partition(3, [3n])]),
       'merge 2 1',
     ],
     [
-      'two that have next to nothing to do, and so much in them that they would soon be split again',
+      'does not merge idle partitions so large that they would soon be split again',
       cluster(6, {}, [
         partition(1, [1n], { writes: 1, sizeBytes: limits.partitionSplitBytes / 8 }),
         partition(2, [2n], { writes: 1, sizeBytes: 1 }),
@@ -123,7 +127,7 @@ describe('automatic splits and merges', () => {
       'nothing',
     ],
     [
-      'two that have next to nothing to do, and no room where the keys would go',
+      'does not merge idle partitions if the target lacks space',
       cluster(
         6,
         {},
@@ -136,7 +140,7 @@ describe('automatic splits and merges', () => {
       ),
       'nothing',
     ],
-    ['two that are still at work', cluster(6, {}, [first, partition(2, [4n, 5n, 6n])]), 'nothing'],
+    ['does not merge active partitions', cluster(6, {}, [first, partition(2, [4n, 5n, 6n])]), 'nothing'],
   ])('%s', (_, load, expected) => {
     const step = nextGrowth(load);
     expect(step === undefined ? 'nothing' : `${step.kind} ${step.from} ${step.to}`).toBe(expected);

@@ -20,11 +20,11 @@ function readerOf(names: readonly string[]) {
 }
 
 it.each<[string, string[], string[], boolean]>([
-  ['all below one prefix', ['compact_rev_key', ...many('/registry/pods/')], [], false],
-  ['all below one prefix that a rule spreads', many('/registry/pods/'), ['/registry/ +1', '/registry/pods/ +1'], true],
-  ['below many prefixes', many('cell').map((name) => `${name}/state`), [], true],
-  ['below none', many('key'), [], true],
-  ['below two', [...many('a/'), ...many('b/')], [], true],
+  ['all under one prefix', ['compact_rev_key', ...many('/registry/pods/')], [], false],
+  ['all under one prefix that a rule spreads', many('/registry/pods/'), ['/registry/ +1', '/registry/pods/ +1'], true],
+  ['under many prefixes', many('cell').map((name) => `${name}/state`), [], true],
+  ['without a prefix', many('key'), [], true],
+  ['under two prefixes', [...many('a/'), ...many('b/')], [], true],
 ])('keys %s: %s', async (_, names, rules, expected) => {
   expect(
     await isDivisible(

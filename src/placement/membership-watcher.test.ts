@@ -67,15 +67,19 @@ describe('a node that queries a member', () => {
 
   it.each([
     ['of another cluster', { clusterId: 5n, memberId: 4n }, 'cluster ID mismatch'],
-    ['that nobody has added', { peerUrls: [url(5)] }, 'kvctl member add NAME --peer-urls=http://n5:2380'],
+    ['that has not been added', { peerUrls: [url(5)] }, 'kvctl member add NAME --peer-urls=http://n5:2380'],
     ['with only some of its URLs', { peerUrls: [url(4), url(5)] }, 'no member of the cluster has the peer URLs'],
-    ['at the place of the one that it asks', { peerUrls: [url(1)] }, 'no member of the cluster'],
+    ['with the URLs of the queried member', { peerUrls: [url(1)] }, 'no member of the cluster'],
     [
       'with other routing rules',
       { peerUrls: [url(4)], hasRoutingRules: true, routingRules: ['cells/ +1'] },
       'are none, not "cells/ +1": start this node without --routing-rules',
     ],
-    ['with other partitions', { peerUrls: [url(4)], partitions: 2 }, 'start this node without --partitions 2'],
+    [
+      'with a different number of partitions',
+      { peerUrls: [url(4)], partitions: 2 },
+      'start this node without --partitions 2',
+    ],
     ['that ran before and has lost its data', { peerUrls: [url(2)] }, 'run "kvctl member remove 2" and add it again'],
   ])('%s is refused', (_, query, why) => {
     expect(scene().ask(query).refused).toContain(why);

@@ -216,7 +216,7 @@ export class PlacementOperations {
     const member = members.get(id);
     if (member === undefined) throw errors.memberNotFound();
     const reject = (why: string): never => refuse(Code.failedPrecondition, `member ${hex(id)} ${why}`);
-    if (wanted.includes(id)) reject(`is already a voter in partition ${partition}: choose another`);
+    if (wanted.includes(id)) reject(`already votes in partition ${partition}: choose another`);
     if (leaving.has(id)) reject('is being removed: choose another');
     if (member.isLearner) reject(`is a learner: promote it with "kvctl member promote ${hex(id)}", or choose another`);
     if (id !== self && !isConnected(id)) reject('is down: start it, or choose another');

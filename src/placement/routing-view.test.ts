@@ -73,7 +73,7 @@ it('H4: slots that a pending change reassigns are read from both partitions', ()
 it.each([
   ['before the cursor', 'b', 2],
   ['at the cursor, where the next page begins', 'c', 5],
-  ['behind the cursor', 'd', 5],
+  ['after the cursor', 'd', 5],
 ])('I2: during a key move, a key %s has the correct owner', (_, name, partition) => {
   const runs = (owner: number) => [{ first: 0, partition: owner }];
   const pending = { version: 1, pending: true, moving: true, moved: bytes('c') };

@@ -325,8 +325,8 @@ describe('while the first partition owns all keys and assigns revisions', () => 
 
   it.each<[string, SlotMoveInit, () => Error]>([
     ['to a partition that does not exist', { from: 1, to: P + 1 }, errors.noSuchPartition],
-    ['from one that has nothing, to itself', { from: 2, to: 2, all: false }, errors.partitionEmpty],
-    ['from one that has nothing', { from: 2, to: 1, all: true }, errors.partitionEmpty],
+    ['from an empty partition, to itself', { from: 2, to: 2, all: false }, errors.partitionEmpty],
+    ['from an empty partition', { from: 2, to: 1, all: true }, errors.partitionEmpty],
   ])('I11: the first partition keeps assigning revisions after an invalid move %s', async (_, slots, why) => {
     const { scheduler } = await grown();
     const edited = world.edit({ slots });
@@ -414,9 +414,9 @@ describe('an invalid edit', () => {
       'rule "cells/ +1" already exists: remove it first',
     ],
     ['a prefix without its slash', { add: { prefix: bytes('cells'), segments: 1 } }, 'must end with a "/"'],
-    ['no segments', { add: { prefix: bytes('x/'), segments: 0 } }, 'at least +1'],
+    ['no segments', { add: { prefix: bytes('x/'), segments: 0 } }, 'the minimum is +1'],
     [
-      'the removal of what is not there',
+      'the removal of a rule that does not exist',
       { remove: bytes('x/') },
       'no routing rule for "x/": the rules are "cells/ +1"',
     ],

@@ -22,7 +22,7 @@ describe('a rule as text', () => {
     ['cells +1', 'write PREFIX/ +N'],
     ['cells/ 1', 'write PREFIX/ +N'],
     ['cells/ +10', '+10 is too large: the maximum is +9'],
-    ['cells/ +0', 'write at least +1'],
+    ['cells/ +0', 'the minimum is +1'],
     [`${'x'.repeat(limits.routingPrefixBytesMax)}/ +1`, 'bytes'],
   ])('"%.20s" is refused', (text, why) => {
     expect(() => parseRule(text)).toThrow(why);
@@ -37,7 +37,7 @@ describe('a rule as text', () => {
     expect(formatRules(parseRules(''))).toBe('none');
     expect(() => parseRules('a/ +1,a/ +2')).toThrow('duplicate prefix a/: keep one rule');
     const many = Array.from({ length: limits.routingRulesMax + 1 }, (_, i) => `r${i}/ +1`);
-    expect(() => parseRules(many.join())).toThrow('too many');
+    expect(() => parseRules(many.join())).toThrow('exceed the maximum');
   });
 
   it('differs from another by its prefix or its number', () => {
@@ -52,15 +52,15 @@ describe('the startup rules of a node', () => {
 
   it.each([
     ['are those of the cluster', ['cells/ +1', 'x/ +1']],
-    ['are those that it began with', ['cells/ +1']],
+    ['are the initial rules of the cluster', ['cells/ +1']],
   ])('match when they %s', (_, given) => {
     expect(mismatch(table({ rules: two, first: one }), given)).toBeUndefined();
   });
 
   it.each<[string, RoutingTableInit, string[], string]>([
     ['others', { rules: one, first: one }, ['x/ +1'], 'of the cluster are "cells/ +1", not "x/ +1"'],
-    ['some, and it has none', {}, ['x/ +1'], 'are none, not "x/ +1": start this node without --routing-rules'],
-    ['none, and it has some', { rules: one, first: one }, [], 'are "cells/ +1", not none'],
+    ['set and the cluster has none', {}, ['x/ +1'], 'are none, not "x/ +1": start this node without --routing-rules'],
+    ['empty and the cluster has rules', { rules: one, first: one }, [], 'are "cells/ +1", not none'],
   ])('do not match when they are %s', (_, init, given, why) => {
     expect(mismatch(table(init), given)).toContain(why);
   });

@@ -180,7 +180,7 @@ describe('a leader (A3)', () => {
   });
 
   it.each([
-    ['has none while the configuration changes, and one again afterwards', 3n, HELD_MS],
+    ['has no lease during a configuration change, and gets one again afterwards', 3n, HELD_MS],
     ['loses its lease as soon as it proposes its own removal', 1n, 0],
   ])('%s', (_, node, afterwardsMs) => {
     const { raft, step, begin, pump } = leading();

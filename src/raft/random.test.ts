@@ -51,7 +51,7 @@ describe('random schedules', () => {
   explore('calm', 3, calm);
   explore('crashes, loss and snapshots', 3, wild);
   explore('crashes, loss and snapshots', 5, wild);
-  explore('leaders left alone', 5, stranded);
+  explore('isolated leaders', 5, stranded);
   explore('membership changes', 3, moving);
   explore('leases', 3, { ...wild, leases: true });
   explore('leases', 5, leased);
