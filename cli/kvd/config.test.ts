@@ -109,8 +109,8 @@ describe('toNodeConfig', () => {
 
   it.each([
     ['cells +1', 'write PREFIX/ +N'],
-    ['cells/ +0', 'at least +1'],
-    ['cells/ +1,cells/ +2', 'two for cells/'],
+    ['cells/ +0', 'the minimum is +1'],
+    ['cells/ +1,cells/ +2', 'duplicate prefix cells/'],
   ])('refuses the routing rules "%s"', (text, why) => {
     expect(() => config(`--routing-rules=${text}`)).toThrow(why);
   });

@@ -105,12 +105,12 @@ describe('replicas of partitions', () => {
     const [a = 0n, b = 0n] = first?.voters ?? [];
     const move = (partition: number, from: bigint, to: bigint): Promise<Outcome> =>
       kvctl(`partition move ${partition} --from=${from.toString(16)} --to=${to.toString(16)}`);
-    expect((await move(9, a, b)).stderr).toContain('there is no partition 9: they are 1 to 6');
+    expect((await move(9, a, b)).stderr).toContain('there is no partition 9: partitions are numbered 1 to 6');
     expect((await move(number, a, b)).stderr).toContain('votes in partition');
     expect((await move(number, 7n, b)).stderr).toContain('has no vote in partition');
     expect((await move(number, a, 7n)).stderr).toContain('etcdserver: member not found');
     expect((await kvctl('partition balance --replication-factor=6')).stderr).toContain(
-      'a replication factor of 6 needs as many members that vote: there are 5',
+      'a replication factor of 6 needs that many voting members: the cluster has 5',
     );
     // Who leads may change at any time: the voters may not.
     const voters = now.partitions.map(({ number, voters }) => ({ number, voters }));
@@ -157,7 +157,7 @@ describe('replicas of partitions', () => {
     wrong.start();
     expect(await wrong.exited).toBe(1);
     expect(wrong.log).toContain(
-      'the cluster has 6 partitions, which can not change: start this node without --partitions 4',
+      'the cluster has 6 partitions, which cannot be changed: start this node without --partitions 4',
     );
     const right = joiner([]);
     right.start();

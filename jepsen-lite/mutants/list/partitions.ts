@@ -43,8 +43,8 @@ export const partitionsMutants: readonly Mutant[] = [
     patches: [
       {
         file: 'src/placement/planner.ts',
-        find: 'if (again.length > 0) return',
-        replace: 'if (again.length > 99) return',
+        find: 'if (revisions.length > 0) return',
+        replace: 'if (revisions.length > 99) return',
       },
     ],
     hint: { world: 'placement' },
@@ -54,11 +54,15 @@ export const partitionsMutants: readonly Mutant[] = [
     layer: 'placement',
     what: 'A copy that the table does not want here is removed at once, while the group may still count on it: what a majority had is lost.',
     patches: [
-      { file: 'src/placement/replica-lifecycle.ts', find: 'if (await this.#counts(group)) return;', replace: '' },
-      { file: 'src/placement/replica-lifecycle.ts', find: '!(await this.#counts(group)) && ', replace: '' },
       {
         file: 'src/placement/replica-lifecycle.ts',
-        find: 'now - seen.unwantedMs < limits.replicaKeepMs',
+        find: 'if (await this.#isInConfiguration(group)) return;',
+        replace: '',
+      },
+      { file: 'src/placement/replica-lifecycle.ts', find: '!(await this.#isInConfiguration(group)) && ', replace: '' },
+      {
+        file: 'src/placement/replica-lifecycle.ts',
+        find: 'now - state.unwantedMs < limits.replicaKeepMs',
         replace: 'now < 0',
       },
     ],
@@ -114,8 +118,8 @@ export const partitionsMutants: readonly Mutant[] = [
     patches: [
       {
         file: 'src/placement/rule-changes.ts',
-        find: 'this.#inTurn(turns, () => this.#follow(table, term))',
-        replace: 'this.#inTurn(turns, () => this.#drop(table, term))',
+        find: 'this.#enqueue(queue, () => this.#follow(table, term))',
+        replace: 'this.#enqueue(queue, () => this.#drop(table, term))',
       },
       { file: 'src/placement/rule-changes.ts', find: 'invariant(pending.step === 0,', replace: 'invariant(true,' },
     ],
@@ -128,8 +132,8 @@ export const partitionsMutants: readonly Mutant[] = [
     patches: [
       {
         file: 'src/placement/rule-changes.ts',
-        find: 'this.#ask({ table }, this.#options.groups.slice(0, 1))',
-        replace: 'this.#ask({ table, countsOnly: true }, this.#options.groups.slice(0, 1))',
+        find: 'this.#query({ table }, this.#options.groups.slice(0, 1))',
+        replace: 'this.#query({ table, countsOnly: true }, this.#options.groups.slice(0, 1))',
       },
     ],
     hint: { workloads: ['revision', 'register'], faults: ['delay'], partitions: 2, grows: true },
@@ -141,8 +145,8 @@ export const partitionsMutants: readonly Mutant[] = [
     patches: [
       {
         file: 'src/raft/leased.ts',
-        find: 'it does not know.\n    if (!isAlone(config)) this.#promise();',
-        replace: 'it does not know.',
+        find: 'if (!isSoleVoter(config)) this.#promise();',
+        replace: '',
       },
     ],
     hint: { world: 'leases' },
