@@ -125,6 +125,12 @@ export const errors = {
       `hexkeep: the limit of this caller's share of the member's memory budget is reached: try again in ${afterMs} ms`,
       true,
     ),
+  /** Not retryable: earlier requests on the stream may have taken effect. */
+  streamOutOfMemory: (): RpcError =>
+    new RpcError(
+      Code.unavailable,
+      "hexkeep: the stream was closed because this caller's share of the member's memory budget is used up",
+    ),
   beyondMemoryBudget: (bytesMax: number): RpcError =>
     new RpcError(
       Code.resourceExhausted,
