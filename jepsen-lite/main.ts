@@ -4,7 +4,7 @@ import { main } from './cli/program.js';
 const OK = 0;
 const CANNOT_RUN = 2;
 
-// `| head` ends what reads while there is more to say.
+// A reader such as `| head` may close the pipe before the output is complete.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   process.exit(error.code === 'EPIPE' ? (process.exitCode ?? OK) : CANNOT_RUN);
 });

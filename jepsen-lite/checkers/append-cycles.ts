@@ -1,21 +1,21 @@
 // Cycles of dependencies, named as Adya and Elle do.
 
-import type { Txn } from './append.js';
 import type { Dependencies, Dependency, Edge } from './append-dependencies.js';
+import type { Txn } from './append-types.js';
 
 type CycleName = 'G0' | 'G1c' | 'G-single' | 'G2';
 
 export interface Cycle {
   readonly name: CycleName;
-  /** Whether it needs an edge of real time. */
+  /** Whether the cycle contains a real-time edge. */
   readonly isRealTime: boolean;
-  /** Each begins where the one before ends, the first where the last ends. */
+  /** The cycle's edges in order; the last one ends where the first begins. */
   readonly steps: readonly Step[];
 }
 
 const ALL: readonly Dependency[] = ['ww', 'wr', 'rw'];
 
-/** The gravest first: `G0`, `G1c`, `G-single`, `G2`. */
+/** The most severe first: `G0`, `G1c`, `G-single`, `G2`. */
 const KINDS: readonly Omit<Kind, 'realTime'>[] = [
   { seeds: ['ww'], over: ['ww'], isAgain: false },
   { seeds: ['wr'], over: ['ww', 'wr'], isAgain: false },
@@ -23,17 +23,17 @@ const KINDS: readonly Omit<Kind, 'realTime'>[] = [
   { seeds: ['rw'], over: ALL, isAgain: true },
 ];
 
-/** A cycle, and the component that it is the shortest of its kind in. */
-interface Told {
+/** A reported cycle, with the component in which it is the shortest of its kind. */
+interface Reported {
   readonly cycle: Cycle;
   readonly rank: number;
   readonly part: readonly number[];
 }
 
 /**
- * Of each component and each kind the shortest cycle. Who comes before itself also comes before all that
- * is around it in time, and every dependency nearby closes another cycle: so where one of the same or a
- * graver kind is told of, those that need real time count only when it leads straight back.
+ * Returns the shortest cycle of each kind in each component. A transaction that precedes itself also precedes
+ * everything close to it in time, so every nearby dependency closes another cycle. Therefore, where a cycle of the same
+ * or a more severe kind has been reported, a real-time cycle counts only if a single real-time edge closes it.
  */
 export function cyclesOf(graph: Graph): Cycle[] {
   const nodes = graph.edges.map((_, node) => node);
@@ -41,33 +41,33 @@ export function cyclesOf(graph: Graph): Cycle[] {
 }
 
 function cyclesAmong(graph: Graph, suspects: readonly number[]): Cycle[] {
-  const told: Told[] = [];
+  const reported: Reported[] = [];
   const cores = numbered(graph.edges.length, partsOf(graph, suspects, ['ww', 'wr'], true));
   for (const realTime of [false, true]) {
     for (const [rank, { seeds, over, isAgain }] of KINDS.entries()) {
       const search = (part: readonly number[], back: readonly Dependency[]): boolean => {
         const kind: Kind = { seeds, over: back, isAgain, realTime };
         const steps = new CycleSearch(graph, kind, part, cores).shortest();
-        if (steps !== undefined) told.push({ cycle: named(steps), rank, part });
+        if (steps !== undefined) reported.push({ cycle: named(steps), rank, part });
         return steps !== undefined;
       };
       for (const part of partsOf(graph, suspects, seeds.concat(over), realTime)) {
-        const rest = realTime ? withoutTold(part, told, rank) : part;
+        const rest = realTime ? withoutReported(part, reported, rank) : part;
         if (rest.length === part.length) search(part, over);
         else if (!search(part, []))
           for (const other of partsOf(graph, rest, seeds.concat(over), true)) search(other, over);
       }
     }
   }
-  return told.length > 0 ? told.map(({ cycle }) => cycle) : [anyCycle(graph, suspects, cores)];
+  return reported.length > 0 ? reported.map(({ cycle }) => cycle) : [anyCycle(graph, suspects, cores)];
 }
 
-function withoutTold(nodes: readonly number[], told: readonly Told[], rank: number): readonly number[] {
-  const excluded = new Set(told.flatMap((one) => (one.rank <= rank ? one.part : [])));
+function withoutReported(nodes: readonly number[], reported: readonly Reported[], rank: number): readonly number[] {
+  const excluded = new Set(reported.flatMap((one) => (one.rank <= rank ? one.part : [])));
   return nodes.filter((node) => !excluded.has(node));
 }
 
-/** When all searches by name took too much work: a component is never passed over. */
+/** Fallback for when every search by kind ran out of budget, so that no component goes unreported. */
 function anyCycle(graph: Graph, suspects: readonly number[], cores: Int32Array): Cycle {
   const kind: Kind = { seeds: ALL, over: ALL, realTime: true, isAgain: false };
   const steps = new CycleSearch(graph, kind, suspects, cores).shortest();
@@ -95,29 +95,29 @@ function partsOf(
   });
 }
 
-/** By node, the number of its part from 1 on; 0 when it is in none. */
+/** Maps each node to the 1-based number of its component, or to 0 if it is in none. */
 function numbered(size: number, parts: readonly (readonly number[])[]): Int32Array {
   const numbers = new Int32Array(size);
   for (const [i, part] of parts.entries()) for (const node of part) numbers[node] = i + 1;
   return numbers;
 }
 
-// The shortest cycle of one kind in one component of the graph of dependencies.
+// Search for the shortest cycle of one kind in one component of the dependency graph.
 
 interface Graph extends Dependencies {
-  /** Real time, by node: whom it came before, without what follows from that. */
+  /** Real-time successors of each node, without transitive edges. */
   readonly after: readonly (readonly number[])[];
 }
 
-/** Which cycles are looked for. */
+/** The kind of cycle to search for. */
 export interface Kind {
-  /** One edge of these, … */
+  /** Allowed types of the cycle's first edge (the seed). */
   readonly seeds: readonly Dependency[];
-  /** … and a way back over these; without any, straight back by real time. */
+  /** Allowed edge types on the path back. If empty, the path is a single real-time edge. */
   readonly over: readonly Dependency[];
-  /** Whether real time leads on as well. */
+  /** Whether real-time edges may be followed too. */
   readonly realTime: boolean;
-  /** Whether the way back has an `rw` edge of its own. */
+  /** Whether the path back must contain another `rw` edge. */
   readonly isAgain: boolean;
 }
 
@@ -126,19 +126,19 @@ export type Step = { readonly from: number; readonly to: number } & (
   | (Edge & { readonly kind: Dependency })
 );
 
-/** Edges looked at in one pass, before what has been found is good enough. */
+/** Budget of edges examined per pass; after that the best cycle so far is accepted. */
 const WORK_MAX = 5_000_000;
 
-/** Most cycles are short: looking for those first spares long searches. */
+/** Length limits of successive passes. Most cycles are short, so trying those first avoids long searches. */
 const LENGTHS = [2, 3, Number.POSITIVE_INFINITY];
 
-/** A transaction that the search has come to. */
+/** A transaction that the search has reached. */
 interface Visit {
   readonly parent: Visit | undefined;
   readonly step: Step;
-  /** Edges since the beginning, with the seed. */
+  /** Number of edges so far, including the seed. */
   readonly length: number;
-  /** Whether the way back may end: it has the edge that it must have. */
+  /** Whether the path may close the cycle: it has the second `rw` edge, or needs none. */
   readonly isFit: boolean;
 }
 
@@ -146,16 +146,16 @@ class CycleSearch {
   readonly #graph: Graph;
   readonly #kind: Kind;
   readonly #inPart: Uint8Array;
-  /** Transactions of the component, in the order of their invocations. */
+  /** The component's transactions, in invocation order. */
   readonly #members: readonly number[];
   readonly #cores: Int32Array;
-  /** The search that came to a node last: by node, once it was fit, and before. */
+  /** Per node, the number of the last search that visited it, on a path with and without `isFit`. */
   readonly #fit: Int32Array;
   readonly #unfit: Int32Array;
   #search = 0;
   #work = 0;
 
-  /** `cores`: by node, its component by `ww`, `wr` and real time; 0 when it is in none. */
+  /** `cores` maps each node to its component over `ww`, `wr` and real-time edges, or to 0 if it is in none. */
   constructor(graph: Graph, kind: Kind, part: readonly number[], cores: Int32Array) {
     const size = graph.edges.length;
     this.#graph = graph;
@@ -168,7 +168,7 @@ class CycleSearch {
     this.#unfit = new Int32Array(size);
   }
 
-  /** Undefined when there is none, or none was found before the work became too much. */
+  /** Returns undefined if there is no cycle, or if none was found within the budget. */
   shortest(): Step[] | undefined {
     const lengths = this.#kind.over.length === 0 ? [2] : LENGTHS;
     for (const length of lengths) {
@@ -192,13 +192,13 @@ class CycleSearch {
     return best;
   }
 
-  /** By breadth: from where the seed leads to, back to where it comes from. */
+  /** Breadth-first search from the seed edge's destination back to its source, `target`. */
   #close(target: number, seed: Edge, lengthMax: number): Step[] | undefined {
     this.#search++;
     const queue: Visit[] = [];
     const later = this.#laterOf(target);
     for (const step of this.#steps(target, seed)) this.#arrive(queue, target, undefined, step);
-    // A search for a second `rw` edge may come to the group of the seed again, by that edge.
+    // A search for a second `rw` edge may re-enter the seed's group through that edge.
     if (this.#kind.isAgain) this.#fit[seed.to] = 0;
     for (let head = 0; head < queue.length; head++) {
       const visit = queue[head] as Visit;
@@ -210,7 +210,7 @@ class CycleSearch {
     return undefined;
   }
 
-  /** One step on from a visit; only to the target when `isLast`. */
+  /** Follows each edge out of a visited node; if `isLast`, only edges to the target. */
   #leave(
     { step: { to: node }, isFit }: Visit,
     target: number,
@@ -241,7 +241,7 @@ class CycleSearch {
     return undefined;
   }
 
-  /** Returns the visit when the cycle is closed. */
+  /** Queues a visit to the step's destination. Returns the visit if it closes the cycle. */
   #arrive(queue: Visit[], target: number, parent: Visit | undefined, step: Step): Visit | undefined {
     const { to } = step;
     if (this.#inPart[to] !== 1) return undefined;
@@ -255,7 +255,7 @@ class CycleSearch {
     return undefined;
   }
 
-  /** Edges to groups are edges to their members; a group is entered once on the way. */
+  /** Expands an edge to a group into edges to its members. A search enters each group once. */
   #steps(from: number, edge: Edge): Step[] {
     if (edge.to < this.#graph.txns.length) return [{ ...edge, from }];
     if (this.#inPart[edge.to] !== 1 || this.#fit[edge.to] === this.#search) return [];
@@ -266,8 +266,8 @@ class CycleSearch {
   }
 
   /**
-   * Without `rw` edges, what began after the target had ended leads back to it only inside of a core:
-   * the target came before it, so both ways make a cycle.
+   * Without `rw` edges, a transaction that began after the target ended can lead back to the target only within the
+   * same core: the target precedes it in real time, so the two paths form a cycle.
    */
   #mayLeadTo(node: number, target: number): boolean {
     if (this.#kind.over.includes('rw')) return true;
@@ -275,7 +275,7 @@ class CycleSearch {
     return this.#operation(node).index < this.#operation(target).endIndex || (core !== 0 && core === this.#cores[node]);
   }
 
-  /** Members from these positions on need not be come to by real time again, or never. */
+  /** Initial positions in `#members` from which on no member needs to be visited through a real-time edge. */
   #laterOf(target: number): Later {
     const all = this.#kind.over.includes('rw') || this.#cores[target] !== 0;
     const at = all ? this.#members.length : this.#firstAfter(this.#operation(target).endIndex);
@@ -298,7 +298,7 @@ class CycleSearch {
   }
 }
 
-/** Positions in the members; they only fall, so a search comes to each member by real time once. */
+/** Positions in `#members`. They only decrease, so a search visits each member through a real-time edge once. */
 interface Later {
   fit: number;
   unfit: number;
@@ -310,18 +310,18 @@ function stepsTo(end: Visit): Step[] {
   return steps.reverse();
 }
 
-/** A way that passes a transaction before and after it became fit is two cycles, not one. */
+/** A path that visits a transaction twice (with and without `isFit`) is two cycles, not one. */
 function isSimple(end: Visit): boolean {
   const steps = stepsTo(end);
   return new Set(steps.map(({ to }) => to)).size === steps.length;
 }
 
-// Real time: what was over before another began came first.
+// Real-time order: a transaction that ended before another began precedes it.
 
 /**
- * By node: whom it came before, without those that follow from others. At any moment only the
- * transactions count that have ended and that no other one has followed: as many as there are clients at
- * most, so the edges are as many as the transactions times that.
+ * Returns each node's real-time successors, without transitive edges. At any moment only the completed transactions
+ * that no other completed one follows get edges. There is at most one of those per client, so the number of edges is at
+ * most transactions times clients.
  */
 export function realTimeOf(txns: readonly Txn[], committed: readonly boolean[]): readonly (readonly number[])[] {
   const after: number[][] = txns.map(() => []);
@@ -368,9 +368,9 @@ interface Frame {
 }
 
 /**
- * The components of more than one node among `nodes`, in ascending order, and so their nodes. Nodes are numbered from
- * 0 to `size` - 1; successors that are not among `nodes` are passed over. Recursion would overflow the
- * stack on long histories, so the path is kept by hand.
+ * Returns the components of `nodes` that have more than one node. The components and their nodes are sorted in
+ * ascending order. Nodes are numbered from 0 to `size` - 1; successors outside `nodes` are ignored. The path is an
+ * explicit stack, because recursion would overflow on long histories.
  */
 export function components(size: number, nodes: readonly number[], successors: Successors): number[][] {
   const search = new Search(size, nodes, successors);

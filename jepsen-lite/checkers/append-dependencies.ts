@@ -1,29 +1,31 @@
-// Who must come before whom: the dependencies of transactions on each other (Adya, "Weak Consistency", 1999).
+// Ordering dependencies between transactions (Adya, "Weak Consistency", 1999).
 
-import type { Committed, Order, Orders, Txn, Writers } from './append.js';
+import type { Committed, Order, Orders, Txn, Writers } from './append-types.js';
 
-/** `ww`: the next version. `wr`: read from. `rw`: read what came before (an anti-dependency). */
+/**
+ * `ww`: wrote the next version. `wr`: read the write. `rw`: overwrote the version that was read (an anti-dependency).
+ */
 export type Dependency = 'ww' | 'wr' | 'rw';
 
 export interface Edge {
   readonly kind: Dependency;
   readonly to: number;
   readonly key: string;
-  /** `ww`: appended by `from`. `wr`: read by `to`. `rw`: the last that `from` read, if any. */
+  /** An element. `ww`: appended by `from`. `wr`: read by `to`. `rw`: the last that `from` read, if any. */
   readonly left: number | undefined;
-  /** `ww`: appended by `to`. `rw`: appended by `to`, and not read by `from`. */
+  /** An element. `ww`: appended by `to`. `rw`: appended by `to` and not read by `from`. */
   readonly right: number | undefined;
 }
 
 /**
- * The nodes of transactions come first. Those after them are groups: an `rw` edge to a group is one to
- * each of its members, which the edges of the group lead to.
+ * The dependency graph. Transaction nodes come first, followed by group nodes. An `rw` edge to a group stands for an
+ * edge to each of its members; the group's own edges lead to those members.
  */
 export interface Dependencies {
   readonly txns: readonly Txn[];
-  /** Whether the transaction certainly took effect. */
+  /** Per transaction, whether it certainly took effect. */
   readonly committed: readonly boolean[];
-  /** By node. */
+  /** Outgoing edges of each node. */
   readonly edges: readonly (readonly Edge[])[];
 }
 
@@ -52,14 +54,17 @@ export function dependenciesOf(txns: readonly Txn[], orders: Orders, writers: Wr
   return { txns, committed, edges };
 }
 
-/** Also one without an answer, when one of its elements was read: transactions take effect as a whole. */
+/**
+ * A transaction with an unknown outcome counts as committed if any of its elements was read, because transactions are
+ * atomic.
+ */
 function isCommitted(txn: Txn, orders: Orders): boolean {
   const { type } = txn.operation;
   if (type !== 'info') return type === 'ok';
   return txn.micros.some((micro) => micro.f === 'append' && orders.get(micro.key)?.seen.has(micro.element) === true);
 }
 
-/** By key: appends that took effect and that no read shows. So they come after all that were read. */
+/** Per key, the committed appends that no read shows. They must come after all elements that were read. */
 function unobservedOf(txns: readonly Txn[], committed: readonly boolean[], orders: Orders): Map<string, Committed[]> {
   const unobserved = new Map<string, Committed[]>();
   for (const txn of txns) {
@@ -91,7 +96,7 @@ function addVersions(add: Add, key: string, order: Order, unobserved: readonly C
   for (const append of unobserved) follow(append);
 }
 
-/** Of each key, the first list that was read before the transaction appended to it: what others left. */
+/** Per key, the first list that the transaction read before appending to it: the state left by other transactions. */
 function outerReads({ micros }: Txn): Map<string, readonly number[]> {
   const lists = new Map<string, readonly number[]>();
   const own = new Set<string>();
@@ -103,16 +108,16 @@ function outerReads({ micros }: Txn): Map<string, readonly number[]> {
 }
 
 /**
- * The transactions with unobserved appends to a key. Whoever read the last version came before all of
- * them, except itself; edges from each reader to each would be too many. So there are two groups for each
- * bit of their positions, those that have it and those that do not: what differs from the reader's own
- * position in some bit is all the others.
+ * The transactions with unobserved appends to a key. A reader of the last version precedes all of them except itself,
+ * but an edge from every reader to every member would be too many. So for each bit of a member's position there are two
+ * group nodes: members with the bit clear, and members with it set. All other members differ from the reader's position
+ * in at least one bit.
  */
 class Group {
   readonly #key: string;
   readonly #positions = new Map<number, number>();
   readonly #edges: Edge[][];
-  /** By bit: the nodes of those without it, and of those with it. */
+  /** Per bit, the group nodes for members with the bit clear and with the bit set. */
   readonly #nodes: (readonly [number, number])[] = [];
 
   constructor(key: string, appends: readonly Committed[], edges: Edge[][]) {

@@ -8,7 +8,9 @@ import { played, type Step } from './testing/script.js';
 
 const SEEDS = Array.from({ length: 100 }, (_, i) => i + 1);
 
-/** What each mistake of the store must be called, among other names; the last one depends on who notices. */
+/**
+ * An anomaly name that each store bug must produce. For the last bug, the name depends on which transaction exposes it.
+ */
 const MISTAKES: readonly (readonly [Mistake, RegExp])[] = [
   ['aborted', /^G1a$/],
   ['lost', /^G-single-realtime$/],
@@ -18,7 +20,7 @@ const MISTAKES: readonly (readonly [Mistake, RegExp])[] = [
   ['forgetful', /^incompatible-order$|^G-single/],
 ];
 
-/** The steps among those of a generated history: their order is kept, the keys and processes are others. */
+/** Interleaves the steps, in order, with a generated history that uses other keys and processes. */
 function planted(random: SimRandom, steps: readonly Step[]): { history: HistoryEvent[]; stepOf: Map<number, number> } {
   const around = generate(random, { workers: 5, txns: 40 }).history;
   const own = played(steps);
@@ -37,7 +39,7 @@ function planted(random: SimRandom, steps: readonly Step[]): { history: HistoryE
 }
 
 describe('append, on generated histories', () => {
-  it.each(SEEDS)('accepts what a right store did, seed %i', (seed) => {
+  it.each(SEEDS)('accepts the history of a correct store, seed %i', (seed) => {
     const { history } = generate(new SimRandom(seed), { workers: 2 + (seed % 9), txns: 200 });
     const verdict = checkAppend(history);
     expect(verdict.anomalies).toEqual([]);
@@ -45,7 +47,7 @@ describe('append, on generated histories', () => {
     expect(verdict.stats['unknown']).toBeGreaterThan(0);
   });
 
-  describe.each(MISTAKES)('a store with the mistake: %s', (mistake, name) => {
+  describe.each(MISTAKES)('a store with the bug: %s', (mistake, name) => {
     it.each(SEEDS)('is found, seed %i', (seed) => {
       const { history, mistaken } = generate(new SimRandom(seed), { workers: 5, txns: 300, mistake });
       expect(mistaken).toBe(true);
@@ -55,11 +57,11 @@ describe('append, on generated histories', () => {
     });
   });
 
-  it.each(GOOD)('accepts what was planted: %s', (_, steps) => {
+  it.each(GOOD)('accepts a valid history embedded in a generated one: %s', (_, steps) => {
     for (const seed of SEEDS) expect(checkAppend(planted(new SimRandom(seed), steps).history).anomalies).toEqual([]);
   });
 
-  it.each(BAD)('finds what was planted, and nothing else: %s', (_, expected, steps) => {
+  it.each(BAD)('finds exactly the embedded anomaly: %s', (_, expected, steps) => {
     for (const seed of SEEDS) {
       const { history, stepOf } = planted(new SimRandom(seed), steps);
       const found = checkAppend(history).anomalies.map(({ name, operations }): [string, number[]] => [
@@ -70,7 +72,7 @@ describe('append, on generated histories', () => {
     }
   });
 
-  it('says the same of the same history', () => {
+  it('is deterministic', () => {
     const { history } = generate(new SimRandom(3), { workers: 5, txns: 300, mistake: 'stale' });
     expect(checkAppend(history)).toEqual(checkAppend(history));
   });

@@ -5,12 +5,12 @@ import { checkAppend } from './append.js';
 import { asked, generate, micros } from './testing/append.js';
 
 const TXNS = 12_000;
-/** Far above what it takes: what grows with the square of the history takes minutes. */
+/** Far above the expected time; a quadratic algorithm would take minutes. */
 const LIMIT_MS = 60_000;
 
 const long = (): HistoryEvent[] => generate(new SimRandom(1), { workers: 10, txns: TXNS }).history;
 
-/** One more transaction, begun and ended after all that there are. */
+/** Appends a transaction that runs after all others. */
 function then(history: readonly HistoryEvent[], short: string): HistoryEvent[] {
   const answer = micros(short);
   const event = { process: -1 - history.length, f: 'txn' };
@@ -22,22 +22,22 @@ function then(history: readonly HistoryEvent[], short: string): HistoryEvent[] {
   ];
 }
 
-/** Names, and how many transactions show each. */
+/** Each anomaly's name and number of transactions. */
 const found = (history: readonly HistoryEvent[]): [string, number][] =>
   checkAppend(history).anomalies.map(({ name, operations }) => [name, operations.length]);
 
 describe('append, on long histories', () => {
-  it('accepts a valid one', { timeout: LIMIT_MS }, () => {
+  it('accepts a valid history', { timeout: LIMIT_MS }, () => {
     const verdict = checkAppend(long());
     expect(verdict.anomalies).toEqual([]);
     expect(verdict.stats['transactions']).toBe(TXNS + 2);
   });
 
-  it('finds a read at the end that is as old as the history', { timeout: LIMIT_MS }, () => {
+  it('finds a final read that returns the initial state', { timeout: LIMIT_MS }, () => {
     expect(found(then(long(), 'k0='))).toEqual([['G-single-realtime', 2]]);
   });
 
-  it('finds an append at the end that comes before all others', { timeout: LIMIT_MS }, () => {
+  it('finds a final append that is ordered before all others', { timeout: LIMIT_MS }, () => {
     const history = then(then(then([], 'z+1'), 'z+2'), 'z=1,2').slice(0, 4);
     const rest = long().map((event) => ({ ...event, index: event.index + 4, timeNs: event.timeNs + 4 }));
     const names = found(then(then([...history, ...rest], 'z+3'), 'z=3,1,2')).map(([name]) => name);
@@ -57,7 +57,7 @@ describe('append, on long histories', () => {
     expect(found(history).map(([name]) => name)).toContain('G-single-realtime');
   });
 
-  it('finds that all of one key is read in the wrong order of time', { timeout: LIMIT_MS }, () => {
+  it('finds a key whose appends are read in reverse real-time order', { timeout: LIMIT_MS }, () => {
     let history: HistoryEvent[] = [];
     const elements = Array.from({ length: 2_000 }, (_, i) => i + 1);
     const parts = elements.map((element) => then([], `x+${element}`));

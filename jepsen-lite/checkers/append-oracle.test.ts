@@ -10,7 +10,7 @@ const SEEDS_PER_TEST = 500;
 const TESTS = 12;
 const KEYS = ['x', 'y'];
 
-/** Strict serializability by its definition: some order, true to real time, in which all reads are right. */
+/** Strict serializability by definition: some order consistent with real time explains all reads. */
 function hasOrder(history: History): boolean {
   const operations = pair(history).filter(({ type }) => type !== 'fail');
   return extend(operations, new Map());
@@ -41,7 +41,7 @@ function carriedOut({ type, output }: Operation, lists: ReadonlyMap<string, read
   return after;
 }
 
-/** Transactions with lists that look right: mostly beginnings of one order of each key, as it was at some time. */
+/** Generates transactions with plausible reads: mostly prefixes of one version order per key. */
 function generate(random: SimRandom): Step[] {
   const lists = new Map(KEYS.map((key): [string, number[]] => [key, []]));
   let elements = 0;
@@ -62,7 +62,7 @@ function generate(random: SimRandom): Step[] {
   });
 }
 
-describe('append, against all orders', () => {
+describe('append, against a brute-force oracle', () => {
   it.each(Array.from({ length: TESTS }, (_, i) => i + 1))('agrees, part %i', (part) => {
     let valid = 0;
     for (let seed = part * SEEDS_PER_TEST; seed < (part + 1) * SEEDS_PER_TEST; seed++) {

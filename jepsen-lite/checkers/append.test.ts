@@ -22,8 +22,8 @@ describe('append', () => {
       {
         name: 'G-single-realtime',
         message:
-          'T4 read x up to 1, without 2, which T2 appended; T2 was over before T4 began: ' +
-          'so T4 would have to come before itself (one read what had been overtaken)',
+          'T4 read x up to 1, without 2, which T2 appended; T2 ended before T4 began: ' +
+          'so T4 would have to come before itself (one of them read a stale version)',
         operations: [2, 4],
       },
     ]);
@@ -57,7 +57,7 @@ describe('append', () => {
     expect(found).toEqual([['G1c', [2, 3]]]);
   });
 
-  it('counts', () => {
+  it('reports statistics', () => {
     const { verdict } = judge(checkAppend, [
       done([0, 5], 'x+1 x=1'),
       failed([10, 15], 'x+2'),
@@ -80,14 +80,14 @@ describe('append', () => {
     ['other functions', ok('read', 0, 1, null, null), '"read" at 0 is not a transaction'],
     ['no list', ok('txn', 0, 1, null, null), 'is not a list of lists'],
     ['other micro-operations', ok('txn', 0, 1, [['w', 'x', 1]], [['w', 'x', 1]]), 'contains ["w","x",1]'],
+    ['non-numeric elements', ok('txn', 0, 1, [['r', 'x', null]], [['r', 'x', ['1']]]), 'contains ["r","x",["1"]]'],
     [
-      'elements that are no numbers',
-      ok('txn', 0, 1, [['r', 'x', null]], [['r', 'x', ['1']]]),
-      'contains ["r","x",["1"]]',
+      'a response that does not match its request',
+      ok('txn', 0, 1, [['r', 'x', null]], [['r', 'y', []]]),
+      'does not match its request',
     ],
-    ['answers to something else', ok('txn', 0, 1, [['r', 'x', null]], [['r', 'y', []]]), 'answered with another one'],
     ['an element appended twice', done([0, 1], 'x+1 x+1'), '1 is appended to x twice'],
-  ])('refuses: %s', (_, step, message) => {
+  ])('rejects: %s', (_, step, message) => {
     expect(() => judge(checkAppend, [step])).toThrow(message);
   });
 });

@@ -1,24 +1,23 @@
-// List-append in the manner of Elle (Kingsbury and Alvaro, "Elle: Inferring Isolation Anomalies from
-// Experimental Observations", 2020): lists only grow, so each read tells the versions that its key had
-// before. From that follow the dependencies of transactions on each other, and a cycle of them is an anomaly.
+// List-append checker in the style of Elle (Kingsbury and Alvaro, "Elle: Inferring Isolation Anomalies from
+// Experimental Observations", 2020). Lists only grow, so each read reveals the earlier versions of its key. That gives
+// the dependencies between transactions, and a dependency cycle is an anomaly.
 
 import { pair } from '../history/pair.js';
 import type { History, Json, Operation } from '../history/types.js';
 import { type Cycle, cyclesOf, realTimeOf, type Step } from './append-cycles.js';
 import { dependenciesOf } from './append-dependencies.js';
+import type { Committed, Micro, Order, Orders, Txn, Writer, Writers } from './append-types.js';
 import { Findings, groupBy } from './findings.js';
 import type { Verdict } from './types.js';
 
 /**
- * Whether the transactions are strictly serializable. Operations: `txn`, a list of `['append', key,
- * element]` and `['r', key, null]`; elements are unique for their key, and an answer has lists in the
- * place of null (which stands for an empty one). Transactions without an answer count once a read shows
- * that they took effect.
+ * Checks that the transactions are strictly serializable. The only operation is `txn`, a list of `['append', key,
+ * element]` and `['r', key, null]`. Elements are unique per key. A response has lists in place of null (null there
+ * means an empty list). A transaction without a response counts once a read shows that it took effect.
  *
- * Anomalies: `internal`, `duplicate-element`, `phantom` (nobody appended it), `G1a`, `G1b`,
- * `dirty-update`, `incompatible-order`; and cycles: `G0`, `G1c`, `G-single`, `G2`, with `-realtime`
- * behind when they need real time. An acknowledged append that later reads lack is a `G-single-realtime`.
- * Throws on histories of another form.
+ * Anomalies: `internal`, `duplicate-element`, `phantom` (never appended), `G1a`, `G1b`, `dirty-update`,
+ * `incompatible-order`, and the cycles `G0`, `G1c`, `G-single` and `G2`, suffixed with `-realtime` if they contain a
+ * real-time edge. An acknowledged append that later reads miss is a `G-single-realtime`. Throws on a malformed history.
  */
 export function checkAppend(history: History): Verdict {
   const findings = new Findings();
@@ -45,32 +44,9 @@ export function checkAppend(history: History): Verdict {
   });
 }
 
-// Transactions of a list-append history: what each appended, and what it read.
+// Parsing of a list-append history into transactions.
 
-type Micro =
-  | { readonly f: 'append'; readonly key: string; readonly element: number }
-  | { readonly f: 'r'; readonly key: string; readonly list: readonly number[] | undefined };
-
-export interface Txn {
-  /** Position among the transactions: its node in the graph. */
-  readonly node: number;
-  readonly operation: Operation;
-  /** With what was read only if the transaction was acknowledged. */
-  readonly micros: readonly Micro[];
-}
-
-export interface Writer {
-  readonly txn: Txn;
-  /** The last that its transaction appended to the key. */
-  readonly isFinal: boolean;
-  /** Of the append among the micro-operations. */
-  readonly position: number;
-}
-
-/** By key and element. */
-export type Writers = ReadonlyMap<string, ReadonlyMap<number, Writer>>;
-
-/** Throws on operations that are no list-append transactions: a checker that skipped them would find them in order. */
+/** Throws on operations that are not list-append transactions, because skipping them would pass them unchecked. */
 function txnsOf(operations: readonly Operation[]): Txn[] {
   return operations.map((operation, node) => {
     if (operation.f !== 'txn') throw new Error(`"${operation.f}" at ${operation.index} is not a transaction`);
@@ -79,17 +55,19 @@ function txnsOf(operations: readonly Operation[]): Txn[] {
 }
 
 function microsOf(operation: Operation): Micro[] {
-  const asked = listOf(operation.input, operation).map((micro) => parse(micro, operation));
-  if (operation.type !== 'ok') return asked.map((micro) => (micro.f === 'r' ? { ...micro, list: undefined } : micro));
-  const answered = listOf(operation.output, operation).map((micro) => parse(micro, operation));
-  const matches = asked.length === answered.length && asked.every((micro, i) => isAnswer(micro, answered[i] as Micro));
-  if (!matches) throw new Error(`the transaction at ${operation.index} was answered with another one`);
-  return answered.map((micro) => (micro.f === 'r' ? { ...micro, list: micro.list ?? [] } : micro));
+  const requested = listOf(operation.input, operation).map((micro) => parse(micro, operation));
+  if (operation.type !== 'ok')
+    return requested.map((micro) => (micro.f === 'r' ? { ...micro, list: undefined } : micro));
+  const returned = listOf(operation.output, operation).map((micro) => parse(micro, operation));
+  const matches =
+    requested.length === returned.length && requested.every((micro, i) => isResponseTo(micro, returned[i] as Micro));
+  if (!matches) throw new Error(`the transaction at ${operation.index} has a response that does not match its request`);
+  return returned.map((micro) => (micro.f === 'r' ? { ...micro, list: micro.list ?? [] } : micro));
 }
 
-function isAnswer(asked: Micro, answered: Micro): boolean {
-  if (asked.f !== answered.f || asked.key !== answered.key) return false;
-  return asked.f === 'r' || asked.element === (answered as { readonly element: number }).element;
+function isResponseTo(requested: Micro, returned: Micro): boolean {
+  if (requested.f !== returned.f || requested.key !== returned.key) return false;
+  return requested.f === 'r' || requested.element === (returned as { readonly element: number }).element;
 }
 
 function parse(micro: Json, operation: Operation): Micro {
@@ -111,7 +89,7 @@ function isNumbers(value: Json | undefined): value is readonly number[] {
   return Array.isArray(value) && value.every((element) => typeof element === 'number');
 }
 
-/** Throws when an element is appended to a key twice: nothing could be said of who reads it. */
+/** Throws if an element is appended to a key twice, because reads of it would be ambiguous. */
 function writersOf(txns: readonly Txn[]): Writers {
   const writers = new Map<string, Map<number, Writer>>();
   for (const txn of txns) {
@@ -129,19 +107,19 @@ function writersOf(txns: readonly Txn[]): Writers {
   return writers;
 }
 
-/** For a reader: T and the index of its invocation. */
+/** A transaction's name in messages: T and the index of its invocation. */
 export const nameOf = ({ operation }: Txn): string => `T${operation.index}`;
 
-/** For a reader; of long lists only the end. */
+/** Formats a list for messages; a long list is cut to its tail. */
 export function show(list: readonly number[]): string {
   return list.length <= SHOWN_MAX ? `[${list.join(' ')}]` : `[… ${list.slice(-SHOWN_MAX).join(' ')}]`;
 }
 
 const SHOWN_MAX = 12;
 
-// What single reads show: contradictions to the transaction itself, and elements that must not be seen.
+// Anomalies visible in a single read: it contradicts its own transaction, or shows elements that must not be visible.
 
-/** `internal`: one of each transaction. */
+/** Reports at most one `internal` anomaly per transaction. */
 function findInternal(txns: readonly Txn[], findings: Findings): void {
   for (const txn of txns) {
     const message = txn.operation.type === 'ok' ? contradiction(txn) : undefined;
@@ -149,7 +127,7 @@ function findInternal(txns: readonly Txn[], findings: Findings): void {
   }
 }
 
-/** What a transaction knows of a list: all of it once it has read it, else how it must end. */
+/** What a transaction knows about a list: the whole list once it has read it, otherwise the suffix that it appended. */
 interface Known {
   readonly list: readonly number[];
   readonly isWhole: boolean;
@@ -167,7 +145,7 @@ function contradiction(txn: Txn): string | undefined {
     const matches = isWhole ? isSame(read, list) : isSame(read.slice(Math.max(0, read.length - list.length)), list);
     if (!matches) {
       const must = isWhole ? `must be ${show(list)}` : `must end with its own ${show(list)}`;
-      return `${nameOf(txn)} read ${show(read)} of ${micro.key}: by what it did before, it ${must}`;
+      return `${nameOf(txn)} read ${show(read)} of ${micro.key}: given its earlier operations, the list ${must}`;
     }
     known.set(micro.key, { list: read, isWhole: true });
   }
@@ -178,13 +156,13 @@ function isSame(a: readonly number[], b: readonly number[]): boolean {
   return a.length === b.length && a.every((element, i) => element === b[i]);
 }
 
-/** `duplicate-element`, `phantom`, `G1a`, `G1b`: each told of the first read that shows an element so. */
+/** Reports `duplicate-element`, `phantom`, `G1a` and `G1b`, each once per element, at the first read that shows it. */
 function findForeign(reads: readonly Read[], writers: Writers, findings: Findings): void {
-  const told = new Set<string>();
+  const reported = new Set<string>();
   const once = (name: string, read: Read, element: number, message: string, writer?: Writer): void => {
     const mark = JSON.stringify([name, read.key, element]);
-    if (told.has(mark)) return;
-    told.add(mark);
+    if (reported.has(mark)) return;
+    reported.add(mark);
     const shownBy = writer === undefined ? [read.txn.operation] : [writer.txn.operation, read.txn.operation];
     const shown = `${nameOf(read.txn)} read ${show(read.list)} of ${read.key}`;
     findings.add(name, `${shown}: ${message}`, shownBy);
@@ -207,7 +185,7 @@ function findForeign(reads: readonly Read[], writers: Writers, findings: Finding
   }
 }
 
-/** `dirty-update`: what a failed transaction appended, and another built on. */
+/** Reports `dirty-update`: a transaction appended after an element of a failed transaction. */
 function findDirtyUpdates(orders: Orders, writers: Writers, findings: Findings): void {
   for (const [key, order] of orders) {
     for (const [at, element] of order.list.entries()) {
@@ -225,7 +203,7 @@ function findDirtyUpdates(orders: Orders, writers: Writers, findings: Findings):
   }
 }
 
-// Lists only grow, so the longest list that was read of a key tells the order of all its versions.
+// Lists only grow, so the longest list read from a key gives the order of all its versions.
 
 interface Read {
   readonly txn: Txn;
@@ -233,32 +211,16 @@ interface Read {
   readonly list: readonly number[];
 }
 
-export interface Order {
-  /** The longest list that was read; empty when there was none. */
-  readonly list: readonly number[];
-  /** Elements of all lists that were read. */
-  readonly seen: ReadonlySet<number>;
-  /** Whether a list is one of the versions. */
-  has(list: readonly number[]): boolean;
-  /** By position: the first element from there on whose transaction did not fail. */
-  readonly next: readonly (Committed | undefined)[];
-}
-
-export interface Committed {
-  readonly element: number;
-  readonly txn: Txn;
-}
-
-export type Orders = ReadonlyMap<string, Order>;
-
-/** Of each key that was read or appended to; lists with an element twice tell no order. */
+/**
+ * The version order of each key that was read or appended to. Lists with duplicate elements are not used for ordering.
+ */
 function ordersOf(reads: readonly Read[], writers: Writers, findings: Findings): Orders {
   const byKey = groupBy(reads, ({ key }) => key);
   const keys = new Set([...writers.keys(), ...byKey.keys()]);
   return new Map([...keys].map((key) => [key, orderOf(byKey.get(key) ?? [], writers.get(key), findings)]));
 }
 
-/** What acknowledged transactions read, in the order of their invocations. */
+/** The reads of acknowledged transactions, in invocation order. */
 function readsOf(txns: readonly Txn[]): Read[] {
   return txns.flatMap((txn) =>
     txn.micros.flatMap((micro) =>
@@ -267,7 +229,7 @@ function readsOf(txns: readonly Txn[]): Read[] {
   );
 }
 
-/** Tells of one pair of contradicting reads of a key: of more there would be no end. */
+/** Reports at most one pair of contradictory reads per key, to avoid a flood of reports. */
 function orderOf(reads: readonly Read[], writers: ReadonlyMap<number, Writer> | undefined, findings: Findings): Order {
   const usable = reads.filter(({ list }) => new Set(list).size === list.length);
   let longest = usable[0];
@@ -302,12 +264,14 @@ function addContradiction(findings: Findings, longest: Read, other: Read): void 
   const shown = (read: Read): string => `${nameOf(read.txn)} read ${show(read.list)}`;
   findings.add(
     'incompatible-order',
-    `of ${other.key} ${shown(other)} and ${shown(longest)}: lists only grow, so one must be the beginning of the other`,
+    `for ${other.key}, ${shown(other)} and ${shown(longest)}: lists only grow, so one must be a prefix of the other`,
     [other.txn.operation, longest.txn.operation],
   );
 }
 
-/** Elements of one transaction, side by side, against the order in which it appended them. */
+/**
+ * Reports adjacent elements of one transaction that were read in the reverse of the order in which it appended them.
+ */
 function findReversed(findings: Findings, read: Read, writers: ReadonlyMap<number, Writer> | undefined): void {
   const at = read.list.findIndex((element, i) => {
     const [before, writer] = [writers?.get(read.list[i - 1] as number), writers?.get(element)];
@@ -323,14 +287,14 @@ function findReversed(findings: Findings, read: Read, writers: ReadonlyMap<numbe
   );
 }
 
-// Cycles in words.
+// Messages that describe cycles.
 
-/** What each name means, for a reader. */
+/** The explanation of each kind of cycle, for messages. */
 const MEANING: Readonly<Record<Cycle['name'], string>> = {
-  G0: 'their appends are mixed',
-  G1c: 'each depends on what the one before did',
-  'G-single': 'one read what had been overtaken',
-  G2: 'they read without each other what the others were about to change',
+  G0: 'their appends are interleaved',
+  G1c: 'each depends on a write of the previous one',
+  'G-single': 'one of them read a stale version',
+  G2: 'several of them read versions that the others overwrote',
 };
 
 function addCycle(findings: Findings, { name, isRealTime, steps }: Cycle, txns: readonly Txn[]): void {
@@ -353,6 +317,6 @@ function wordsOf(step: Step, from: string, to: string): string {
     case 'rw':
       return `${from} read ${step.key} ${step.left === undefined ? 'empty' : `up to ${step.left}`}, without ${step.right}, which ${to} appended`;
     case 'rt':
-      return `${from} was over before ${to} began`;
+      return `${from} ended before ${to} began`;
   }
 }

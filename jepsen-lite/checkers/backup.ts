@@ -1,5 +1,5 @@
-// Snapshots of a cluster: each holds what was acknowledged before it was asked for, and nothing else than the cluster held
-// at its revision. That it holds no half of a transaction is the bank's to judge.
+// Checks cluster snapshots: each must contain every write acknowledged before it was requested, and must match the
+// cluster's state at its revision. The bank checker verifies that a snapshot contains no partial transaction.
 
 import { pair } from '../history/pair.js';
 import type { History, Operation } from '../history/types.js';
@@ -7,10 +7,9 @@ import { Findings } from './findings.js';
 import type { Verdict } from './types.js';
 
 /**
- * Functions: `transfer`, answered with its `revision`; `backup`, answered with that of the snapshot, and whether it is
- * `unconfirmed`: then it may be old; `compare`, of a
- * snapshot with what the cluster says later of its revision, answered with the keys that are `differing`. Anomalies:
- * `stale-backup`, `other-history`.
+ * Operations: `transfer` returns its `revision`. `backup` returns the snapshot's `revision` and whether the snapshot is
+ * `unconfirmed`, in which case it may be stale. `compare` compares a snapshot with a later read of the cluster at the
+ * same revision and returns the `differing` keys. Anomalies: `stale-backup`, `other-history`.
  */
 export function checkBackup(history: History): Verdict {
   const operations = pair(history).filter(({ type }) => type === 'ok');
@@ -36,13 +35,13 @@ function findStale(findings: Findings, backup: Operation, transfers: readonly Op
   const before = transfers.filter(({ endIndex }) => endIndex < backup.index);
   const missing = before.find((transfer) => revisionOf(transfer) > revisionOf(backup));
   if (missing === undefined) return;
-  const message = `a snapshot is of revision ${revisionOf(backup)}, although ${revisionOf(missing)} was acknowledged before it was asked for`;
+  const message = `a snapshot has revision ${revisionOf(backup)}, although ${revisionOf(missing)} was acknowledged before it was requested`;
   findings.add('stale-backup', message, [missing, backup]);
 }
 
 function findDiffering(findings: Findings, comparison: Operation): void {
   const { differing } = comparison.output as { readonly differing: readonly string[] };
   if (differing.length === 0) return;
-  const message = `a snapshot and the cluster tell of revision ${revisionOf(comparison)} in different ways: ${differing.join(', ')}`;
+  const message = `a snapshot and the cluster differ at revision ${revisionOf(comparison)}: ${differing.join(', ')}`;
   findings.add('other-history', message, [comparison]);
 }

@@ -11,7 +11,7 @@ const NAMES = ['a', 'b', 'c', 'd'];
 
 type Mistake = 'half' | 'torn' | 'overdraft' | 'gone' | 'extra' | 'garbled';
 
-/** What each mistake must be called. */
+/** The anomaly that each bug must produce. */
 const MISTAKES: readonly (readonly [Mistake, string])[] = [
   ['half', 'wrong-total'],
   ['torn', 'wrong-total'],
@@ -30,11 +30,11 @@ interface Transfer {
 interface Call {
   readonly process: number;
   readonly transfer: Transfer | undefined;
-  /** Undefined: not carried out yet. */
+  /** Undefined until the call is executed. */
   outcome: { readonly type: 'ok' | 'fail' | 'info'; readonly value: Json } | undefined;
 }
 
-/** A bank that carries out one call after another, and makes one mistake if it is told to. */
+/** A bank that executes calls serially, and exhibits one bug on request. */
 class Bank {
   readonly #random: SimRandom;
   readonly #balances = new Map(NAMES.map((name) => [name, 20]));
@@ -62,7 +62,7 @@ class Bank {
     return { type: 'ok', value };
   }
 
-  /** One of the calls whose outcome is not known happens after all. */
+  /** Belatedly executes one call whose outcome was reported as unknown. */
   carryOutLate(): void {
     const transfer = this.#late.pop();
     if (transfer !== undefined && (this.#balances.get(transfer.from) as number) >= transfer.amount)
@@ -91,7 +91,7 @@ class Bank {
   }
 }
 
-/** Clients that ask at the same time, and a last read of everything. */
+/** Generates a history of concurrent clients, ending with a read of all accounts. */
 function generate(seed: number, mistake?: Mistake): History {
   const random = new SimRandom(seed);
   const bank = new Bank(random);
@@ -150,13 +150,13 @@ function randomTransfer(random: SimRandom): Transfer {
 }
 
 describe('generated histories of a bank', () => {
-  it.each(SEEDS)('seed %i is in order', (seed) => {
+  it.each(SEEDS)('accepts seed %i', (seed) => {
     const verdict = checkBank(generate(seed));
     expect(verdict.anomalies).toEqual([]);
     expect(verdict.stats['reads']).toBeGreaterThan(10);
   });
 
-  describe.each(MISTAKES)('mistake: %s', (mistake, name) => {
+  describe.each(MISTAKES)('bug: %s', (mistake, name) => {
     it.each(SEEDS)(`is found as ${name} with seed %i`, (seed) => {
       const verdict = checkBank(generate(seed, mistake));
       expect(verdict.valid).toBe(false);
@@ -164,7 +164,7 @@ describe('generated histories of a bank', () => {
     });
   });
 
-  it('is the same with the same seed', () => {
+  it('gives the same verdict for the same seed', () => {
     expect(checkBank(generate(7, 'half'))).toEqual(checkBank(generate(7, 'half')));
   });
 });

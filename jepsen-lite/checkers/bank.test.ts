@@ -23,8 +23,8 @@ const GOOD: readonly [shows: string, steps: readonly Step[], options?: BankOptio
   ['nothing happens', []],
   ['one read', [read(0, START)]],
   ['a transfer between two reads', [read(0, START), moved(10, 'a', 'c', 5), read(20, SHARED)]],
-  ['a read during a transfer, of before', [read(0, START), moved(10, 'a', 'c', 5), read(12, START)]],
-  ['a read during a transfer, of after', [read(0, START), moved(10, 'a', 'c', 5), read(12, SHARED)]],
+  ['a read during a transfer that sees the old balances', [read(0, START), moved(10, 'a', 'c', 5), read(12, START)]],
+  ['a read during a transfer that sees the new balances', [read(0, START), moved(10, 'a', 'c', 5), read(12, SHARED)]],
   ['a transfer that failed', [read(0, START), fail('transfer', 10, 15, transfer('c', 'a', 5), 'x'), read(20, START)]],
   [
     'an unknown transfer that happened',
@@ -36,7 +36,7 @@ const GOOD: readonly [shows: string, steps: readonly Step[], options?: BankOptio
   ],
   ['an account emptied to zero', [read(0, START), moved(10, 'a', 'c', 10), read(20, { a: 0, b: 10, c: 10 })]],
   ['a read that failed', [read(0, START), fail('read', 10, 15, null, 'unavailable')]],
-  ['a read without an answer', [read(0, START), info('read', 10, 15, null)]],
+  ['a read without a response', [read(0, START), info('read', 10, 15, null)]],
   ['accounts in another order', [read(0, START), read(10, { c: 0, a: 10, b: 10 })]],
   ['the total and the accounts that were given', [read(0, START)], { total: 20, accounts: ['a', 'b', 'c'] }],
   ['debts, where they are allowed', [read(0, START), read(10, { a: 25, b: 0, c: -5 })], { negativeAllowed: true }],
@@ -44,7 +44,7 @@ const GOOD: readonly [shows: string, steps: readonly Step[], options?: BankOptio
 
 const BAD: readonly [shows: string, steps: readonly Step[], found: [string, number[]][], options?: BankOptions][] = [
   ['money is lost', [read(0, START), read(10, { a: 5, b: 10, c: 0 })], [['wrong-total', [0, 1]]]],
-  ['money is made', [read(0, START), read(10, { a: 10, b: 10, c: 5 })], [['wrong-total', [0, 1]]]],
+  ['money is created', [read(0, START), read(10, { a: 10, b: 10, c: 5 })], [['wrong-total', [0, 1]]]],
   [
     'a read halfway through a transfer',
     [read(0, START), moved(10, 'a', 'c', 5), read(12, { ...START, a: 5 }), read(20, SHARED)],
@@ -68,10 +68,10 @@ const BAD: readonly [shows: string, steps: readonly Step[], found: [string, numb
     ],
   ],
   ['nothing at all is read', [read(0, START), read(10, {})], [['missing-account', [0, 1]]]],
-  ['a balance that is no number', [read(0, START), read(10, { ...START, c: null })], [['bad-balance', [1]]]],
+  ['a non-numeric balance', [read(0, START), read(10, { ...START, c: null })], [['bad-balance', [1]]]],
   ['a balance that is not a number', [read(0, START), read(10, { ...START, c: Number.NaN })], [['bad-balance', [1]]]],
   ['balances as text', [read(0, { a: '10' }), read(10, START)], [['bad-balance', [0]]]],
-  ['another total than was given', [read(0, START)], [['wrong-total', [0]]], { total: 30 }],
+  ['a total that differs from the configured one', [read(0, START)], [['wrong-total', [0]]], { total: 30 }],
   ['an account that was not given', [read(0, START)], [['unknown-account', [0]]], { accounts: ['a', 'b'] }],
   ['a given account missing', [read(0, START)], [['missing-account', [0]]], { accounts: ['a', 'b', 'c', 'd'] }],
   [
@@ -97,11 +97,9 @@ describe('bank', () => {
     expect(judged.found).toEqual(found);
   });
 
-  it('says what it saw', () => {
+  it('describes the anomaly in its message', () => {
     const { verdict } = judge(bank(), [read(0, START), moved(10, 'a', 'c', 5), read(20, { ...START, a: 5 })]);
-    expect(verdict.anomalies[0]?.message).toBe(
-      'a read shows 15 in all accounts together instead of 20: transfers only move money',
-    );
+    expect(verdict.anomalies[0]?.message).toBe('a read shows 15 in total instead of 20: transfers only move money');
     expect(verdict.stats).toEqual({
       reads: 2,
       accounts: 3,
@@ -113,7 +111,7 @@ describe('bank', () => {
     });
   });
 
-  it('lists one anomaly of each name before the many of one', () => {
+  it('lists one anomaly of each kind before repeating a kind', () => {
     const many = Array.from({ length: 30 }, (_, i) => read(10 + i * 10, { ...START, a: 9 }));
     const { verdict } = judge(bank(), [read(0, START), ...many, read(900, { a: 10, b: 10 })]);
     expect(verdict.anomalies.map(({ name }) => name).slice(0, 2)).toEqual(['wrong-total', 'missing-account']);
@@ -121,8 +119,8 @@ describe('bank', () => {
     expect(verdict.stats['anomalies']).toBe(31);
   });
 
-  it('refuses histories of something else', () => {
+  it('rejects malformed histories', () => {
     expect(() => judge(bank(), [ok('write', 0, 1, null, null)])).toThrow('the bank has no "write"');
-    expect(() => judge(bank(), [read(0, [1, 2])])).toThrow('not answered with an object');
+    expect(() => judge(bank(), [read(0, [1, 2])])).toThrow('did not return an object');
   });
 });

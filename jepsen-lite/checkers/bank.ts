@@ -1,4 +1,4 @@
-// Bank: transfers move money between accounts, so every read of all of them shows the same total.
+// Bank checker: transfers move money between accounts, so every read of all accounts must show the same total.
 
 import { pair } from '../history/pair.js';
 import type { History, Json, Operation } from '../history/types.js';
@@ -6,11 +6,11 @@ import { Findings } from './findings.js';
 import type { Verdict } from './types.js';
 
 export interface BankOptions {
-  /** What all accounts hold together; without it, what the first read shows. */
+  /** The expected sum of all balances. Default: the sum in the first read. */
   readonly total?: number;
-  /** The accounts that there are; without it, those of the first read. */
+  /** The expected accounts. Default: those in the first read. */
   readonly accounts?: readonly string[];
-  /** Balances below zero are no mistake. */
+  /** Allows negative balances. */
   readonly negativeAllowed?: boolean;
 }
 
@@ -23,14 +23,14 @@ interface Read {
 interface Expected {
   readonly total: number;
   readonly accounts: ReadonlySet<string>;
-  /** The read that shows it, if a read does. */
+  /** The read from which the expectation was taken, if there is one. */
   readonly shownBy: readonly Operation[];
 }
 
 /**
- * Operations: `transfer` {from, to, amount}, and `read`, answered with an object of all accounts and
- * their balances. Anomalies: `wrong-total`, `negative-balance`, `missing-account`, `unknown-account`,
- * `bad-balance` (not a number). Throws on other operations, and on answers that are no objects.
+ * Operations: `transfer` {from, to, amount}, and `read`, which returns an object of all accounts and their balances.
+ * Anomalies: `wrong-total`, `negative-balance`, `missing-account`, `unknown-account`, `bad-balance` (not a number).
+ * Throws on other operations, and on read results that are not objects.
  */
 export function checkBank(history: History, options: BankOptions = {}): Verdict {
   const findings = new Findings();
@@ -57,7 +57,7 @@ function readsOf(operations: readonly Operation[]): Read[] {
   const reads: Read[] = [];
   for (const operation of operations) {
     if (operation.f === 'transfer') continue;
-    if (operation.f !== 'read') throw new Error(`the bank has no "${operation.f}" (at ${operation.index})`);
+    if (operation.f !== 'read') throw new Error(`the bank has no "${operation.f}" operation (at ${operation.index})`);
     if (operation.type === 'ok') reads.push({ operation, balances: balancesOf(operation) });
   }
   return reads;
@@ -65,7 +65,7 @@ function readsOf(operations: readonly Operation[]): Read[] {
 
 function balancesOf({ output, index }: Operation): Map<string, Json> {
   if (output === null || typeof output !== 'object' || Array.isArray(output))
-    throw new Error(`the read at ${index} is not answered with an object of balances`);
+    throw new Error(`the read at ${index} did not return an object of balances`);
   return new Map(Object.entries(output));
 }
 
@@ -84,12 +84,12 @@ function totalOf({ balances }: Read): number {
   return total;
 }
 
-/** Whether there are any: such a read is not judged further. */
+/** Returns true if a balance is not a number; such a read is not checked further. */
 function findBadBalances(findings: Findings, { operation, balances }: Read): boolean {
   const bad = [...balances].filter(([, balance]) => !Number.isFinite(balance));
   if (bad.length === 0) return false;
   const shown = bad.map(([account, balance]) => `${account} as ${JSON.stringify(balance)}`).join(', ');
-  findings.add('bad-balance', `a read shows ${shown}: a balance is a number`, [operation]);
+  findings.add('bad-balance', `a read shows ${shown}: a balance must be a number`, [operation]);
   return true;
 }
 
@@ -97,11 +97,11 @@ function findNegative(findings: Findings, { operation, balances }: Read): void {
   const negative = [...balances].filter(([, balance]) => (balance as number) < 0);
   if (negative.length === 0) return;
   const shown = negative.map(([account, balance]) => `${account} at ${balance}`).join(', ');
-  const message = `a read shows ${shown}: no transfer may take more than there is`;
+  const message = `a read shows ${shown}: no transfer may overdraw an account`;
   findings.add('negative-balance', message, [operation]);
 }
 
-/** Whether there are any: the total of other accounts says nothing more. */
+/** Returns true if accounts are missing or unknown, in which case the total is meaningless. */
 function findOtherAccounts(findings: Findings, { operation, balances }: Read, expected: Expected): boolean {
   const missing = [...expected.accounts].filter((account) => !balances.has(account));
   const unknown = [...balances.keys()].filter((account) => !expected.accounts.has(account));
@@ -116,6 +116,6 @@ function findOtherAccounts(findings: Findings, { operation, balances }: Read, ex
 function findWrongTotal(findings: Findings, read: Read, expected: Expected): void {
   const total = totalOf(read);
   if (total === expected.total) return;
-  const message = `a read shows ${total} in all accounts together instead of ${expected.total}: transfers only move money`;
+  const message = `a read shows ${total} in total instead of ${expected.total}: transfers only move money`;
   findings.add('wrong-total', message, [...expected.shownBy, read.operation]);
 }

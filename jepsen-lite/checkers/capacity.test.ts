@@ -13,17 +13,17 @@ const lost = (atMs: number, token: number): Step => seen('lost', atMs, { lock: '
 
 const GOOD: readonly [shows: string, steps: readonly Step[]][] = [
   ['as many holders as there are permits', [acquire(0, 1, 5), acquire(0, 1, 6)]],
-  ['one goes, one comes', [acquire(0, 1, 5), acquire(0, 1, 6), release(4, 5, 5), acquire(2, 6, 7)]],
+  ['a holder releases and another acquires', [acquire(0, 1, 5), acquire(0, 1, 6), release(4, 5, 5), acquire(2, 6, 7)]],
   [
-    'the next one before the release is acknowledged',
+    'the next holder before the release is acknowledged',
     [acquire(0, 1, 5), acquire(0, 1, 6), release(4, 9, 6), acquire(2, 5, 7)],
   ],
   [
-    'the next one at the moment of the release',
+    'the next holder at the moment of the release',
     [acquire(0, 1, 5), acquire(0, 1, 6), release(4, 9, 6), acquire(2, 4, 7)],
   ],
   [
-    'one that was told of its loss',
+    'a holder that was notified of its loss',
     [acquire(0, 1, 5), acquire(0, 1, 6), lost(3, 5), acquire(2, 4, 7), release(8, 9, 5)],
   ],
   ['many readers', [read(0, 1, 5), read(0, 2, 6), read(0, 3, 7), read(0, 4, 8)]],
@@ -32,7 +32,7 @@ const GOOD: readonly [shows: string, steps: readonly Step[]][] = [
   ['one writer after another', [write(0, 1, 5), release(3, 4, 5), write(1, 5, 6), release(6, 7, 6), write(1, 8, 7)]],
   ['two locks', [acquire(0, 1, 5), acquire(0, 1, 6), acquire(0, 1, 5, 1, 2, 'b'), acquire(0, 1, 6, 1, 2, 'b')]],
   [
-    'one that was refused',
+    'a rejected acquisition',
     [acquire(0, 1, 5), acquire(0, 1, 6), fail('acquire', 2, 3, { lock: 'a', takes: 1, room: 2 }, 'taken')],
   ],
   [
@@ -42,15 +42,19 @@ const GOOD: readonly [shows: string, steps: readonly Step[]][] = [
 ];
 
 const BAD: readonly [shows: string, by: number[], steps: readonly Step[]][] = [
-  ['one more than there are permits', [0, 1, 2], [acquire(0, 1, 5), acquire(0, 2, 6), acquire(0, 3, 7)]],
-  ['one more for a moment', [0, 1, 3], [acquire(0, 1, 5), acquire(0, 1, 6), release(5, 6, 5), acquire(2, 4, 7)]],
+  ['more holders than permits', [0, 1, 2], [acquire(0, 1, 5), acquire(0, 2, 6), acquire(0, 3, 7)]],
   [
-    'one that comes when the wrong one has gone',
+    'one holder too many for a moment',
+    [0, 1, 3],
+    [acquire(0, 1, 5), acquire(0, 1, 6), release(5, 6, 5), acquire(2, 4, 7)],
+  ],
+  [
+    'a new holder after a release by a non-holder',
     [0, 1, 3],
     [acquire(0, 1, 5), acquire(0, 1, 6), release(2, 3, 9), acquire(2, 4, 7)],
   ],
   [
-    'one that was told of its loss too late',
+    'a holder that was notified of its loss too late',
     [0, 1, 3],
     [acquire(0, 1, 5), acquire(0, 1, 6), lost(5, 5), acquire(2, 4, 7)],
   ],
@@ -68,7 +72,7 @@ const BAD: readonly [shows: string, by: number[], steps: readonly Step[]][] = [
     [write(0, 1, 5), release(3, 4, 5), write(1, 5, 6), read(1, 6, 7)],
   ],
   [
-    'too many of the other lock',
+    'too many holders of a second lock',
     [1, 2, 3],
     [acquire(0, 1, 5), acquire(0, 1, 5, 1, 2, 'b'), acquire(0, 2, 6, 1, 2, 'b'), acquire(0, 3, 7, 1, 2, 'b')],
   ],
@@ -79,16 +83,16 @@ const BAD: readonly [shows: string, by: number[], steps: readonly Step[]][] = [
   ],
 ];
 
-describe('locks that several may hold', () => {
-  it.each(GOOD)('%s', (_, steps) => {
+describe('the shared-lock checker', () => {
+  it.each(GOOD)('accepts: %s', (_, steps) => {
     expect(judge(checkCapacity, steps).found).toEqual([]);
   });
 
-  it.each(BAD)('not: %s', (_, by, steps) => {
+  it.each(BAD)('finds: %s', (_, by, steps) => {
     expect(judge(checkCapacity, steps).found).toEqual([['too-many-holders', by]]);
   });
 
-  it('refuses histories of something else', () => {
-    expect(() => judge(checkCapacity, [seen('write', 0, { lock: 'a' })])).toThrow('no operation on locks');
+  it('rejects histories of other workloads', () => {
+    expect(() => judge(checkCapacity, [seen('write', 0, { lock: 'a' })])).toThrow('not a shared-lock operation');
   });
 });

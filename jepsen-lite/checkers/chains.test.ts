@@ -13,13 +13,13 @@ const GOOD: readonly [shows: string, steps: readonly Step[]][] = [
   ['nothing happens', []],
   ['no write at all', [last(null, 0)]],
   ['one write', [replace(0, 'a', null, 2), last('a', 1)]],
-  ['one after another', [replace(0, 'a', null, 2), replace(10, 'b', 'a', 3), last('b', 2)]],
-  ['answers in another order', [replace(10, 'b', 'a', 3), replace(12, 'a', null, 2), last('b', 2)]],
+  ['sequential writes', [replace(0, 'a', null, 2), replace(10, 'b', 'a', 3), last('b', 2)]],
+  ['responses out of order', [replace(10, 'b', 'a', 3), replace(12, 'a', null, 2), last('b', 2)]],
   ['two chains', [replace(0, 'a', null, 2), replace(10, 'b', null, 3, 1), last('a', 1)]],
   ['a refusal', [replace(0, 'a', null, 2), refused(10, 'b'), replace(20, 'c', 'a', 3), last('c', 2)]],
   ['an open write that was replaced', [unsure(0, 'a'), replace(10, 'b', 'a', 3), last('b', 2)]],
   ['an open write that came last', [replace(0, 'a', null, 2), unsure(10, 'b'), last('b', 2)]],
-  ['an open write that never was', [replace(0, 'a', null, 2), unsure(10, 'b'), last('a', 1)]],
+  ['an open write that was never applied', [replace(0, 'a', null, 2), unsure(10, 'b'), last('a', 1)]],
   [
     'an open write that another open one replaced',
     [unsure(0, 'a'), unsure(2, 'b'), replace(10, 'c', 'b', 4), last('c', 3)],
@@ -39,26 +39,34 @@ const BAD: readonly [shows: string, steps: readonly Step[], found: string[]][] =
   ],
   ['a write takes effect twice in a row', [replace(0, 'a', null, 2), last('a', 2)], ['wrong-count']],
   [
-    'two first ones',
+    'two writes that both claim to be first',
     [replace(0, 'a', null, 2), replace(10, 'b', null, 3), last('b', 2)],
     ['replaced-twice', 'out-of-order'],
   ],
-  ['a refused one was there', [refused(0, 'a'), replace(10, 'b', 'a', 3), last('b', 2)], ['unknown-value']],
+  [
+    'the value of a rejected write appears',
+    [refused(0, 'a'), replace(10, 'b', 'a', 3), last('b', 2)],
+    ['unknown-value'],
+  ],
   ['a value from nowhere', [replace(0, 'a', 'z', 2), last('a', 2)], ['unknown-value']],
-  ['one of another chain', [replace(0, 'a', null, 2, 1), replace(10, 'b', 'a', 3), last('b', 2)], ['unknown-value']],
+  [
+    'a value from another chain',
+    [replace(0, 'a', null, 2, 1), replace(10, 'b', 'a', 3), last('b', 2)],
+    ['unknown-value'],
+  ],
   [
     'a write is lost',
     [replace(0, 'a', null, 2), replace(10, 'b', null, 3), last('b', 1)],
     ['replaced-twice', 'out-of-order', 'wrong-count'],
   ],
   [
-    'a revision that is not its own',
+    'a write with a wrong revision',
     [replace(0, 'a', null, 2), replace(10, 'b', 'a', 9), replace(20, 'c', 'b', 4), last('c', 3)],
     ['out-of-order'],
   ],
   ['the count is too small', [replace(0, 'a', null, 2), replace(10, 'b', 'a', 3), last('b', 1)], ['wrong-count']],
   [
-    'more than the open ones explain',
+    'a count higher than the open writes explain',
     [unsure(0, 'a'), unsure(2, 'b'), replace(10, 'c', 'b', 5), last('c', 4)],
     ['wrong-count'],
   ],
@@ -69,7 +77,7 @@ describe('chains', () => {
     expect(judge(checkChains, steps).found).toEqual([]);
   });
 
-  it.each(BAD)('are not: %s', (_, steps, found) => {
+  it.each(BAD)('are invalid: %s', (_, steps, found) => {
     const names = judge(checkChains, steps).found.map(([name]) => name);
     expect([...new Set(names)].sort()).toEqual([...found].sort());
   });

@@ -1,5 +1,5 @@
-// Chains of values: each write tells which value it replaced, and at which revision. So a write that took effect twice, or
-// was answered with what is not true, leaves a place where the chain forks, or breaks.
+// Checks chains of values. Each write returns the value that it replaced and its revision, so a write that was applied
+// twice, or got a wrong response, forks or breaks the chain.
 
 import { pair } from '../history/pair.js';
 import type { History, Json, Operation } from '../history/types.js';
@@ -18,13 +18,13 @@ interface Last {
   readonly operation: Operation;
   readonly chain: number;
   readonly last: string | null;
-  /** Of all writes that took effect. */
+  /** Number of writes that took effect. */
   readonly count: number;
 }
 
 /**
- * Operations: `replace` {chain, value}, answered with {chain, value, revision, replaced}; values are unique, and `replaced`
- * is null for the first. `last` {chain}, answered with {chain, last, count}, after all others. Anomalies:
+ * Operations: `replace` {chain, value} returns {chain, value, revision, replaced}; values are unique, and `replaced` is
+ * null for the first write. `last` {chain} runs after all others and returns {chain, last, count}. Anomalies:
  * `replaced-twice`, `unknown-value`, `out-of-order`, `wrong-count`. Throws on other operations.
  */
 export function checkChains(history: History): Verdict {
@@ -41,7 +41,7 @@ export function checkChains(history: History): Verdict {
       const { chain, value } = input as { chain: number; value: string };
       if (type !== 'fail') known.set(`${chain}/${value}`, operation);
       if (type === 'ok') writes.push({ operation, ...(output as unknown as Omit<Replaced, 'operation'>) });
-    } else throw new Error(`chains have no "${f}" (at ${index})`);
+    } else throw new Error(`chains have no "${f}" operation (at ${index})`);
   }
   const chains = new Set([...writes, ...lasts].map(({ chain }) => chain));
   for (const chain of chains) {
@@ -64,12 +64,12 @@ const nameOf = (value: Json): string => (value === null ? 'nothing' : String(val
 function findUnknown(findings: Findings, writes: readonly Replaced[], known: ReadonlyMap<string, Operation>): void {
   for (const { chain, replaced, value, operation } of writes) {
     if (replaced === null || known.has(`${chain}/${replaced}`)) continue;
-    const message = `chain ${chain}: ${value} replaced ${replaced}, which nobody can have written`;
+    const message = `chain ${chain}: ${value} replaced ${replaced}, which cannot have been written`;
     findings.add('unknown-value', message, [operation]);
   }
 }
 
-/** What is replaced is gone: it can be there again only if its write took effect again. */
+/** A value can be replaced twice only if its write was applied twice. */
 function findForks(findings: Findings, writes: readonly Replaced[]): void {
   const by = new Map<string | null, Replaced>();
   for (const write of writes) {
@@ -82,13 +82,16 @@ function findForks(findings: Findings, writes: readonly Replaced[]): void {
   }
 }
 
-/** By revision each write replaced the one right before it, unless that one's outcome is open. */
+/**
+ * In revision order, each write must replace its predecessor's value, unless it replaced a write with an unknown
+ * outcome.
+ */
 function findDisorder(findings: Findings, writes: readonly Replaced[]): void {
   const revisions = new Map(writes.map(({ value, revision }) => [value, revision]));
   for (const [at, write] of writes.entries()) {
     const before = writes[at - 1];
     const of = write.replaced === null ? 0 : revisions.get(write.replaced);
-    // One whose outcome is open stands between them.
+    // If `of` is undefined, a write with an unknown outcome lies between the two.
     if (of === undefined || before === undefined || of === before.revision) continue;
     const { chain, value, revision, replaced } = write;
     const message = `chain ${chain}: ${value} replaced ${nameOf(replaced)} at ${revision}, but ${before.value} came between, at ${before.revision}`;
@@ -96,7 +99,7 @@ function findDisorder(findings: Findings, writes: readonly Replaced[]): void {
   }
 }
 
-/** Every value that was seen stands for one write; of those whose outcome is open some may have been there unseen. */
+/** Each observed value accounts for one write. Writes with an unknown outcome may also have been applied unobserved. */
 function findWrongCount(
   findings: Findings,
   writes: readonly Replaced[],
@@ -108,6 +111,6 @@ function findWrongCount(
   seen.delete(null);
   const unseen = unsure.filter((value) => !seen.has(value)).length;
   if (count >= seen.size && count <= seen.size + unseen) return;
-  const message = `chain ${chain}: ${count} writes took effect, and ${seen.size} values were there`;
+  const message = `chain ${chain}: ${count} writes took effect, but ${seen.size} values were observed`;
   findings.add('wrong-count', message, [operation]);
 }

@@ -12,7 +12,7 @@ interface Term {
   readonly token: number;
   readonly fromMs: number;
   readonly untilMs: number;
-  /** Of unknown outcome: the candidate never learnt that it led. */
+  /** False if the campaign's outcome is unknown, so the candidate never learned that it led. */
   readonly isKnown: boolean;
   readonly steps: readonly Step[];
 }
@@ -30,7 +30,7 @@ function termsOf(random: SimRandom): Term[] {
     const input = { election: ELECTION, candidate };
     const askedMs = Math.max(0, fromMs - random.float() * 90);
     const id = { election: ELECTION, token };
-    // The first and the last are known: something to plant with always is.
+    // The first and last terms are always known, so that there is something to plant anomalies with.
     const isKnown = i === 0 || i === TERMS - 1 || random.float() < 0.8;
     const steps: Step[] = isKnown
       ? [ok('campaign', askedMs, fromMs, input, { ...input, token }), endOf(random, id, untilMs)]
@@ -45,7 +45,7 @@ function endOf(random: SimRandom, id: { election: string; token: number }, atMs:
   return random.float() < 0.4 ? seen('lost', atMs, id) : ok('resign', atMs, atMs + random.float() * 9, id, id);
 }
 
-/** Queries whose answers are of a moment within them. */
+/** Generates queries, each returning the leader at some instant during the query. */
 function queriesOf(random: SimRandom, terms: readonly Term[]): Step[] {
   const steps: Step[] = [];
   const endMs = terms.at(-1)!.untilMs;
@@ -87,7 +87,7 @@ function campaign(startMs: number, endMs: number, candidate: string, token: numb
 
 const END_MS = 100_000;
 
-/** Each returns steps more, of which the last must not be. */
+/** Each entry returns extra steps, the last of which is an anomaly. */
 const PLANTS: readonly [what: string, name: string, exclusion: boolean, plant: (a: Term, b: Term) => Step[]][] = [
   ['a token given twice', 'token-reused', false, (a) => [campaign(END_MS, END_MS + 1, 'again', a.token)]],
   ['a token that is too small', 'token-order', false, (a) => [campaign(END_MS, END_MS + 1, 'small', a.token - 0.5)]],
@@ -105,9 +105,9 @@ const PLANTS: readonly [what: string, name: string, exclusion: boolean, plant: (
     (a, b) => [observe(END_MS, 9, { candidate: a.candidate, token: b.token })],
   ],
   ['a leader before it campaigned', 'phantom-leader', false, (a, b) => [observe(a.fromMs, 9, b)]],
-  ['an answer that is out of date', 'stale-leader', false, (a, b) => [leader(b.fromMs + 1, b.fromMs + 2, a)]],
+  ['a stale query result', 'stale-leader', false, (a, b) => [leader(b.fromMs + 1, b.fromMs + 2, a)]],
   [
-    'an answer that shows who has resigned',
+    'a query that returns a resigned leader',
     'resigned-leader',
     false,
     () => {
@@ -118,7 +118,7 @@ const PLANTS: readonly [what: string, name: string, exclusion: boolean, plant: (
     },
   ],
   [
-    'two who lead at once',
+    'two leaders at once',
     'two-leaders',
     true,
     (_, b) => [campaign(b.fromMs, (b.fromMs + b.untilMs) / 2, 'second', b.token + 0.5)],
@@ -126,7 +126,7 @@ const PLANTS: readonly [what: string, name: string, exclusion: boolean, plant: (
 ];
 
 describe('generated histories of elections', () => {
-  it.each(SEEDS)('seed %i: valid as it was', (seed) => {
+  it.each(SEEDS)('accepts seed %i unmodified', (seed) => {
     const steps = valid(new SimRandom(seed)).steps;
     for (const exclusion of [false, true]) {
       expect(judge(checkElection({ exclusion }), steps).verdict.anomalies).toEqual([]);
@@ -138,7 +138,7 @@ describe('generated histories of elections', () => {
       const random = new SimRandom(seed);
       const { terms, steps } = valid(random);
       const known = terms.filter(({ isKnown }) => isKnown);
-      // Far enough apart that nobody campaigned for the later one while the earlier one won.
+      // Far enough apart that the later campaign does not overlap the earlier one.
       const early = known[random.below(4)] as Term;
       const late = known[known.length - 1 - random.below(4)] as Term;
       const all = [...steps, ...plant(early, late)];

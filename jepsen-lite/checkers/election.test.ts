@@ -16,8 +16,14 @@ const unknown = (atMs: number, candidate: string): Step =>
 
 const GOOD: readonly [shows: string, steps: readonly Step[]][] = [
   ['one leader after another', [campaign(0, 1, 'p', 5), resign(2, 3, 5), campaign(4, 5, 'q', 9), resign(6, 7, 9)]],
-  ['one who waits for the other to resign', [campaign(0, 1, 'p', 5), campaign(0, 15, 'q', 9), resign(10, 20, 5)]],
-  ['one who leads when the other was told of its loss', [campaign(0, 1, 'p', 5), lost(10, 5), campaign(2, 11, 'q', 9)]],
+  [
+    'a candidate that waits for the leader to resign',
+    [campaign(0, 1, 'p', 5), campaign(0, 15, 'q', 9), resign(10, 20, 5)],
+  ],
+  [
+    'a new leader after the old one was notified of its loss',
+    [campaign(0, 1, 'p', 5), lost(10, 5), campaign(2, 11, 'q', 9)],
+  ],
   [
     'queries that show the present leader, and nobody',
     [campaign(0, 1, 'p', 5), leader(2, 3, 'p', 5), resign(4, 5, 5), leader(6, 7, null, null)],
@@ -27,14 +33,14 @@ const GOOD: readonly [shows: string, steps: readonly Step[]][] = [
     [campaign(0, 1, 'p', 5), lost(3, 5), leader(4, 9, 'p', 5), campaign(5, 6, 'q', 9)],
   ],
   ['a query that shows a leader who is resigning', [campaign(0, 1, 'p', 5), resign(2, 10, 5), leader(3, 12, 'p', 5)]],
-  ['a query that shows the winner before it is told', [campaign(0, 9, 'p', 5), leader(2, 3, 'p', 5)]],
-  ['a leader that never learns of it', [unknown(0, 'p'), leader(2, 3, 'p', 5), observe(4, 1, 'p', 5)]],
+  ['a query that shows the winner before its campaign returns', [campaign(0, 9, 'p', 5), leader(2, 3, 'p', 5)]],
+  ['a leader that never learns that it won', [unknown(0, 'p'), leader(2, 3, 'p', 5), observe(4, 1, 'p', 5)]],
   [
     'a leader whose campaign timed out',
     [fail('campaign', 0, 10, { election: 'e', candidate: 'p' }, 'timed out'), observe(4, 1, 'p', 5)],
   ],
   [
-    'a place that was given up, came back, and was made its own by the same process',
+    'an abandoned candidate key that reappears and is adopted by the same process',
     [
       fail('campaign', 0, 1, { election: 'e', candidate: 'p1' }, 'timed out'),
       { ...campaign(2, 9, 'p2', 5), process: 0 },
@@ -59,11 +65,11 @@ const GOOD: readonly [shows: string, steps: readonly Step[]][] = [
     [campaign(0, 1, 'p', 5), observe(2, 1, 'p', 5), observe(3, 1, 'p', 5)],
   ],
   [
-    'an observer that begins after others are over',
+    'an observer that starts after earlier leaders have ended',
     [campaign(0, 1, 'p', 5), resign(2, 3, 5), campaign(4, 5, 'q', 9), observe(6, 1, 'q', 9)],
   ],
   [
-    'elections of their own',
+    'independent elections',
     [
       campaign(0, 1, 'p', 9),
       campaign(2, 3, 'q', 5, 'f'),
@@ -103,7 +109,7 @@ const BAD: readonly [shows: string, found: [string, number[]], steps: readonly S
     ['observe-order', [3, 4]],
     [campaign(0, 1, 'p', 5), lost(2, 5), campaign(1, 3, 'q', 9), observe(4, 1, 'q', 9), observe(5, 1, 'p', 5)],
   ],
-  ['a leader nobody knows', ['phantom-leader', [1]], [campaign(0, 1, 'p', 5), observe(2, 1, 'q', 9)]],
+  ['a leader that never campaigned', ['phantom-leader', [1]], [campaign(0, 1, 'p', 5), observe(2, 1, 'q', 9)]],
   [
     'a leader with the token of another',
     ['phantom-leader', [0, 2]],
@@ -122,41 +128,41 @@ const BAD: readonly [shows: string, found: [string, number[]], steps: readonly S
     [campaign(0, 1, 'p', 5), lost(2, 5), campaign(0, 3, 'q', 9), leader(4, 5, 'p', 5)],
   ],
   [
-    'a query that goes behind another',
+    'a query result older than an earlier one',
     ['stale-leader', [3, 4]],
     [campaign(0, 1, 'p', 5), lost(2, 5), unknown(1, 'q'), leader(3, 4, 'q', 9), leader(5, 6, 'p', 5)],
   ],
   [
-    'a query that goes behind what was observed',
+    'a query result older than an earlier observation',
     ['stale-leader', [3, 4]],
     [campaign(0, 1, 'p', 5), lost(2, 5), unknown(1, 'q'), observe(3, 1, 'q', 9), leader(5, 6, 'p', 5)],
   ],
   [
-    'a query that shows who has resigned',
+    'a query that returns a resigned leader',
     ['resigned-leader', [1, 2]],
     [campaign(0, 1, 'p', 5), resign(2, 3, 5), leader(4, 5, 'p', 5)],
   ],
   [
-    'two who were told in turn',
+    'two overlapping leaders',
     ['two-leaders', [0, 1, 2]],
     [campaign(0, 1, 'p', 5), campaign(2, 3, 'q', 9), resign(4, 5, 5)],
     { exclusion: true },
   ],
   [
-    'one who is told of its loss too late',
+    'a leader that is notified of its loss too late',
     ['two-leaders', [0, 1, 2]],
     [campaign(0, 1, 'p', 5), campaign(2, 3, 'q', 9), lost(4, 5)],
     { exclusion: true },
   ],
   [
-    'one who is never told of its loss',
+    'a leader that is never notified of its loss',
     ['two-leaders', [0, 1]],
     [campaign(0, 1, 'p', 5), campaign(2, 3, 'q', 9)],
     { exclusion: true },
   ],
 ];
 
-describe('elections that are as they should be', () => {
+describe('valid elections', () => {
   it.each(GOOD)('%s', (_, steps) => {
     for (const exclusion of [false, true]) {
       const { verdict } = judge(checkElection({ exclusion }), steps);
@@ -166,7 +172,7 @@ describe('elections that are as they should be', () => {
   });
 });
 
-describe('elections that break a promise', () => {
+describe('elections that violate a guarantee', () => {
   it.each(BAD)('%s', (_, expected, steps, options) => {
     const { verdict, found } = judge(checkElection(options), steps);
     expect(found).toEqual([expected]);
@@ -174,8 +180,8 @@ describe('elections that break a promise', () => {
   });
 });
 
-describe('both checks of elections', () => {
-  it('tell what they judged', () => {
+describe('both election checkers', () => {
+  it('report statistics', () => {
     const steps = [campaign(0, 1, 'p', 5), leader(2, 3, 'p', 5), observe(4, 1, 'p', 5)];
     const { verdict } = judge(checkElection(), steps);
     expect(verdict.stats).toEqual({ campaigns: 1, queries: 1, observations: 1, ghosts: 0, anomalies: 0 });
@@ -185,13 +191,13 @@ describe('both checks of elections', () => {
     expect(exclusion).toMatchObject({ checker: 'election-exclusion', stats: { beliefs: 1 } });
   });
 
-  it('say once that a leader is a phantom', () => {
+  it('report a phantom leader only once', () => {
     const steps = [observe(2, 1, 'q', 9), observe(3, 2, 'q', 9), leader(4, 5, 'q', 9)];
     expect(judge(checkElection(), steps).found).toEqual([['phantom-leader', [0]]]);
   });
 
-  it('refuse histories of something else', () => {
-    expect(() => judge(checkElection(), [seen('read', 0, {})])).toThrow('no operation on elections');
-    expect(() => judge(checkElection(), [leader(0, 1, 'p', null)])).toThrow('half a leader');
+  it('reject malformed histories', () => {
+    expect(() => judge(checkElection(), [seen('read', 0, {})])).toThrow('not an election operation');
+    expect(() => judge(checkElection(), [leader(0, 1, 'p', null)])).toThrow('only one of candidate and token');
   });
 });

@@ -1,4 +1,4 @@
-// Elections: leaders follow each other in order, and who asks or observes sees no other ones.
+// Election checker: leaders succeed each other in token order, and queries and observers see only real leaders.
 
 import { pair } from '../history/pair.js';
 import type { Operation } from '../history/types.js';
@@ -8,8 +8,8 @@ import type { Checker } from './types.js';
 
 export interface ElectionOptions {
   /**
-   * Judges only whether no two believe to lead at once: holds unless processes stand still, or clocks
-   * are beyond the bound. Without it, what holds always is judged.
+   * Checks only that no two candidates believe they lead at once, which holds unless processes pause or clock drift
+   * exceeds its bound. By default, the properties that always hold are checked.
    */
   readonly exclusion?: boolean;
 }
@@ -17,15 +17,15 @@ export interface ElectionOptions {
 const FUNCTIONS = new Set(['campaign', 'resign', 'lost', 'leader', 'observe']);
 
 /**
- * Operations: `campaign` {election, candidate}, answered with a token; `resign` and `lost` {election,
- * token}; `leader`, a linearizable query, and `observe`, one an event that an observer sees, with
- * {election, candidate, token}, both null when nobody leads.
+ * Operations: `campaign` {election, candidate} returns a token; `resign` and `lost` take {election, token}. `leader` is
+ * a linearizable query and `observe` is one event seen by an observer; both return {election, candidate, token}, with a
+ * null candidate and token if there is no leader.
  */
 export function checkElection(options: ElectionOptions = {}): Checker {
   return (history) => {
     const operations = pair(history);
     for (const { f, index } of operations) {
-      if (!FUNCTIONS.has(f)) throw new Error(`${f} at ${index} is no operation on elections`);
+      if (!FUNCTIONS.has(f)) throw new Error(`${f} at ${index} is not an election operation`);
     }
     const findings = new Findings();
     const acquisitions = acquisitionsOf(operations, 'campaign', 'election');
@@ -46,15 +46,15 @@ export function checkElection(options: ElectionOptions = {}): Checker {
   };
 }
 
-// What others see of an election: leaders that stood for it, later ones after earlier ones.
+// Checks of queries and observations: they show only leaders that campaigned, and in order.
 
-/** An answer to the question who leads, or an observation. */
+/** The result of a leader query, or an observed event. */
 interface Sight {
-  /** Of the election. */
+  /** The election's name. */
   readonly name: string;
-  /** Undefined: nobody led. */
+  /** Undefined if there was no leader. */
   readonly leader: { readonly candidate: string; readonly token: number } | undefined;
-  /** Who observed it; undefined for an answer. */
+  /** The observer; undefined for a query. */
   readonly observer: string | undefined;
   readonly operation: Operation;
 }
@@ -68,7 +68,7 @@ function sightOf(operation: Operation): Sight {
   const candidate = output.textOrNull('candidate');
   const token = output.numberOrNull('token');
   if ((candidate === null) !== (token === null))
-    throw new Error(`${operation.f} at ${operation.index} tells of half a leader`);
+    throw new Error(`${operation.f} at ${operation.index} has only one of candidate and token`);
   return {
     name: output.name('election'),
     leader: candidate === null || token === null ? undefined : { candidate, token },
@@ -78,12 +78,12 @@ function sightOf(operation: Operation): Sight {
 }
 
 /**
- * Each leader that is seen had campaigned; a campaign that was answered explains its own token only.
+ * Every leader that is seen must have campaigned, and an acknowledged campaign accounts for its own token only.
  *
- * Except for ghosts: a client repeats an attempt to enter that got no answer, and the first one may take
- * effect when the place is left already. It has a later token, nobody behind it, and is removed as soon
- * as its client sees it, unless the same process campaigns again and makes the place its own. Returns how
- * many were seen; that they go away, workloads test at their end.
+ * The exception is a ghost: a client retries an unanswered attempt to enter the election, and the first attempt takes
+ * effect after the client has left. A ghost has a later token and no owner. Its client removes it on sight, unless the
+ * same process campaigns again and adopts it. Returns the number of ghosts seen; the workloads check at the end that
+ * they are gone.
  */
 function checkPhantoms(operations: readonly Operation[], sights: readonly Sight[], findings: Findings): number {
   const campaigns = operations.filter(({ f }) => f === 'campaign');
@@ -97,23 +97,23 @@ function checkPhantoms(operations: readonly Operation[], sights: readonly Sight[
     const known = campaign.type === 'ok' ? byToken : byCandidate;
     if (!known.has(key)) known.set(key, campaign);
   }
-  const answered = new Map<string, { readonly token: number; readonly campaign: Operation }>();
+  const acknowledged = new Map<string, { readonly token: number; readonly campaign: Operation }>();
   for (const campaign of campaigns) {
     if (campaign.type !== 'ok') continue;
     const id = idOf(inputOf(campaign).name('election'), inputOf(campaign).text('candidate'));
-    answered.set(id, { token: outputOf(campaign).number('token'), campaign });
+    acknowledged.set(id, { token: outputOf(campaign).number('token'), campaign });
   }
   const ghosts = new Set<string>();
-  const said = new Set<string>();
+  const reported = new Set<string>();
   for (const { name, leader, operation } of sights) {
     if (leader === undefined) continue;
     const { candidate, token } = leader;
     const winner = byToken.get(idOf(name, token));
     const campaign = winner ?? byCandidate.get(idOf(name, candidate));
-    const isHis = campaign !== undefined && inputOf(campaign).text('candidate') === candidate;
-    if (isHis && campaign.index < operation.endIndex) continue;
+    const isOwnCampaign = campaign !== undefined && inputOf(campaign).text('candidate') === candidate;
+    if (isOwnCampaign && campaign.index < operation.endIndex) continue;
     const id = idOf(name, token) + candidate;
-    const first = answered.get(idOf(name, candidate));
+    const first = acknowledged.get(idOf(name, candidate));
     const isLater = first !== undefined && first.token < token && first.campaign.endIndex < operation.endIndex;
     const gaveUp = byCandidate.get(idOf(name, candidate));
     const isLeft = isLater || (gaveUp !== undefined && gaveUp.index < operation.endIndex);
@@ -122,9 +122,9 @@ function checkPhantoms(operations: readonly Operation[], sights: readonly Sight[
       ghosts.add(id);
       continue;
     }
-    if (said.has(id)) continue;
-    said.add(id);
-    const what = isHis ? 'before it campaigned' : 'and no campaign of it had this token';
+    if (reported.has(id)) continue;
+    reported.add(id);
+    const what = isOwnCampaign ? 'before it campaigned' : 'but none of its campaigns had this token';
     const message = `${candidate} was seen to lead ${name} with token ${token}, ${what}`;
     findings.add('phantom-leader', message, winner === undefined ? [operation] : [winner, operation]);
   }
@@ -133,7 +133,7 @@ function checkPhantoms(operations: readonly Operation[], sights: readonly Sight[
 
 const idOf = (name: string, of: string | number): string => JSON.stringify([name, of]);
 
-/** What one observer sees never goes back. */
+/** The tokens that one observer sees must never decrease. */
 function checkObservers(sights: readonly Sight[], findings: Findings): void {
   const newest = new Map<string, { readonly token: number; readonly operation: Operation }>();
   for (const { name, leader, observer, operation } of sights) {
@@ -147,7 +147,7 @@ function checkObservers(sights: readonly Sight[], findings: Findings): void {
   }
 }
 
-/** An answer does not show a leader older than what was known before the question. */
+/** A query must not return a leader older than one that was known before the query began. */
 function checkStale(acquisitions: readonly Acquisition[], sights: readonly Sight[], findings: Findings): void {
   const sightsByName = byName(sights);
   const won = byName(acquisitions);
@@ -158,13 +158,13 @@ function checkStale(acquisitions: readonly Acquisition[], sights: readonly Sight
       const before = newest.before(operation);
       if (observer !== undefined || leader === undefined) continue;
       if (before === undefined || before.token <= leader.token) continue;
-      const message = `${name} was said to be led with token ${leader.token}, after one with token ${before.token} led`;
+      const message = `a query of ${name} returned token ${leader.token} after a leader with token ${before.token} was known`;
       findings.add('stale-leader', message, [before.operation, operation]);
     }
   }
 }
 
-/** An answer does not show a leader whose resignation was acknowledged before the question. */
+/** A query must not return a leader whose resignation was acknowledged before the query began. */
 function checkResigned(operations: readonly Operation[], sights: readonly Sight[], findings: Findings): void {
   const resigned = new Map<string, Operation>();
   for (const operation of operations) {
@@ -177,7 +177,7 @@ function checkResigned(operations: readonly Operation[], sights: readonly Sight[
     if (leader === undefined || observer !== undefined) continue;
     const resignation = resigned.get(idOf(name, leader.token));
     if (resignation === undefined || resignation.endIndex > operation.index) continue;
-    const message = `${leader.candidate} was said to lead ${name} with token ${leader.token}, which it had resigned`;
+    const message = `${leader.candidate} was reported to lead ${name} with token ${leader.token}, which it had resigned`;
     findings.add('resigned-leader', message, [resignation, operation]);
   }
 }

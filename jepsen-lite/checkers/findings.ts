@@ -16,7 +16,7 @@ export function groupBy<K, T>(items: Iterable<T>, keyOf: (item: T) => K): Map<K,
 export class Findings {
   readonly #found: Anomaly[] = [];
 
-  /** `shownBy`: in any order, without regard to repetitions. */
+  /** `shownBy` lists the operations that demonstrate the anomaly, in any order; duplicates are ignored. */
   add(name: string, message: string, shownBy: readonly Operation[]): void {
     const operations = [...new Set(shownBy.map(({ index }) => index))].sort((a, b) => a - b);
     this.#found.push({ name, message, operations });
@@ -31,7 +31,7 @@ export class Findings {
     };
   }
 
-  /** One of each name comes first, so that many of one do not hide the others. */
+  /** Lists one anomaly of each kind first, so that many of one kind do not hide the others. */
   #listed(): Anomaly[] {
     const names = new Set<string>();
     const first: Anomaly[] = [];
@@ -45,8 +45,8 @@ export class Findings {
 }
 
 /**
- * Reads the members of an object in a history. Throws on what a workload should not have written:
- * a checker that compared `undefined` would find everything in order.
+ * Typed access to the fields of an object in a history. Throws on malformed values, because a checker that compared
+ * `undefined` would pass everything.
  */
 export class Fields {
   readonly #value: Json;
@@ -75,7 +75,7 @@ export class Fields {
     return this.#get(name) === null ? null : this.text(name);
   }
 
-  /** What names something: a string, or a number that becomes one. */
+  /** Reads an identifier: a string, or a number converted to a string. */
   name(name: string): string {
     const found = this.#get(name);
     return typeof found === 'number' ? String(found) : this.text(name);
@@ -86,7 +86,7 @@ export class Fields {
     return typeof found === 'boolean' ? found : this.#refuse(name, 'true or false');
   }
 
-  /** False when there is none. */
+  /** Returns false if the field is absent. */
   flag(name: string): boolean {
     return this.#get(name) === undefined ? false : this.boolean(name);
   }
@@ -120,10 +120,10 @@ export const inputOf = (operation: Operation): Fields =>
 export const outputOf = (operation: Operation): Fields =>
   new Fields(operation.output, `output of ${operation.f} at ${operation.index}`);
 
-/** Of things that each happened at some time: the greatest of all that had happened by then. */
+/** Finds, among timestamped items, the greatest one up to a given time. */
 export class Latest<T> {
   readonly #times: readonly number[];
-  /** By position: the greatest up to there. */
+  /** The running maximum at each position. */
   readonly #greatest: readonly T[];
 
   constructor(all: readonly T[], timeOf: (one: T) => number, sizeOf: (one: T) => number) {
@@ -136,7 +136,7 @@ export class Latest<T> {
     });
   }
 
-  /** At `time`, or before. */
+  /** The greatest item at or before `time`. */
   upTo(time: number): T | undefined {
     let [low, high] = [0, this.#times.length];
     while (low < high) {

@@ -8,7 +8,7 @@ const all = (edges: Edges): number[] => edges.map((_, node) => node);
 const found = (edges: Edges, nodes = all(edges)): number[][] =>
   components(edges.length, nodes, (node) => edges[node] ?? []);
 
-/** By trying all ways: nodes are together when each leads to the other. */
+/** Brute force: two nodes share a component if each reaches the other. */
 function bruteForce(edges: Edges): number[][] {
   const reach = edges.map((_, from) => {
     const seen = new Set<number>();
@@ -26,28 +26,28 @@ describe('strongly connected components', () => {
     expect(found([[1, 2], [2], []])).toEqual([]);
   });
 
-  it('passes over edges of a node to itself', () => {
+  it('ignores self-loops', () => {
     expect(found([[0, 1], [1]])).toEqual([]);
   });
 
-  it('tells cycles apart that one edge connects', () => {
+  it('separates cycles that are joined by a single edge', () => {
     expect(found([[1], [0, 2], [3], [2]])).toEqual([
       [0, 1],
       [2, 3],
     ]);
   });
 
-  it('keeps to the nodes that are asked for', () => {
+  it('considers only the given nodes', () => {
     expect(found([[1], [2], [0]], [0, 1])).toEqual([]);
   });
 
-  it('stands long paths', () => {
+  it('handles long paths without overflowing the stack', () => {
     const size = 200_000;
     const ring = Array.from({ length: size }, (_, node) => [(node + 1) % size]);
     expect(found(ring)[0]).toHaveLength(size);
   });
 
-  it.each(Array.from({ length: 200 }, (_, i) => i + 1))('agrees with trying all ways, seed %i', (seed) => {
+  it.each(Array.from({ length: 200 }, (_, i) => i + 1))('agrees with brute force, seed %i', (seed) => {
     const random = new SimRandom(seed);
     const size = 2 + random.below(12);
     const edges = Array.from({ length: size }, () => Array.from({ length: random.below(3) }, () => random.below(size)));

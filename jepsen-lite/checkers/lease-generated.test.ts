@@ -7,7 +7,7 @@ const SEEDS = Array.from({ length: 60 }, (_, i) => i + 1);
 const TTL_MS = 1_000;
 const LEASES = 4;
 
-/** One lease, as it really was. */
+/** The true lifetime of one lease. */
 interface Life {
   readonly steps: Step[];
   readonly id: string;
@@ -17,7 +17,7 @@ interface Life {
   readonly endMs: number;
 }
 
-/** A call around `atMs`, the moment at which it takes effect. */
+/** Start and end of a call that takes effect at `atMs`. */
 function span(random: SimRandom, atMs: number): [number, number] {
   return [atMs - random.float() * 20, atMs + 1 + random.float() * 20];
 }
@@ -61,7 +61,7 @@ function look(random: SimRandom, lease: string, key: string, atMs: number, prese
 
 type Plant = (random: SimRandom, life: Life) => Step[];
 
-/** Each returns the steps of a life with one thing that must not be. */
+/** Each entry returns a lease's steps with one anomaly planted. */
 const PLANTS: Readonly<Record<string, { readonly name: string; readonly plant: Plant }>> = {
   'a key gone too early': {
     name: 'early',
@@ -112,7 +112,9 @@ const PLANTS: Readonly<Record<string, { readonly name: string; readonly plant: P
   },
 };
 
-/** Without unknown renewals: one that took effect is what the planted violation breaks. */
+/**
+ * Turns renewals with unknown outcomes into acknowledged ones, so that the planted anomaly violates a known guarantee.
+ */
 function noUnknown(steps: readonly Step[]): Step[] {
   return steps.map((step) =>
     step.type === 'info' ? { ...step, type: 'ok', output: { ...(step.input as object), ttlMs: TTL_MS } } : step,
@@ -120,7 +122,7 @@ function noUnknown(steps: readonly Step[]): Step[] {
 }
 
 describe('generated histories of leases', () => {
-  it.each(SEEDS)('seed %i: valid as it was', (seed) => {
+  it.each(SEEDS)('accepts seed %i unmodified', (seed) => {
     const random = new SimRandom(seed);
     const steps = Array.from({ length: LEASES }, (_, i) => live(random, i)).flatMap((life) => life.steps);
     const { verdict } = judge(checkLease(), steps);

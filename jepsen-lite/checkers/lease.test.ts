@@ -39,7 +39,7 @@ const GOOD: readonly Case[] = [
     steps: [grant(0, 10), attach(20, 30), revoke(100, 200), check(110, 120, false)],
   },
   {
-    shows: 'a revocation nobody knows about, in effect or not',
+    shows: 'a revocation of unknown outcome, applied or not',
     steps: [
       grant(0, 10),
       attach(20, 30),
@@ -77,7 +77,7 @@ const GOOD: readonly Case[] = [
     steps: [grant(0, 10), refused(20, 30, 'etcdserver: no leader'), attach(40, 50)],
   },
   {
-    shows: 'a lease that ends early by less than the clocks may be wrong',
+    shows: 'a lease that expires early, but within the clock drift bound',
     steps: [grant(0, 10), attach(20, 30), check(940, 950, false)],
     options: { rateBound: 0.05 },
   },
@@ -90,7 +90,7 @@ const GOOD: readonly Case[] = [
     steps: [grant(0, 10, 500, 2_000), attach(20, 30), check(1_900, 1_950, true), check(2_100, 2_110, false)],
   },
   {
-    shows: 'a key elsewhere that goes a moment later',
+    shows: 'a key in another partition that is deleted slightly later',
     steps: [
       grant(0, 10),
       attach(20, 30, 'k/x'),
@@ -185,7 +185,7 @@ const BAD: readonly BadCase[] = [
     found: ['resurrected', [1, 3, 4]],
   },
   {
-    shows: 'a key elsewhere that outlives what was told of its lease',
+    shows: 'a key in another partition that outlives the reported end of its lease',
     steps: [grant(0, 10), attach(20, 30), gone(1_100, 1_110), check(1_120, 1_130, true, 'y')],
     found: ['resurrected', [0, 2, 3]],
   },
@@ -195,7 +195,7 @@ const BAD: readonly BadCase[] = [
     found: ['resurrected', [1, 3, 4]],
   },
   {
-    shows: 'a key elsewhere that stays',
+    shows: 'a key in another partition that is never deleted',
     steps: [grant(0, 10), attach(20, 30), attach(40, 50, 'y'), check(1_100, 1_110, false), last(5_000, true, 'y')],
     found: ['orphan', [1, 3, 4]],
   },
@@ -210,7 +210,7 @@ const BAD: readonly BadCase[] = [
     found: ['orphan', [2, 3]],
   },
   {
-    shows: 'a key that is left beyond a slack of our own',
+    shows: 'a key that outlives a custom slack',
     steps: [grant(0, 10), attach(20, 30), keepalive(500, 510), last(2_600, true)],
     options: { slackMs: 1_000 },
     found: ['orphan', [2, 3]],
@@ -222,7 +222,7 @@ const BAD: readonly BadCase[] = [
   },
 ];
 
-describe('leases that are as they should be', () => {
+describe('valid leases', () => {
   it.each(GOOD)('$shows', ({ steps, options }) => {
     const { verdict } = judge(checkLease(options), steps);
     expect(verdict.anomalies).toEqual([]);
@@ -230,7 +230,7 @@ describe('leases that are as they should be', () => {
   });
 });
 
-describe('leases that break a promise', () => {
+describe('leases that violate a guarantee', () => {
   it.each(BAD)('$shows', ({ steps, options, found: expected }) => {
     const { verdict, found } = judge(checkLease(options), steps);
     expect(found).toEqual([expected]);
@@ -239,8 +239,8 @@ describe('leases that break a promise', () => {
   });
 });
 
-describe('numbers about leases', () => {
-  it('tells how late a lease ended', () => {
+describe('lease statistics', () => {
+  it('report how late a lease expired', () => {
     const steps = [grant(0, 10), attach(20, 30), check(1_200, 1_210, true), check(1_300, 1_310, false)];
     expect(judge(checkLease(), steps).verdict.stats).toEqual({
       leases: 1,
@@ -253,13 +253,13 @@ describe('numbers about leases', () => {
     });
   });
 
-  it('does not call a revoked lease expired', () => {
+  it('do not count a revoked lease as expired', () => {
     const steps = [grant(0, 10), attach(20, 30), revoke(40, 50), check(1_300, 1_310, false)];
     expect(judge(checkLease(), steps).verdict.stats).toMatchObject({ leases: 1, expired: 0, lateMsMax: 0 });
   });
 
-  it('refuses histories of something else, and answers without what they must tell', () => {
-    expect(() => judge(checkLease(), [ok('read', 0, 1, { lease: 'a' }, null)])).toThrow('no operation on leases');
+  it('are not computed for other workloads or incomplete responses: the checker throws', () => {
+    expect(() => judge(checkLease(), [ok('read', 0, 1, { lease: 'a' }, null)])).toThrow('not a lease operation');
     expect(() => judge(checkLease(), [ok('grant', 0, 1, { lease: 'a', ttlMs: 1 }, {})])).toThrow(
       'ttlMs is not a number',
     );

@@ -1,4 +1,4 @@
-// Leases: never over too early, never back from the dead, and no key outlives its lease.
+// Lease checker: a lease never expires early or comes back to life, and no key outlives its lease.
 
 import { pair } from '../history/pair.js';
 import type { Operation } from '../history/types.js';
@@ -6,9 +6,9 @@ import { Findings, inputOf, outputOf } from './findings.js';
 import type { Checker } from './types.js';
 
 export interface LeaseOptions {
-  /** How long after the last possible end of a lease its keys may remain: new leaders grant a full TTL. */
+  /** How long keys may remain after their lease's latest possible expiry. New leaders restart the full TTL. */
   readonly slackMs?: number;
-  /** By which part the clocks of the servers may be wrong: promises are shorter by it. */
+  /** Maximum drift of the servers' clocks, as a fraction. Guaranteed lifetimes are shortened by it. */
   readonly rateBound?: number;
 }
 
@@ -16,18 +16,18 @@ const SLACK_MS = 10_000;
 
 const HOW: Readonly<Record<Ending['how'], string>> = {
   absent: 'its key was gone',
-  gone: 'the answer to a keep-alive was that it is gone',
+  gone: 'a keep-alive reported that it was gone',
   refused: 'an attachment was refused because it was not found',
   revoked: 'its revocation was acknowledged',
   missing: 'its revocation was refused because it was not found',
 };
 
 /**
- * Operations: `grant` {lease, ttlMs}, `keepalive` {lease} (answer ttlMs 0: it is gone), `attach`
- * {lease, key} (fails with "not found" when it is gone), `revoke` {lease}, and `check` {lease, key,
- * final?}, a linearizable read. A lease is granted once, and a key belongs to one lease and is removed
- * by nothing else. Keys that agree up to their first slash go together; others of the lease may go a moment later,
- * but before anybody is told that the lease is over.
+ * Operations: `grant` {lease, ttlMs}; `keepalive` {lease} (returns ttlMs 0 if the lease is gone); `attach` {lease, key}
+ * (fails with "not found" if it is gone); `revoke` {lease}; and `check` {lease, key, final?}, a linearizable read. A
+ * lease is granted once. A key belongs to one lease and is removed by nothing else. Keys with the same prefix up to the
+ * first slash are deleted atomically. The lease's other keys may be deleted slightly later, but before any client is
+ * told that the lease has ended.
  */
 export function checkLease(options: LeaseOptions = {}): Checker {
   const { slackMs = SLACK_MS, rateBound = 0 } = options;
@@ -55,7 +55,7 @@ function findEarly(findings: Findings, life: LeaseLife, endings: readonly Ending
     const missingNs = promiseNs(renewal, rateBound) - operation.endNs;
     const known = how !== 'absent' && isBefore(renewal.operation, operation);
     const shownBy = known || existed === undefined ? [] : [existed];
-    findings.add('early', `lease ${life.id} was promised for ${ms(missingNs)} ms more when ${HOW[how]}`, [
+    findings.add('early', `lease ${life.id} was guaranteed for another ${ms(missingNs)} ms when ${HOW[how]}`, [
       renewal.operation,
       operation,
       ...shownBy,
@@ -64,7 +64,10 @@ function findEarly(findings: Findings, life: LeaseLife, endings: readonly Ending
   }
 }
 
-/** The renewal which promises most beyond the answer of `ending`; one answered before it was asked is preferred. */
+/**
+ * The renewal whose guarantee extends furthest past the response to `ending`. Prefers renewals acknowledged before
+ * `ending` began.
+ */
 function brokenPromise(life: LeaseLife, ending: Operation, rateBound: number): Renewal | undefined {
   const broken = life.renewals.filter(
     (renewal) => renewal.operation.index < ending.endIndex && ending.endNs < promiseNs(renewal, rateBound),
@@ -74,7 +77,7 @@ function brokenPromise(life: LeaseLife, ending: Operation, rateBound: number): R
   return best[0];
 }
 
-/** The lease does not end before this moment. */
+/** The earliest time at which the lease may expire. */
 function promiseNs({ operation, ttlNs }: Renewal, rateBound: number): number {
   return operation.startNs + ttlNs * (1 - rateBound);
 }
@@ -90,7 +93,7 @@ function findResurrected(findings: Findings, life: LeaseLife, endings: readonly 
   }
 }
 
-/** That a key is gone says nothing about keys that may lie elsewhere; that the lease is over does. */
+/** A missing key says nothing about keys that may be in another partition; an ended lease covers all its keys. */
 function contradicts({ how, operation }: Ending, sign: Operation): boolean {
   if (how !== 'absent' || sign.f === 'keepalive' || sign.f === 'grant') return true;
   return placeOf(operation) === placeOf(sign);
@@ -100,7 +103,7 @@ const placeOf = (operation: Operation): string => inputOf(operation).name('key')
 
 function addResurrected(findings: Findings, life: LeaseLife, ending: Ending, sign: Operation): void {
   const { operation, how, existed } = ending;
-  const message = `lease ${life.id} was over (${HOW[how]}), and a later ${sign.f} found it alive`;
+  const message = `lease ${life.id} had ended (${HOW[how]}), and a later ${sign.f} found it alive`;
   findings.add('resurrected', message, [operation, sign, ...(existed === undefined ? [] : [existed])]);
 }
 
@@ -112,7 +115,7 @@ function findOrphans(findings: Findings, life: LeaseLife, endings: readonly Endi
       addResurrected(findings, life, returned, look.operation);
       continue;
     }
-    const message = `key ${look.key} is still there although its lease ${life.id} is over`;
+    const message = `key ${look.key} still exists although its lease ${life.id} ended`;
     const ended = endings.find(({ operation }) => isBefore(operation, look.operation));
     if (ended !== undefined) {
       const { operation, how, existed } = ended;
@@ -123,15 +126,15 @@ function findOrphans(findings: Findings, life: LeaseLife, endings: readonly Endi
     const last = lastPossible(life);
     if (last === undefined || look.operation.startNs < last.untilNs + slackMs * MS) continue;
     const overNs = look.operation.startNs - last.untilNs;
-    findings.add('orphan', `${message} since ${ms(overNs)} ms at least`, [last.operation, look.operation]);
+    findings.add('orphan', `${message} at least ${ms(overNs)} ms ago`, [last.operation, look.operation]);
   }
 }
 
-function isAbsenceOf({ how, operation }: Ending, look: Look): boolean {
+function isAbsenceOf({ how, operation }: Ending, look: KeyRead): boolean {
   return how === 'absent' && isBefore(operation, look.operation) && inputOf(operation).name('key') === look.key;
 }
 
-/** The renewal that may have kept the lease alive longest, and how long. */
+/** The renewal that may have kept the lease alive longest, and until when. */
 function lastPossible(life: LeaseLife): { operation: Operation; untilNs: number } | undefined {
   const granted = Math.max(0, ...life.renewals.map(({ ttlNs }) => ttlNs));
   const all = life.renewals.map(({ operation, ttlNs }) => ({
@@ -139,8 +142,8 @@ function lastPossible(life: LeaseLife): { operation: Operation; untilNs: number 
     untilNs: operation.endNs + ttlNs,
   }));
   for (const operation of life.possible) {
-    const asked = operation.f === 'grant' ? inputOf(operation).number('ttlMs') * MS : 0;
-    all.push({ operation, untilNs: operation.startNs + Math.max(granted, asked) });
+    const requested = operation.f === 'grant' ? inputOf(operation).number('ttlMs') * MS : 0;
+    all.push({ operation, untilNs: operation.startNs + Math.max(granted, requested) });
   }
   return all.sort((a, b) => b.untilNs - a.untilNs)[0];
 }
@@ -161,50 +164,50 @@ const ms = (ns: number): number => Math.round(ns / MS);
 
 const MS = 1_000_000;
 
-/** Something that keeps a lease alive for a time from when it took effect. */
+/** A grant or keep-alive. It keeps the lease alive for `ttlNs` from when it took effect. */
 export interface Renewal {
   readonly operation: Operation;
   readonly ttlNs: number;
 }
 
-/** An answer that says that the lease is over. */
+/** A response that shows that the lease has ended. */
 interface Ending {
   readonly operation: Operation;
   readonly how: 'absent' | 'gone' | 'refused' | 'revoked' | 'missing';
-  /** What was known before it, without which it would not mean that: the lease, or its key, existed. */
+  /** An earlier operation that proves that the lease or its key existed; without it, absence would prove nothing. */
   readonly existed: Operation | undefined;
 }
 
 /** A linearizable read of a key of the lease. */
-interface Look {
+interface KeyRead {
   readonly operation: Operation;
   readonly key: string;
   readonly present: boolean;
   readonly final: boolean;
 }
 
-/** All that a history tells about one lease, each list in the order of invocations. */
+/** Everything a history records about one lease. Each list is in invocation order. */
 export interface LeaseLife {
   readonly id: string;
-  /** Acknowledged. */
+  /** Acknowledged grants and keep-alives. */
   readonly renewals: Renewal[];
-  /** Grants and keep-alives of which nobody knows whether they took effect. */
+  /** Grants and keep-alives with an unknown outcome. */
   readonly possible: Operation[];
   /** Acknowledged attachments. */
   readonly attached: { readonly operation: Operation; readonly key: string }[];
   /** Revocations that took effect, or may have. */
   readonly revokes: Operation[];
-  readonly looks: Look[];
-  /** Answers that the lease does not exist. */
+  readonly looks: KeyRead[];
+  /** Responses saying that the lease does not exist. */
   readonly denials: { readonly operation: Operation; readonly how: 'gone' | 'refused' }[];
 }
 
-/** Sorts the operations by lease. */
+/** Groups the operations by lease. */
 function livesOf(operations: readonly Operation[]): LeaseLife[] {
   const lives = new Map<string, LeaseLife>();
   for (const operation of operations) {
     const record = RECORD[operation.f];
-    if (record === undefined) throw new Error(`${operation.f} at ${operation.index} is no operation on leases`);
+    if (record === undefined) throw new Error(`${operation.f} at ${operation.index} is not a lease operation`);
     const id = inputOf(operation).name('lease');
     let life = lives.get(id);
     if (life === undefined) {
@@ -225,7 +228,7 @@ const RECORD: Readonly<Record<string, (life: LeaseLife, operation: Operation) =>
     else if (isNotFound(operation)) life.denials.push({ operation, how: 'refused' });
   },
   revoke(life, operation) {
-    // A client that asks twice by itself is told "not found" of what its own first try has revoked.
+    // A client that retries internally gets "not found" for a lease that its own first attempt revoked.
     if (operation.type !== 'fail' || isNotFound(operation)) life.revokes.push(operation);
   },
   check(life, operation) {
@@ -248,16 +251,16 @@ function isNotFound({ type, error }: Operation): boolean {
   return type === 'fail' && error !== undefined && /not found|gone/i.test(error);
 }
 
-/** What shows that the lease is over, in the order of the answers. */
+/** The evidence that the lease has ended, in response order. */
 function endingsOf(life: LeaseLife): Ending[] {
   const endings: Ending[] = [];
-  const existed = firstAnswered([...life.renewals, ...life.attached].map(({ operation }) => operation));
+  const existed = firstCompleted([...life.renewals, ...life.attached].map(({ operation }) => operation));
   for (const { operation, how } of life.denials) {
     if (isBefore(existed, operation)) endings.push({ operation, how, existed });
   }
   for (const { operation, key, present } of life.looks) {
     if (present) continue;
-    const attached = firstAnswered(life.attached.filter((a) => a.key === key).map((a) => a.operation));
+    const attached = firstCompleted(life.attached.filter((a) => a.key === key).map((a) => a.operation));
     if (isBefore(attached, operation)) endings.push({ operation, how: 'absent', existed: attached });
   }
   for (const operation of life.revokes) {
@@ -268,25 +271,28 @@ function endingsOf(life: LeaseLife): Ending[] {
   return endings.sort((a, b) => a.operation.endIndex - b.operation.endIndex);
 }
 
-function firstAnswered(operations: readonly Operation[]): Operation | undefined {
+function firstCompleted(operations: readonly Operation[]): Operation | undefined {
   return operations.reduce<Operation | undefined>(
     (first, next) => (first === undefined || next.endIndex < first.endIndex ? next : first),
     undefined,
   );
 }
 
-/** `first` was answered before `then` was asked. */
+/** Whether `first` completed before `then` was invoked. */
 function isBefore(first: Operation | undefined, then: Operation): first is Operation {
   return first !== undefined && first.endIndex < then.index;
 }
 
-/** How long a lease outlived its promise. */
+/** How long a lease outlived its guaranteed lifetime. */
 interface Lateness {
-  /** It was seen to be over, and nobody had asked for that. */
+  /** The lease was seen to end without having been revoked. */
   readonly expired: boolean;
-  /** From the end of the promise to the first read that found the key gone; as coarse as the reads are rare. */
+  /**
+   * Time from the end of the guarantee to the first read that found the key gone. Its precision depends on how frequent
+   * reads are.
+   */
   readonly seenMs: number | undefined;
-  /** A lower bound: a read that began this long after the last possible end of the promise found the key. */
+  /** A lower bound: a read that began this long after the latest possible end of the guarantee still found the key. */
   readonly provenMs: number;
 }
 

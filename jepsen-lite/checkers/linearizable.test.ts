@@ -9,11 +9,11 @@ import { hasOrder, registerRun } from './testing/register-runs.js';
 
 const STEPS = 100_000;
 
-/** What a search is given: no failures, no reads without an answer. */
+/** The search's input: no failed operations, and no reads without a result. */
 const effective = (events: History): Operation[] =>
   pair(events).filter((o) => o.type === 'ok' || (o.type === 'info' && o.f !== 'read'));
 
-/** A queue: another object than a register, in which nothing is ever written twice. */
+/** A queue model, to test the search with something other than a register. */
 const queue: Model<readonly number[]> = {
   init: [],
   key: (state) => state.join(','),
@@ -27,7 +27,7 @@ const queue: Model<readonly number[]> = {
 const queued = (...lines: string[]): string => search(queue, pair(history(...lines)), STEPS).result;
 
 describe('search for a linearization', () => {
-  it('finds one of nothing', () => {
+  it('accepts an empty history', () => {
     expect(search(registerModel, [], 0)).toEqual({ result: 'linearizable', steps: 0 });
   });
 
@@ -52,11 +52,11 @@ describe('search for a linearization', () => {
     expect(queued(...twice, '2 pop null -> 1')).toBe('violation');
   });
 
-  it('does not let open operations take effect before they were asked for', () => {
+  it('does not let open operations take effect before their invocation', () => {
     expect(queued('1 pop null -> 1', '0 push 1 !info')).toBe('violation');
   });
 
-  it('says unknown when it may not take enough steps, and how many it took', () => {
+  it('returns unknown when the step budget runs out, and reports the steps taken', () => {
     const operations = effective(registerRun(new SimRandom(1), { operations: 40, clients: 4, keys: 1 }));
     const { result, steps } = search(registerModel, operations, STEPS);
     expect(result).toBe('linearizable');
@@ -65,7 +65,7 @@ describe('search for a linearization', () => {
     expect(search(registerModel, operations, 0)).toEqual({ result: 'unknown', steps: 0 });
   });
 
-  it('gives the verdict of trying all orders, with and without open operations that do not matter', () => {
+  it('agrees with brute force, with and without irrelevant open operations', () => {
     const verdicts = { linearizable: 0, violation: 0 };
     for (let seed = 1; seed <= 3_000; seed++) {
       const operations = effective(smallAndWrong(new SimRandom(seed)));
@@ -77,7 +77,7 @@ describe('search for a linearization', () => {
     expect(Math.min(verdicts.linearizable, verdicts.violation)).toBeGreaterThan(400);
   });
 
-  it('gives the verdict of trying all orders for queues', () => {
+  it('agrees with brute force for queues', () => {
     const verdicts = { linearizable: 0, violation: 0 };
     for (let seed = 1; seed <= 1_000; seed++) {
       const operations = pair(smallQueue(new SimRandom(seed)));
@@ -98,7 +98,7 @@ describe('search for a linearization', () => {
   });
 });
 
-/** A handful of operations with few different values, whose answers are often wrong. */
+/** A few operations over a few distinct values, often with wrong results. */
 function smallAndWrong(random: SimRandom): History {
   const value = (): Value => (random.float() < 0.25 ? null : random.below(3));
   const lines: string[] = [];
@@ -135,7 +135,7 @@ function smallQueue(random: SimRandom): History {
       else if (random.float() < 0.8) lines.push(`${ending} ok`);
     }
   }
-  // A pop must end: it can't be said what one of unknown outcome took.
+  // Every pop must complete, because the model cannot tell what a pop with an unknown outcome removed.
   for (const [ending, popped] of open) if (popped !== undefined) lines.push(`${ending} ok ${popped}`);
   return history(...lines);
 }

@@ -1,31 +1,31 @@
-// Is a history linearizable? The search of Wing and Gong ("Testing and Verifying Concurrent Objects",
-// 1993) with Lowe's memoisation ("Testing for linearizability", 2017): depth first over the orders in
-// which operations may have taken effect, never twice through the same set of operations and state.
+// Linearizability checking by the algorithm of Wing and Gong ("Testing and Verifying Concurrent Objects", 1993) with
+// Lowe's memoisation ("Testing for linearizability", 2017): a depth-first search over the orders in which operations
+// may have taken effect, which never revisits the same set of operations and state.
 
 import type { Operation } from '../history/types.js';
 
-/** A sequential object. */
+/** The sequential specification of an object. */
 export interface Model<State> {
   readonly init: State;
-  /** The state after the operation, or undefined where the operation could not have had its answer. */
+  /** The state after the operation, or undefined if the operation's result is impossible in `state`. */
   step(state: State, operation: Operation): State | undefined;
-  /** Equal, written out, exactly for equal states. */
+  /** A key whose string form is equal exactly for equal states. */
   key(state: State): string | number;
-  /** True for operations that change no state, whichever. */
+  /** True for operations that never change the state. */
   isRead(operation: Operation): boolean;
 }
 
 interface Search {
-  /** `unknown`: not decided within the steps that were allowed. */
+  /** `unknown`: undecided within the step budget. */
   readonly result: 'linearizable' | 'violation' | 'unknown';
-  /** Applications of the model. */
+  /** Number of calls of `Model.step`. */
   readonly steps: number;
 }
 
 /**
- * Operations of type `ok` take effect between their invocation and their end. Those of type `info` take
- * effect at any time after their invocation or never; when they have an `endIndex` all the same, the caller
- * knows that nothing would come of it after that. Those of type `fail` are left out.
+ * An `ok` operation takes effect between its invocation and its completion. An `info` operation takes effect at any
+ * time after its invocation, or never; a finite `endIndex` on one means that the caller knows it is irrelevant after
+ * that index. `fail` operations are ignored.
  */
 export function search<State>(model: Model<State>, operations: readonly Operation[], stepsMax: number): Search {
   return new DepthFirst(model, operations, stepsMax).run();
@@ -38,16 +38,16 @@ interface Option<State> {
   readonly state: State;
 }
 
-/** A point of the search. */
+/** A node of the search tree. */
 interface Point<State> {
   readonly state: State;
-  /** Of the operations that have ended and took effect: the last call. */
+  /** The latest call among the completed operations that have been linearized. */
   readonly last: number;
-  /** The open operations that took effect. */
+  /** Bit set of the open (unknown-outcome) operations that have been linearized. */
   readonly open: bigint;
-  /** What to try next; undefined until it was looked for. */
+  /** The options left to try; undefined until computed. */
   options: Option<State>[] | undefined;
-  /** Whether open operations are among the options, or need not be. */
+  /** Whether open operations have been added to the options, or are not needed. */
   isWhole: boolean;
   /** The option that is being tried. */
   tried: Option<State> | undefined;
@@ -99,7 +99,7 @@ class DepthFirst<State> {
     return { state, last, open, options: undefined, isWhole: false, tried: undefined };
   }
 
-  /** Goes on to the point that the option leads to, unless it is known. */
+  /** Applies the option and returns the resulting point, or undefined if that point was already visited. */
   #after(point: Point<State>, option: Option<State>): Point<State> | undefined {
     const { call, isOpen, state } = option;
     const last = isOpen ? point.last : Math.max(point.last, call);
@@ -120,7 +120,7 @@ class DepthFirst<State> {
     point.tried = undefined;
   }
 
-  /** Open operations come last: mostly they are not needed. */
+  /** Open operations are tried last, because they are rarely needed. */
   #nextOption(point: Point<State>): Option<State> | undefined {
     point.options ??= this.#endedOptions(point);
     if (point.options.length === 0 && !point.isWhole) {
@@ -130,7 +130,7 @@ class DepthFirst<State> {
     return point.options.pop();
   }
 
-  /** From the last to the first. */
+  /** The completed operations that can take effect next, in reverse order. */
   #endedOptions(point: Point<State>): Option<State>[] {
     const options: Option<State>[] = [];
     for (const call of this.#ended.calls()) {
@@ -138,7 +138,7 @@ class DepthFirst<State> {
       const state = this.#step(point.state, operation);
       if (state === undefined) continue;
       const option = { call, isOpen: false, state };
-      // A read that fits may as well take effect now: there is nothing else to try.
+      // A read that matches the state can be linearized now, so no alternative needs to be tried.
       if (this.#model.isRead(operation)) {
         point.isWhole = true;
         return [option];
@@ -166,15 +166,15 @@ class DepthFirst<State> {
   }
 }
 
-// Operations whose outcome is not known: they may take effect at any time, or never, so that the search has
-// more and more to choose from. What can be said about them to keep that small.
+// Operations with an unknown outcome may take effect at any time or never, so they multiply the search's choices. This
+// class prunes those choices.
 
 class OpenOperations {
   readonly timeline: Timeline;
-  /** Of each operation, its place when they are sorted by their ends. */
+  /** Each operation's position when sorted by end index. */
   readonly #rank: readonly number[];
   readonly #ends: readonly number[];
-  /** Of each operation: equal for those that ask for the same. */
+  /** Each operation's function and input as a string; equal for identical requests. */
   readonly #kind: readonly string[];
 
   constructor(operations: readonly Operation[]) {
@@ -191,8 +191,8 @@ class OpenOperations {
   }
 
   /**
-   * The calls that may take effect before index `now` of the history. Of several that ask for the same the
-   * first will do: what the others can do, it can.
+   * The calls that may take effect before history index `now`. Of identical requests only the first is returned,
+   * because it can do whatever the others can.
    */
   choices(now: number): number[] {
     const kinds = new Set<string>();
@@ -204,12 +204,12 @@ class OpenOperations {
     });
   }
 
-  /** A set with that operation alone. */
+  /** The bit set that contains only this operation. */
   bitOf(call: number): bigint {
     return 1n << BigInt(this.#rank[this.timeline.placeOf(call)] as number);
   }
 
-  /** What is left of a set (named differently) without those that ended before index `now` of the history. */
+  /** Drops the operations that ended before history index `now` from a bit set, shifting the remaining bits down. */
   useful(set: bigint, now: number): bigint {
     if (set === 0n) return set;
     let [low, high] = [0, this.#ends.length];
@@ -222,19 +222,19 @@ class OpenOperations {
   }
 }
 
-// Calls and returns of operations in the order of the history, as a doubly linked list out of which an
-// operation is taken when it takes effect, and put back when the search gives that up.
+// Calls and returns in history order, as a doubly linked list. An operation is unlinked when it is linearized, and
+// relinked when the search backtracks.
 
-/** Stands before all nodes. The others are numbered from 1 in the order of the history. */
+/** The sentinel before all nodes. The other nodes are numbered from 1 in history order. */
 const HEAD = 0;
 
 class Timeline {
   readonly #operations: readonly Operation[];
   readonly #next: Int32Array;
   readonly #prev: Int32Array;
-  /** Of a node: which operation it is the call of; -1 for returns. */
+  /** Per node, the position of the operation that it invokes; -1 for returns. */
   readonly #callOf: Int32Array;
-  /** Of a call: the node of its return, if it has one. */
+  /** Per call node, the node of its return; -1 if it has none. */
   readonly #returnOf: Int32Array;
   readonly #index: Float64Array;
 
@@ -271,7 +271,7 @@ class Timeline {
     return this.#next[HEAD] === this.#next.length - 1;
   }
 
-  /** The node of each call in front of the first return. */
+  /** The call nodes before the first return. */
   calls(): number[] {
     const found: number[] = [];
     let node = this.#next[HEAD] as number;
@@ -279,7 +279,7 @@ class Timeline {
     return found;
   }
 
-  /** The node of each call that happened before the given index of the history. */
+  /** The call nodes before the given history index. */
   callsBefore(index: number): number[] {
     const found: number[] = [];
     let node = this.#next[HEAD] as number;
@@ -294,7 +294,7 @@ class Timeline {
     return this.#index[node] as number;
   }
 
-  /** Which operation a call is of: its place in the list that was given, and the operation. */
+  /** The position of a call's operation in the list passed to the constructor. */
   placeOf(call: number): number {
     return this.#callOf[call] as number;
   }
@@ -304,9 +304,8 @@ class Timeline {
   }
 
   /**
-   * The name of the set of operations that are out of the list, where `last` is the last call of those. All
-   * returns are behind that, so the calls in front of it that are left (as many as there were processes, at
-   * most) say it all.
+   * A key for the set of unlinked operations, whose latest call is `last`. All remaining returns come after `last`, so
+   * the calls still linked before it (at most one per process) identify the set.
    */
   nameUpTo(last: number): string {
     let name = `${last}`;
@@ -320,7 +319,7 @@ class Timeline {
     if (end !== -1) this.#unlink(end);
   }
 
-  /** Calls are put back in the opposite order to that in which they were taken out. */
+  /** Calls must be put back in the reverse of the order in which they were taken out. */
   putBack(call: number): void {
     const end = this.#returnOf[call] as number;
     if (end !== -1) this.#link(end);
@@ -339,17 +338,17 @@ class Timeline {
   }
 }
 
-// Where the search has been: Lowe's memoisation, with one more thing that is known of open operations.
+// Visited points: Lowe's memoisation, extended with a dominance rule for open operations.
 
 /**
- * A point of the search is the set of operations that must take effect and have, the set of open ones that
- * have, and the state. An open operation may be left for ever: so whatever can follow a point can also
- * follow one that differs only in having used fewer of them, and only the latter need be visited.
+ * A search point consists of the linearized completed operations, the linearized open operations and the state. An open
+ * operation never has to take effect. So a point that differs only in having used a subset of the open operations can
+ * reach everything that the other can, and only it needs to be visited.
  */
 class Visited {
   readonly #points = new Map<string, bigint[]>();
 
-  /** Whether this point, or a better one, is not known yet. It is from now on. */
+  /** Records the point. Returns false if it, or a point that dominates it, was already visited. */
   add(effective: string, state: string | number, open: bigint): boolean {
     const name = `${effective}|${state}`;
     const known = this.#points.get(name);
@@ -363,39 +362,38 @@ class Visited {
   }
 }
 
-// Few operations out of a history that is not linearizable, which show that it is not.
+// Shrinks a non-linearizable history to a small counterexample.
 
 interface Shrinking {
   /** Whether these operations are certainly not linearizable. */
   readonly fails: (operations: readonly Operation[]) => boolean;
   /**
-   * Those that must go as well when `gone` do, because it was `gone` that explained what they have seen.
-   * Without that, a write would be left out and the answer that shows it be called wrong.
+   * The operations to remove together with `gone`, because `gone` explains what they saw. Otherwise a write could be
+   * removed and a correct read of it reported as wrong.
    */
   readonly goWith: (gone: ReadonlySet<Operation>, operations: readonly Operation[]) => ReadonlySet<Operation>;
-  /** How often `fails` may be asked. */
+  /** Maximum number of calls of `fails`. */
   readonly triesMax: number;
 }
 
 /**
- * The shortest beginning of the history that fails, and of that the least that still does: halves are
- * left out, then quarters, and so on down to single operations (delta debugging). In the order in which
- * they were given; each is one of the operations that were given.
+ * Finds the shortest failing prefix of the history, then minimizes it by removing halves, quarters and so on down to
+ * single operations (delta debugging). Returns a subset of the given operations, in their original order.
  */
 export function shrink(operations: readonly Operation[], how: Shrinking): readonly Operation[] {
   let tries = 0;
   const fails = (some: readonly Operation[]): boolean => tries++ < how.triesMax && how.fails(some);
   const original = new Map(operations.map((o) => [o.index, o]));
-  const start = shortestBeginning(operations, fails);
+  const start = shortestPrefix(operations, fails);
   const least = shrinkParts(start, Math.ceil(start.length / 2), how, fails);
-  // With the ends that came after that beginning, still fewer may do.
+  // With the completions after that prefix restored, even fewer operations may suffice.
   const ended = least.map((o) => original.get(o.index) as Operation);
   return shrinkParts(ended, 1, how, fails);
 }
 
 type Fails = (some: readonly Operation[]) => boolean;
 
-/** Leaves out parts of that size, then smaller ones, until no single operation can be left out. */
+/** Removes chunks of size `from`, then smaller ones, until no single operation can be removed. */
 function shrinkParts(
   operations: readonly Operation[],
   from: number,
@@ -412,25 +410,25 @@ function shrinkParts(
   return least;
 }
 
-function shortestBeginning(operations: readonly Operation[], fails: Fails): readonly Operation[] {
+function shortestPrefix(operations: readonly Operation[], fails: Fails): readonly Operation[] {
   const ends = operations.filter((o) => o.type === 'ok').map((o) => o.endIndex);
   ends.sort((a, b) => a - b);
   let [low, high] = [0, ends.length - 1];
   while (low < high) {
     const middle = (low + high) >> 1;
-    if (fails(beginning(operations, ends[middle] as number))) high = middle;
+    if (fails(prefix(operations, ends[middle] as number))) high = middle;
     else low = middle + 1;
   }
-  return high < ends.length - 1 ? beginning(operations, ends[high] as number) : operations;
+  return high < ends.length - 1 ? prefix(operations, ends[high] as number) : operations;
 }
 
-/** The history up to an index: what had not ended by then is open. */
-function beginning(operations: readonly Operation[], upTo: number): Operation[] {
+/** The history's prefix up to an index. Operations that had not completed by then become open. */
+function prefix(operations: readonly Operation[], upTo: number): Operation[] {
   const open = { type: 'info', endIndex: Number.POSITIVE_INFINITY } as const;
   return operations.filter((o) => o.index < upTo).map((o) => (o.endIndex <= upTo ? o : { ...o, ...open }));
 }
 
-/** Leaves out, one after another, the parts of that size that are not needed. */
+/** Removes each chunk of `size` operations that is not needed for the failure. */
 function without(
   operations: readonly Operation[],
   size: number,

@@ -58,7 +58,7 @@ function two(random: SimRandom, holds: readonly Hold[]): [Hold, Hold] {
   return [holds[i] as Hold, holds[i + 2] as Hold];
 }
 
-/** Each returns a step more that must not be. */
+/** Each entry returns one extra step that is an anomaly. */
 const PLANTS: readonly [what: string, check: LockCheck, name: string, plant: (a: Hold, b: Hold) => Step][] = [
   [
     'a token that was given before',
@@ -75,7 +75,7 @@ const PLANTS: readonly [what: string, check: LockCheck, name: string, plant: (a:
   ['a fenced write of a former holder', 'tokens', 'stale-write', (a, b) => lateWrite(a, b, true)],
   ['an unfenced write of a former holder', 'unfenced', 'unfenced-overwrite', (a, b) => lateWrite(a, b, false)],
   [
-    'one who believes to hold it besides another',
+    'two clients that believe they hold the lock',
     'exclusion',
     'two-holders',
     (_, { lock, token, fromMs, untilMs }) => {
@@ -92,7 +92,7 @@ function lateWrite({ lock, token }: Hold, { writes, untilMs }: Hold, fenced: boo
 }
 
 describe('generated histories of locks', () => {
-  it.each(SEEDS)('seed %i: valid as it was', (seed) => {
+  it.each(SEEDS)('accepts seed %i unmodified', (seed) => {
     const random = new SimRandom(seed);
     const refused = fail('write', 5_000, 5_001, { lock: 'a', token: 0, fenced: true }, 'stale token');
     const steps = [...stepsOf(valid(random)), refused];

@@ -14,14 +14,14 @@ const unfenced = (startMs: number, endMs: number, token: number, order: number):
 
 const GOOD: readonly [shows: string, steps: readonly Step[]][] = [
   ['one holder after another', [acquire(0, 1, 5), release(2, 3, 5), acquire(4, 5, 9), release(6, 7, 9)]],
-  ['one who waits', [acquire(0, 1, 5), acquire(0, 12, 9), release(10, 14, 5)]],
+  ['a client that waits for the lock', [acquire(0, 1, 5), acquire(0, 12, 9), release(10, 14, 5)]],
   [
-    'answers that overtake each other while both wait',
+    'reordered responses to concurrent acquisitions',
     [acquire(0, 20, 5), acquire(1, 10, 9), lost(10, 5), release(15, 16, 9)],
   ],
   ['the next holder before the release is acknowledged', [acquire(0, 1, 5), release(10, 30, 5), acquire(5, 20, 9)]],
   ['the next holder at the moment of the release', [acquire(0, 1, 5), release(10, 30, 5), acquire(5, 10, 9)]],
-  ['a holder that was told of its loss', [acquire(0, 1, 5), lost(10, 5), acquire(2, 11, 9), release(20, 21, 5)]],
+  ['a holder that was notified of its loss', [acquire(0, 1, 5), lost(10, 5), acquire(2, 11, 9), release(20, 21, 5)]],
   [
     'two locks at once, with tokens of their own',
     [acquire(0, 1, 9), acquire(2, 3, 5, 'b'), release(4, 5, 9), release(4, 5, 5, 'b')],
@@ -51,7 +51,7 @@ const GOOD: readonly [shows: string, steps: readonly Step[]][] = [
     'a release of unknown outcome',
     [acquire(0, 1, 5), info('release', 10, 12, { lock: 'a', token: 5 }), acquire(13, 14, 9)],
   ],
-  ['a loss that is told before the acquisition is answered', [acquire(0, 10, 5), lost(8, 5), acquire(9, 12, 9)]],
+  ['a loss reported before the acquisition returns', [acquire(0, 10, 5), lost(8, 5), acquire(9, 12, 9)]],
   [
     'writes to resources of two locks',
     [acquire(0, 1, 9), acquire(0, 1, 5, 'b'), release(5, 6, 9), write(2, 3, 9, 1), write(4, 5, 5, 1, true, 'b')],
@@ -61,10 +61,10 @@ const GOOD: readonly [shows: string, steps: readonly Step[]][] = [
     [acquire(0, 1, 5), unfenced(2, 3, 5, 1), release(4, 5, 5), acquire(6, 7, 9), unfenced(8, 9, 9, 2)],
   ],
   [
-    'a loss that is told before the acquisition is answered, while another holds',
+    'a loss reported before the acquisition returns, while another client holds the lock',
     [acquire(0, 10, 5), lost(8, 5), acquire(0, 9, 9), release(20, 21, 9)],
   ],
-  ['writes that arrive in another order than they were asked for', [write(2, 9, 9, 2), write(3, 8, 5, 1)]],
+  ['writes that arrive out of invocation order', [write(2, 9, 9, 2), write(3, 8, 5, 1)]],
 ];
 
 const BAD: readonly [shows: string, check: LockCheck, found: [string, number[]], steps: readonly Step[]][] = [
@@ -82,7 +82,12 @@ const BAD: readonly [shows: string, check: LockCheck, found: [string, number[]],
     ['token-order', [0, 2]],
     [acquire(0, 1, 9), acquire(0, 5, 12), acquire(2, 6, 7)],
   ],
-  ['tokens that begin anew', 'tokens', ['token-order', [1, 2]], [acquire(0, 1, 8), acquire(2, 3, 9), acquire(4, 5, 1)]],
+  [
+    'tokens that restart from the beginning',
+    'tokens',
+    ['token-order', [1, 2]],
+    [acquire(0, 1, 8), acquire(2, 3, 9), acquire(4, 5, 1)],
+  ],
   [
     'a fenced write after one of the next holder',
     'tokens',
@@ -90,7 +95,7 @@ const BAD: readonly [shows: string, check: LockCheck, found: [string, number[]],
     [acquire(0, 1, 5), acquire(2, 3, 9), write(4, 5, 9, 1), write(6, 7, 5, 2)],
   ],
   [
-    'a fenced write whose order tells more than its times',
+    'a stale fenced write that only the resource order reveals',
     'tokens',
     ['stale-write', [2, 3]],
     [acquire(0, 1, 5), acquire(2, 3, 9), write(4, 9, 9, 1), write(4, 9, 5, 2)],
@@ -102,19 +107,19 @@ const BAD: readonly [shows: string, check: LockCheck, found: [string, number[]],
     [write(0, 1, 9, 4), write(2, 3, 9, 5), write(4, 5, 7, 6), write(5, 6, 9, 7)],
   ],
   [
-    'two holders who were told in turn',
+    'two overlapping holders',
     'exclusion',
     ['two-holders', [0, 1, 2]],
     [acquire(0, 1, 5), acquire(2, 3, 9), release(4, 5, 5), release(6, 7, 9)],
   ],
   [
-    'a holder that is told of its loss too late',
+    'a holder that is notified of its loss too late',
     'exclusion',
     ['two-holders', [0, 1, 2]],
     [acquire(0, 1, 5), acquire(2, 11, 9), lost(12, 5)],
   ],
   [
-    'a holder that is never told of its loss',
+    'a holder that is never notified of its loss',
     'exclusion',
     ['two-holders', [0, 1]],
     [acquire(0, 1, 5), acquire(2, 11, 9), release(12, 13, 9)],
@@ -126,19 +131,19 @@ const BAD: readonly [shows: string, check: LockCheck, found: [string, number[]],
     [acquire(0, 1, 5), acquire(2, 11, 9), release(12, 13, 9), release(20, 21, 5)],
   ],
   [
-    'a holder that meets one who began before the last',
+    'a holder that overlaps an earlier holder than the previous one',
     'exclusion',
     ['two-holders', [0, 1]],
     [acquire(0, 10, 5), acquire(3, 20, 9)],
   ],
   [
-    'an unfenced write of a holder that stood still',
+    'an unfenced write of a paused holder',
     'unfenced',
     ['unfenced-overwrite', [3, 4]],
     [acquire(0, 1, 5), lost(10, 5), acquire(2, 9, 9), unfenced(11, 12, 9, 1), unfenced(13, 14, 5, 2)],
   ],
   [
-    'an unfenced write of one that came back twice',
+    'an unfenced write of a former holder between two of its successor',
     'unfenced',
     ['unfenced-overwrite', [1, 2]],
     [unfenced(0, 1, 5, 1), unfenced(2, 3, 9, 2), unfenced(4, 5, 5, 3), unfenced(6, 7, 9, 4)],
@@ -153,7 +158,7 @@ const BAD: readonly [shows: string, check: LockCheck, found: [string, number[]],
 
 const CHECKS: readonly LockCheck[] = ['tokens', 'exclusion', 'unfenced'];
 
-describe('locks that are as they should be', () => {
+describe('valid lock histories', () => {
   it.each(GOOD)('%s', (_, steps) => {
     for (const check of CHECKS) {
       const { verdict } = judge(checkLock(check), steps);
@@ -163,7 +168,7 @@ describe('locks that are as they should be', () => {
   });
 });
 
-describe('locks that break a promise', () => {
+describe('lock histories that violate a guarantee', () => {
   it.each(BAD)('%s', (_, check, expected, steps) => {
     const { verdict, found } = judge(checkLock(check), steps);
     expect(found).toEqual([expected]);
@@ -171,16 +176,16 @@ describe('locks that break a promise', () => {
   });
 });
 
-describe('what each check of locks leaves to the others', () => {
+describe('the scope of each lock check', () => {
   const steps = [acquire(0, 1, 5), acquire(2, 3, 9), unfenced(4, 5, 9, 1), unfenced(6, 7, 5, 2), release(8, 9, 5)];
 
-  it('tokens only counts unfenced overwrites', () => {
+  it('the tokens check counts unfenced overwrites without failing', () => {
     const { verdict } = judge(checkLock(), steps);
     expect(verdict).toMatchObject({ checker: 'lock', valid: true });
     expect(verdict.stats).toEqual({ acquisitions: 2, writes: 2, unfencedOverwrites: 1, anomalies: 0 });
   });
 
-  it('the three have names of their own', () => {
+  it('each check has its own name', () => {
     expect(CHECKS.map((check) => judge(checkLock(check), steps).verdict.checker)).toEqual([
       'lock',
       'lock-exclusion',
@@ -188,7 +193,7 @@ describe('what each check of locks leaves to the others', () => {
     ]);
   });
 
-  it('a long holder meets each of the short ones', () => {
+  it('a long hold is reported against each short hold that it overlaps', () => {
     const long = [
       acquire(0, 1, 5),
       acquire(2, 3, 9),
@@ -203,8 +208,8 @@ describe('what each check of locks leaves to the others', () => {
     ]);
   });
 
-  it('refuses histories of something else', () => {
-    expect(() => judge(checkLock(), [seen('read', 0, { lock: 'a' })])).toThrow('no operation on locks');
+  it('rejects malformed histories', () => {
+    expect(() => judge(checkLock(), [seen('read', 0, { lock: 'a' })])).toThrow('not a lock operation');
     expect(() => judge(checkLock(), [ok('acquire', 0, 1, { lock: 'a' }, { lock: 'a' })])).toThrow('not a number');
   });
 });

@@ -1,4 +1,4 @@
-// Locks: tokens in order, no write of a former holder where tokens are compared, one holder at a time.
+// Lock checkers: tokens are ordered, fenced resources reject former holders, and there is one holder at a time.
 
 import { pair } from '../history/pair.js';
 import type { Operation } from '../history/types.js';
@@ -6,24 +6,24 @@ import { Findings, groupBy, inputOf, outputOf } from './findings.js';
 import type { Checker } from './types.js';
 
 /**
- * `tokens`: tokens are unique and follow real time, and fenced resources take no stale writes: holds
- * always. `exclusion`: no two believe to hold a lock at once: holds unless processes stand still, or
- * clocks are beyond the bound. `unfenced`: resources that compare no tokens take no stale writes either:
- * is expected to fail when processes stand still.
+ * `tokens`: tokens are unique and follow real time, and fenced resources accept no stale writes. This always holds.
+ * `exclusion`: no two clients believe they hold a lock at once. This holds unless processes pause or clock drift
+ * exceeds its bound.
+ * `unfenced`: resources without fencing accept no stale writes either. This is expected to fail when processes pause.
  */
 export type LockCheck = 'tokens' | 'exclusion' | 'unfenced';
 
 const FUNCTIONS = new Set(['acquire', 'release', 'lost', 'write']);
 
 /**
- * Operations: `acquire` {lock}, answered with a token; `release` and `lost` {lock, token}; `write`
- * {lock, token, fenced}, answered with its place in the order of the resource, or failed when refused.
+ * Operations: `acquire` {lock} returns a token; `release` and `lost` take {lock, token}; `write` {lock, token, fenced}
+ * returns its position in the resource's write order, or fails if the resource rejects it.
  */
 export function checkLock(check: LockCheck = 'tokens'): Checker {
   return (history) => {
     const operations = pair(history);
     for (const { f, index } of operations) {
-      if (!FUNCTIONS.has(f)) throw new Error(`${f} at ${index} is no operation on locks`);
+      if (!FUNCTIONS.has(f)) throw new Error(`${f} at ${index} is not a lock operation`);
     }
     const findings = new Findings();
     const acquisitions = acquisitionsOf(operations, 'acquire', 'lock');
@@ -46,11 +46,11 @@ export function checkLock(check: LockCheck = 'tokens'): Checker {
 }
 
 interface Write {
-  /** Of the lock. */
+  /** The lock's name. */
   readonly name: string;
   readonly token: number;
   readonly fenced: boolean;
-  /** Its place among all that the resource took. */
+  /** Position among all writes that the resource accepted. */
   readonly order: number;
   readonly operation: Operation;
 }
@@ -66,7 +66,7 @@ function writeOf(operation: Operation): Write {
   };
 }
 
-/** Writes that a resource took after one with a larger token, with the latter. */
+/** Writes that a resource accepted after a write with a larger token, each paired with that write. */
 function overwritesOf(writes: readonly Write[]): [newer: Write, stale: Write][] {
   const found: [Write, Write][] = [];
   for (const group of byName(writes).values()) {
@@ -81,22 +81,22 @@ function overwritesOf(writes: readonly Write[]): [newer: Write, stale: Write][] 
 
 function addOverwrites(anomaly: string, overwrites: readonly [Write, Write][], findings: Findings): void {
   for (const [newer, stale] of overwrites) {
-    const message = `the resource of ${stale.name} took a write with token ${stale.token} after one with token ${newer.token}`;
+    const message = `the resource of ${stale.name} accepted a write with token ${stale.token} after one with token ${newer.token}`;
     findings.add(anomaly, message, [newer.operation, stale.operation]);
   }
 }
 
-// Fencing tokens: each given once, and later ones larger.
+// Fencing tokens must be unique and increasing.
 
-/** A lock was acquired, or an election won, and its holder was told so. */
+/** An acknowledged lock acquisition or election win. */
 export interface Acquisition {
-  /** Of the lock, or the election. */
+  /** The name of the lock or election. */
   readonly name: string;
   readonly token: number;
   readonly operation: Operation;
 }
 
-/** `f` acquires what the member `field` names. */
+/** The successful operations with function `f`. The input field `field` names the lock or election. */
 export function acquisitionsOf(operations: readonly Operation[], f: string, field: string): Acquisition[] {
   return operations
     .filter((operation) => operation.f === f && operation.type === 'ok')
@@ -120,11 +120,11 @@ function checkUnique(name: string, group: readonly Acquisition[], findings: Find
   for (const { token, operation } of group) {
     const other = first.get(token);
     if (other === undefined) first.set(token, operation);
-    else findings.add('token-reused', `token ${token} of ${name} was given twice`, [other, operation]);
+    else findings.add('token-reused', `token ${token} of ${name} was issued twice`, [other, operation]);
   }
 }
 
-/** Who asked after another was answered has the larger token. */
+/** An acquisition that began after another completed must have the larger token. */
 function checkOrder(name: string, group: readonly Acquisition[], findings: Findings): void {
   const newest = new Newest(group.map(({ token, operation }) => ({ token, operation })));
   for (const { token, operation } of group) {
@@ -140,7 +140,7 @@ interface Sighting {
   readonly operation: Operation;
 }
 
-/** The largest token that was known before an operation began. Ask in the order of invocations. */
+/** Finds the largest token known before an operation began. Must be queried in invocation order. */
 export class Newest {
   readonly #sightings: readonly Sighting[];
   #next = 0;
@@ -159,16 +159,17 @@ export class Newest {
   }
 }
 
-// Mutual exclusion: from when a holder is told that it holds until it gives up, or is told of the loss.
+// Mutual exclusion. A belief lasts from a client's acknowledged acquisition until it releases the lock or learns that
+// it lost it.
 
 interface Belief extends Acquisition {
   readonly startNs: number;
   readonly endNs: number;
-  /** What ended it; undefined when it lasted to the end of the history. */
+  /** The operation that ended the belief; undefined if it lasted to the end of the history. */
   readonly end: Operation | undefined;
 }
 
-/** Reports overlaps of beliefs as `anomaly`; answers how many beliefs there were. */
+/** Reports overlapping beliefs as `anomaly`. Returns the number of beliefs. */
 export function checkBeliefs(
   acquisitions: readonly Acquisition[],
   ends: readonly Operation[],
@@ -187,7 +188,7 @@ export function checkBeliefs(
   return beliefs.length;
 }
 
-/** From when each holder was told that it holds until it gave up, or was told of the loss. */
+/** Each holder's interval from the acknowledged acquisition to its release or the notification of its loss. */
 function beliefsOf(acquisitions: readonly Acquisition[], ends: readonly Operation[], field: string): Belief[] {
   const firstEnd = new Map<string, Operation>();
   for (const end of ends) {
@@ -209,23 +210,24 @@ const idOf = (name: string, token: number): string => JSON.stringify([name, toke
 function report(name: string, first: Belief, second: Belief, anomaly: string, findings: Findings): void {
   const forNs = Math.min(first.endNs, second.endNs) - second.startNs;
   const long = Number.isFinite(forNs) ? `for ${Math.round(forNs / 1_000) / 1_000} ms` : 'to the end';
-  const message = `the holders of tokens ${first.token} and ${second.token} of ${name} both believed to hold it, ${long}`;
+  const message = `the holders of tokens ${first.token} and ${second.token} of ${name} both believed they held it, ${long}`;
   const shownBy = [first.operation, second.operation, ...(first.end === undefined ? [] : [first.end])];
   findings.add(anomaly, message, shownBy);
 }
 
-// Locks that several may hold: never more at a time than there is room for.
+// Shared locks: concurrent holders never exceed the capacity.
 
-const OF_SHARED = new Set(['acquire', 'release', 'lost']);
+const SHARED_FUNCTIONS = new Set(['acquire', 'release', 'lost']);
 
 /**
- * Operations: `acquire` {lock, takes, room}, answered with a token; `release` and `lost` {lock, token}. A semaphore has
- * room for as many as it has permits, and each takes one; who holds a lock alone takes all of its room.
+ * Operations: `acquire` {lock, takes, room} returns a token; `release` and `lost` take {lock, token}. `room` is the
+ * capacity. A semaphore's capacity is its number of permits, and each holder takes one; an exclusive holder takes the
+ * whole capacity.
  */
 export const checkCapacity: Checker = (history) => {
   const operations = pair(history);
   for (const { f, index } of operations) {
-    if (!OF_SHARED.has(f)) throw new Error(`${f} at ${index} is no operation on locks that are shared`);
+    if (!SHARED_FUNCTIONS.has(f)) throw new Error(`${f} at ${index} is not a shared-lock operation`);
   }
   const findings = new Findings();
   const acquisitions = acquisitionsOf(operations, 'acquire', 'lock');
@@ -237,10 +239,10 @@ export const checkCapacity: Checker = (history) => {
       held = [...held.filter(({ endNs }) => endNs > belief.startNs), belief];
       most = Math.max(most, held.length);
       const taken = held.reduce((sum, { operation }) => sum + inputOf(operation).number('takes'), 0);
-      const room = inputOf(belief.operation).number('room');
-      if (taken <= room) continue;
+      const capacity = inputOf(belief.operation).number('room');
+      if (taken <= capacity) continue;
       const tokens = held.map(({ token }) => token);
-      const message = `the holders of tokens ${tokens.join(', ')} of ${name} believed to hold it at once: ${taken} of ${room}`;
+      const message = `the holders of tokens ${tokens.join(', ')} of ${name} believed they held it at once: ${taken} of ${capacity}`;
       findings.add(
         'too-many-holders',
         message,

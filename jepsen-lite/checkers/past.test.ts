@@ -7,12 +7,12 @@ const wrote = (atMs: number, revision: number, key = 'x'): Step =>
 const saw = (atMs: number, at: number, shown: Record<string, number>): Step =>
   ok('read', atMs, atMs + 5, { at }, { at, shown });
 
-describe('reads of the past', () => {
+describe('historical reads', () => {
   it.each<[shows: string, steps: readonly Step[]]>([
     ['the last change at or below the revision', [wrote(0, 2), wrote(10, 4), saw(20, 3, { x: 2 })]],
     ['a key that was not there yet', [wrote(0, 5), saw(10, 3, {})]],
-    ['a write that nobody was told of', [wrote(0, 2), saw(10, 3, { x: 3 })]],
-    ['what is compacted', [wrote(0, 2), fail('read', 10, 15, { at: 2 }, 'compacted')]],
+    ['an unacknowledged write', [wrote(0, 2), saw(10, 3, { x: 3 })]],
+    ['a read of a compacted revision', [wrote(0, 2), fail('read', 10, 15, { at: 2 }, 'compacted')]],
   ])('accepts: %s', (_, steps) => {
     expect(judge(checkPast, steps).verdict).toMatchObject({ valid: true, anomalies: [] });
   });

@@ -1,4 +1,5 @@
-// Reads of the past: what was acknowledged at or below their revision is there, however history is compacted meanwhile.
+// Checks historical reads: they must show every acknowledged write at or below their revision, despite concurrent
+// compaction.
 
 import { pair } from '../history/pair.js';
 import type { History, Operation } from '../history/types.js';
@@ -17,7 +18,7 @@ interface Seen {
 }
 
 /**
- * Functions: `write`, answered with `{key, revision}`, and `read` of all keys, answered with `{at, shown}`. Keys are never
+ * Operations: `write` returns `{key, revision}`; `read` reads all keys and returns `{at, shown}`. Keys are never
  * deleted. Anomalies: `change-missing`, `from-the-future`.
  */
 export function checkPast(history: History): Verdict {
@@ -37,7 +38,7 @@ function judge(findings: Findings, read: Operation, writes: readonly Operation[]
   });
   if (missing !== undefined) {
     const { key, revision } = missing.output as unknown as Written;
-    const message = `a read at revision ${at} shows ${key} as of ${shown[key] ?? 'never'}, and it was written at ${revision}`;
+    const message = `a read at revision ${at} shows ${key} as of ${shown[key] ?? 'never'}, but it was written at ${revision}`;
     findings.add('change-missing', message, [missing, read]);
   }
   const later = Object.entries(shown).find(([, revision]) => revision > at);

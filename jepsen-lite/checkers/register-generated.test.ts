@@ -11,11 +11,11 @@ const SEEDS = Array.from({ length: 100 }, (_, i) => i + 1);
 const runOf = (seed: number): History =>
   registerRun(new SimRandom(seed), { operations: 250, clients: 5, keys: 2, failed: 0.05, unknown: 0.05 });
 
-/** The history, with another answer to one operation. */
+/** The history with one operation's completion changed. */
 const answered = (history: History, { endIndex }: Operation, change: Partial<HistoryEvent>): History =>
   history.map((event) => (event.index === endIndex ? { ...event, ...change } : event));
 
-/** Makes one mistake, if the history has a place for it. */
+/** Plants one anomaly; returns undefined if the history has no suitable place. */
 type Mistake = (history: History, operations: readonly Operation[], random: SimRandom) => History | undefined;
 
 const isRead = (o: Operation): boolean => o.f === 'read' && o.type === 'ok';
@@ -25,7 +25,7 @@ function pick<T>(random: SimRandom, from: readonly T[]): T | undefined {
   return from[random.below(from.length)];
 }
 
-/** Pairs of writes and reads of one key such that a second write lies between them, whole. */
+/** Write and read pairs on one key with another write entirely between them. */
 function overwritten(operations: readonly Operation[]): { write: Operation; read: Operation }[] {
   return operations.filter(isRead).flatMap((read) => {
     const before = operations.filter((o) => isWrite(o) && keyOf(o) === keyOf(read) && o.endIndex < read.index);
@@ -74,7 +74,7 @@ const MISTAKES: Readonly<Record<string, Mistake>> = {
     );
     return second && answered(history, second, { type: 'ok' });
   },
-  'a read that goes back behind another': (history, operations, random) => {
+  'a read that is older than an earlier read': (history, operations, random) => {
     const reads = operations.filter(isRead);
     const pairs = reads.flatMap((later) => {
       const earlier = reads.filter((o) => keyOf(o) === keyOf(later) && o.endIndex < later.index);
@@ -92,7 +92,7 @@ const MISTAKES: Readonly<Record<string, Mistake>> = {
 };
 
 describe('generated histories of registers', () => {
-  it('are accepted when they are right', () => {
+  it('are accepted when valid', () => {
     let unknown = 0;
     let failed = 0;
     for (const seed of SEEDS) {
@@ -104,7 +104,7 @@ describe('generated histories of registers', () => {
     expect(Math.min(unknown, failed)).toBeGreaterThan(500);
   });
 
-  it.each(Object.entries(MISTAKES))('show %s', (_, mistake) => {
+  it.each(Object.entries(MISTAKES))('are rejected with %s', (_, mistake) => {
     let planted = 0;
     for (const seed of SEEDS) {
       const right = runOf(seed);
@@ -129,7 +129,7 @@ describe('generated histories of registers', () => {
     }
   });
 
-  it('get the verdict of trying all orders, when they are short', () => {
+  it('get the same verdict as from brute force, when short', () => {
     const verdicts = { true: 0, false: 0 };
     for (let seed = 1; seed <= 1_500; seed++) {
       const random = new SimRandom(seed);
@@ -147,13 +147,13 @@ describe('generated histories of registers', () => {
     expect(Math.min(verdicts.true, verdicts.false)).toBeGreaterThan(300);
   });
 
-  it('get the same verdict, word for word, each time', () => {
+  it('get an identical verdict each time', () => {
     const right = runOf(3);
     const wrong = MISTAKES['a stale read']?.(right, pair(right), new SimRandom(3)) as History;
     expect(checkRegister(wrong)).toEqual(checkRegister(wrong));
   });
 
-  it('are not decided with a tiny budget, and never accepted then', () => {
+  it('are reported as unknown, never as valid, with a tiny budget', () => {
     for (const seed of SEEDS.slice(0, 20)) {
       const { valid, anomalies, stats } = registerChecker(10)(runOf(seed));
       expect([valid, anomalies.map((a) => a.name)]).toEqual(['unknown', ['unknown', 'unknown']]);
@@ -176,7 +176,7 @@ describe('generated histories of registers', () => {
 
 const hasEffect = (o: Operation): boolean => o.type === 'ok' || (o.type === 'info' && o.f !== 'read');
 
-/** The reported operations can not be explained, all of them are needed, and they are few. */
+/** Asserts that the reported operations are a small, minimal, non-linearizable set. */
 function expectToShow(history: History, reported: readonly number[]): void {
   const operations = pair(history).filter((o) => reported.includes(o.index));
   const fails = (some: readonly Operation[]): boolean =>
@@ -190,7 +190,7 @@ function expectToShow(history: History, reported: readonly number[]): void {
   expect(unneeded).toEqual([]);
 }
 
-/** The verdicts of the search on the keys that have one other than linearizable. */
+/** The search's results for the keys that it does not find linearizable. */
 function keysWithout(history: History): string[] {
   const operations = pair(history).filter(hasEffect);
   const keys = [...new Set(operations.map(keyOf))];

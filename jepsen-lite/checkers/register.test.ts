@@ -76,7 +76,7 @@ const GOOD: readonly (readonly [shows: string, lines: Lines])[] = [
     'a value that is written twice',
     ['0 write ["x",1]', '0 write ["x",2]', '0 write ["x",1]', '1 read ["x",null] -> ["x",1]'],
   ],
-  ['reads that got no answer', ['0 write ["x",1]', '1 read ["x",null] !info', '2 read ["x",null] !fail']],
+  ['reads without a response', ['0 write ["x",1]', '1 read ["x",null] !info', '2 read ["x",null] !fail']],
   ['a compare-and-swap that creates', ['0 cas ["x",[null,1]]', '0 read ["x",null] -> ["x",1]']],
 ];
 
@@ -88,7 +88,7 @@ const BAD: readonly (readonly [shows: string, fewest: readonly number[], lines: 
   ['a write that is lost', [0, 1], ['0 write ["x",1]', '1 read ["x",null]']],
   ['a stale read', [0, 1, 2], ['0 write ["x",1]', '0 write ["x",2]', '1 read ["x",null] -> ["x",1]']],
   [
-    'a stale read, among much that is right',
+    'a stale read among many valid operations',
     [4, 6, 9],
     [
       '0 write ["x",1]',
@@ -179,7 +179,7 @@ const BAD: readonly (readonly [shows: string, fewest: readonly number[], lines: 
   ],
 ];
 
-describe('the checker of registers', () => {
+describe('the register checker', () => {
   it.each(GOOD)('accepts %s', (_, lines) => {
     const { verdict } = judge(checkRegister, lines);
     expect(verdict).toMatchObject({ checker: 'register', valid: true, anomalies: [] });
@@ -191,23 +191,23 @@ describe('the checker of registers', () => {
     expect(verdict.valid).toBe(false);
   });
 
-  it('tells in a sentence what can not be', () => {
+  it('describes the violation in its message', () => {
     const { verdict } = judge(checkRegister, ['3 write ["x",1]', '3 cas ["x",[1,2]]', '4 read ["x",null] -> ["x",1]']);
     expect(verdict.anomalies[0]).toEqual({
       name: 'nonlinearizable',
-      message: 'key x: no order of these operations explains their answers: 3 wrote 1; 3 changed 1 to 2; 4 read 1',
+      message: 'key x: no order of these operations explains their results: 3 wrote 1; 3 changed 1 to 2; 4 read 1',
       operations: [0, 2, 4],
     });
   });
 
-  it('reports every key that is wrong, but lists no more than ten', () => {
+  it('counts every invalid key, but lists at most ten', () => {
     const wrong = Array.from({ length: 12 }, (_, i) => `0 read ["k${i}",null] -> ["k${i}",1]`);
     const { verdict } = judge(checkRegister, wrong);
     expect(verdict.anomalies).toHaveLength(10);
     expect(verdict.stats).toMatchObject({ keys: 12, operations: 12, anomalies: 12 });
   });
 
-  it('says unknown when it may not look long enough', () => {
+  it('returns unknown when the step budget runs out', () => {
     const lines = ['0 write ["x",1]', '0 write ["x",2]', '1 read ["x",null] -> ["x",2]'];
     const { verdict } = judge(registerChecker(1), lines);
     expect(verdict.valid).toBe('unknown');
@@ -216,7 +216,7 @@ describe('the checker of registers', () => {
     ]);
   });
 
-  it('calls a history wrong when one key is and another is not decided', () => {
+  it('returns invalid when one key is invalid and another is undecided', () => {
     const lines = ['0 write ["x",1]', '0 write ["x",2]', '1 read ["y",null] -> ["y",2]'];
     const { verdict, found } = judge(registerChecker(1), lines);
     expect(verdict).toMatchObject({ valid: false, stats: { undecided: 1 } });
@@ -232,7 +232,7 @@ describe('the checker of registers', () => {
     '0 cas ["x",[1]]',
     '0 read ["x",null] -> ["y",1]',
     '0 read ["x",null] -> ["x","1"]',
-  ])('refuses what is not of a register: %s', (line) => {
-    expect(() => checkRegister(history(line))).toThrow(/not one of a register/);
+  ])('rejects a malformed operation: %s', (line) => {
+    expect(() => checkRegister(history(line))).toThrow(/not a register operation/);
   });
 });

@@ -6,22 +6,22 @@ import { groupBy } from './findings.js';
 import { type Model, search, shrink } from './linearizable.js';
 import { ANOMALIES_MAX, type Anomaly, type Verdict } from './types.js';
 
-/** Of each key. */
+/** Budget of search steps per key. */
 const STEPS_MAX = 2_000_000;
-/** For finding few operations that show a violation. */
+/** Budgets for shrinking a violation to a small counterexample. */
 const SHRINK_STEPS_MAX = 2_000_000;
 const SHRINK_TRIES_MAX = 600;
-/** How many operations a message tells of. */
-const TOLD_MAX = 12;
+/** Maximum number of operations listed in a message. */
+const LISTED_MAX = 12;
 
 /**
- * Functions: `read` (`[key, null]`, answered with `[key, value]`), `write` (`[key, value]`), `cas`
- * (`[key, [expected, value]]`; fails when something else was there) and `delete` (`[key, null]`). Values
- * are numbers; null is a key that is not there. Keys are not there in the beginning.
+ * Operations: `read` (`[key, null]`, returns `[key, value]`), `write` (`[key, value]`), `cas` (`[key, [expected,
+ * value]]`, fails on a mismatch) and `delete` (`[key, null]`). Values are numbers; null means that the key is absent.
+ * All keys are initially absent.
  */
 export const checkRegister = (history: History): Verdict => registerChecker()(history);
 
-/** `stepsMax`: applications of the model for each key. */
+/** `stepsMax` is the budget of model steps per key. */
 export function registerChecker(stepsMax = STEPS_MAX): (history: History) => Verdict {
   return (history) => {
     const violations: Anomaly[] = [];
@@ -51,7 +51,7 @@ export function registerChecker(stepsMax = STEPS_MAX): (history: History) => Ver
   };
 }
 
-/** What had, or may have had, an effect or an answer. */
+/** Groups operations by key, dropping failed operations and reads without a result. */
 function byKey(history: History): Map<string, Operation[]> {
   const operations = pair(history);
   for (const operation of operations) checkShape(operation);
@@ -67,11 +67,11 @@ const unknown = (key: string, stepsMax: number): Anomaly => ({
 
 function violation(key: string, operations: readonly Operation[]): Anomaly {
   const few = fewest(operations);
-  const told = few.slice(0, TOLD_MAX).map(tell);
-  if (few.length > TOLD_MAX) told.push(`and ${few.length - TOLD_MAX} more`);
+  const listed = few.slice(0, LISTED_MAX).map(describeOperation);
+  if (few.length > LISTED_MAX) listed.push(`and ${few.length - LISTED_MAX} more`);
   return {
     name: 'nonlinearizable',
-    message: `key ${key}: no order of these operations explains their answers: ${told.join('; ')}`,
+    message: `key ${key}: no order of these operations explains their results: ${listed.join('; ')}`,
     operations: few.map((o) => o.index),
   };
 }
@@ -88,7 +88,7 @@ function fewest(operations: readonly Operation[]): readonly Operation[] {
 
 const show = (value: Value | undefined): string => (value === null ? 'nothing' : String(value));
 
-function tell(operation: Operation): string {
+function describeOperation(operation: Operation): string {
   const { process, f, type } = operation;
   const open = type === 'info' ? ' (outcome unknown)' : '';
   if (f === 'read') return `${process} read ${show(seenBy(operation))}`;
@@ -99,7 +99,7 @@ function tell(operation: Operation): string {
     : `${process} wrote ${written}${open}`;
 }
 
-// What a key of the store is to its clients: a register that holds a number, or nothing.
+// The model of a key: a register that holds a number, or null if the key is absent.
 
 export type Value = number | null;
 
@@ -117,20 +117,20 @@ export const registerModel: Model<Value> = {
 
 export const keyOf = (operation: Operation): string => (operation.input as [string, ...unknown[]])[0];
 
-/** The value that the operation must have found: of reads, and of compare-and-swaps. */
+/** The value that a read or compare-and-swap must have found; undefined for other operations. */
 export function seenBy({ f, type, input, output }: Operation): Value | undefined {
   if (f === 'read') return type === 'ok' ? (output as [string, Value])[1] : undefined;
   return f === 'cas' ? (input as [string, [Value, Value]])[1][0] : undefined;
 }
 
-/** The value that the operation leaves behind; undefined when it leaves the one that it found. */
+/** The value that the operation writes; undefined if it writes nothing. */
 export function writtenBy({ f, input }: Operation): Value | undefined {
   if (f === 'write') return (input as [string, Value])[1];
   if (f === 'cas') return (input as [string, [Value, Value]])[1][1];
   return f === 'delete' ? null : undefined;
 }
 
-/** Throws for what is no operation of a register. */
+/** Throws if the operation is not a well-formed register operation. */
 function checkShape({ f, type, input, output, index }: Operation): void {
   const [key, argument, ...rest] = Array.isArray(input) ? (input as unknown[]) : [];
   const answer = Array.isArray(output) ? (output as unknown[]) : [];
@@ -141,7 +141,7 @@ function checkShape({ f, type, input, output, index }: Operation): void {
       (f === 'write' && typeof argument === 'number') ||
       (f === 'cas' && Array.isArray(argument) && argument.length === 2 && argument.every(isValue)) ||
       f === 'delete');
-  if (!fits) throw new RangeError(`operation ${index}: not one of a register: ${f} ${JSON.stringify(input)}`);
+  if (!fits) throw new RangeError(`operation ${index}: not a register operation: ${f} ${JSON.stringify(input)}`);
 }
 
 const isValue = (value: unknown): value is Value => value === null || typeof value === 'number';
@@ -149,8 +149,8 @@ const isValue = (value: unknown): value is Value => value === null || typeof val
 // Which operations on a register may have written what others saw.
 
 /**
- * Open operations only matter where somebody saw what they wrote, and until the last who did had ended:
- * the others are left out, and these get that end. Reads that were not answered are left out too.
+ * An open operation matters only if its value was seen, and only until the last operation that saw it ended. Gives such
+ * operations that end index, and drops the other open operations, including reads without a result.
  */
 export function withoutIdle(operations: readonly Operation[]): Operation[] {
   const lastSeen = lastSights(operations);
@@ -161,7 +161,10 @@ export function withoutIdle(operations: readonly Operation[]): Operation[] {
   });
 }
 
-/** Of each value, the end of the last operation that saw it. An open one counts if somebody saw what it wrote. */
+/**
+ * Per value, the end index of the last operation that saw it. An open compare-and-swap counts if its own write was
+ * seen.
+ */
 function lastSights(operations: readonly Operation[]): Map<Value, number> {
   const last = new Map<Value, number>();
   const see = (value: Value | undefined, endIndex: number): boolean => {
@@ -185,15 +188,15 @@ function lastSights(operations: readonly Operation[]): Map<Value, number> {
 }
 
 /**
- * `gone`, and all that saw what it may have written, and what saw what those wrote, and so on. Numbers go
- * with whoever saw them even if they had certainly been overwritten by then: it is worth telling where an
- * old number came from. Nothing is there in the beginning too, and needs no explanation then.
+ * Returns `gone` plus, transitively, all operations that saw a value it may have written. A reader of a number is
+ * included even if the number had certainly been overwritten by then, because a report should show where a stale value
+ * came from. A reader of null is not included in that case, because null is also the initial state.
  */
 function withWitnesses(gone: ReadonlySet<Operation>, operations: readonly Operation[]): Set<Operation> {
   const witnesses = groupBy(operations, seenBy);
   const overwritten = new Overwritten(operations);
   const all = new Set(gone);
-  // The set grows while it is gone through: a loop over a set sees what is added to it.
+  // Iterating over a Set also visits the elements added during the loop.
   for (const writer of all) {
     const written = writtenBy(writer);
     if (written === undefined) continue;
@@ -206,12 +209,12 @@ function withWitnesses(gone: ReadonlySet<Operation>, operations: readonly Operat
   return all;
 }
 
-// Mistakes of registers that can be seen without a search: an answer that shows what nobody wrote, or what
-// had certainly been overwritten. Few operations show them, however long the history is.
+// Violations that need no search: a result shows a value that was never written, or had certainly been overwritten. A
+// few operations demonstrate them, however long the history is.
 
 /**
- * The first operation that saw a value which nothing can have left for it, with all that wrote that value
- * and what overwrote it; undefined when there is none.
+ * Finds the first operation that saw an impossible value. Returns it with the writers of that value and the operations
+ * that overwrote it, or undefined if there is none.
  */
 function suspects(operations: readonly Operation[]): Operation[] | undefined {
   const writers = groupBy(operations, writtenBy);
@@ -229,7 +232,10 @@ function suspects(operations: readonly Operation[]): Operation[] | undefined {
   return undefined;
 }
 
-/** With all that wrote what a compare-and-swap among them expected: without that it would be wrong itself. */
+/**
+ * Adds the writers of each value that a compare-and-swap in `some` expected; without them, the swap itself would look
+ * wrong.
+ */
 function withSources(
   some: ReadonlySet<Operation>,
   writers: ReadonlyMap<Value | undefined, readonly Operation[]>,
@@ -241,10 +247,10 @@ function withSources(
   return [...all].sort((a, b) => a.index - b.index);
 }
 
-/** Whether something was certainly written between two moments, and what. */
+/** Finds a write that certainly happened between two history indexes. */
 class Overwritten {
   readonly #writes: readonly Operation[];
-  /** Of the writes from each on, the one that ended first. */
+  /** Per position in `#writes`, the write at or after it that ended first. */
   readonly #firstToEnd: Operation[];
 
   constructor(operations: readonly Operation[]) {
@@ -256,7 +262,7 @@ class Overwritten {
     }
   }
 
-  /** An operation that began after `from`, ended before `to`, and wrote. */
+  /** A write that began after `from` and ended before `to`, if any. */
   by(from: number, to: number): Operation | undefined {
     let [low, high] = [0, this.#writes.length];
     while (low < high) {

@@ -36,7 +36,7 @@ const GOOD: readonly (readonly [shows: string, lines: Lines])[] = [
   ],
   ['a write of unknown outcome that a read shows', [write(2), '3 write {"key":"x"} !info', read(3, 3), write(4)]],
   ['a write that failed', ['3 write {"key":"x"} !fail', read(1, 0), write(2)]],
-  ['a read without an answer', [write(2), '3 read {"key":"x"} !fail', '3 invoke read {"key":"x"}']],
+  ['a read without a response', [write(2), '3 read {"key":"x"} !fail', '3 invoke read {"key":"x"}']],
   ['a write and a read that overlap it on both sides', [ask(1, 'read'), ask(0, 'write'), wrote(0, 2), saw(1, 2, 2)]],
 ];
 
@@ -55,7 +55,11 @@ const BAD: readonly (readonly [shows: string, found: readonly Found[], lines: Li
     [write(2), write(2)],
   ],
   ['a write with a smaller revision than one before', [['revision-order', [0, 1]]], [write(5), write(4)]],
-  ['the same across keys', [['revision-order', [0, 1]]], [write(5), write(4, 'y')]],
+  [
+    'a write with a smaller revision than an earlier one on another key',
+    [['revision-order', [0, 1]]],
+    [write(5), write(4, 'y')],
+  ],
   [
     'a write with a smaller revision than one long before',
     [['revision-order', [1, 3]]],
@@ -69,7 +73,7 @@ const BAD: readonly (readonly [shows: string, found: readonly Found[], lines: Li
   ['a write that is lost', [['stale-read', [0, 2]]], [write(2), write(3, 'y'), read(3, 0)]],
   ['a change that comes undone between reads', [['stale-read', [0, 1]]], [read(3, 3), read(3, 2)]],
   [
-    'a stale read in the shade of a slow write',
+    'a stale read that overlaps a slow write',
     [['stale-read', [1, 2]]],
     [ask(2, 'write', 'y'), write(3), read(4, 2), wrote(2, 2, 'y')],
   ],
@@ -83,7 +87,7 @@ const BAD: readonly (readonly [shows: string, found: readonly Found[], lines: Li
   ],
 ];
 
-describe('the checker of revisions', () => {
+describe('the revision checker', () => {
   it.each(GOOD)('accepts %s', (_, lines) => {
     expect(judge(checkRevisions, lines).verdict).toMatchObject({ checker: 'revision', valid: true, anomalies: [] });
   });
@@ -94,12 +98,12 @@ describe('the checker of revisions', () => {
     expect(verdict.valid).toBe(false);
   });
 
-  it('tells in a sentence what happened, and counts', () => {
+  it('describes the anomaly and reports statistics', () => {
     const { verdict } = judge(checkRevisions, [write(5), write(6), read(6, 5)]);
     expect(verdict.anomalies).toEqual([
       {
         name: 'stale-read',
-        message: 'a read shows revision 5 of x, and 6 was known before it began',
+        message: 'a read shows revision 5 of x, but 6 was known before it began',
         operations: [2, 4],
       },
     ]);
@@ -112,8 +116,8 @@ describe('the checker of revisions', () => {
     '0 write {"key":"x"} -> {"key":"y","revision":1}',
     '0 read {"key":"x"} -> {"key":"x","revision":1}',
     '0 delete {"key":"x"} -> {"key":"x","revision":1}',
-  ])('refuses what is no operation with revisions: %s', (line) => {
-    expect(() => checkRevisions(history(line))).toThrow(/no write or read with revisions/);
+  ])('rejects a malformed operation: %s', (line) => {
+    expect(() => checkRevisions(history(line))).toThrow(/not a write or read with revisions/);
   });
 });
 
@@ -146,13 +150,13 @@ interface Answer {
 
 const answerOf = (o: Operation): Answer => o.output as unknown as Answer;
 
-/** The history, with another answer to one operation. */
+/** The history with one operation's result changed. */
 const answered = (history: History, { endIndex }: Operation, change: Partial<Answer>): History =>
   history.map((event) =>
     event.index === endIndex ? { ...event, value: { ...(event.value as Record<string, Json>), ...change } } : event,
   );
 
-/** Makes one mistake, and says which operation must be named, and how it must be called. */
+/** Plants one anomaly, and returns its expected name and the operation that must be reported. */
 type Mistake = (
   history: History,
   operations: readonly Operation[],
@@ -209,10 +213,10 @@ const MISTAKES: Readonly<Record<string, Mistake>> = {
   },
 };
 
-describe('where readers may have found no sequencer', () => {
+describe('when readers may not reach the sequencer', () => {
   const apart = (lines: Lines) => judge((events: History) => checkRevisions(events, true), lines).found;
 
-  it('accepts a read at a revision of the past of another key', () => {
+  it('accepts a read whose revision is older than that of another key', () => {
     expect(apart([write(2), write(9, 'y'), read(2, 2)])).toEqual([]);
     expect(apart([read(9, 0, 'y'), read(3, 0)])).toEqual([]);
   });
@@ -228,11 +232,11 @@ describe('where readers may have found no sequencer', () => {
 });
 
 describe('generated histories of revisions', () => {
-  it('are accepted when they are right', () => {
+  it('are accepted when valid', () => {
     for (const seed of SEEDS) expect([seed, checkRevisions(runOf(seed))]).toMatchObject([seed, { valid: true }]);
   });
 
-  it.each(Object.entries(MISTAKES))('show %s', (_, mistake) => {
+  it.each(Object.entries(MISTAKES))('are rejected with %s', (_, mistake) => {
     let planted = 0;
     for (const seed of SEEDS) {
       const right = runOf(seed);
@@ -248,7 +252,7 @@ describe('generated histories of revisions', () => {
     expect(planted).toBeGreaterThanOrEqual(95);
   });
 
-  it('get the verdict of comparing all pairs', () => {
+  it('get the same verdict as from comparing all pairs', () => {
     const verdicts = { true: 0, false: 0 };
     for (const seed of SEEDS) {
       const random = new SimRandom(seed);
@@ -266,13 +270,13 @@ describe('generated histories of revisions', () => {
     expect(Math.min(verdicts.true, verdicts.false)).toBeGreaterThan(5);
   });
 
-  it('are judged in time when they are long: 100,000 operations', () => {
+  it('are checked quickly when long: 100,000 operations', () => {
     const { valid, stats } = checkRevisions(runOf(1, 100_000));
     expect(valid).toBe(true);
     expect((stats['reads'] as number) + (stats['writes'] as number)).toBeGreaterThan(80_000);
   });
 
-  it('get the same verdict, word for word, each time', () => {
+  it('get an identical verdict each time', () => {
     const right = runOf(3);
     const made = MISTAKES['a read that misses a write']?.(
       right,
@@ -283,7 +287,7 @@ describe('generated histories of revisions', () => {
   });
 });
 
-/** The rules as they are written, for every two operations. */
+/** Checks the rules literally, for every pair of operations. */
 function pairsHold(operations: readonly Operation[]): boolean {
   const changeOf = (o: Operation): number => (o.f === 'write' ? answerOf(o).revision : answerOf(o).modRevision);
   return operations.every((b) => {

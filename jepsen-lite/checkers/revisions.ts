@@ -1,4 +1,4 @@
-// Revisions are unique and follow real time, whatever keys they belong to.
+// Checks that revisions are unique and follow real time, across all keys.
 
 import { pair } from '../history/pair.js';
 import type { History, Operation } from '../history/types.js';
@@ -6,11 +6,12 @@ import { Findings } from './findings.js';
 import type { Verdict } from './types.js';
 
 /**
- * Functions: `write` (`{key}`, answered with `{key, revision}`) and `read` (`{key}`, answered with `{key,
- * revision, modRevision}`). Keys are never deleted.
+ * Operations: `write` (`{key}`, returns `{key, revision}`) and `read` (`{key}`, returns `{key, revision,
+ * modRevision}`). Keys are never deleted.
  *
- * A revision is above that of any write, and no lower than that of any read, which was answered before: whatever keys they were
- * about (C1 of docs/design/rules.md). `apart`: readers may have found no sequencer. Then a read's follows what is known of its key only.
+ * A write's revision must be above, and a read's at least, that of every operation that completed earlier, on any key
+ * (C1 in docs/design/rules.md). With `apart`, readers may have been unable to reach the sequencer, so a read is
+ * compared only with operations on its own key.
  */
 export function checkRevisions(history: History, apart = false): Verdict {
   const operations = pair(history).filter((o) => o.type === 'ok');
@@ -23,15 +24,15 @@ export function checkRevisions(history: History, apart = false): Verdict {
 }
 
 function checkShape({ f, input, output, index }: Operation): void {
-  const asked = fieldsOf(input);
-  const answer = fieldsOf(output);
+  const request = fieldsOf(input);
+  const response = fieldsOf(output);
   const fits =
-    typeof asked['key'] === 'string' &&
-    answer['key'] === asked['key'] &&
-    Number.isSafeInteger(answer['revision']) &&
-    (f === 'write' || (f === 'read' && Number.isSafeInteger(answer['modRevision'])));
+    typeof request['key'] === 'string' &&
+    response['key'] === request['key'] &&
+    Number.isSafeInteger(response['revision']) &&
+    (f === 'write' || (f === 'read' && Number.isSafeInteger(response['modRevision'])));
   if (!fits)
-    throw new RangeError(`operation ${index}: no write or read with revisions: ${f} ${JSON.stringify(output)}`);
+    throw new RangeError(`operation ${index}: not a write or read with revisions: ${f} ${JSON.stringify(output)}`);
 }
 
 const fieldsOf = (value: unknown): Record<string, unknown> =>
@@ -54,7 +55,7 @@ function checkUnique(writes: readonly Operation[], findings: Findings): void {
   }
 }
 
-/** Goes through beginnings and ends in order, and compares each beginning with the largest that ended before. */
+/** Sweeps through the history and compares each operation with the highest revision returned before it began. */
 function checkOrder(operations: readonly Operation[], apart: boolean, findings: Findings): void {
   const byEnd = [...operations].sort((a, b) => a.endIndex - b.endIndex);
   const newestOf = new Map<string, Operation>();
@@ -77,7 +78,7 @@ function compare(o: Operation, newest: Operation | undefined, findings: Findings
   const revision = revisionOf(o);
   const known = newest === undefined ? Number.NEGATIVE_INFINITY : revisionOf(newest);
   if (newest !== undefined && (o.f === 'write' ? revision <= known : revision < known)) {
-    findings.add('revision-order', `a ${o.f} has revision ${revision}, and ${known} was known before it began`, [
+    findings.add('revision-order', `a ${o.f} has revision ${revision}, but ${known} was known before it began`, [
       newest,
       o,
     ]);
@@ -92,7 +93,7 @@ function compareChange(read: Operation, newest: Operation | undefined, findings:
   if (newest !== undefined && shown < changeOf(newest)) {
     findings.add(
       'stale-read',
-      `a read shows revision ${shown} of ${keyOf(read)}, and ${changeOf(newest)} was known before it began`,
+      `a read shows revision ${shown} of ${keyOf(read)}, but ${changeOf(newest)} was known before it began`,
       [newest, read],
     );
   }

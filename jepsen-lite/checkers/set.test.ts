@@ -30,7 +30,7 @@ const GOOD: readonly (readonly [shows: string, lines: Lines])[] = [
     'reads at once that differ in what is being added',
     ['0 invoke add 1', '1 invoke read null', '2 invoke read null', '1 ok [1]', '2 ok []', '0 ok'],
   ],
-  ['reads without an answer', ['0 add 1', '0 read null !fail', '1 read null !info', '2 invoke read null']],
+  ['reads without a response', ['0 add 1', '0 read null !fail', '1 read null !info', '2 invoke read null']],
   ['an element that is added again after a failure', ['0 add 1 !fail', '0 add 1', '0 read null -> [1]']],
   ['an element whose second addition fails', ['0 add 1', '0 add 1 !fail', '0 read null -> [1]']],
 ];
@@ -82,7 +82,7 @@ const BAD: readonly (readonly [shows: string, found: readonly Found[], lines: Li
   ],
 ];
 
-describe('the checker of sets', () => {
+describe('the set checker', () => {
   it.each(GOOD)('accepts %s', (_, lines) => {
     expect(judge(checkSet, lines).verdict).toMatchObject({ checker: 'set', valid: true, anomalies: [] });
   });
@@ -93,7 +93,7 @@ describe('the checker of sets', () => {
     expect(verdict.valid).toBe(false);
   });
 
-  it('tells in a sentence what happened, and counts', () => {
+  it('describes the anomaly and reports statistics', () => {
     const { verdict } = judge(checkSet, ['0 add 1', '0 add 2', '1 read null -> [2]']);
     expect(verdict.anomalies).toEqual([
       {
@@ -106,9 +106,9 @@ describe('the checker of sets', () => {
   });
 
   it.each(['0 remove 1', '0 add [1]', '0 add null', '0 read null -> 1', '0 read null -> [null]'])(
-    'refuses what is not of a set: %s',
+    'rejects a malformed operation: %s',
     (line) => {
-      expect(() => checkSet(history(line))).toThrow(/not one of a set/);
+      expect(() => checkSet(history(line))).toThrow(/not a set operation/);
     },
   );
 });
@@ -133,13 +133,13 @@ function runOf(seed: number): History {
   });
 }
 
-/** The history, in which a read shows something else. */
+/** The history with one read's result replaced. */
 const shown = (history: History, { endIndex }: Operation, value: Json): History =>
   history.map((event) => (event.index === endIndex ? { ...event, value } : event));
 
 const elementsOf = (read: Operation): number[] => read.output as number[];
 
-/** Makes one mistake in a read that is late in the history; what it is about, and how that must be called. */
+/** Plants one anomaly in a late read, and returns what must be reported. */
 type Mistake = (
   history: History,
   operations: readonly Operation[],
@@ -201,11 +201,11 @@ const MISTAKES: Readonly<Record<string, Mistake>> = {
 };
 
 describe('generated histories of sets', () => {
-  it('are accepted when they are right', () => {
+  it('are accepted when valid', () => {
     for (const seed of SEEDS) expect([seed, checkSet(runOf(seed))]).toMatchObject([seed, { valid: true }]);
   });
 
-  it.each(Object.entries(MISTAKES))('show %s', (_, mistake) => {
+  it.each(Object.entries(MISTAKES))('are rejected with %s', (_, mistake) => {
     let planted = 0;
     for (const seed of SEEDS) {
       const right = runOf(seed);
@@ -218,7 +218,7 @@ describe('generated histories of sets', () => {
     expect(planted).toBeGreaterThanOrEqual(80);
   });
 
-  it('get the same verdict, word for word, each time', () => {
+  it('get an identical verdict each time', () => {
     const right = runOf(3);
     const made = MISTAKES['an element that nobody added']?.(right, pair(right), new SimRandom(3));
     expect(checkSet(made?.wrong ?? [])).toEqual(checkSet(made?.wrong ?? []));

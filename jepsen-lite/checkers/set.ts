@@ -1,4 +1,4 @@
-// A set that only grows: what was acknowledged stays, and nothing else appears.
+// Checks a grow-only set: acknowledged elements stay, and only added elements appear.
 
 import { pair } from '../history/pair.js';
 import type { History, Operation } from '../history/types.js';
@@ -8,9 +8,9 @@ import type { Verdict } from './types.js';
 type Element = number | string;
 
 /**
- * Functions: `add` (an element: a number or a string) and `read` (answered with all elements). Each
- * element is reported once as missing: `lost` when its addition was acknowledged before the read that
- * does not show it, else `vanished`, for another read had shown it.
+ * Operations: `add` (a number or a string) and `read` (returns all elements). A missing element is reported once: as
+ * `lost` if its addition was acknowledged before the read that misses it, or as `vanished` if only an earlier read had
+ * shown it.
  */
 export function checkSet(history: History): Verdict {
   const operations = pair(history);
@@ -25,7 +25,7 @@ export function checkSet(history: History): Verdict {
 
 function checkShape({ f, type, input, output, index }: Operation): void {
   const fits = f === 'add' ? isElement(input) : f === 'read' && (type !== 'ok' || isElements(output));
-  if (!fits) throw new RangeError(`operation ${index}: not one of a set: ${f} ${JSON.stringify(input)}`);
+  if (!fits) throw new RangeError(`operation ${index}: not a set operation: ${f} ${JSON.stringify(input)}`);
 }
 
 const isElement = (value: unknown): value is Element => typeof value === 'number' || typeof value === 'string';
@@ -33,7 +33,7 @@ const isElements = (value: unknown): value is Element[] => Array.isArray(value) 
 const added = (add: Operation): Element => add.input as Element;
 const shownBy = (read: Operation): readonly Element[] => read.output as Element[];
 
-/** Everything that is shown was added, and is shown once. */
+/** Every element in a read must have been added, and must appear once. */
 function checkShown(reads: readonly Operation[], adds: readonly Operation[], findings: Findings): void {
   const addsOf = groupBy(adds, added);
   for (const read of reads) {
@@ -46,7 +46,7 @@ function checkShown(reads: readonly Operation[], adds: readonly Operation[], fin
   }
 }
 
-/** One of the additions, if it did not fail, must have begun before the read ended. */
+/** Some addition of the element that did not fail must have begun before the read ended. */
 function checkOrigin(element: Element, read: Operation, adds: readonly Operation[], findings: Findings): void {
   if (adds.some((add) => add.type !== 'fail' && add.index < read.endIndex)) return;
   const begun = adds.find((add) => add.index < read.endIndex);
@@ -58,10 +58,10 @@ function checkOrigin(element: Element, read: Operation, adds: readonly Operation
   } else findings.add('phantom', `a read shows ${element}, which nobody added`, [read]);
 }
 
-/** What shows that an element was there: its acknowledged addition, or a read. */
+/** Proof that an element was present: its acknowledged addition, or a read. */
 type Evidence = readonly [element: Element, by: Operation];
 
-/** From when an element was acknowledged or shown, every read that begins must show it. */
+/** Once an element has been acknowledged or read, every later read must show it. */
 function checkMissing(reads: readonly Operation[], adds: readonly Operation[], findings: Findings): void {
   const possible = new Set(adds.filter((add) => add.type !== 'fail').map(added));
   const shownFirst = firstShown(reads).filter(([element]) => possible.has(element));
@@ -87,7 +87,7 @@ function checkMissing(reads: readonly Operation[], adds: readonly Operation[], f
 const acknowledged = (adds: readonly Operation[]): Evidence[] =>
   adds.filter((add) => add.type === 'ok').map((add) => [added(add), add]);
 
-/** Of each element, the read that showed it and ended first. */
+/** Per element, the earliest-ending read that showed it. */
 function firstShown(reads: readonly Operation[]): Evidence[] {
   const first = new Map<Element, Operation>();
   for (const read of [...reads].sort((a, b) => a.endIndex - b.endIndex)) {

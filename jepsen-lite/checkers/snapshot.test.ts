@@ -5,7 +5,7 @@ import { checkSnapshots, type SnapshotOptions } from './snapshot.js';
 import { concurrent } from './testing/concurrent.js';
 import { type Found, history, judge } from './testing/history.js';
 
-/** A write of keys, one letter each. */
+/** A write of several keys, one per letter of `keys`. */
 const write = (keys: string, revision: number, member = 'm'): string =>
   `0 write ${JSON.stringify({ keys: [...keys] })} -> ${JSON.stringify({ revision, member })}`;
 
@@ -19,8 +19,11 @@ interface ReadOptions {
 const asked = ({ keys = 'ab', ageMsMax = 0, txn = false }: ReadOptions): string =>
   JSON.stringify({ keys: [...keys], ageMsMax, txn });
 
-/** `shown`: `a2 b3ab`: key, revision, and what was written with it, if that was more. */
-function told(revision: number, shown: string, { member = 'm' }: ReadOptions): string {
+/**
+ * A read's result. In `shown` (e.g. `a2 b3ab`), each entry is a key, its revision, and all keys of that write if there
+ * were several.
+ */
+function resultOf(revision: number, shown: string, { member = 'm' }: ReadOptions): string {
   const entries = shown.split(' ').filter((entry) => entry !== '');
   const list = entries.map((entry): Json => {
     const [, key = '', changed = '', together = ''] = /^(\w)(\d+)(\w*)$/.exec(entry) ?? [];
@@ -30,10 +33,10 @@ function told(revision: number, shown: string, { member = 'm' }: ReadOptions): s
 }
 
 const read = (revision: number, shown: string, options: ReadOptions = {}): string =>
-  `1 read ${asked(options)} -> ${told(revision, shown, options)}`;
+  `1 read ${asked(options)} -> ${resultOf(revision, shown, options)}`;
 
 const OWN = { ageMsMax: null };
-/** Events are a millisecond apart, and a whole operation is two of them. */
+/** Events are 1 ms apart, and each operation has two events. */
 const aged = (ageMsMax: number): ReadOptions => ({ ageMsMax });
 
 type Lines = readonly string[];
@@ -49,7 +52,10 @@ const GOOD: readonly (readonly [shows: string, lines: Lines])[] = [
   ['a serializable read of nothing', [write('ab', 2), read(1, '', OWN)]],
   ['an old read that may be so old', [write('a', 2), write('a', 3), read(2, 'a2', aged(3))]],
   ['a read during a write that does not see it', [`0 invoke write {"keys":["a"]}`, read(1, '')]],
-  ['a read that begins before a write ends', [`1 invoke read ${asked({})}`, write('a', 2), `1 ok ${told(1, '', {})}`]],
+  [
+    'a read that begins before a write ends',
+    [`1 invoke read ${asked({})}`, write('a', 2), `1 ok ${resultOf(1, '', {})}`],
+  ],
   ['a write of unknown outcome', ['3 write {"keys":["a","b"]} !info', read(2, 'a2ab b2ab')]],
   ['members that know different things', [write('a', 9, 'x'), read(3, '', { keys: 'b', member: 'y' })]],
   [
@@ -74,7 +80,7 @@ const BAD: readonly (readonly [shows: string, found: readonly Found[], lines: Li
   [
     'the same with a write that is acknowledged later',
     [['incomplete-read', [1, 0]]],
-    [`1 invoke read ${asked(OWN)}`, write('a', 2), `1 ok ${told(3, '', OWN)}`],
+    [`1 invoke read ${asked(OWN)}`, write('a', 2), `1 ok ${resultOf(3, '', OWN)}`],
   ],
   [
     'partitions at different moments',
@@ -98,7 +104,7 @@ const BAD: readonly (readonly [shows: string, found: readonly Found[], lines: Li
 const judged = (lines: Lines, options: SnapshotOptions = {}) =>
   judge((events: History) => checkSnapshots(events, options), lines);
 
-describe('the checker of snapshots', () => {
+describe('the snapshot checker', () => {
   it.each(GOOD)('accepts %s', (_, lines) => {
     expect(judged(lines).verdict).toMatchObject({ checker: 'snapshot', valid: true, anomalies: [] });
   });
@@ -109,7 +115,7 @@ describe('the checker of snapshots', () => {
     expect(verdict.valid).toBe(false);
   });
 
-  it('leaves out what does not hold with clocks at any rate, and members that forget', () => {
+  it('skips the checks that need bounded clock drift or members that never restart', () => {
     const old = [write('a', 2), write('a', 3), write('c', 4, 'x'), write('c', 5, 'x'), read(2, 'a2', aged(3))];
     expect(judged(old, { clocksHold: false }).found).toEqual([]);
     expect(judged([read(5, '', OWN), read(4, '', OWN)], { membersStay: false }).found).toEqual([]);
@@ -120,7 +126,7 @@ describe('the checker of snapshots', () => {
     '0 write {} -> {"revision":1,"member":"m"}',
     '0 read {"keys":["a"],"ageMsMax":0} -> {"revision":1,"member":"m"}',
     '0 delete {"keys":["a"]}',
-  ])('refuses what it does not know: %s', (line) => {
+  ])('rejects a malformed operation: %s', (line) => {
     expect(() => checkSnapshots(history(line))).toThrow();
   });
 });
@@ -133,7 +139,10 @@ interface Moment {
   readonly shown: ReadonlyMap<string, readonly [number, readonly string[]]>;
 }
 
-/** A store whose serializable reads show any moment of the past. `spoil`: what a read makes of it. */
+/**
+ * Simulates a store whose serializable reads may return any past state. `spoil` can corrupt the state that a read
+ * returns.
+ */
 function runOf(
   seed: number,
   unknown = 0.08,
@@ -172,11 +181,11 @@ function runOf(
 }
 
 describe('generated histories of snapshots', () => {
-  it.each(SEEDS)('are accepted when each read shows one moment (seed %i)', (seed) => {
+  it.each(SEEDS)('are accepted when each read is a consistent snapshot (seed %i)', (seed) => {
     expect(checkSnapshots(runOf(seed), { membersStay: false }).anomalies).toEqual([]);
   });
 
-  it('are found out when one read takes a key from another moment', () => {
+  it('are rejected when a read mixes in a key from another revision', () => {
     let tried = 0;
     for (const seed of SEEDS) {
       let reads = 0;

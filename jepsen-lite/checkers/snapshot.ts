@@ -1,5 +1,5 @@
-// Reads of many keys at once show one moment: everything at or below their revision, and nothing else. How old that
-// moment may be is what each read says.
+// Checks that a multi-key read is a consistent snapshot: it shows all writes at or below its revision, and no others.
+// Each read specifies how stale it may be.
 
 import { pair } from '../history/pair.js';
 import type { History, Operation } from '../history/types.js';
@@ -7,9 +7,9 @@ import { Findings, groupBy, inputOf, Latest, outputOf } from './findings.js';
 import type { Verdict } from './types.js';
 
 export interface SnapshotOptions {
-  /** Clocks keep to the rates that are promised, so that ages can be told. Default true. */
+  /** Clock drift stays within its bound, so staleness limits can be checked. Default true. */
   readonly clocksHold?: boolean;
-  /** No member was started again: what each has answered counts for its later answers. Default true. */
+  /** No member restarted, so each member's revisions must not go backwards. Default true. */
   readonly membersStay?: boolean;
 }
 
@@ -23,26 +23,29 @@ interface Write {
 interface Read {
   readonly operation: Operation;
   readonly keys: readonly string[];
-  /** As a transaction: it touches the partitions of its keys only, a range those of all keys between, too. */
+  /**
+   * The read is a transaction, which touches only its keys' partitions. A range also touches those of the keys in
+   * between.
+   */
   readonly txn: boolean;
-  /** 0: linearizable; null: serializable. */
+  /** Maximum staleness. 0 means linearizable; null means serializable. */
   readonly ageMsMax: number | null;
   readonly revision: number;
   readonly member: string;
-  /** What it shows: the revision of each key's last change, and the keys that were changed together. */
+  /** The result: per key, the revision of its last change and the keys changed in the same transaction. */
   readonly shown: ReadonlyMap<string, { readonly revision: number; readonly together: readonly string[] }>;
 }
 
 const MS = 1e6;
 
 /**
- * Functions: `write` (`{keys}`, answered with `{revision, member}`) and `read` (`{keys, ageMsMax, txn}`, answered with `{revision,
- * member, shown}`, where `shown` lists `[key, revision, keys that were changed together]`). Keys are never deleted.
+ * Operations: `write` (`{keys}`, returns `{revision, member}`) and `read` (`{keys, ageMsMax, txn}`, returns `{revision,
+ * member, shown}`, where `shown` lists `[key, revision, keys changed together]`). Keys are never deleted.
  */
 export function checkSnapshots(history: History, options: SnapshotOptions = {}): Verdict {
-  const answered = pair(history).filter(({ type }) => type === 'ok');
-  const writes = answered.filter(({ f }) => f === 'write').map(writeOf);
-  const reads = answered.filter(({ f }) => f !== 'write').map(readOf);
+  const completed = pair(history).filter(({ type }) => type === 'ok');
+  const writes = completed.filter(({ f }) => f === 'write').map(writeOf);
+  const reads = completed.filter(({ f }) => f !== 'write').map(readOf);
   const findings = new Findings();
   const byRevision = latestOf(writes, ({ revision }) => revision);
   const byEnd = latestOf(writes, ({ operation }) => operation.endIndex);
@@ -70,7 +73,7 @@ function writeOf(operation: Operation): Write {
 }
 
 function readOf(operation: Operation): Read {
-  if (operation.f !== 'read') throw new Error(`there is no "${operation.f}" (at ${operation.index})`);
+  if (operation.f !== 'read') throw new Error(`there is no "${operation.f}" operation (at ${operation.index})`);
   const [input, output] = [inputOf(operation), outputOf(operation)];
   const shown = output.list('shown').map((entry) => {
     const [key, revision, together] = entry as [string, number, readonly string[]];
@@ -116,7 +119,7 @@ function checkWhole(read: Read, writes: ByKey, findings: Findings): void {
     }
     const lacking = together.find((other) => read.keys.includes(other) && shownOf(read, other) < changed);
     if (lacking === undefined) continue;
-    const message = `a read shows what was written to ${key} at revision ${changed}, and not what the same transaction wrote to ${lacking}`;
+    const message = `a read shows what was written to ${key} at revision ${changed}, but not what the same transaction wrote to ${lacking}`;
     findings.add('half-a-transaction', message, [operation]);
   }
   for (const key of read.keys) {
@@ -127,7 +130,7 @@ function checkWhole(read: Read, writes: ByKey, findings: Findings): void {
   }
 }
 
-/** What had been acknowledged by `limit` is there. */
+/** The read must include every write acknowledged by `limit` (a history index or a time, as `writes` is indexed). */
 function checkFresh(read: Read, writes: ByKey, limit: number, findings: Findings): void {
   for (const key of read.keys) {
     const newest = writes.get(key)?.upTo(limit);
@@ -138,12 +141,14 @@ function checkFresh(read: Read, writes: ByKey, limit: number, findings: Findings
   }
 }
 
-interface Answer {
+interface Result {
   readonly operation: Operation;
   readonly revision: number;
 }
 
-/** What one member tells goes on: revisions of writes and linearizable reads, and those of the same serializable reads. */
+/**
+ * A member's revisions must not decrease across writes and linearizable reads, nor across identical serializable reads.
+ */
 function checkMembers(writes: readonly Write[], reads: readonly Read[], findings: Findings): void {
   const linearizable = reads.filter(({ ageMsMax }) => ageMsMax === 0);
   const others = reads.filter(({ ageMsMax }) => ageMsMax === null);
@@ -157,17 +162,17 @@ function checkMembers(writes: readonly Write[], reads: readonly Read[], findings
   );
 }
 
-function checkForward(groups: ReadonlyMap<string, readonly Answer[]>, findings: Findings): void {
-  for (const answers of groups.values()) {
+function checkForward(groups: ReadonlyMap<string, readonly Result[]>, findings: Findings): void {
+  for (const results of groups.values()) {
     const before = new Latest(
-      answers,
+      results,
       ({ operation }) => operation.endIndex,
       ({ revision }) => revision,
     );
-    for (const { operation, revision } of answers) {
+    for (const { operation, revision } of results) {
       const newest = before.upTo(operation.index - 1);
       if (newest === undefined || newest.revision <= revision) continue;
-      const message = `a member answers with revision ${revision}, and had answered with ${newest.revision} before`;
+      const message = `a member returned revision ${revision} after it had returned ${newest.revision}`;
       findings.add('revision-goes-back', message, [newest.operation, operation]);
     }
   }

@@ -25,7 +25,7 @@ interface Batch {
   revision: number;
 }
 
-/** A whole run before it is written down, so that something can be planted in it. */
+/** A run before it is turned into a history, so that anomalies can be planted in it. */
 interface Run {
   readonly writes: Step[];
   readonly begins: Step[];
@@ -46,7 +46,7 @@ function run(seed: number): Run {
   const writes: Step[] = [];
   const states: [number, Json][] = [[1, []]];
   for (let i = 0, revision = 1; i < WRITES; i++) {
-    // The first writes are of known outcome: something to plant in there always is.
+    // The first writes always have a known outcome, so that there is somewhere to plant anomalies.
     const isKnown = i < 6 || random.float() < 0.8;
     const [puts, deletes] = asked(random, i);
     const hasEffect = isKnown || random.float() < 0.5;
@@ -145,10 +145,10 @@ function stepsOf({ writes, begins, batches, end }: Run): Step[] {
 
 const any = <T>({ random }: Run, from: readonly T[]): T => from[random.below(from.length)] as T;
 
-/** The batches of the watcher that never begins anew. */
+/** The batches of the watcher that never resets. */
 const ofV = ({ batches }: Run): Batch[] => batches.filter(({ watcher }) => watcher === 'v');
 
-/** A batch of it, with the position of an event in it for which `holds`. */
+/** A random event of that watcher that satisfies `holds`, as its batch and position. */
 function spot(run: Run, holds: (event: Event, i: number, batch: Batch) => boolean): [Batch, number] {
   const spots = ofV(run).flatMap((batch) =>
     batch.events.flatMap((event, i): [Batch, number][] => (holds(event, i, batch) ? [[batch, i]] : [])),
@@ -161,7 +161,7 @@ const isKnown = (run: Run, revision: number): boolean =>
 
 const changed = (value: object, more: object): Json => ({ ...value, ...more }) as Json;
 
-/** Each plants one thing that must not be, and names the anomaly. */
+/** Each entry has the expected anomaly's name and a function that plants it. */
 const PLANTS: Readonly<Record<string, readonly [name: string, plant: (run: Run) => Run | undefined]>> = {
   'two batches that change places': [
     'out-of-order',
@@ -201,7 +201,7 @@ const PLANTS: Readonly<Record<string, readonly [name: string, plant: (run: Run) 
   'an acknowledged write that is left out': [
     'lost',
     (run) => {
-      // Not the last one: nothing would tell that the watcher had passed it.
+      // Not the last revision, because nothing would show that the watcher had passed it.
       const last = Math.max(...ofV(run).map(({ revision }) => revision));
       const [batch, i] = spot(run, ({ modRevision }) => isKnown(run, modRevision) && modRevision < last);
       const { modRevision } = batch.events[i] as Event;
@@ -267,7 +267,7 @@ const PLANTS: Readonly<Record<string, readonly [name: string, plant: (run: Run) 
   'a write of unknown outcome that one watcher sees and one does not': [
     'diverged',
     (run) => {
-      // The last one of all, of a key of its own, so that nothing that follows tells of it.
+      // Use the very last event and a fresh key, so that no later event exposes it.
       const { revision } = run.end.output as { revision: number };
       const at = { modRevision: revision + 1, createRevision: revision + 1 };
       const event = { type: 'put', key: 'late', value: 'late', ...at, version: 1, prev: null };
@@ -301,7 +301,7 @@ const PLANTS: Readonly<Record<string, readonly [name: string, plant: (run: Run) 
 };
 
 describe('generated histories of watches', () => {
-  it.each(SEEDS)('seed %i: valid as it was', (seed) => {
+  it.each(SEEDS)('accepts seed %i unmodified', (seed) => {
     const { verdict } = judge(checkWatch, stepsOf(run(seed)));
     expect(verdict.anomalies).toEqual([]);
     expect(verdict.stats).toMatchObject({ writes: WRITES, watchers: 2, resets: 1, finals: 1 });

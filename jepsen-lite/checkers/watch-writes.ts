@@ -1,20 +1,19 @@
-// What a history of writers and watchers tells, in types.
+// Typed view of a history of writers and watchers.
 
 import type { Json, Operation } from '../history/types.js';
-import { Fields, inputOf, outputOf } from './findings.js';
-import { covers, passedBy, type Report, type Track } from './watch.js';
+import { Fields, type Findings, inputOf, outputOf } from './findings.js';
 
 interface Write {
   readonly operation: Operation;
   readonly puts: ReadonlyMap<string, string>;
   readonly deletes: ReadonlySet<string>;
-  /** Acknowledged, and it changed something. */
+  /** Set only if the write was acknowledged and changed something. */
   readonly revision: number | undefined;
-  /** Keys that it deleted, as far as it was told. */
+  /** Number of deleted keys according to the response; 0 without a response. */
   readonly deleted: number;
 }
 
-/** A key as it was at some revision, and the operation which told so. */
+/** A key's state at some revision, and the operation that reported it. */
 export interface KeyState {
   readonly value: string;
   readonly modRevision: number;
@@ -23,7 +22,7 @@ export interface KeyState {
   readonly operation: Operation;
 }
 
-/** What was before an event at the revision of a compaction is gone: etcd leaves it out, too. */
+/** Marks a previous value that was compacted away. etcd also omits it for events at the compaction revision. */
 export const COMPACTED = 'compacted';
 
 export interface WatchEvent {
@@ -34,42 +33,42 @@ export interface WatchEvent {
   readonly createRevision: number;
   readonly version: number;
   readonly prev: { readonly value: string; readonly modRevision: number } | typeof COMPACTED | null;
-  /** The batch that it came in. */
+  /** The batch that delivered the event. */
   readonly operation: Operation;
 }
 
 export interface Batch {
   readonly operation: Operation;
-  /** Everything up to here has been delivered with it. */
+  /** With this batch, all events up to this revision have been delivered. */
   readonly revision: number;
   readonly events: readonly WatchEvent[];
 }
 
-/** What a watcher saw from one beginning on. */
+/** The events that a watcher received after one `begin` or `reset`. */
 export interface Segment {
   readonly watcher: string;
   readonly begin: Operation;
-  /** Everything after this revision is to be delivered. */
+  /** All events after this revision must be delivered. */
   readonly from: number;
   readonly start: ReadonlyMap<string, KeyState>;
   readonly batches: Batch[];
 }
 
-/** The state at the end. */
+/** The state read at the end of the run. */
 export interface Final {
   readonly operation: Operation;
   readonly revision: number;
   readonly state: ReadonlyMap<string, KeyState>;
 }
 
-export interface Told {
+export interface WatchHistory {
   readonly writes: readonly Write[];
-  /** In the order in which they began. */
+  /** In order of their start. */
   readonly segments: readonly Segment[];
   readonly finals: readonly Final[];
 }
 
-export function read(operations: readonly Operation[]): Told {
+export function read(operations: readonly Operation[]): WatchHistory {
   const writes: Write[] = [];
   const segments: Segment[] = [];
   const finals: Final[] = [];
@@ -91,7 +90,7 @@ export function read(operations: readonly Operation[]): Told {
       const segment = present.get(output.name('watcher'));
       if (segment === undefined) throw new Error(`events at ${operation.index} of a watcher that has not begun`);
       segment.batches.push(batchOf(output, operation));
-    } else throw new Error(`${operation.f} at ${operation.index} is no operation of writers and watchers`);
+    } else throw new Error(`${operation.f} at ${operation.index} is not a write or watch operation`);
   }
   return { writes, segments, finals };
 }
@@ -100,13 +99,13 @@ function writeOf(operation: Operation): Write {
   const input = inputOf(operation);
   const puts = input.list('puts').map((pair) => tuple(pair, 2, operation) as [string, string]);
   const deletes = input.list('deletes') as readonly string[];
-  const told = operation.type === 'ok' ? outputOf(operation) : undefined;
+  const output = operation.type === 'ok' ? outputOf(operation) : undefined;
   return {
     operation,
     puts: new Map(puts),
     deletes: new Set(deletes),
-    revision: told?.numberOrNull('revision') ?? undefined,
-    deleted: told?.number('deleted') ?? 0,
+    revision: output?.numberOrNull('revision') ?? undefined,
+    deleted: output?.number('deleted') ?? 0,
   };
 }
 
@@ -166,9 +165,39 @@ function tuple(value: Json, length: number, { f, index }: Operation): readonly J
   throw new Error(`${f} at ${index}: not a list of ${length}: ${JSON.stringify(value)}`);
 }
 
-// Events against what writers were told: nothing lost, nothing from nowhere, transactions whole.
+/** The events of one segment by revision. Duplicates are dropped, and late events are filed under their revision. */
+export interface Track {
+  readonly segment: Segment;
+  /** All revisions after the segment's start, up to this one, count as delivered. */
+  readonly upTo: number;
+  readonly revisions: ReadonlyMap<number, readonly WatchEvent[]>;
+  /** Whether this is its watcher's last segment. */
+  readonly isLast: boolean;
+}
 
-/** Keys whose events a track should have, and has not or not as written: what follows from them is not its fault. */
+/** The findings, and the revisions that already have one, so that later checks need not report them again. */
+export interface Report {
+  readonly findings: Findings;
+  readonly reportedRevisions: Set<number>;
+}
+
+/** The first batch with which the segment reached `revision`, or else its `begin`. */
+export function passedBy({ segment }: Track, revision: number): Operation {
+  const batch = segment.batches.find((b) => reachOf(b) >= revision);
+  return batch?.operation ?? segment.begin;
+}
+
+export function covers({ segment, upTo }: Track, revision: number): boolean {
+  return segment.from < revision && revision <= upTo;
+}
+
+export function reachOf({ revision, events }: Batch): number {
+  return events.reduce((max, event) => Math.max(max, event.modRevision), revision);
+}
+
+// Compares events with the writes: no event is lost or invented, and transactions are delivered whole.
+
+/** Per revision, the keys whose events are missing or wrong in a track. Follow-on errors for them are not reported. */
 export type Gaps = ReadonlyMap<number, ReadonlySet<string>>;
 
 export class Writes {
@@ -182,7 +211,7 @@ export class Writes {
     for (const write of writes) this.#index(write);
   }
 
-  /** Acknowledged ones that changed something. */
+  /** The acknowledged writes that changed something. */
   get acknowledged(): Iterable<Write> {
     return this.#byRevision.values();
   }
@@ -192,7 +221,7 @@ export class Writes {
     if (revision === undefined) return;
     const other = this.#byRevision.get(revision);
     if (other === undefined) this.#byRevision.set(revision, write);
-    else this.#say('revision-reused', revision, [other.operation, operation], 'was the answer to two writes');
+    else this.#addAnomaly('revision-reused', revision, [other.operation, operation], 'was returned for two writes');
   }
 
   /** Compares a track with the acknowledged writes. */
@@ -213,25 +242,37 @@ export class Writes {
     const [first] = events;
     if (first === undefined) {
       const shownBy = [operation, passedBy(track, revision)];
-      this.#say('lost', revision, shownBy, `was acknowledged, and watcher ${watcher} did not see it`);
+      this.#addAnomaly('lost', revision, shownBy, `was acknowledged, but watcher ${watcher} did not see it`);
       return [...write.puts.keys(), ...write.deletes];
     }
     const shownBy = [operation, first.operation];
     if (first.operation.index < operation.index)
-      this.#say('phantom', revision, shownBy, `was seen by watcher ${watcher} before it was asked for`);
+      this.#addAnomaly('phantom', revision, shownBy, `was seen by watcher ${watcher} before the write was invoked`);
     const { other, foreign, missing } = differences(write, events);
     if (other.length > 0)
-      this.#say('lost', revision, shownBy, `came to watcher ${watcher} with another content at ${other.join(', ')}`);
+      this.#addAnomaly(
+        'lost',
+        revision,
+        shownBy,
+        `reached watcher ${watcher} with different content for ${other.join(', ')}`,
+      );
     if (foreign.length > 0)
-      this.#say('phantom', revision, shownBy, `came to watcher ${watcher} with ${foreign.join(', ')}, not written`);
+      this.#addAnomaly(
+        'phantom',
+        revision,
+        shownBy,
+        `reached watcher ${watcher} with ${foreign.join(', ')}, not written`,
+      );
     if (missing.length > 0)
-      this.#say('split', revision, shownBy, `came to watcher ${watcher} without ${missing.join(', ')}`);
+      this.#addAnomaly('split', revision, shownBy, `reached watcher ${watcher} without ${missing.join(', ')}`);
     if (foreign.length === 0 && !isInOrder(write, events))
-      this.#say('shuffled', revision, shownBy, `came to watcher ${watcher} in another order than it was written in`);
+      this.#addAnomaly('shuffled', revision, shownBy, `reached watcher ${watcher} with its events out of order`);
     return [...other, ...missing];
   }
 
-  /** Revisions that no acknowledgement explains: each must be a write of unknown outcome, each of those once. */
+  /**
+   * Checks that each delivered revision without an acknowledged write matches a distinct write with an unknown outcome.
+   */
   explain(tracks: readonly Track[]): void {
     const candidates = new Map<number, Write[]>();
     const seen = new Map<number, readonly WatchEvent[]>();
@@ -241,12 +282,12 @@ export class Writes {
         seen.set(revision, events);
         const found = this.#candidates(events);
         if (found.length > 0) candidates.set(revision, found);
-        else this.#sayUnexplained(revision, events);
+        else this.#reportUnexplained(revision, events);
       }
     }
     for (const revision of unmatched(candidates)) {
       const shownBy = [...(candidates.get(revision) ?? []).map((w) => w.operation), ...batchesOf(seen.get(revision))];
-      this.#say('phantom', revision, shownBy, 'is of a write that was seen at another revision already');
+      this.#addAnomaly('phantom', revision, shownBy, 'belongs to a write already seen at another revision');
     }
   }
 
@@ -258,19 +299,19 @@ export class Writes {
     });
   }
 
-  #sayUnexplained(revision: number, events: readonly WatchEvent[]): void {
+  #reportUnexplained(revision: number, events: readonly WatchEvent[]): void {
     const part = this.#unknown.find((write) => {
       const { other, foreign } = differences(write, events);
       return other.length + foreign.length === 0;
     });
     const batches = batchesOf(events);
     if (part === undefined || batches.some(({ index }) => index < part.operation.index))
-      this.#say('phantom', revision, batches, 'is of no write that was tried');
-    else this.#say('split', revision, [part.operation, ...batches], 'is only a part of what was written');
+      this.#addAnomaly('phantom', revision, batches, 'matches no attempted write');
+    else this.#addAnomaly('split', revision, [part.operation, ...batches], 'contains only part of a write');
   }
 
-  #say(name: string, revision: number, shownBy: readonly Operation[], what: string): void {
-    this.#report.spoken.add(revision);
+  #addAnomaly(name: string, revision: number, shownBy: readonly Operation[], what: string): void {
+    this.#report.reportedRevisions.add(revision);
     this.#report.findings.add(name, `revision ${revision} ${what}`, shownBy);
   }
 }
@@ -279,14 +320,14 @@ function batchesOf(events: readonly WatchEvent[] = []): Operation[] {
   return events.map(({ operation }) => operation);
 }
 
-/** Operations are the puts, and then the deletions. */
+/** Whether the events follow the transaction's order: puts first, then deletions. */
 function isInOrder({ puts, deletes }: Write, events: readonly WatchEvent[]): boolean {
   const places = new Map([...puts.keys(), ...deletes].map((key, i) => [key, i]));
   const order = events.map(({ key }) => places.get(key) ?? 0);
   return order.every((place, i) => i === 0 || place > (order[i - 1] as number));
 }
 
-/** Keys whose events are not as `write` says: with another content, not written at all, or missing. */
+/** Keys whose events do not match `write`: wrong content (`other`), not written (`foreign`), or `missing`. */
 function differences(write: Write, events: readonly WatchEvent[]) {
   const other: string[] = [];
   const foreign: string[] = [];
@@ -305,7 +346,7 @@ function differences(write: Write, events: readonly WatchEvent[]) {
   return { other, foreign, missing };
 }
 
-/** Revisions left over when each write explains at most one (the largest matching of the two). */
+/** The revisions left unmatched by a maximum bipartite matching of revisions to writes. */
 function unmatched(candidates: ReadonlyMap<number, readonly Write[]>): number[] {
   const takenBy = new Map<Write, number>();
   const place = (revision: number, tried: Set<Write>): boolean => {

@@ -396,7 +396,7 @@ const BAD: readonly [shows: string, found: [string, number[]][], steps: readonly
   ],
 ];
 
-describe('watches that are as they should be', () => {
+describe('valid watch histories', () => {
   it.each(GOOD)('%s', (_, steps) => {
     const { verdict } = judge(checkWatch, steps);
     expect(verdict.anomalies).toEqual([]);
@@ -404,7 +404,7 @@ describe('watches that are as they should be', () => {
   });
 });
 
-describe('watches that break a promise', () => {
+describe('watch histories that violate a guarantee', () => {
   it.each(BAD)('%s', (_, expected, steps) => {
     const { verdict, found } = judge(checkWatch, steps);
     expect(found).toEqual(expected);
@@ -412,7 +412,7 @@ describe('watches that break a promise', () => {
   });
 });
 
-describe('numbers about watches', () => {
+describe('the watch checker', () => {
   it('counts what was checked', () => {
     const { stats } = judge(checkWatch, GOOD[0]![1] as Step[]).verdict;
     expect(stats).toEqual({
@@ -427,8 +427,8 @@ describe('numbers about watches', () => {
     });
   });
 
-  it('refuses histories of something else, and events of a watcher that has not begun', () => {
-    expect(() => judge(checkWatch, [seen('read', 0, {})])).toThrow('no operation of writers and watchers');
+  it('rejects malformed histories, and events of a watcher that has not begun', () => {
+    expect(() => judge(checkWatch, [seen('read', 0, {})])).toThrow('not a write or watch operation');
     expect(() => judge(checkWatch, [events(0, 'w', 2)])).toThrow('has not begun');
     expect(() => judge(checkWatch, [begin(0, 'w', 1, [['x']])])).toThrow('not a list of 5');
   });

@@ -1,4 +1,5 @@
-// Watches: every event once, in order, transactions whole, and what they add up to is the state.
+// Watch checker: each event is delivered once and in order, transactions arrive whole, and the events add up to the
+// final state.
 
 import { pair } from '../history/pair.js';
 import type { Operation } from '../history/types.js';
@@ -7,38 +8,44 @@ import type { Checker } from './types.js';
 import {
   type Batch,
   COMPACTED,
+  covers,
   type Final,
   type Gaps,
   type KeyState,
+  passedBy,
+  type Report,
+  reachOf,
   read,
   type Segment,
-  type Told,
+  type Track,
   type WatchEvent,
+  type WatchHistory,
   Writes,
 } from './watch-writes.js';
 
 /**
- * Operations: `write` {puts, deletes}, answered with the revision (null when nothing changed) and the
- * number of keys deleted; `begin` and `reset` of a watcher, with the state that it begins with;
- * `events`, one a batch; `final`, the state at the end. All watchers watch all keys. A revision of a
- * batch says that everything up to it has been delivered.
+ * Operations: `write` {puts, deletes} returns the revision (null if nothing changed) and the number of deleted keys;
+ * `begin` and `reset` give a watcher's initial state; `events` is one batch; `final` is the state at the end. All
+ * watchers watch all keys. A batch's revision means that all events up to it have been delivered.
  */
 export const checkWatch: Checker = (history) => {
-  const told = read(pair(history));
-  const report: Report = { findings: new Findings(), spoken: new Set() };
-  const tracks = tracksOf(told.segments, report);
-  const writes = new Writes(told.writes, report);
+  const parsed = read(pair(history));
+  const report: Report = { findings: new Findings(), reportedRevisions: new Set() };
+  const tracks = tracksOf(parsed.segments, report);
+  const writes = new Writes(parsed.writes, report);
   const gaps = new Map(tracks.map((track) => [track, writes.compare(track)]));
   writes.explain(tracks);
   for (const track of tracks) {
-    const reached = track.isLast ? told.finals.filter((final) => isReached(track, final, tracks, writes, report)) : [];
+    const reached = track.isLast
+      ? parsed.finals.filter((final) => isReached(track, final, tracks, writes, report))
+      : [];
     fold(track, gaps.get(track) ?? new Map(), reached, report);
   }
   findDivergence(tracks, report);
-  return report.findings.verdict('watch', statsOf(told));
+  return report.findings.verdict('watch', statsOf(parsed));
 };
 
-/** True when the watcher has seen all that happened up to `final`; speaks of it when it has not. */
+/** Returns true if the watcher has seen every event up to `final`; reports `behind` if it missed some. */
 function isReached(track: Track, final: Final, tracks: readonly Track[], writes: Writes, report: Report): boolean {
   const { segment, upTo } = track;
   if (segment.from > final.revision) return false;
@@ -50,7 +57,7 @@ function isReached(track: Track, final: Final, tracks: readonly Track[], writes:
   return false;
 }
 
-/** Shows that something happened after `revision`, up to that of `final`. */
+/** An operation that proves a change after `revision` and no later than `final`, if there is one. */
 function unseenBefore(revision: number, final: Final, tracks: readonly Track[], writes: Writes): Operation | undefined {
   const isBetween = (other: number): boolean => revision < other && other <= final.revision;
   for (const state of final.state.values()) if (isBetween(state.modRevision)) return final.operation;
@@ -61,12 +68,14 @@ function unseenBefore(revision: number, final: Final, tracks: readonly Track[], 
   return undefined;
 }
 
-/** Two watchers must have seen the same at every revision that both have covered: one finding a pair. */
-function findDivergence(tracks: readonly Track[], { findings, spoken }: Report): void {
+/** Two watchers must see the same events at every revision that both cover. Reports at most one anomaly per pair. */
+function findDivergence(tracks: readonly Track[], { findings, reportedRevisions }: Report): void {
   for (const [i, a] of tracks.entries()) {
     for (const b of tracks.slice(i + 1)) {
       const revisions = [...new Set([...a.revisions.keys(), ...b.revisions.keys()])].sort((x, y) => x - y);
-      const revision = revisions.find((r) => !spoken.has(r) && covers(a, r) && covers(b, r) && !isSame(a, b, r));
+      const revision = revisions.find(
+        (r) => !reportedRevisions.has(r) && covers(a, r) && covers(b, r) && !isSame(a, b, r),
+      );
       if (revision === undefined) continue;
       const message = `watchers ${a.segment.watcher} and ${b.segment.watcher} saw different events at revision ${revision}`;
       findings.add('diverged', message, [shownBy(a, revision), shownBy(b, revision)]);
@@ -85,7 +94,7 @@ function shownBy(track: Track, revision: number): Operation {
   return track.revisions.get(revision)?.[0]?.operation ?? passedBy(track, revision);
 }
 
-function statsOf({ writes, segments, finals }: Told): Record<string, number> {
+function statsOf({ writes, segments, finals }: WatchHistory): Record<string, number> {
   const batches = segments.flatMap((segment) => segment.batches);
   return {
     writes: writes.length,
@@ -98,9 +107,11 @@ function statsOf({ writes, segments, finals }: Told): Record<string, number> {
   };
 }
 
-// The state that follows from a track's events, against what they and the last read say of it.
+// Replays a track's events and checks the resulting state against the events' own fields and the final read.
 
-/** Applies the events in order; compares each with what was before it, and the state at `final` with it. */
+/**
+ * Applies the events in order, checking each against the preceding state, and compares the state with each final read.
+ */
 function fold(track: Track, gaps: Gaps, finals: readonly Final[], report: Report): void {
   const folding = new Folding(track, report);
   const open = [...finals].sort((a, b) => a.revision - b.revision);
@@ -120,9 +131,9 @@ class Folding {
   readonly #begin: Operation;
   readonly #report: Report;
   readonly #state: Map<string, KeyState>;
-  /** The operation that told of the deletion of a key. */
+  /** Per deleted key, the batch that delivered the deletion. */
   readonly #deletedBy = new Map<string, Operation>();
-  /** Keys of which an event is missing. */
+  /** Keys whose state is unknown because an event is missing. */
   readonly #unknown = new Set<string>();
 
   constructor({ segment }: Track, report: Report) {
@@ -155,38 +166,42 @@ class Folding {
     if (prev === COMPACTED) return;
     const before = this.#state.get(key);
     if (prev?.modRevision === before?.modRevision && prev?.value === before?.value) return;
-    const told = prev === null ? 'nothing' : `"${prev.value}" of revision ${prev.modRevision}`;
+    const reported = prev === null ? 'nothing' : `"${prev.value}" of revision ${prev.modRevision}`;
     const was = before === undefined ? 'nothing' : `"${before.value}" of revision ${before.modRevision}`;
-    this.#say('prev', event, `says that ${told} was before it, and ${was} was`);
+    this.#addAnomaly('prev', event, `has ${reported} as its previous value instead of ${was}`);
   }
 
   #checkFields(event: WatchEvent): void {
     const { key, type, value, modRevision, createRevision, version } = event;
     const before = this.#state.get(key);
     if (type === 'delete') {
-      if (before === undefined) this.#say('fields', event, 'deletes what was not there');
+      if (before === undefined) this.#addAnomaly('fields', event, 'deletes a key that did not exist');
       else if (createRevision !== 0 || version !== 0 || value !== null)
-        this.#say('fields', event, 'has a value, version or create revision, which a deletion has not');
+        this.#addAnomaly('fields', event, 'has a value, version or create revision, which a deletion must not have');
       return;
     }
     const wanted = { createRevision: before?.createRevision ?? modRevision, version: (before?.version ?? 0) + 1 };
     if (createRevision === wanted.createRevision && version === wanted.version) return;
     const said = `version ${version}, created at ${createRevision}`;
-    this.#say('fields', event, `says ${said}; it is version ${wanted.version}, created at ${wanted.createRevision}`);
+    this.#addAnomaly(
+      'fields',
+      event,
+      `has ${said}; expected version ${wanted.version}, created at ${wanted.createRevision}`,
+    );
   }
 
-  #say(name: string, event: WatchEvent, what: string): void {
+  #addAnomaly(name: string, event: WatchEvent, what: string): void {
     const { key, type, modRevision, operation } = event;
     const message = `watcher ${this.#watcher}: the ${type} of ${key} at revision ${modRevision} ${what}`;
-    this.#report.spoken.add(modRevision);
+    this.#report.reportedRevisions.add(modRevision);
     this.#report.findings.add(name, message, [this.#lastOf(key), operation]);
   }
 
   compare({ revision, state, operation }: Final): void {
     for (const key of [...new Set([...state.keys(), ...this.#state.keys()])].sort()) {
       if (this.#unknown.has(key) || isSameState(state.get(key), this.#state.get(key))) continue;
-      const told = describe(state.get(key));
-      const message = `watcher ${this.#watcher}: at revision ${revision} ${key} is ${told}, and its events end with ${describe(this.#state.get(key))}`;
+      const reported = describe(state.get(key));
+      const message = `watcher ${this.#watcher}: at revision ${revision} ${key} is ${reported}, but its events end with ${describe(this.#state.get(key))}`;
       this.#report.findings.add('final', message, [this.#lastOf(key), operation]);
       return;
     }
@@ -212,23 +227,7 @@ function describe(state: KeyState | undefined): string {
   return `"${value}" (revision ${modRevision}, created at ${createRevision}, version ${version})`;
 }
 
-// Order of delivery: every revision once, whole, and later ones later.
-
-/** What one segment has delivered, by revision: repetitions are left out, late events stand where they belong. */
-export interface Track {
-  readonly segment: Segment;
-  /** Everything after the segment's beginning and up to here counts as delivered. */
-  readonly upTo: number;
-  readonly revisions: ReadonlyMap<number, readonly WatchEvent[]>;
-  /** No other segment of its watcher follows. */
-  readonly isLast: boolean;
-}
-
-/** Findings, and the revisions about which there are some: others need not speak of them too. */
-export interface Report {
-  readonly findings: Findings;
-  readonly spoken: Set<number>;
-}
+// Delivery order: each revision arrives once, whole, and in ascending order.
 
 function tracksOf(segments: readonly Segment[], report: Report): Track[] {
   const reached = new Map<string, Passed>();
@@ -236,7 +235,7 @@ function tracksOf(segments: readonly Segment[], report: Report): Track[] {
     const { watcher, begin, from } = segment;
     const before = reached.get(watcher);
     if (before !== undefined && from < before.upTo) {
-      const message = `watcher ${watcher} began anew at revision ${from}, behind ${before.upTo} that it had reached`;
+      const message = `watcher ${watcher} restarted at revision ${from} after it had reached ${before.upTo}`;
       report.findings.add('out-of-order', message, [before.by, begin]);
     }
     const delivery = new Delivery(segment, report);
@@ -246,20 +245,6 @@ function tracksOf(segments: readonly Segment[], report: Report): Track[] {
     return { segment, upTo: delivery.passed.upTo, revisions: delivery.revisions, isLast };
   });
   return tracks;
-}
-
-/** The operation with which a segment was first at or beyond `revision`. */
-export function passedBy({ segment }: Track, revision: number): Operation {
-  const batch = segment.batches.find((b) => reachOf(b) >= revision);
-  return batch?.operation ?? segment.begin;
-}
-
-export function covers({ segment, upTo }: Track, revision: number): boolean {
-  return segment.from < revision && revision <= upTo;
-}
-
-function reachOf({ revision, events }: Batch): number {
-  return events.reduce((max, event) => Math.max(max, event.modRevision), revision);
 }
 
 interface Passed {
@@ -272,7 +257,7 @@ class Delivery {
   readonly passed: Passed;
   readonly #segment: Segment;
   readonly #report: Report;
-  #said = new Set<string>();
+  #reportedKinds = new Set<string>();
 
   constructor(segment: Segment, report: Report) {
     this.#segment = segment;
@@ -281,7 +266,7 @@ class Delivery {
   }
 
   take(batch: Batch): void {
-    this.#said = new Set();
+    this.#reportedKinds = new Set();
     let newest = 0;
     for (const event of batch.events) {
       this.#takeEvent(event, newest);
@@ -298,31 +283,31 @@ class Delivery {
     const { from, start, begin } = this.#segment;
     if (revision <= from) {
       const isKnown = start.get(key)?.modRevision === revision;
-      if (isKnown) this.#say('duplicate', event, begin, 'is in the state that the watcher began with');
-      else this.#say('out-of-order', event, begin, `is not after revision ${from} where the watcher began`);
+      if (isKnown) this.#addAnomaly('duplicate', event, begin, 'is already in the initial state of the watcher');
+      else this.#addAnomaly('out-of-order', event, begin, `is not after revision ${from} where the watcher began`);
       return;
     }
     const known = this.revisions.get(revision) ?? [];
     const same = known.find((other) => other.key === key);
     if (same !== undefined) {
-      this.#say('duplicate', event, same.operation, 'had been delivered before');
+      this.#addAnomaly('duplicate', event, same.operation, 'had been delivered before');
       return;
     }
     const [first] = known;
     if (first !== undefined && first.operation !== operation)
-      this.#say('split', event, first.operation, 'comes in another batch than the rest of its transaction');
+      this.#addAnomaly('split', event, first.operation, 'is in a different batch from the rest of its transaction');
     else if (revision <= this.passed.upTo)
-      this.#say('out-of-order', event, this.passed.by, `comes after revision ${this.passed.upTo}`);
-    else if (revision < newest) this.#say('out-of-order', event, operation, `comes after revision ${newest}`);
+      this.#addAnomaly('out-of-order', event, this.passed.by, `comes after revision ${this.passed.upTo}`);
+    else if (revision < newest) this.#addAnomaly('out-of-order', event, operation, `comes after revision ${newest}`);
     this.revisions.set(revision, [...known, event]);
   }
 
-  /** Once a batch and kind. */
-  #say(name: string, event: WatchEvent, other: Operation, what: string): void {
-    const { spoken, findings } = this.#report;
-    spoken.add(event.modRevision);
-    if (this.#said.has(name)) return;
-    this.#said.add(name);
+  /** Reports at most one anomaly of each kind per batch. */
+  #addAnomaly(name: string, event: WatchEvent, other: Operation, what: string): void {
+    const { reportedRevisions, findings } = this.#report;
+    reportedRevisions.add(event.modRevision);
+    if (this.#reportedKinds.has(name)) return;
+    this.#reportedKinds.add(name);
     const { watcher } = this.#segment;
     const message = `watcher ${watcher}: the ${event.type} of ${event.key} at revision ${event.modRevision} ${what}`;
     findings.add(name, message, [other, event.operation]);

@@ -1,5 +1,5 @@
-// The command as its users call it: real processes, exit codes, and what they print. The seeds here are
-// the simulation of every test run.
+// Tests the command as users run it: real processes, exit codes and output. These seeds are the simulation that is part
+// of every test run.
 
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -14,7 +14,7 @@ import { ALL_WORKLOADS } from '../workloads/index.js';
 
 const COMMAND = 'dist/jepsen-lite/main.js';
 const PROGRAM = 'dist/jepsen-lite/cli/program.js';
-/** Of whole clusters; a third of them with as many partitions as the seed says. */
+/** Number of whole-cluster seeds. In a third of them, the seed chooses the number of partitions. */
 const SEEDS = Number(process.env['HEXKEEP_SIM_SEEDS'] ?? 30);
 const FIRST = Number(process.env['HEXKEEP_SIM_FIRST'] ?? 1);
 
@@ -32,11 +32,11 @@ function call(...args: string[]): { code: number | null; out: string; err: strin
 describe('sim', () => {
   const varied = Math.ceil(SEEDS / 3);
   it.each([
-    { which: 'as the seed says', first: FIRST, seeds: varied, more: [] },
-    // Simulated several times as fast as eight.
+    { which: 'chosen by the seed', first: FIRST, seeds: varied, more: [] },
+    // One partition simulates several times faster than eight.
     { which: 'one', first: FIRST + varied, seeds: SEEDS - varied, more: ['--partitions', '1'] },
   ])(
-    'finds nothing in $seeds seeds, and tells what it did; partitions: $which',
+    'finds no anomaly in $seeds seeds and prints a summary; partitions: $which',
     {
       timeout: 600_000,
     },
@@ -56,7 +56,7 @@ describe('sim', () => {
       expect(code).toBe(0);
       const totals = JSON.parse(out.trim().split('\n').at(-1) ?? '') as Totals & { realMs: number };
       expect(totals).toMatchObject({ seeds, failed: 0, anomalies: [] });
-      // Much happened, of every kind, and faster than in real time.
+      // The runs had many operations and kinds of faults, and were faster than real time.
       expect(Object.keys(totals.faults).length).toBeGreaterThan(20);
       expect(Object.values(totals.operations).reduce((sum, o) => sum + o.ok, 0)).toBeGreaterThan(seeds * 100);
       expect(totals.simulatedMs).toBeGreaterThan(totals.realMs);
@@ -64,31 +64,31 @@ describe('sim', () => {
     },
   );
 
-  it('finds nothing in the consensus core either, with changes of membership', { timeout: 120_000 }, () => {
+  it('finds no anomaly in the Raft core with membership changes', { timeout: 120_000 }, () => {
     const { code, out } = call('sim', '--world', 'core', '--seeds', '200', '--json');
     expect(code, out).toBe(0);
     expect(JSON.parse(out.trim().split('\n').at(-1) ?? '').faults.membership).toBeGreaterThan(130);
   });
 
-  it('finds nothing in a group that goes quiet and wakes', { timeout: 120_000 }, () => {
+  it('finds no anomaly in a group that quiesces and wakes', { timeout: 120_000 }, () => {
     const { code, out } = call('sim', '--world', 'quiet', '--seeds', '150', '--json');
     expect(code, out).toBe(0);
     expect(JSON.parse(out.trim().split('\n').at(-1) ?? '').seeds).toBe(150);
   });
 
-  it('finds nothing in the calls between nodes', { timeout: 120_000 }, () => {
+  it('finds no anomaly in RPCs between nodes', { timeout: 120_000 }, () => {
     const { code, out } = call('sim', '--world', 'calls', '--seeds', '60', '--json');
     expect(code, out).toBe(0);
     expect(JSON.parse(out.trim().split('\n').at(-1) ?? '').operations.calls.ok).toBeGreaterThan(20_000);
   });
 
-  it('finds nothing in changes of the routing rules', { timeout: 120_000 }, () => {
+  it('finds no anomaly in routing rule changes', { timeout: 120_000 }, () => {
     const { code, out } = call('sim', '--world', 'rules', '--seeds', '20', '--json');
     expect(code, out).toBe(0);
     expect(JSON.parse(out.trim().split('\n').at(-1) ?? '').faults.reroute).toBeGreaterThan(600);
   });
 
-  it('finds nothing in the placement of replicas', { timeout: 120_000 }, () => {
+  it('finds no anomaly in replica placement', { timeout: 120_000 }, () => {
     const { code, out } = call('sim', '--world', 'placement', '--seeds', '90', '--json');
     expect(code, out).toBe(0);
     expect(JSON.parse(out.trim().split('\n').at(-1) ?? '').faults.loseMember).toBeGreaterThan(120);
@@ -109,7 +109,7 @@ describe('an anomaly', () => {
   // Locks without tokens are expected to fail.
   const failing = ['--workloads', 'lock-unfenced', '--faults', 'freezeClient', '--nodes', '3', '--safety', '8'];
 
-  it('ends with 1, and replay shrinks it and makes a page', { timeout: 300_000 }, () => {
+  it('gives exit code 1, and replay shrinks it and writes a report', { timeout: 300_000 }, () => {
     const found = call('sim', '--seeds', '40', '--stop', ...failing);
     expect(found.code, found.out).toBe(1);
     const seed = /^seed (\d+) failed/m.exec(found.out)?.[1] as string;
@@ -130,11 +130,11 @@ describe('an anomaly', () => {
     const planned = call('replay', '--plan', plan, '--no-shrink', '--history', log);
     expect(planned.code, planned.err).toBe(1);
     expect(planned.out).toContain(`again: npx jepsen-lite replay --plan ${plan}`);
-    expect(planned.err).toContain('logs for porcupine are of registers');
+    expect(planned.err).toContain('porcupine logs need the register workload');
   });
 });
 
-/** Calls that end at once, all in one process: loading the program takes longer than any of them. */
+/** Runs several quick invocations in one process, because loading the program takes longer than any of them. */
 function callAll(calls: readonly (readonly string[])[]): { code: number; out: string; err: string }[] {
   const script = `
     const { main } = await import(${JSON.stringify(pathToFileURL(PROGRAM).href)});
@@ -153,66 +153,66 @@ function callAll(calls: readonly (readonly string[])[]): { code: number; out: st
   return JSON.parse(execFileSync(process.execPath, ['--input-type=module', '-e', script], { encoding: 'utf8' }));
 }
 
-describe('mistakes in the call', () => {
+describe('usage errors', () => {
   const mistakes: [args: string[], says: RegExp][] = [
     [['sim', '--seeds', '0'], /whole number of at least 1/],
     [['sim', '--workloads', 'regster'], /no workload "regster": choose from register/],
     [['sim', '--faults', 'earthquake'], /no fault "earthquake": choose from isolate/],
     [['sim', '--partitions', '0'], /whole number of at least 1/],
-    [['sim', '--world', 'core', '--faults', 'crash'], /--faults is of whole clusters/],
-    [['sim', '--world', 'core', '--reports', 'x'], /--reports is of whole clusters/],
+    [['sim', '--world', 'core', '--faults', 'crash'], /--faults applies only to --world cluster/],
+    [['sim', '--world', 'core', '--reports', 'x'], /--reports applies only to --world cluster/],
     [['sim', '--world', 'quiet', '--faults', 'crash'], /with --world quiet only the seeds/],
-    [['sim', '--world', 'quiet', '--partitions', '4'], /--partitions is of whole clusters/],
+    [['sim', '--world', 'quiet', '--partitions', '4'], /--partitions applies only to --world cluster/],
     [['sim', '--trace', '/tmp/x', '--seeds', '2'], /--seeds 1/],
     [['sim', '--seeds', '1', '--trace', '/nowhere/x'], /no such file or directory/],
-    [['replay'], /which seed/],
+    [['replay'], /a seed is required/],
     [['replay', 'seven'], /whole number/],
     [['replay', '--plan', '/nowhere/plan.json'], /no such file/],
     [['replay', '--plan', 'package.json'], /this is no plan: its "seed" is no number/],
-    [['replay', '--plan', 'README.md'], /README.md: this is no JSON/],
-    [['replay', '7', '--plan', 'package.json'], /give no seed/],
-    [['replay', '--grows', '--plan', 'package.json'], /give no seed/],
-    // Before the run, which may take hours.
+    [['replay', '--plan', 'README.md'], /README.md: not valid JSON/],
+    [['replay', '7', '--plan', 'package.json'], /cannot be combined with a seed/],
+    [['replay', '--grows', '--plan', 'package.json'], /cannot be combined with a seed/],
+    // Output paths are checked before the run, which may take hours.
     [['replay', '7', '--html', '/nowhere/x.html'], /^jepsen-lite: --html \/nowhere\/x.html: .*no such file/],
     [['run', '--history', '/nowhere/x.edn'], /^jepsen-lite: --history .*no such file/],
-    [['run', '--services', 'node1'], /name the endpoints/],
+    [['run', '--services', 'node1'], /requires --endpoints/],
     [['run', '--endpoints', '127.0.0.1:1,127.0.0.1:2', '--services', 'node1'], /2 endpoints need as many services/],
-    [['report', 'README.md'], /holds no run/],
+    [['report', 'README.md'], /is not a stored run/],
     [['report', '/nowhere/run.json'], /no such file/],
     [['mutants', 'no-such-bug'], /no mutant "no-such-bug"/],
     [['run', '--faults', 'earthquake'], /no fault "earthquake"/],
     [['simulate'], /unknown command/],
   ];
-  let told: ReturnType<typeof callAll> = [];
+  let results: ReturnType<typeof callAll> = [];
   beforeAll(() => {
-    told = callAll(mistakes.map(([args]) => args));
+    results = callAll(mistakes.map(([args]) => args));
   }, 60_000);
 
   it.each(mistakes.map(([args, says], i) => ({ args, says, i })))(
-    '$args: ends with 2 and says what is wrong',
+    '$args: exits with 2 and explains the error',
     ({ says, i }) => {
-      expect(told[i]?.err).toMatch(says);
-      expect(told[i]?.code).toBe(2);
+      expect(results[i]?.err).toMatch(says);
+      expect(results[i]?.code).toBe(2);
     },
   );
 
-  it('a file that holds no run', () => {
+  it('report rejects a file that is not a stored run', () => {
     const file = join(folder, 'other.json');
     writeFileSync(file, '{"hello":1}');
     const { code, err } = call('report', file);
-    expect([code, err]).toEqual([2, expect.stringContaining('holds no run')]);
+    expect([code, err]).toEqual([2, expect.stringContaining('is not a stored run')]);
   });
 });
 
 describe('help', () => {
   const commands = ['sim', 'run', 'replay', 'mutants', 'report'];
-  let told: ReturnType<typeof callAll> = [];
+  let results: ReturnType<typeof callAll> = [];
   beforeAll(() => {
-    told = callAll(commands.map((name) => [name, '--help']));
+    results = callAll(commands.map((name) => [name, '--help']));
   }, 60_000);
 
-  it.each(commands)('%s explains itself', (name) => {
-    const help = told[commands.indexOf(name)];
+  it.each(commands)('%s has a help text', (name) => {
+    const help = results[commands.indexOf(name)];
     expect(help?.code).toBe(0);
     expect(help?.out.length).toBeGreaterThan(300);
   });
@@ -221,8 +221,8 @@ describe('help', () => {
     ['sim', FAULT_KINDS],
     ['replay', FAULT_KINDS],
     ['run', REAL_FAULT_KINDS],
-  ])('%s tells which workloads and faults can be named', (name, kinds) => {
-    const out = told[commands.indexOf(name)]?.out;
+  ])('%s lists the available workloads and faults', (name, kinds) => {
+    const out = results[commands.indexOf(name)]?.out;
     for (const word of [...ALL_WORKLOADS.map((w) => w.name), ...kinds]) {
       expect(out).toMatch(new RegExp(`^  ${word} +\\w`, 'm'));
     }

@@ -19,16 +19,16 @@ interface MutantFlags {
 export function addMutants(program: Command): void {
   program
     .command('mutants')
-    .summary('is every planted bug found?')
+    .summary('check that the simulator finds planted bugs')
     .description(
-      'Plants one known mistake after another in a copy of the source, builds it, and lets the simulation look for it. No switch for them exists in the source itself. All of them take an hour or so on two cores.',
+      'Plants each known bug in a copy of the source, builds the copy, and runs the simulator until it finds the bug. The source itself contains no switches for these bugs. A full run takes about an hour on two cores.',
     )
-    .argument('[names...]', 'only these')
-    .option('--list', 'tell which there are')
-    .option('--kept', 'try only the schedules in jepsen-lite/seeds: does each still show its bug?')
-    .option('--seeds-max <number>', 'seeds that are tried for one', whole(1), 3_000)
-    .option('--jobs <number>', 'mutants at a time', whole(1), availableParallelism())
-    .option('--write', `write the table of what was found to ${TABLE_FILE}`)
+    .argument('[names...]', 'mutants to run; default: all')
+    .option('--list', 'list the mutants')
+    .option('--kept', 'check only that each schedule in jepsen-lite/seeds still reproduces its bug')
+    .option('--seeds-max <number>', 'maximum number of seeds per mutant', whole(1), 3_000)
+    .option('--jobs <number>', 'mutants to test in parallel', whole(1), availableParallelism())
+    .option('--write', `write the table of results to ${TABLE_FILE}`)
     .addHelpText(
       'after',
       `
@@ -43,7 +43,7 @@ Examples:
     });
 }
 
-/** Mutants are built from a checkout; where there is none, or where one does not fit, nothing can be said. */
+/** Turns a MutantError (no source checkout, or a mutant that no longer applies) into exit code 2. */
 function cannotRun(error: unknown): never {
   throw error instanceof MutantError ? new CannotRun(error.message) : error;
 }
@@ -91,7 +91,7 @@ function run(names: readonly string[], flags: MutantFlags): Promise<MutantResult
         ? `found by ${checker} (${anomaly})${seed === KEPT ? '' : ` with ${counted(seed, 'seed')}`}`
         : `NOT FOUND: ${anomaly}`;
       process.stdout.write(`${done} of ${total} ${mutant.name}: ${outcome}, ${seconds.toFixed(0)} s\n`);
-      // At once: a long search may be ended before it is through.
+      // Write each result immediately, because a long search may be interrupted.
       if (flags.write === true) writeMutantsPage([result]);
     },
   });

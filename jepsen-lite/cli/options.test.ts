@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import type { PlanFlags } from './options.js';
 import { replayCommand } from './sim.js';
 
-it('the command that runs a seed again has all that decided the run', () => {
+it('the replay command includes every option that determined the run', () => {
   const flags: Required<PlanFlags> = {
     profile: 'operations',
     workloads: ['watch', 'lock'],

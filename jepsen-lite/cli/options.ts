@@ -5,7 +5,7 @@ import { REAL_FAULTS } from '../real/faults.js';
 import type { PlanOptions, Profile } from '../sim/plan.js';
 import { ALL_WORKLOADS, workloadNamed } from '../workloads/index.js';
 
-/** It can not run: wrong arguments, something missing. Exit code 2. */
+/** The command cannot run because of invalid arguments or a missing prerequisite. Exit code 2. */
 export class CannotRun extends Error {}
 
 export function whole(least: number): (text: string) => number {
@@ -58,7 +58,7 @@ const NAMES: { readonly [flag in keyof PlanFlags]-?: string } = {
   encrypted: '--encrypted',
 };
 
-/** The options that were given and decide a run, as somebody types them. */
+/** The given options that determine a run, in command-line form. */
 export function typedPlan(flags: PlanFlags): (readonly [name: string, value?: string])[] {
   return Object.entries(NAMES).flatMap(([flag, name]) => {
     const value = flags[flag as keyof PlanFlags];
@@ -82,7 +82,7 @@ export function planOptions(flags: PlanFlags): PlanOptions {
   };
 }
 
-// What can be named in options, for the help of the commands.
+// Lists of workloads and faults for the help texts.
 
 const NAME_COLUMNS = 20;
 

@@ -1,4 +1,4 @@
-// What a run leaves for its reader: a page, histories, the run itself; and what it says on the terminal.
+// The outputs of a run: HTML report, histories, stored result and terminal summary.
 
 import { constants } from 'node:fs';
 import { access, writeFile } from 'node:fs/promises';
@@ -19,10 +19,10 @@ export interface OutputFlags {
 export const HISTORY_HELP =
   '.edn for elle-cli, .log for porcupine (registers only), else JSON lines; one file for each workload';
 
-/** Columns of a table that is still easy to read, and those of a terminal that does not tell. */
+/** Minimum and maximum table width, and the width to assume if the terminal reports none. */
 const COLUMNS: readonly [least: number, most: number, unknown: number] = [80, 140, 100];
 
-/** Refuses files that can not be written: before the run, which may take hours. Throws CannotRun. */
+/** Throws CannotRun if an output file's directory is not writable. Called before the run, which may take hours. */
 export async function checkWritable(files: Readonly<Record<string, string | undefined>>): Promise<void> {
   for (const [option, file] of Object.entries(files)) {
     if (file === undefined) continue;
@@ -35,7 +35,7 @@ export async function checkWritable(files: Readonly<Record<string, string | unde
 export const checkOutputs = ({ html, history, store }: OutputFlags): Promise<void> =>
   checkWritable({ '--html': html, '--history': history, '--store': store });
 
-/** Writes what was asked for, and tells where. */
+/** Writes the requested files and prints their paths. */
 export async function writeOutputs(result: RunResult, { html, history, store }: OutputFlags): Promise<void> {
   const files: [what: string, file: string, text: string][] = [];
   if (html !== undefined) files.push(['report', html, await page(result)]);
@@ -58,16 +58,18 @@ function histories({ workloads }: RunResult, file: string): [what: string, file:
   ]);
 }
 
-/** Porcupine knows one register a log: a log for each key. */
+/** One log per key, because a Porcupine log describes a single register. */
 function registers(workloads: readonly WorkloadResult[]): [key: string, log: string][] {
   const histories = workloads.filter(({ name }) => name === 'register');
   if (histories.length === 0) {
-    process.stderr.write('jepsen-lite: --history: logs for porcupine are of registers: run --workloads register\n');
+    process.stderr.write(
+      'jepsen-lite: --history: porcupine logs need the register workload: use --workloads register\n',
+    );
   }
   return histories.flatMap(({ history }) => [...porcupineLogs(history)]);
 }
 
-/** The run in a few lines, as this terminal can show it. */
+/** A short summary of the run, formatted for this terminal. */
 export function told(result: RunResult): string {
   const { columns, isTTY } = process.stdout;
   const [least, most, unknown] = COLUMNS;
@@ -77,7 +79,7 @@ export function told(result: RunResult): string {
   });
 }
 
-/** The report of a run; what makes pages is loaded only when one is wanted. */
+/** Renders the HTML report. The renderer is loaded on demand. */
 export async function page(result: RunResult): Promise<string> {
   const { renderReport } = await import('../report/html.js');
   return renderReport(result);

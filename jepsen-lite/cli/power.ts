@@ -12,17 +12,17 @@ interface PowerFlags {
 export function addPower(program: Command): void {
   program
     .command('power')
-    .summary('real processes that lose power')
+    .summary('test real processes under power loss')
     .description(
-      'Starts three real kvd processes and lets clients write until all of them lose power at once: what their disks had\nnot synced is undone. After every round they start again; every acknowledged write must be there, and they must agree.\nHalf of the cuts come just after LevelDB has begun another log, with the end of the older one lost and the newer kept.',
+      'Starts three kvd processes under write load, then simulates a power failure of all three, which discards unsynced\nwrites. After each round the members restart; they must agree and hold every acknowledged write. Half of the failures\nhappen just after LevelDB switches to a new log, and lose the tail of the old log while keeping the new one.',
     )
-    .option('--rounds <number>', 'how often the power goes', whole(1), 10)
-    .option('--seed <number>', 'decides when', whole(0), 1)
-    .option('--switches', 'every time just after a switch of logs')
+    .option('--rounds <number>', 'number of power failures', whole(1), 10)
+    .option('--seed <number>', 'seed for the timing of the failures', whole(0), 1)
+    .option('--switches', 'always fail just after a log switch')
     .addHelpText(
       'after',
       `
-HEXKEEP_KVD names another build of the server: its dist/cli/kvd.js.
+To test another build of the server, set HEXKEEP_KVD to its dist/cli/kvd.js.
 
 Examples:
   npx jepsen-lite power --rounds 100
@@ -38,7 +38,7 @@ async function run({ rounds, seed, switches = false }: PowerFlags): Promise<bool
   const begin = performance.now();
   const onRound = (round: PowerRound): void => {
     done.push(round);
-    const when = round.atSwitch ? 'after a switch of logs' : 'at any moment';
+    const when = round.atSwitch ? 'after a log switch' : 'at a random time';
     process.stdout.write(
       `round ${round.round + 1}: ${counted(round.writes, 'write')}, cut ${when}: ${round.lost.join('; ')}\n`,
     );
@@ -51,7 +51,7 @@ async function run({ rounds, seed, switches = false }: PowerFlags): Promise<bool
   const writes = done.reduce((sum, round) => sum + round.writes, 0);
   const atSwitch = done.filter((round) => round.atSwitch).length;
   process.stdout.write(
-    `\n${counted(done.length, 'round')}, ${atSwitch} of them after a switch of logs, ${bad} with anomalies, ` +
+    `\n${counted(done.length, 'round')}, ${atSwitch} of them after a log switch, ${bad} with anomalies, ` +
       `${counted(writes, 'acknowledged write')}, ${duration(performance.now() - begin)}\n`,
   );
   return bad === 0;

@@ -9,17 +9,17 @@ import { addRun } from './run.js';
 import { addSim } from './sim.js';
 
 const ABOUT =
-  'Tries to break Hexkeep: runs clusters under faults while clients work, writes down what every client was told, and judges whether that can be true.';
+  'Tries to break Hexkeep: injects faults into clusters under client load, records every request and response, and checks the history for consistency violations.';
 
 const AFTER = `
-Begin with:
+Examples:
   npx jepsen-lite sim --seeds 20        twenty simulated clusters, in less than a minute
   npx jepsen-lite replay 7 --html page.html
-                                        one of them, step by step, and as a page to look at
+                                        one seed, step by step, with an HTML report
   npx jepsen-lite run --seconds 30      real processes
 
-Exit codes: 0 nothing was found, 1 an anomaly, 2 it could not run.
-docs/jepsen-lite.md tells how it works. "jepsen-lite COMMAND --help" tells more of one command.`;
+Exit codes: 0 no anomalies, 1 anomalies found, 2 could not run.
+See docs/jepsen-lite.md for how it works. Run "jepsen-lite COMMAND --help" for a command's options.`;
 
 export async function main(argv: readonly string[]): Promise<void> {
   const program = new Command('jepsen-lite')
@@ -27,9 +27,9 @@ export async function main(argv: readonly string[]): Promise<void> {
     .addHelpText('after', AFTER)
     .version(VERSION)
     .exitOverride()
-    .showHelpAfterError('(--help tells which commands there are)');
+    .showHelpAfterError('(use --help to list the commands)');
   for (const add of [addSim, addRun, addPower, addReplay, addMutants, addReport]) add(program);
-  for (const command of program.commands) command.exitOverride().showHelpAfterError('(--help tells more)');
+  for (const command of program.commands) command.exitOverride().showHelpAfterError('(use --help for usage)');
   try {
     await program.parseAsync([...argv]);
   } catch (error) {
@@ -38,7 +38,7 @@ export async function main(argv: readonly string[]): Promise<void> {
 }
 
 function exitCode(error: unknown): number {
-  // Commander has said what is wrong already; asking for help is no mistake.
+  // Commander has already printed the error. Asking for help is not an error.
   if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : 2;
   const text = error instanceof CannotRun ? error.message : ((error as Error).stack ?? String(error));
   process.stderr.write(`jepsen-lite: ${text}\n`);

@@ -20,16 +20,16 @@ interface ReplayFlags extends PlanFlags, OutputFlags {
 export function addReplay(program: Command): void {
   const command = program
     .command('replay')
-    .summary('one seed again, step by step, shrunk to the faults that matter')
+    .summary('replay one seed step by step and minimize its faults')
     .description(
-      'Runs one seed again and tells what happens. If it fails, the schedule of faults is shrunk to those that matter. A seed of "sim" needs the same options here: sim prints the whole command.',
+      'Replays one seed and prints each step. If the run fails, its fault schedule is shrunk to the faults needed for the failure. A seed from "sim" needs the same options here; sim prints the full command.',
     )
     .argument('[seed]', 'the seed', seedOf);
   addPlanOptions(command)
     .option('--plan <file>', 'run a stored plan instead of a seed')
-    .option('--no-shrink', 'do not look for fewer faults')
-    .option('--no-steps', 'do not tell what happens, step by step')
-    .option('--html <file>', 'write a page to look at')
+    .option('--no-shrink', 'do not shrink the fault schedule')
+    .option('--no-steps', 'do not print the steps')
+    .option('--html <file>', 'write an HTML report')
     .option('--history <file>', `write the history: ${HISTORY_HELP}`)
     .option('--store <file>', 'store the whole run, for the report command')
     .option('--save-plan <file>', 'store the (shrunk) plan, for --plan')
@@ -58,18 +58,20 @@ async function planOf(seed: number | undefined, flags: ReplayFlags): Promise<Pla
   const { plan: file } = flags;
   const options = planOptions(flags);
   if (file === undefined) {
-    if (seed === undefined) throw new CannotRun('which seed? Give its number, or --plan with a stored plan');
+    if (seed === undefined) throw new CannotRun('a seed is required: give its number, or --plan with a stored plan');
     return makePlan(seed, options);
   }
   if (seed !== undefined || typedPlan(flags).length > 0) {
-    throw new CannotRun('--plan: a stored plan says all of it; give no seed and nothing else that decides the run');
+    throw new CannotRun(
+      '--plan: a stored plan defines the whole run; it cannot be combined with a seed or other plan options',
+    );
   }
   try {
     const stored = JSON.parse(await readFile(file, 'utf8')) as { readonly plan?: unknown } | null;
     return parsePlan(stored?.plan ?? stored);
   } catch (error) {
-    // What a parser of JSON says quotes lines of the file.
-    const why = error instanceof SyntaxError ? 'this is no JSON' : (error as Error).message;
+    // The JSON parser's own message would quote the file's contents.
+    const why = error instanceof SyntaxError ? 'not valid JSON' : (error as Error).message;
     throw new CannotRun(`--plan ${file}: ${why}`);
   }
 }
@@ -112,34 +114,34 @@ async function shrinkWithProgress(plan: Plan): ReturnType<typeof shrink> {
   }
 }
 
-// A run told step by step: faults, changes of roles, and the operations that show an anomaly.
+// A step-by-step log of a run: faults, role changes, and the operations involved in anomalies.
 
-interface Told {
+interface LogLine {
   readonly atMs: number;
   readonly text: string;
 }
 
 export function steps(result: RunResult): string {
-  const told = [...faults(result), ...roles(result), ...operations(result)].sort((a, b) => a.atMs - b.atMs);
-  return told.map(({ atMs, text }) => `${(atMs / 1_000).toFixed(3).padStart(9)} s  ${text}`).join('\n');
+  const lines = [...faults(result), ...roles(result), ...operations(result)].sort((a, b) => a.atMs - b.atMs);
+  return lines.map(({ atMs, text }) => `${(atMs / 1_000).toFixed(3).padStart(9)} s  ${text}`).join('\n');
 }
 
-function faults({ faults }: RunResult): Told[] {
+function faults({ faults }: RunResult): LogLine[] {
   return faults.flatMap(({ kind, what, startMs, endMs }) => [
     { atMs: startMs, text: `fault ${kind}: ${what}` },
     ...(endMs > startMs ? [{ atMs: endMs, text: `end of ${kind}: ${what}` }] : []),
   ]);
 }
 
-function roles({ nodeChanges }: RunResult): Told[] {
+function roles({ nodeChanges }: RunResult): LogLine[] {
   return nodeChanges.map(({ atMs, node, role, term }) => ({
     atMs,
     text: role === 'down' ? `${node} is down` : `${node} is ${role} of term ${term}`,
   }));
 }
 
-/** Only those that an anomaly names: a whole history is in the trace. */
-function operations({ workloads }: RunResult): Told[] {
+/** Only the operations that an anomaly refers to; the trace has the full history. */
+function operations({ workloads }: RunResult): LogLine[] {
   return workloads.flatMap(({ name, history, verdicts }) => {
     const named = new Set(verdicts.flatMap((v) => v.anomalies.flatMap((a) => a.operations)));
     const ends = new Map<HistoryEvent['process'], number>();
@@ -147,14 +149,14 @@ function operations({ workloads }: RunResult): Told[] {
       if (event.type === 'invoke' && named.has(event.index)) ends.set(event.process, event.index);
       else if (!ends.has(event.process)) return [];
       if (event.type !== 'invoke') ends.delete(event.process);
-      return [{ atMs: event.timeNs / 1e6, text: `${name}: ${tell(event)}` }];
+      return [{ atMs: event.timeNs / 1e6, text: `${name}: ${describeEvent(event)}` }];
     });
   });
 }
 
-const OUTCOMES = { invoke: 'asks', ok: 'is told', fail: 'fails', info: 'does not know' } as const;
+const OUTCOMES = { invoke: 'invokes', ok: 'succeeds', fail: 'fails', info: 'has an unknown outcome' } as const;
 
-function tell({ process, type, f, value, error }: HistoryEvent): string {
+function describeEvent({ process, type, f, value, error }: HistoryEvent): string {
   const why = error === undefined ? '' : ` (${error})`;
   return `process ${process} ${OUTCOMES[type]}: ${f} ${JSON.stringify(value)}${why}`;
 }

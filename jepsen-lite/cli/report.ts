@@ -7,10 +7,10 @@ import { checkWritable, page, told } from './output.js';
 export function addReport(program: Command): void {
   program
     .command('report')
-    .summary('a page of a stored run')
-    .description('Makes a page (HTML, in one file) of a run that "replay --store" or "run --store" has stored.')
+    .summary('render a stored run as HTML')
+    .description('Renders a run saved by "replay --store" or "run --store" as a single HTML file.')
     .argument('<file>', 'the stored run')
-    .option('--html <file>', 'where to write the page; default: the same name with .html')
+    .option('--html <file>', 'output file; default: the same name with .html')
     .action(async (file: string, flags: { readonly html?: string }) => {
       const result = await stored(file);
       const html = flags.html ?? `${file.replace(/\.json$/, '')}.html`;
@@ -26,7 +26,7 @@ async function stored(file: string): Promise<RunResult> {
   });
   const result = parsed(text);
   if (!Array.isArray(result?.workloads) || !Array.isArray(result.faults)) {
-    throw new CannotRun(`${file} holds no run: make one with "npx jepsen-lite replay SEED --store FILE"`);
+    throw new CannotRun(`${file} is not a stored run: create one with "npx jepsen-lite replay SEED --store FILE"`);
   }
   return result as RunResult;
 }

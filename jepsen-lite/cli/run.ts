@@ -30,48 +30,48 @@ interface RunFlags extends OutputFlags {
   readonly json?: boolean;
 }
 
-/** Workloads of one round, when none are named. */
+/** Number of workloads per round if --workloads is not given. */
 const WORKLOADS_AT_ONCE = 3;
 
 export function addRun(program: Command): void {
   program
     .command('run')
-    .summary('real processes under real faults')
+    .summary('test real processes under real faults')
     .description(
-      'Starts a cluster of real kvd processes, or takes a running one (--endpoints), and lets clients work while faults\nare injected: kills, pauses, cut networks, slow and failing disks, power loss.',
+      'Starts a cluster of real kvd processes, or uses a running one (--endpoints), and runs workloads while injecting\nfaults: kills, pauses, network partitions, slow and failing disks, power loss.',
     )
     .option('--seconds <number>', 'how long faults are injected in a round', whole(1), 60)
-    .option('--rounds <number>', 'how many clusters, one after another', whole(1), 1)
-    .option('--seed <number>', 'decides schedules and choices, of the first round', whole(0), 1)
-    .option('--nodes <number>', 'members of the cluster', whole(1), 3)
+    .option('--rounds <number>', 'number of consecutive rounds', whole(1), 1)
+    .option('--seed <number>', 'seed of the first round; determines faults and workloads', whole(0), 1)
+    .option('--nodes <number>', 'number of members', whole(1), 3)
     .option(
       '--partitions <number>',
-      'partitions of the cluster; of one that runs already: how many it has',
+      'number of partitions; with --endpoints, the number that the cluster has',
       whole(1),
       1,
     )
-    .option('--grows', 'the cluster begins with one partition, and faults split it into so many')
+    .option('--grows', 'start with one partition and let faults split it, up to --partitions')
     .option(
       '--workloads <names>',
-      `some of those below; default: ${WORKLOADS_AT_ONCE} that the seed picks`,
+      `comma-separated workloads (see below); default: ${WORKLOADS_AT_ONCE} chosen by the seed`,
       workloadList,
     )
-    .option('--faults <kinds>', 'some of those below; default: all that are possible here', realFaults)
+    .option('--faults <kinds>', 'comma-separated faults (see below); default: all that are available', realFaults)
     .addOption(
-      new Option('--network <kind>', 'how networks are cut; default: namespaces where they are allowed').choices([
+      new Option('--network <kind>', 'how to inject network faults; default: namespaces if available').choices([
         'namespaces',
         'proxies',
       ]),
     )
-    .option('--secure', 'with TLS between all, clients that are users with rights, and encrypted disks')
-    .option('--endpoints <list>', 'a cluster that runs already: HOST:PORT of each member')
+    .option('--secure', 'enable TLS, authentication and encryption at rest')
+    .option('--endpoints <list>', 'use a running cluster: HOST:PORT of each member')
     .option(
       '--services <list>',
-      'its services in Docker Compose, in the same order, so that they can be killed and paused',
+      'Docker Compose services of the endpoints, in the same order; enables kills and pauses',
     )
-    .option('--html <file>', 'write a page to look at, of the last round or the first that fails')
-    .option('--history <file>', `write its histories: ${HISTORY_HELP}`)
-    .option('--store <file>', 'store it whole, for the report command')
+    .option('--html <file>', 'write an HTML report of the first failing round, or else the last')
+    .option('--history <file>', `write the histories of that round: ${HISTORY_HELP}`)
+    .option('--store <file>', 'store that whole round, for the report command')
     .option('--json', 'end with a line of JSON')
     .addHelpText('after', () => `${workloadsHelp()}\n${realFaultsHelp()}`)
     .addHelpText(
@@ -100,15 +100,13 @@ function realFaults(text: string): RealFaultKind[] {
 async function run(flags: RunFlags): Promise<boolean> {
   await checkOutputs(flags);
   if (flags.services !== undefined && flags.endpoints === undefined) {
-    throw new CannotRun('--services: name the endpoints of the cluster, too (--endpoints, in the same order)');
+    throw new CannotRun('--services requires --endpoints, in the same order');
   }
   if (flags.grows === true && (flags.endpoints !== undefined || flags.partitions === 1)) {
-    throw new CannotRun(
-      '--grows: of a cluster that is started here, into how many partitions? (--partitions, 2 or more)',
-    );
+    throw new CannotRun('--grows requires --partitions of 2 or more, and cannot be used with --endpoints');
   }
   if (flags.secure === true && flags.endpoints !== undefined) {
-    throw new CannotRun('--secure: a cluster that runs already is as it is');
+    throw new CannotRun('--secure cannot be used with --endpoints');
   }
   const totals = newTotals();
   const begin = performance.now();
@@ -155,7 +153,7 @@ async function runRound(flags: RunFlags, seed: number): Promise<RunResult> {
         progress.update({ done, anomalies: failures, ...(note !== undefined && { note }) });
       },
     });
-    return { ...result, again: again(flags, seed) };
+    return { ...result, again: repeatCommand(flags, seed) };
   } catch (error) {
     throw new CannotRun((error as Error).message);
   } finally {
@@ -182,7 +180,7 @@ function optionsOf(flags: RunFlags): Omit<RealRunOptions, 'seed' | 'workloads'> 
 const movesKeysByRules = ({ partitions, faults }: RunFlags): boolean =>
   partitions > 1 && (faults === undefined || faults.includes('reroute'));
 
-/** `isRouted`: routing rules change, and move the keys of one of them. */
+/** Picks a round's workloads. If routing rules will change (`isRouted`), includes one whose keys they move. */
 function pick(seed: number, isRouted: boolean): Workload[] {
   const random = new SimRandom(seed);
   const left = [...WORKLOADS];
@@ -193,7 +191,7 @@ function pick(seed: number, isRouted: boolean): Workload[] {
   return isRouted && !picked.includes(register) ? [cells, ...picked.slice(1)] : picked;
 }
 
-function again(flags: RunFlags, seed: number): string {
+function repeatCommand(flags: RunFlags, seed: number): string {
   const words = [`npx jepsen-lite run --seed ${seed} --seconds ${flags.seconds}`];
   if (flags.endpoints === undefined) words.push(`--nodes ${flags.nodes}`);
   if (flags.partitions !== 1) words.push(`--partitions ${flags.partitions}`);

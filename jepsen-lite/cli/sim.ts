@@ -33,7 +33,7 @@ interface SimFlags extends PlanFlags {
   readonly json?: boolean;
 }
 
-/** Reports that are written of one call, at most. */
+/** Maximum number of reports written per invocation. */
 const REPORTS_MAX = 20;
 
 export function addPlanOptions(command: Command): Command {
@@ -44,39 +44,43 @@ export function addPlanOptions(command: Command): Command {
         'operations: emptied disks, chains of replacements, concurrent maintenance, and replica moves during key moves',
       ).choices(PROFILES),
     )
-    .option('--workloads <names>', 'run these (see below), instead of the two that the seed picks', workloadList)
-    .option('--faults <kinds>', 'pick from these kinds only (see below)', faultList)
-    .option('--all-faults', 'each run sees all of these kinds, not some of them')
-    .option('--nodes <number>', 'members of the cluster; default: the seed picks 3 or 5', whole(1))
+    .option(
+      '--workloads <names>',
+      'comma-separated workloads (see below); default: two chosen by the seed',
+      workloadList,
+    )
+    .option('--faults <kinds>', 'choose faults from these kinds only (see below)', faultList)
+    .option('--all-faults', 'use all of those kinds in every run, not a subset')
+    .option('--nodes <number>', 'number of members; default: the seed picks 3 or 5', whole(1))
     .option('--safety <seconds>', 'how long faults are injected; default: the seed picks 4 to 9', whole(1))
-    .option('--partitions <number>', 'partitions of the cluster; default: the seed picks 1, 2, 4 or 8', whole(1))
-    .option('--grows', 'the cluster begins with one partition, and goes over to several')
-    .option('--short-log', 'the log is cut often, so that members are sent snapshots; default: with half of the seeds')
-    .option('--encrypted', 'data on disk is encrypted');
+    .option('--partitions <number>', 'number of partitions; default: the seed picks 1, 2, 4 or 8', whole(1))
+    .option('--grows', 'start with one partition and grow to several')
+    .option('--short-log', 'compact the Raft log often, to force snapshot transfers; default: half of the seeds')
+    .option('--encrypted', 'enable encryption at rest');
 }
 
 export function addSim(program: Command): void {
   const command = program
     .command('sim')
-    .summary('many seeds of simulation')
+    .summary('simulate many seeds')
     .description(
-      'Runs one simulated cluster for each seed, with faults, and judges what its clients were told. The same seed always does the same.',
+      'Simulates one cluster per seed, injects faults, and checks the client histories. A seed always produces the same run.',
     )
     .option('--first <seed>', 'the first seed', whole(0), 1)
-    .option('--seeds <number>', 'how many', whole(1), 100);
+    .option('--seeds <number>', 'number of seeds', whole(1), 100);
   addPlanOptions(command)
-    .option('--jobs <number>', 'processes at a time', whole(1), availableParallelism())
+    .option('--jobs <number>', 'number of parallel processes', whole(1), availableParallelism())
     .addOption(
       new Option(
         '--world <kind>',
-        'whole clusters; or replicas of the consensus core alone, with changes of membership; or one group alone that goes quiet and wakes; or the calls between nodes alone; or changes of the routing rules alone; or placement of replicas alone; or whole clusters with users whose rights come and go; or the consensus core with leases of leaders',
+        'what to simulate, in the order of the choices: whole clusters; the Raft core with membership changes; one group that quiesces and wakes; RPCs between nodes; routing rule changes; replica placement; whole clusters with changing permissions; the Raft core with leader leases',
       )
         .choices(WORLDS)
         .default('cluster'),
     )
     .option('--stop', 'stop at the first anomaly')
-    .option('--trace <file>', 'write everything that happens to a file (one seed only)')
-    .option('--reports <folder>', 'write a page for each seed that fails')
+    .option('--trace <file>', 'write a full event trace (one seed only)')
+    .option('--reports <folder>', 'write an HTML report for each failing seed')
     .option('--json', 'end with a line of JSON')
     .addHelpText('after', () => `${workloadsHelp()}\n${faultsHelp()}`)
     .addHelpText(
@@ -105,11 +109,11 @@ async function sim(flags: SimFlags): Promise<Totals> {
   const wallMs = performance.now() - begin;
   process.stdout.write(`${total(totals, wallMs)}\n`);
   if (flags.reports !== undefined) await writeReports(failed.slice(0, REPORTS_MAX), flags, flags.reports);
-  if (flags.json === true) process.stdout.write(`${JSON.stringify(machine(totals, wallMs))}\n`);
+  if (flags.json === true) process.stdout.write(`${JSON.stringify(jsonSummary(totals, wallMs))}\n`);
   return totals;
 }
 
-/** What would be ignored is refused: a core has no clients, no plan and no trace. */
+/** Rejects options that only the `cluster` world uses, rather than ignoring them. */
 function refuseForCores(flags: SimFlags): void {
   const [given] = [
     ...typedPlan(flags).map(([name]) => name),
@@ -117,7 +121,9 @@ function refuseForCores(flags: SimFlags): void {
     ...(flags.reports === undefined ? [] : ['--reports']),
   ];
   if (given === undefined) return;
-  throw new CannotRun(`${given} is of whole clusters: with --world ${flags.world} only the seeds can be chosen`);
+  throw new CannotRun(
+    `${given} applies only to --world cluster: with --world ${flags.world} only the seeds can be chosen`,
+  );
 }
 
 const makeFolder = (folder: string): Promise<unknown> =>
@@ -139,7 +145,7 @@ async function many(flags: SimFlags, plan: PlanOptions, totals: Totals, failed: 
         addTo(totals, summary);
         if (!summary.valid) {
           failed.push(summary);
-          progress.aside(() => tell(summary, flags));
+          progress.aside(() => printFailure(summary, flags));
         }
         progress.update({ done: totals.seeds, anomalies: totals.failed });
       },
@@ -150,7 +156,7 @@ async function many(flags: SimFlags, plan: PlanOptions, totals: Totals, failed: 
 }
 
 async function traced(flags: SimFlags, file: string, totals: Totals, failed: SeedSummary[]): Promise<void> {
-  if (flags.seeds !== 1) throw new CannotRun('--trace writes one run: give --seeds 1 with it');
+  if (flags.seeds !== 1) throw new CannotRun('--trace records a single run: use it with --seeds 1');
   const out = createWriteStream(file);
   const opened = new Promise<void>((resolve, reject) => {
     out.once('open', () => resolve());
@@ -165,10 +171,10 @@ async function traced(flags: SimFlags, file: string, totals: Totals, failed: See
   addTo(totals, summary);
   if (summary.valid) return;
   failed.push(summary);
-  tell(summary, flags);
+  printFailure(summary, flags);
 }
 
-function tell(summary: SeedSummary, flags: SimFlags): void {
+function printFailure(summary: SeedSummary, flags: SimFlags): void {
   process.stdout.write(`\nseed ${summary.seed} failed:\n`);
   for (const { workload, checker, name, message } of summary.anomalies.slice(0, 5)) {
     process.stdout.write(`  ${[workload, checker].filter((s) => s !== '').join(', ')}: ${name}: ${message}\n`);
@@ -180,7 +186,7 @@ function tell(summary: SeedSummary, flags: SimFlags): void {
   process.stdout.write(`  again: ${again}\n`);
 }
 
-/** The command that does the same again. */
+/** The command that replays the seed. */
 export function replayCommand(seed: number, flags: PlanFlags): string {
   return ['npx jepsen-lite replay', seed, ...typedPlan(flags).flat()].join(' ');
 }
@@ -195,7 +201,7 @@ function total(totals: Totals, wallMs: number): string {
   ].join('\n');
 }
 
-function machine(totals: Totals, wallMs: number): object {
+function jsonSummary(totals: Totals, wallMs: number): object {
   const { simulatedMs, cpuMs, ...rest } = totals;
   return { ...rest, simulatedMs: Math.round(simulatedMs), cpuMs: Math.round(cpuMs), realMs: Math.round(wallMs) };
 }

@@ -57,7 +57,7 @@ describe('EDN', () => {
     ['text of other scripts', 'schlüssel 鍵 🔑', '"schlüssel 鍵 🔑"'],
   ])('writes %s', (_, value, text) => expect(valueEdn(value)).toBe(text));
 
-  it('takes only the first of a micro-operation for a keyword', () => {
+  it('writes only the first element of a micro-operation as a keyword', () => {
     expect(
       valueEdn(
         [
@@ -72,7 +72,7 @@ describe('EDN', () => {
     expect(valueEdn([1, []], 'txn')).toBe('[1 []]');
   });
 
-  it('refuses numbers that EDN has not', () => {
+  it('rejects numbers that EDN cannot represent', () => {
     expect(() => edn([event(Number.NaN)])).toThrow(RangeError);
     expect(() => edn([event([Number.POSITIVE_INFINITY])])).toThrow(/no number Infinity/);
   });

@@ -1,9 +1,9 @@
-// Histories as EDN, as Jepsen stores them: one map a line. `elle-cli --model list-append history.edn`
-// reads those of the append workload as they are.
+// Writes histories as EDN in Jepsen's format, one map per line. `elle-cli --model list-append history.edn` reads the
+// append workload's histories unchanged.
 
 import type { History, HistoryEvent, Json } from './types.js';
 
-/** One line an event. The text ends with a newline unless the history is empty. */
+/** One line per event. The text ends with a newline unless the history is empty. */
 export function edn(history: History): string {
   return history.map((event) => `${eventEdn(event)}\n`).join('');
 }
@@ -47,7 +47,7 @@ function number(value: number): string {
   return String(value);
 }
 
-/** What every reader of EDN takes for a keyword; anything else is written as a string. */
+/** Names that every EDN reader accepts as keywords. Other names are written as strings. */
 const KEYWORD = /^[A-Za-z*!_?<>=][A-Za-z0-9*!_?<>=.+-]*$/;
 
 const nameEdn = (name: string): string => (KEYWORD.test(name) ? `:${name}` : stringEdn(name));

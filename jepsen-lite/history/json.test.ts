@@ -14,14 +14,14 @@ const GOLDEN = `{"index":0,"type":"invoke","process":4,"f":"read","value":["x",n
 `;
 
 describe('JSON lines', () => {
-  it('writes one event a line', () => expect(jsonLines(EVENTS)).toBe(GOLDEN));
+  it('writes one event per line', () => expect(jsonLines(EVENTS)).toBe(GOLDEN));
 
   it('reads what it writes', () => {
     expect(parseJsonLines(GOLDEN)).toEqual(EVENTS);
     expect(parseJsonLines(jsonLines([]))).toEqual([]);
   });
 
-  it('takes other line ends, empty lines, other fields and a missing value', () => {
+  it('accepts CRLF, empty lines, unknown fields and a missing value', () => {
     const text =
       '\r\n{"index":0,"type":"ok","process":1,"f":"read","time":3,"node":"n1"}\r\n\r\n' +
       '{"index":1,"type":"ok","process":1,"f":"read","value":{"a":[1]},"time":3}';
@@ -44,7 +44,7 @@ describe('JSON lines', () => {
     ['a broken time', first.replace('9}', '1.5}'), 1, /time must be a whole number of at least 0, not 1.5/],
     ['an error that is none', first.replace('9}', '9,"error":{}}'), 1, /error must be a string/],
     ['time that goes back', first + first.replace(':0', ':1').replace('9}', '8}'), 2, /time goes back, from 9 to 8/],
-  ])('says where it is wrong: %s', (_, text, line, why) => {
+  ])('reports the line of an error: %s', (_, text, line, why) => {
     const parse = (): unknown => parseJsonLines(text);
     expect(parse).toThrow(HistoryFormatError);
     expect(parse).toThrow(why);

@@ -1,8 +1,8 @@
-// Histories as JSON lines: one event a line, with the names of Jepsen's fields.
+// Histories as JSON lines: one event per line, with Jepsen's field names.
 
 import type { EventType, History, HistoryEvent, Json } from './types.js';
 
-/** A text that is no history; says in which line, and why. */
+/** A malformed history. The message gives the line and the reason. */
 export class HistoryFormatError extends Error {
   readonly line: number;
 
@@ -23,8 +23,8 @@ function fieldsOf({ index, type, process, f, value, timeNs, error }: HistoryEven
 }
 
 /**
- * Reads what `jsonLines` writes, and histories of others: fields that it does not know are passed over,
- * as are empty lines. Throws {@link HistoryFormatError}.
+ * Parses the output of `jsonLines`, or a history from another tool. Ignores unknown fields and empty lines. Throws
+ * {@link HistoryFormatError}.
  */
 export function parseJsonLines(text: string): HistoryEvent[] {
   const events: HistoryEvent[] = [];

@@ -1,8 +1,8 @@
 import type { History, HistoryEvent, Operation } from './types.js';
 
 /**
- * The operations of a history in the order of their invocations; events of the nemesis are left out.
- * Throws when a process asks twice without an answer, or is answered without asking.
+ * Pairs invocations with completions and returns the operations in invocation order, skipping nemesis events. Throws if
+ * a process invokes while it has an open operation, or completes without one.
  */
 export function pair(history: History): Operation[] {
   const open = new Map<number, { readonly event: HistoryEvent; readonly at: number }>();
@@ -13,12 +13,12 @@ export function pair(history: History): Operation[] {
     const begun = open.get(process);
     if (event.type === 'invoke') {
       if (begun !== undefined)
-        throw new Error(`process ${process} asks at ${event.index} while ${begun.event.index} is open`);
+        throw new Error(`process ${process} invokes at ${event.index} while ${begun.event.index} is open`);
       open.set(process, { event, at: operations.length });
       operations.push(operation(event, undefined));
       continue;
     }
-    if (begun === undefined) throw new Error(`process ${process} is answered at ${event.index} and has not asked`);
+    if (begun === undefined) throw new Error(`process ${process} completes at ${event.index} without an invocation`);
     open.delete(process);
     operations[begun.at] = operation(begun.event, event);
   }

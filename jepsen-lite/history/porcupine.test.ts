@@ -43,7 +43,7 @@ describe('logs for porcupine', () => {
     });
   });
 
-  it('leave out what failed and reads without an answer; writes without one stay open', () => {
+  it('omit failed operations and reads without a result, and leave unknown writes open', () => {
     const found = logs(
       ['invoke', 0, 'cas', ['x', [1, 2]]],
       ['fail', 0, 'cas', ['x', [1, 2]]],
@@ -54,7 +54,7 @@ describe('logs for porcupine', () => {
     expect(found).toEqual({ x: ['INFO  jepsen.util - 1\t:invoke\t:write\t3', ''] });
   });
 
-  it('have a number for nothing where a key is deleted', () => {
+  it('encode an absent key as a number if the key is deleted', () => {
     const found = logs(
       ['invoke', 0, 'write', ['x', 4]],
       ['ok', 0, 'write', ['x', 4]],
@@ -76,12 +76,12 @@ describe('logs for porcupine', () => {
     ]);
   });
 
-  it('refuse what a register does not know', () => {
-    expect(() => logs(['invoke', 0, 'append', ['x', 1]], ['ok', 0, 'append', ['x', 1]])).toThrow(/function append/);
+  it('reject operations and values that the format lacks', () => {
+    expect(() => logs(['invoke', 0, 'append', ['x', 1]], ['ok', 0, 'append', ['x', 1]])).toThrow(/operation append/);
     expect(() => logs(['invoke', 0, 'write', ['x', -1]], ['ok', 0, 'write', ['x', -1]])).toThrow(/not -1/);
   });
 
-  it('mean the same as the history: what is read back from them gets the same verdict', () => {
+  it('get the same verdict as the history when parsed back', () => {
     const random = new SimRandom(11);
     const verdicts = { true: 0, false: 0, unknown: 0 };
     for (let run = 0; run < 60; run++) {
@@ -95,7 +95,7 @@ describe('logs for porcupine', () => {
   });
 });
 
-/** A few operations of one key, whose answers are wrong now and then. */
+/** A few operations on one key, occasionally with wrong results. */
 function randomRows(random: SimRandom): Row[] {
   const rows: Row[] = [];
   let state: number | null = null;

@@ -3,9 +3,9 @@
 //
 //     INFO  jepsen.util - 3<tab>:invoke<tab>:cas<tab>[1 2]
 //
-// Such a log is of one register that begins as nil, and knows reads, writes and compare-and-swaps of
-// numbers. So each key gets a log of its own, and where a key is deleted, "nothing" is a number too: one
-// that nobody writes, and that an additional process writes before all others begin.
+// Such a log covers one register that starts as nil, and supports reads, writes and compare-and-swaps of
+// numbers. So each key gets its own log. If a key is deleted, absence is encoded as a number that no
+// client writes; an extra process writes that number before all other operations begin.
 
 import { pair } from './pair.js';
 import type { History, Operation } from './types.js';
@@ -13,8 +13,8 @@ import type { History, Operation } from './types.js';
 type Value = number | null;
 
 /**
- * The log of each key. Operations that failed are left out, for there `:fail` tells that a comparison did
- * not hold, and here that there was no effect, whatever the reason. Reads without an answer say nothing.
+ * Returns one log per key. Failed operations are omitted, because `:fail` in that format means a failed comparison,
+ * whereas here it means no effect for any reason. Reads without a result are omitted too.
  */
 export function porcupineLogs(history: History): Map<string, string> {
   const byKey = new Map<string, Operation[]>();
@@ -46,16 +46,16 @@ interface Mark {
 
 function marksOf(operation: Operation, absent: number | undefined): Mark[] {
   const { process, type, index, endIndex } = operation;
-  const [f, asked, answered] = translate(operation, absent);
-  const call = { index, line: logLine(process, 'invoke', f, asked) };
-  if (type === 'ok') return [call, { index: endIndex, line: logLine(process, 'ok', f, answered) }];
-  // The log has no line for the end of what may yet take effect: porcupine leaves it open.
+  const [f, input, output] = translate(operation, absent);
+  const call = { index, line: logLine(process, 'invoke', f, input) };
+  if (type === 'ok') return [call, { index: endIndex, line: logLine(process, 'ok', f, output) }];
+  // An operation with an unknown outcome gets no completion line, so Porcupine treats it as open.
   return [call];
 }
 
 type Argument = number | string;
 
-function translate(operation: Operation, absent: number | undefined): [f: string, asked: Argument, answered: Argument] {
+function translate(operation: Operation, absent: number | undefined): [f: string, input: Argument, output: Argument] {
   const { f } = operation;
   const number = (value: Value): Argument => (value === null ? (absent ?? 'nil') : whole(value, operation));
   const [, argument] = operation.input as [string, Value | [Value, Value]];
@@ -71,7 +71,7 @@ function translate(operation: Operation, absent: number | undefined): [f: string
       return [f, text, text];
     }
     default:
-      throw new RangeError(`operation ${operation.index}: a register does not know the function ${f}`);
+      throw new RangeError(`operation ${operation.index}: a register has no operation ${f}`);
   }
 }
 
@@ -83,7 +83,7 @@ function whole(value: number, operation: Operation): number {
   throw new RangeError(`operation ${operation.index}: the log takes whole numbers of at least 0, not ${value}`);
 }
 
-/** Writing or expecting nothing; reading it is known to the log as nil. */
+/** Whether the operation writes or expects an absent key. Reads of one do not count: the format has nil for them. */
 function namesNothing(operation: Operation): boolean {
   const [, argument] = operation.input as [string, Value | [Value, Value]];
   if (operation.f === 'read') return false;

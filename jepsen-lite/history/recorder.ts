@@ -1,12 +1,12 @@
 import type { EventType, HistoryEvent, Json } from './types.js';
 
-/** Writes a history down while it happens. */
+/** Records a history as it happens. */
 export class Recorder {
   readonly events: HistoryEvent[] = [];
   readonly #nowNs: () => number;
   readonly #onEvent: ((event: HistoryEvent) => void) | undefined;
 
-  /** `nowNs` must never go back. */
+  /** `nowNs` must be monotonic. */
   constructor(nowNs: () => number, onEvent?: (event: HistoryEvent) => void) {
     this.#nowNs = nowNs;
     this.#onEvent = onEvent;

@@ -1,11 +1,11 @@
-// Histories in Jepsen's shape: what clients asked, what they were told, and when.
+// Histories in Jepsen's format: clients' requests and responses, with their times.
 
-/** A JSON value: what an operation carries. */
+/** A JSON value, as used for operations' inputs and outputs. */
 export type Json = null | boolean | number | string | readonly Json[] | { readonly [key: string]: Json };
 
 /**
- * `invoke`: asked. `ok`: took effect, and this is the answer. `fail`: certainly had no effect. `info`:
- * nobody knows; the operation stays open for ever, and its process ends (a new one takes its place).
+ * `invoke`: the request was sent. `ok`: it took effect, and the value is the result. `fail`: it certainly had no
+ * effect. `info`: the outcome is unknown; the operation stays open forever, and a new process replaces its process.
  */
 export type EventType = 'invoke' | 'ok' | 'fail' | 'info';
 
@@ -20,28 +20,28 @@ export interface HistoryEvent {
   readonly value: Json;
   /** Nanoseconds since the run began, never decreasing. */
   readonly timeNs: number;
-  /** Why it failed, or is not known. */
+  /** Why the operation failed or has an unknown outcome. */
   readonly error?: string;
 }
 
 export type History = readonly HistoryEvent[];
 
-/** An invocation and what became of it. */
+/** An invocation paired with its outcome. */
 export interface Operation {
   readonly process: number;
   readonly f: string;
-  /** `info` also when the history ends before the answer. */
+  /** Also `info` if the history ends before the completion. */
   readonly type: 'ok' | 'fail' | 'info';
   /** Value of the invocation. */
   readonly input: Json;
-  /** Value of the completion; that of the invocation when there is none. */
+  /** Value of the completion, or of the invocation if there is no completion. */
   readonly output: Json;
-  /** Index of the invocation in the history: names the operation in anomalies. */
+  /** History index of the invocation. Anomalies refer to the operation by it. */
   readonly index: number;
-  /** Index of the completion; Infinity when it is not known. */
+  /** History index of the completion; Infinity if the outcome is unknown. */
   readonly endIndex: number;
   readonly startNs: number;
-  /** Infinity when it is not known. */
+  /** Completion time; Infinity if the outcome is unknown. */
   readonly endNs: number;
   readonly error?: string;
 }

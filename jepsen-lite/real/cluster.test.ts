@@ -17,7 +17,7 @@ const observed = (cluster: RealCluster): Observed => ({
   isPaused: (name) => cluster.isPaused(name),
 });
 
-/** A client of one node through the door of a machine. */
+/** A client that reaches one node through a machine's proxy. */
 const through = (cluster: RealCluster, machine: string, node: string): Client =>
   new Client({
     endpoints: ['node:1'],
@@ -47,7 +47,7 @@ describe.each(kinds)('a cluster on a network of %s', (network) => {
     await c.close();
   });
 
-  it('loses a leader that is cut off, and gets it back', async () => {
+  it('replaces an isolated leader, which rejoins after healing', async () => {
     const first = o.leader as string;
     const others = c.names.filter((n) => n !== first);
     for (const other of others) await c.network.faults.cut(first, other);
@@ -57,14 +57,14 @@ describe.each(kinds)('a cluster on a network of %s', (network) => {
     expect(await becomes(async () => (await o.client(first).kv.get('x')) === undefined, 15_000)).toBe(true);
   });
 
-  it('cuts one way only, and keeps what another fault cuts', async () => {
+  it('cuts one direction only, and keeps the cuts of overlapping faults', async () => {
     const leader = o.leader as string;
     const other = c.names.find((n) => n !== leader) as string;
     const { faults } = c.network;
     const oneWay = await faults.cutOneWay(leader, other);
     const all = await faults.cut(leader, other);
     await all();
-    // It hears no heartbeats, and its own word gets through: PreVote keeps the leader in office.
+    // The follower receives no heartbeats but can still send. PreVote keeps it from deposing the leader.
     await expect(o.client(other).kv.get('x', { timeoutMs: 500 })).rejects.toThrow();
     await oneWay();
     expect(await becomes(async () => (await o.client(other).kv.get('x')) === undefined, 15_000)).toBe(true);
@@ -90,7 +90,7 @@ describe.each(kinds)('a cluster on a network of %s', (network) => {
     }
   });
 
-  it('tells when a node ends by itself, and leaves nothing behind', async () => {
+  it('reports an unexpected node exit, and leaves nothing behind', async () => {
     const ended: string[] = [];
     const alone = await RealCluster.create({
       network,

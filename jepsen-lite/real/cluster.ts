@@ -1,4 +1,4 @@
-// A cluster of real kvd processes in a temporary folder, on a network whose lines can be cut.
+// A cluster of real kvd processes in a temporary directory, on a network whose links can be cut.
 
 import { existsSync, mkdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,24 +11,24 @@ import { projectFolder } from './project.js';
 import { Security } from './security.js';
 
 interface ClusterOptions {
-  /** Default 3. */
+  /** Number of nodes. Default 3. */
   readonly size?: number;
-  /** Default: namespaces where they are possible. */
+  /** Default: namespaces if available. */
   readonly network?: NetworkKind;
   /** Flags for every node. */
   readonly flags?: readonly string[];
-  /** Connections are encrypted, and clients have to say who they are once users are turned on. */
+  /** Enables TLS and encryption at rest. Clients must log in once authentication is enabled. */
   readonly secure?: boolean;
-  /** Makes the disk of a node one that can fail. */
+  /** Creates a node's fault-injecting disk. */
   readonly disk?: (dataDir: string, folder: string) => NodeDisk;
-  /** A node ended and nobody asked for it. */
+  /** Called when a node exits unexpectedly. */
   readonly onEnded?: (name: string, how: string, lastLines: string) => void;
 }
 
 export class RealCluster {
-  /** Of the cluster's nodes, those that were removed not included. */
+  /** Names of the current nodes, excluding removed ones. */
   names: readonly string[];
-  /** Where clients know nodes: who comes takes the place of one that went. */
+  /** The node behind each client endpoint. A new node takes over the slot of a removed one. */
   readonly seats: string[];
   readonly network: Network;
   readonly folder: string;
@@ -37,10 +37,10 @@ export class RealCluster {
   readonly #folder: TemporaryFolder;
   readonly #nodes = new Map<string, NodeProcess>();
   readonly #disks = new Map<string, NodeDisk>();
-  /** Those that have a place in the network. */
+  /** Nodes that have been added to the network. */
   readonly #placed: Set<string>;
-  /** What is being done to a node, one thing after another. */
-  readonly #turns = new Map<string, Promise<unknown>>();
+  /** Per node, the tail of its queue of operations, which run one at a time. */
+  readonly #queues = new Map<string, Promise<unknown>>();
   readonly #retired = new Set<string>();
   #closing = false;
 
@@ -78,14 +78,14 @@ export class RealCluster {
     this.#nodes.set(name, node);
   }
 
-  /** `host:port` at which others reach a node of that name, which need not be there yet. */
+  /** The node's peer `host:port`. Allocates it if the node does not exist yet. */
   async peerAddress(name: string): Promise<string> {
     if (!this.#placed.has(name)) await this.network.addNode(name);
     this.#placed.add(name);
     return this.network.peerAddress(name);
   }
 
-  /** A node more, for a member that was added and whose address was asked for; start it as any other. */
+  /** Creates, without starting it, the node of a newly added member. `peerAddress` must have been called for it. */
   addNode(name: string): void {
     const free = this.seats.findIndex((n) => !this.names.includes(n));
     if (free >= 0) this.seats[free] = name;
@@ -93,12 +93,12 @@ export class RealCluster {
     this.#make(name, 'existing');
   }
 
-  /** The member was removed: its node is none of the cluster any more. */
+  /** Drops the node of a removed member from `names`. */
   forget(name: string): void {
     this.names = this.names.filter((n) => n !== name);
   }
 
-  /** Makes the network and the folders; starts nothing. Rejects when the network can not be made. */
+  /** Creates the network and the directories, but starts nothing. Rejects if the network cannot be created. */
   static async create(options: ClusterOptions = {}): Promise<RealCluster> {
     removeLeftovers();
     const names = Array.from({ length: options.size ?? 3 }, (_, i) => `n${i + 1}`);
@@ -113,7 +113,7 @@ export class RealCluster {
     }
   }
 
-  /** Of all URLs. */
+  /** The scheme of all client and peer URLs. */
   get scheme(): 'http' | 'https' {
     return this.security === undefined ? 'http' : 'https';
   }
@@ -143,15 +143,15 @@ export class RealCluster {
     return node;
   }
 
-  /** `fn` when nothing else is being done to the node. */
-  #inTurn<T>(name: string, fn: (node: NodeProcess) => Promise<T> | T): Promise<T> {
+  /** Runs `fn` after all earlier operations on the node have finished. */
+  #enqueue<T>(name: string, fn: (node: NodeProcess) => Promise<T> | T): Promise<T> {
     const node = this.#node(name);
-    const turn = (this.#turns.get(name) ?? Promise.resolve()).then(() => fn(node));
-    this.#turns.set(
+    const queued = (this.#queues.get(name) ?? Promise.resolve()).then(() => fn(node));
+    this.#queues.set(
       name,
-      turn.catch(() => {}),
+      queued.catch(() => {}),
     );
-    return turn;
+    return queued;
   }
 
   isRunning(name: string): boolean {
@@ -174,53 +174,56 @@ export class RealCluster {
     return this.#disks.get(name);
   }
 
-  /** Does not wait until it serves; nothing happens if it runs. */
+  /** Starts the node unless it is running. Does not wait until it is ready. */
   start(name: string): Promise<void> {
-    return this.#inTurn(name, (node) => {
+    return this.#enqueue(name, (node) => {
       if (!this.#closing && !this.#retired.has(name)) node.start();
     });
   }
 
-  /** SIGTERM. */
+  /** Stops the node with SIGTERM. */
   stop(name: string): Promise<void> {
-    return this.#inTurn(name, (node) => node.stop());
+    return this.#enqueue(name, (node) => node.stop());
   }
 
-  /** SIGKILL. */
+  /** Kills the node with SIGKILL. */
   kill(name: string): Promise<void> {
-    return this.#inTurn(name, (node) => node.kill());
+    return this.#enqueue(name, (node) => node.kill());
   }
 
-  /** SIGKILL, and the next start finds no data. The old files are kept so that the shim never sees their inodes reused. */
+  /**
+   * Kills the node and moves its data directory away. The old files are kept so that the shim never sees their inodes
+   * reused.
+   */
   emptyDisk(name: string): Promise<void> {
-    return this.#inTurn(name, async (node) => {
+    return this.#enqueue(name, async (node) => {
       await node.kill();
       renameSync(join(this.folder, 'data', name), join(this.folder, `lost-${name}`));
     });
   }
 
-  /** SIGKILL, and later requests to start it are ignored. */
+  /** Kills the node and ignores later requests to start it. */
   retire(name: string): Promise<void> {
     this.#retired.add(name);
     return this.kill(name);
   }
 
-  /** SIGKILL, and what was not synced is gone. Resolves to a line that says what was lost. */
+  /** Kills the node and discards unsynced writes. Resolves to a description of what was lost. */
   powerLoss(name: string, random: () => number, lost: 'any' | 'olderLogs' = 'any'): Promise<string> {
     const disk = this.#disks.get(name);
     if (disk === undefined) throw new Error(`${name} has no disk that can lose what was not synced`);
-    return this.#inTurn(name, async (node) => {
+    return this.#enqueue(name, async (node) => {
       await node.kill();
       return lost === 'any' ? disk.loseUnsynced(random) : disk.loseOlderLogs(random);
     });
   }
 
   pause(name: string): Promise<void> {
-    return this.#inTurn(name, (node) => node.pause());
+    return this.#enqueue(name, (node) => node.pause());
   }
 
   resume(name: string): Promise<void> {
-    return this.#inTurn(name, (node) => node.resume());
+    return this.#enqueue(name, (node) => node.resume());
   }
 
   async restart(name: string): Promise<void> {
@@ -228,7 +231,7 @@ export class RealCluster {
     await this.start(name);
   }
 
-  /** Kills everything and removes it. Rejects when something is left. */
+  /** Kills all nodes and removes the network and the directory. Rejects if a process or the directory remains. */
   async close(): Promise<void> {
     this.#closing = true;
     await Promise.all([...this.#nodes.keys()].map((name) => this.kill(name)));
@@ -243,13 +246,13 @@ export class RealCluster {
 const variables = (env: Readonly<Record<string, string>>): string[] =>
   Object.entries(env).map(([name, value]) => `${name}=${value}`);
 
-/** No settings of the person who runs this reach a server. */
+/** The environment without variables through which the user's own settings could affect a server. */
 function cleanEnvironment(): NodeJS.ProcessEnv {
   const foreign = /^(ETCD_|VITEST|NODE_OPTIONS$|https?_proxy$|grpc_proxy$)/i;
   return Object.fromEntries(Object.entries(process.env).filter(([name]) => !foreign.test(name)));
 }
 
-/** The built server; HEXKEEP_KVD names another build of it. */
+/** Path of the built server. HEXKEEP_KVD overrides it. */
 function kvd(): string {
   const file = process.env['HEXKEEP_KVD'] ?? join(projectFolder(), 'dist', 'cli', 'kvd.js');
   if (!existsSync(file)) throw new Error(`${file} does not exist: build it with "npm run build"`);

@@ -3,23 +3,23 @@ import { Compose, type Run, runningTarget } from './compose.js';
 import { runReal } from './run.js';
 import { possibleFaults } from './target.js';
 
-/** An engine that writes down what it is asked. */
+/** A fake Docker engine that records its commands. */
 function engine(running = ['node1', 'node2', 'node3']): { run: Run; asked: string[] } {
-  const asked: string[] = [];
+  const commands: string[] = [];
   const run: Run = async (program, args) => {
     const line = [program, ...args].join(' ');
-    asked.push(line);
+    commands.push(line);
     return line.includes(' ps ') ? `${running.join('\n')}\n` : '';
   };
-  return { run, asked };
+  return { run, asked: commands };
 }
 
 const endpoints = ['127.0.0.1:2379', '127.0.0.1:22379', '127.0.0.1:32379'];
 const services = ['node1', 'node2', 'node3'];
 
-describe('a cluster of Docker Compose', () => {
-  it('is given faults by its commands', async () => {
-    const { run, asked } = engine();
+describe('a Docker Compose cluster', () => {
+  it('injects faults with Compose commands', async () => {
+    const { run, asked: commands } = engine();
     const compose = new Compose({ run, file: 'x.yml' });
     await compose.pause('node1');
     expect(compose.isPaused('node1')).toBe(true);
@@ -27,7 +27,7 @@ describe('a cluster of Docker Compose', () => {
     await compose.start('node1');
     await compose.start('node2');
     expect(compose.isRunning('node1')).toBe(true);
-    expect(asked).toEqual([
+    expect(commands).toEqual([
       'docker compose --file x.yml pause node1',
       'docker compose --file x.yml unpause node1',
       'docker compose --file x.yml kill --signal SIGKILL node1',
@@ -49,17 +49,17 @@ describe('a cluster of Docker Compose', () => {
     expect(possibleFaults(await runningTarget({ endpoints }))).toEqual(['moveLeader', 'compact']);
   });
 
-  it('puts everything back at the end', async () => {
-    const { run, asked } = engine();
+  it('resumes and restarts all services on close', async () => {
+    const { run, asked: commands } = engine();
     const target = await runningTarget({ endpoints, services, compose: { run } });
     await target.processes?.pause('node1');
     await target.processes?.kill('node2');
-    asked.length = 0;
+    commands.length = 0;
     await target.close();
-    expect(asked).toEqual(['docker compose unpause node1', 'docker compose start node2']);
+    expect(commands).toEqual(['docker compose unpause node1', 'docker compose start node2']);
   });
 
-  it('refuses with the reason', async () => {
+  it('rejects with the reason if Compose is unusable', async () => {
     const without =
       (word: string): Run =>
       async (program, args) => {
@@ -67,16 +67,18 @@ describe('a cluster of Docker Compose', () => {
         return '';
       };
     const start = (run: Run): Promise<unknown> => runningTarget({ endpoints, services, compose: { run } });
-    await expect(start(without('info'))).rejects.toThrow(/^no Docker engine answers: docker info: no such thing$/);
-    await expect(start(without('compose'))).rejects.toThrow(/^docker compose can not be used: /);
+    await expect(start(without('info'))).rejects.toThrow(
+      /^the Docker engine does not respond: docker info: no such thing$/,
+    );
+    await expect(start(without('compose'))).rejects.toThrow(/^docker compose cannot be used: /);
     await expect(start(engine(['node1']).run)).rejects.toThrow(
-      'these services do not run: node2, node3; docker compose up --build --wait',
+      'these services are not running: node2, node3; docker compose up --build --wait',
     );
     await expect(runningTarget({ endpoints: [] })).rejects.toThrow('at least one endpoint');
     await expect(runningTarget({ endpoints, services: ['node1'] })).rejects.toThrow('3 endpoints need as many');
   });
 
-  it('that is not there could not be tried: no anomaly', async () => {
+  it('rejects the run, without an anomaly, if the cluster is unreachable', async () => {
     const limits: string[] = [];
     const run = runReal({
       seconds: 1,
@@ -88,6 +90,6 @@ describe('a cluster of Docker Compose', () => {
       onLimits: (why) => limits.push(...why),
     });
     await expect(run).rejects.toThrow('not every node serves within 0.5 s: 127.0.0.1:1 down');
-    expect(limits).toContain('no faults of networks and disks: the cluster was not started here');
+    expect(limits).toContain('no network or disk faults: the cluster was not started by jepsen-lite');
   });
 });

@@ -1,5 +1,5 @@
-// A cluster that runs already: workloads against its endpoints, and with Docker Compose the faults
-// that its commands can make. Nodes are named as the services are.
+// An already running cluster as a test target. With Docker Compose, its nodes can also be killed and paused, and are
+// named after their services.
 
 import { output } from './network/command.js';
 import type { Availability } from './network/types.js';
@@ -8,13 +8,13 @@ import type { Processes, Target } from './target.js';
 export type Run = (program: string, args: readonly string[]) => Promise<string>;
 
 export interface ComposeOptions {
-  /** File of the cluster. Default: what Docker Compose finds by itself. */
+  /** The Compose file. Default: the one that Docker Compose finds itself. */
   readonly file?: string;
-  /** For tests. */
+  /** Replaces command execution in tests. */
   readonly run?: Run;
 }
 
-/** Commands of Docker Compose for one cluster. */
+/** Runs Docker Compose commands for one cluster. */
 export class Compose implements Processes {
   readonly #file: readonly string[];
   readonly #run: Run;
@@ -30,7 +30,7 @@ export class Compose implements Processes {
     return ['compose', ...this.#file, ...args];
   }
 
-  /** Whether an engine answers, Compose is there, and all of `services` run. */
+  /** Checks that the Docker engine responds, Compose is installed, and all `services` are running. */
   async available(services: readonly string[]): Promise<Availability> {
     const no = (why: string, error: unknown): Availability => ({
       ok: false,
@@ -39,17 +39,20 @@ export class Compose implements Processes {
     try {
       await this.#run('docker', ['info', '--format', '{{.ServerVersion}}']);
     } catch (error) {
-      return no('no Docker engine answers', error);
+      return no('the Docker engine does not respond', error);
     }
     let running: string[];
     try {
       running = (await this.#run('docker', this.command('ps', '--services', '--status', 'running'))).split('\n');
     } catch (error) {
-      return no('docker compose can not be used', error);
+      return no('docker compose cannot be used', error);
     }
     const missing = services.filter((s) => !running.includes(s));
     if (missing.length === 0) return { ok: true };
-    return { ok: false, why: `these services do not run: ${missing.join(', ')}; docker compose up --build --wait` };
+    return {
+      ok: false,
+      why: `these services are not running: ${missing.join(', ')}; docker compose up --build --wait`,
+    };
   }
 
   isRunning(name: string): boolean {
@@ -67,7 +70,7 @@ export class Compose implements Processes {
   }
 
   async kill(name: string): Promise<void> {
-    // An engine refuses to kill what is paused.
+    // Docker refuses to kill a paused container.
     await this.resume(name);
     this.#down.add(name);
     await this.#run('docker', this.command('kill', '--signal', 'SIGKILL', name));
@@ -87,14 +90,16 @@ export class Compose implements Processes {
 interface RunningOptions {
   /** `host:port` of each node. */
   readonly endpoints: readonly string[];
-  /** Services of Docker Compose behind the endpoints, in the same order. Without them there are no faults of processes. */
+  /**
+   * The Docker Compose services behind the endpoints, in the same order. Without them, process faults are unavailable.
+   */
   readonly services?: readonly string[];
   readonly compose?: ComposeOptions;
-  /** That it has. Default 1. */
+  /** The cluster's number of partitions. Default 1. */
   readonly partitions?: number;
 }
 
-/** Rejects with the reason when services are named and Docker Compose can not reach them. */
+/** Rejects if services are given but Docker Compose cannot reach them. */
 export async function runningTarget(options: RunningOptions): Promise<Target> {
   const { endpoints, services } = options;
   if (endpoints.length === 0) throw new RangeError('at least one endpoint is needed');
@@ -107,8 +112,8 @@ export async function runningTarget(options: RunningOptions): Promise<Target> {
     if (!available.ok) throw new Error(available.why);
   }
   const names = services ?? endpoints;
-  const limits = ['no faults of networks and disks: the cluster was not started here'];
-  if (compose === undefined) limits.unshift('no faults of processes: no services of Docker Compose are named');
+  const limits = ['no network or disk faults: the cluster was not started by jepsen-lite'];
+  if (compose === undefined) limits.unshift('no process faults: no Docker Compose services were given');
   return {
     description: compose === undefined ? `a running cluster of ${names.length}` : `${names.length} Compose services`,
     names,
@@ -119,7 +124,7 @@ export async function runningTarget(options: RunningOptions): Promise<Target> {
     isRunning: (name) => compose?.isRunning(name) ?? true,
     isPaused: (name) => compose?.isPaused(name) ?? false,
     access: () => ({ endpoints }),
-    // Containers start again by themselves (restart: unless-stopped): nobody tells.
+    // Docker restarts containers itself (restart: unless-stopped), without notifying us.
     onEnded: () => {},
     start: async () => {},
     close: async () => {

@@ -1,18 +1,18 @@
-// Kinds of faults that real clusters can be given.
+// The kinds of faults that can be injected into real clusters.
 
 import type { FaultKind } from '../nemesis/types.js';
 
-/** What a kind of fault needs of the cluster. */
+/** The capability that a fault requires of the target. */
 export type Need = 'processes' | 'network' | 'delays' | 'doors' | 'disks' | 'machines' | 'partitions' | 'nothing';
 
 interface RealFault {
   readonly what: string;
-  /** The simulated kind that does the same. */
+  /** The equivalent fault in the simulator. */
   readonly like: FaultKind;
   readonly needs: Need;
-  /** How often it is drawn. */
+  /** Relative weight in the random choice of faults. */
   readonly weight: number;
-  /** How long it lasts in ms: at least, and how much longer at most. */
+  /** Duration in ms: the minimum, and the maximum random addition. */
   readonly forMs: readonly [least: number, spread: number];
 }
 
@@ -26,38 +26,38 @@ const kind = (
 
 export const REAL_FAULTS = {
   kill: kind('crash', 'processes', 8, [50, 4_000], 'one process is killed (SIGKILL)'),
-  killLeader: kind('crashLeader', 'processes', 8, [50, 4_000], 'the process of the leader is killed'),
+  killLeader: kind('crashLeader', 'processes', 8, [50, 4_000], 'the leader process is killed'),
   killAll: kind('crashAll', 'processes', 2, [50, 1_500], 'all processes are killed at once'),
-  pause: kind('freeze', 'processes', 4, [300, 5_000], 'one process stands still (SIGSTOP)'),
-  pauseLeader: kind('freeze', 'processes', 4, [300, 5_000], 'the process of the leader stands still'),
+  pause: kind('freeze', 'processes', 4, [300, 5_000], 'one process is paused (SIGSTOP)'),
+  pauseLeader: kind('freeze', 'processes', 4, [300, 5_000], 'the leader process is paused'),
   isolate: kind('isolate', 'network', 5, [500, 6_000], 'one node is cut off from all others'),
   isolateLeader: kind('isolateLeader', 'network', 6, [500, 6_000], 'the leader is cut off from all others'),
-  halves: kind('halves', 'network', 3, [500, 6_000], 'the nodes are cut into a majority and a minority'),
+  halves: kind('halves', 'network', 3, [500, 6_000], 'the network is split into a majority and a minority'),
   majorityRing: kind('majorityRing', 'network', 3, [1_000, 6_000], 'every node sees a majority, no two see the same'),
   bridge: kind('bridge', 'network', 3, [1_000, 6_000], 'two halves that see each other only through one node'),
-  oneWay: kind('oneWay', 'network', 4, [500, 5_000], 'what one node sends is lost; the other way works'),
-  delay: kind('delay', 'delays', 4, [500, 5_000], 'messages of one node take longer'),
-  clientsCut: kind('clientsCut', 'doors', 4, [500, 5_000], 'some clients can not reach some nodes'),
-  slowDisk: kind('slowDisk', 'disks', 4, [500, 5_000], 'syncs of one disk take long'),
-  failSync: kind('failSync', 'disks', 3, [300, 3_000], 'syncs of one disk fail; the node may end by itself'),
-  fullDisk: kind('fullDisk', 'disks', 2, [300, 3_000], 'one disk is full; the node may end by itself'),
-  powerLoss: kind('crashAll', 'disks', 4, [50, 2_000], 'machines lose power, with what was not synced'),
+  oneWay: kind('oneWay', 'network', 4, [500, 5_000], 'traffic of one node is dropped in one direction'),
+  delay: kind('delay', 'delays', 4, [500, 5_000], 'messages of one node are delayed'),
+  clientsCut: kind('clientsCut', 'doors', 4, [500, 5_000], 'some clients cannot reach some nodes'),
+  slowDisk: kind('slowDisk', 'disks', 4, [500, 5_000], 'syncs of one disk are slow'),
+  failSync: kind('failSync', 'disks', 3, [300, 3_000], 'syncs of one disk fail; the node may exit'),
+  fullDisk: kind('fullDisk', 'disks', 2, [300, 3_000], 'one disk is full; the node may exit'),
+  powerLoss: kind('crashAll', 'disks', 4, [50, 2_000], 'machines lose power and their unsynced writes'),
   moveLeader: kind('moveLeader', 'nothing', 4, [0, 0], 'leadership is handed over on request'),
   compact: kind('compact', 'nothing', 4, [0, 0], 'history is compacted'),
-  replaceMember: kind('replaceMember', 'machines', 3, [0, 0], 'a member is removed, and another one comes for it'),
-  replaceLeader: kind('replaceMember', 'machines', 3, [0, 0], 'the same with the leader'),
-  loseMember: kind('loseMember', 'machines', 3, [0, 0], 'a process dies for good, and another member comes for it'),
+  replaceMember: kind('replaceMember', 'machines', 3, [0, 0], 'a member is replaced by a new one'),
+  replaceLeader: kind('replaceMember', 'machines', 3, [0, 0], 'the leader is replaced by a new member'),
+  loseMember: kind('loseMember', 'machines', 3, [0, 0], 'a process dies permanently, and its member is replaced'),
   extraMember: kind('extraMember', 'machines', 4, [1_000, 8_000], 'a member is added, and removed again'),
-  moveReplica: kind('moveReplica', 'partitions', 5, [0, 0], 'a vote in a partition moves to another member'),
+  moveReplica: kind('moveReplica', 'partitions', 5, [0, 0], 'a replica of a partition moves to another member'),
   moveSlots: kind('moveSlots', 'partitions', 5, [500, 4_000], 'partitions are split and merged, and their keys move'),
   reroute: kind(
     'reroute',
     'partitions',
     5,
     [500, 4_000],
-    'routing rules are added and removed, and move the keys that are in the way',
+    'routing rules are added and removed, and the affected keys migrate',
   ),
-  refactor: kind('refactor', 'partitions', 2, [0, 0], 'another number of members is to vote in each partition'),
+  refactor: kind('refactor', 'partitions', 2, [0, 0], 'the replication factor changes'),
   emptyDisk: kind('emptyDisk', 'machines', 3, [0, 0], 'a member restarts on an empty disk, and is then replaced'),
   replaceChain: kind(
     'replaceChain',
@@ -89,10 +89,10 @@ export const REAL_FAULT_KINDS = Object.keys(REAL_FAULTS) as readonly RealFaultKi
 /** One fault of a schedule. */
 export interface PlannedFault {
   readonly kind: RealFaultKind;
-  /** When it begins, in ms since the workloads began. */
+  /** Start time, in ms since the workloads began. */
   readonly atMs: number;
-  /** How long it lasts; 0 for what happens at a moment. */
+  /** Duration; 0 for an instantaneous fault. */
   readonly forMs: number;
-  /** Decides everything else about it. */
+  /** Seeds the fault's other random choices. */
   readonly seed: number;
 }

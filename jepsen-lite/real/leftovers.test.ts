@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { isAlive, removeLeftovers, serversOf } from './leftovers.js';
 
-it('ends servers of a run that was killed, and removes its folder, and leaves others alone', async () => {
+it('removes the servers and directory of a killed run, and leaves live runs alone', async () => {
   const dead = spawn(process.execPath, ['-e', '']);
   await once(dead, 'exit');
   const theirs = mkdtempSync(join(tmpdir(), `jepsen-lite-${dead.pid}-`));

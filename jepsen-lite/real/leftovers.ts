@@ -1,5 +1,5 @@
-// Whatever ends this process, nothing that it made stays behind; and what a run left that was
-// killed itself is removed by the next one.
+// Cleans up processes and directories when this process exits. If a run is killed outright, the next run removes its
+// leftovers.
 
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -18,7 +18,7 @@ function install(): void {
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.once(signal, () => process.exit(130));
 }
 
-/** `fn` is called when this process ends, unless the function that is returned was called before. */
+/** Calls `fn` when this process exits. The returned function cancels that. */
 export function onExit(fn: () => void): () => void {
   install();
   undo.add(fn);
@@ -34,7 +34,7 @@ export function isAlive(pid: number): boolean {
   }
 }
 
-/** SIGKILL; one that has just ended is as good. */
+/** Sends SIGKILL, ignoring a process that has already exited. */
 export function end(pid: number): void {
   try {
     process.kill(pid, 'SIGKILL');
@@ -43,7 +43,7 @@ export function end(pid: number): void {
   }
 }
 
-/** A folder that carries this process's id in its name, so that others can tell whether it is still used. */
+/** A temporary directory with this process's ID in its name, so that other runs can tell whether it is still in use. */
 export class TemporaryFolder {
   readonly path: string;
   readonly #forget: () => void;
@@ -61,7 +61,7 @@ export class TemporaryFolder {
 
 const remove = (path: string): void => rmSync(path, { recursive: true, force: true, maxRetries: 5, retryDelay: 20 });
 
-/** Ends servers of runs that are dead, and removes their folders. */
+/** Kills the servers of dead runs and removes their directories. */
 export function removeLeftovers(): void {
   const pattern = new RegExp(`^${PREFIX}-(\\d+)-`);
   for (const name of readdirSync(tmpdir())) {
@@ -73,7 +73,7 @@ export function removeLeftovers(): void {
   }
 }
 
-/** Processes whose data lie in `folder`. Empty where there is no /proc. */
+/** IDs of the processes whose data directory is under `folder`. Empty on systems without /proc. */
 export function serversOf(folder: string): number[] {
   let entries: string[];
   try {

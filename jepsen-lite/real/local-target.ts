@@ -1,4 +1,4 @@
-// A cluster of processes on this machine, with every fault that the machine allows.
+// A cluster of local processes, with every fault that this machine supports.
 
 import { grpcEnvironment } from '../../src/client/connection/grpc-environment.js';
 import type { ClientEnvironment } from '../../src/client/index.js';
@@ -12,36 +12,39 @@ import type { Disks, Target } from './target.js';
 interface LocalOptions {
   readonly nodes: number;
   readonly partitions: number;
-  /** It begins with one, and can be split into so many. */
+  /** Starts with one partition, which can be split into up to `partitions`. */
   readonly grows?: boolean;
-  /** Default: namespaces where they are possible, else proxies. */
+  /** Default: namespaces if available, else proxies. */
   readonly network?: NetworkKind;
   readonly secure?: boolean;
 }
 
-/** Members come and go faster than would be wise: what protects data must not depend on the advice of etcd's flag. */
+/**
+ * Membership changes faster than is advisable, because data safety must not depend on etcd's strict reconfiguration
+ * check.
+ */
 const FLAGS = ['--strict-reconfig-check=false', '--replace-after=5s'];
 
 type Ended = (name: string, how: string, lastLines: string) => void;
 
-/** Makes the cluster; `start` starts it. */
+/** Creates the cluster without starting it. */
 export async function localTarget(options: LocalOptions): Promise<Target> {
   const limits: string[] = [];
   const shim = await diskShim();
-  if (!shim.ok) limits.push(`no faults of disks: ${shim.why}`);
+  if (!shim.ok) limits.push(`no disk faults: ${shim.why}`);
   const namespaces = await namespacesAvailable();
   const network = options.network ?? (namespaces.ok ? 'namespaces' : 'proxies');
   if (!namespaces.ok && options.network === undefined) limits.push(`no network namespaces: ${namespaces.why}`);
-  let told: Ended = () => {};
+  let endedListener: Ended = () => {};
   const cluster = await RealCluster.create({
     size: options.nodes,
     network,
     secure: options.secure === true,
     flags: [...partitionFlags(options), ...FLAGS],
     ...(shim.ok && { disk: (dataDir: string, file: string) => new ShimDisk(shim.library, dataDir, file) }),
-    onEnded: (name, how, lastLines) => told(name, how, lastLines),
+    onEnded: (name, how, lastLines) => endedListener(name, how, lastLines),
   });
-  if (!cluster.network.faults.canDelay) limits.push('no delays of messages: they need --network proxies');
+  if (!cluster.network.faults.canDelay) limits.push('no message delays: they need --network proxies');
   const { doors } = cluster.network;
   const { security } = cluster;
   return {
@@ -72,10 +75,10 @@ export async function localTarget(options: LocalOptions): Promise<Target> {
     access: (machine) => ({
       ...security?.worker,
       endpoints: cluster.seats.map((_, i) => `node:${i}`),
-      environment: throughDoors((i) => doors.path(machine, `seat ${i}`, () => cluster.seats[i] as string)),
+      environment: throughSockets((i) => doors.path(machine, `seat ${i}`, () => cluster.seats[i] as string)),
     }),
     onEnded: (fn) => {
-      told = fn;
+      endedListener = fn;
     },
     start: async () => {
       await Promise.all(cluster.names.map((name) => cluster.start(name)));
@@ -84,7 +87,7 @@ export async function localTarget(options: LocalOptions): Promise<Target> {
   };
 }
 
-/** A fixed factor leaves some of five members without a replica, so that replicas can move. */
+/** A fixed replication factor leaves some of five members without a replica, so that replicas can move. */
 function partitionFlags({ grows, partitions }: LocalOptions): string[] {
   if (grows === true) return ['--partitions=auto'];
   return [`--partitions=${partitions}`, ...(partitions > 1 ? ['--replication-factor=3'] : [])];
@@ -104,8 +107,8 @@ function disksOf(cluster: RealCluster): Disks {
   };
 }
 
-/** A client's world in which `node:i` is the socket at `path(i)`. */
-function throughDoors(path: (index: number) => string): ClientEnvironment {
+/** A client environment that connects the address `node:i` to the Unix socket at `path(i)`. */
+function throughSockets(path: (index: number) => string): ClientEnvironment {
   return {
     ...grpcEnvironment,
     channel: (address, settings, onChange) =>

@@ -1,4 +1,4 @@
-// Changes of the membership and of placement in a cluster of real processes, by the calls that an operator has.
+// Membership and placement changes in a cluster of real processes, made through the operator API.
 
 import { PartitionsService } from '../../proto/gen/hexkeep.js';
 import { Client } from '../../src/client/index.js';
@@ -13,10 +13,10 @@ import type { Machines, Target } from './target.js';
 import { becomes, sleep } from './wait.js';
 
 const CALL_MS = 2_000;
-/** How long a member that is to be lost is waited for to be needed no more. */
+/** How long to wait until every group would keep its quorum without the member that is to be lost. */
 const NEEDED_MS = 10_000;
 const FACTOR_MAX = 4;
-/** How long an emptied member is left to itself before its removal begins: at least, and how much longer at most. */
+/** How long an emptied member runs before its removal begins: the minimum, and the maximum random addition. */
 const EMPTIED_MS = [1_500, 3_000] as const;
 
 const KINDS = [
@@ -36,16 +36,16 @@ export type MembershipFault = (typeof KINDS)[number];
 export const isMembershipFault = (kind: RealFaultKind): kind is MembershipFault =>
   (KINDS as readonly RealFaultKind[]).includes(kind);
 
-/** What was done, and what ends it; that resolves to what is to be added to `what`. */
+/** A started change. `end` stops it, and may resolve to text to append to `what`. */
 export interface Change {
   readonly what: string;
   readonly end?: () => Promise<unknown>;
 }
 
 export class Membership {
-  /** Nodes whose members were removed, or are being: they end by themselves. */
+  /** Nodes whose members were or are being removed. They are expected to exit. */
   readonly gone = new Set<string>();
-  /** Of them, those whose processes are gone for good. */
+  /** Nodes whose processes were killed permanently. */
   readonly lost = new Set<string>();
   /** Emptied members that served a linearizable read. */
   readonly servedEmpty = new Set<string>();
@@ -84,23 +84,23 @@ export class Membership {
     this.#changes = new MemberChanges(operated, 0);
   }
 
-  /** No change is under way. */
+  /** Whether no membership change is in progress. */
   get idle(): boolean {
     return this.#changes.idle;
   }
 
-  /** Undefined: it is not possible now. */
+  /** Starts the fault. Resolves to undefined if it is not possible now. */
   async begin(kind: MembershipFault, random: SimRandom): Promise<Change | undefined> {
     const { leader } = this.#observer;
     switch (kind) {
       case 'replaceMember':
-        return told(this.#changes.replace(random));
+        return asChange(this.#changes.replace(random));
       case 'replaceLeader':
-        return leader === undefined ? undefined : told(this.#changes.replace(random, leader));
+        return leader === undefined ? undefined : asChange(this.#changes.replace(random, leader));
       case 'loseMember':
-        return told(this.#changes.replaceLost(random, (victim) => this.#lose(victim)));
+        return asChange(this.#changes.replaceLost(random, (victim) => this.#lose(victim)));
       case 'emptyDisk':
-        return told(this.#changes.replaceLost(random, (victim) => this.#empty(victim, random)));
+        return asChange(this.#changes.replaceLost(random, (victim) => this.#empty(victim, random)));
       case 'replaceChain':
         return this.#chain(random);
       case 'moveBoth':
@@ -117,18 +117,21 @@ export class Membership {
         return this.#rules.begin(random);
       case 'refactor': {
         const replicationFactor = 1 + random.below(FACTOR_MAX);
-        const asked = this.#operator.call(PartitionsService.balance, { replicationFactor }, 'write');
-        return { what: `${replicationFactor} vote${await refusal(asked)}` };
+        const request = this.#operator.call(PartitionsService.balance, { replicationFactor }, 'write');
+        return { what: `replication factor ${replicationFactor}${await refusal(request)}` };
       }
     }
   }
 
-  /** Another one whenever something has moved that `isSettled` looks at. */
+  /** A fingerprint that changes whenever membership, placement or routing makes progress. */
   get state(): string {
     return `${this.#changes.open} ${this.#target.names} ${this.#seen} ${this.#rules.state}`;
   }
 
-  /** Every group votes as it is to, and no member is on its way in or out. Rejects while nobody can tell. */
+  /**
+   * Whether every group has its target voters and no member is joining or leaving. Rejects if the cluster does not
+   * respond.
+   */
   async isSettled(): Promise<boolean> {
     const { names } = this.#target;
     const members = await this.#operator.cluster.members();
@@ -145,7 +148,7 @@ export class Membership {
     );
   }
 
-  /** Resolves to whether no routing rule is left, and no key on its way; removes them until then. */
+  /** Removes one routing rule per call. Resolves to true once no rule is left and no key move is pending. */
   async isRouted(): Promise<boolean> {
     return this.#target.partitions === 1 || this.#rules.clear();
   }
@@ -163,7 +166,10 @@ export class Membership {
     return what === undefined ? undefined : { what, end };
   }
 
-  /** Its process is gone for good; one without which a group would have no majority stays until it is removed. */
+  /**
+   * Kills the member's process permanently. If a group needs the member for its quorum, it keeps running until it is
+   * removed.
+   */
   async #lose(victim: string): Promise<undefined> {
     if (!(await this.#becomesDispensable(victim))) return;
     this.lost.add(victim);
@@ -198,7 +204,7 @@ export class Membership {
     return becomes(isDispensable, NEEDED_MS);
   }
 
-  /** Every node answers a linearizable read. */
+  /** Resolves once every node has served a linearizable read; rejects otherwise. */
   async #isWhole(): Promise<boolean> {
     await Promise.all(this.#target.names.map((n) => this.#observer.client(n).kv.get('probe', { timeoutMs: CALL_MS })));
     return true;
@@ -215,13 +221,13 @@ export class Membership {
         random,
       );
       if (fromMember === undefined || toMember === undefined) continue;
-      const asked = this.#operator.call(PartitionsService.move, { partition, fromMember, toMember }, 'write');
+      const request = this.#operator.call(PartitionsService.move, { partition, fromMember, toMember }, 'write');
       const name = (id: bigint): string => ring.members.find((m) => m.memberId === id)?.name ?? id.toString(16);
       return {
-        what: `partition ${partition} from ${name(fromMember)} to ${name(toMember)}${await refusal(asked)}`,
+        what: `partition ${partition} from ${name(fromMember)} to ${name(toMember)}${await refusal(request)}`,
       };
     }
-    // Every member votes everywhere.
+    // Every member already has a replica of every partition.
     return undefined;
   }
 
@@ -231,11 +237,13 @@ export class Membership {
   }
 }
 
-const told = (what: string | undefined): Change | undefined => (what === undefined ? undefined : { what });
+const asChange = (what: string | undefined): Change | undefined => (what === undefined ? undefined : { what });
 
-/** Refused where it can not be now, or without an answer: as good as not asked. */
-const refusal = (asked: Promise<unknown>): Promise<string> =>
-  asked.then(
+/**
+ * The request's error as a suffix for the description, or '' on success. Rejections and timeouts are not test failures.
+ */
+const refusal = (request: Promise<unknown>): Promise<string> =>
+  request.then(
     () => '',
     (error: Error) => ` (${error.message})`,
   );

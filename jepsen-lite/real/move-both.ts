@@ -8,7 +8,7 @@ import { counted } from '../report/format.js';
 import type { Going } from './rules.js';
 import { sleep } from './wait.js';
 
-const LOOK_EVERY_MS = 30;
+const POLL_EVERY_MS = 30;
 /** The workloads have so few keys that a key move would end before a replica has been copied. */
 const BALLAST_KEYS = 1_024;
 const BALLAST_KEYS_AT_ONCE = 64;
@@ -25,7 +25,7 @@ async function writeBallast(operator: Client, isOn: () => boolean): Promise<void
 const inMove = ({ keyMove, partitions }: PartitionRingResponse): PartitionRingResponse['partitions'] =>
   partitions.filter(({ number }) => number === keyMove?.from || number === keyMove?.to);
 
-/** Partitions whose voters changed between two looks at the same key move. */
+/** Number of partitions whose voters changed between two polls during the same key move. */
 function overlaps(before: PartitionRingResponse, now: PartitionRingResponse): number {
   if (before.keyMove?.from !== now.keyMove?.from || before.keyMove?.to !== now.keyMove?.to) return 0;
   const votersBefore = new Map(inMove(before).map(({ number, voters }) => [number, voters.toSorted().join()]));
@@ -35,12 +35,12 @@ function overlaps(before: PartitionRingResponse, now: PartitionRingResponse): nu
   }).length;
 }
 
-/** `keyMoves`: splits and merges that have begun; they end with this fault. */
+/** `keyMoves` are the running splits and merges, which stop when this fault ends. */
 export function moveBoth(operator: Client, keyMoves: Going, random: SimRandom): Going {
   let isOn = true;
   let count = 0;
   let before: PartitionRingResponse | undefined;
-  const look = async (): Promise<void> => {
+  const poll = async (): Promise<void> => {
     const ring = await operator.call(PartitionsService.ring, {}, 'read');
     if (before !== undefined) count += overlaps(before, ring);
     before = ring;
@@ -53,12 +53,12 @@ export function moveBoth(operator: Client, keyMoves: Going, random: SimRandom): 
   };
   // Requests fail under other faults, and a move is refused while another replica of the partition moves.
   const writing = writeBallast(operator, () => isOn).catch(() => {});
-  const looking = (async (): Promise<void> => {
-    for (; isOn; await sleep(LOOK_EVERY_MS)) await look().catch(() => {});
+  const polling = (async (): Promise<void> => {
+    for (; isOn; await sleep(POLL_EVERY_MS)) await poll().catch(() => {});
   })();
   const end = async (): Promise<string> => {
     isOn = false;
-    const [moved] = await Promise.all([keyMoves.end(), looking, writing]);
+    const [moved] = await Promise.all([keyMoves.end(), polling, writing]);
     return `${moved}, ${counted(count, 'change')} of voters during them`;
   };
   return { what: keyMoves.what, end };

@@ -1,4 +1,4 @@
-// Carries a schedule of faults out on a real cluster, and ends every one of them.
+// Injects a schedule of faults into a real cluster, and ends each fault.
 
 import { Client } from '../../src/client/index.js';
 import { SimRandom } from '../../src/runtime/sim/random.js';
@@ -8,22 +8,22 @@ import type { FaultBand } from '../report/types.js';
 import type { NodeDisk } from './disk/types.js';
 import type { PlannedFault, RealFaultKind } from './faults.js';
 import { isMembershipFault, type Membership, type MembershipFault } from './membership.js';
-import type { Release } from './network/types.js';
+import type { Release } from './network/faults.js';
 import type { Observer } from './observer.js';
 import type { Target } from './target.js';
 import { becomes, sleep } from './wait.js';
 
-/** History that a compaction leaves, in revisions. */
+/** Number of revisions that a compaction keeps. */
 const KEPT_REVISIONS = 40;
 const CALL_MS = 2_000;
-/** A node whose disk has failed may need so long until it ends. */
+/** How long a node may take to exit after its disk has failed. */
 const GRACE_MS = 5_000;
 const RESTART_MS = 300;
 
-/** What was done, for the reader, and what ends it. */
+/** An injected fault: its description, and the function that ends it. */
 interface Begun {
   readonly what: string;
-  /** Resolves to what is to be added to `what`. */
+  /** May resolve to text to append to `what`. */
   readonly end?: () => Promise<unknown>;
 }
 
@@ -34,13 +34,13 @@ interface Open {
 interface NemesisOptions {
   readonly target: Target;
   readonly observer: Observer;
-  /** Where members can come and go. */
+  /** Undefined if the target does not support membership changes. */
   readonly membership: Membership | undefined;
   /** Ms since the workloads began. */
   readonly nowMs: () => number;
-  /** Machines of clients. */
+  /** Names of the client machines. */
   readonly machines: () => readonly string[];
-  /** Of the cluster: a node that ended by itself without a reason, a fault that could not be carried out. */
+  /** Reports a failure: a node exited unexpectedly, or a fault could not be injected or ended. */
   readonly onFailure: (why: string) => void;
 }
 
@@ -49,9 +49,9 @@ export class Nemesis {
   readonly #options: NemesisOptions;
   readonly #target: Target;
   readonly #open = new Set<Open>();
-  /** Nodes whose disk is failing: they may end by themselves, and are started again after. */
-  readonly #sick = new Set<string>();
-  /** Until when a node whose disk works again may still end for what it met before. */
+  /** Nodes whose disk is failing. They may exit, and are restarted when the fault ends. */
+  readonly #failingDisks = new Set<string>();
+  /** Per node, until when it may still exit because of a disk fault that has ended. */
   readonly #recoveringUntilMs = new Map<string, number>();
   readonly #founders: ReadonlySet<string>;
   #healed = false;
@@ -63,23 +63,23 @@ export class Nemesis {
     options.target.onEnded((name, how, lastLines) => this.#ended(name, how, lastLines));
   }
 
-  /** Resolves when all of it was begun, or at `heal`. Ends of faults come by themselves. */
+  /** Resolves once all faults have started, or on `heal`. Timers end the faults. */
   async run(faults: readonly PlannedFault[]): Promise<void> {
     for (const fault of faults) {
       while (!this.#healed && this.#options.nowMs() < fault.atMs) await sleep(10);
       if (this.#healed) return;
-      await this.#carryOut(fault);
+      await this.#inject(fault);
     }
   }
 
-  async #carryOut(fault: PlannedFault): Promise<void> {
+  async #inject(fault: PlannedFault): Promise<void> {
     const { nowMs, onFailure } = this.#options;
     const startMs = nowMs();
     let begun: Begun | undefined;
     try {
       begun = await this.#begin(fault);
     } catch (error) {
-      onFailure(`${fault.kind} could not be carried out: ${(error as Error).message}`);
+      onFailure(`${fault.kind} could not be injected: ${(error as Error).message}`);
     }
     if (begun === undefined) return;
     const { what, end } = begun;
@@ -108,12 +108,12 @@ export class Nemesis {
     const timer = setTimeout(() => void open.finish(), Math.max(0, startMs + fault.forMs - nowMs()));
   }
 
-  /** Ends every fault and begins no other; starts nodes that are down. */
+  /** Ends all faults, prevents further ones, and starts the nodes that are down. */
   async heal(): Promise<void> {
     this.#healed = true;
     await Promise.all([...this.#open].map((open) => open.finish()));
     await this.#target.network?.heal();
-    // Who was removed ends by itself, once it can move and hears of it.
+    // A removed member exits on its own once it is resumed and learns of its removal.
     for (const name of this.#options.membership?.gone ?? []) await this.#target.processes?.resume(name);
     for (const name of this.#target.names) {
       await this.#target.processes?.resume(name);
@@ -123,14 +123,14 @@ export class Nemesis {
 
   #ended(name: string, how: string, lastLines: string): void {
     const { nowMs, observer, membership } = this.#options;
-    if (this.#sick.has(name) || membership?.gone.has(name) === true) return;
-    // Nobody took it in so far: whoever operates it tries again.
+    if (this.#failingDisks.has(name) || membership?.gone.has(name) === true) return;
+    // A new node may exit before it has managed to join. An operator would start it again.
     const joins = observer.memberId(name) === 0n && !this.#founders.has(name);
     if (joins || nowMs() < (this.#recoveringUntilMs.get(name) ?? 0)) {
       setTimeout(() => void this.#target.processes?.start(name), RESTART_MS);
       return;
     }
-    this.#options.onFailure(`${name} ended by itself (${how}):\n${lastLines}`);
+    this.#options.onFailure(`${name} exited unexpectedly (${how}):\n${lastLines}`);
   }
 
   async #begin({ kind, seed }: PlannedFault): Promise<Begun | undefined> {
@@ -181,10 +181,12 @@ export class Nemesis {
     }
   }
 
-  /** A node that runs, if there is one. */
+  /** Picks one running, unpaused node with a healthy disk. Returns an empty list if there is none. */
   #pick(random: SimRandom): string[] {
     const { names } = this.#target;
-    const fit = names.filter((n) => this.#target.isRunning(n) && !this.#target.isPaused(n) && !this.#sick.has(n));
+    const fit = names.filter(
+      (n) => this.#target.isRunning(n) && !this.#target.isPaused(n) && !this.#failingDisks.has(n),
+    );
     return shuffled(fit, random).slice(0, 1);
   }
 
@@ -203,9 +205,9 @@ export class Nemesis {
 
   async #startAll(names: readonly string[]): Promise<void> {
     const { processes } = this.#target;
-    // One with a failing disk is started when that is repaired. One that is to be removed may still be needed for that;
-    // when it is not, it ends by itself.
-    const may = names.filter((n) => !this.#sick.has(n) && this.#options.membership?.lost.has(n) !== true);
+    // A node with a failing disk is started when the disk is repaired. A node that is being removed is started, because
+    // its removal may need it; otherwise it exits on its own.
+    const may = names.filter((n) => !this.#failingDisks.has(n) && this.#options.membership?.lost.has(n) !== true);
     await Promise.all(may.map((n) => processes?.start(n)));
   }
 
@@ -236,7 +238,7 @@ export class Nemesis {
     const [one = '', ...others] = shuffled(names, random);
     const outgoing = random.float() < 0.5;
     const releases = others.map((n) => (outgoing ? network.cutOneWay(one, n) : network.cutOneWay(n, one)));
-    return releasing(outgoing ? `what ${one} sends` : `what is sent to ${one}`, await Promise.all(releases));
+    return releasing(outgoing ? `traffic from ${one}` : `traffic to ${one}`, await Promise.all(releases));
   }
 
   async #delay(random: SimRandom): Promise<Begun | undefined> {
@@ -286,41 +288,42 @@ export class Nemesis {
 
   async #failDisk(kind: 'failSync' | 'fullDisk', random: SimRandom): Promise<Begun | undefined> {
     const found = this.#diskOf(random);
-    // With two failing disks a majority would rightly be gone.
-    if (found === undefined || this.#sick.size > 0) return undefined;
+    // Two failing disks could legitimately cost the quorum.
+    if (found === undefined || this.#failingDisks.size > 0) return undefined;
     const [name, disk] = found;
     const set = (fails: boolean): void => (kind === 'failSync' ? disk.failSyncs(fails) : disk.full(fails));
     const { nowMs } = this.#options;
     const failedBefore = disk.failedSyncs;
-    this.#sick.add(name);
+    this.#failingDisks.add(name);
     set(true);
     const end = async (): Promise<string> => {
-      // A node syncs nothing while nobody leads: without a sync that fails this would be no fault.
+      // A node syncs nothing while there is no leader. Wait for a failed sync, or the fault would have no effect.
       if (kind === 'failSync') await becomes(() => disk.failedSyncs > failedBefore, GRACE_MS);
       set(false);
       const what = kind === 'failSync' ? await this.#afterFailedSyncs(name, disk.failedSyncs - failedBefore) : '';
       this.#recoveringUntilMs.set(name, nowMs() + GRACE_MS);
-      this.#sick.delete(name);
+      this.#failingDisks.delete(name);
       const ended = !this.#target.isRunning(name);
-      // A kernel drops what it could not write.
+      // The kernel drops dirty pages that it failed to write.
       if (kind === 'failSync' && ended) await this.#target.disks?.powerLoss(name, () => random.float());
       await this.#target.processes?.start(name);
-      return what || (ended ? ', which ended' : ', which went on');
+      return what || (ended ? ', which exited' : ', which kept running');
     };
     return { what: name, end };
   }
 
-  /** No node may go on after a sync that failed; one that had nothing to sync may. */
+  /** A node must exit after a failed sync. A node that had nothing to sync may keep running. */
   async #afterFailedSyncs(name: string, failed: number): Promise<string> {
     if (failed === 0) return ', which had nothing to sync';
-    if (await becomes(() => !this.#target.isRunning(name), GRACE_MS)) return `, which ended after ${failed}`;
-    // A process that stands still cannot end; it does when it goes on.
-    if (this.#target.isPaused(name)) return `, which stands still after ${failed}`;
-    this.#options.onFailure(`${name} goes on, though ${failed} of its syncs failed`);
-    return `, which went on after ${failed}`;
+    if (await becomes(() => !this.#target.isRunning(name), GRACE_MS))
+      return `, which exited after ${failed} failed syncs`;
+    // A paused process cannot exit until it is resumed.
+    if (this.#target.isPaused(name)) return `, which is paused after ${failed} failed syncs`;
+    this.#options.onFailure(`${name} keeps running although ${failed} of its syncs failed`);
+    return `, which kept running after ${failed} failed syncs`;
   }
 
-  /** Of one machine, or of all. */
+  /** Cuts the power of one machine, or of all. */
   async #powerLoss(random: SimRandom): Promise<Begun | undefined> {
     const { disks, names } = this.#target;
     if (disks === undefined) return undefined;
@@ -366,7 +369,7 @@ export class Nemesis {
     const revision = (status?.header?.revision ?? 0) - KEPT_REVISIONS;
     if (revision < 1) return undefined;
     const done = await succeeds(client.kv.compact(revision, { timeoutMs: CALL_MS }));
-    return { what: `up to revision ${revision}${done ? '' : ' (no answer)'}` };
+    return { what: `up to revision ${revision}${done ? '' : ' (no response)'}` };
   }
 }
 

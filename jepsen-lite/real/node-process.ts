@@ -1,4 +1,4 @@
-// One kvd process over all its starts: started, stopped, killed and paused; noticed when it ends by itself.
+// Controls one kvd process across restarts: starts, stops, kills and pauses it, and detects unexpected exits.
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, openSync, readFileSync } from 'node:fs';
@@ -11,7 +11,7 @@ export interface Command {
   readonly env: NodeJS.ProcessEnv;
 }
 
-/** A clean stop hands leadership over and lets calls end; more than this is a failure. */
+/** Time limit for a graceful stop, which transfers leadership and drains requests. */
 const STOP_MS = 15_000;
 const LAST_LINES = 12;
 
@@ -26,7 +26,7 @@ export class NodeProcess {
   #paused = false;
   #forget: (() => void) | undefined;
 
-  /** `onEnded` is called when the process ends and nobody asked for it. */
+  /** `onEnded` is called when the process exits unexpectedly. */
   constructor(name: string, logFile: string, command: Command, onEnded: (how: string) => void) {
     this.name = name;
     this.logFile = logFile;
@@ -46,7 +46,7 @@ export class NodeProcess {
     return this.#child !== undefined && this.#paused;
   }
 
-  /** Idempotent; does not wait until it serves. */
+  /** Idempotent. Does not wait until the server is ready. */
   start(): void {
     if (this.#child !== undefined) return;
     const { program, args, env } = this.#command;
@@ -71,14 +71,14 @@ export class NodeProcess {
     return how;
   }
 
-  /** kill -9; resolves when it is gone. */
+  /** Sends SIGKILL and resolves once the process has exited. */
   async kill(): Promise<void> {
     this.#wanted = false;
     this.#child?.kill('SIGKILL');
     await this.#exit;
   }
 
-  /** SIGTERM. Rejects when it does not end with exit code 0 in time; it is dead then, too. */
+  /** Sends SIGTERM. Rejects unless the process exits with code 0 in time; it is dead afterwards in either case. */
   async stop(): Promise<void> {
     if (this.#child === undefined) return;
     this.#wanted = false;
@@ -92,7 +92,7 @@ export class NodeProcess {
     }
   }
 
-  /** Stops it from running without its knowledge, as a stalled machine would. */
+  /** Suspends the process with SIGSTOP, like a stalled machine. */
   pause(): void {
     if (this.#child === undefined) return;
     this.#paused = true;
@@ -105,7 +105,7 @@ export class NodeProcess {
     this.#child?.kill('SIGCONT');
   }
 
-  /** The end of its log. */
+  /** The last lines of the process's log. */
   lastLines(): string {
     try {
       return readFileSync(this.logFile, 'utf8').trimEnd().split('\n').slice(-LAST_LINES).join('\n');

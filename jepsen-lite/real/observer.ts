@@ -1,22 +1,22 @@
-// Asks every node again and again what it takes itself for: who leads, and what changed when.
+// Polls every node's status, to track the leader and record role changes.
 
 import { Client } from '../../src/client/index.js';
 import type { NodeChange, NodeRole } from '../report/types.js';
 import type { Security } from './security.js';
 import { becomes, sleep } from './wait.js';
 
-const ASK_EVERY_MS = 100;
-const ASK_MS = 500;
+const POLL_EVERY_MS = 100;
+const STATUS_TIMEOUT_MS = 500;
 const LOGIN_MS = 5_000;
 
 export interface Observed {
   readonly names: readonly string[];
-  /** `host:port`, on a way that cuts of clients do not hit. */
+  /** The node's `host:port`, on a route that client network faults do not affect. */
   address(name: string): string;
-  /** False also for one that never ran. */
+  /** Also false for a node that was never started. */
   isRunning(name: string): boolean;
   isPaused(name: string): boolean;
-  /** Undefined: nothing is encrypted, and everybody may do everything. */
+  /** Undefined if encryption and authentication are disabled. */
   readonly security?: Security;
 }
 
@@ -44,26 +44,26 @@ export class Observer {
     for (const name of this.#cluster.names) this.watch(name);
   }
 
-  /** Looks at this node, too, as long as it is one of the cluster's. */
+  /** Starts polling a node, until it leaves the cluster. */
   watch(name: string): void {
     this.#loops.push(this.#watch(name));
   }
 
-  /** For calls to exactly this node. */
+  /** A client that connects only to this node. */
   client(name: string): Client {
     const known = this.#clients.get(name);
     if (known !== undefined) return known;
     const client = new Client({
       endpoints: [this.#cluster.address(name)],
-      // On a busy machine a password takes long to compare.
-      callTimeoutMs: this.#cluster.security === undefined ? ASK_MS : LOGIN_MS,
+      // Password verification is slow on a busy machine.
+      callTimeoutMs: this.#cluster.security === undefined ? STATUS_TIMEOUT_MS : LOGIN_MS,
       ...this.#cluster.security?.operator,
     });
     this.#clients.set(name, client);
     return client;
   }
 
-  /** The node that leads by its own word; the one of the highest term if several do. */
+  /** The node that reports itself as leader; the one with the highest term if several do. */
   get leader(): string | undefined {
     let found: { readonly name: string; readonly term: number } | undefined;
     for (const [name, { role, term }] of this.#views) {
@@ -72,30 +72,30 @@ export class Observer {
     return found?.name;
   }
 
-  /** Zero while it was never reached. */
+  /** Zero if the node has never responded. */
   memberId(name: string): bigint {
     return this.#views.get(name)?.id ?? 0n;
   }
 
   async #watch(name: string): Promise<void> {
     while (!this.#closed && this.#cluster.names.includes(name)) {
-      this.#note(name, await this.#look(name));
-      await sleep(ASK_EVERY_MS);
+      this.#note(name, await this.#poll(name));
+      await sleep(POLL_EVERY_MS);
     }
     if (!this.#closed) this.#note(name, { role: 'down', term: this.#views.get(name)?.term ?? 0, id: 0n });
   }
 
-  async #look(name: string): Promise<View> {
+  async #poll(name: string): Promise<View> {
     const last = this.#views.get(name) ?? { role: 'down', term: 0, id: 0n };
     if (!this.#cluster.isRunning(name)) return { ...last, role: 'down' };
     if (this.#cluster.isPaused(name)) return { ...last, role: 'frozen' };
     try {
-      const { leader, raftTerm, header } = await this.client(name).maintenance.status({ timeoutMs: ASK_MS });
+      const { leader, raftTerm, header } = await this.client(name).maintenance.status({ timeoutMs: STATUS_TIMEOUT_MS });
       const id = header?.memberId ?? 0n;
       const role = leader === 0n ? 'candidate' : leader === id ? 'leader' : 'follower';
       return { role, term: Number(raftTerm), id };
     } catch {
-      // It starts, or is busy: what was known of it before is all that is known.
+      // The node is starting or busy, so keep its last known state.
       if (!this.#cluster.isRunning(name)) return { ...last, role: 'down' };
       return this.#cluster.isPaused(name) ? { ...last, role: 'frozen' } : last;
     }
@@ -115,24 +115,27 @@ export class Observer {
   }
 }
 
-// All members must have the same history and the same state.
+// Consistency check: all members must have the same history and state.
 
 const CALL_MS = 5_000;
 
-/** Undefined if they agree; else how they differ. Rejects when one does not answer in time. */
+/**
+ * Describes how the members differ, or resolves to undefined if they agree. Rejects if a member does not respond in
+ * time.
+ */
 export async function differences(observer: Observer, names: readonly string[]): Promise<string | undefined> {
-  // A linearizable read: the member has everything that was acknowledged.
+  // A linearizable read ensures that the member has applied every acknowledged write.
   const reads = names.map((n) => observer.client(n).kv.range('compare', 'comparf', { timeoutMs: CALL_MS }));
   const revision = Math.max(...(await Promise.all(reads)).map((r) => r.header?.revision ?? 0));
   let found: string[] = [];
   const compare = async (): Promise<boolean> => {
     const options = { timeoutMs: CALL_MS };
-    const answers = await Promise.all(names.map((n) => observer.client(n).maintenance.hashKv(revision, options)));
-    found = answers.map((a) => `${a.hash} above ${a.compactRevision}`);
+    const responses = await Promise.all(names.map((n) => observer.client(n).maintenance.hashKv(revision, options)));
+    found = responses.map((a) => `${a.hash} above ${a.compactRevision}`);
     return new Set(found).size === 1;
   };
   // A member may still be compacting.
   if (await becomes(compare, CALL_MS)) return undefined;
-  if (found.length === 0) throw new Error('no member answered with a hash');
+  if (found.length === 0) throw new Error('no member returned a hash');
   return `members differ at revision ${revision}: ${names.map((n, i) => `${n} ${found[i]}`).join(', ')}`;
 }

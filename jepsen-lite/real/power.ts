@@ -1,5 +1,5 @@
-// Rounds of power failure: real processes that write much, all members cut at once, and what their disks had
-// not synced undone. Half of the cuts come just after LevelDB has begun another log.
+// Power-failure rounds: real processes under heavy write load are all killed at once, and their unsynced writes are
+// discarded. Half of the failures happen just after LevelDB switches to a new log.
 
 import { Client } from '../../src/client/index.js';
 import { SimRandom } from '../../src/runtime/sim/random.js';
@@ -8,46 +8,48 @@ import { diskShim, ShimDisk } from './disk/shim.js';
 import { differences, Observer } from './observer.js';
 import { becomes, sleep } from './wait.js';
 
-/** LevelDB begins another log every 1,300 of them or so. */
+/** At this size, LevelDB switches logs about every 1,300 values. */
 const VALUE_BYTES = 12_000;
 const WRITERS = 24;
 const CALL_MS = 10_000;
-/** Of a writer whose call has failed. */
+/** A writer's pause after a failed request. */
 const PAUSE_MS = 50;
 const START_MS = 60_000;
-/** Without a switch of logs by then the power goes all the same. */
+/** Time after which the power is cut even without a log switch. */
 const WRITE_MS = 120_000;
-/** After so many rounds the cluster has grown, and a new one takes its place. */
+/** The cluster is replaced after this many rounds, because its data keeps growing. */
 const ROUNDS_OF_CLUSTER = 10;
-/** Records in the new log when the power goes: soon it has all there is, for the older one is in a table. */
+/**
+ * Maximum records in the new log when the power is cut. Much later, the old log would already be flushed to a table.
+ */
 const RECORDS_MAX = 3;
-/** Members switch logs at the same entry or so; whoever has not by then is cut as it is. */
+/** How long to wait for the other members, which switch logs at about the same entry, before killing them anyway. */
 const TOGETHER_MS = 300;
 
 export interface PowerRound {
   readonly round: number;
   /** Writes that were acknowledged in this round. */
   readonly writes: number;
-  /** The power went just after a switch of logs. */
+  /** Whether the power was cut just after a log switch. */
   readonly atSwitch: boolean;
-  /** Of each member what it lost. */
+  /** What each member lost. */
   readonly lost: readonly string[];
-  /** What was wrong after the start that followed; undefined: every acknowledged write is there, members agree. */
+  /** The problem found after the restart; undefined if the members agree and have every acknowledged write. */
   readonly anomaly: string | undefined;
 }
 
 interface PowerOptions {
   readonly rounds: number;
   readonly seed: number;
-  /** Every cut comes just after a switch of logs. */
+  /** Always cuts the power just after a log switch. */
   readonly onlySwitches?: boolean;
   readonly onRound: (round: PowerRound) => void;
 }
 
-/** Rejects when disks can not lose anything on this machine. */
+/** Rejects if this machine does not support the disk shim. */
 export async function losePower(options: PowerOptions): Promise<void> {
   const shim = await diskShim();
-  if (!shim.ok) throw new Error(`power can not be lost here: ${shim.why}`);
+  if (!shim.ok) throw new Error(`power loss cannot be simulated on this machine: ${shim.why}`);
   for (let first = 0; first < options.rounds; first += ROUNDS_OF_CLUSTER) {
     const cluster = new PoweredCluster(shim.library, new SimRandom(options.seed + first));
     await cluster.run(first, Math.min(options.rounds, first + ROUNDS_OF_CLUSTER), options);
@@ -57,7 +59,7 @@ export async function losePower(options: PowerOptions): Promise<void> {
 class PoweredCluster {
   readonly #library: string;
   readonly #random: SimRandom;
-  /** Every key is written once: its revision, as it was acknowledged. */
+  /** The acknowledged revision of each key. Each key is written once. */
   readonly #acknowledged = new Map<string, number>();
   #written = 0;
   #ended: string | undefined;
@@ -68,7 +70,7 @@ class PoweredCluster {
   }
 
   async run(first: number, end: number, { onlySwitches = false, onRound }: PowerOptions): Promise<void> {
-    // With a log that is cut often the state is synced often, too.
+    // Frequent Raft log compaction also makes the applied state sync frequently.
     const cuts = this.#random.float() < 0.5 ? ['--snapshot-count=500'] : [];
     const cluster = await RealCluster.create({
       flags: cuts,
@@ -87,7 +89,7 @@ class PoweredCluster {
         const writes = this.#acknowledged.size - before;
         const anomaly = await this.#start(cluster);
         onRound({ round, writes, atSwitch, lost, anomaly });
-        // What is lost once is missed in every later round.
+        // A lost write would be reported again in every later round.
         if (anomaly !== undefined) return;
       }
     } finally {
@@ -96,8 +98,8 @@ class PoweredCluster {
   }
 
   /**
-   * Clients write until the power goes, with so many records in a new log, or at any moment for 0. Resolves to whether it
-   * came with a switch of logs.
+   * Runs writers until the power is cut: once a new log has `records` records, or at a random time if that is 0.
+   * Resolves to whether the cut followed a log switch.
    */
   async #write(cluster: RealCluster, records: number): Promise<boolean> {
     this.#ended = undefined;
@@ -107,7 +109,7 @@ class PoweredCluster {
     const write = async (): Promise<void> => {
       while (!isOver) {
         const key = `power/${this.#written++}`;
-        // Without an answer it may be there or not.
+        // A failed write may or may not have been applied, so it is not checked.
         await client.kv.put(key, key.padEnd(VALUE_BYTES, '.')).then(
           ({ revision }) => this.#acknowledged.set(key, revision),
           () => sleep(PAUSE_MS),
@@ -134,7 +136,7 @@ class PoweredCluster {
     );
   }
 
-  /** Starts every member and looks at what it has; resolves to what is wrong. */
+  /** Starts all members and verifies their data. Resolves to the anomaly, if any. */
   async #start(cluster: RealCluster): Promise<string | undefined> {
     this.#ended = undefined;
     await Promise.all(cluster.names.map((name) => cluster.start(name)));
@@ -158,11 +160,11 @@ class PoweredCluster {
         if (!serves) return `${name} does not serve:\n${cluster.lastLines(name)}`;
       }
       let anomaly: string | undefined;
-      const look = async (): Promise<boolean> => {
+      const verify = async (): Promise<boolean> => {
         anomaly = await this.#anomaly(cluster, observer);
         return true;
       };
-      return (await becomes(look, START_MS)) ? anomaly : 'the members do not answer reads';
+      return (await becomes(verify, START_MS)) ? anomaly : 'the members do not serve reads';
     } finally {
       await observer.close();
     }
@@ -179,7 +181,7 @@ class PoweredCluster {
 
   /** Acknowledged writes that a member does not have. */
   async #missing(member: Client): Promise<string[]> {
-    // Linearizable, and answered from this member's own state.
+    // This read is linearizable, and is served from this member's own state.
     const { kvs } = await member.kv.prefix('power/', { keysOnly: true, timeoutMs: CALL_MS });
     const found = new Map(kvs.map(({ key, modRevision }) => [Buffer.from(key).toString(), modRevision]));
     return [...this.#acknowledged].filter(([key, revision]) => found.get(key) !== revision).map(([key]) => key);

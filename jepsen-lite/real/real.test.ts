@@ -1,5 +1,5 @@
-// A short run against real processes under real faults, with a workload whose promise is simple: what
-// was acknowledged is there, at the revision that was told.
+// A short run against real processes under real faults. The workload checks one thing: every acknowledged write is
+// present at its acknowledged revision.
 
 import { readdirSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -16,7 +16,7 @@ import { namespacesAvailable } from './network/namespaces.js';
 import { runReal } from './run.js';
 
 const WORKERS = 6;
-// Seeds whose schedules have every kind that is asked for within the time.
+// The tests below use seeds whose schedules include every requested kind of fault within the run time.
 
 function lost(history: History): Verdict {
   const operations = pair(history);
@@ -64,7 +64,7 @@ const puts: Workload = {
   },
 };
 
-/** Folders of this process that a run left; the compiled shim stays until the process ends. */
+/** This process's temporary directories. The compiled shim's directory stays until the process exits. */
 const folders = (): string[] => readdirSync(tmpdir()).filter((n) => n.startsWith(`jepsen-lite-${process.pid}-`));
 
 async function run(seconds: number, seed: number, faults: readonly RealFaultKind[], network: 'proxies' | 'namespaces') {
@@ -80,7 +80,7 @@ function expectValid(result: RunResult, faults: readonly RealFaultKind[]): void 
   expect(result.workloads.flatMap((w) => w.verdicts)).toMatchObject([{ valid: true }]);
   expect(result.valid).toBe(true);
   const carriedOut = new Set(result.faults.map((f) => f.kind));
-  // Leadership can only be handed over while somebody leads.
+  // Leadership can be transferred only while there is a leader.
   for (const kind of faults) if (kind !== 'moveLeader') expect(carriedOut).toContain(kind);
   for (const { startMs, endMs } of result.faults) expect(endMs).toBeGreaterThanOrEqual(startMs);
 }
@@ -121,14 +121,16 @@ describe('a run against real processes', () => {
       const faults = ['powerLoss', 'failSync', 'fullDisk', 'slowDisk', 'killAll'] as const;
       const result = await run(13, 16, faults, 'proxies');
       expectValid(result, faults);
-      // No node goes on after a sync that failed: the run would not be valid.
-      expect(result.faults.find((f) => f.kind === 'failSync')?.what).toMatch(/^n\d, which ended after \d+$/);
+      // The node must exit after a failed sync, or the run would be invalid.
+      expect(result.faults.find((f) => f.kind === 'failSync')?.what).toMatch(
+        /^n\d, which exited after \d+ failed syncs$/,
+      );
       expect(result.faults.find((f) => f.kind === 'powerLoss')?.what).toMatch(/unsynced bytes lost/);
     },
     90_000,
   );
 
-  it('tells every workload to finish when one can not be prepared', async () => {
+  it('finishes every workload when one fails to prepare', async () => {
     const told: string[] = [];
     const broken = (name: string, prepare: () => Promise<void>): Workload => ({
       name,
@@ -147,7 +149,7 @@ describe('a run against real processes', () => {
     expect([failures, told]).toEqual([['no answer'], ['one', 'two']]);
   });
 
-  it('refuses faults that are not possible', async () => {
+  it('rejects unsupported faults', async () => {
     const asked = runReal({
       seconds: 1,
       seed: 1,
@@ -156,6 +158,6 @@ describe('a run against real processes', () => {
       clusterKind: 'compose',
       endpoints: ['127.0.0.1:2379'],
     });
-    await expect(asked).rejects.toThrow(/these faults are not possible: isolate \(no faults of processes/);
+    await expect(asked).rejects.toThrow(/these faults are not possible: isolate \(no process faults/);
   });
 });

@@ -5,7 +5,7 @@ import { SimRandom } from '../../src/runtime/sim/random.js';
 import { RuleChanges } from './rules.js';
 import { becomes } from './wait.js';
 
-/** A cluster whose keys take two looks to move. */
+/** A fake cluster in which a key move takes two polls. */
 class Cluster {
   rules: RoutingRule[] = [];
   readonly log: string[] = [];
@@ -26,8 +26,8 @@ class Cluster {
   } as unknown as Client;
 }
 
-describe('routing that changes as a fault', () => {
-  it('has rules that come and go until it ends, and none stays', async () => {
+describe('routing changes as a fault', () => {
+  it('add and remove rules until the fault ends, and leave none behind', async () => {
     const cluster = new Cluster();
     const changes = new RuleChanges(cluster.client);
     const { what, end } = changes.begin(new SimRandom(1));
@@ -42,7 +42,7 @@ describe('routing that changes as a fault', () => {
     expect(await becomes(() => changes.clear(), 1_000)).toBe(true);
     expect(cluster.rules).toEqual([]);
   });
-  it('comes with partitions that are split and merged, those that own slots only', async () => {
+  it('split and merge only partitions that own slots', async () => {
     const asked: string[] = [];
     const call = async (method: unknown, { from, to, into }: Record<string, number>) => {
       if (method === PartitionsService.ring)

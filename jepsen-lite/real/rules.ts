@@ -1,4 +1,5 @@
-// Routing rules that come and go, and partitions that are split and merged, in a cluster of real processes, by the calls that an operator has.
+// Adds and removes routing rules, and splits and merges partitions, in a cluster of real processes through the operator
+// API.
 
 import { PartitionsService, RoutingService } from '../../proto/gen/hexkeep.js';
 import type { Client } from '../../src/client/index.js';
@@ -10,7 +11,7 @@ import { sleep } from './wait.js';
 
 const MERGED_SHARE = 0.4;
 
-/** What is done until it ends; that resolves to how often it was done. */
+/** A repeating activity. `end` stops it and resolves to a summary of how often it succeeded. */
 export interface Going {
   readonly what: string;
   readonly end: () => Promise<string>;
@@ -18,7 +19,7 @@ export interface Going {
 
 export class RuleChanges {
   readonly #operator: Client;
-  /** Another one whenever a change begins or ends, or keys have moved. */
+  /** A fingerprint that changes whenever a rule change begins or ends, or keys have moved. */
   state = '';
 
   constructor(operator: Client) {
@@ -44,7 +45,7 @@ export class RuleChanges {
     const prefix = Buffer.from(text);
     let changes = 0;
     while (isOn()) {
-      // Refused while keys move, and without an answer: it may be there or not.
+      // The request is rejected during a key move, and may time out with an unknown outcome.
       const done = await this.#change(prefix).then(
         () => true,
         () => false,
@@ -62,7 +63,7 @@ export class RuleChanges {
     else await this.#operator.call(RoutingService.add, { rule: { prefix, segments: 1 } }, 'write');
   }
 
-  /** Between the first `partitions` partitions. */
+  /** Repeatedly splits and merges among the first `partitions` partitions. */
   moveSlots(random: SimRandom, partitions: number): Going {
     let on = true;
     const counts = { split: 0, merge: 0 };
@@ -81,7 +82,7 @@ export class RuleChanges {
     return { what: 'between any partitions', end };
   }
 
-  /** Rejects while keys move, and without an answer. */
+  /** Rejects during a key move, or on a timeout. */
   async #move(random: SimRandom, partitions: number): Promise<'split' | 'merge'> {
     const ring = await this.#operator.call(PartitionsService.ring, {}, 'read');
     const owning = ring.partitions.filter(({ slots }) => slots > 0).map(({ number }) => number);
@@ -95,7 +96,7 @@ export class RuleChanges {
     return 'split';
   }
 
-  /** Removes one rule after another. Resolves to whether none is left and no key is on its way; to be called until then. */
+  /** Removes one rule per call. Call it until it resolves to true: no rule is left and no key move is pending. */
   async clear(): Promise<boolean> {
     const { rules, version, pending, keysMoved } = await this.#operator.call(RoutingService.list, {}, 'read');
     this.state = `${version} ${pending} ${keysMoved}`;

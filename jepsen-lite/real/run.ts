@@ -1,4 +1,4 @@
-// One run against real processes: a phase with faults, then everything is healed and must work again.
+// One run against real processes: a fault phase, after which the cluster is healed and must work again.
 
 import { AlarmType } from '../../proto/gen/rpc.js';
 import { SimRandom } from '../../src/runtime/sim/random.js';
@@ -20,7 +20,7 @@ import { becomes, sleep, within } from './wait.js';
 import { Clients, realWorld } from './world.js';
 
 const START_MS = 30_000;
-/** Of time in which all processes could run. */
+/** Time limit for the last operations, counting only time in which no process was starved of CPU. */
 const LAST_CALLS_MS = 30_000;
 const FINISH_MS = 90_000;
 const PROBE_MS = 1_000;
@@ -31,7 +31,7 @@ export type Phase = 'start' | 'faults' | 'heal' | 'finish' | 'check';
 
 interface RealProgress {
   readonly phase: Phase;
-  /** Of the phase with faults. */
+  /** Elapsed time and total length of the fault phase. */
   readonly atMs: number;
   readonly lengthMs: number;
   /** Invoked so far, over all workloads. */
@@ -41,41 +41,44 @@ interface RealProgress {
 }
 
 export interface RealRunOptions {
-  /** Length of the phase with faults. */
+  /** Length of the fault phase. */
   readonly seconds: number;
   readonly workloads: readonly Workload[];
-  /** Decides the schedule of faults and the choices of workloads; not what processes make of them. */
+  /** Determines the fault schedule and the workloads' choices. Real processes remain nondeterministic. */
   readonly seed: number;
-  /** `compose`: a cluster that runs already, named by `endpoints`. */
+  /** `compose` means an already running cluster at `endpoints`. */
   readonly clusterKind: 'processes' | 'compose';
-  /** How many processes. Default 3. */
+  /** Number of processes. Default 3. */
   readonly nodes?: number;
-  /** Of the cluster; of one that runs already: how many it has. Default 1. */
+  /** Number of partitions; for a running cluster, the number that it has. Default 1. */
   readonly partitions?: number;
-  /** For processes: the cluster begins with one partition, and faults split it into so many. */
+  /** For `processes`: starts with one partition, which faults split into up to `partitions`. */
   readonly grows?: boolean;
-  /** Default: every kind that the cluster can be given. */
+  /** Default: every kind that the target supports. */
   readonly faults?: readonly RealFaultKind[];
-  /** For processes. Default: namespaces where they are possible, else proxies. */
+  /** For `processes`. Default: namespaces if available, else proxies. */
   readonly network?: NetworkKind;
-  /** For processes: connections are encrypted, and clients are users with rights. */
+  /** For `processes`: enables TLS, authentication and encryption at rest. */
   readonly secure?: boolean;
   /** For `compose`: `host:port` of each node. */
   readonly endpoints?: readonly string[];
-  /** For `compose`: the services behind the endpoints, in the same order. Without them nodes meet no fault. */
+  /**
+   * For `compose`: the services behind the endpoints, in the same order. Without them, nodes cannot be killed or
+   * paused.
+   */
   readonly services?: readonly string[];
   readonly compose?: ComposeOptions;
-  /** How long every node may take until it serves. Default 30 s. */
+  /** Time limit for all nodes to become ready. Default 30 s. */
   readonly startMs?: number;
   readonly onProgress?: (progress: RealProgress) => void;
-  /** Told before the run, when some faults are not possible: why not. */
+  /** Called before the run with the reasons why some faults are unavailable, if there are any. */
   readonly onLimits?: (limits: readonly string[]) => void;
 }
 
-/** A cluster that was to be there already is not. */
+/** The already running cluster cannot be reached. */
 class Unreachable extends Error {}
 
-/** Rejects when the run is not possible here, with the reason. What the cluster does wrong is in the result. */
+/** Rejects if the run is not possible on this machine. Misbehaviour of the cluster is reported in the result. */
 export async function runReal(options: RealRunOptions): Promise<RunResult> {
   const target = await makeTarget(options);
   const possible = possibleFaults(target);
@@ -120,7 +123,7 @@ class RealRun {
   #beginMs = 0;
   #phase: Phase = 'start';
   #operations = 0;
-  /** Workloads that go on until they are told to finish. */
+  /** Workloads whose `finish` has not been called yet. */
   #unfinished: readonly Driver[] = [];
 
   constructor(options: RealRunOptions, target: Target, kinds: readonly RealFaultKind[]) {
@@ -150,14 +153,14 @@ class RealRun {
   }
 
   async run(): Promise<RunResult> {
-    const progress = setInterval(() => this.#tell(), PROGRESS_EVERY_MS);
+    const progress = setInterval(() => this.#reportProgress(), PROGRESS_EVERY_MS);
     let workloads: WorkloadResult[] = [];
     let runMs = 0;
     try {
       const running = await this.#phases();
       runMs = this.#nowMs();
       this.#phase = 'check';
-      this.#tell();
+      this.#reportProgress();
       workloads = running.map((driver) => driver.judge((why) => this.#fail(why)));
     } catch (error) {
       if (error instanceof Unreachable) throw error;
@@ -174,9 +177,9 @@ class RealRun {
     this.#observer.start();
     const { clusterKind, startMs = START_MS } = this.#options;
     if (!(await becomes(() => this.#allServe(), startMs))) {
-      // Of a cluster that was started here it is a failure; another one may never have been there.
+      // For a cluster that this run started, this is a test failure. An external cluster may simply not exist.
       const Failure = clusterKind === 'compose' ? Unreachable : Error;
-      throw new Failure(`not every node serves within ${startMs / 1_000} s: ${this.#lacking()}`);
+      throw new Failure(`not every node serves within ${startMs / 1_000} s: ${this.#describeRoles()}`);
     }
     const [first = ''] = this.#target.names;
     await this.#target.security?.enableUsers(this.#observer.client(first));
@@ -190,15 +193,15 @@ class RealRun {
       pauseMs: FAULT_PAUSE_MS,
     });
     for (const driver of running) driver.start();
-    const carriedOut = this.#nemesis.run(faults);
+    const injected = this.#nemesis.run(faults);
     while (this.#nowMs() < lengthMs) await sleep(Math.min(100, lengthMs - this.#nowMs() + 1));
     this.#phase = 'heal';
     await this.#heal();
-    await carriedOut;
+    await injected;
     this.#phase = 'finish';
-    await this.#ends('the last operations', LAST_CALLS_MS, Promise.all(running.map((driver) => driver.stop())));
+    await this.#waitForEnd('the last operations', LAST_CALLS_MS, Promise.all(running.map((driver) => driver.stop())));
     this.#unfinished = [];
-    await this.#ends('the last reads', FINISH_MS, Promise.all(running.map(({ run }) => run.finish())));
+    await this.#waitForEnd('the last reads', FINISH_MS, Promise.all(running.map(({ run }) => run.finish())));
     await this.#compare();
     return running;
   }
@@ -229,73 +232,73 @@ class RealRun {
 
   async #heal(): Promise<void> {
     await this.#nemesis.heal();
-    await this.#awaits(
+    await this.#waitUntil(
       () => this.#allServe(),
-      () => `not every node serves (${this.#lacking()})`,
+      () => `not every node serves (${this.#describeRoles()})`,
     );
     if (this.#membership !== undefined) await this.#settle(this.#membership);
   }
 
-  /** Changes of members that have begun come to their end, and the cluster has as many as it began with. */
+  /** Waits for pending membership changes to finish, and checks that the cluster is back at its original size. */
   async #settle(membership: Membership): Promise<void> {
-    await this.#awaits(
+    await this.#waitUntil(
       async () => {
         const { idle } = membership;
         return (await membership.isSettled()) && idle;
       },
-      () => 'members or replicas are not where they belong',
+      () => 'membership or placement has not settled',
       () => membership.state,
     );
-    await this.#awaits(
+    await this.#waitUntil(
       () => membership.isRouted(),
-      () => 'routing rules can not be removed, or keys do not come to an end of moving',
+      () => 'routing rules cannot be removed, or a key move does not finish',
       () => membership.state,
     );
     for (const name of membership.servedEmpty) this.#fail(`${name} served although its disk was emptied`);
     const { names } = this.#target;
     if (names.length !== this.#founders.length) this.#fail(`the cluster ends with ${names.length} nodes`);
-    await this.#awaits(
+    await this.#waitUntil(
       () => this.#allServe(),
-      () => `a new node does not serve (${this.#lacking()})`,
+      () => `a new node does not serve (${this.#describeRoles()})`,
     );
     const running = (): string => [...membership.gone].filter((name) => this.#target.isRunning(name)).join(', ');
-    await this.#awaits(
+    await this.#waitUntil(
       () => running() === '',
       () => `removed, and still running: ${running()}`,
       running,
     );
   }
 
-  /** Clients live in this process. */
+  /** Includes this process, in which the clients run. */
   get #pids(): number[] {
     return [process.pid, ...(this.#target.pids ?? [])];
   }
 
-  /** Notes a failure if something does not come to pass after everything was healed. `state`: what moves until then. */
-  async #awaits(holds: () => boolean | Promise<boolean>, lacks: () => string, state?: () => string): Promise<void> {
+  /** Records a failure if the condition does not become true after healing. Changes of `state` count as progress. */
+  async #waitUntil(holds: () => boolean | Promise<boolean>, lacks: () => string, state?: () => string): Promise<void> {
     const why = await comesToPass({ holds, pids: () => this.#pids, ...(state && { state }) });
     if (why !== undefined) this.#fail(`after healing ${lacks()}; ${why}`);
   }
 
-  /** Every node answers a linearizable read: it has a leader, and has caught up with it. */
+  /** Checks that every node serves a linearizable read, so it has a leader and has caught up. */
   async #allServe(): Promise<boolean> {
     const { names } = this.#target;
     await Promise.all(names.map((n) => this.#observer.client(n).kv.get('probe', { timeoutMs: PROBE_MS })));
     return true;
   }
 
-  #lacking(): string {
+  #describeRoles(): string {
     const role = (node: string): string => this.#observer.changes.findLast((c) => c.node === node)?.role ?? 'unknown';
     return this.#target.names.map((n) => `${n} ${role(n)}`).join(', ');
   }
 
   async #compare(): Promise<void> {
-    let found: string | undefined = 'members do not tell what they have';
+    let found: string | undefined = 'members do not return their hashes';
     const agree = async (): Promise<boolean> => {
       found = await differences(this.#observer, this.#target.names);
       return found === undefined;
     };
-    await this.#awaits(agree, () => found ?? '');
+    await this.#waitUntil(agree, () => found ?? '');
     const listsAlarms = async (): Promise<boolean> => {
       const { maintenance } = this.#observer.client(this.#target.names[0] as string);
       for (const { alarm, memberID } of await maintenance.alarms({ timeoutMs: PROBE_MS })) {
@@ -303,11 +306,11 @@ class RealRun {
       }
       return true;
     };
-    await this.#awaits(listsAlarms, () => 'the alarms can not be listed');
+    await this.#waitUntil(listsAlarms, () => 'the alarms cannot be listed');
   }
 
-  /** Notes a failure if it rejects or takes too long. */
-  async #ends(what: string, limitMs: number, promise: Promise<unknown>): Promise<void> {
+  /** Records a failure if `promise` rejects or takes too long. */
+  async #waitForEnd(what: string, limitMs: number, promise: Promise<unknown>): Promise<void> {
     let isOver = false;
     void promise
       .catch((error: Error) => this.#fail(`${what}: ${error.message}`))
@@ -320,19 +323,19 @@ class RealRun {
       pids: () => this.#pids,
       limitMs,
     });
-    if (why !== undefined) this.#fail(`${what} do not end; ${why}`);
+    if (why !== undefined) this.#fail(`${what} do not finish; ${why}`);
   }
 
   async #close(): Promise<void> {
     this.#clients.close();
-    // After a failure: what they still do in the background would keep this process alive for ever.
+    // After a failure, the workloads' background tasks would otherwise keep this process alive forever.
     for (const driver of this.#unfinished) void driver.stop().then(() => driver.run.finish().catch(() => {}));
     this.#membership?.close();
     await this.#observer.close();
     await this.#target.close().catch((error: Error) => this.#fail(error.message));
   }
 
-  #tell(): void {
+  #reportProgress(): void {
     this.#options.onProgress?.({
       phase: this.#phase,
       atMs: this.#nowMs(),

@@ -7,12 +7,12 @@ import { schedule } from './schedule.js';
 const options = { seed: 7, lengthMs: 120_000, kinds: REAL_FAULT_KINDS, pauseMs: 1_500 };
 
 describe('a schedule', () => {
-  it('is decided by its seed', () => {
+  it('is determined by its seed', () => {
     expect(schedule(options)).toEqual(schedule(options));
     expect(schedule(options)).not.toEqual(schedule({ ...options, seed: 8 }));
   });
 
-  it('has every kind before any comes twice, in order, within the run, with overlaps', () => {
+  it('uses every kind before repeating one, is ordered, fits in the run, and has overlaps', () => {
     const faults = schedule(options);
     const first = faults.slice(0, REAL_FAULT_KINDS.length).map((f) => f.kind);
     expect(new Set(first)).toEqual(new Set(REAL_FAULT_KINDS));

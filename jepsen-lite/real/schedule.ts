@@ -1,10 +1,10 @@
-// Schedules of faults for real clusters. The seed decides the schedule; what real processes make of it
-// differs from run to run.
+// Fault schedules for real clusters. The seed determines the schedule, but real processes react differently in each
+// run.
 
 import { SimRandom } from '../../src/runtime/sim/random.js';
 import { type PlannedFault, REAL_FAULTS, type RealFaultKind } from './faults.js';
 
-/** Nothing begins before the cluster has done some work. */
+/** Delay before the first fault, so that the cluster does some work first. */
 const FIRST_MS = 1_000;
 
 interface ScheduleOptions {
@@ -12,11 +12,11 @@ interface ScheduleOptions {
   readonly lengthMs: number;
   /** Kinds to draw from. */
   readonly kinds: readonly RealFaultKind[];
-  /** Mean time between the end of one fault and the begin of the next; some begin before. */
+  /** Mean gap between the end of a fault and the start of the next, unless they overlap. */
   readonly pauseMs: number;
 }
 
-/** Each kind comes once before any comes again, so that short runs see many of them. */
+/** Uses every kind once before repeating any, so that short runs cover many kinds. */
 export function schedule(options: ScheduleOptions): PlannedFault[] {
   const random = new SimRandom(options.seed);
   const faults: PlannedFault[] = [];
@@ -29,7 +29,7 @@ export function schedule(options: ScheduleOptions): PlannedFault[] {
     const [least, spread] = REAL_FAULTS[kind].forMs;
     const forMs = Math.round(Math.min(least + random.float() * spread, options.lengthMs - atMs));
     faults.push({ kind, atMs: Math.round(atMs), forMs, seed: random.below(2 ** 31) });
-    // A third of the faults begin while the one before is still there.
+    // A third of the faults overlap with the previous one.
     atMs += random.float() < 1 / 3 ? random.float() * forMs : forMs + random.float() * 2 * options.pauseMs;
     atMs += 50;
   }

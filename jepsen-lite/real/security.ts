@@ -1,5 +1,5 @@
-// What makes a cluster one that encrypts all connections and disks, and asks who calls: certificates, a key, two users, and what has
-// to be told of them.
+// Sets up a cluster with TLS, encryption at rest and authentication: certificates, a data key, two users, and the
+// matching flags and client options.
 
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
@@ -8,13 +8,13 @@ import type { Client, ConnectionOptions } from '../../src/client/index.js';
 import { type CertificateRequest, type Issued, issue } from '../../src/runtime/real/tls/issue.js';
 
 const DAY_MS = 86_400_000;
-/** Clients find a member wherever it is, and know it by this name. */
+/** The TLS server name of every member, whatever its address. */
 const MEMBER = 'member.example';
-/** Passwords are compared on a busy machine. */
+/** Generous, because password hashing is slow on a busy machine. */
 const CALL_MS = 20_000;
 const OPERATOR = 'root';
 const WORKER = 'worker';
-/** Of all keys. */
+/** The range of all keys. */
 const ALL = { key: '\0', rangeEnd: '\0' };
 
 type Identity = Pick<ConnectionOptions, 'tls' | 'credentials'>;
@@ -49,7 +49,7 @@ export class Security {
     return path;
   }
 
-  /** Of a member that the others reach at `peerAddress`. */
+  /** The security flags of a member whose peer address is `peerAddress`. */
   flags(name: string, peerAddress: string): string[] {
     const host = peerAddress.slice(0, peerAddress.lastIndexOf(':'));
     const request = this.#request({ commonName: name, hosts: [MEMBER, host], usages: ['server', 'client'] });
@@ -63,7 +63,7 @@ export class Security {
       `--peer-key-file=${keyFile}`,
       `--peer-trusted-ca-file=${join(this.#folder, 'ca.pem')}`,
       '--peer-client-cert-auth',
-      // Faults of the network lie between members.
+      // Peer connections may pass through fault-injecting proxies, which change the source address.
       '--peer-skip-client-san-verification',
       `--encryption-key-file=${join(this.#folder, 'data.key')}`,
     ];
@@ -73,7 +73,7 @@ export class Security {
     return { tls: { ca: this.#ca.cert, serverName: MEMBER }, credentials: { username, password: username } };
   }
 
-  /** Of clients that work with keys. */
+  /** The identity of workload clients. */
   get worker(): Identity {
     return this.#as(WORKER);
   }
@@ -82,7 +82,7 @@ export class Security {
     return this.#as(OPERATOR);
   }
 
-  /** From now on calls need a user. */
+  /** Creates the users and enables authentication. */
   async enableUsers({ users, roles }: Client): Promise<void> {
     const options = { timeoutMs: CALL_MS };
     await users.add(OPERATOR, OPERATOR, options);

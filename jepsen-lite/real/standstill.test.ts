@@ -6,14 +6,14 @@ const LOOK_MS = 100;
 const TRIED_MS = 1_000_000;
 
 interface Cluster {
-  /** Of the time of one of its processes, the part in which it waits for a processor. */
+  /** Fraction of time that one of the processes waits for a CPU. */
   readonly waits?: number;
-  /** How often something moves. */
+  /** Interval between signs of progress. */
   readonly movesEveryMs?: number;
   readonly movesUntilMs?: number;
 }
 
-/** After how many seconds a cluster is given up, and why. */
+/** After how many seconds the wait is abandoned, and why. */
 function givenUp({ waits = 0, movesEveryMs = Infinity, movesUntilMs = Infinity }: Cluster): [number, string] {
   const standstill = new Standstill(0);
   for (let nowMs = LOOK_MS; nowMs <= TRIED_MS; nowMs += LOOK_MS) {
@@ -28,14 +28,14 @@ function givenUp({ waits = 0, movesEveryMs = Infinity, movesUntilMs = Infinity }
   return [Infinity, 'never'];
 }
 
-describe('a cluster that is waited for', () => {
+describe('waiting for a cluster that', () => {
   it.each<[what: string, cluster: Cluster, afterSeconds: number, why: string]>([
-    ['stands still', {}, 30, 'stuck'],
-    ['stands still on a busy machine', { waits: 0.5 }, 60, 'stuck'],
-    ['never gets a processor', { waits: 1 }, 300, 'stuck'],
+    ['makes no progress', {}, 30, 'stuck'],
+    ['makes no progress on a busy machine', { waits: 0.5 }, 60, 'stuck'],
+    ['never gets a CPU', { waits: 1 }, 300, 'stuck'],
     ['moves, and then does not', { movesEveryMs: 20_000, movesUntilMs: 100_000 }, 130, 'stuck'],
     ['moves on a busy machine', { waits: 0.8, movesEveryMs: 100_000, movesUntilMs: 400_000 }, 550, 'stuck'],
-    ['goes round in circles', { movesEveryMs: 20_000 }, 300, 'without an end'],
+    ['goes round in circles', { movesEveryMs: 20_000 }, 300, 'not settling'],
   ])('%s', (_, cluster, afterSeconds, why) => {
     const [seconds, found] = givenUp(cluster);
     expect(found).toBe(why);
@@ -43,7 +43,7 @@ describe('a cluster that is waited for', () => {
   });
 });
 
-it.runIf(existsSync('/proc/self/schedstat'))('time without a processor is told by the system', () => {
+it.runIf(existsSync('/proc/self/schedstat'))('the OS reports the time spent waiting for a CPU', () => {
   const before = waitedMs(process.pid) ?? Number.NaN;
   const began = performance.now();
   while (performance.now() - began < 50);

@@ -1,22 +1,22 @@
-// When is a cluster of processes stuck? When nothing has moved for long although it could. On a busy machine processes wait
-// for a processor most of the time: members then come and go slowly, and nothing is wrong with that.
+// Detects a stuck cluster: one that makes no progress for a long time although it gets CPU. On a busy machine processes
+// mostly wait for a CPU, so slow membership changes alone are not a failure.
 
 import { readFileSync } from 'node:fs';
 import { sleep } from './wait.js';
 
-/** Nothing moves for so long: elections, reconnects, a snapshot and the start of a process take less. */
+/** Limit on time without progress. Elections, reconnects, snapshots and process starts all take less. */
 const STILL_MS_MAX = 30_000;
-/** Something always moves, and it comes to no end; unless the caller knows better. */
+/** Default limit on total time, for a cluster that keeps changing but never settles. */
 const MOVING_MS_MAX = 300_000;
-/** Of the time on the clock that part counts at least: also who waits for ever for a processor is to be told. */
+/** Minimum fraction of wall-clock time that counts, so that a permanently starved cluster still times out. */
 const SHARE_MIN = 0.1;
-const LOOK_EVERY_MS = 100;
+const POLL_EVERY_MS = 100;
 const seconds = (ms: number): number => Math.round(ms / 1_000);
 
-/** How long a process has waited for a processor so far, also for its share of one. Undefined where that is not told. */
+/** Total time that a process has waited for a CPU, including throttling. Undefined if the OS does not report it. */
 export function waitedMs(pid: number): number | undefined {
   try {
-    // On a processor, waiting for one, both in ns, and how often (Documentation/scheduler/sched-stats.rst).
+    // The fields are CPU time (ns), run-queue wait (ns) and timeslices (Documentation/scheduler/sched-stats.rst).
     return Number(readFileSync(`/proc/${pid}/schedstat`, 'utf8').split(' ')[1]) / 1e6;
   } catch {
     return undefined;
@@ -39,12 +39,12 @@ export class Standstill {
   }
 
   /**
-   * To be called again and again. `state`: another one whenever something has moved; `waited`: of each process, see
-   * waitedMs. Returns why it is no use to wait on; undefined: it is.
+   * Call this periodically. `state` must change whenever there is progress; `waited` is `waitedMs` by process ID.
+   * Returns the reason to give up, or undefined to keep waiting.
    */
   look(nowMs: number, state: string, waited: ReadonlyMap<number, number>): string | undefined {
     const passedMs = nowMs - this.#atMs;
-    // All of them may be needed, so the one that waited longest counts.
+    // Any process may be needed for progress, so the longest wait counts.
     const lostMs = Math.max(0, ...[...waited].map(([pid, ms]) => ms - (this.#waited.get(pid) ?? ms)));
     const couldMs = Math.max(passedMs - lostMs, passedMs * SHARE_MIN);
     this.#atMs = nowMs;
@@ -52,26 +52,26 @@ export class Standstill {
     this.#movingMs += couldMs;
     this.#stillMs = state === this.#state ? this.#stillMs + couldMs : 0;
     this.#state = state;
-    const clock = `${seconds(nowMs - this.#startMs)} s by the clock`;
+    const clock = `${seconds(nowMs - this.#startMs)} s of wall-clock time`;
     if (this.#stillMs >= STILL_MS_MAX)
-      return `stuck: nothing has moved for ${seconds(this.#stillMs)} s in which all processes could run (${clock})`;
+      return `stuck: no progress for ${seconds(this.#stillMs)} s in which all processes could run (${clock})`;
     if (this.#movingMs >= this.#limitMs)
-      return `without an end: it still moves after ${seconds(this.#movingMs)} s in which all processes could run (${clock})`;
+      return `not settling: still changing after ${seconds(this.#movingMs)} s in which all processes could run (${clock})`;
     return undefined;
   }
 }
 
 interface Awaited {
-  /** One that rejects counts as false. */
+  /** The awaited condition. A rejection counts as false. */
   readonly holds: () => boolean | Promise<boolean>;
-  /** See Standstill. */
+  /** A fingerprint that changes whenever there is progress. */
   readonly state?: () => string;
   readonly pids: () => readonly number[];
-  /** How long it may take, though something moves: time in which all processes could run. Default 300 s. */
+  /** Limit on total time even with progress, excluding waits for a CPU. Default 300 s. */
   readonly limitMs?: number;
 }
 
-/** Waits until something holds. Resolves to why it was given up; undefined: it holds. */
+/** Waits for a condition. Resolves to undefined once it holds, or to the reason for giving up. */
 export async function comesToPass({ holds, state = () => '', pids, limitMs }: Awaited): Promise<string | undefined> {
   const standstill = new Standstill(performance.now(), limitMs);
   for (;;) {
@@ -85,6 +85,6 @@ export async function comesToPass({ holds, state = () => '', pids, limitMs }: Aw
     });
     const why = standstill.look(performance.now(), state(), new Map(waited));
     if (why !== undefined) return why;
-    await sleep(LOOK_EVERY_MS);
+    await sleep(POLL_EVERY_MS);
   }
 }

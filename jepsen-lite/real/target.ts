@@ -1,18 +1,17 @@
-// What a run needs of a cluster of real processes: who is there, how clients reach it, and which
-// faults it can be given.
+// The cluster under test in a real run: its nodes, how clients reach them, and which faults it supports.
 
 import type { ConnectionOptions } from '../../src/client/index.js';
 import type { NodeDisk } from './disk/types.js';
 import { type Need, REAL_FAULT_KINDS, REAL_FAULTS, type RealFaultKind } from './faults.js';
 import type { ClientDoors } from './network/doors.js';
-import type { NetworkFaults } from './network/types.js';
+import type { NetworkFaults } from './network/faults.js';
 import type { Observed } from './observer.js';
 
-/** Power over the processes of nodes. */
+/** Controls the nodes' processes. */
 export interface Processes {
-  /** Does not wait until it serves; nothing happens if it runs. */
+  /** Starts the node unless it is running. Does not wait until it is ready. */
   start(name: string): Promise<void>;
-  /** SIGKILL. */
+  /** Kills the node with SIGKILL. */
   kill(name: string): Promise<void>;
   pause(name: string): Promise<void>;
   resume(name: string): Promise<void>;
@@ -20,21 +19,21 @@ export interface Processes {
 
 export interface Disks {
   disk(name: string): NodeDisk;
-  /** Kills the process, and what was not synced is gone. Resolves to what was lost, for a reader. */
+  /** Kills the process and discards unsynced writes. Resolves to a description of what was lost. */
   powerLoss(name: string, random: () => number): Promise<string>;
 }
 
-/** Power over who belongs to the cluster, as far as machines go: members are added and removed by its API. */
+/** Adds and removes machines. The members themselves are added and removed through the cluster's API. */
 export interface Machines {
-  /** Where others reach a node of that name, which need not be there yet. */
+  /** The peer URL of a node, which need not exist yet. */
   peerUrl(name: string): Promise<string>;
-  /** A node more, for a member that was added; not started. */
+  /** Creates, without starting it, the node of a newly added member. */
   addNode(name: string): void;
-  /** The member was removed: its node is none of the cluster any more. */
+  /** Drops the node of a removed member from the cluster's nodes. */
   forget(name: string): void;
-  /** Kills its process and takes its data directory away. */
+  /** Kills the node's process and removes its data directory. */
   emptyDisk(name: string): Promise<void>;
-  /** Kills its process, and ignores later requests to start it. */
+  /** Kills the node's process and ignores later requests to start it. */
   retire(name: string): Promise<void>;
 }
 
@@ -43,25 +42,25 @@ export interface Target extends Observed {
   /** For the title of the run: `3 processes in network namespaces`. */
   readonly description: string;
   readonly processes?: Processes;
-  /** Of the nodes' processes that run on this machine. */
+  /** IDs of the nodes' local processes. */
   readonly pids?: readonly number[];
   readonly network?: NetworkFaults;
   readonly doors?: ClientDoors;
   readonly disks?: Disks;
   readonly machines?: Machines;
-  /** Why things are missing, for the reader: `disks: there is no C compiler`. */
+  /** Why some faults are unavailable, e.g. `no disk faults: there is no C compiler`. */
   readonly limits: readonly string[];
-  /** Endpoints and outside world of clients that run on `machine`. */
+  /** Connection options for clients that run on `machine`. */
   access(machine: string): Pick<ConnectionOptions, 'endpoints' | 'environment' | 'tls' | 'credentials'>;
-  /** Nodes that ended and nobody asked for it are told here from now on. */
+  /** Sets the listener for unexpected node exits. */
   onEnded(fn: (name: string, how: string, lastLines: string) => void): void;
-  /** Starts it, unless it runs already. */
+  /** Starts the cluster unless it is already running. */
   start(): Promise<void>;
-  /** Ends what `start` began. Rejects when something is left behind. */
+  /** Shuts down what `start` started. Rejects if something is left behind. */
   close(): Promise<void>;
 }
 
-/** Kinds of faults that this cluster can be given. */
+/** The kinds of faults that the target supports. */
 export function possibleFaults(target: Target): RealFaultKind[] {
   const has: Readonly<Record<Need, boolean>> = {
     nothing: true,

@@ -4,7 +4,7 @@ export const sleep = (ms: number): Promise<void> => new Promise((resolve) => set
 
 const POLL_MS = 25;
 
-/** Polls until `probe` answers true; resolves to whether it did so within `timeoutMs`. A probe that rejects counts as false. */
+/** Polls until `probe` returns true; resolves to whether it did so within `timeoutMs`. A rejection counts as false. */
 export async function becomes(probe: () => boolean | Promise<boolean>, timeoutMs: number): Promise<boolean> {
   const deadline = performance.now() + timeoutMs;
   for (;;) {

@@ -1,4 +1,4 @@
-// The real world as workloads see it.
+// The `World` implementation for runs against real processes.
 
 import { Client, type ConnectionOptions } from '../../src/client/index.js';
 import type { SimRandom } from '../../src/runtime/sim/random.js';
@@ -26,11 +26,11 @@ export class Clients {
   }
 
   client(machine: string, options: Partial<ConnectionOptions> = {}): Client {
-    if (this.#isClosed) throw new Error('there is no cluster any more');
+    if (this.#isClosed) throw new Error('the cluster has been closed');
     this.#machines.add(machine);
     const client = new Client({
       callTimeoutMs: CLIENT_CALL_MS,
-      // Checkers are to see writes whose outcome is open, too.
+      // No retries, so that checkers also see writes with unknown outcomes.
       retryWrites: false,
       ...this.#target.access(machine),
       ...options,
@@ -55,7 +55,7 @@ interface WorldOptions {
   readonly onEvent: (event: HistoryEvent) => void;
 }
 
-/** The world of one workload: machines and chance of its own. */
+/** The world of one workload, with its own client machines and random generator. */
 export function realWorld(options: WorldOptions): World {
   const { clients, workload, partitions, random, faults, nowMs, onEvent } = options;
   return {
@@ -66,7 +66,7 @@ export function realWorld(options: WorldOptions): World {
     client: (machine, connection) => clients.client(`${workload}-${machine}`, connection),
     partitions,
     faults,
-    // No fault stops machines of clients: they live in this process.
+    // Clients run in this process, so no fault freezes their machines.
     machineSleep: (_machine, ms) => sleep(ms),
   };
 }

@@ -1,4 +1,4 @@
-// The page in a real browser. It fails where there is none: a report that nobody has looked at is not tested.
+// Renders the report in a real browser. Without a browser the test fails rather than being skipped.
 // Needs: chromium
 
 import { existsSync } from 'node:fs';
@@ -50,7 +50,7 @@ describe('report in a browser', () => {
     await rm(folder, { recursive: true, force: true });
   });
 
-  it.each(SIZES)('has everything in its place, %d px wide, %s', async (width, colorScheme) => {
+  it.each(SIZES)('is laid out correctly at %d px, %s', async (width, colorScheme) => {
     const context = await (browser as Browser).newContext({ viewport: { width, height: 900 }, colorScheme });
     const page = await context.newPage();
     const wrong: string[] = [];

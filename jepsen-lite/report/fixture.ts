@@ -1,4 +1,4 @@
-// A made-up run, for the tests of reports.
+// A synthetic run for the report tests.
 
 import type { HistoryEvent } from '../history/types.js';
 import type { RunResult, WorkloadResult } from './types.js';
@@ -6,7 +6,7 @@ import type { RunResult, WorkloadResult } from './types.js';
 const FAULTS = ['drift', 'isolateLeader', 'slowDisk', 'compact', 'crashLeader', 'oneWay', 'freeze'];
 const ROLES = ['leader', 'candidate', 'follower', 'frozen', 'down'] as const;
 
-/** Reads and writes of a register, 20 ms apart; each third has no answer. */
+/** Register reads and writes, 20 ms apart. Every third has an unknown outcome. */
 function historyOf(operations: number): HistoryEvent[] {
   return Array.from({ length: operations }, (_, i): HistoryEvent[] => {
     const type = i % 3 === 2 ? 'info' : 'ok';

@@ -1,4 +1,4 @@
-// Numbers as readers want them.
+// Human-readable formatting of numbers and values.
 
 import type { Json } from '../history/types.js';
 
@@ -6,7 +6,7 @@ const trim = (value: number, digits: number): string => String(Number(value.toFi
 
 /** `0.4 ms`, `12 ms`, `3.25 s`, `2 min 5 s`, `1 h 4 min`. */
 export function duration(ms: number): string {
-  if (!Number.isFinite(ms)) return 'for ever';
+  if (!Number.isFinite(ms)) return 'forever';
   if (ms < 1_000) return `${trim(ms, ms < 10 ? 2 : 0)} ms`;
   if (ms < 60_000) return `${trim(ms / 1_000, 2)} s`;
   const seconds = Math.round(ms / 1_000);
@@ -16,24 +16,24 @@ export function duration(ms: number): string {
   return rest === 0 ? `${units} ${names[0]}` : `${units} ${names[0]} ${rest} ${names[1]}`;
 }
 
-/** A moment of the run, in seconds. */
+/** A time within the run, in seconds. */
 export const moment = (ms: number): string => (Number.isFinite(ms) ? `${(ms / 1_000).toFixed(3)} s` : 'never');
 
-/** `12,345`. */
+/** Formats with thousands separators: `12,345`. */
 export const count = (value: number): string => value.toLocaleString('en-US', { maximumFractionDigits: 3 });
 
 /** `1 fault`, `2 faults`. */
 export const counted = (value: number, one: string, many = `${one}s`): string =>
   `${count(value)} ${value === 1 ? one : many}`;
 
-/** Three significant digits or so. */
+/** Formats with about three significant digits. */
 export const ratio = (value: number): string =>
   value >= 100 ? count(Math.round(value)) : trim(value, value < 10 ? 2 : 1);
 
 export const shorten = (text: string, most: number): string =>
   text.length <= most ? text : `${text.slice(0, most - 1)}…`;
 
-/** JSON without what only machines need. */
+/** Formats a JSON value without quotes and braces. */
 export function plain(value: Json): string {
   if (value === null) return 'nothing';
   if (typeof value !== 'object') return String(value);

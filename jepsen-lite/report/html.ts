@@ -1,4 +1,4 @@
-// A run as a page: one file that needs nothing else, and no script.
+// Renders a run as a self-contained HTML file without scripts.
 
 import { pair } from '../history/pair.js';
 import type { Operation } from '../history/types.js';
@@ -18,7 +18,7 @@ import {
   verdictOf,
 } from './verdict.js';
 
-/** Operations that are drawn: more could neither be told apart nor loaded quickly. */
+/** Maximum number of operations drawn. More would be indistinguishable and slow to load. */
 export const BARS_MAX = 3_000;
 const LISTED_MAX = 200;
 const VALUE_MAX = 300;
@@ -42,8 +42,8 @@ export function renderReport(result: RunResult): string {
 </head>
 <body>
 <h1>${result.title} ${badge(overall(result))}</h1>
-<p>${speed(result)}; ${result.nodes.length} nodes; ${outcomeText(outcomes(result))}. Again: <code>${result.again}</code></p>
-${result.failures.length > 0 && html`<h2>Failures of the cluster</h2><ul>${result.failures.map((f) => html`<li>${f}</li>`)}</ul>`}
+<p>${speed(result)}; ${result.nodes.length} nodes; ${outcomeText(outcomes(result))}. Rerun: <code>${result.again}</code></p>
+${result.failures.length > 0 && html`<h2>Cluster failures</h2><ul>${result.failures.map((f) => html`<li>${f}</li>`)}</ul>`}
 <h2>Verdicts</h2>
 ${verdicts(result)}
 ${found.length > 0 && html`<h2>Anomalies</h2>`}
@@ -59,10 +59,10 @@ ${timeline(run)}
 ${latencies(run)}
 <h2>Faults</h2>
 ${table(
-  ['kind', 'began', 'lasted', 'what it hit'],
+  ['kind', 'began', 'lasted', 'target'],
   result.faults.map((f) => {
     const end = endOf(f.endMs, run.endMs);
-    return [f.kind, moment(f.startMs), end > f.startMs ? duration(end - f.startMs) : 'a moment', f.what];
+    return [f.kind, moment(f.startMs), end > f.startMs ? duration(end - f.startMs) : 'instant', f.what];
   }),
 )}
 </body>
@@ -72,7 +72,7 @@ ${table(
 }
 
 interface Run extends RunResult {
-  /** Until everything that is drawn has happened. */
+  /** End of the time axis: the time of the last event drawn. */
   readonly endMs: number;
 }
 
@@ -83,12 +83,12 @@ function lengthOf({ runMs, workloads, faults, nodeChanges }: RunResult): number 
   return Math.max(1, last > 0 ? last : runMs);
 }
 
-/** What has not ended lasts until `otherwise`; a stored run has null for that. */
+/** An end time, or `otherwise` if there is none. A stored run has null in place of Infinity. */
 const endOf = (ms: number | null, otherwise: number): number => (Number.isFinite(ms) ? Number(ms) : otherwise);
 
 const badge = (verdict: Overall): Markup => html`<b class="${verdict}">${verdict}</b>`;
 
-/** Can be scrolled sideways by keyboard, too. */
+/** A table that can also be scrolled horizontally with the keyboard. */
 const table = (head: readonly string[], rows: readonly (readonly Part[])[]): Markup =>
   html`<div class="scroll" tabindex="0" role="region" aria-label="${head.join(', ')}"><table><thead><tr>${head.map((name) => html`<th>${name}</th>`)}</tr></thead><tbody>${rows.map((row) => html`<tr>${row.map((cell) => html`<td>${cell}</td>`)}</tr>`)}</tbody></table></div>`;
 
@@ -102,11 +102,11 @@ function verdicts(result: RunResult): Markup {
   return table(['workload', 'checker', 'verdict', 'anomalies', 'operations', 'checked'], rows);
 }
 
-/** `read r1 → 5`. */
-function told({ f, input, output, type, error }: Operation): string {
-  const [asked, answer] = [plain(input), plain(output)];
-  const end = type !== 'ok' ? ` (${type}: ${error ?? 'no answer'})` : answer === asked ? '' : ` → ${answer}`;
-  return shorten(`${f} ${asked}${end}`, VALUE_MAX);
+/** Describes an operation, e.g. `read r1 → 5`. */
+function describeOperation({ f, input, output, type, error }: Operation): string {
+  const [request, response] = [plain(input), plain(output)];
+  const end = type !== 'ok' ? ` (${type}: ${error ?? 'no response'})` : response === request ? '' : ` → ${response}`;
+  return shorten(`${f} ${request}${end}`, VALUE_MAX);
 }
 
 function operationTable({ history }: WorkloadResult, indexes: readonly number[]): Markup | false {
@@ -114,15 +114,15 @@ function operationTable({ history }: WorkloadResult, indexes: readonly number[])
   const operations = pair(history).filter(({ index }) => named.has(index));
   const rows = operations
     .slice(0, LISTED_MAX)
-    .map((o) => [o.index, o.process, told(o), moment(o.startNs / 1e6), moment(o.endNs / 1e6)]);
+    .map((o) => [o.index, o.process, describeOperation(o), moment(o.startNs / 1e6), moment(o.endNs / 1e6)]);
   const more = operations.length - rows.length;
   return (
     rows.length > 0 &&
-    html`${table(['operation', 'process', 'what it was', 'began', 'ended'], rows)}${more > 0 && html`<p>and ${more} more</p>`}`
+    html`${table(['operation', 'process', 'details', 'began', 'ended'], rows)}${more > 0 && html`<p>and ${more} more</p>`}`
   );
 }
 
-// ---- over time ----
+// ---- timeline ----
 
 const place = (startMs: number, endMs: number, { endMs: end }: Run): Markup => {
   const percent = (ms: number): number => Number(((100 * Math.min(ms, end)) / end).toFixed(3));
@@ -140,7 +140,7 @@ interface Bar {
   readonly name?: string;
 }
 
-/** Bars that overlap stand below each other. */
+/** Draws a row of bars, stacking overlapping ones in lanes. */
 function bars(label: string, all: readonly Bar[], run: Run): Markup {
   const freeFromMs: number[] = [];
   const drawn = all.map((bar) => {
@@ -179,7 +179,7 @@ const roleBar = ({ atMs, role, term, node, endMs }: NodeChange & { readonly endM
   name: role === 'down' ? role : `${role} T${term}`,
 });
 
-/** All that anomalies name, and a share of the others. */
+/** Bars for all operations involved in anomalies, and for the fraction `share` of the others. */
 function operationBars({ history, verdicts }: WorkloadResult, share: number, endMs: number): Bar[] {
   const named = new Set(verdicts.flatMap((v) => v.anomalies.flatMap((a) => a.operations)));
   const isDrawn = (o: Operation, i: number): boolean =>
@@ -190,23 +190,23 @@ function operationBars({ history, verdicts }: WorkloadResult, share: number, end
       startMs: o.startNs / 1e6,
       endMs: endOf(o.endNs / 1e6, endMs),
       kind: named.has(o.index) ? `${o.type} hit` : o.type,
-      title: `process ${o.process}: ${told(o)}\n${moment(o.startNs / 1e6)} to ${moment(o.endNs / 1e6)}`,
+      title: `process ${o.process}: ${describeOperation(o)}\n${moment(o.startNs / 1e6)} to ${moment(o.endNs / 1e6)}`,
     }));
 }
 
-/** Decades from a tenth of a millisecond on. */
+/** Decades on the latency axis, starting at 0.1 ms. */
 const DECADES = 6;
 const DECADE_PX = 28;
 
-/** Every answer as a dot, on a logarithmic scale, and what half and 99 % of them took at most. */
+/** Plots latencies as dots on a logarithmic scale, labelled with p50, p99 and the maximum. */
 function latencies(run: Run): Markup {
   const height = DECADES * DECADE_PX;
   const rows = run.workloads.map(({ name, history }) => {
-    const answered = pair(history).filter((o) => o.endNs > o.startNs && Number.isFinite(o.endNs));
-    const times = answered.map((o) => (o.endNs - o.startNs) / 1e6).sort((a, b) => a - b);
+    const completed = pair(history).filter((o) => o.endNs > o.startNs && Number.isFinite(o.endNs));
+    const times = completed.map((o) => (o.endNs - o.startNs) / 1e6).sort((a, b) => a - b);
     const of = (share: number): string => duration(times[Math.ceil(share * times.length) - 1] ?? 0);
-    const step = Math.ceil(answered.length / BARS_MAX);
-    const dots = answered
+    const step = Math.ceil(completed.length / BARS_MAX);
+    const dots = completed
       .filter((_, i) => i % step === 0)
       .map(({ startNs, endNs }) => {
         const y = height - (Math.log10((endNs - startNs) / 1e6) + 1) * DECADE_PX;

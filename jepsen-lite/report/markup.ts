@@ -1,4 +1,4 @@
-// HTML from templates: what is put in is escaped, unless it is markup itself.
+// HTML templates. Interpolated values are escaped unless they are `Markup`.
 
 const ESCAPES: Readonly<Record<string, string>> = {
   '&': '&amp;',
@@ -10,7 +10,7 @@ const ESCAPES: Readonly<Record<string, string>> = {
 
 export const escapeHtml = (text: string): string => text.replace(/[&<>"']/g, (c) => ESCAPES[c] as string);
 
-/** Text that is HTML. */
+/** HTML that is inserted without escaping. */
 export class Markup {
   readonly text: string;
 
@@ -23,10 +23,10 @@ export class Markup {
   }
 }
 
-/** What a template takes; `undefined` and `false` leave no trace, lists are joined. */
+/** A value in a template. `undefined` and `false` render as nothing; lists are concatenated. */
 export type Part = Markup | string | number | undefined | false | readonly Part[];
 
-/** Attributes must stand in double quotes. */
+/** Template tag for HTML. Attribute values must be in double quotes. */
 export function html(strings: TemplateStringsArray, ...parts: readonly Part[]): Markup {
   let text = strings[0] as string;
   parts.forEach((part, i) => {

@@ -31,7 +31,7 @@ describe('progress', () => {
     return { stream, progress: new Progress({ total, what, pace, stream, nowMs: () => Date.now() }) };
   };
 
-  it('writes a line every ten seconds where there is no terminal', () => {
+  it('writes a line every ten seconds if the stream is not a terminal', () => {
     const { stream, progress } = start(false);
     progress.update({ done: 3, anomalies: 0 });
     vi.advanceTimersByTime(9_999);
@@ -47,7 +47,7 @@ describe('progress', () => {
     expect(stream.text.split('\n')).toHaveLength(3);
   });
 
-  it('draws a bar on a terminal, and takes it away', () => {
+  it('draws a bar on a terminal, and removes it on stop', () => {
     const listeners = process.listenerCount('SIGINT');
     const { stream, progress } = start(true);
     progress.update({ done: 50, anomalies: 2 });
@@ -59,14 +59,14 @@ describe('progress', () => {
     const before = stream.text.length;
     progress.stop();
     progress.stop();
-    // Back to the first column, and the line is cleared.
+    // The cursor returns to the first column and the line is cleared.
     expect(stream.text.slice(before).endsWith('\u001b[1G\u001b[2K')).toBe(true);
     expect(stream.text).not.toContain('\u001b[?7l');
     vi.advanceTimersByTime(60_000);
     expect(process.listenerCount('SIGINT')).toBe(listeners);
   });
 
-  it('lets seconds pass by the clock, whenever they began, and guesses nothing at the beginning and at the end', () => {
+  it('estimates by the clock when counting seconds, but not at the start or the end', () => {
     const { progress } = start(false, 60, 'seconds', 'clock');
     progress.update({ done: 1, anomalies: 0 });
     vi.advanceTimersByTime(1_000);
@@ -79,7 +79,7 @@ describe('progress', () => {
     progress.stop();
   });
 
-  it('guesses nothing where nobody knows how much of it is needed', () => {
+  it('gives no estimate if the total is only an upper bound', () => {
     const { progress } = start(false, 300, 'runs at most', 'none');
     vi.advanceTimersByTime(30_000);
     progress.update({ done: 12, note: 'shrinking: 4 of 9 faults left' });
@@ -87,7 +87,7 @@ describe('progress', () => {
     progress.stop();
   });
 
-  it('clears its line for what is written beside it', () => {
+  it('clears its line before other output', () => {
     const { stream, progress } = start(true);
     progress.update({ done: 1, anomalies: 0 });
     vi.advanceTimersByTime(1_000);

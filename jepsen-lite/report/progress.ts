@@ -1,36 +1,36 @@
-// How far a long run is: a bar on a terminal, else a line now and then.
+// Shows the progress of a long run: a bar on a terminal, otherwise a periodic line.
 
 import { SingleBar } from 'cli-progress';
 import { counted, duration, ratio } from './format.js';
 
 export interface ProgressOptions {
   readonly total: number;
-  /** What is counted: `seeds`, `seconds`. */
+  /** The unit that is counted, e.g. `seeds` or `seconds`. */
   readonly what: string;
   /**
-   * How the end is guessed: from what was done so far (default), or not at all where nobody knows how much of
-   * `total` is needed; seconds pass by the clock.
+   * How the remaining time is estimated. `measured` (default): from the rate so far. `clock`: the unit is seconds.
+   * `none`: no estimate, because `total` is only an upper bound.
    */
   readonly pace?: 'measured' | 'clock' | 'none';
-  /** Default: standard error, so that what is written to standard output stays clean. */
+  /** Default: stderr, which keeps stdout clean. */
   readonly stream?: NodeJS.WritableStream & { readonly isTTY?: boolean };
-  /** Milliseconds that never go back. */
+  /** A monotonic clock in milliseconds. */
   readonly nowMs?: () => number;
 }
 
 interface ProgressState {
   readonly done: number;
-  /** How many were found; left out where none are counted. */
+  /** Anomalies found so far; omit to show no count. */
   readonly anomalies?: number;
-  /** What is being done: `healing`. */
+  /** The current activity, e.g. `healing`. */
   readonly note?: string;
 }
 
-/** Between two lines where there is no terminal. */
+/** Interval between lines if the stream is not a terminal. */
 const LINE_EVERY_MS = 10_000;
-/** The first column, and nothing in the line (ECMA-48). */
+/** Moves to the first column and erases the line (ECMA-48). */
 const CLEAR_LINE = '\r\u001b[2K';
-/** Until then nobody can say how long it takes. */
+/** No remaining time is estimated before this much has elapsed. */
 const ETA_AFTER_MS = 2_000;
 
 export class Progress {
@@ -51,7 +51,7 @@ export class Progress {
       this.#bar.start(options.total, 0, { text: this.line() });
     } else {
       this.#timer = setInterval(() => stream.write(`${this.line()}\n`), LINE_EVERY_MS);
-      // A run that is over must not wait for its next line.
+      // The timer must not keep a finished run alive.
       this.#timer.unref();
     }
   }
@@ -61,13 +61,13 @@ export class Progress {
     this.#bar?.update(state.done, { text: this.line() });
   }
 
-  /** Writes to where the bar may be: its line is cleared first; its next frame is drawn below. */
+  /** Clears the bar's line and calls `write`. The bar is redrawn below the output. */
   aside(write: () => void): void {
     if (this.#bar !== undefined) (this.#options.stream ?? process.stderr).write(CLEAR_LINE);
     write();
   }
 
-  /** Takes the bar away. Idempotent. */
+  /** Removes the bar. Idempotent. */
   stop(): void {
     this.#bar?.stop();
     clearInterval(this.#timer);
@@ -103,7 +103,8 @@ function newBar(stream: NodeJS.WritableStream): SingleBar {
     barCompleteChar: '=',
     barIncompleteChar: ' ',
     clearOnComplete: true,
-    // It cuts lines at the edge; otherwise it would tell the terminal to, and not take that back after Ctrl-C.
+    // Makes the library truncate long lines. Otherwise it disables the terminal's wrapping, and does not restore it
+    // after Ctrl-C.
     linewrap: true,
     hideCursor: false,
     gracefulExit: false,

@@ -9,7 +9,7 @@ import type { RunResult } from './types.js';
 const broken = fixture({ broken: true });
 const occurrences = (text: string, part: string | RegExp): number => text.split(part).length - 1;
 
-/** Tags that are open when others close, or that never close. */
+/** Tags that are misnested or never closed. */
 function unbalanced(page: string): string[] {
   const empty = new Set(['meta', 'link']);
   const wrong: string[] = [];
@@ -32,10 +32,10 @@ describe('numbers', () => {
     [3_250, '3.25 s'],
     [125_000, '2 min 5 s'],
     [3_840_000, '1 h 4 min'],
-    [Number.POSITIVE_INFINITY, 'for ever'],
+    [Number.POSITIVE_INFINITY, 'forever'],
   ])('%d ms is %s', (ms, text) => expect(duration(ms)).toBe(text));
 
-  it('are as readers want them', () => {
+  it('are formatted readably', () => {
     expect([0.314, 24.39, 1234.5].map(ratio)).toEqual(['0.31', '24.4', '1,235']);
     expect(plain({ a: null, b: [[1], 'x'] })).toBe('a nothing, b [[1] x]');
   });
@@ -55,17 +55,17 @@ describe('report', () => {
     expect(unbalanced(page)).toEqual([]);
   });
 
-  it('tells each anomaly with its operations', () => {
+  it('shows each anomaly with its operations', () => {
     const page = renderReport(broken);
     expect(occurrences(page, '<article>')).toBe(2);
     expect(page).toContain('members differ at revision 512');
     expect(page).toContain('<td>read [r1 nothing] → [r0 1]</td>');
-    expect(page).toContain('<td>write [r0 2] (info: no answer)</td>');
+    expect(page).toContain('<td>write [r0 2] (info: no response)</td>');
     expect(occurrences(page, /class="(?:ok|info) hit" width/)).toBe(6);
     expect(unbalanced(page)).toEqual([]);
   });
 
-  it('lets nothing of a run become markup, and asks for nothing from anywhere', () => {
+  it('escapes all data of a run, and loads no external resources', () => {
     const hostile = `</style></title><script>alert(1)</script><img src=x onerror="alert('2')">"'`;
     const known = /^(ok|fail|info|invoke|sim|n\d|leader|follower|candidate|down|frozen|unknown)$/;
     const taint = (value: unknown): unknown => {
@@ -81,7 +81,7 @@ describe('report', () => {
     expect(unbalanced(page)).toEqual([]);
   });
 
-  it('stays small when a run is long, and draws what anomalies name', () => {
+  it('stays small for a long run, but draws the operations involved in anomalies', () => {
     const page = renderReport(fixture({ broken: true, operations: 20_000 }));
     expect(page.length).toBeLessThan(2_000_000);
     const bars = occurrences(page, /class="(?:ok|info)(?: hit)?" width/);
@@ -89,7 +89,7 @@ describe('report', () => {
     expect(occurrences(page, /class="(?:ok|info) hit" width/)).toBe(6);
   });
 
-  it('takes values of every shape, and a run that never began', () => {
+  it('handles values of every shape, and a run that never started', () => {
     const values: Json[] = [null, 7, 'x', [], {}, [[]], [null], ['k', [1, 2]], { a: [1, { b: null }] }];
     const history = values.flatMap((value, i) => {
       const event = { process: i, f: 'read', value, timeNs: i };
@@ -104,8 +104,8 @@ describe('report', () => {
     for (const page of [odd, nothing]) expect(page).not.toMatch(/NaN|undefined|Infinity|\[object/);
   });
 
-  it('survives storing: what JSON makes of a run gives the same page', () => {
-    const faults = [{ kind: 'isolate', startMs: 10, endMs: Number.POSITIVE_INFINITY, what: 'for ever' }];
+  it('is identical after a JSON round trip of the run', () => {
+    const faults = [{ kind: 'isolate', startMs: 10, endMs: Number.POSITIVE_INFINITY, what: 'forever' }];
     const run = { ...broken, faults };
     expect(renderReport(JSON.parse(JSON.stringify(run)) as RunResult)).toBe(renderReport(run));
   });

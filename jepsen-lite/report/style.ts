@@ -1,4 +1,4 @@
-/** The text says what colours say, too. */
+/** The report's stylesheet. Everything that a colour conveys is also available as text. */
 export const STYLE = `
 :root { color-scheme: light dark; --fg: light-dark(#1b1f24, #e4e8ed); --rule: light-dark(#d5dae0, #38424d); }
 body { max-width: 1400px; margin: 0 auto; padding: 1rem; font: 15px/1.5 system-ui, sans-serif; color: var(--fg); overflow-wrap: anywhere; }

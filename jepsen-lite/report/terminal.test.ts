@@ -5,7 +5,7 @@ import { summary } from './terminal.js';
 const broken = fixture({ broken: true });
 
 describe('summary', () => {
-  it('of a run without anomalies says so, how much was done, and nothing else', () => {
+  it('of a valid run shows only the verdict and statistics', () => {
     const text = summary(fixture());
     expect(text.split('\n')[0]).toBe('seed 4  ✓ valid');
     expect(text).toContain('30 s, simulated in 1.23 s: 24.4 times as fast as real time');
@@ -27,7 +27,7 @@ describe('summary', () => {
     expect(text.trimEnd().endsWith('again: npx jepsen-lite replay 4')).toBe(true);
   });
 
-  it('breaks long lines', () => {
+  it('wraps long lines', () => {
     const message = Array.from({ length: 200 }, (_, i) => `word${i}`).join(' ');
     const lines = summary({ ...broken, failures: [message] }, { width: 60 }).split('\n');
     const told = lines.filter((line) => line.startsWith('  word'));
@@ -36,7 +36,7 @@ describe('summary', () => {
     expect(told.join(' ').match(/word\d+/g)).toHaveLength(200);
   });
 
-  it('has colours only when asked, and lets no control character through', () => {
+  it('uses colours only on request, and strips control characters', () => {
     const esc = '\u001b';
     const hostile = { ...broken, title: `a${esc}[2Jb`, failures: [`x${esc}]0;y\u0007\nz\u009b31m`] };
     expect(summary(hostile)).not.toContain(esc);

@@ -1,4 +1,4 @@
-// A run in a few lines, for a terminal.
+// A short summary of a run for the terminal.
 
 import Table from 'cli-table3';
 import { counted } from './format.js';
@@ -8,7 +8,7 @@ import { anomalyCount, type Overall, outcomes, outcomeText, overall, speed, stat
 interface SummaryOptions {
   /** Default false. */
   readonly colours?: boolean;
-  /** Where long lines are broken. Default 100. */
+  /** Column at which lines wrap. Default 100. */
   readonly width?: number;
 }
 
@@ -41,7 +41,7 @@ function facts(result: RunResult): string {
 }
 
 const HEADS = ['workload', 'checker', 'verdict', 'operations', 'checked'];
-/** Of the last column. */
+/** Minimum width of the last column. */
 const LEAST_WIDTH = 24;
 
 function table(result: RunResult, sign: (verdict: Overall) => string, width: number): string {
@@ -69,11 +69,11 @@ function table(result: RunResult, sign: (verdict: Overall) => string, width: num
   return made.toString();
 }
 
-/** Without colours. */
-// biome-ignore lint/suspicious/noControlCharactersInRegex: colours begin with one
+/** Length of the text without colour escape sequences. */
+// biome-ignore lint/suspicious/noControlCharactersInRegex: colour sequences begin with ESC
 const lengthOf = (text: string): number => text.replace(/\u001b\[\d+m/g, '').length;
 
-/** What is wrong, line by line. */
+/** The lines that list failures and anomalies. */
 function findings(result: RunResult, width: number, bold: (text: string) => string): string[] {
   const lines = result.failures.flatMap((failure) => [bold('cluster'), indent(oneLine(failure), width)]);
   for (const { name, verdicts } of result.workloads) {
@@ -91,8 +91,8 @@ function findings(result: RunResult, width: number, bold: (text: string) => stri
   return lines.length === 0 ? [] : ['', ...lines, ''];
 }
 
-/** Control characters could do anything to a terminal. */
-// biome-ignore lint/suspicious/noControlCharactersInRegex: these are what must not get there
+/** Replaces control characters, which a terminal would interpret, with spaces. */
+// biome-ignore lint/suspicious/noControlCharactersInRegex: these are the characters to remove
 const oneLine = (text: string): string => text.replace(/[\u0000-\u001f\u007f-\u009f]+/g, ' ');
 
 function indent(text: string, width: number): string {

@@ -1,18 +1,18 @@
 import type { Verdict } from '../checkers/types.js';
 import type { History } from '../history/types.js';
 
-/** A fault as it was carried out. */
+/** A fault as it was actually injected. */
 export interface FaultBand {
   readonly kind: string;
   readonly startMs: number;
   readonly endMs: number;
-  /** Whom it hit and how, for a reader: `n2 from n1, n3`. */
+  /** Description of the fault's target, e.g. `n2 from n1, n3`. */
   readonly what: string;
 }
 
 export type NodeRole = 'down' | 'follower' | 'candidate' | 'leader' | 'frozen';
 
-/** A node's state from here on. */
+/** A node's role and term from `atMs` on. */
 export interface NodeChange {
   readonly atMs: number;
   readonly node: string;
@@ -26,7 +26,7 @@ export interface WorkloadResult {
   readonly verdicts: readonly Verdict[];
 }
 
-/** Everything about one run, simulated or real: what reports are made of. Plain JSON. */
+/** The complete result of a simulated or real run, from which reports are rendered. Plain JSON. */
 export interface RunResult {
   readonly mode: 'sim' | 'real';
   /** `seed 42`, or the time of a real run. */
@@ -36,13 +36,13 @@ export interface RunResult {
   readonly workloads: readonly WorkloadResult[];
   readonly faults: readonly FaultBand[];
   readonly nodeChanges: readonly NodeChange[];
-  /** Of the cluster itself: a node that stopped by itself, members that differ, no progress after healing. */
+  /** Failures other than checker anomalies: an unexpected node exit, diverged members, no progress after healing. */
   readonly failures: readonly string[];
-  /** Length of the run by its own clock. */
+  /** Length of the run by its own (possibly simulated) clock. */
   readonly runMs: number;
-  /** By the wall clock. */
+  /** Wall-clock duration. */
   readonly realMs: number;
   readonly valid: boolean;
-  /** The command that runs it again. */
+  /** The command that repeats the run. */
   readonly again: string;
 }

@@ -1,10 +1,10 @@
-// What a run as a whole has shown.
+// The overall verdict and statistics of a run.
 
 import type { Verdict } from '../checkers/types.js';
 import { count, duration, plain, ratio } from './format.js';
 import type { RunResult } from './types.js';
 
-/** What became of an operation. */
+/** The possible outcomes of an operation. */
 export const OUTCOMES = ['ok', 'fail', 'info'] as const;
 type Outcome = (typeof OUTCOMES)[number];
 
@@ -22,11 +22,11 @@ export const verdictOf = ({ valid }: Verdict): Overall =>
 
 /** `30 s, simulated in 1.2 s: 25 times as fast as real time`. */
 export function speed({ mode, runMs, realMs }: RunResult): string {
-  if (mode === 'real') return `${duration(runMs)} with real processes, ${duration(realMs)} with all preparation`;
+  if (mode === 'real') return `${duration(runMs)} with real processes, ${duration(realMs)} including setup`;
   return `${duration(runMs)}, simulated in ${duration(realMs)}: ${ratio(runMs / Math.max(1, realMs))} times as fast as real time`;
 }
 
-/** How many operations ended how; those that were never answered are unknown. */
+/** Counts operations by outcome. Operations that never completed count as `info`. */
 export function outcomes({ workloads }: RunResult, workload?: number): Record<Outcome | 'all', number> {
   const counts = { all: 0, ok: 0, fail: 0, info: 0 };
   const chosen = workload === undefined ? workloads : workloads.slice(workload, workload + 1);
@@ -49,6 +49,6 @@ export const statsText = ({ stats }: Verdict): string =>
     .map(([name, value]) => `${plain(name)} ${typeof value === 'number' ? count(value) : plain(value)}`)
     .join(', ');
 
-/** All of them, also those that are counted and not listed. */
+/** The total number of anomalies, including those that the verdict does not list. */
 export const anomalyCount = ({ stats, anomalies }: Verdict): number =>
   Math.max(anomalies.length, stats['anomalies'] ?? 0);

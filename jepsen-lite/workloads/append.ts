@@ -4,7 +4,7 @@ import type { Json } from '../history/types.js';
 import { NoEffect, operate, textOf, workload } from './operate.js';
 import type { Random } from './types.js';
 
-/** Keys in use at one time; after so many appends another takes a key's place. */
+/** Number of keys in use at a time. A key is replaced by a fresh one after `APPENDS_MAX` appends. */
 const KEYS = 4;
 const APPENDS_MAX = 24;
 
@@ -45,12 +45,12 @@ function generator(random: Random): () => Micro[] {
     });
 }
 
-/** Each in an extent of its own: with several partitions they lie in several. */
+/** Each key has its own first segment, so the keys spread over the partitions. */
 const keyOf = (name: string): string => `append-${name}/list`;
 const listOf = (kv: KeyValue | undefined): number[] =>
   kv === undefined ? [] : (JSON.parse(textOf(kv.value)) as number[]);
 
-/** In one transaction. */
+/** Reads the keys in one transaction. */
 async function read(kv: Kv, names: readonly string[]): Promise<(KeyValue | undefined)[]> {
   const { responses } = await kv
     .txn()
@@ -67,7 +67,7 @@ async function readAll(kv: Kv, micros: readonly Micro[]): Promise<Json> {
   return micros.map(([kind, key], i) => [kind, key, listOf(found[i])]);
 }
 
-/** Reads first, then writes what it made of that unless something has changed meanwhile. */
+/** Reads the lists, then writes the appended lists if none of the keys has changed in between. */
 async function readAndWrite(kv: Kv, micros: readonly Micro[]): Promise<Json> {
   const names = [...new Set(micros.map(([, key]) => key))];
   const found = await read(kv, names).catch((error: Error) => {

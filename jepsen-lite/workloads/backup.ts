@@ -1,4 +1,4 @@
-// Snapshots of the whole cluster, taken while money moves between its partitions.
+// Takes cluster snapshots during cross-partition bank transfers.
 
 import { type Client, EventType, type KeyValue } from '../../src/client/index.js';
 import { SnapshotReader } from '../../src/kv/snapshot/file.js';
@@ -9,24 +9,24 @@ import { Accounts } from './bank.js';
 import { lastWorker, NoEffect, operate, settled, workload } from './operate.js';
 import type { World } from './types.js';
 
-/** A snapshot that takes longer is given up. */
+/** Timeout of a snapshot. */
 const SNAPSHOT_MS = 12_000;
-/** Snapshots that are compared with the cluster's own history at the end. */
+/** Maximum number of snapshots compared with the cluster's history at the end. */
 const COMPARED_MAX = 8;
-/** Behind those of all workers. */
+/** First process number for the final comparisons, above those of all workers. */
 const LAST_PROCESS = 10_000;
 
 interface Saved {
   readonly revision: number;
-  /** The member had lost its majority: it gave what it had. */
+  /** The member had no quorum and sent its local state, which may be stale. */
   readonly unconfirmed: boolean;
-  /** Of the accounts, by key: what was live at that revision. */
+  /** The account keys that were live at that revision. */
   readonly live: ReadonlyMap<string, KeyValue>;
 }
 
 export const backup = workload(
   'backup',
-  'transfers between accounts, and snapshots of the cluster: each is the cluster at one revision',
+  'transfers between accounts, and snapshots of the cluster: each matches the cluster at one revision',
   4,
   (world, clients) => {
     const accounts = new Accounts(world, 'backup-');
@@ -61,7 +61,7 @@ export const backup = workload(
   },
 );
 
-/** A snapshot is a read of all accounts. */
+/** Presents a snapshot to the bank checker as a read of all accounts. */
 function asRead({ f, type, value }: { f: string; type: string; value: Json }): { f: string; value: Json } {
   if (f !== 'backup') return { f, value };
   return { f: 'read', value: type === 'ok' ? (value as { balances: Json }).balances : null };
@@ -72,7 +72,7 @@ async function save(world: World, { maintenance }: Client, prefix: string): Prom
   void world.sleep(SNAPSHOT_MS).then(() => late.abort());
   const file = new SnapshotReader('the snapshot', maintenance.snapshot({ signal: late.signal }));
   const live = new Map<string, KeyValue>();
-  /** Keys that came from another partition, and in which revision. */
+  /** Per key, the revision at which it migrated from another partition. */
   const arrived = new Map<string, number>();
   let [revision, unconfirmed] = [0, false];
   for await (const { head, events } of file.blocks()) {
@@ -83,14 +83,14 @@ async function save(world: World, { maintenance }: Client, prefix: string): Prom
       if (type === EventType.PUT) {
         live.set(key, kv);
         arrived.set(key, came);
-        // Where it went may have been told before that it went there.
+        // The snapshot may list a key's arrival in its new partition before its deletion from the old one.
       } else if (came === 0 || arrived.get(key) !== came) live.delete(key);
     }
   }
   return { revision, unconfirmed, live };
 }
 
-/** Keys that are not the same in both. */
+/** The keys that differ between the snapshot and the cluster. */
 function differing(live: ReadonlyMap<string, KeyValue>, kvs: readonly KeyValue[]): string[] {
   const shown = ({ createRevision, modRevision, version, lease, value }: KeyValue): string =>
     `${createRevision} ${modRevision} ${version} ${lease} ${Buffer.from(value).toString('latin1')}`;

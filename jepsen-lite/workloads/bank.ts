@@ -6,10 +6,10 @@ import type { Worker, World } from './types.js';
 const ACCOUNTS = 6;
 const FIRST_BALANCE = 100;
 
-/** What they hold together never changes. */
+/** Bank accounts whose total balance never changes. */
 export class Accounts {
   readonly #world: World;
-  /** Each account is an extent of its own: with several partitions they lie in several. */
+  /** Key prefix. Each account is hashed separately, so the accounts spread over the partitions. */
   readonly prefix: string;
   readonly #names = Array.from({ length: ACCOUNTS }, (_, i) => `a${i}`);
 
@@ -31,7 +31,7 @@ export class Accounts {
     return Object.fromEntries(entries);
   }
 
-  /** The operation `transfer` {from, to, amount}, answered with its revision as well. */
+  /** Runs and records a `transfer` {from, to, amount}. The result also has its revision. */
   async transfer(worker: Worker, { kv }: Client): Promise<void> {
     const { random } = this.#world;
     const [from, to] = [this.#names[random.below(ACCOUNTS)] as string, this.#names[random.below(ACCOUNTS)] as string];

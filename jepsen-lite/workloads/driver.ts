@@ -1,4 +1,4 @@
-// One workload in one run: lets its workers do one operation after another until they are told to stop.
+// Drives one workload in one run: each worker performs operations in a loop until stopped.
 
 import type { WorkloadResult } from '../report/types.js';
 import type { Worker, Workload, WorkloadRun, World } from './types.js';
@@ -38,13 +38,16 @@ export class Driver {
     }
   }
 
-  /** Resolves when the operations under way have ended. */
+  /** Resolves once the operations in flight have ended. */
   async stop(): Promise<void> {
     this.#stopped = true;
     await Promise.all(this.#loops);
   }
 
-  /** `onMistake`: of the workload itself; then the run says nothing about the cluster. */
+  /**
+   * Checks the history. Calls `onMistake` if the workload itself threw, in which case the run proves nothing about the
+   * cluster.
+   */
   judge(onMistake: (why: string) => void): WorkloadResult {
     if (this.#error !== undefined) onMistake(`workload ${this.#name}: ${this.#error.stack}`);
     const history = this.#world.recorder.events;

@@ -5,8 +5,8 @@ import { allAreFree, isToldOfLosses, Place, takeTurn } from './turns.js';
 import type { Worker, Workload } from './types.js';
 
 const WORKERS = 5;
-/** Of the workers: ask who leads instead of standing for election. */
-const ASKING = 1;
+/** Number of workers that query the leader instead of campaigning. */
+const QUERYING = 1;
 const ELECTIONS = ['e0', 'e1'];
 const OBSERVERS = 2;
 const OBSERVING = 20_000;
@@ -21,7 +21,7 @@ export const election: Workload = {
     const end = new AbortController();
     let campaigns = 0;
 
-    /** Until the end, whatever happens to connections and members. */
+    /** Observes an election until the run ends, retrying after any error. */
     const observe = async (observer: number, name: string, client: Client): Promise<void> => {
       const { signal } = end;
       while (!signal.aborted) {
@@ -37,7 +37,7 @@ export const election: Workload = {
       }
     };
 
-    const ask = async (worker: Worker, name: string): Promise<void> => {
+    const queryLeader = async (worker: Worker, name: string): Promise<void> => {
       const { client } = places[worker.number] as Place;
       await operate(world, worker, 'leader', { election: name }, 'read', async () => {
         const { header, kvs } = await client.kv.prefix(`${name}/`, { sortBy: 'CREATE', order: 'ascend', limit: 1 });
@@ -55,7 +55,7 @@ export const election: Workload = {
       },
       async step(worker) {
         const name = ELECTIONS[world.random.below(ELECTIONS.length)] as string;
-        if (worker.number < ASKING) return ask(worker, name);
+        if (worker.number < QUERYING) return queryLeader(worker, name);
         const place = places[worker.number] as Place;
         const session = await place.session();
         if (session === undefined) return;

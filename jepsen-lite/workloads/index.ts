@@ -13,7 +13,7 @@ import { snapshot } from './snapshot.js';
 import type { Workload } from './types.js';
 import { cells, watch } from './watch.js';
 
-/** What plans pick from. */
+/** The workloads that plans normally choose from. */
 export const USUAL_WORKLOADS: readonly Workload[] = [
   register,
   append,
@@ -27,7 +27,7 @@ export const USUAL_WORKLOADS: readonly Workload[] = [
   watch,
 ];
 
-/** Drawn apart, in a share of the plans: what came later changes no plan that there was. */
+/** Chosen by a separate draw in a fraction of the plans, so that adding one does not change existing seeds' plans. */
 export const LATER_WORKLOADS: readonly Workload[] = [
   snapshot,
   backup,
@@ -38,10 +38,10 @@ export const LATER_WORKLOADS: readonly Workload[] = [
   past,
 ];
 
-/** Workloads whose promises must hold under every fault. */
+/** Workloads whose guarantees must hold under every fault. */
 export const WORKLOADS: readonly Workload[] = [...USUAL_WORKLOADS, ...LATER_WORKLOADS];
 
-/** All of them, also those that are expected to fail, and one for plans in which routing rules change. */
+/** All workloads, including one that is expected to fail and one for plans that change routing rules. */
 export const ALL_WORKLOADS: readonly Workload[] = [...WORKLOADS, cells, unfencedLock];
 
 export function workloadNamed(name: string): Workload {

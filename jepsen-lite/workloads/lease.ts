@@ -7,31 +7,31 @@ import type { Worker } from './types.js';
 const WORKERS = 5;
 const TTL_SECONDS = 2;
 const TTL_MS = TTL_SECONDS * 1_000;
-/** Of the renewals, those that come about when the lease ends. */
+/** Fraction of renewals that are sent around the time the lease expires. */
 const LAST_MOMENT = 0.15;
-/** How much clocks may differ in rate within the bound that is promised: two of them, both ways. */
+/** Maximum rate difference between two clocks that drift in opposite directions within the supported bound. */
 const RATE_BOUND = 0.045;
-/** After the last possible renewal, healed: a new leader grants a full TTL, elections take their time. */
+/** Time allowed for expiry after healing: elections take time, and a new leader restarts the full TTL. */
 const SLACK_MS = 12_000;
-/** How many different places its keys go to, besides the first: partitions, if there are several. */
+/** Number of key prefixes for a lease's additional keys, which spread them over the partitions. */
 const PLACES = 6;
-/** One in so many of these keys comes with another one elsewhere, in one transaction. */
+/** Every n-th additional key is written in one transaction with a key under another prefix. */
 const PAIRED_EVERY = 3;
 
-/** What a worker does with its present lease. */
+/** A worker's current lease. */
 interface Held {
   readonly id: bigint;
-  /** Those whose attachment was tried, and of them those that were attached. */
+  /** All keys whose attachment was attempted; `attached` has the acknowledged ones. */
   readonly keys: string[];
   readonly attached: string[];
-  /** Renewals and looks that are still to come; then it lets the lease run out, or revokes it. */
+  /** Renewals and reads left before the worker revokes the lease or lets it expire. */
   left: number;
   over: boolean;
 }
 
 export const lease = workload(
   'lease',
-  'leases with keys are kept alive, revoked, or let run out: never early, and their keys go with them',
+  'leases with keys are kept alive, revoked, or left to expire: never early, and their keys are deleted',
   WORKERS,
   (world, clients) => {
     const { random } = world;
@@ -70,7 +70,7 @@ export const lease = workload(
       return attached !== undefined;
     };
 
-    /** Also to the lease of another worker, who may be ending it right now. */
+    /** Attaches a key to the worker's own lease or to another worker's, which may be ending right now. */
     const attachSomewhere = async (worker: Worker, own: Held): Promise<void> => {
       const other = present[random.below(WORKERS)];
       const held = random.float() < 0.4 && other !== undefined ? other : own;
@@ -82,7 +82,7 @@ export const lease = workload(
 
     const keepAlive = async (worker: Worker, held: Held): Promise<void> => {
       const input = { lease: String(held.id) };
-      // At the last moment, now and then: while the end is being decided.
+      // Occasionally renew at the last moment, to race with the expiry.
       if (random.float() < LAST_MOMENT) await world.sleep(TTL_MS - 150 + random.below(300));
       let ttlMs: number | undefined;
       await operate(world, worker, 'keepalive', input, 'write', async () => {
@@ -94,7 +94,7 @@ export const lease = workload(
       held.over = true;
     };
 
-    const look = async (worker: Worker, held: Held, key: string, final = false): Promise<void> => {
+    const checkKey = async (worker: Worker, held: Held, key: string, final = false): Promise<void> => {
       const input = { lease: String(held.id), key, ...(final && { final }) };
       await operate(world, worker, 'check', input, 'read', async () => {
         const isPresent = (await clientOf(worker).kv.get(key)) !== undefined;
@@ -102,10 +102,10 @@ export const lease = workload(
         return { ...input, present: isPresent };
       });
     };
-    const lookAtAny = (worker: Worker, held: Held): Promise<void> =>
-      look(worker, held, held.attached[random.below(held.attached.length)] as string);
+    const checkAnyKey = (worker: Worker, held: Held): Promise<void> =>
+      checkKey(worker, held, held.attached[random.below(held.attached.length)] as string);
 
-    /** Sometimes revokes it; else looks on while it runs out. */
+    /** Stops renewing the lease, and sometimes revokes it. Otherwise later steps read its keys until it expires. */
     const letGo = async (worker: Worker, held: Held): Promise<void> => {
       held.over = true;
       if (random.float() > 0.3) return;
@@ -126,19 +126,21 @@ export const lease = workload(
         const held = present[worker.number];
         if (held === undefined) await grant(worker);
         else if (random.float() < 0.3) await attachSomewhere(worker, held);
-        else if (held.left-- > 0) await (random.float() < 0.5 ? keepAlive : lookAtAny)(worker, held);
-        else await (held.over ? lookAtAny : letGo)(worker, held);
+        else if (held.left-- > 0) await (random.float() < 0.5 ? keepAlive : checkAnyKey)(worker, held);
+        else await (held.over ? checkAnyKey : letGo)(worker, held);
         await world.sleep(random.below(250));
       },
-      /** Nobody renews any more: all of them end, and no key stays. */
+      /** Without renewals, all leases must expire and all their keys must disappear. */
       async finish() {
         await world.sleep(SLACK_MS + TTL_MS);
         for (const [i, held] of all.entries()) {
-          for (const key of held.keys) await look({ ...lastWorker(10_000 + i), number: i % WORKERS }, held, key, true);
+          for (const key of held.keys)
+            await checkKey({ ...lastWorker(10_000 + i), number: i % WORKERS }, held, key, true);
         }
       },
       check(history) {
-        // With clocks beyond the bound nothing is promised about times; that keys go with their leases is.
+        // With drift beyond the bound, expiry times are not guaranteed, but keys must still be deleted with their
+        // lease.
         const rateBound = world.faults.has('wildDrift') ? 1 : RATE_BOUND;
         return [checkLease({ slackMs: SLACK_MS, rateBound })(history)];
       },

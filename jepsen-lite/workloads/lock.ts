@@ -1,21 +1,13 @@
-import type { CompareInit } from '../../proto/gen/rpc.js';
 import { type Client, op, type Session } from '../../src/client/index.js';
 import { checkCapacity, checkLock, type LockCheck } from '../checkers/lock.js';
 import { NoEffect, operate } from './operate.js';
 import { byKind, byService } from './service-lock.js';
-import { allAreFree, isToldOfLosses, type OpenSession, Place, type Turn, takeTurn } from './turns.js';
+import { allAreFree, type Holding, isToldOfLosses, type OpenSession, Place, takeTurn } from './turns.js';
 import type { Random, Worker, Workload, World } from './types.js';
-
-/** A lock that somebody holds; a HeldLock is one. */
-export interface Holding extends Turn {
-  readonly held: boolean;
-  guard(): CompareInit;
-  release(): Promise<void>;
-}
 
 export const lock = exclusive({
   name: 'lock',
-  what: 'locks with fencing tokens guard resources: no write of a former holder is taken',
+  what: 'locks with fencing tokens guard resources: no write of a former holder is accepted',
 });
 
 export const lockService = exclusive({
@@ -26,19 +18,19 @@ export const lockService = exclusive({
 
 export const sessionLock = exclusive({
   name: 'lock-session',
-  what: 'the same with leases below a second that end soon after their connection: others take over at once',
+  what: 'the same with short leases that expire soon after their connection closes',
   session: ({ lease }, random) => lease.session(0.3 + random.float(), { graceMs: 50 + random.below(300) }),
 });
 
 export const unfencedLock = exclusive({
   name: 'lock-unfenced',
-  what: 'the same without tokens: a holder that stood still overwrites what its successor did (expected to fail)',
+  what: 'the same without tokens: a paused holder overwrites the writes of its successor (expected to fail)',
   fenced: false,
 });
 
 export const sharedLock = shared(
   'lock-shared',
-  'locks that readers share, and semaphores: never more holders than may be',
+  'read-write locks and semaphores: holders never exceed the capacity',
   ({ lock: locks, semaphore }, { name, takes }, onlyTry, session, timeoutMs) => {
     const how = onlyTry ? 'tryAcquire' : 'acquire';
     if (name === 'permits') return semaphore[how](name, PERMITS, session, { timeoutMs });
@@ -48,7 +40,7 @@ export const sharedLock = shared(
 
 export const sharedLockService = shared(
   'lock-kinds',
-  "locks that readers share, and semaphores, by the server's own service for them",
+  "read-write locks and semaphores through the server's own lock service",
   (client, { name, takes }, onlyTry, session, timeoutMs) => {
     const kind = name === 'permits' ? 'SEMAPHORE' : takes === 1 ? 'SHARED' : 'EXCLUSIVE';
     return byKind(client, { name, kind, permits: PERMITS, onlyTry }, session, timeoutMs);
@@ -58,7 +50,7 @@ export const sharedLockService = shared(
 const places = (world: World, workers: number, open?: OpenSession): Place[] =>
   Array.from({ length: workers }, (_, i) => new Place(world, `c${i}`, open));
 
-/** Everybody has given up everything: each lock can be had. */
+/** Checks that each lock can be acquired after all holders have released it. */
 async function finish(world: World, all: readonly Place[], names: readonly string[]): Promise<void> {
   await allAreFree(world, names, async ({ lock: locks }, name, session, timeoutMs) => {
     const held = await locks.acquire(name, session, { timeoutMs });
@@ -67,33 +59,35 @@ async function finish(world: World, all: readonly Place[], names: readonly strin
   for (const place of all) place.abandon();
 }
 
-// ---- one holder, who writes to what the lock guards ----
+// ---- exclusive locks, whose holder writes to a guarded resource ----
 
 interface Style extends Pick<Workload, 'name' | 'what'> {
-  /** Resources compare tokens. Default true. */
+  /** Whether resources check fencing tokens. Default true. */
   readonly fenced?: boolean;
-  /** Default: by the client library. */
+  /** Default: the client library's lock. */
   acquire?(client: Client, name: string, session: Session, timeoutMs: number): Promise<Holding>;
-  /** Default: of etcd's kind. */
+  /** Default: an etcd-style session, which is not bound to its connection. */
   session?(client: Client, random: Random): Promise<Session>;
 }
 
 const WORKERS = 5;
 const LOCKS = ['lock0', 'lock1'];
-/** Most work is short; what takes longer than a lease is when a holder has to know that it lost its lock. */
+/** Work is usually short, but sometimes outlasts the lease, so that a holder has to notice a lost lock. */
 const workMs = (random: Random): number => (random.float() < 0.05 ? 200 + random.below(3_000) : 5 + random.below(60));
-/** How long a write to a resource outside is under way at most. What is further off is more often under way when its holder stops. */
-const AWAY_MS = { fenced: 10, unfenced: 60 };
+/**
+ * Maximum transit time of a write to an external resource. A longer one is more often in flight when its holder pauses.
+ */
+const TRANSIT_MS = { fenced: 10, unfenced: 60 };
 
 function exclusive({ name, what, fenced = true, acquire, session }: Style): Workload {
   const take = acquire ?? ((client, lock, its, timeoutMs) => client.lock.acquire(lock, its, { timeoutMs }));
   const create: Workload['create'] = (world) => {
     const { random } = world;
     const all = places(world, WORKERS, session && ((client) => session(client, random)));
-    /** Outside of the store: the newest token that each resource has seen, and how many writes it took. */
+    /** The external resources: the highest token that each has seen, and its number of accepted writes. */
     const resources = new Map(LOCKS.map((lock) => [lock, { newest: 0, order: 0 }]));
 
-    /** A resource that is a key of the store: the transaction compares the token. */
+    /** Writes to a resource that is a key in the store. The transaction checks the token. */
     const writeInStore = (worker: Worker, { client }: Place, lock: string, held: Holding) => {
       const input = { lock: `${lock} (key)`, token: held.token, fenced: true };
       return operate(world, worker, 'write', input, 'write', async () => {
@@ -104,11 +98,11 @@ function exclusive({ name, what, fenced = true, acquire, session }: Style): Work
       });
     };
 
-    /** A resource outside the store, some way off: the holder may stand still before its write arrives. */
+    /** Writes to an external resource after a delay, during which the holder may be paused. */
     const writeOutside = (worker: Worker, { machine }: Place, lock: string, { token }: Holding) => {
       const input = { lock, token, fenced };
       return operate(world, worker, 'write', input, 'write', async () => {
-        await world.machineSleep(machine, 1 + random.below(fenced ? AWAY_MS.fenced : AWAY_MS.unfenced));
+        await world.machineSleep(machine, 1 + random.below(fenced ? TRANSIT_MS.fenced : TRANSIT_MS.unfenced));
         const resource = resources.get(lock) as { newest: number; order: number };
         if (fenced && token < resource.newest) throw new NoEffect('stale token');
         resource.newest = Math.max(resource.newest, token);
@@ -151,30 +145,30 @@ function exclusive({ name, what, fenced = true, acquire, session }: Style): Work
   return { name, what, create };
 }
 
-// ---- several holders at a time ----
+// ---- shared locks and semaphores ----
 
 const SHARING = 6;
 const PERMITS = 2;
-/** More than there are readers. */
-const ROOM = 1_000;
+/** Capacity of the read-write lock; more than the number of readers. */
+const CAPACITY = 1_000;
 const WRITERS = 0.3;
 const TRIES = 0.25;
 
-/** What a worker wants: one of the permits of a semaphore, or a lock, alone or with others. */
-interface Wish {
+/** What a worker requests: a semaphore permit, or an exclusive or shared lock. */
+interface LockRequest {
   readonly name: string;
   readonly takes: number;
   readonly room: number;
 }
 
-function wishOf(random: Random): Wish {
+function randomRequest(random: Random): LockRequest {
   if (random.float() < 0.5) return { name: 'permits', takes: 1, room: PERMITS };
-  return { name: 'readers', takes: random.float() < WRITERS ? ROOM : 1, room: ROOM };
+  return { name: 'readers', takes: random.float() < WRITERS ? CAPACITY : 1, room: CAPACITY };
 }
 
 type Acquire = (
   client: Client,
-  wish: Wish,
+  request: LockRequest,
   onlyTry: boolean,
   session: Session,
   timeoutMs: number,
@@ -191,13 +185,13 @@ function shared(name: string, what: string, acquire: Acquire): Workload {
         const place = all[worker.number] as Place;
         const session = await place.session();
         if (session === undefined) return;
-        const wish = wishOf(random);
-        const { takes, room } = wish;
+        const request = randomRequest(random);
+        const { takes, room } = request;
         await takeTurn(world, worker, {
           functions: ['acquire', 'release'],
-          of: { lock: wish.name },
+          of: { lock: request.name },
           asked: { takes, room },
-          take: (timeoutMs) => acquire(place.client, wish, random.float() < TRIES, session, timeoutMs),
+          take: (timeoutMs) => acquire(place.client, request, random.float() < TRIES, session, timeoutMs),
           work: () => world.machineSleep(place.machine, 5 + random.below(100)),
           giveUp: (held) => held.release(),
         });

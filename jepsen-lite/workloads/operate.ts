@@ -1,11 +1,11 @@
-// One operation of a history: asked, carried out, and told what became of it.
+// Runs an operation and records its invocation and outcome in the history.
 
 import type { Client } from '../../src/client/index.js';
 import { Code, RpcError } from '../../src/errors.js';
 import type { Json } from '../history/types.js';
 import type { Worker, Workload, WorkloadRun, World } from './types.js';
 
-/** Codes of answers that say that nothing happened. */
+/** Status codes that guarantee that the request had no effect. */
 const REFUSALS: ReadonlySet<Code> = new Set<Code>([
   Code.invalidArgument,
   Code.notFound,
@@ -18,15 +18,15 @@ const REFUSALS: ReadonlySet<Code> = new Set<Code>([
   Code.unauthenticated,
 ]);
 
-/** Thrown by a workload: the operation had no effect, for a reason of its own (a comparison did not hold, say). */
+/** Thrown by a workload when it knows that the operation had no effect, e.g. after a failed comparison. */
 export class NoEffect extends Error {}
 
-/** `read`: an error means that nothing is known and nothing happened. `write`: it may have happened. */
+/** How errors are recorded: a failed `read` had no effect, whereas a failed `write` may have been applied. */
 type Effect = 'read' | 'write';
 
 /**
- * Records `f` with `input`, runs `call`, and records its answer. Resolves to the answer, or undefined
- * when there is none. Rejects only for mistakes of our own.
+ * Records the invocation of `f` with `input`, runs `call`, and records the outcome. Resolves to the result, or
+ * undefined on failure. Rejects only on unexpected errors, which are bugs in the workload.
  */
 export async function operate(
   world: World,
@@ -56,7 +56,7 @@ function hadNoEffect(error: unknown): boolean {
   return error instanceof RpcError && (error.retryable || REFUSALS.has(error.code));
 }
 
-/** Something that was seen, rather than asked for: begins and ends at one moment. */
+/** Records an observation as an operation that begins and ends at the same instant. */
 export function observed(world: World, process: number, f: string, value: Json): void {
   world.recorder.add('invoke', process, f, value);
   world.recorder.add('ok', process, f, value);
@@ -66,8 +66,8 @@ const TRIES = 5;
 const PAUSE_MS = 500;
 
 /**
- * For what a workload does at its end and does not record: a node that is still catching up may leave the
- * outcome of one call open, but not of all of them.
+ * Retries an unrecorded call at the end of a workload. A node that is still catching up may fail one attempt, but not
+ * all.
  */
 export async function settled<T>(world: Pick<World, 'sleep'>, call: () => Promise<T>): Promise<T> {
   for (let tried = 1; ; tried++) {
@@ -85,7 +85,7 @@ type Usual = Partial<Pick<WorkloadRun, 'prepare' | 'finish'>> &
     step(worker: Worker, client: Client): Promise<unknown>;
   };
 
-/** A workload with a client for each worker, and nothing to prepare or to finish unless `create` says so. */
+/** Defines a workload with one client per worker. `prepare` and `finish` default to no-ops. */
 export function workload(
   name: string,
   what: string,
@@ -106,7 +106,7 @@ export function workload(
   };
 }
 
-/** For the last reads, behind all workers. */
+/** A worker for the final reads, with a process number above those of all regular workers. */
 export const lastWorker = (process = 10_000): Worker => ({ number: 0, process, retire: () => {} });
 
 export const textOf = (bytes: Uint8Array | undefined): string => Buffer.from(bytes ?? []).toString();

@@ -3,15 +3,15 @@ import { operate, textOf, workload } from './operate.js';
 
 const KEYS = 12;
 const PREFIX = 'past-';
-/** About as far back as compactions go. */
+/** Maximum age of a read in revisions; roughly the history that compactions keep. */
 const BACK_MAX = 50;
 
 export const past = workload(
   'past',
-  'reads of many keys at revisions that are about to be compacted: they show all that there was, or are refused',
+  'reads of many keys at revisions that are about to be compacted: they are complete or rejected',
   5,
   (world) => {
-    /** The highest revision that anybody was told. */
+    /** The highest acknowledged revision. */
     let newest = 0;
     return {
       step(worker, { kv }) {

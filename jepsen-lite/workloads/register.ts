@@ -14,7 +14,7 @@ export const register = workload(
     return {
       async step(worker, { kv }) {
         const name = `r${random.below(KEYS)}`;
-        // With several partitions: a routing rule of its own can move each of them.
+        // With several partitions, the extra segment lets a routing rule move each key separately.
         const key = world.partitions > 1 ? `register/${name}/v` : `register/${name}`;
         const dice = random.float();
         if (dice < 0.4) {

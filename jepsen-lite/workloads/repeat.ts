@@ -6,11 +6,11 @@ import type { Workload } from './types.js';
 
 const WORKERS = 5;
 const CHAINS = 3;
-/** Of the writes, those that take two keys, which with several partitions mostly lie in two. */
+/** The chain whose writes update two keys, which usually lie in different partitions if there are several. */
 const PAIRED_CHAIN = 0;
-/** A process that repeats what another one began needs a while to learn of it. */
+/** Delay before the retry, because a process that retries another's write takes a while to learn of it. */
 const REPEATED_AFTER_MS = 300;
-/** One in so many writes of that chain is one that must not happen. */
+/** Every n-th write to the paired chain has a false condition and must not be applied. */
 const REFUSED_EVERY = 4;
 
 const keyOf = (chain: number): string => `repeat-${chain}/x`;
@@ -19,12 +19,15 @@ const shownBy = (kv: { readonly value: Uint8Array } | undefined): string | null 
 
 export const repeat: Workload = {
   name: 'repeat',
-  what: 'writes that the library repeats until their outcome is known, each of which tells what it replaced: none takes effect twice',
+  what: 'writes that the library retries until their outcome is known: none is applied twice',
   create(world) {
     const clients = Array.from({ length: WORKERS }, (_, i) => world.client(`c${i}`, { retryWrites: true }));
     let next = 0;
 
-    /** Its condition holds only when it is repeated: the first answer counts. The checker knows the value if it is ever there. */
+    /**
+     * Sends a transaction whose condition is false, makes the condition true, and retries with the same idempotency
+     * key. The first response must stand; the checker reports the value if it ever appears.
+     */
     const refused = async ({ kv }: Client, chain: number, value: string): Promise<Json> => {
       const condition = `repeat-condition-${value}/x`;
       const puts = pairOf(chain).map((key) => op.put(key, value));
@@ -38,7 +41,7 @@ export const repeat: Workload = {
       await kv.put(condition, '');
       await world.sleep(REPEATED_AFTER_MS);
       await attempt();
-      throw new NoEffect(succeeded ? 'it held before its time' : 'the condition did not hold');
+      throw new NoEffect(succeeded ? 'the condition held too early' : 'the condition did not hold');
     };
 
     return {
@@ -57,7 +60,7 @@ export const repeat: Workload = {
         });
         await world.sleep(world.random.below(40));
       },
-      /** The last value of each chain, and how many there were. */
+      /** Records each chain's last value and its number of writes. */
       async finish() {
         for (let chain = 0; chain < CHAINS; chain++) {
           const kv = await settled(world, () => (clients[0] as Client).kv.get(keyOf(chain)));
@@ -76,6 +79,6 @@ async function replaceBoth({ kv }: Client, chain: number, value: string) {
     .do(...puts)
     .commit();
   const [replaced = null, other] = responses.map(({ responsePut }) => shownBy(responsePut?.prevKv));
-  // One write, one state: a difference is a mistake that the checker is to see.
+  // Both keys are always written together. If they differ, return a value that the checker will reject.
   return { revision: header?.revision ?? 0, replaced: replaced === other ? replaced : `${replaced}/${other}` };
 }

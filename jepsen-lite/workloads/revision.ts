@@ -4,8 +4,8 @@ import { operate, workload } from './operate.js';
 
 const KEYS = 12;
 /**
- * With these alone, every member finds whoever hands revisions out. With others a partition may go on where nobody does: then
- * headers of its reads know nothing of other partitions (C1 of docs/design/rules.md).
+ * Faults under which every member can still reach the sequencer. Under other faults a partition may keep serving
+ * without it, and then its read headers do not reflect other partitions (C1 in docs/design/rules.md).
  */
 const CALM: ReadonlySet<FaultKind> = new Set([
   'duplicate',
@@ -35,8 +35,8 @@ export const revision = workload(
         const path = `revision-${key}/x`;
         if (world.random.float() < 0.6) {
           return operate(world, worker, 'write', { key }, 'write', async () => {
-            const answer = await kv.put(path, '');
-            return { key, revision: answer.revision };
+            const response = await kv.put(path, '');
+            return { key, revision: response.revision };
           });
         }
         return operate(world, worker, 'read', { key }, 'read', async () => {

@@ -1,13 +1,13 @@
-// The lock services of the server: what a client without a library of its own has to do.
+// Uses the server's lock services directly, as a client without a lock library would.
 
 import { type LockAcquireRequestInit, LockKind, LocksService } from '../../proto/gen/hexkeep.js';
 import { LockService } from '../../proto/gen/v3lock.js';
 import { type Client, type Session, when } from '../../src/client/index.js';
 import { Code, RpcError } from '../../src/errors.js';
-import type { Holding } from './lock.js';
+import type { Holding } from './turns.js';
 
 /**
- * When the outcome of a call is not known the session is given up: the server may still be at it, and its key goes with
+ * Abandons the session if the call fails. The server may still be processing the call, and its key then expires with
  * the lease.
  */
 async function orAbandon<T>(session: Session, call: () => Promise<T>): Promise<T> {
@@ -19,7 +19,7 @@ async function orAbandon<T>(session: Session, call: () => Promise<T>): Promise<T
   }
 }
 
-/** etcd's service (v3lock). */
+/** Acquires a lock through etcd's v3lock service. */
 export const byService = (client: Client, name: string, session: Session, timeoutMs: number): Promise<Holding> =>
   orAbandon(session, async () => {
     const request = { name: Buffer.from(name), lease: session.lease };
@@ -29,13 +29,21 @@ export const byService = (client: Client, name: string, session: Session, timeou
     return holding(session, key, found.createRevision, () => client.call(LockService.unlock, { key }, 'write'));
   });
 
-type Wish = Omit<LockAcquireRequestInit, 'name' | 'lease' | 'kind'> & {
+type LockRequest = Omit<LockAcquireRequestInit, 'name' | 'lease' | 'kind'> & {
   readonly name: string;
   readonly kind: 'SEMAPHORE' | 'SHARED' | 'EXCLUSIVE';
 };
 
-/** The kinds that etcd does not have (hexkeep.v1.Locks); undefined: it was only tried, and is taken. */
-export const byKind = (client: Client, wish: Wish, session: Session, timeoutMs: number): Promise<Holding | undefined> =>
+/**
+ * Acquires a kind of lock that etcd lacks, through hexkeep.v1.Locks. Resolves to undefined if a try-lock found it
+ * taken.
+ */
+export const byKind = (
+  client: Client,
+  wish: LockRequest,
+  session: Session,
+  timeoutMs: number,
+): Promise<Holding | undefined> =>
   orAbandon(session, async () => {
     const request = { ...wish, name: Buffer.from(wish.name), kind: LockKind[wish.kind], lease: session.lease };
     const { acquired, key, token } = await client.call(LocksService.acquire, request, 'write', { timeoutMs });

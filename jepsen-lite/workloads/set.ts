@@ -9,7 +9,7 @@ const PAGE_KEYS = 23;
 
 export const set = workload(
   'set',
-  'elements are added, all of them read page by page: none is lost, none appears from nowhere',
+  'elements are added and read with pagination: none is lost or invented',
   4,
   (world, clients) => {
     let next = 0;

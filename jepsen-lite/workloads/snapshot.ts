@@ -7,12 +7,12 @@ import type { FaultKind } from '../nemesis/types.js';
 import { operate, textOf, workload } from './operate.js';
 import type { Random } from './types.js';
 
-/** Each is an extent of its own: with several partitions they lie in several. */
+/** Each key has its own first segment, so the keys spread over the partitions. */
 const PREFIX = 'snapshot-';
 const KEYS = Array.from({ length: 6 }, (_, i) => `k${i}`);
 const TOGETHER_MAX = 3;
 const AGES_MS = [50, 300, 1_500];
-/** After these a member may be another process, which has forgotten what it knew. */
+/** Faults that may restart or replace a member's process, which loses its in-memory state. */
 const RESTARTS: readonly FaultKind[] = [
   'crash',
   'crashLeader',
@@ -30,7 +30,7 @@ const RESTARTS: readonly FaultKind[] = [
 
 export const snapshot = workload(
   'snapshot',
-  "reads of many keys, also from a member's own state: each shows one moment, which is as new as it asks for",
+  'multi-key reads, also serializable ones: each is a consistent snapshot within its staleness bound',
   5,
   (world) => {
     const { random, faults } = world;
@@ -60,7 +60,7 @@ function pick(random: Random, count: number): string[] {
   return Array.from({ length: count }, () => left.splice(random.below(left.length), 1)[0] as string).sort();
 }
 
-/** 0: linearizable; null: serializable. */
+/** Picks a read's maximum staleness. 0 means linearizable; null means serializable. */
 function ageOf(random: Random): number | null {
   const kind = random.float();
   if (kind < 0.25) return 0;
@@ -70,7 +70,7 @@ function ageOf(random: Random): number | null {
 const keyOf = (name: string): string => `${PREFIX}${name}/x`;
 
 async function write({ kv }: Client, keys: readonly string[]): Promise<Json> {
-  // Each value tells what was written with it.
+  // Each value lists the keys written in the same transaction.
   const puts = keys.map((key) => op.put(keyOf(key), JSON.stringify(keys)));
   const { header } = await kv
     .txn()

@@ -1,27 +1,36 @@
-// What locks and elections have in common: a worker asks for its turn, has it for a while, and gives it up.
+// Shared by the lock and election workloads: a worker acquires a lock or leadership, holds it for a while, and releases
+// it.
 
+import type { CompareInit } from '../../proto/gen/rpc.js';
 import type { Client, Session } from '../../src/client/index.js';
 import type { Json } from '../history/types.js';
 import { NoEffect, observed, operate, settled } from './operate.js';
 import type { Worker, World } from './types.js';
 
 const TTL_SECONDS = 2;
-/** How long something may stay taken when everybody has given it up. */
+/** How long a lock or election may stay taken after all holders have released it. */
 const LATE_MS = 8_000;
-/** Processes that tell of losses. */
-const WITNESSES = 10_000;
+/** First process number for `lost` events. */
+const LOSS_PROCESS = 10_000;
 const LONG_PATIENCE_MS = 4_000;
 const SHORT_PATIENCE = 0.4;
 
-/** A lock that is held, or a leadership. */
+/** A held lock or leadership. */
 export interface Turn {
   readonly token: number;
   readonly signal: AbortSignal;
 }
 
+/** An acquired lock. The client library's `HeldLock` satisfies this interface. */
+export interface Holding extends Turn {
+  readonly held: boolean;
+  guard(): CompareInit;
+  release(): Promise<void>;
+}
+
 export type OpenSession = (client: Client) => Promise<Session>;
 
-/** Where a worker lives: its client, and the session that its turns hang on. */
+/** A worker's machine, client, and the session that its locks depend on. */
 export class Place {
   readonly client: Client;
   readonly machine: string;
@@ -34,7 +43,7 @@ export class Place {
     this.#open = open;
   }
 
-  /** Another one when the last is over; undefined when none can be had now. */
+  /** The current session, or a new one if it has ended. Undefined if none can be opened now. */
   async session(): Promise<Session | undefined> {
     if (this.#session?.alive !== true) this.#session = await this.#open(this.client).catch(() => undefined);
     return this.#session;
@@ -46,14 +55,14 @@ export class Place {
 }
 
 interface TurnOptions<T extends Turn> {
-  /** Functions of the history that ask for the turn, and give it up. */
+  /** The history's function names for acquiring and releasing. */
   readonly functions: readonly [ask: string, giveUp: string];
   /** `{lock: …}` or `{election: …}`. */
   readonly of: { readonly [kind: string]: string };
-  /** What is told besides when it is asked for, and when it is had. */
+  /** Extra fields recorded with the invocation (`asked`) and with its success (`had`). */
   readonly asked?: object;
   readonly had?: object;
-  /** Undefined: it was only tried, and is taken. */
+  /** Resolves to undefined if a try-lock found the lock taken. */
   take(timeoutMs: number): Promise<T | undefined>;
   work(turn: T): Promise<void>;
   giveUp(turn: T): Promise<unknown>;
@@ -66,9 +75,9 @@ export async function takeTurn<T extends Turn>(world: World, worker: Worker, opt
     turn = await take(patience(world));
     if (turn === undefined) throw new NoEffect('taken');
     const { signal, token } = turn;
-    const tell = (): void => observed(world, WITNESSES + worker.number, 'lost', { ...of, token });
-    if (signal.aborted) tell();
-    else signal.addEventListener('abort', tell, { once: true });
+    const recordLoss = (): void => observed(world, LOSS_PROCESS + worker.number, 'lost', { ...of, token });
+    if (signal.aborted) recordLoss();
+    else signal.addEventListener('abort', recordLoss, { once: true });
     return { ...of, ...had, token };
   });
   if (turn === undefined) return;
@@ -82,16 +91,19 @@ export async function takeTurn<T extends Turn>(world: World, worker: Worker, opt
 }
 
 /**
- * How long a caller waits, in ms. Some give up while their session goes on: what becomes of their places in the queue,
- * and of attempts that nobody waits for any more, decides about the others.
+ * A caller's timeout in ms. Some callers give up while their session stays alive, to test that their queue entries and
+ * abandoned attempts do not block others.
  */
 const patience = ({ random }: World): number =>
   random.float() < SHORT_PATIENCE ? 50 + random.below(800) : LONG_PATIENCE_MS;
 
-/** A process that stands still, or whose clock is far off, cannot be told in time that it has lost its turn. */
+/** Whether holders learn of a loss in time. A frozen process, or one with extreme clock drift, cannot. */
 export const isToldOfLosses = ({ faults }: World): boolean => !faults.has('freezeClient') && !faults.has('wildDrift');
 
-/** Nobody holds anything any more, and sessions live: whoever comes gets everything soon. `take` resolves to what gives it up. */
+/**
+ * Checks that a new client can soon acquire each name, once all holders have released it but their sessions are still
+ * alive. `take` resolves to the release function.
+ */
 export async function allAreFree(
   world: World,
   names: readonly string[],
@@ -103,10 +115,10 @@ export async function allAreFree(
     const giveUp = await take(client, name, session, LATE_MS).catch(async (error: Error) => {
       const { kvs } = await client.kv.prefix(`${name}/`, { sortBy: 'CREATE', order: 'ascend' });
       const queue = kvs.map((kv) => `${Buffer.from(kv.key).toString()} since revision ${kv.createRevision}`);
-      const there = queue.length === 0 ? 'nobody in the queue' : queue.join(', ');
-      throw new Error(`${name} is not free though everybody has given it up: ${error.message}; there is ${there}`);
+      const there = queue.length === 0 ? 'empty' : queue.join(', ');
+      throw new Error(`${name} is not free although all holders released it: ${error.message}; queue: ${there}`);
     });
-    // If this fails it goes on in the background.
+    // A failed release is retried in the background.
     await giveUp().catch(() => {});
   }
   session.abandon();

@@ -7,56 +7,56 @@ import type { FaultKind } from '../nemesis/types.js';
 export interface Random {
   /** Uniform in [0, 1). */
   float(): number;
-  /** Uniform in [0, bound), whole. */
+  /** A uniform integer in [0, bound). */
   below(bound: number): number;
 }
 
-/** The world that a workload runs in: simulated, or real. Nothing else may be asked for time or chance. */
+/** The simulated or real environment of a workload. It must be the workload's only source of time and randomness. */
 export interface World {
   readonly random: Random;
-  /** Milliseconds, never going back: the observer's clock, which no fault touches. */
+  /** Monotonic milliseconds on the observer's clock, which no fault affects. */
   nowMs(): number;
   sleep(ms: number): Promise<void>;
   readonly recorder: Recorder;
-  /** Of the cluster. */
+  /** The cluster's number of partitions. */
   readonly partitions: number;
   /**
-   * A client of the cluster. `machine` names where it runs: faults that cut clients off, or drift
-   * and freeze them, act on machines. Closed by the runner.
+   * Creates a client that runs on `machine`. Client faults (network cuts, clock drift, freezes) apply per machine. The
+   * runner closes the client.
    */
   client(machine: string, options?: Partial<ConnectionOptions>): Client;
-  /** Kinds of faults that this run may see: what holds only without some of them is judged accordingly. */
+  /** The kinds of faults that this run may inject. Checks skip guarantees that do not hold under them. */
   readonly faults: ReadonlySet<FaultKind>;
-  /** A sleep of a process of that machine: longer while it is frozen. */
+  /** Sleeps as a process on `machine` would: longer if the machine is frozen. */
   machineSleep(machine: string, ms: number): Promise<void>;
 }
 
-/** One logical client after another: when the outcome of an operation is not known its process ends. */
+/** A sequence of logical clients (processes). An operation with an unknown outcome ends the current process. */
 export interface Worker {
-  /** From 0 up to the workload's number of workers. */
+  /** The worker's 0-based index. */
   readonly number: number;
-  /** Of the operation that comes next. */
+  /** The process number for the next operation. */
   readonly process: number;
-  /** The outcome of its operation is not known: another process goes on. */
+  /** Switches to a new process after an operation with an unknown outcome. */
   retire(): void;
 }
 
 /** One run of a workload. */
 export interface WorkloadRun {
   readonly workers: number;
-  /** Before any fault. */
+  /** Runs before any fault is injected. */
   prepare(): Promise<void>;
-  /** One operation of one worker, recorded. Never rejects for what the cluster answers. */
+  /** Performs and records one operation of a worker. Never rejects because of a response from the cluster. */
   step(worker: Worker): Promise<void>;
-  /** After all faults have ended and the cluster is whole: last reads, closing of what is open. Bounded in time. */
+  /** Runs after the cluster has healed: does the final reads and closes open resources. Must finish in bounded time. */
   finish(): Promise<void>;
-  /** Judges the events that this workload recorded. */
+  /** Checks the history that this workload recorded. */
   check(history: History): Verdict[];
 }
 
 export interface Workload {
   readonly name: string;
-  /** What it does and what must hold, in a sentence. */
+  /** One sentence on what the workload does and what must hold. */
   readonly what: string;
   create(world: World): WorkloadRun;
 }

@@ -9,24 +9,27 @@ import type { Worker, Workload, World } from './types.js';
 const WRITERS = 4;
 const WATCHERS = 2;
 const KEYS = 6;
-/** Of the keys of a cluster with several partitions: they lie in different ones, and one range holds them all. */
+/**
+ * Number of key prefixes in a multi-partition cluster. They hash to different partitions, but one range covers them
+ * all.
+ */
 const PLACES = 4;
 const WATCHING = 20_000;
-/** How long a watcher may take to see everything once the cluster is whole. */
+/** How long a watcher may take to catch up after the cluster has healed. */
 const CATCH_UP_MS = 15_000;
 
-/** Of the writes, with several partitions: how many may have keys in more than one. */
+/** With several partitions, the fraction of writes that may span partitions. */
 const SPREADS = 0.2;
-/** Of the writers' steps, with several partitions: how many ask a watcher's server for its progress. */
-const ASKS = 0.1;
+/** With several partitions, the fraction of writer steps that also send a watcher's progress request. */
+const PROGRESS_SHARE = 0.1;
 
-/** Where the keys are. */
+/** How the workload names its keys. */
 interface Layout {
-  /** All keys begin with it. */
+  /** Prefix of all keys. */
   readonly prefix: string;
-  /** They lie in different partitions. */
+  /** Whether the keys spread over several partitions. */
   readonly spreads: boolean;
-  /** All keys end with it. */
+  /** Suffix of all keys. */
   readonly tail: string;
 }
 
@@ -39,10 +42,10 @@ export const watch: Workload = {
   create: (world) => new WatchRun(world, layoutOf(world)),
 };
 
-/** Below one segment: in one partition, but for those keys that the fault `reroute` moves elsewhere. */
+/** All keys share their first segment and thus one partition, unless the `reroute` fault moves some elsewhere. */
 export const cells: Workload = {
   name: 'cells',
-  what: 'the same of keys that belong together unless routing rules say otherwise',
+  what: 'like watch, with keys in one partition unless routing rules move them',
   create: (world) => new WatchRun(world, { prefix: 'cells/', spreads: false, tail: '/v' }),
 };
 
@@ -74,7 +77,7 @@ class WatchRun {
     const { spreads: isSpread, tail } = this.#layout;
     const puts: [string, string][] = [];
     const deletes: string[] = [];
-    if (partitions > 1 && random.float() < ASKS) this.#watchers[random.below(WATCHERS)]?.askProgress();
+    if (partitions > 1 && random.float() < PROGRESS_SHARE) this.#watchers[random.below(WATCHERS)]?.requestProgress();
     const place = (): string => (isSpread ? `${random.below(PLACES)}/` : '');
     const one = place();
     const spreads = isSpread && random.float() < SPREADS;
@@ -107,7 +110,7 @@ class WatchRun {
     try {
       await this.#finish();
     } finally {
-      // Else they would go on for ever, and with them the process.
+      // The watchers would otherwise run forever and keep the process alive.
       this.#end.abort();
     }
   }
@@ -134,9 +137,9 @@ class WatchRun {
   }
 }
 
-/** One watcher: goes on from where it was, again and again. */
+/** One watcher, which repeatedly resumes from its last revision. */
 class Watching {
-  /** Everything up to here was delivered. */
+  /** All events up to this revision have been delivered. */
   revision = 0;
   readonly #world: World;
   readonly #number: number;
@@ -153,8 +156,8 @@ class Watching {
     this.#prefix = prefix;
   }
 
-  /** The answer is a batch without events: whatever comes after it must be newer than it tells. */
-  askProgress(): void {
+  /** Requests a progress notification: an empty batch whose revision all later events must exceed. */
+  requestProgress(): void {
     this.#watching?.requestProgress();
   }
 
@@ -173,7 +176,7 @@ class Watching {
     }
   }
 
-  #tell(f: string, value: { readonly [key: string]: Json }): void {
+  #record(f: string, value: { readonly [key: string]: Json }): void {
     observed(this.#world, WATCHING + this.#number, f, { watcher: this.#number, ...value });
   }
 
@@ -181,11 +184,11 @@ class Watching {
     const { header, kvs } = await this.#client.kv.prefix(this.#prefix);
     const revision = header?.revision ?? 0;
     this.revision = Math.max(this.revision, revision);
-    this.#tell(f, { revision, kvs: kvs.map((kv) => stateOf(kv, this.#prefix)) });
+    this.#record(f, { revision, kvs: kvs.map((kv) => stateOf(kv, this.#prefix)) });
   }
 
-  /** Of an event that does not tell what was before it, though something was. */
-  async #isPrevCompacted({ type, version, modRevision }: Told): Promise<boolean> {
+  /** For an event without a previous value, whether that value is missing because it was compacted. */
+  async #isPrevCompacted({ type, version, modRevision }: RecordedEvent): Promise<boolean> {
     if (type === 'put' && version === 1) return false;
     while (!this.#signal.aborted) {
       try {
@@ -199,7 +202,7 @@ class Watching {
     return true;
   }
 
-  /** Now and then it stops and begins again, to see that nothing is lost or comes twice between. */
+  /** Watches for a random number of batches and returns, to test that resuming neither loses nor repeats events. */
   async #follow(): Promise<void> {
     let batches = 1 + this.#world.random.below(60);
     const options = { startRevision: this.revision + 1, prevKv: true, signal: this.#signal };
@@ -210,13 +213,13 @@ class Watching {
       const events = batch.events.map((event) => eventOf(event, this.#prefix));
       for (const event of events)
         if (event.prev === null && (await this.#isPrevCompacted(event))) event.prev = COMPACTED;
-      this.#tell('events', { revision: batch.revision, events });
+      this.#record('events', { revision: batch.revision, events });
       if (--batches === 0) break;
     }
   }
 }
 
-type Told = ReturnType<typeof eventOf>;
+type RecordedEvent = ReturnType<typeof eventOf>;
 
 const nameOf = (kv: KeyValue, prefix: string): string => textOf(kv.key).slice(prefix.length);
 

@@ -1,4 +1,4 @@
-// Transactions for tests, in short: `x+1 y=1,2 z=` appends 1 to x, reads [1 2] of y, and nothing of z.
+// Shorthand for test transactions: `x+1 y=1,2 z=` appends 1 to x, reads [1 2] from y, and reads an empty z.
 
 import type { SimRandom } from '../../../src/runtime/sim/random.js';
 import { Recorder } from '../../history/recorder.js';
@@ -15,16 +15,16 @@ export function micros(short: string): Micros {
   });
 }
 
-/** What was asked, of an answer. */
-export function asked(answer: Micros): Micros {
-  return answer.map(([f, key, value]) => [f, key, f === 'r' ? null : value]);
+/** Derives the request from a response by replacing read results with null. */
+export function asked(response: Micros): Micros {
+  return response.map(([f, key, value]) => [f, key, f === 'r' ? null : value]);
 }
 
 type Span = readonly [startMs: number, endMs: number];
 
 export const done = (span: Span, short: string): Step => {
-  const answer = micros(short);
-  return ok('txn', ...span, asked(answer) as Json, answer as Json);
+  const response = micros(short);
+  return ok('txn', ...span, asked(response) as Json, response as Json);
 };
 
 export const failed = (span: Span, short: string): Step =>
@@ -32,44 +32,41 @@ export const failed = (span: Span, short: string): Step =>
 
 export const unknown = (span: Span, short: string): Step => info('txn', ...span, asked(micros(short)) as Json);
 
-// Short histories for the tests of append.
+// Short histories for the tests of the append checker.
 
-/** Strictly serializable. */
+/** Strictly serializable histories. */
 export const GOOD: readonly [shows: string, steps: readonly Step[]][] = [
   ['nothing happens', []],
   ['one append', [done([0, 5], 'x+1')]],
-  ['reads of nothing', [done([0, 5], 'x= y='), done([10, 15], 'x=')]],
+  ['reads of empty lists', [done([0, 5], 'x= y='), done([10, 15], 'x=')]],
   ['append and read, one after another', [done([0, 5], 'x+1'), done([10, 15], 'x=1'), done([20, 25], 'x+2 x=1,2')]],
-  ['a read during an append, of before', [done([0, 10], 'x+1'), done([5, 15], 'x=')]],
-  ['a read during an append, of after', [done([0, 10], 'x+1'), done([5, 7], 'x=1')]],
+  ['a read during an append that sees the old list', [done([0, 10], 'x+1'), done([5, 15], 'x=')]],
+  ['a read during an append that sees the new list', [done([0, 10], 'x+1'), done([5, 7], 'x=1')]],
   [
-    'appends at the same time, in the order of neither start',
+    'concurrent appends applied out of invocation order',
     [done([0, 10], 'x+1'), done([1, 9], 'x+2'), done([20, 25], 'x=2,1')],
   ],
   ['a failed append that nobody sees', [failed([0, 5], 'x+1'), done([10, 15], 'x=')]],
   ['an unknown append that nobody sees', [unknown([0, 5], 'x+1'), done([10, 15], 'x=')]],
   ['an unknown append that is seen late', [unknown([0, 5], 'x+1'), done([10, 15], 'x='), done([20, 25], 'x=1')]],
   ['an unknown append after a later one', [unknown([0, 5], 'x+1'), done([10, 15], 'x+2'), done([20, 25], 'x=2,1')]],
-  ['several appends in one', [done([0, 5], 'x+1 x+2 y+1'), done([10, 15], 'x=1,2 y=1')]],
-  ['its own appends, halfway', [done([0, 5], 'x+1 x=1 x+2 x=1,2'), done([10, 15], 'x=1,2')]],
+  ['several appends in one transaction', [done([0, 5], 'x+1 x+2 y+1'), done([10, 15], 'x=1,2 y=1')]],
+  ['reads between its own appends', [done([0, 5], 'x+1 x=1 x+2 x=1,2'), done([10, 15], 'x=1,2')]],
   ['a read before and after its own append', [done([0, 5], 'x+1'), done([10, 15], 'x=1 x+2 x=1,2')]],
-  ['append first, and read of what others left too', [done([0, 5], 'x+1'), done([10, 15], 'x+2 x=1,2')]],
+  ['an append, then a read that includes earlier elements', [done([0, 5], 'x+1'), done([10, 15], 'x+2 x=1,2')]],
   [
     'appends that nobody reads any more',
     [done([0, 5], 'x+1'), done([10, 15], 'x=1'), done([20, 25], 'x+2'), done([21, 26], 'x+3')],
   ],
   ['a reader that appends last, and nobody reads it', [done([0, 5], 'x+1'), done([10, 15], 'x=1 x+2')]],
-  ['an append that the last read comes before', [done([0, 10], 'x=  y+1'), done([5, 15], 'x+1 y=1')]],
+  ['an append ordered after the last read', [done([0, 10], 'x=  y+1'), done([5, 15], 'x+1 y=1')]],
   ['several keys, read together', [done([0, 10], 'x+1 y+1'), done([2, 12], 'x+2 y+2'), done([20, 25], 'x=2,1 y=2,1')]],
-  [
-    'a chain through a transaction that takes long',
-    [done([0, 100], 'x=1 y+1'), done([5, 10], 'x+1'), done([110, 115], 'y=1')],
-  ],
+  ['a chain through a long transaction', [done([0, 100], 'x=1 y+1'), done([5, 10], 'x+1'), done([110, 115], 'y=1')]],
 ];
 
 const SKEW = [done([0, 10], 'x= y+1'), done([1, 11], 'y= x+1')];
 
-/** Not so: what must be found, with the steps that show it. */
+/** Invalid histories, each with the expected anomalies and the steps that demonstrate them. */
 export const BAD: readonly [shows: string, found: [string, number[]][], steps: readonly Step[]][] = [
   ['a failed append is read', [['G1a', [0, 1]]], [failed([0, 5], 'x+1'), done([10, 15], 'x=1')]],
   [
@@ -92,7 +89,7 @@ export const BAD: readonly [shows: string, found: [string, number[]][], steps: r
   ['its own append not last', [['internal', [0]]], [done([0, 10], 'x+1 x=1,2'), done([0, 10], 'x+2')]],
   ['two lists of one key', [['internal', [1]]], [done([0, 10], 'x+1'), done([1, 11], 'x= x=1')]],
   ['an element twice', [['duplicate-element', [1]]], [done([0, 5], 'x+1'), done([10, 15], 'x=1,1')]],
-  ['an element of nobody', [['phantom', [0]]], [done([0, 5], 'x=7')]],
+  ['an element that was never appended', [['phantom', [0]]], [done([0, 5], 'x=7')]],
   [
     'two orders',
     [['incompatible-order', [2, 3]]],
@@ -104,12 +101,12 @@ export const BAD: readonly [shows: string, found: [string, number[]][], steps: r
     [done([0, 10], 'x+1'), done([1, 11], 'x+2'), done([5, 12], 'x=1'), done([5, 13], 'x=2,1')],
   ],
   [
-    'the appends of one transaction the wrong way round',
+    'the appends of one transaction in reverse order',
     [['incompatible-order', [0, 1]]],
     [done([0, 5], 'x+1 x+2'), done([10, 15], 'x+3 x=2,1,3')],
   ],
   [
-    'appends mixed',
+    'interleaved appends',
     [['G0', [0, 1]]],
     [done([0, 10], 'x+1 y+1'), done([1, 11], 'x+2 y+2'), done([20, 25], 'x=1,2 y=2,1')],
   ],
@@ -142,7 +139,7 @@ export const BAD: readonly [shows: string, found: [string, number[]][], steps: r
     [done([0, 30], 'x+1'), done([0, 31], 'y+1'), done([1, 32], 'x=1 y='), done([2, 33], 'x= y=1')],
   ],
   [
-    'an append before one that was over',
+    'an append ordered before one that had already completed',
     [['G0-realtime', [0, 1]]],
     [done([0, 5], 'x+1'), done([10, 15], 'x+2'), done([20, 25], 'x=2,1')],
   ],
@@ -168,21 +165,21 @@ export const BAD: readonly [shows: string, found: [string, number[]][], steps: r
     [done([0, 5], 'x+1'), done([10, 15], 'x+2'), done([10, 16], 'x+3'), done([20, 25], 'x=1,3')],
   ],
   [
-    'an acknowledged append missing from a read by one that appends too',
+    'an acknowledged append missing from a read in a transaction that also appends',
     [['G-single-realtime', [0, 1]]],
     [done([0, 5], 'x+1'), done([10, 15], 'x= x+2')],
   ],
   ['half of an unknown transaction', [['G-single', [0, 1]]], [unknown([0, 5], 'x+1 y+1'), done([10, 15], 'x=1 y=')]],
   [
-    'three that only real time forbids',
+    'three transactions that only real-time order forbids',
     [['G2-realtime', [0, 1, 2]]],
     [done([10, 60], 'y= x+1'), done([20, 30], 'y+1'), done([40, 70], 'x=')],
   ],
 ];
 
-// Histories for tests: clients that ask at the same time of a store that carries out one transaction after another.
+// Generated test histories: concurrent clients of a store that executes transactions serially.
 
-/** What a store does wrong, once, when it can. */
+/** A bug that the store exhibits once, at the first opportunity. */
 export type Mistake = 'aborted' | 'lost' | 'stale' | 'twice' | 'swapped' | 'forgetful';
 
 interface GeneratorOptions {
@@ -192,19 +189,22 @@ interface GeneratorOptions {
 }
 
 const KEYS = 4;
-/** After so many appends another key takes the place of one. */
+/** A key is replaced by a fresh one after this many appends. */
 const APPENDS_MAX = 24;
-/** So many elements are of transactions of which some are certainly over. */
+/** A list of this length certainly contains elements of completed transactions. */
 const LONG = 12;
 
 interface Call {
   readonly process: number;
-  /** With null in place of what is read. */
+  /** The request, with null in place of read results. */
   readonly micros: Micros;
   outcome: { readonly type: 'ok' | 'fail' | 'info'; readonly value: Micros } | undefined;
 }
 
-/** Deterministic. `mistaken`: whether the mistake was made, and so whether an anomaly must be found. */
+/**
+ * Generates a history deterministically. `mistaken` says whether the bug was triggered, so that an anomaly must be
+ * found.
+ */
 export function generate(random: SimRandom, options: GeneratorOptions): { history: HistoryEvent[]; mistaken: boolean } {
   let now = 0;
   const recorder = new Recorder(() => ++now);
@@ -268,46 +268,46 @@ class Store {
   outcome(micros: Micros): NonNullable<Call['outcome']> {
     const chance = this.#random.float();
     if (chance < 0.1) {
-      if (writes(micros) && this.#takes('aborted')) this.#carryOut(micros);
+      if (writes(micros) && this.#takes('aborted')) this.#execute(micros);
       return { type: 'fail', value: micros };
     }
     if (chance < 0.2) {
-      if (chance < 0.13) this.#carryOut(micros);
+      if (chance < 0.13) this.#execute(micros);
       else this.#late.push(micros);
       return { type: 'info', value: micros };
     }
-    return { type: 'ok', value: this.#answer(micros) };
+    return { type: 'ok', value: this.#respond(micros) };
   }
 
-  /** One of those whose outcome is not known happens after all. */
+  /** Belatedly executes one transaction whose outcome was reported as unknown. */
   carryOutLate(): void {
     const micros = this.#late.pop();
-    if (micros !== undefined) this.#carryOut(micros);
+    if (micros !== undefined) this.#execute(micros);
   }
 
   readAll(): Micros {
     return [...this.#lists].map(([key, list]) => ['r', key, list] as const);
   }
 
-  #answer(micros: Micros): Micros {
+  #respond(micros: Micros): Micros {
     const before = new Map(this.#lists);
-    const answer = this.#carryOut(micros);
-    const [only] = answer.length === 1 ? answer : [];
-    if (only === undefined) return answer;
+    const response = this.#execute(micros);
+    const [only] = response.length === 1 ? response : [];
+    if (only === undefined) return response;
     const [f, key, value] = only;
     const list = before.get(key) ?? [];
     if (f === 'append') {
       if (this.#takes('lost')) this.#lists.set(key, list);
       else if (this.#takes('twice')) this.#lists.set(key, [...list, value as number, value as number]);
-      return answer;
+      return response;
     }
     if (list.length >= LONG && this.#takes('stale')) return [[f, key, []]];
     if (list.length >= LONG && this.#takes('swapped')) return [[f, key, [list[1] as number, list[0] as number]]];
     if (list.length >= LONG && this.#takes('forgetful')) this.#lists.set(key, list.slice(0, 1));
-    return answer;
+    return response;
   }
 
-  #carryOut(micros: Micros): Micros {
+  #execute(micros: Micros): Micros {
     return micros.map(([f, key, value]) => {
       const list = this.#lists.get(key) ?? [];
       if (f === 'r') return [f, key, list] as const;

@@ -1,5 +1,5 @@
-// Valid histories of concurrent clients, made up: every operation takes effect at one moment between its
-// invocation and its answer, and that is known because it is done here.
+// Generates valid histories of concurrent clients. Each operation is applied at a single point between its invocation
+// and its response, so the history is linearizable by construction.
 
 import type { SimRandom } from '../../../src/runtime/sim/random.js';
 import { Recorder } from '../../history/recorder.js';
@@ -10,7 +10,7 @@ export interface Call {
   readonly input: Json;
 }
 
-/** What became of a call. What fails must not have changed anything. */
+/** A call's result. A failed call must not have changed anything. */
 export interface Answer {
   readonly type: 'ok' | 'fail';
   readonly output: Json;
@@ -18,13 +18,13 @@ export interface Answer {
 
 export interface Plan {
   readonly operations: number;
-  /** How many operations are open at a time, at most; those of unknown outcome not counted. */
+  /** Maximum number of concurrent operations, not counting those with an unknown outcome. */
   readonly clients: number;
-  /** What some client asks for next. */
+  /** Generates the next call. */
   readonly next: () => Call;
-  /** Carries a call out, now. */
+  /** Applies a call to the model immediately. */
   readonly apply: (call: Call) => Answer;
-  /** Of the calls, those that are refused, and those whose outcome is not known. */
+  /** Fractions of calls that fail, and that have an unknown outcome. */
   readonly failed?: number;
   readonly unknown?: number;
 }
@@ -36,8 +36,8 @@ interface Open {
 }
 
 /**
- * A history of the plan. Calls of unknown outcome take effect before that is told, or later, or never.
- * Times are the indexes, in milliseconds. At the end a few operations may be open.
+ * Generates a history from the plan. A call with an unknown outcome takes effect before its `info` event, later, or
+ * never. Each event's time is its index in milliseconds. A few operations may still be open at the end.
  */
 export function concurrent(random: SimRandom, plan: Plan): History {
   return new Concurrent(random, plan).run();
@@ -50,7 +50,7 @@ class Concurrent {
   readonly #clients: (Open | undefined)[];
   readonly #processes: number[];
   readonly #late: Call[] = [];
-  #asked = 0;
+  #invoked = 0;
 
   constructor(random: SimRandom, plan: Plan) {
     let timeNs = 0;
@@ -62,7 +62,7 @@ class Concurrent {
   }
 
   run(): History {
-    while (this.#asked < this.#plan.operations) {
+    while (this.#invoked < this.#plan.operations) {
       this.#advance(this.#random.below(this.#plan.clients));
       if (this.#late.length > 0 && this.#random.float() < 0.05) this.#applyLate();
     }
@@ -72,23 +72,23 @@ class Concurrent {
     return this.#recorder.events;
   }
 
-  /** Asks, has the call carried out, or answers: whatever comes next for that client. */
+  /** Takes the client's next step: invoke, apply or complete. */
   #advance(client: number): void {
     const open = this.#clients[client];
-    if (open === undefined) this.#ask(client);
-    else if (open.answer === undefined) this.#carryOut(client, open);
+    if (open === undefined) this.#invoke(client);
+    else if (open.answer === undefined) this.#execute(client, open);
     else this.#end(client);
   }
 
-  #ask(client: number): void {
+  #invoke(client: number): void {
     const call = this.#plan.next();
     const process = this.#processes[client] as number;
-    this.#asked++;
+    this.#invoked++;
     this.#clients[client] = { process, call, answer: undefined };
     this.#recorder.add('invoke', process, call.f, call.input);
   }
 
-  #carryOut(client: number, open: Open): void {
+  #execute(client: number, open: Open): void {
     const { failed = 0, unknown = 0 } = this.#plan;
     const chance = this.#random.float();
     if (chance < failed) open.answer = { type: 'fail', output: open.call.input };

@@ -4,8 +4,8 @@ import { history, judge } from './history.js';
 const short = (...lines: string[]): unknown[] =>
   history(...lines).map(({ process, type, f, value }) => [process, type, f, value]);
 
-describe('histories in short', () => {
-  it('have events, line by line, whose answers repeat the function and the value', () => {
+describe('shorthand histories', () => {
+  it('have one event per line; a completion inherits the function and value of its invocation', () => {
     expect(short('0 invoke write ["x",1]', '1 invoke read ["x",null]', '0 ok', '1 ok ["x", 1]')).toEqual([
       [0, 'invoke', 'write', ['x', 1]],
       [1, 'invoke', 'read', ['x', null]],
@@ -14,7 +14,7 @@ describe('histories in short', () => {
     ]);
   });
 
-  it('have whole operations', () => {
+  it('support a whole operation on one line', () => {
     expect(short('0 add 1', '0 read null -> [1,2]', '0 add 2 !fail', '12 add 3 !info')).toEqual([
       [0, 'invoke', 'add', 1],
       [0, 'ok', 'add', 1],
@@ -27,19 +27,19 @@ describe('histories in short', () => {
     ]);
   });
 
-  it('number their events, and their time goes on', () => {
+  it('give events increasing indexes and times', () => {
     const events = history('0 add 1', '0 add 2');
     expect(events.map(({ index }) => index)).toEqual([0, 1, 2, 3]);
     expect(events.map(({ timeNs }) => timeNs / 1_000_000)).toEqual([1, 2, 3, 4]);
   });
 
-  it('refuse what they can not read', () => {
+  it('reject malformed lines', () => {
     expect(() => history('add 1')).toThrow(/not a line/);
-    expect(() => history('0 add one')).toThrow(/no JSON value/);
-    expect(() => history('0 ok')).toThrow(/not asked/);
+    expect(() => history('0 add one')).toThrow(/not a JSON value/);
+    expect(() => history('0 ok')).toThrow(/not invoked/);
   });
 
-  it('name operations by their lines', () => {
+  it('identify operations by line number', () => {
     const { found } = judge(
       () => ({ checker: 'c', valid: false, anomalies: [{ name: 'n', message: '', operations: [0, 2] }], stats: {} }),
       ['0 add 1', '1 invoke add 2', '1 ok'],

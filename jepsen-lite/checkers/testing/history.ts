@@ -1,10 +1,10 @@
-// Histories for the tests of checkers, in short. One line is one event, or a whole operation:
+// Shorthand histories for checker tests. One line is one event, or a whole operation:
 //
-//     0 invoke write ["x",1]      process 0 asks
-//     0 ok                        it is answered; the value is that of the invocation
+//     0 invoke write ["x",1]      process 0 invokes a write
+//     0 ok                        it succeeds; the value is that of the invocation
 //     0 ok ["x",1]                the same with a value of its own; likewise `fail` and `info`
-//     1 read ["x",null] -> ["x",1]   asked, and answered before anything else happens
-//     1 write ["x",2]             the same; the answer's value is that of the invocation
+//     1 read ["x",null] -> ["x",1]   invoked and completed before anything else happens
+//     1 write ["x",2]             the same; the result's value is that of the invocation
 //     1 write ["x",2] !fail       the same, but it fails; likewise `!info`
 
 import { Recorder } from '../../history/recorder.js';
@@ -18,27 +18,27 @@ const MS = 1_000_000;
 
 interface Script {
   readonly events: History;
-  /** By the index of an invocation: the number of its line, from 0. */
+  /** Maps an invocation's index to its 0-based line number. */
   readonly lineOf: ReadonlyMap<number, number>;
 }
 
-/** The history that the lines tell, an event each millisecond. Throws for lines that it can't read. */
+/** Parses the lines into a history with one event per millisecond. Throws on malformed lines. */
 export const history = (...lines: readonly string[]): History => read(lines).events;
 
 function read(lines: readonly string[]): Script {
   let timeNs = 0;
   const recorder = new Recorder(() => (timeNs += MS));
-  const asked = new Map<number, { readonly f: string; readonly value: Json }>();
+  const pending = new Map<number, { readonly f: string; readonly value: Json }>();
   const lineOf = new Map<number, number>();
   const invoke = (process: number, f: string, value: Json, line: number): void => {
     lineOf.set(recorder.events.length, line);
-    asked.set(process, { f, value });
+    pending.set(process, { f, value });
     recorder.add('invoke', process, f, value);
   };
   const end = (process: number, type: EventType, value: string | undefined, line: string): void => {
-    const open = asked.get(process);
-    asked.delete(process);
-    if (open === undefined) throw new Error(`"${line}" answers what was not asked`);
+    const open = pending.get(process);
+    pending.delete(process);
+    if (open === undefined) throw new Error(`"${line}" completes an operation that was not invoked`);
     recorder.add(type, process, open.f, value === undefined ? open.value : parse(value, line));
   };
   for (const [at, line] of lines.entries()) {
@@ -59,14 +59,14 @@ function parse(text: string, line: string): Json {
   try {
     return JSON.parse(text) as Json;
   } catch {
-    throw new Error(`"${text}" is no JSON value, in "${line}"`);
+    throw new Error(`"${text}" is not a JSON value, in "${line}"`);
   }
 }
 
-/** An anomaly's name, and the numbers of the lines (from 0) that began the operations which show it. */
+/** An anomaly's name, and the 0-based numbers of the lines that invoke the operations involved. */
 export type Found = readonly [name: string, lines: readonly number[]];
 
-/** What a checker says of the history that the lines tell. */
+/** Runs a checker on the history that the lines describe. */
 export function judge(checker: Checker, lines: readonly string[]): { verdict: Verdict; found: Found[] } {
   const { events, lineOf } = read(lines);
   const verdict = checker(events);

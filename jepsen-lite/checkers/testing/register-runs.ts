@@ -1,4 +1,4 @@
-// Valid histories of registers, made up.
+// Generates valid register histories.
 
 import type { SimRandom } from '../../../src/runtime/sim/random.js';
 import type { History, Operation } from '../../history/types.js';
@@ -10,20 +10,20 @@ interface RegisterRun {
   readonly operations: number;
   readonly clients: number;
   readonly keys: number;
-  /** Of the operations, those that only read. */
+  /** Fraction of operations that are reads. */
   readonly reads?: number;
   readonly failed?: number;
   readonly unknown?: number;
 }
 
-/** Every written value is written once. */
+/** Generates a history in which all written values are unique. */
 export function registerRun(random: SimRandom, run: RegisterRun): History {
   const state = new Map<string, Value>();
   let next = 1;
   return concurrent(random, {
     ...run,
     next: () => call(random, run, () => next++),
-    apply: (asked) => apply(state, asked),
+    apply: (request) => apply(state, request),
   });
 }
 
@@ -51,9 +51,9 @@ function apply(state: Map<string, Value>, { f, input }: Call): Answer {
   return { type: 'ok', output: input };
 }
 
-// Linearizability by trying all orders: slow, and too simple to be wrong. For tests of the search.
+// Brute-force linearizability check: slow but obviously correct. Used as an oracle for the search.
 
-/** Whether some order explains all answers. For a handful of operations. */
+/** Whether some order explains all results. Feasible only for a handful of operations. */
 export function hasOrder<State>(model: Model<State>, operations: readonly Operation[], state = model.init): boolean {
   const ended = operations.filter((o) => o.type === 'ok');
   if (ended.length === 0) return true;

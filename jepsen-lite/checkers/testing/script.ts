@@ -4,7 +4,7 @@ import { pair } from '../../history/pair.js';
 import type { EventType, HistoryEvent, Json } from '../../history/types.js';
 import type { Checker, Verdict } from '../types.js';
 
-/** One operation, in a process of its own unless another one is named by the number of its first step. */
+/** One operation. Its process is the step's position unless `process` names an earlier step's. */
 export interface Step {
   readonly process?: number;
   readonly f: string;
@@ -25,7 +25,7 @@ export const ok = (f: string, startMs: number, endMs: number, input: Json, outpu
   output,
 });
 
-/** Something that was seen: begins and ends at one moment. */
+/** An observation, which begins and ends at the same instant. */
 export const seen = (f: string, atMs: number, value: Json): Step => ok(f, atMs, atMs, value, value);
 
 export const fail = (f: string, startMs: number, endMs: number, input: Json, error: string): Step => ({
@@ -40,7 +40,7 @@ export const info = (f: string, startMs: number, endMs: number, input: Json): St
   error: 'timed out',
 });
 
-/** Events at one moment come in the order of the steps. */
+/** Turns steps into a history. Simultaneous events follow the order of the steps. */
 export function played(steps: readonly Step[]): HistoryEvent[] {
   const parts = steps.flatMap((step, i) => [
     { ...part(step, 'invoke'), process: step.process ?? i, atMs: step.startMs },
@@ -56,7 +56,7 @@ function part(step: Step, type: EventType): Omit<HistoryEvent, 'index' | 'proces
   return { type, f: step.f, value, ...error };
 }
 
-/** The verdict, with each anomaly's name and, in place of indexes, the steps that show it. */
+/** Returns the verdict, and each anomaly's name with the positions of the steps that demonstrate it. */
 export function judge(checker: Checker, steps: readonly Step[]): { verdict: Verdict; found: [string, number[]][] } {
   const history = played(steps);
   const stepAt = new Map(pair(history).map(({ index, process }) => [index, process]));

@@ -11,7 +11,7 @@ import { FIELDS } from './shim-state.js';
 
 const shim = await diskShim();
 
-it.skipIf(shim.ok)('says why disks can not fail here', () => {
+it.skipIf(shim.ok)('explains why disk faults are unavailable', () => {
   expect(shim).toMatchObject({ ok: false, why: expect.stringMatching(/\w/) });
 });
 
@@ -28,7 +28,7 @@ describe.runIf(shim.ok)('a disk that can fail', () => {
   });
   afterEach(() => folder.remove());
 
-  /** Runs a program on the disk; what it logs. */
+  /** Runs a script with the shim loaded and resolves to its output. */
   const run = (script: string): Promise<string> => {
     const env = Object.entries(disk.environment).map(([name, value]) => `${name}=${value}`);
     const prelude = `const fs = require('node:fs'); const data = ${JSON.stringify(data)};`;
@@ -55,7 +55,7 @@ describe.runIf(shim.ok)('a disk that can fail', () => {
     expect(size('log')).toBe(150);
   });
 
-  it('takes back what was written over and not synced, in any sectors', async () => {
+  it('reverts arbitrary sectors of unsynced overwrites', async () => {
     await run(`const { O_RDWR, O_DSYNC } = fs.constants;
       fs.writeFileSync(data + '/log', 'a'.repeat(4096)); const f = fs.openSync(data + '/log', 'r+'); fs.fsyncSync(f);
       fs.writeSync(f, 'b'.repeat(1024), 0); fs.fdatasyncSync(f); fs.writeSync(f, 'c'.repeat(1536), 512);
@@ -66,7 +66,7 @@ describe.runIf(shim.ok)('a disk that can fail', () => {
     expect(kept?.map((part) => part.charAt(0) + part.length)).toEqual(['b1024', 'c512', 'a1536', 'd512', 'a512']);
   });
 
-  it('follows a file through renames, and starts anew when it is truncated', async () => {
+  it('follows a file through renames, and resets it on truncation', async () => {
     await run(`const write = (name, text, sync) => {
         const f = fs.openSync(data + '/' + name, 'w'); fs.writeSync(f, text); if (sync) fs.fsyncSync(f); fs.closeSync(f);
       };
@@ -78,7 +78,7 @@ describe.runIf(shim.ok)('a disk that can fail', () => {
     expect([size('a'), size('b'), size('c')]).toEqual([0, 0, 6]);
   });
 
-  it('keeps what a process before it has synced', async () => {
+  it('keeps what an earlier process synced', async () => {
     await run(`const f = fs.openSync(data + '/log', 'w'); fs.writeSync(f, 'old'); fs.fsyncSync(f);`);
     await run(`const f = fs.openSync(data + '/log', 'a'); fs.writeSync(f, 'new');`);
     disk.loseUnsynced(() => 0);
@@ -103,10 +103,10 @@ describe.runIf(shim.ok)('a disk that can fail', () => {
     expect(keys.trim().split(',')).toEqual(expected);
   });
 
-  it('has all that was written to a store before a synced write, also in logs that LevelDB has left', async () => {
+  it('keeps everything written to a store before a synced write, even in older LevelDB logs', async () => {
     const url = pathToFileURL(resolve('dist/src/runtime/real/disk.js')).href;
     const count = join(folder.path, 'count');
-    // The older log is there until its records are in a table, which takes two syncs.
+    // The older log exists until its records are flushed to a table, which takes two syncs.
     disk.slow(300);
     await run(`import(${JSON.stringify(url)}).then(async ({ RealDisk }) => {
         const store = await new RealDisk().openStore(data + '/db', { writeBufferBytes: 65536 });
@@ -131,7 +131,7 @@ describe.runIf(shim.ok)('a disk that can fail', () => {
     await store.close();
   });
 
-  it('leaves a state from which a member starts when it was full for a moment', async () => {
+  it('leaves a state that a member can start from after being briefly full', async () => {
     const built = (path: string): string => JSON.stringify(pathToFileURL(resolve('dist', path)).href);
     const told = join(folder.path, 'told');
     await run(`Promise.all([
@@ -151,7 +151,7 @@ describe.runIf(shim.ok)('a disk that can fail', () => {
         full(1);
         told.push(await commit(0, 2));
         full(0);
-        // What follows would stand behind a record that is cut short.
+        // Later records would follow a truncated record.
         for (let index = 2; index < 9; index++) told.push(await commit(1, index));
         fs.writeFileSync(${JSON.stringify(told)}, told.join(' '));
         process.kill(process.pid, 'SIGKILL');
@@ -183,7 +183,7 @@ describe.runIf(shim.ok)('a disk that can fail', () => {
     expect(size('log')).toBe(3);
   });
 
-  it('does not guess about files that it has not seen', async () => {
+  it('throws for files that the shim has not seen', async () => {
     expect(() => disk.loseUnsynced(() => 0)).toThrow('the shim was not loaded');
     await run(`fs.mkdirSync(data + '/sub')`);
     const { writeFileSync } = await import('node:fs');

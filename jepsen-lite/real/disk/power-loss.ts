@@ -1,19 +1,20 @@
-// What a power failure leaves of a folder: of each file what was synced, and some of what came after.
+// Simulates a power failure on a directory: each file keeps its synced data and part of its unsynced data.
 
 import { closeSync, existsSync, openSync, readdirSync, statSync, truncateSync, writeSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { ShimState, Undo } from './shim-state.js';
 
-/** Disks write sectors whole, in any order. */
+/** Disks write each sector atomically, but in any order. */
 const SECTOR_BYTES = 512;
 
-/** LevelDB's diary and its lock: never read back. */
+/** LevelDB's info logs and lock file, which are never read back. */
 const UNTRACKED = new Set(['LOG', 'LOG.old', 'LOCK']);
 
 /**
- * Cuts every file below `folder` at a place between its synced length and its present one, and takes back sectors that were
- * written over. All of the end goes in a third of the cases, for `random` chooses places, not bytes. Throws for a file that the
- * shim knows nothing about: undoing it would be guessing. `logs`: of these files whether all of it goes, or nothing.
+ * Truncates each file under `folder` to a random length between its synced and its current length, and reverts random
+ * overwritten sectors. In a third of the cases the whole unsynced tail is lost, which a uniform choice of length would
+ * rarely do. Throws for a file that the shim has not seen, because its synced length is unknown. `logs` overrides the
+ * choice for some files: true drops the whole tail, false keeps it.
  */
 export function loseUnsynced(
   folder: string,
@@ -32,7 +33,7 @@ export function loseUnsynced(
     const path = join(entry.parentPath, entry.name);
     const { ino, size } = statSync(path, { bigint: true });
     const present = Number(size);
-    // The server may have been killed between the system's open and the shim's note of it.
+    // The server may have been killed after open(2), before the shim recorded the file.
     if (present === 0) continue;
     const safe = synced.get(ino);
     if (safe === undefined) throw new Error(`the shim did not see ${path} being opened`);
@@ -53,7 +54,7 @@ export function loseUnsynced(
   return `${lost} of ${unsynced} unsynced bytes lost`;
 }
 
-/** Some of the sectors that were written over are as they were before. Returns how many bytes. */
+/** Reverts a random subset of the overwritten sectors. Returns the number of bytes reverted. */
 function putBack(path: string, { at, bytes }: Undo, random: () => number): number {
   const file = openSync(path, 'r+');
   let lost = 0;
@@ -65,7 +66,7 @@ function putBack(path: string, { at, bytes }: Undo, random: () => number): numbe
   return lost;
 }
 
-/** LevelDB's logs below `folder`: whether there is a newer one of the same store. */
+/** Maps each LevelDB log under `folder` to whether its store has a newer log. */
 export function olderLogsOf(folder: string): Map<string, boolean> {
   const logs = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((entry) =>
     entry.name.endsWith('.log'),

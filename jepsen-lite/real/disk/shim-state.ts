@@ -1,5 +1,5 @@
-// The file that a server with the shim and this process share: settings and what is synced. Its layout
-// is that of `struct state` in shim.c.
+// The file shared between this process and a server that runs with the shim. It holds the fault settings and the synced
+// lengths, laid out as `struct state` in shim.c.
 
 import { closeSync, ftruncateSync, openSync, readFileSync, readSync, writeSync } from 'node:fs';
 
@@ -10,14 +10,14 @@ const SLOT_BYTES = 16;
 const UNDO_BYTES = 64 * 1024 * 1024;
 const UNDO_HEAD_BYTES = 24;
 
-/** What stood in a part of a file that was written over and not synced. */
+/** The previous contents of a file range that was overwritten and not yet synced. */
 export interface Undo {
   readonly inode: bigint;
   readonly at: number;
   readonly bytes: Buffer;
 }
 
-/** Where the settings stand. */
+/** Byte offsets of the settings. */
 export const FIELDS = { syncDelayMs: 0, failSyncs: 4, full: 8, cutAfter: 20 } as const;
 const LOADED_AT = 12;
 const FAILED_SYNCS_AT = 16;
@@ -41,7 +41,7 @@ export class ShimState {
     return `${this.path}.undo`;
   }
 
-  /** Newest first. From now on nothing is to be undone. */
+  /** Returns the pending undo records, newest first, and clears them. */
   takeUndos(): Undo[] {
     const file = openSync(this.#undoPath, 'r+');
     const read = (at: number, length: number): Buffer => {
@@ -83,7 +83,7 @@ export class ShimState {
     return readFileSync(this.path).readUInt32LE(LOADED_AT) === 1;
   }
 
-  /** How many syncs were told to fail so far. */
+  /** Number of sync failures injected so far. */
   get failedSyncs(): number {
     return readFileSync(this.path).readUInt32LE(FAILED_SYNCS_AT);
   }

@@ -1,13 +1,13 @@
 /*
- * Loaded into a server by LD_PRELOAD. Remembers how much of each file below JEPSEN_DISK_DIR has been
- * synced, and lets syncs be slow or fail and writes fail as on a full disk. The table and the settings are
- * files that are mapped shared: they outlive kill -9, and another process changes the settings.
+ * Loaded into a server with LD_PRELOAD. Tracks the synced length of each file under JEPSEN_DISK_DIR, and can
+ * delay syncs, fail syncs, or fail writes as on a full disk. The table and the settings are in a shared file
+ * mapping, so they survive kill -9 and another process can change the settings.
  *
- * Of what is written over in place it keeps the old bytes, until that is synced: they are in another mapped file.
+ * For in-place overwrites, the old bytes are kept in a second mapped file until the overwrite is synced.
  *
- * A file is known by its inode number, so renames need no record. Reset happens before the open
- * returns, and a length is noted after the sync has succeeded: whatever the moment of death, no byte counts
- * as synced that was not.
+ * Files are identified by inode number, so renames need no tracking. A synced length is reset before open
+ * returns and recorded only after a sync succeeds, so unsynced bytes never count as synced, whenever the
+ * process dies.
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -31,7 +31,7 @@
 #define UNDO_BYTES (64u << 20)
 #define FDS 65536
 
-/* The layout is that of shim-state.ts. */
+/* The layout must match shim-state.ts. */
 struct slot {
   uint64_t inode;
   uint64_t synced;
@@ -41,23 +41,23 @@ struct state {
   uint32_t fail_syncs;
   uint32_t full;
   uint32_t loaded;
-  /* Syncs that were told to fail, since the first start. */
+  /* Number of injected sync failures, across restarts. */
   uint32_t failed_syncs;
-  /* Not 0: the process is killed when the next log of a LevelDB named "state" has so many records. */
+  /* If non-zero, kill the process when the next log of the LevelDB named "state" has this many records. */
   uint32_t cut_after;
   struct slot slots[SLOTS];
 };
 
-/* What stood in a part of a file that was written over. The bytes follow, and the next one at a multiple of 8. */
+/* Header of an overwritten range. The old bytes follow, and then the next record at a multiple of 8. */
 struct undo {
   uint64_t inode;
   uint64_t at;
   uint32_t length;
-  /* 1 until it is synced. */
+  /* 1 until the overwrite is synced. */
   uint32_t pending;
 };
 struct undos {
-  /* Where the next one begins, from the end of this. */
+  /* Offset in `bytes` for the next record. */
   uint64_t end;
   unsigned char bytes[UNDO_BYTES - 8];
 };
@@ -67,19 +67,19 @@ static struct undos *undos;
 static char undos_taken;
 static const char *folder;
 static size_t folder_length;
-/* Whether a descriptor is of a file below the folder. */
+/* Per descriptor, whether its file is under the tracked directory. */
 static volatile char ours[FDS];
-/* The newest log of the applied state; the first one of a process is made when it opens the database. */
+/* The newest log of the applied state; a process creates its first log when it opens the database. */
 static FILE *state_log;
 static uint32_t state_logs;
 static uint32_t state_records;
-/* Of the part of a record that is being written: 1 a whole one, 4 the last of several. */
+/* Type of the record fragment being written: 1 is a full record, 4 is the last fragment. */
 static char part_type;
 
-/* Headers make a macro of it. */
+/* The C library's headers define this as a macro. */
 #undef fwrite_unlocked
 
-/* The function of the C library that the one of this name here stands in front of. */
+/* The C library's function that this library overrides under the same name. */
 #define REAL(name)                                         \
   ({                                                       \
     static __typeof__(&name) real;                         \
@@ -116,7 +116,7 @@ __attribute__((constructor)) static void load(void) {
 
 static int is_ours(int fd) { return state != NULL && fd >= 0 && fd < FDS && ours[fd]; }
 
-/* The slot of an inode; in a new one nothing is synced. */
+/* The slot of an inode. A new slot has a synced length of 0. */
 static struct slot *slot_of(uint64_t inode) {
   uint32_t at = (uint32_t)((inode * 0x9E3779B97F4A7C15ull) >> 48) % SLOTS;
   for (uint32_t i = 0; i < SLOTS; i++, at = (at + 1) % SLOTS) {
@@ -159,7 +159,7 @@ static void opened(int fd, const char *path) {
     return;
   }
   int saved = errno;
-  /* What was there before the first start counts as safe. */
+  /* Data that existed before the first start counts as synced. */
   if (info.st_size == 0) set_synced(info.st_ino, 0);
   else if (!knows(info.st_ino)) set_synced(info.st_ino, (uint64_t)info.st_size);
   ours[fd] = 1;
@@ -202,7 +202,7 @@ static void note_state_log(FILE *file, const char *path, const char *mode) {
   state_records = 0;
 }
 
-/* LevelDB writes the header of a part, its data, and flushes. */
+/* LevelDB writes a fragment's header, then its data, and then flushes. */
 static void note_part(const void *data, size_t length, FILE *file) {
   if (file == state_log && length == 7) part_type = ((const char *)data)[6];
 }
@@ -244,7 +244,7 @@ static void delay(void) {
   }
 }
 
-/* Takes the time that a sync takes. */
+/* Applies the sync delay, then returns whether the sync must fail. */
 static int fails_to_sync(void) {
   delay();
   if (__atomic_load_n(&state->fail_syncs, __ATOMIC_SEQ_CST) == 0) return 0;
@@ -263,7 +263,7 @@ static struct undo *undo_at(uint64_t at) { return (struct undo *)(undos->bytes +
 
 static uint64_t undo_bytes(uint32_t length) { return (sizeof(struct undo) + length + 7) & ~7ull; }
 
-/* What a write is about to replace of a file's synced part. */
+/* Saves the synced bytes that a write is about to overwrite. */
 static struct undo *keep(int fd, uint64_t at, size_t length) {
   int saved = errno;
   struct stat info;
@@ -286,7 +286,7 @@ static struct undo *keep(int fd, uint64_t at, size_t length) {
   return undo;
 }
 
-/* When nothing is pending, all of the room is free again. */
+/* Frees the whole undo buffer if no record is pending. */
 static void tidy(void) {
   for (uint64_t at = 0; at < undos->end; at += undo_bytes(undo_at(at)->length)) {
     if (undo_at(at)->pending) return;

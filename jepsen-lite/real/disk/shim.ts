@@ -1,6 +1,5 @@
-// A disk that can fail: a small library that is compiled here and loaded into the server, see shim.c.
-// What it does not model: names of files are durable as soon as they are made, and of what was appended to a
-// file always the end is lost.
+// Disk fault injection through a small library (shim.c) that is compiled on demand and preloaded into the server.
+// Limits of the model: file names are durable immediately, and appended data is only ever lost from the end.
 
 import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -19,7 +18,7 @@ type ShimResult = (Availability & { readonly ok: false }) | { readonly ok: true;
 
 let compiled: Promise<ShimResult> | undefined;
 
-/** Compiles the library, once for this process, and tries it. Says why where it is not possible. */
+/** Compiles and tests the library, once per process. On failure, the result gives the reason. */
 export function diskShim(): Promise<ShimResult> {
   compiled ??= compile();
   return compiled;
@@ -27,7 +26,7 @@ export function diskShim(): Promise<ShimResult> {
 
 async function compile(): Promise<ShimResult> {
   const no = (why: string): ShimResult => ({ ok: false, why });
-  if (process.platform !== 'linux') return no(`libraries can not be loaded into the server on ${process.platform}`);
+  if (process.platform !== 'linux') return no(`libraries cannot be loaded into the server on ${process.platform}`);
   const source = join(projectFolder(), ...SOURCE);
   if (!existsSync(source)) return no(`${source} is not part of this installation`);
   const folder = mkdtempSync(join(tmpdir(), `jepsen-lite-${process.pid}-`));
@@ -40,10 +39,10 @@ async function compile(): Promise<ShimResult> {
     return no(message.includes('ENOENT') ? 'there is no C compiler: apt-get install gcc libc6-dev' : message);
   }
   const isSeen = await seesWrites(library, folder).catch(() => false);
-  return isSeen ? { ok: true, library } : no('node does not write files through the C library that is loaded into it');
+  return isSeen ? { ok: true, library } : no('node does not write files through the preloaded library');
 }
 
-/** Whether what node does with files passes through the library. */
+/** Whether Node's file operations go through the library. */
 async function seesWrites(library: string, folder: string): Promise<boolean> {
   const data = join(folder, 'probe');
   mkdirSync(data);
@@ -68,7 +67,7 @@ export class ShimDisk implements NodeDisk {
       LD_PRELOAD: library,
       JEPSEN_DISK_DIR: dataDir,
       JEPSEN_DISK_STATE: stateFile,
-      // System calls that libuv makes through a ring would pass the library by.
+      // System calls that libuv makes through io_uring would bypass the library.
       UV_USE_IO_URING: '0',
     };
   }

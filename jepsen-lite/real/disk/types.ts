@@ -1,8 +1,8 @@
 /** Faults of one node's disk. */
 export interface NodeDisk {
-  /** What the node's process has to be started with. */
+  /** Environment variables that the node's process must be started with. */
   readonly environment: Readonly<Record<string, string>>;
-  /** Every sync takes so much longer. */
+  /** Delays every sync by `ms`. */
   slow(ms: number): void;
   /** Syncs fail with EIO. */
   failSyncs(fail: boolean): void;
@@ -11,18 +11,18 @@ export interface NodeDisk {
   /** Writes fail with ENOSPC. */
   full(full: boolean): void;
   /**
-   * Undoes writes that were not synced, up to a place that `random` (uniform in [0, 1)) chooses for
-   * each file. The process must be dead. Returns a line that says what was lost.
+   * Discards unsynced writes from a point that `random` (uniform in [0, 1)) chooses for each file. The process must be
+   * dead. Returns a description of what was lost.
    */
   loseUnsynced(random: () => number): string;
   /**
-   * The process is killed when LevelDB has begun another log of the applied state and written so many records to
-   * it. 0: never.
+   * Kills the process once LevelDB has switched to a new log for the applied state and written `records` records to it.
+   * 0 disables this.
    */
   cutAfterSwitch(records: number): void;
   /**
-   * As loseUnsynced, but of LevelDB's logs the newest of each store is whole and the others end where they were synced:
-   * the kernel writes files in any order.
+   * Like `loseUnsynced`, but each store's newest LevelDB log stays intact while older logs lose their unsynced tails.
+   * The kernel may write files back in any order.
    */
   loseOlderLogs(random: () => number): string;
 }

@@ -1,6 +1,6 @@
 import { execFile, execFileSync } from 'node:child_process';
 
-/** Output of a program. Rejects with what it wrote to stderr. */
+/** Runs a program and resolves to its stdout. On failure, rejects with its stderr. */
 export function output(program: string, args: readonly string[], input = ''): Promise<string> {
   return new Promise((resolve, reject) => {
     const child = execFile(program, args, (error, stdout, stderr) => {
@@ -12,7 +12,7 @@ export function output(program: string, args: readonly string[], input = ''): Pr
   });
 }
 
-/** For the end of the process, where nothing can be waited for. Failures are ignored. */
+/** Runs a program synchronously, for use in exit handlers. Returns '' on failure. */
 export function attempt(program: string, args: readonly string[]): string {
   try {
     return execFileSync(program, args, { encoding: 'utf8', stdio: ['ignore', 'pipe', 'ignore'] });

@@ -1,5 +1,5 @@
-// Lines between processes that can be cut: each process opens its connections through a proxy of its own here, which gRPC takes
-// from its environment (`grpc_proxy`, HTTP CONNECT). Nothing else about the process changes.
+// Links between processes that can be cut. Each process connects through its own HTTP CONNECT proxy, which gRPC finds
+// in the `grpc_proxy` environment variable. Nothing else about the process changes.
 
 import { createServer, type IncomingMessage, type Server } from 'node:http';
 import { type AddressInfo, connect, type Socket } from 'node:net';
@@ -16,12 +16,12 @@ export class ConnectProxies implements Lines {
   readonly #gates = new Map<string, Gate>();
   readonly #sockets = new Set<Socket>();
 
-  /** `nameOf`: who listens at `host:port`; nobody is reached at others. */
+  /** `nameOf` maps a `host:port` to the node that listens there. Other addresses are unreachable. */
   constructor(nameOf: (address: string) => string | undefined) {
     this.#nameOf = nameOf;
   }
 
-  /** Makes the proxy of one that opens connections. */
+  /** Starts the proxy for a process's outgoing connections. */
   async add(name: string): Promise<void> {
     const proxy = createServer();
     proxy.on('connect', (request: IncomingMessage, near: Socket, head: Buffer) => {
@@ -34,10 +34,10 @@ export class ConnectProxies implements Lines {
     this.#servers.set(name, proxy);
   }
 
-  /** What has to be in the environment of the process. */
+  /** The environment variables that make the process use its proxy. */
   environment(name: string): Readonly<Record<string, string>> {
     const port = (this.#servers.get(name)?.address() as AddressInfo | undefined)?.port;
-    // gRPC would write a line to the error output for each connection that is refused.
+    // By default gRPC logs every refused connection to stderr.
     return { grpc_proxy: `http://127.0.0.1:${port}`, no_grpc_proxy: '', no_proxy: '', GRPC_VERBOSITY: 'NONE' };
   }
 
@@ -52,7 +52,7 @@ export class ConnectProxies implements Lines {
     }
     const outward = this.#gate(from, to);
     const inward = this.#gate(to, from);
-    // A connection is made when both ways are open, as TCP's is.
+    // As with a TCP handshake, connecting needs both directions to be open.
     outward.whenOpen(() => inward.whenOpen(() => this.#reach(address, near, outward, inward)));
   }
 

@@ -1,34 +1,34 @@
-// Where machines of clients meet the nodes: for each pair a Unix socket in this process, tied to a
-// connection to the node, so that any client can be cut off from any node.
+// Proxies between client machines and nodes. Each pair has a Unix socket in this process that forwards to the node, so
+// any client can be cut off from any node.
 
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { CLIENTS, type Lines } from './lines.js';
 import { Gate, tie } from './pipe.js';
 
-interface DoorOptions {
-  /** For the sockets. */
+interface ProxyOptions {
+  /** Directory for the Unix sockets. */
   readonly folder: string;
   /** `host:port` of a node. */
   readonly addressOf: (node: string) => string;
-  /** Address that connections to nodes come from. */
+  /** Source address of the connections to nodes. */
   readonly source?: string;
 }
 
 export class ClientDoors implements Lines {
-  readonly #options: DoorOptions;
+  readonly #options: ProxyOptions;
   readonly #servers = new Map<string, { readonly server: Server; readonly path: string }>();
   readonly #sockets = new Set<Socket>();
   readonly #gates = new Map<string, { readonly from: string; readonly to: string; readonly gate: Gate }>();
   readonly #cuts = new Set<string>();
 
-  constructor(options: DoorOptions) {
+  constructor(options: ProxyOptions) {
     this.#options = options;
   }
 
   /**
-   * Path of the socket through which `machine` reaches `node`; or, where `nodeNow` is given, the node that it names
-   * when a connection is made.
+   * Path of the socket through which `machine` reaches `node`. If `nodeNow` is given, it chooses the node for each new
+   * connection.
    */
   path(machine: string, node: string, nodeNow = (): string => node): string {
     const key = `${machine} ${node}`;
@@ -48,7 +48,7 @@ export class ClientDoors implements Lines {
     const inward = this.#gate(node, machine);
     near.on('error', () => {});
     this.#track(near);
-    // A connection is made when both ways are open, as TCP's is.
+    // As with a TCP handshake, connecting needs both directions to be open.
     outward.whenOpen(() =>
       inward.whenOpen(() => {
         if (near.destroyed) return;
@@ -78,7 +78,7 @@ export class ClientDoors implements Lines {
     return [`${from} ${to}`, `${CLIENTS} ${to}`, `${from} ${CLIENTS}`].some((pair) => this.#cuts.has(pair));
   }
 
-  /** Between a machine, or all of them (CLIENTS), and a node. */
+  /** Cuts or restores one direction between a node and a client machine, or all of them (`CLIENTS`). */
   async setCut(from: string, to: string, cut: boolean): Promise<void> {
     if (cut) this.#cuts.add(`${from} ${to}`);
     else this.#cuts.delete(`${from} ${to}`);

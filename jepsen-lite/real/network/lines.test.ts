@@ -3,7 +3,7 @@ import { type Lines, OverlappingFaults } from './lines.js';
 
 const settled = () => new Promise<void>((resolve) => setImmediate(resolve));
 
-/** A network whose changes take as long as the test says, and that minds their order. */
+/** A fake network whose changes complete when the test says so, and that records their order. */
 function setup() {
   const pending: (() => void)[] = [];
   const done: string[] = [];
@@ -15,7 +15,7 @@ function setup() {
     setCut: (from, to, cut) => change(`${from}>${to} ${cut ? 'cut' : 'open'}`),
     setDelay: (from, to, ms) => change(`${from}>${to} ${ms} ms`),
   };
-  /** Ends the changes that are under way, the last one first, until there are none. */
+  /** Completes the pending changes, newest first, until none is left. */
   const finish = async (): Promise<void> => {
     await settled();
     while (pending.length > 0) {
@@ -27,7 +27,7 @@ function setup() {
 }
 
 describe('overlapping faults', () => {
-  it('cut a line once, and open it when the last of them ends', async () => {
+  it('cut a link once, and restore it when the last of them ends', async () => {
     const { faults, done, finish } = setup();
     const both = Promise.all([faults.cutOneWay('a', 'b'), faults.cutOneWay('a', 'b')]);
     await finish();
@@ -41,7 +41,7 @@ describe('overlapping faults', () => {
     expect(done).toEqual(['a>b cut', 'a>b open']);
   });
 
-  it('change a line in their own order, however long each change takes', async () => {
+  it('change a link in order, however long each change takes', async () => {
     const { faults, done, finish } = setup();
     const first = faults.cutOneWay('a', 'b');
     await finish();
@@ -56,7 +56,7 @@ describe('overlapping faults', () => {
     expect(done.at(-1)).toBe('a>b open');
   });
 
-  it('delay by the longest of them', async () => {
+  it('apply the longest delay', async () => {
     const { faults, done, finish } = setup();
     const both = Promise.all([faults.delay('a', 'b', 5), faults.delay('a', 'b', 50)]);
     await finish();

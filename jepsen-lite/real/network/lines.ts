@@ -1,23 +1,23 @@
-// Faults that overlap: counts what cuts and slows each direction of each line, and tells the network
-// below when something changes.
+// Tracks overlapping cuts and delays for each direction of each link, and applies their net effect to the underlying
+// network.
 
-import type { NetworkFaults, Release } from './types.js';
+import type { NetworkFaults, Release } from './faults.js';
 
 /** Stands for every client. */
 export const CLIENTS = 'clients';
 
-/** The network below: one direction between two ends. */
+/** The underlying network, controlled one direction of a link at a time. */
 export interface Lines {
   setCut(from: string, to: string, cut: boolean): Promise<void>;
-  /** Absent where nothing can be delayed. */
+  /** Absent if the network cannot delay messages. */
   setDelay?(from: string, to: string, ms: number): Promise<void>;
 }
 
 export class OverlappingFaults implements NetworkFaults {
   readonly #lines: Lines;
   readonly #cuts = new Map<string, number>();
-  /** The last change of each direction that is under way. */
-  readonly #turns = new Map<string, Promise<void>>();
+  /** Per direction, the most recently queued change. */
+  readonly #queues = new Map<string, Promise<void>>();
   readonly #delays = new Map<string, number[]>();
   readonly #open = new Set<Release>();
 
@@ -47,7 +47,7 @@ export class OverlappingFaults implements NetworkFaults {
 
   async delay(a: string, b: string, ms: number): Promise<Release> {
     const { setDelay } = this.#lines;
-    if (setDelay === undefined) throw new Error('messages can not be delayed on this network');
+    if (setDelay === undefined) throw new Error('messages cannot be delayed on this network');
     const apply = async (change: (delays: number[]) => void): Promise<void> => {
       for (const [from, to] of [
         [a, b],
@@ -57,7 +57,7 @@ export class OverlappingFaults implements NetworkFaults {
         const delays = this.#delays.get(key) ?? [];
         this.#delays.set(key, delays);
         change(delays);
-        await this.#inTurn(key, () => setDelay.call(this.#lines, from, to, Math.max(0, ...delays)));
+        await this.#enqueue(key, () => setDelay.call(this.#lines, from, to, Math.max(0, ...delays)));
       }
     };
     await apply((delays) => delays.push(ms));
@@ -72,20 +72,20 @@ export class OverlappingFaults implements NetworkFaults {
     const key = `${from} ${to}`;
     const before = this.#cuts.get(key) ?? 0;
     this.#cuts.set(key, before + step);
-    if (before === 0 || before + step === 0) await this.#inTurn(key, () => this.#lines.setCut(from, to, step === 1));
+    if (before === 0 || before + step === 0) await this.#enqueue(key, () => this.#lines.setCut(from, to, step === 1));
   }
 
   /**
-   * Changes of one direction, one after another: two that were under way together could take effect in either
-   * order, and leave a line open that counts as cut.
+   * Serializes the changes of one direction. Concurrent changes could take effect in either order, and leave a link
+   * open that is counted as cut.
    */
-  #inTurn(key: string, fn: () => Promise<void>): Promise<void> {
-    const turn = (this.#turns.get(key) ?? Promise.resolve()).then(fn);
-    this.#turns.set(
+  #enqueue(key: string, fn: () => Promise<void>): Promise<void> {
+    const queued = (this.#queues.get(key) ?? Promise.resolve()).then(fn);
+    this.#queues.set(
       key,
-      turn.catch(() => {}),
+      queued.catch(() => {}),
     );
-    return turn;
+    return queued;
   }
 
   #once(fn: () => Promise<void>): Release {

@@ -1,17 +1,18 @@
-// Each node in a network namespace of its own, all on one bridge; nftables inside the namespaces
-// drops what a fault loses. Clients are in the namespace of this process. The bridge has a namespace
-// too: on that of the host the host's firewall might filter what crosses it.
+// Puts each node in its own network namespace, all on one bridge. Faults are nftables rules inside the namespaces that
+// drop packets. Clients stay in this process's namespace. The bridge has its own namespace, because the host's firewall
+// might otherwise filter bridged traffic.
 
 import { end, isAlive, onExit } from '../leftovers.js';
 import { attempt, output } from './command.js';
 import { ClientDoors } from './doors.js';
+import type { NetworkFaults } from './faults.js';
 import { CLIENTS, type Lines, OverlappingFaults } from './lines.js';
-import type { Availability, Network, NetworkFaults } from './types.js';
+import type { Availability, Network } from './types.js';
 
 const PREFIX = 'jl';
 const CLIENT_PORT = 2379;
 const PEER_PORT = 2380;
-/** Subnets of 198.18.0.0/15, which is set aside for tests of networks. */
+/** Number of /24 subnets in 198.18.0.0/15, which is reserved for network testing. */
 const SUBNETS = 512;
 const OBSERVER_HOST = 1;
 const CLIENTS_HOST = 2;
@@ -41,7 +42,7 @@ export class NamespaceNetwork implements Network, Lines {
     this.#forget = onExit(() => remove(this.#id));
   }
 
-  /** `folder`: where the sockets of clients are made. */
+  /** `folder` is the directory for the clients' Unix sockets. */
   static async create(nodes: readonly string[], folder: string): Promise<NamespaceNetwork> {
     removeLeftovers();
     const network = new NamespaceNetwork(folder, await freeSubnet());
@@ -68,7 +69,7 @@ export class NamespaceNetwork implements Network, Lines {
     await output('ip', ['link', 'set', own, 'up']);
   }
 
-  /** Makes an interface here whose other end is in the bridge. */
+  /** Creates a veth pair with one end in this namespace and the other on the bridge. */
   async #plug(name: string): Promise<void> {
     const hub = this.#space(HUB);
     const other = name.replace('v', 'w');
@@ -125,7 +126,10 @@ export class NamespaceNetwork implements Network, Lines {
     return {};
   }
 
-  /** Lost where it arrives; what goes to clients, in whose namespace nothing is changed, where it leaves. */
+  /**
+   * Drops packets at the receiver. Packets to clients are dropped at the sender, because the clients' namespace is
+   * never modified.
+   */
   async setCut(from: string, to: string, cut: boolean): Promise<void> {
     const verb = cut ? 'add' : 'delete';
     if (to === CLIENTS) await this.#nft(from, `${verb} element ${TABLE} to { ${this.#host(to)} }`);
@@ -142,7 +146,7 @@ export class NamespaceNetwork implements Network, Lines {
 /** Removes the namespaces of one network with the interfaces in them. */
 function remove(id: string): void {
   for (const space of spaces()) if (space.startsWith(`${id}-`)) removeSpace(space);
-  // One that has not reached its namespace yet, and where a namespace outlives its name for a moment.
+  // Also delete interfaces that were not yet moved into their namespace, or whose deleted namespace still lingers.
   for (const link of links()) if (new RegExp(`^${id}v\\d*$`).test(link)) attempt('ip', ['link', 'del', link]);
 }
 
@@ -161,7 +165,7 @@ const spaces = (): string[] =>
 const links = (): string[] =>
   [...attempt('ip', ['-o', 'link']).matchAll(/^\d+: ([^:@]+)/gm)].map((m) => m[1] as string);
 
-/** Removes what runs left that were killed. */
+/** Removes the networks left behind by killed runs. */
 function removeLeftovers(): void {
   const ids = [...spaces(), ...links()].flatMap((name) => new RegExp(`^${PREFIX}(\\d+)x\\d+`).exec(name) ?? []);
   for (let i = 0; i < ids.length; i += 2) if (!isAlive(Number(ids[i + 1]))) remove(ids[i] as string);
@@ -177,7 +181,7 @@ async function freeSubnet(): Promise<string> {
   throw new Error('no subnet of 198.18.0.0/15 is free');
 }
 
-/** Tries it with one node; nothing stays. */
+/** Checks for namespace support by creating and removing a one-node network. */
 export async function namespacesAvailable(): Promise<Availability> {
   const no = (why: string): Availability => ({ ok: false, why });
   if (process.platform !== 'linux') return no(`there are none on ${process.platform}`);

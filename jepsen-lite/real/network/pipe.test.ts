@@ -62,7 +62,7 @@ describe('a pipe', () => {
     expect(received()).toBe('abc');
   });
 
-  it('delays', async () => {
+  it('delays each direction', async () => {
     const [outward, inward] = [new Gate(), new Gate()];
     const { socket, received } = await piped(outward, inward);
     outward.delayMs = 150;
@@ -74,7 +74,7 @@ describe('a pipe', () => {
     expect(received()).toBe('a');
   });
 
-  it('lets no end hear of the other closing while it is cut', async () => {
+  it('does not propagate a close while it is cut', async () => {
     const [outward, inward] = [new Gate(), new Gate()];
     const { socket, far } = await piped(outward, inward);
     inward.cut = true;
@@ -89,7 +89,7 @@ describe('a pipe', () => {
     await once(socket, 'close');
   });
 
-  it('passes what is large', async () => {
+  it('passes large payloads', async () => {
     const { socket, received } = await piped(new Gate(), new Gate());
     const text = 'z'.repeat(12_000_000);
     socket.write(text);

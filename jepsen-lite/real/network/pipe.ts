@@ -1,9 +1,9 @@
-// Two sockets tied together, with a gate in each direction that holds or slows what passes. Held
-// bytes are not lost but late, as TCP would repeat them; an end that closes is not heard of either.
+// Connects two sockets through a gate in each direction that can hold or delay data. Held bytes arrive late rather than
+// being lost, as with TCP retransmission. A close is held back in the same way.
 
 import type { Socket } from 'node:net';
 
-/** One direction of all connections between two ends. */
+/** Controls one direction of all connections between two endpoints. */
 export class Gate {
   #cut = false;
   delayMs = 0;
@@ -21,19 +21,19 @@ export class Gate {
     for (const wake of waiting) wake();
   }
 
-  /** Calls `fn` once when the gate is open: at once, or later. */
+  /** Calls `fn` once, immediately if the gate is open, or else when it opens. */
   whenOpen(fn: () => void): void {
     if (this.isOpen) fn();
     else this.#waiting.add(fn);
   }
 }
 
-/** Bytes of one direction that are on their way at most; the sender waits beyond that. */
-const UNDER_WAY_BYTES_MAX = 4 * 1024 * 1024;
+/** Maximum bytes queued in one direction before the sender is paused. */
+const QUEUED_BYTES_MAX = 4 * 1024 * 1024;
 
 type Step = { readonly bytes: Buffer } | { readonly end: true };
 
-/** One direction: everything in order, after its delay, while the gate is open. */
+/** Forwards one direction in order, after the delay, while the gate is open. */
 class Flow {
   readonly #from: Socket;
   readonly #to: Socket;
@@ -48,7 +48,7 @@ class Flow {
     this.#to = to;
     this.#gate = gate;
     from.on('data', (bytes: Buffer) => this.#add({ bytes }));
-    // The sockets of an HTTP server stay open for writing when their other end has gone.
+    // An HTTP server's sockets stay half-open after the peer has closed.
     from.once('end', () => from.destroySoon());
     from.once('close', () => this.#add({ end: true }));
     from.on('error', () => {});
@@ -58,7 +58,7 @@ class Flow {
   #add(step: Step): void {
     this.#queue.push({ step, dueMs: performance.now() + this.#gate.delayMs });
     if ('bytes' in step) this.#bytes += step.bytes.length;
-    if (this.#bytes > UNDER_WAY_BYTES_MAX) this.#from.pause();
+    if (this.#bytes > QUEUED_BYTES_MAX) this.#from.pause();
     this.#move();
   }
 
@@ -105,7 +105,7 @@ class Flow {
   }
 }
 
-/** Ties `near` and `far` together. Neither may have been read from. */
+/** Pipes `near` and `far` into each other. Neither may have been read from. */
 export function tie(near: Socket, far: Socket, outward: Gate, inward: Gate): void {
   near.setNoDelay(true);
   far.setNoDelay(true);

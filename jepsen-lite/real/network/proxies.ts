@@ -1,11 +1,12 @@
-// A network for machines where namespaces are not allowed: every node reaches the others through a proxy of its own in this
-// process. So all nodes have the same --initial-cluster, and the proxy knows who talks to whom.
+// A network for machines without namespaces: each node reaches the others through its own proxy in this process. All
+// nodes thus share one --initial-cluster, and each proxy knows both ends of its connections.
 
 import { freePorts } from '../../../src/runtime/real/free-ports.js';
 import { ConnectProxies } from './connect-proxies.js';
 import { ClientDoors } from './doors.js';
+import type { NetworkFaults } from './faults.js';
 import { CLIENTS, type Lines, OverlappingFaults } from './lines.js';
-import type { Network, NetworkFaults } from './types.js';
+import type { Network } from './types.js';
 
 export class ProxyNetwork implements Network, Lines {
   readonly kind = 'proxies';
@@ -21,7 +22,7 @@ export class ProxyNetwork implements Network, Lines {
     this.doors = new ClientDoors({ folder, addressOf: (node) => this.clientAddress(node) });
   }
 
-  /** `folder`: where the sockets of clients are made. */
+  /** `folder` is the directory for the clients' Unix sockets. */
   static async create(nodes: readonly string[], folder: string): Promise<ProxyNetwork> {
     const network = new ProxyNetwork(folder);
     for (const node of nodes) await network.addNode(node);
