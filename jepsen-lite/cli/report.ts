@@ -11,6 +11,13 @@ export function addReport(program: Command): void {
     .description('Renders a run saved by "replay --store" or "run --store" as a single HTML file.')
     .argument('<file>', 'the stored run')
     .option('--html <file>', 'output file; default: the same name with .html')
+    .addHelpText(
+      'after',
+      `
+Examples:
+  npx jepsen-lite replay 42 --store run.json
+  npx jepsen-lite report run.json --html page.html`,
+    )
     .action(async (file: string, flags: { readonly html?: string }) => {
       const result = await stored(file);
       const html = flags.html ?? `${file.replace(/\.json$/, '')}.html`;
