@@ -57,8 +57,25 @@ const RSA_PSS = '1.2.840.113549.1.1.10';
 /** RSA and ECDSA with SHA-256, SHA-384 or SHA-512, and Ed25519. */
 const STRONG_SIGNATURE = /^(?:1\.2\.840\.113549\.1\.1\.1[123]|1\.2\.840\.10045\.4\.3\.[234]|1\.3\.101\.112)$/;
 const STRONG_HASH = /^2\.16\.840\.1\.101\.3\.4\.2\.[123]$/;
-const CURVES = ['secp224r1', 'prime256v1', 'secp384r1', 'secp521r1'];
+const KeyType = { rsa: '1.2.840.113549.1.1.1', ec: '1.2.840.10045.2.1', ed25519: '1.3.101.112' } as const;
+/** P-224, P-256, P-384 and P-521. */
+const CURVES = ['1.3.132.0.33', '1.2.840.10045.3.1.7', '1.3.132.0.34', '1.3.132.0.35'];
 const RSA_BITS_MIN = 1024;
+/** Go's bounds. They keep a signature check cheap, whichever key an unauthenticated caller sends. */
+const RSA_BITS_MAX = 8192;
+const RSA_EXPONENT_MAX = 2 ** 31 - 1;
+
+/** Reads the encoding itself: Node's `asymmetricKeyDetails` aborts the process for a key that is the point at infinity. */
+function isSupportedKey(publicKeyInfo: Buffer): boolean {
+  const [algorithm, key] = childrenOf(firstElement(publicKeyInfo));
+  const [type, curve] = childrenOf(algorithm);
+  if (oidOf(type) === KeyType.ec) return CURVES.includes(oidOf(curve));
+  if (oidOf(type) !== KeyType.rsa) return oidOf(type) === KeyType.ed25519;
+  const [modulus, exponent] = childrenOf(firstElement(expectTag(key, Tag.bitString).content.subarray(1)));
+  const { content } = expectTag(modulus, Tag.integer);
+  const bits = 8 * (content.length - 1) + 32 - Math.clz32(content[0] ?? 0);
+  return bits >= RSA_BITS_MIN && bits <= RSA_BITS_MAX && countOf(exponent) <= RSA_EXPONENT_MAX;
+}
 
 function isStrongSignature(algorithm: Element | undefined): boolean {
   const [id, parameters] = childrenOf(algorithm);
@@ -68,15 +85,18 @@ function isStrongSignature(algorithm: Element | undefined): boolean {
   return hash !== undefined && STRONG_HASH.test(oidOf(childrenOf(firstElement(hash.content))[0]));
 }
 
-function namesOf(elements: readonly Element[], ipBytes: readonly number[]): Names {
+function namesOf(elements: readonly Element[]): Names {
   const of = (tag: number): Buffer[] => elements.filter((each) => each.tag === tag).map(({ content }) => content);
-  const ascii = (bytes: Buffer): string => {
-    if (bytes.some((byte) => byte >= 0x80)) throw malformed();
-    return bytes.toString('latin1');
-  };
-  const ip = of(NameTag.ip);
+  const texts = (tag: number): string[] => of(tag).map((bytes) => bytes.toString('latin1'));
+  return { ip: of(NameTag.ip), dns: texts(NameTag.dns), email: texts(NameTag.email), uri: texts(NameTag.uri) };
+}
+
+/** Throws unless all texts are ASCII and all addresses have one of these lengths. */
+function checked(names: Names, ipBytes: readonly number[]): Names {
+  const { dns, ip, email, uri } = names;
   if (ip.some(({ length }) => !ipBytes.includes(length))) throw malformed();
-  return { ip, dns: of(NameTag.dns).map(ascii), email: of(NameTag.email).map(ascii), uri: of(NameTag.uri).map(ascii) };
+  if ([...dns, ...email, ...uri].some((text) => /[\u0080-\u00ff]/.test(text))) throw malformed();
+  return names;
 }
 
 /** The attributes of a distinguished name whose values are strings. */
@@ -124,6 +144,8 @@ export class Certificate {
   nameConstraints: NameConstraints | undefined;
   /** The identifier of a critical extension that this class does not enforce. */
   unhandledExtension: string | undefined;
+  /** The identifier of an extension that is malformed or repeated. OpenSSL tolerates some of these. */
+  malformedExtension: string | undefined;
   #x509: X509Certificate | undefined;
 
   /** Throws if `der` does not begin with a well-formed certificate. */
@@ -172,9 +194,7 @@ export class Certificate {
 
   get hasSupportedKey(): boolean {
     try {
-      const { asymmetricKeyType: type, asymmetricKeyDetails: details } = this.x509.publicKey;
-      if (type === 'rsa') return (details?.modulusLength ?? 0) >= RSA_BITS_MIN;
-      return type === 'ed25519' || (type === 'ec' && CURVES.includes(details?.namedCurve ?? ''));
+      return isSupportedKey(this.publicKeyInfo);
     } catch {
       return false;
     }
@@ -183,6 +203,15 @@ export class Certificate {
   /** Compares the encoded names, as Go does. */
   namesAsIssuer(other: Certificate): boolean {
     return this.issuer.encoded.equals(other.subject.encoded);
+  }
+
+  /** Compares names and key identifiers as OpenSSL does, which ignores case and string types. */
+  looksIssuedBy(other: Certificate): boolean {
+    try {
+      return this.x509.checkIssued(other.x509);
+    } catch {
+      return false;
+    }
   }
 
   /** Checks the signature only, not whether `issuer` may sign. */
@@ -199,11 +228,15 @@ export class Certificate {
     for (const extension of childrenOf(list)) {
       const [id, ...rest] = childrenOf(extension);
       const oid = oidOf(id);
-      if (seen.has(oid)) throw malformed();
+      if (seen.has(oid)) this.malformedExtension ??= oid;
       seen.add(oid);
       const isCritical = rest[0]?.tag === Tag.boolean && rest[0].content[0] !== 0;
-      const isHandled = this.#readExtension(oid, expectTag(rest.at(-1), Tag.octetString).content);
-      if (isCritical && !isHandled) this.unhandledExtension ??= oid;
+      try {
+        const isHandled = this.#readExtension(oid, expectTag(rest.at(-1), Tag.octetString).content);
+        if (isCritical && !isHandled) this.unhandledExtension ??= oid;
+      } catch {
+        this.malformedExtension ??= oid;
+      }
     }
   }
 
@@ -223,7 +256,9 @@ export class Certificate {
         return true;
       }
       case Extension.subjectAltName:
-        this.names = namesOf(members(), [4, 16]);
+        // The names are kept even if one is malformed: a certificate without hosts may connect from anywhere.
+        this.names = namesOf(members());
+        checked(this.names, [4, 16]);
         return members().some(isKnownName);
       case Extension.extendedKeyUsage:
         this.extendedKeyUsages = members().map(oidOf);
@@ -236,7 +271,10 @@ export class Certificate {
             .map((subtree) => firstElement(expectTag(subtree, Tag.sequence).content)),
         );
         if (permitted.length + excluded.length === 0) throw malformed();
-        this.nameConstraints = { permitted: namesOf(permitted, [8, 32]), excluded: namesOf(excluded, [8, 32]) };
+        this.nameConstraints = {
+          permitted: checked(namesOf(permitted), [8, 32]),
+          excluded: checked(namesOf(excluded), [8, 32]),
+        };
         return [...permitted, ...excluded].every(isKnownName);
       }
       case Extension.policyConstraints:

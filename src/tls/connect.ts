@@ -2,7 +2,7 @@
 
 import { isIP, type Socket } from 'node:net';
 import { connect, type SecureContext, type TLSSocket } from 'node:tls';
-import { hostsOf, isForHost } from './hosts.js';
+import { hostsOf, isForHost, isForHostInNode } from './hosts.js';
 import { type Peer, verifyPeer } from './peer.js';
 import type { TrustStore } from './trust-store.js';
 import type { Rejection } from './verify.js';
@@ -26,17 +26,17 @@ const USUAL_WORDS: Readonly<Partial<Record<Rejection['kind'], string>>> = {
   untrusted: 'unable to verify the first certificate',
 };
 
-/** Throws unless the server has a valid chain for `host`. */
+/** Throws unless the server has a valid chain for `host`, either by Go's rules or by those of OpenSSL and Node. */
 function verifyServer(socket: TLSSocket, host: string, trust: TrustStore): Peer {
   const peer = verifyPeer(socket, trust, 'serverAuth');
   if (peer === undefined) throw new Error('the server has sent no certificate');
-  const { leaf, rejection } = peer;
-  if (rejection !== undefined) {
+  const { leaf, rejection, isValidInOpenSsl } = peer;
+  if (rejection !== undefined && !isValidInOpenSsl) {
     const { kind, certificate, message } = rejection;
     throw new Error(certificate === leaf ? (USUAL_WORDS[kind] ?? message) : `in its certificate chain, ${message}`);
   }
-  if (isForHost(leaf, host)) return peer;
-  const hosts = hostsOf(leaf).join(', ') || 'it is empty, and the common name does not count';
+  if (isForHost(leaf, host) || (isValidInOpenSsl && isForHostInNode(leaf, host, 'counts'))) return peer;
+  const hosts = hostsOf(leaf).join(', ') || 'it is empty';
   throw new Error(`Hostname/IP does not match certificate's altnames: ${host} is not in the list: ${hosts}`);
 }
 
@@ -55,7 +55,7 @@ export function connectVerified(
     ALPNProtocols: [...protocols],
     // Server name indication does not allow IP addresses.
     ...(isIP(host) === 0 && { servername: host }),
-    // The listener below replaces both checks of Node.
+    // The listener below decides. Node only reports OpenSSL's verdict on the chain, in `authorized`.
     rejectUnauthorized: false,
     checkServerIdentity: () => undefined,
   });

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { connect, createServer, type TLSSocket } from 'node:tls';
 import { expect, it, vi } from 'vitest';
-import { basic, bundle, keyPem, type Made, make } from '../../test/fakes/chains.js';
+import { basic, bundle, INFINITY_KEY, keyPem, type Made, make } from '../../test/fakes/chains.js';
 import { FullLists, verifyPeer } from './peer.js';
 import { TrustStore } from './trust-store.js';
 
@@ -45,6 +45,11 @@ it('past the bound, ordinary chains and known leaves are still accepted', async 
   expect(await verify(lists, newLeaf(), expired, middle)).toBe('expired');
   expect(await verify(lists, known, expired, middle)).toBe('valid');
   expect(await verify(lists, newLeaf(), middle)).toBe('valid');
+});
+
+it('survives an intermediate whose key is the point at infinity', async () => {
+  const broken = make({ name: 'middle', by: root, publicKey: INFINITY_KEY, extensions: [basic(true)] });
+  expect(await verify(new FullLists(), newLeaf(), broken)).toBe('untrusted, read in full');
 });
 
 it('a resumed session proves nothing', () => {

@@ -17,8 +17,10 @@ const REREAD_MS = 60_000;
 export interface Peer {
   readonly leaf: Certificate;
   readonly intermediates: readonly Certificate[];
-  /** Undefined if the chain is valid. */
+  /** Undefined if the chain is valid by Go's rules. */
   readonly rejection: Rejection | undefined;
+  /** OpenSSL's verdict. Earlier releases relied on it alone, so it suffices, too. */
+  readonly isValidInOpenSsl: boolean;
 }
 
 const parseAll = (ders: readonly Buffer[]): Certificate[] =>
@@ -65,7 +67,8 @@ const fullListsOfProcess = new FullLists();
 
 /**
  * Call it once, directly after the handshake; afterwards the socket may no longer report its peer's certificates. Returns
- * undefined if the other side has sent none. Throws if its certificate is malformed.
+ * undefined if the other side has sent none. Throws if its certificate is malformed. Invariant: the socket's secure context
+ * holds no CA that `trust` does not stand for.
  */
 export function verifyPeer(
   socket: TLSSocket,
@@ -79,17 +82,20 @@ export function verifyPeer(
   if (first === undefined) return undefined;
   const leaf = new Certificate(first);
   const options = { trust, purpose, nowMs: Date.now() };
+  const isValidInOpenSsl = socket.authorized;
   const attempt = (ders: readonly Buffer[]): Peer => {
     const intermediates = parseAll(ders);
-    return { leaf, intermediates, rejection: verifyChain(leaf, intermediates, options) };
+    return { leaf, intermediates, rejection: verifyChain(leaf, intermediates, options), isValidInOpenSsl };
   };
   let peer = attempt(linked);
   const { rejection } = peer;
   // Other intermediates cannot repair a fault of the leaf itself.
   if (rejection === undefined || (rejection.certificate === leaf && rejection.kind !== 'untrusted')) return peer;
   for (const ders of fullLists.candidates(socket, leaf, options.nowMs)) {
-    peer = attempt(ders);
-    if (peer.rejection === undefined) break;
+    const next = attempt(ders);
+    if (next.rejection === undefined) return next;
+    // Revocation needs every CA that OpenSSL may have used.
+    peer = { ...next, intermediates: [...peer.intermediates, ...next.intermediates] };
   }
   return peer;
 }

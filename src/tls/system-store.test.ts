@@ -1,8 +1,11 @@
 import { mkdirSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
+import { rootCertificates } from 'node:tls';
 import { afterAll, expect, it } from 'vitest';
 import { TestAuthority } from '../../test/fakes/certificates.js';
 import { basic, certificateOf, make } from '../../test/fakes/chains.js';
+import { Certificate } from './certificate.js';
+import { pemBlocks } from './pem.js';
 import { loadSystemStore } from './system-store.js';
 
 const files = new TestAuthority();
@@ -30,9 +33,13 @@ it.each<[Record<string, string>, string[]]>([
   expect(CAS.filter((ca) => store.has(certificateOf(ca))).map(({ name }) => name)).toEqual(expected);
 });
 
-it("Node's roots stand in for a missing store, but not for an empty one that was asked for", () => {
-  const nowhere = { bundles: [], directories: [] };
-  const builtIn = loadSystemStore('client', {}, nowhere);
-  expect([builtIn.isEmpty, builtIn.skipped]).toEqual([false, 0]);
-  expect(loadSystemStore('client', { SSL_CERT_FILE: at('missing') }, nowhere).isEmpty).toBe(true);
+it.each<[Record<string, string>, boolean]>([
+  [{}, true],
+  [{ SSL_CERT_FILE: at('file') }, true],
+  [{ SSL_CERT_FILE: at('file'), SSL_CERT_DIR: at('one') }, false],
+  [{ GRPC_DEFAULT_SSL_ROOTS_FILE_PATH: at('file') }, false],
+])("Node's built-in roots count unless all usual places are replaced (%#)", (env, expected) => {
+  const store = loadSystemStore('client', env, usual);
+  const builtIn = rootCertificates.flatMap(pemBlocks).map(({ der }) => new Certificate(der as Buffer));
+  expect(new Set(builtIn.map((root) => store.has(root)))).toEqual(new Set([expected]));
 });

@@ -57,15 +57,22 @@ type Environment = Readonly<Record<string, string | undefined>>;
 const blocksIn = (contents: readonly (string | Buffer)[]): PemBlock[] =>
   contents.flatMap(pemBlocks).filter(({ label }) => label === 'CERTIFICATE');
 
+const grpcFileOf = (role: Role, env: Environment): string =>
+  role === 'client' ? (env['GRPC_DEFAULT_SSL_ROOTS_FILE_PATH'] ?? '') : '';
+
+/** True unless the variables have replaced all of the usual places. */
+const trustsNodeRoots = (role: Role, env: Environment): boolean =>
+  grpcFileOf(role, env) === '' && !(env['SSL_CERT_FILE'] && env['SSL_CERT_DIR']);
+
 /**
  * SSL_CERT_FILE replaces the usual bundles, SSL_CERT_DIR the usual directories, and NODE_EXTRA_CA_CERTS adds a file. Node's
- * built-in roots stand in on a machine without a store, unless one of the first two variables is set.
+ * built-in roots count as well, unless both of the first two variables are set.
  *
  * A client also honours gRPC's variable. It replaces the usual places, but not those that the other variables name.
  */
 export function loadSystemStore(role: Role, env: Environment, usual = USUAL): TrustStore {
   const { SSL_CERT_FILE: file = '', SSL_CERT_DIR: directories = '', NODE_EXTRA_CA_CERTS: extra = '' } = env;
-  const grpcFile = role === 'client' ? (env['GRPC_DEFAULT_SSL_ROOTS_FILE_PATH'] ?? '') : '';
+  const grpcFile = grpcFileOf(role, env);
   const fallback = grpcFile === '' ? usual : { bundles: [], directories: [] };
   const found = blocksIn([
     ...(file === '' ? fallback.bundles : [file]).flatMap(contentOf).slice(0, 1),
@@ -73,7 +80,10 @@ export function loadSystemStore(role: Role, env: Environment, usual = USUAL): Tr
     ...contentOf(grpcFile),
   ]);
   const isDefault = file === '' && directories === '' && grpcFile === '';
-  const defaults = isDefault ? [...platformCertificates(), ...(found.length === 0 ? tls.rootCertificates : [])] : [];
+  const defaults = [
+    ...(isDefault ? platformCertificates() : []),
+    ...(trustsNodeRoots(role, env) ? tls.rootCertificates : []),
+  ];
   const blocks = [...found, ...blocksIn([...defaults, ...contentOf(extra)])];
   // A directory usually holds each CA of the bundle twice more. Parsing it once is enough.
   return new TrustStore([...new Map(blocks.map((block) => [block.der?.toString('latin1'), block])).values()]);
@@ -86,3 +96,7 @@ export function systemStore(role: Role): TrustStore {
   loaded[role] ??= loadSystemStore(role, process.env);
   return loaded[role];
 }
+
+/** The `ca` option of a secure context that goes with `systemStore`. Undefined selects Node's own roots. */
+export const systemCasForOpenSsl = (role: Role): string[] | undefined =>
+  trustsNodeRoots(role, process.env) ? undefined : systemStore(role).forOpenSsl();

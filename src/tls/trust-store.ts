@@ -1,15 +1,27 @@
 // Trust anchors: every certificate of a CA file, whether it is a root, an intermediate CA or a leaf.
 
 import { Certificate } from './certificate.js';
-import { childrenOf, field, firstElement } from './der.js';
+import { childrenOf, field, firstElement, oidOf } from './der.js';
 import { isCertificateBlock, type PemBlock, pemBlocks, toPem } from './pem.js';
+
+/** serverAuth, clientAuth and anyExtendedKeyUsage. */
+const TLS_PURPOSES = ['1.3.6.1.5.5.7.3.1', '1.3.6.1.5.5.7.3.2', '2.5.29.37.0'];
 
 /** OpenSSL's TRUSTED CERTIFICATE format appends trust settings. Field 0 lists the purposes that are rejected. */
 function isDistrusted(settings: Buffer): boolean {
   try {
-    return settings.length > 0 && childrenOf(firstElement(settings)).some(({ tag }) => tag === field(0));
+    const rejected = settings.length > 0 && childrenOf(firstElement(settings)).find(({ tag }) => tag === field(0));
+    return !!rejected && childrenOf(rejected, field(0)).some((purpose) => TLS_PURPOSES.includes(oidOf(purpose)));
   } catch {
     return true;
+  }
+}
+
+function isReadableByOpenSsl(certificate: Certificate): boolean {
+  try {
+    return certificate.x509.publicKey.type === 'public';
+  } catch {
+    return false;
   }
 }
 
@@ -49,8 +61,8 @@ export class TrustStore {
   }
 
   /**
-   * The `ca` option of a secure context. OpenSSL uses it to name the acceptable CAs to clients and to complete our own chain;
-   * its verdict is ignored. Node follows issuers in that store until it reaches a self-signed certificate, and never returns
+   * The `ca` option of a secure context. OpenSSL uses it for its verdict, to name the acceptable CAs to clients and to complete
+   * our own chain. Node follows issuers in that store until it reaches a self-signed certificate, and never returns
    * if CAs have cross-signed each other. A certificate that would close such a cycle is therefore left out.
    */
   forOpenSsl(): string[] {
@@ -65,8 +77,8 @@ export class TrustStore {
     };
     const kept: Certificate[] = [];
     for (const certificate of [...this.#bySubject.values()].flat()) {
-      if (!certificate.hasSupportedKey) continue;
-      if (!certificate.x509.checkIssued(certificate.x509)) {
+      if (!isReadableByOpenSsl(certificate)) continue;
+      if (!certificate.looksIssuedBy(certificate)) {
         if (closesCycle(certificate)) continue;
         linked.push(certificate);
       }

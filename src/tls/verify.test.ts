@@ -1,8 +1,18 @@
 // The rules that test/tls/chains.test.ts cannot compare with etcd: host names, bounds, and rules of newer versions of Go.
 
+import { createPublicKey } from 'node:crypto';
 import fc from 'fast-check';
 import { expect, it, vi } from 'vitest';
-import { altNames, basic, certificateOf, constraints, type Made, make, newKey } from '../../test/fakes/chains.js';
+import {
+  altNames,
+  basic,
+  certificateOf,
+  constraints,
+  INFINITY_KEY,
+  type Made,
+  make,
+  newKey,
+} from '../../test/fakes/chains.js';
 import { Certificate } from './certificate.js';
 import { isForHost } from './hosts.js';
 import { TrustStore } from './trust-store.js';
@@ -42,6 +52,26 @@ it('name constraints bind wildcards and intermediates, too', () => {
 it('refuses a CA on a weak curve', () => {
   const root = make({ name: 'root', key: newKey('prime192v1'), extensions: [basic(true)] });
   expect(problemOf(root, make({ name: 'leaf', by: root, extensions: [] }))).toMatch(/"root" has a weak/);
+});
+
+it('checks no signature with an RSA key whose exponent makes that slow', () => {
+  const large = Buffer.alloc(384, 0xfd).toString('base64url');
+  const key = createPublicKey({ format: 'jwk', key: { kty: 'RSA', n: large, e: large.slice(4) } });
+  const root = make({ name: 'root', extensions: [basic(true)] });
+  const publicKey = key.export({ type: 'spki', format: 'der' });
+  const slow = make({ name: 'slow', by: root, publicKey, extensions: [basic(true)] });
+  const checks = vi.spyOn(Certificate.prototype, 'isSignedBy');
+  const problem = problemOf(root, make({ name: 'leaf', by: slow, extensions: [] }), slow);
+  const count = checks.mock.calls.length;
+  checks.mockRestore();
+  expect([problem, count]).toEqual([expect.stringMatching(/"slow" has a weak or unsupported key/), 0]);
+});
+
+it('survives a key that is the point at infinity', () => {
+  const root = make({ name: 'root', extensions: [basic(true)] });
+  const broken = make({ name: 'broken', publicKey: INFINITY_KEY, extensions: [basic(true)] });
+  expect(problemOf(root, broken)).toMatch(/"broken" is signed by/);
+  expect(problemOf(root, make({ name: 'leaf', by: broken, extensions: [] }), broken)).toMatch(/"leaf" is signed by/);
 });
 
 it('checks at most 100 signatures where CAs have all signed each other', () => {

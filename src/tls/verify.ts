@@ -33,11 +33,15 @@ const reject = (kind: Rejection['kind'], certificate: Certificate, predicate: st
   message: `${certificate.title} ${predicate}`,
 });
 
+const unsupportedKey = (certificate: Certificate): Rejection =>
+  reject('invalid', certificate, 'has a weak or unsupported key: use RSA, ECDSA on a NIST curve, or Ed25519');
+
 /** The rules for every certificate of a chain, the anchor included. The key usage of a leaf is not checked. */
 function checkAlone(certificate: Certificate, { purpose, nowMs }: VerifyOptions): Rejection | undefined {
-  const { unhandledExtension, extendedKeyUsages: usages } = certificate;
-  if (!certificate.hasSupportedKey)
-    return reject('invalid', certificate, 'has a weak or unsupported key: use RSA, ECDSA on a NIST curve, or Ed25519');
+  const { malformedExtension, unhandledExtension, extendedKeyUsages: usages } = certificate;
+  if (!certificate.hasSupportedKey) return unsupportedKey(certificate);
+  if (malformedExtension !== undefined)
+    return reject('invalid', certificate, `has the malformed extension ${malformedExtension}`);
   if (unhandledExtension !== undefined)
     return reject('invalid', certificate, `has the unsupported critical extension ${unhandledExtension}`);
   if (nowMs > certificate.notAfterMs) return reject('expired', certificate, `expired on ${certificate.x509.validTo}`);
@@ -92,6 +96,11 @@ export function verifyChain(
     const anchors = trust.issuersOf(last);
     for (const issuer of [...anchors, ...intermediates.filter((each) => last.namesAsIssuer(each))]) {
       if (chain.some((each) => isSameCa(each, issuer))) continue;
+      // Before the signature, because one check with such a key can take tens of milliseconds.
+      if (!issuer.hasSupportedKey) {
+        rejection ??= unsupportedKey(issuer);
+        continue;
+      }
       if (checksLeft-- <= 0) return false;
       if (!last.isSignedBy(issuer)) continue;
       const isAnchor = anchors.includes(issuer);

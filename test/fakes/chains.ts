@@ -19,6 +19,8 @@ export interface Spec {
   /** Default: it signs itself. */
   readonly by?: Made | undefined;
   readonly key?: KeyObject;
+  /** A SubjectPublicKeyInfo in DER, which replaces that of `key`. */
+  readonly publicKey?: Buffer;
   /** From 0x100 to 0x7fff. */
   readonly serial?: number;
   /** Days from now. */
@@ -65,8 +67,11 @@ const ALGORITHMS: Readonly<Record<string, string>> = {
   'ec sha256': '1.2.840.10045.4.3.2',
   'rsa sha256': '1.2.840.113549.1.1.11',
   'ed25519 sha256': '1.3.101.112',
+  'ed448 sha256': '1.3.101.113',
 };
 
+/** A public key on P-256 that is the point at infinity. */
+export const INFINITY_KEY = Buffer.from('3019301306072a8648ce3d020106082a8648ce3d03010703020000', 'hex');
 export const newKey = (namedCurve = 'P-256'): KeyObject => generateKeyPairSync('ec', { namedCurve }).privateKey;
 export const keyPem = ({ key }: Made): string => String(key.export({ type: 'pkcs8', format: 'pem' }));
 export const certificateOf = ({ pem }: Made): Certificate => new Certificate(new X509Certificate(pem).raw);
@@ -81,7 +86,7 @@ export function make(spec: Spec): Made {
     ...(type === 'rsa' && { parameters: null }),
   });
   const extensions = [...new Map(spec.extensions.map((each) => [each.extnID, each])).values()];
-  const publicKey = createPublicKey(key).export({ type: 'spki', format: 'der' });
+  const publicKey = spec.publicKey ?? createPublicKey(key).export({ type: 'spki', format: 'der' });
   const tbsCertificate = new asn.TBSCertificate({
     serialNumber: own(Uint8Array.of(serial >> 8, serial & 0xff)),
     signature: signatureAlgorithm,
@@ -91,7 +96,7 @@ export function make(spec: Spec): Made {
     subjectPublicKeyInfo: AsnConvert.parse(own(publicKey), asn.SubjectPublicKeyInfo),
     ...(extensions.length > 0 && { version: asn.Version.v3, extensions: new asn.Extensions(extensions) }),
   });
-  const signatureValue = own(sign(type === 'ed25519' ? null : hash, der(tbsCertificate), signer));
+  const signatureValue = own(sign(type?.startsWith('ed') ? null : hash, der(tbsCertificate), signer));
   const pem = toPem('CERTIFICATE', der(new asn.Certificate({ tbsCertificate, signatureAlgorithm, signatureValue })));
   return { name, pem, key, serial };
 }

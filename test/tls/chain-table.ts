@@ -1,4 +1,4 @@
-// Certificate chains, and whether Go accepts them from a client and from a server at 127.0.0.1.
+// Certificate chains, and whether Go and Hexkeep accept them from a client and from a server at 127.0.0.1.
 
 import { generateKeyPairSync } from 'node:crypto';
 import * as asn from '@peculiar/asn1-x509';
@@ -17,10 +17,12 @@ import {
 } from '../fakes/chains.js';
 
 type Accepted = 'both' | 'client' | 'server' | 'neither';
+/** Go refuses the chain. Hexkeep accepts it from both sides, because OpenSSL and earlier releases do. */
+const OPENSSL_ONLY = 'OpenSSL only';
 
 export interface Chain {
   readonly title: string;
-  readonly accepted: Accepted;
+  readonly accepted: Readonly<Record<'etcd' | 'hexkeep', Accepted>>;
   readonly trusted: readonly Made[];
   /** The leaf comes first. */
   readonly sent: readonly [Made, ...Made[]];
@@ -40,6 +42,8 @@ const excludes = (name: Partial<asn.GeneralName>): Partial<Spec> => having(const
 const unknown = (critical: boolean): Partial<Spec> => having(extension('1.2.3.4', new asn.KeyUsage(1), critical));
 const rsa = { key: generateKeyPairSync('rsa', { modulusLength: 2048 }).privateKey };
 const ed25519 = { key: generateKeyPairSync('ed25519').privateKey };
+const ed448 = { key: generateKeyPairSync('ed448').privateKey };
+const rsaPss = { key: generateKeyPairSync('rsa-pss', { modulusLength: 2048 }).privateKey };
 /** Another certificate for the same CA. */
 const again = ({ name, key }: Made): Partial<Spec> => ({ name, key, serial: 0x2000 });
 
@@ -60,7 +64,7 @@ const arranged =
     return arrange({ ...makers, root, middle: makers.ca(root) });
   };
 
-const ROWS: readonly (readonly [title: string, accepted: Accepted, build: Build])[] = [
+const ROWS: readonly (readonly [title: string, accepted: Accepted | typeof OPENSSL_ONLY, build: Build])[] = [
   ['an ordinary chain', 'both', three({})],
   ['RSA keys', 'both', three({ root: rsa, leaf: rsa })],
   ['Ed25519 keys', 'both', three({ middle: ed25519, leaf: ed25519 })],
@@ -235,11 +239,25 @@ const ROWS: readonly (readonly [title: string, accepted: Accepted, build: Build]
     'both',
     three({ root: permits({ dNSName: 'a.example' }), leaf: { name: 'b.example' } }),
   ],
-  ['a critical constraint on directory names', 'neither', three({ root: excludes({ directoryName: nameOf('x') }) })],
+  ['a critical constraint on directory names', OPENSSL_ONLY, three({ root: excludes({ directoryName: nameOf('x') }) })],
+  ['outside the permitted directory names', 'neither', three({ root: permits({ directoryName: nameOf('x') }) })],
+
+  ['Ed448 keys', OPENSSL_ONLY, three({ root: ed448, leaf: ed448 })],
+  ['Ed448 keys, expired', 'neither', three({ root: ed448, leaf: { ...ed448, ...EXPIRED } })],
+  ['a CA on a brainpool curve', OPENSSL_ONLY, three({ middle: { key: newKey('brainpoolP256r1') } })],
+  ['an RSA-PSS key', OPENSSL_ONLY, three({ leaf: rsaPss })],
+  ['a mailbox that is not ASCII', OPENSSL_ONLY, three({ leaf: named({ rfc822Name: 'ren\u00e9@a.example' }) })],
+  [
+    'an issuer name in another case',
+    OPENSSL_ONLY,
+    arranged(({ root, leaf }) => ({ trusted: [root], sent: [leaf({ ...root, name: root.name.toUpperCase() })] })),
+  ],
 ];
 
 /** No two chains share a name, so one bundle can hold the anchors of all. */
-export const CHAINS: readonly Chain[] = ROWS.map(([title, accepted, build], row) => {
+export const CHAINS: readonly Chain[] = ROWS.map(([title, verdict, build], row) => {
+  const accepted: Chain['accepted'] =
+    verdict === OPENSSL_ONLY ? { etcd: 'neither', hexkeep: 'both' } : { etcd: verdict, hexkeep: verdict };
   let count = 0;
   const maker =
     (...usual: asn.Extension[]): Maker =>

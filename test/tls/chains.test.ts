@@ -35,8 +35,8 @@ afterAll(() => authority.remove());
 const showing = ({ sent }: Chain) => ({ cert: bundle(sent), key: keyPem(sent[0]), ciphers: 'DEFAULT:@SECLEVEL=0' });
 
 /** The titles of the chains whose verdict differs from the table. */
-const wrong = (side: 'client' | 'server', verdicts: readonly boolean[]): string[] =>
-  CHAINS.filter(({ accepted }, i) => verdicts[i] !== [side, 'both'].includes(accepted)).map(({ title }) => title);
+const wrong = (kind: keyof Chain['accepted'], side: 'client' | 'server', verdicts: readonly boolean[]): string[] =>
+  CHAINS.filter(({ accepted }, i) => verdicts[i] !== [side, 'both'].includes(accepted[kind])).map(({ title }) => title);
 
 describe.each(['etcd', 'hexkeep'] as const)('%s as the server', (kind) => {
   let cluster: Cluster;
@@ -60,7 +60,7 @@ describe.each(['etcd', 'hexkeep'] as const)('%s as the server', (kind) => {
       verdicts.push(response?.statusCode === 200);
       request.on('error', () => {}).destroy();
     }
-    expect(wrong('client', verdicts)).toEqual([]);
+    expect(wrong(kind, 'client', verdicts)).toEqual([]);
   });
 });
 
@@ -95,7 +95,7 @@ describe('servers are accepted as the table says, and the others receive nothing
   it.each([
     ['etcdctl', 'etcdctl', []],
     ['kvctl', process.execPath, [KVCTL]],
-  ])('by %s', async (_, program, before) => {
+  ])('by %s', async (name, program, before) => {
     const verdicts = await verdictsOf((endpoints) => {
       const flags = [
         `--endpoints=${endpoints}`,
@@ -110,7 +110,7 @@ describe('servers are accepted as the table says, and the others receive nothing
       const exited = once(child, 'exit');
       return () => child.kill('SIGKILL') && exited;
     });
-    expect(wrong('server', verdicts)).toEqual([]);
+    expect(wrong(name === 'etcdctl' ? 'etcd' : 'hexkeep', 'server', verdicts)).toEqual([]);
   });
 
   it('by the client library, which has a password to send', async () => {
@@ -123,7 +123,7 @@ describe('servers are accepted as the table says, and the others receive nothing
       for (const client of clients) client.kv.get('k').catch(() => {});
       return () => clients.map((client) => client.close());
     });
-    expect(wrong('server', verdicts)).toEqual([]);
+    expect(wrong('hexkeep', 'server', verdicts)).toEqual([]);
   });
 
   it('by a member', async () => {
@@ -133,6 +133,6 @@ describe('servers are accepted as the table says, and the others receive nothing
       const links = endpoints.map((endpoint) => network.dial(endpoint));
       return () => links.map((link) => link.close());
     });
-    expect(wrong('server', verdicts)).toEqual([]);
+    expect(wrong('hexkeep', 'server', verdicts)).toEqual([]);
   });
 });

@@ -5,7 +5,7 @@ import { createSecureContext, type SecureContext, type TLSSocket } from 'node:tl
 import * as grpc from '@grpc/grpc-js';
 import { connectVerified } from '../../tls/connect.js';
 import { chainIn, privateKeyIn } from '../../tls/pem.js';
-import { systemStore } from '../../tls/system-store.js';
+import { systemCasForOpenSsl, systemStore } from '../../tls/system-store.js';
 import { TrustStore } from '../../tls/trust-store.js';
 import type { TlsOptions } from './environment.js';
 
@@ -39,8 +39,7 @@ function trustOf({ ca }: TlsOptions): TrustStore | undefined {
 function contextOf(tls: TlsOptions, trust: TrustStore | undefined): SecureContext {
   const pair = ownPair(tls);
   try {
-    // OpenSSL needs the CAs only to complete the client's own chain.
-    const ca = pair.cert === undefined ? [] : (trust?.forOpenSsl() ?? []);
+    const ca = trust?.forOpenSsl() ?? systemCasForOpenSsl('client');
     return createSecureContext({ ...pair, ca, ciphers: process.env['GRPC_SSL_CIPHER_SUITES'] });
   } catch (error) {
     const { message } = error as Error;

@@ -4,11 +4,11 @@ import { lookup, reverse } from 'node:dns/promises';
 import type { TLSSocket } from 'node:tls';
 import { plainAddress } from '../../../config.js';
 import type { Certificate } from '../../../tls/certificate.js';
-import { hostsOf, isForHost } from '../../../tls/hosts.js';
+import { hostsOf, isForHost, isForHostInNode } from '../../../tls/hosts.js';
 import { type Peer, verifyPeer } from '../../../tls/peer.js';
 import type { Rejection } from '../../../tls/verify.js';
 import type { TlsIdentity } from './identity.js';
-import { type Revocable, revocablesOf } from './revocations.js';
+import { isPathKnown, type Revocable, revocablesOf } from './revocations.js';
 
 function reasonOf({ kind, certificate, message }: Rejection, leaf: Certificate): string {
   if (certificate !== leaf) return `${leaf.title} has an invalid chain: ${message}`;
@@ -28,11 +28,16 @@ function reasonOf({ kind, certificate, message }: Rejection, leaf: Certificate):
   }
 }
 
+/** A caller's common name is its user, never a host. */
+const isFor = ({ leaf, isValidInOpenSsl }: Peer, host: string): boolean =>
+  isForHost(leaf, host) || (isValidInOpenSsl && isForHostInNode(leaf, host, 'ignored'));
+
 /** By the address itself, by the name that it has, or by the addresses that the names in the certificate have (etcd's rule). */
-async function comesFromItsHost(address: string, certificate: Certificate): Promise<boolean> {
-  if (hostsOf(certificate).length === 0 || isForHost(certificate, address)) return true;
+async function comesFromItsHost(address: string, peer: Peer): Promise<boolean> {
+  const { leaf: certificate } = peer;
+  if (hostsOf(certificate).length === 0 || isFor(peer, address)) return true;
   const own = await reverse(address).catch(() => []);
-  if (own.some((name) => isForHost(certificate, name))) return true;
+  if (own.some((name) => isFor(peer, name))) return true;
   for (const name of certificate.names.dns.filter((name) => !name.includes('*'))) {
     const addresses = await lookup(name, { all: true }).catch(() => []);
     if (addresses.some((found) => found.address === address)) return true;
@@ -56,9 +61,11 @@ export function admissionOf(peer: Peer, identity: TlsIdentity): Admission {
   const revocables = crlFile === undefined ? [] : revocablesOf(peer, identity.trust);
   const refusal = identity.revoked().refusalOf(revocables);
   if (refusal !== undefined) return { refusal };
+  if (crlFile !== undefined && !isPathKnown(peer, identity.trust, Date.now()))
+    return { refusal: `${title} cannot be checked for revocation: send its chain in order and without duplicates` };
   if (allowedCommonNames.length > 0 && !allowedCommonNames.includes(commonName ?? ''))
     return { refusal: `${title} has none of the common names that are allowed here` };
-  if (allowedHosts.length > 0 && !allowedHosts.some((host) => isForHost(peer.leaf, host)))
+  if (allowedHosts.length > 0 && !allowedHosts.some((host) => isFor(peer, host)))
     return { refusal: `${title} is for none of the hosts that are allowed here` };
   return { commonName, revocables };
 }
@@ -72,12 +79,12 @@ export async function verifyCaller(socket: TLSSocket, identity: TlsIdentity): Pr
         'this server wants a certificate of its callers: give one, and its key (--cert, --key; browsers import them)',
     };
   }
-  if (peer.rejection !== undefined) return { refusal: reasonOf(peer.rejection, peer.leaf) };
+  if (peer.rejection !== undefined && !peer.isValidInOpenSsl) return { refusal: reasonOf(peer.rejection, peer.leaf) };
   const admission = admissionOf(peer, identity);
   if (admission.refusal !== undefined || identity.config.checksOrigin !== true) return admission;
   // A Unix socket has no address at either end. A TCP socket keeps its local one even after a reset.
   if (socket.localAddress === undefined && !socket.destroyed) return admission;
   const address = plainAddress(socket.remoteAddress ?? '');
-  if (await comesFromItsHost(address, peer.leaf)) return admission;
+  if (await comesFromItsHost(address, peer)) return admission;
   return { refusal: `${peer.leaf.title} is for other hosts than ${address}, from where it comes` };
 }

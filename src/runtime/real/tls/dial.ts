@@ -3,7 +3,7 @@
 import type { Socket } from 'node:net';
 import { createSecureContext, type TLSSocket } from 'node:tls';
 import { connectVerified } from '../../../tls/connect.js';
-import { systemStore } from '../../../tls/system-store.js';
+import { systemCasForOpenSsl, systemStore } from '../../../tls/system-store.js';
 import type { Logger } from '../../ports.js';
 import { admissionOf } from './callers.js';
 import type { TlsIdentity } from './identity.js';
@@ -24,7 +24,11 @@ export function secureToPeer(socket: Socket, { host, tls, onVerified, onRevoked 
   const common = { socket, host, protocols: ['h2'] };
   if (tls === undefined)
     return connectVerified(
-      { ...common, secureContext: createSecureContext({ ca: [] }), trust: systemStore('member') },
+      {
+        ...common,
+        secureContext: createSecureContext({ ca: systemCasForOpenSsl('member') }),
+        trust: systemStore('member'),
+      },
       onVerified,
     );
   const { identity, logger } = tls;

@@ -107,7 +107,7 @@ export function createDoor({ identity, logger, caller, protocols, onConnection }
     const from = nameOf(socket);
     pending.delete(from);
     socket.on('error', () => socket.destroy());
-    // Invariant: nothing reads from the socket until the verdict is known. OpenSSL's own verdict is ignored.
+    // Invariant: nothing reads from the socket until the verdict is known.
     const admission = requestCert ? await verifyCaller(socket, identity).catch(unreadable) : ANONYMOUS;
     const { refusal } = admission;
     if (refusal !== undefined) refused.add(from, refusal);

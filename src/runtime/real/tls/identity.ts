@@ -7,9 +7,9 @@ import { createSecureContext, type SecureContext, type SecureContextOptions } fr
 import type { TlsConfig } from '../../../config.js';
 import { ConfigError } from '../../../errors.js';
 import { Certificate } from '../../../tls/certificate.js';
-import { isForHost } from '../../../tls/hosts.js';
+import { isForHost, isForHostInNode } from '../../../tls/hosts.js';
 import { chainIn, privateKeyIn } from '../../../tls/pem.js';
-import { systemStore } from '../../../tls/system-store.js';
+import { systemCasForOpenSsl, systemStore } from '../../../tls/system-store.js';
 import { TrustStore } from '../../../tls/trust-store.js';
 import type { Logger } from '../../ports.js';
 import { OpenConnections } from './open-connections.js';
@@ -118,7 +118,9 @@ function contentsOf(config: TlsConfig): Contents {
   const warnings: string[] = [];
   const server = pairIn(certFile, keyFile, warnings);
   const certificate = Certificate.parse(new X509Certificate(server.cert).raw);
-  for (const host of ownHosts.filter((own) => certificate === undefined || !isForHost(certificate, own)))
+  const isFor = (host: string): boolean =>
+    certificate !== undefined && (isForHost(certificate, host) || isForHostInNode(certificate, host, 'counts'));
+  for (const host of ownHosts.filter((own) => !isFor(own)))
     warnings.push(
       `certificate ${certFile} is not for ${host}, where others are told to reach this member: they refuse it`,
     );
@@ -226,7 +228,7 @@ export class TlsIdentity {
       key,
       minVersion,
       maxVersion,
-      ca: trust?.forOpenSsl() ?? [],
+      ca: trust?.forOpenSsl() ?? systemCasForOpenSsl('member'),
       ...(ciphers !== undefined && { ciphers: ciphers.join(':') }),
     };
     try {

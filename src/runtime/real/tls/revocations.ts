@@ -37,15 +37,28 @@ export const revocableOf = ({ issuer, serialNumber, title }: Certificate): Revoc
   title,
 });
 
-/** The leaf and every CA above it, sent or trusted, also above the anchor: revoking any of them revokes the leaf. */
-export function revocablesOf({ leaf, intermediates }: Peer, trust: TrustStore): Revocable[] {
+/** The leaf and the CAs above it, sent or trusted, that can be reached through CAs for which `counts` holds. */
+function signersOf({ leaf, intermediates }: Peer, trust: TrustStore, counts = (_: Certificate) => true): Certificate[] {
   const reached = new Set([leaf]);
   for (const at of reached) {
-    for (const issuer of [...trust.issuersOf(at), ...intermediates])
-      if (!reached.has(issuer) && at.namesAsIssuer(issuer) && at.isSignedBy(issuer)) reached.add(issuer);
+    for (const issuer of [...trust.issuersOf(at), ...intermediates]) {
+      if (reached.has(issuer) || !counts(issuer)) continue;
+      if ((at.namesAsIssuer(issuer) || at.looksIssuedBy(issuer)) && at.isSignedBy(issuer)) reached.add(issuer);
+    }
   }
-  return [...reached].map(revocableOf);
+  return [...reached];
 }
+
+/** The leaf and every CA above it, also above the anchor: revoking any of them revokes the leaf. */
+export const revocablesOf = (peer: Peer, trust: TrustStore): Revocable[] => signersOf(peer, trust).map(revocableOf);
+
+/**
+ * OpenSSL does not report the path that it has verified. Unless we know a path ourselves, a caller could hide a revoked CA
+ * behind an expired or forged duplicate.
+ */
+export const isPathKnown = (peer: Peer, trust: TrustStore, nowMs: number): boolean =>
+  peer.rejection === undefined ||
+  signersOf(peer, trust, (ca) => ca.notBeforeMs <= nowMs && nowMs <= ca.notAfterMs).some((each) => trust.has(each));
 
 export class Revocations {
   /** By serial number. */
