@@ -111,7 +111,7 @@ export function attributesOf(name: Element): (readonly [oid: string, value: stri
 }
 
 /** The last one counts, as in Go. */
-export const commonNameOf = (name: Element): string | undefined =>
+const commonNameOf = (name: Element): string | undefined =>
   attributesOf(name).findLast(([oid]) => oid === COMMON_NAME)?.[1];
 
 /** Upper-case hexadecimal digits of whole bytes, without leading zero bytes. */
@@ -128,6 +128,7 @@ export class Certificate {
   readonly issuer: Element;
   readonly subject: Element;
   readonly commonName: string | undefined;
+  readonly issuerCommonName: string | undefined;
   readonly notBeforeMs: number;
   readonly notAfterMs: number;
   readonly publicKeyInfo: Buffer;
@@ -162,6 +163,7 @@ export class Certificate {
     this.issuer = expectTag(issuer, Tag.sequence);
     this.subject = expectTag(subject, Tag.sequence);
     this.commonName = commonNameOf(this.subject);
+    this.issuerCommonName = commonNameOf(this.issuer);
     this.notBeforeMs = timeOf(notBefore);
     this.notAfterMs = timeOf(notAfter);
     this.publicKeyInfo = expectTag(publicKeyInfo, Tag.sequence).encoded;

@@ -65,6 +65,13 @@ export class FullLists {
 
 const fullListsOfProcess = new FullLists();
 
+/** Go's rules may object to something that OpenSSL allows, such as the type of a key. Then OpenSSL's reason is the useful one. */
+function explained(peer: Peer, { authorized, authorizationError }: TLSSocket): Peer {
+  const { rejection } = peer;
+  if (authorized || rejection?.kind !== 'invalid') return peer;
+  return { ...peer, rejection: { ...rejection, message: `${rejection.message} (OpenSSL: ${authorizationError})` } };
+}
+
 /**
  * Call it once, directly after the handshake; afterwards the socket may no longer report its peer's certificates. Returns
  * undefined if the other side has sent none. Throws if its certificate is malformed. Invariant: the socket's secure context
@@ -90,12 +97,13 @@ export function verifyPeer(
   let peer = attempt(linked);
   const { rejection } = peer;
   // Other intermediates cannot repair a fault of the leaf itself.
-  if (rejection === undefined || (rejection.certificate === leaf && rejection.kind !== 'untrusted')) return peer;
+  if (rejection === undefined || (rejection.certificate === leaf && rejection.kind !== 'untrusted'))
+    return explained(peer, socket);
   for (const ders of fullLists.candidates(socket, leaf, options.nowMs)) {
     const next = attempt(ders);
     if (next.rejection === undefined) return next;
     // Revocation needs every CA that OpenSSL may have used.
     peer = { ...next, intermediates: [...peer.intermediates, ...next.intermediates] };
   }
-  return peer;
+  return explained(peer, socket);
 }

@@ -1,6 +1,6 @@
 // Builds a chain from a leaf to a trust anchor, by the rules of Go's crypto/x509 (docs/design/tls.md).
 
-import { type Certificate, commonNameOf } from './certificate.js';
+import type { Certificate } from './certificate.js';
 import { forbiddenName } from './name-constraints.js';
 import type { TrustStore } from './trust-store.js';
 
@@ -76,7 +76,7 @@ const isSameCa = (a: Certificate, b: Certificate): boolean =>
 
 function noIssuer(leaf: Certificate): Rejection {
   if (leaf.namesAsIssuer(leaf) && leaf.isSignedBy(leaf)) return reject('selfSigned', leaf, 'is signed by itself');
-  return reject('untrusted', leaf, `is signed by "${commonNameOf(leaf.issuer) ?? ''}"`);
+  return reject('untrusted', leaf, `is signed by "${leaf.issuerCommonName ?? ''}"`);
 }
 
 /**

@@ -242,8 +242,8 @@ const ROWS: readonly (readonly [title: string, accepted: Accepted | typeof OPENS
   ['a critical constraint on directory names', OPENSSL_ONLY, three({ root: excludes({ directoryName: nameOf('x') }) })],
   ['outside the permitted directory names', 'neither', three({ root: permits({ directoryName: nameOf('x') }) })],
 
-  ['Ed448 keys', OPENSSL_ONLY, three({ root: ed448, leaf: ed448 })],
-  ['Ed448 keys, expired', 'neither', three({ root: ed448, leaf: { ...ed448, ...EXPIRED } })],
+  ['CAs with Ed448 keys', OPENSSL_ONLY, three({ root: ed448, middle: ed448 })],
+  ['an expired leaf below an Ed448 key', 'neither', three({ middle: ed448, leaf: EXPIRED })],
   ['a CA on a brainpool curve', OPENSSL_ONLY, three({ middle: { key: newKey('brainpoolP256r1') } })],
   ['an RSA-PSS key', OPENSSL_ONLY, three({ leaf: rsaPss })],
   ['a mailbox that is not ASCII', OPENSSL_ONLY, three({ leaf: named({ rfc822Name: 'ren\u00e9@a.example' }) })],

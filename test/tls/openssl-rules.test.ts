@@ -1,6 +1,5 @@
 // What OpenSSL and Node accept and Go does not: host names, and how revocation and allowed names apply to it.
 
-import { generateKeyPairSync } from 'node:crypto';
 import { once } from 'node:events';
 import { type AddressInfo, connect } from 'node:net';
 import { connect as connectSecurely, createServer } from 'node:tls';
@@ -74,13 +73,16 @@ it('allowed hosts match a partial wildcard, but never the common name', async ()
 it('revocation and allowed names apply to a chain that only OpenSSL accepts', async () => {
   const middle = make({ name: 'middle', by: root, serial: 0x2000, extensions: [basic(true)] });
   const decoy = make({ name: 'middle', key: middle.key, by: root, valid: [-3, -2], extensions: [basic(true)] });
-  const { privateKey: key } = generateKeyPairSync('ed448');
-  const leaf = make({ name: 'leaf', key, by: { ...middle, name: 'MIDDLE' }, extensions: [] });
+  // Go does not find an issuer whose name is in another case.
+  const leaf = make({ name: 'leaf', by: { ...middle, name: 'MIDDLE' }, extensions: [] });
   const revoking = (serial: string) => ({
     crlFile: files.write('revoked.pem', revoke([serial], showing(root), day(-1), day(1))),
   });
   expect(await refusalOfClient(revoking('3000'), leaf, middle)).toBeUndefined();
   expect(await refusalOfClient(revoking('2000'), leaf, middle)).toMatch(/"middle" is revoked/);
-  expect(await refusalOfClient(revoking('2000'), leaf, decoy, middle)).toMatch(/cannot be checked for revocation/);
+  // The first attempt makes the server remember a list without the revoked CA, and not read the next one.
+  const hiding = make({ name: 'hiding', by: middle, extensions: [] });
+  expect(await refusalOfClient(revoking('2000'), hiding, decoy)).toMatch(/expired/);
+  expect(await refusalOfClient(revoking('2000'), hiding, decoy, middle)).toMatch(/cannot be checked for revocation/);
   expect(await refusalOfClient({ allowedCommonNames: ['other'] }, leaf, middle)).toMatch(/none of the common names/);
 });

@@ -21,7 +21,7 @@ const listOf = (issuer: Made, { serial }: Made): string =>
 function refusedBy(file: Buffer): string[] {
   const revocations = Revocations.parse(file);
   const isRefused = (made: Made): boolean => {
-    const peer = { leaf: certificateOf(made), intermediates: [], rejection: undefined };
+    const peer = { leaf: certificateOf(made), intermediates: [], rejection: undefined, isValidInOpenSsl: true };
     return revocations.refusalOf(revocablesOf(peer, trust)) !== undefined;
   };
   return [lost, good, deep].filter(isRefused).map(({ name }) => name);
