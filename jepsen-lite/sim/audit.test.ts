@@ -97,6 +97,17 @@ describe.each([
     expect(log.map(({ deleted }) => deleted)).toEqual([undefined, ...[key, held.key, leader.key].flatMap(once)]);
   });
 
+  it('two concurrent unlocks do not both claim the deletion', async () => {
+    const { cluster, caller, call, log } = await started(nodes, partitions);
+    const { ID: lease } = await call(GRANT, { TTL: 600 });
+    const { key } = await call('/v3lockpb.Lock/Lock', { name: b('lock'), lease });
+    log.length = 0;
+    await cluster.world.wait(Promise.all([1, 2].map(() => caller.unary('/v3lockpb.Lock/Unlock', { key }))), 20_000);
+    const deleted = log.flatMap((entry) => entry.deleted ?? []);
+    expect(deleted[0]?.key).toBe(Buffer.from(key).toString());
+    expect(deleted.filter(({ count }) => count !== undefined)).toEqual([]);
+  });
+
   it('a prefix filter selects a revocation by its keys', async () => {
     const { call, pass, log } = await started(nodes, partitions, 'prefix=k1');
     for (const ID of [1n, 2n]) {

@@ -40,6 +40,13 @@ interface Revocation {
   readonly record: (effects: Effects) => void;
 }
 
+/** A deletion of the key of a release in flight. */
+interface SeenDeletion {
+  readonly revision: number;
+  /** Undefined if several releases were in flight: those that delete nothing may respond with the same revision. */
+  readonly count: 1 | undefined;
+}
+
 /** All of these responses have the header as field 1, and no other field. */
 const revisionOf = (response: unknown): number => decoded(LeaseRevokeResponse, response).header?.revision ?? 0;
 
@@ -58,8 +65,8 @@ export class AppliedDeletions {
   readonly #revoking = new Map<bigint, Set<HeldEnd[]>>();
   /** By lease, oldest first. */
   readonly #revoked = new Map<bigint, Revocation>();
-  /** By key: the revisions at which each release in flight has seen it deleted. */
-  readonly #releasing = new Map<string, Set<number[]>>();
+  /** By key: the deletions that each release in flight has seen. */
+  readonly #releasing = new Map<string, Set<SeenDeletion[]>>();
 
   /** `recordEnd` receives the ends of leases that no request at this member caused. */
   constructor(router: Router, recordEnd: (end: LeaseEnd) => void) {
@@ -115,12 +122,13 @@ export class AppliedDeletions {
   }
 
   #trackRelease(key: Uint8Array): Tracked {
-    const [revisions, remove] = register(this.#releasing, toName(key));
+    const [seen, remove] = register(this.#releasing, toName(key));
     return {
       succeeded: (response) => {
         remove();
         const revision = revisionOf(response);
-        if (revisions.includes(revision)) return { revision, deleted: [{ key, rangeEnd: EMPTY, count: 1 }] };
+        const own = seen.find((deletion) => deletion.revision === revision);
+        if (own !== undefined) return { revision, deleted: [{ key, rangeEnd: EMPTY, count: own.count }] };
         const { isHere, store } = this.#router.forKey(key);
         const isKnown = isHere && store.revision >= revision;
         return { revision, deleted: isKnown ? [] : [{ key, rangeEnd: EMPTY, count: undefined }] };
@@ -140,7 +148,8 @@ export class AppliedDeletions {
         ends.set(prev.lease, end);
         end.deleted.push({ key: kv.key, rangeEnd: EMPTY, count: 1 });
       } else if (this.#releasing.size > 0) {
-        for (const revisions of this.#releasing.get(toName(kv.key)) ?? []) revisions.push(revision);
+        const inFlight = this.#releasing.get(toName(kv.key));
+        for (const seen of inFlight ?? []) seen.push({ revision, count: inFlight?.size === 1 ? 1 : undefined });
       }
     }
     for (const end of ends?.values() ?? []) this.#ended(end);
