@@ -135,9 +135,7 @@ export class Reads {
     const { memory } = context;
     // Even the fast way may read large values from the disk, synchronously.
     if (memory?.isTickSpent === true && !this.#grantedBytes.has(context)) {
-      return new Promise<void>((resolve) => this.#services.runtime.timers.defer(resolve)).then(() =>
-        this.range(request, context),
-      );
+      return this.#inNextTick(group, request, closed, context);
     }
     const isQueued =
       request.rangeEnd.length > 0 && memory !== undefined && this.#unknownResponses?.hasWaiting(memory) === true;
@@ -165,15 +163,27 @@ export class Reads {
     return answer;
   }
 
+  /** Deferred reads keep their order, so that a small one waits only for the large ones that came before it. */
+  async #inNextTick(group: GroupHandle, request: RangeRequest, closed: number, context: CallContext) {
+    const { router, runtime } = this.#services;
+    const { routes } = router;
+    const replica = ReplicaView.of(group);
+    await new Promise<void>((resolve) => runtime.timers.defer(resolve));
+    // A second read index would send it to the end of the queue.
+    const isConfirmed = ageMsMaxOf(request.serializable, context) === LINEARIZABLE && replica?.isGone === false;
+    if (!isConfirmed) return this.range(request, context);
+    this.#checkRoutes(routes);
+    return this.#here(group, request, closed, context);
+  }
+
   #chargeValue(found: RangeResponse, context: CallContext): Promise<void> | undefined {
     const bytes = bytesOf(found);
     if (bytes <= limits.largeMessageBytes) return undefined;
     const missing = bytes - (this.#grantedBytes.get(context) ?? 0);
     if (missing <= 0) return undefined;
     const { memory } = context;
-    const granted = memory?.grow(missing);
-    if (granted !== undefined) memory?.budget.countInTick(memory.account, bytes);
-    return granted?.then(() => void this.#grantedBytes.set(context, bytes));
+    memory?.countRead(bytes);
+    return memory?.grow(missing)?.then(() => void this.#grantedBytes.set(context, bytes));
   }
 
   /** By the partition's leader: this member has no replica. */

@@ -6,9 +6,10 @@ import type { ProcessMemory, Timer, Timers } from './ports.js';
 
 /**
  * A caller may hold this many times what remains free (the "dynamic threshold" of shared packet buffers). A lone caller
- * therefore gets 1/2 of the budget for new large requests, 2/3 for responses and 7/8 for everything small.
+ * therefore gets 1/2 of the budget for new large requests, 2/3 for responses, 5/6 for the first bytes of large requests that
+ * wait, and 7/8 for everything small.
  */
-const Share = { arrival: 1, growth: 2, small: 7 } as const;
+const Share = { arrival: 1, growth: 2, waiting: 5, small: 7 } as const;
 /** This part of the budget is only for callers that hold less than `LIGHT_PART` of it. */
 const RESERVED_PART = 1 / 32;
 const LIGHT_PART = 1 / 256;
@@ -45,6 +46,8 @@ export class Account {
   hasProgressed = false;
   /** Granted to its calls in progress in this tick of the event loop. */
   tickBytes = 0;
+  /** Large values that were read for it in this tick, before memory was granted for them. */
+  tickReadBytes = 0;
   stallTimer: Timer | undefined;
   readonly isRestricted: boolean;
 
@@ -177,11 +180,20 @@ export class MemoryBudget {
       this.#overdrawn = hold;
     }
     this.change(hold, bytes);
-    if (isSliced) this.countInTick(account, bytes);
+    if (isSliced) this.#countInTick(account, bytes);
     return true;
   }
 
-  countInTick(account: Account, bytes: number): void {
+  countRead(account: Account, bytes: number): void {
+    if (account.tickReadBytes === 0) {
+      this.#timers.defer(() => {
+        account.tickReadBytes = 0;
+      });
+    }
+    account.tickReadBytes += bytes;
+  }
+
+  #countInTick(account: Account, bytes: number): void {
     if (account.tickBytes === 0) {
       this.#timers.defer(() => {
         account.tickBytes = 0;
@@ -241,6 +253,11 @@ export class MemoryBudget {
   }
 }
 
+const REFUSAL = errors.memoryExhausted(limits.memoryRetryMs).message;
+
+/** Whether `error` came from `MemoryBudget.refusal`. */
+export const isMemoryRefusal = (error: unknown): boolean => error instanceof RpcError && error.message === REFUSAL;
+
 const canceled = (): RpcError => new RpcError(Code.canceled, 'context canceled');
 
 /** What one call holds. Everything is returned when the transport has closed it and every `retain` is matched by a `release`. */
@@ -260,7 +277,16 @@ export class MemoryHold {
 
   /** For what is small or can not wait. False: nothing was taken, and the caller is to get `budget.refusal()`. */
   take(bytes: number): boolean {
-    if (this.#references === 0 || !this.budget.fits(this.account, bytes, Share.small)) return false;
+    return this.#take(bytes, Share.small);
+  }
+
+  /** As `take`, for what arrives of a request while it waits for memory. It leaves room for the caller's keep-alives. */
+  takeWhileWaiting(bytes: number): boolean {
+    return this.#take(bytes, Share.waiting);
+  }
+
+  #take(bytes: number, share: number): boolean {
+    if (this.#references === 0 || !this.budget.fits(this.account, bytes, share)) return false;
     this.budget.change(this, bytes);
     return true;
   }
@@ -294,9 +320,14 @@ export class MemoryHold {
     if (this.bytes > limits.smallCallBytes) this.account.hasProgressed = true;
   }
 
-  /** Whether the caller's calls have filled as much memory as they may in this tick of the event loop. */
+  /** A large value was read synchronously for this call. */
+  countRead(bytes: number): void {
+    this.budget.countRead(this.account, bytes);
+  }
+
+  /** Whether as many large values were read for the caller as one tick of the event loop allows. */
   get isTickSpent(): boolean {
-    return this.account.tickBytes >= TICK_BYTES;
+    return this.account.tickReadBytes >= TICK_BYTES;
   }
 
   /** A handler may keep its request after the caller has gone. */

@@ -92,9 +92,10 @@ export async function runRow(row: Row, floodMs: number): Promise<string> {
 
   const broken: readonly number[] = [-1, Code.internal, Code.unauthenticated];
   expect(outcomes.filter(({ code }) => broken.includes(code)).slice(0, 3)).toEqual([]);
-  const refusals = outcomes.filter(({ code }) => code === Code.resourceExhausted);
+  const closedStream = errors.streamOutOfMemory().message;
+  const refusals = outcomes.filter(({ code, message }) => code === Code.resourceExhausted || message === closedStream);
   const isClear = (message: string): boolean =>
-    retryAfterMs(message) !== undefined || message === errors.tooManyRequests().message;
+    retryAfterMs(message) !== undefined || [errors.tooManyRequests().message, closedStream].includes(message);
   const bad = refusals.filter(({ message, afterSilenceMs }) => !isClear(message) || afterSilenceMs > REFUSAL_MS_MAX);
   expect(bad.slice(0, 3)).toEqual([]);
   const used = (): Promise<number> => metric(member, 'hexkeep_memory_budget_used_bytes');

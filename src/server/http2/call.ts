@@ -3,7 +3,7 @@
 import { Code, errors, isOverloaded, RpcError, retryAfterMs, toldOf } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { MESSAGE_HEADER_BYTES } from '../../runtime/http2/messages.js';
-import type { MemoryHold } from '../../runtime/memory-budget.js';
+import { isMemoryRefusal, type MemoryHold } from '../../runtime/memory-budget.js';
 import {
   type CallContext,
   type ClientStream,
@@ -252,7 +252,7 @@ export class Call extends Stream implements CallContext, ServerStream<unknown>, 
   }
 
   fail(error: unknown): void {
-    const { code, message } = toldOf(error);
+    const { code, message } = toldOf(this.#forStream(error));
     const extra = pushbackOf(code, message);
     const overloaded = isOverloaded(error) ? error : undefined;
     if (overloaded !== undefined) this.connection.backlog.overloaded();
@@ -262,6 +262,16 @@ export class Call extends Stream implements CallContext, ServerStream<unknown>, 
         ? blocks.overloaded(overloaded)
         : blocks.error(code, message, withHead, extra),
     );
+  }
+
+  /**
+   * A refusal promises that nothing took effect, which is false for a pipeline that has begun calls. And etcd's clients reopen
+   * a watch or keep-alive stream after UNAVAILABLE, but give it up after RESOURCE_EXHAUSTED.
+   */
+  #forStream(error: unknown): unknown {
+    const { method } = this;
+    if (method.kind !== 'bidi' || !isMemoryRefusal(error)) return error;
+    return method.drains === true && !this.#gotMessage ? error : errors.streamOutOfMemory();
   }
 
   /** Ends the call without its handler, which is told as of a cancel. */
@@ -353,7 +363,7 @@ export class Call extends Stream implements CallContext, ServerStream<unknown>, 
   }
 
   refused(error: unknown): void {
-    const { code, message } = toldOf(error);
+    const { code, message } = toldOf(this.#forStream(error));
     this.refuse(
       code,
       message,
@@ -371,6 +381,7 @@ export class Call extends Stream implements CallContext, ServerStream<unknown>, 
     const { method } = this;
     if (method.kind === 'bidi') {
       if (this.#endSeen) return;
+      this.#gotMessage = true;
       this.#inbox.push(message);
       this.#deliver();
     } else if (this.#gotMessage) this.refuse(Code.internal, 'the request has more than one message');

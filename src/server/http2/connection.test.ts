@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { KeyValue } from '../../../proto/gen/kv.js';
 import { block, H2Caller } from '../../../test/fakes/h2-caller.js';
+import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
 import {
   Flag,
@@ -311,6 +312,37 @@ it('the window for a large request opens only when the budget has memory for it,
   caller.leave();
   await caller.heard();
   expect(caller.heldBytes).toBe(0);
+});
+
+it('large requests that wait for memory leave room for the small ones of their caller', async () => {
+  const caller = new H2Caller(METHODS, 2_000_000, new MemoryBudget(5_000_000, realTimers)).begin();
+  const header = Buffer.concat([Buffer.from([0]), uint32(2_000_000)]);
+  for (let stream = 1; stream < 200; stream += 2) {
+    const early = Array.from({ length: 60 }, () => say(stream, Buffer.alloc(1_000), 0));
+    caller.send(begin(stream), say(stream, header, 0), ...early);
+  }
+  for (let stream = 201; stream < 240; stream += 2) caller.send(...hanging(stream));
+  caller.send(begin(241), say(241));
+  expect((await caller.heard()).filter((line) => Number(line.split(' ')[1]) > 200)).toEqual(ANSWER(241));
+  caller.leave();
+});
+
+it.each([
+  ['a watch stream', false, 0, errors.streamOutOfMemory()],
+  ['a pipeline that has begun calls', true, 1, errors.streamOutOfMemory()],
+  ['a pipeline without calls', true, 0, errors.memoryExhausted(limits.memoryRetryMs)],
+])('%s is closed for lack of memory with a status that its client can act on', async (_, drains, sent, error) => {
+  const budget = new MemoryBudget(1_000_000, realTimers);
+  const handler: BidiHandler<unknown, unknown> = (input) => input.onMessage(() => {});
+  const method: RpcMethod = { kind: 'bidi', path: '/t.S/Echo', ...codecs, drains, handler };
+  const caller = new H2Caller([method], undefined, budget).begin(begin(1));
+  for (let i = 0; i < sent; i++) caller.send(say(1, MESSAGE, 0));
+  budget.forUser('a').add(budget.bytesMax);
+  budget.forUser('b').add(budget.bytesMax);
+  caller.send(say(1, MESSAGE, 0));
+  await caller.heard();
+  expect(caller.frames.find(({ type }) => type === headers)?.payload.toString()).toContain(error.message);
+  caller.leave();
 });
 
 /** Windows without end. */

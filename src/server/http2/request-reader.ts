@@ -73,7 +73,8 @@ export class RequestReader {
 
   /** A copy: the frame is a part of a larger buffer. */
   #keep(early: Buffer[], payload: Buffer, at: number): number {
-    this.#take(payload.length - at);
+    const { memory } = this.#sink;
+    if (!memory.takeWhileWaiting(payload.length - at + BUFFER_OVERHEAD_BYTES)) throw memory.budget.refusal();
     early.push(Buffer.from(payload.subarray(at)));
     return payload.length;
   }

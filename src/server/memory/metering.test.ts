@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, it, vi } from 'vitest';
-import { KVService, PutRequest, TxnRequest } from '../../../proto/gen/rpc.js';
+import { KVService, PutRequest, RangeRequest, TxnRequest } from '../../../proto/gen/rpc.js';
 import { FakeContext } from '../../../test/fakes/call.js';
 import { FakeNode } from '../../../test/fakes/node.js';
 import { limits } from '../../limits.js';
@@ -80,4 +80,20 @@ it('the responses of a stream keep their order while one waits for memory, and i
   for (const hold of others) hold.close();
   await expect.poll(() => sent).toEqual([0, 1, 2, 'end']);
   expect(memory.bytes).toBe(0);
+});
+
+it('a small get does not wait while large responses of its caller use up every tick', async () => {
+  const node = await FakeNode.create();
+  const budget = new MemoryBudget(2 ** 32, realTimers);
+  const large = Array.from({ length: 100 }, () => budget.forUser('a'));
+  for (const hold of large) void hold.grow(8 * MiB)?.catch(() => {});
+  const context = Object.assign(new FakeContext(key, {}), { memory: budget.forUser('a') });
+  let isServed = false;
+  const response = createApi(node.services).reads.range({ ...RangeRequest.empty(), key }, context);
+  void Promise.resolve(response).then(() => {
+    isServed = true;
+  });
+  await new Promise(setImmediate);
+  expect(isServed).toBe(true);
+  for (const hold of large) hold.close();
 });
