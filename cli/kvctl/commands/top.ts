@@ -5,6 +5,7 @@ import { startTimer } from '../../../src/timer.js';
 import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
 import { Exit, ExitError, refuse } from '../exit.js';
+import { tlsOptions } from '../identity.js';
 import { KeyText, type ReportRecord, type ReportValue } from '../printers/report.js';
 import { untilInterrupted } from '../signals.js';
 import { fromBytes, fromUtf8, toBytes, write } from '../text.js';
@@ -129,7 +130,7 @@ class View {
 
   /** What the first look is compared with. Throws ExitError when nobody answers. */
   async begin(): Promise<void> {
-    this.#before = await sample((await this.#members()).map(polled));
+    this.#before = await this.#sample(await this.#members());
     this.#partitionsBefore = await this.#partitions();
     if (this.#prefixes === undefined) return;
     const watcher = this.#client.watch.prefix('');
@@ -137,6 +138,10 @@ class View {
       this.#watchFailure = error;
     });
     await this.#context.whileWatching(watcher.ready).catch((error: unknown) => this.#failPrefixes(error));
+  }
+
+  #sample(members: readonly Member[]): Promise<Sample> {
+    return sample(members.map(polled), (url) => tlsOptions(this.#context.global, [url]));
   }
 
   async #failPrefixes(error: unknown): Promise<never> {
@@ -169,7 +174,7 @@ class View {
   async look(): Promise<Seen> {
     if (this.#watchFailure !== undefined) await this.#failPrefixes(this.#watchFailure);
     const [members, partitions] = await Promise.all([this.#members(), this.#partitions()]);
-    const after = await sample(members.map(polled));
+    const after = await this.#sample(members);
     const seconds = Math.max(1e-3, (after.atMs - this.#before.atMs) / 1_000);
     const nameOf = (id: bigint): string =>
       members.find(({ ID }) => ID === id)?.name ?? (id === 0n ? '-' : id.toString(16));

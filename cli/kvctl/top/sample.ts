@@ -1,5 +1,9 @@
 // What members say of themselves, from their metrics: those of etcd have most of it, too.
 
+import { parseEndpoint } from '../../../src/client/connection/endpoints.js';
+import type { TlsOptions } from '../../../src/client/index.js';
+import { asker } from '../reach.js';
+
 export interface Polled {
   readonly name: string;
   /** `http://host:port` of its client port; undefined: it has not told. */
@@ -14,7 +18,10 @@ export interface Sample {
   readonly members: readonly { readonly name: string; readonly counters: Counters }[];
 }
 
-const ANSWER_MS = 1_000;
+const METRICS_BYTES_MAX = 64 << 20;
+
+/** The TLS options for a member's URL. */
+type TlsFor = (url: string) => TlsOptions | undefined;
 
 /** Prometheus' text format; `name` with all of its labels' series added up. */
 export function parseMetrics(text: string): ReadonlyMap<string, number> {
@@ -26,17 +33,18 @@ export function parseMetrics(text: string): ReadonlyMap<string, number> {
   return sums;
 }
 
-async function ask(url: string | undefined): Promise<Counters> {
+async function ask(url: string | undefined, tlsFor: TlsFor): Promise<Counters> {
   if (url === undefined) return undefined;
   try {
-    const response = await fetch(`${url}/metrics`, { signal: AbortSignal.timeout(ANSWER_MS) });
-    return response.ok ? parseMetrics(await response.text()) : undefined;
+    const { address, tls } = parseEndpoint(url, tlsFor(url));
+    const { status, body } = await asker(address, tls, METRICS_BYTES_MAX)('/metrics');
+    return status === 200 ? parseMetrics(body) : undefined;
   } catch {
     return undefined;
   }
 }
 
-export async function sample(members: readonly Polled[]): Promise<Sample> {
-  const counters = await Promise.all(members.map(({ url }) => ask(url)));
+export async function sample(members: readonly Polled[], tlsFor: TlsFor): Promise<Sample> {
+  const counters = await Promise.all(members.map(({ url }) => ask(url, tlsFor)));
   return { atMs: performance.now(), members: members.map(({ name }, i) => ({ name, counters: counters[i] })) };
 }
