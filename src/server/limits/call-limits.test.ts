@@ -142,13 +142,14 @@ describe('a limit', () => {
   });
 
   it.each([LimitEach.TOGETHER, LimitEach.USER])(
-    'for a user applies to logins under that name (each: %i)',
+    'for a user applies to logins under that name, and other addresses cannot use it up (each: %i)',
     async (each) => {
       await set({ name: 'guesses', user: 'anna', verb: 'auth', rate: 1, each });
       const login = (name: string, peer: string) => () =>
         api.interceptor.admit(methodInfo(AuthService.authenticate), { name, password: '' }, from(peer));
       expect(login('anna', '10.0.0.1:1')).not.toThrow();
-      expect(login('anna', '10.0.0.2:1')).toThrow('allows 1 requests a second');
+      expect(login('anna', '10.0.0.1:2')).toThrow('allows 1 requests a second');
+      expect(login('anna', '10.0.0.2:1')).not.toThrow();
       expect(login('bob', '10.0.0.1:1')).not.toThrow();
     },
   );

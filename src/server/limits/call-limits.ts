@@ -141,10 +141,11 @@ export class CallLimits {
       const { prefix } = terms;
       if (prefix.length > 0 && !method.keys(request).some(({ key, rangeEnd }) => overlaps(prefix, key, rangeEnd)))
         continue;
-      // The name in a login is the caller's choice. A bucket for each would let a caller escape the limit by changing names.
-      const name = terms.user || user;
-      const byName = terms.each === LimitEach.USER && name !== '';
-      const caller = byName ? `user ${name}` : terms.each === LimitEach.TOGETHER ? '' : address();
+      // Anybody can send a login under any name. With a bucket for the name, a caller could lock that user out, or escape the limit by
+      // changing names. A limit that matches only by the name in a login therefore counts each address separately.
+      const each = terms.user !== '' && terms.user !== user ? LimitEach.ADDRESS : terms.each;
+      const byName = each === LimitEach.USER && user !== '';
+      const caller = byName ? `user ${user}` : each === LimitEach.TOGETHER ? '' : address();
       try {
         const waitMs = rate?.waitMs(caller, nowMs) ?? 0;
         if (waitMs > 0) {
