@@ -19,6 +19,8 @@ export interface Inspection {
   /** Whether all attached keys lie in the intervals that were given. True for a lease that does not exist. */
   readonly isPermitted: boolean;
   readonly owner: LeaseOwner | undefined;
+  /** True if the lease does not exist. */
+  readonly isMissing?: boolean;
 }
 
 /** The owner of a lease that this user grants now. */
@@ -36,6 +38,7 @@ export function isUnrestrictedOwner(who: Permissions, owner: LeaseOwner | undefi
 const inspectionOf = (parts: readonly LeaseAttachments[], permitted: readonly Interval[]): Inspection => ({
   isPermitted: parts.every(({ keys }) => keys.every((key) => isKeyWithin(permitted, toName(key)))),
   owner: parts[0]?.owner,
+  isMissing: parts[0]?.incarnation === undefined,
 });
 
 export interface LeasePermissionsParts {

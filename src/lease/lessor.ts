@@ -8,7 +8,7 @@ import { ReplicaView } from '../multiraft/remote/replica-view.js';
 import { authorized, type Requester, SERVER } from '../multiraft/requester.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/types.js';
 import { encodeGrant, encodeOwnedGrant } from '../mvcc/command.js';
-import { CommandKind, type LeaseLife } from '../mvcc/types.js';
+import { CommandKind, type LeaseLife, type LeaseOwner } from '../mvcc/types.js';
 import type { Router } from '../placement/types.js';
 import type { Runtime, Timers } from '../runtime/ports.js';
 import type { Transactions } from '../txn/coordinator.js';
@@ -151,6 +151,11 @@ class NodeLessor {
       if (id === 0n && errors.leaseExists.is(result.error)) continue;
       throw result.error;
     }
+  }
+
+  /** Undefined: the lease has no owner, or no replica on this member knows the lease. */
+  ownerHere(id: bigint): LeaseOwner | undefined {
+    return this.#router.forLease(id).store.lease(id)?.owner;
   }
 
   /** Whether all members understand owners and checked revocations. */

@@ -7,6 +7,7 @@ import { Code, type ErrorKind, errors, toldOf } from '../errors.js';
 import type { NodeServices } from '../kv/services.js';
 import { type Inspection, isUnrestrictedOwner } from '../lease/lease-permissions.js';
 import { limits } from '../limits.js';
+import type { LeaseOwner } from '../mvcc/types.js';
 import { type Answer, type CallContext, LongMessage, type UnaryHandler, type UnaryResult } from '../runtime/rpc.js';
 import type { Caller, InterceptedStream } from './interceptor.js';
 import type { LeaseUse, MethodInfo } from './method-info.js';
@@ -61,22 +62,30 @@ export class Access implements OpenCalls {
 
   // ---- leases: who keeps one alive, ends it, or hangs another key on it, has to have that right to all its keys ----
 
-  /** Of a message on a stream. Each lease is looked at once: the stream ends when its caller may do less. */
+  /**
+   * Checks a message on a stream. Another user's lease is checked every time, because its owner may attach keys after the first
+   * renewal. Other leases are checked once: the stream ends when its caller loses a permission.
+   */
   checkLeases<Req>(method: MethodInfo<Req>, request: Req, stream: InterceptedStream): Promise<void> | undefined {
     const who = stream.caller;
     if (who === undefined || who.isRoot) return undefined;
-    const unknown = method.leases(request).filter(({ lease }) => !stream.leases.has(lease));
+    const isForeign = (owner: LeaseOwner | undefined): boolean => owner !== undefined && owner.name !== who.user.name;
+    // The ID of a remembered lease may have been granted again, to another user.
+    const unknown = method
+      .leases(request)
+      .filter(({ lease }) => !stream.leases.has(lease) || isForeign(this.#lessor.ownerHere(lease)));
     if (unknown.length === 0) return undefined;
-    const asked = this.#mayUse(who, unknown);
-    const learn = (): void => {
-      // Its caller may do less since it was asked, or has gone: nothing follows by what he could do before.
-      if (!this.streams.has(stream)) throw errors.rightsChanged();
+    const asked = this.#mayUse(who, unknown, (lease, { owner, isMissing }) => {
       // Most of them have ended long ago.
       if (stream.leases.size >= limits.leasesCheckedMax) stream.leases.clear();
-      for (const { lease } of unknown) stream.leases.add(lease);
+      if (isMissing !== true && !isForeign(owner)) stream.leases.add(lease);
+    });
+    const checkOpen = (): void => {
+      // Its caller has lost a permission during the check, or has gone.
+      if (!this.streams.has(stream)) throw errors.rightsChanged();
     };
-    if (asked !== undefined) return asked.then(learn);
-    learn();
+    if (asked !== undefined) return asked.then(checkOpen);
+    checkOpen();
     return undefined;
   }
 
@@ -84,10 +93,17 @@ export class Access implements OpenCalls {
    * Rejects with permissionDenied; undefined: this member's replicas allow it. What deletes or shows keys is checked again: a
    * revocation when it is applied (U7), a list of keys before it is sent.
    */
-  #mayUse(who: Principal, leases: readonly LeaseUse[]): Promise<void> | undefined {
-    const permits = (use: LeaseUse, found: Inspection | undefined): boolean =>
-      found !== undefined &&
-      (found.isPermitted || (use.isOpenToOwner === true && isUnrestrictedOwner(who, found.owner)));
+  #mayUse(
+    who: Principal,
+    leases: readonly LeaseUse[],
+    onPermitted?: (lease: bigint, found: Inspection) => void,
+  ): Promise<void> | undefined {
+    const permits = (use: LeaseUse, found: Inspection | undefined): boolean => {
+      if (found === undefined) return false;
+      const isPermitted = found.isPermitted || (use.isOpenToOwner === true && isUnrestrictedOwner(who, found.owner));
+      if (isPermitted) onPermitted?.(use.lease, found);
+      return isPermitted;
+    };
     // A replica that lags may still have a key that is gone, so only the leaders' state denies.
     const undecided = leases.filter(
       (use) => !permits(use, this.#lessor.inspectHere(use.lease, who.intervals(use.access))),

@@ -201,6 +201,7 @@ export class FakeNode {
       keys: async () => [Buffer.from('k')],
       inspect: async (_id, permitted) => inspection(permitted),
       inspectHere: (_id, permitted) => inspection(permitted),
+      ownerHere: () => undefined,
       list: async () => [...this.leases.keys()],
       close: () => {},
     };
