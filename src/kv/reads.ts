@@ -22,7 +22,7 @@ import { revisionNamed } from '../txn/evaluation.js';
 import { atNewest, LINEARIZABLE, type ReadSnapshot, ReadSnapshots, SERIALIZABLE } from '../txn/read-snapshots.js';
 import type { Answers, Encoded } from './answers.js';
 import { evaluateReads, isSerializable, readAt } from './read-txn.js';
-import { rangeBytesMax, UnknownResponses } from './response-bounds.js';
+import { lacksLeader, rangeBytesMax, type TurnOptions, UnknownResponses } from './response-bounds.js';
 import type { NodeServices } from './services.js';
 import { type GroupsBy, ShownRevisions } from './shown-revisions.js';
 import { bounded, bytesOf, rangesOf } from './txn-reads.js';
@@ -87,14 +87,14 @@ export class Reads {
     context: CallContext,
     ranges: readonly RangeRequest[],
     read: () => Promise<T>,
-    concurrentMin?: number,
+    options?: TurnOptions,
   ): Promise<T> {
     const { memory } = context;
     if (memory === undefined) return read();
     const bytes = ranges.reduce((sum, range) => sum + rangeBytesMax(this.#services, range), 0);
     if (bytes <= limits.largeMessageBytes) return read();
     this.#unknownResponses ??= new UnknownResponses(memory.budget);
-    return this.#unknownResponses.run(memory, 2 * bytes, context, read, concurrentMin);
+    return this.#unknownResponses.run(memory, 2 * bytes, context, read, options);
   }
 
   /** Several keys are charged while they are encoded; a single one is charged here. */
@@ -157,7 +157,7 @@ export class Reads {
       return this.#answers.rangeFrom((take) => store.range(request, take), group, revision, context);
     };
     const answer = isInKeyOrder(request)
-      ? this.#inTurn(context, [request], scan, STREAMED_SCANS)
+      ? this.#inTurn(context, [request], scan, { concurrentMin: STREAMED_SCANS })
       : this.#inTurn(context, [request], scan);
     hasWaited = true;
     return answer;
@@ -189,12 +189,13 @@ export class Reads {
   /** By the partition's leader: this member has no replica. */
   #elsewhere(group: GroupHandle, request: RangeRequest, routes: Routes, ageMsMax: number, context: CallContext) {
     const read = () => group.reader.range(request);
-    return this.#inTurn(context, [request], async () => {
+    const forward = async () => {
       const { response, revision } = await atNewest(this.#services.revisions, read, shownBy);
       this.#checkRoutes(routes);
       if (ageMsMax !== LINEARIZABLE) this.#shown.note(routes, [group], revision);
       return this.#answer(response, group, revision, context);
-    });
+    };
+    return this.#inTurn(context, [request], forward, { isStalled: () => lacksLeader(group) });
   }
 
   /** H5: the groups that were asked have applied what they knew when they were asked, and with it other rules. */

@@ -1,5 +1,7 @@
 // Responses whose size is unknown until they have been read: the worst case decides how many are produced at a time.
 
+import type { GroupHandle } from '../multiraft/types.js';
+import { NO_NODE } from '../raft/types.js';
 import type { MemoryBudget, MemoryHold } from '../runtime/memory-budget.js';
 import type { CallContext } from '../runtime/rpc.js';
 import { Turnstile } from '../runtime/turnstile.js';
@@ -23,6 +25,14 @@ export function rangeBytesMax({ router, config }: NodeServices, { rangeEnd, limi
   return keys > 0 ? Math.min(stored, keys * config.maxRequestBytes) : stored;
 }
 
+export const lacksLeader = ({ leadership }: GroupHandle): boolean => leadership.leader === NO_NODE;
+
+export interface TurnOptions {
+  readonly concurrentMin?: number;
+  /** Whether the work would wait for a partition that has no leader. */
+  readonly isStalled?: () => boolean;
+}
+
 export class UnknownResponses {
   readonly #capacity: number;
   readonly #turnstile: Turnstile;
@@ -38,10 +48,10 @@ export class UnknownResponses {
     bytes: number,
     context: CallContext,
     work: () => T | Promise<T>,
-    concurrentMin = CONCURRENT_MIN,
+    { concurrentMin = CONCURRENT_MIN, isStalled = () => false }: TurnOptions = {},
   ): Promise<T> {
     const weight = Math.max(1, Math.floor(Math.min(bytes, this.#capacity / concurrentMin)));
-    return this.#turnstile.run(account, weight, context, work);
+    return this.#turnstile.runOrDivert(account, weight, context, isStalled, work);
   }
 
   hasWaiting({ account }: MemoryHold): boolean {

@@ -23,6 +23,8 @@ export class Turnstile {
   readonly #lanes = new Map<object, Lane>();
   readonly #blocked = new Set<Lane>();
   #running = 0;
+  /** For work that can not make progress at present. */
+  #stalled: Turnstile | undefined;
 
   /** `waitingMax`: per caller. */
   constructor(capacity: number, waitingMax = Number.POSITIVE_INFINITY) {
@@ -72,6 +74,25 @@ export class Turnstile {
         if (lane.waiting.size === 0) this.#blocked.delete(lane);
       });
     }).then(begin);
+  }
+
+  /**
+   * As `run`. If `isStalled` when its turn comes, the work moves to a second turnstile of the same capacity, where it does not
+   * block work that can make progress.
+   */
+  runOrDivert<T>(
+    caller: object,
+    weight: number,
+    context: Pick<CallContext, 'onCancel'>,
+    isStalled: () => boolean,
+    work: (leave: () => void) => T | Promise<T>,
+  ): Promise<T> {
+    return this.run(caller, weight, context, (leave) => {
+      if (!isStalled()) return work(leave);
+      leave();
+      this.#stalled ??= new Turnstile(this.#capacity, this.#waitingMax);
+      return this.#stalled.run(caller, weight, context, work);
+    });
   }
 
   hasWaiting(caller: object): boolean {

@@ -2,7 +2,9 @@ import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { KVService, PutRequest, RangeRequest, TxnRequest } from '../../../proto/gen/rpc.js';
 import { FakeContext } from '../../../test/fakes/call.js';
 import { FakeNode } from '../../../test/fakes/node.js';
+import { fakeRouter } from '../../../test/fakes/router.js';
 import { limits } from '../../limits.js';
+import type { GroupHandle } from '../../multiraft/types.js';
 import { MemoryBudget } from '../../runtime/memory-budget.js';
 import { realTimers } from '../../runtime/real/runtime.js';
 import type { RequestGate, ServerStream } from '../../runtime/rpc.js';
@@ -10,6 +12,7 @@ import { createApi } from '../api.js';
 import { createMethods } from '../methods.js';
 import { survey } from './message-size.js';
 import { MeteredStream } from './metered-stream.js';
+import { Metering } from './metering.js';
 
 const MiB = 1024 * 1024;
 const key = Buffer.from('k');
@@ -96,4 +99,25 @@ it('a small get does not wait while large responses of its caller use up every t
   await new Promise(setImmediate);
   expect(isServed).toBe(true);
   for (const hold of large) hold.close();
+});
+
+it.each([
+  ['that return the previous value', { prevKv: true }],
+  ['of large values', { value: Buffer.alloc(MiB) }],
+])('puts %s to a partition without a leader do not block those to others', async (_, fields) => {
+  const { services } = await FakeNode.create({ maxRequestBytes: limits.requestBytesMax });
+  const groups = [0n, 1n].map((leader) => ({ isHere: false, leadership: { leader } }) as GroupHandle);
+  const forKey = (of: Uint8Array) => groups[of[0] as number] as GroupHandle;
+  const router = fakeRouter(groups, { forKey, forLease: () => groups[0] as GroupHandle, forRange: () => groups });
+  const budget = new MemoryBudget(64 * MiB, realTimers);
+  const metering = new Metering({ ...createApi(services), services: { ...services, router } }, budget);
+  const handler = (request: PutRequest) => (request.key[0] === 0 ? new Promise<never>(() => {}) : {});
+  const method = metering.meter({ kind: 'unary', ...KVService.put, handler });
+  const put = (partition: number): unknown => {
+    const raw = PutRequest.encode({ key: Buffer.of(partition), ...fields });
+    const context = Object.assign(new FakeContext(raw, {}), { memory: budget.forUser('a') });
+    return method.kind === 'unary' && method.handler(PutRequest.decode(raw) as never, context);
+  };
+  for (let i = 0; i < 30; i++) put(0);
+  expect(await Promise.race([put(1), new Promise((resolve) => setImmediate(resolve, 'blocked'))])).toEqual({});
 });

@@ -2,8 +2,9 @@
 // is not in its request runs a few at a time.
 
 import { AuthService } from '../../../proto/gen/auth.js';
-import { KVService, type TxnRequest } from '../../../proto/gen/rpc.js';
-import { rangeBytesMax, UnknownResponses } from '../../kv/response-bounds.js';
+import { KVService, type PutRequest, type TxnRequest } from '../../../proto/gen/rpc.js';
+import { lacksLeader, rangeBytesMax, UnknownResponses } from '../../kv/response-bounds.js';
+import { groupsOfTxn } from '../../kv/writes.js';
 import { limits } from '../../limits.js';
 import type { MemoryBudget } from '../../runtime/memory-budget.js';
 import { type CallContext, LongMessage, type RpcMethod, type ServerStream } from '../../runtime/rpc.js';
@@ -59,18 +60,19 @@ export class Metering {
           : this.#logins.run(context.memory.account, 1, context, () => handler(request, context));
     }
     const info: MethodInfo<never> = methodInfo({ ...method, requestStream: false, responseStream: false });
-    return this.#paced(info, info.isBulk ? this.#bounded(path, handler) : chargingResponse(info, handler));
+    return this.#paced(path, info, info.isBulk ? this.#bounded(path, handler) : chargingResponse(info, handler));
   }
 
   /** A burst of large writes would fill the Raft log's queues, which heartbeats and all other writes share. */
-  #paced(info: MethodInfo<never>, handler: Handler): Handler {
+  #paced(path: string, info: MethodInfo<never>, handler: Handler): Handler {
     const { timers } = this.#api.services.runtime;
     return (request, context) => {
       const { raw, memory } = context;
       if (raw.length <= limits.largeMessageBytes || memory === undefined || !info.isWrite(request)) {
         return handler(request, context);
       }
-      return this.#largeWrites.run(memory.account, raw.length, context, async (leave) => {
+      const isStalled = (): boolean => info.isBulk === true && this.#lacksLeader(path, request);
+      return this.#largeWrites.runOrDivert(memory.account, raw.length, context, isStalled, async (leave) => {
         const timer = info.waits ? timers.after(limits.largeWriteWaitingMs, leave) : undefined;
         try {
           return await handler(request, context);
@@ -104,12 +106,28 @@ export class Metering {
       const found = { writes: !isTxn };
       const bytes = isTxn ? ofTxn(request, found) : ofPrevious(request);
       if (bytes <= limits.largeMessageBytes || !found.writes || memory === undefined) return handler(request, context);
-      return this.#readingWrites.run(memory, bytes, context, () => {
+      const write = (): unknown => {
         // Waits while the caller's unsent responses fill its share.
         const granted = memory.grow(1);
         return granted === undefined ? handler(request, context) : granted.then(() => handler(request, context));
+      };
+      return this.#readingWrites.run(memory, bytes, context, write, {
+        isStalled: () => this.#lacksLeader(path, request),
       });
     };
+  }
+
+  /** Whether a write goes to a partition without a leader, while other partitions could be served. */
+  #lacksLeader(path: string, request: TxnRequest & Pick<PutRequest, 'key'>): boolean {
+    const { router } = this.#api.services;
+    if (router.inUse.length === 1 || !router.inUse.some(lacksLeader)) return false;
+    try {
+      const groups = path === KVService.txn.path ? groupsOfTxn(router, request, true) : [router.forKey(request.key)];
+      return groups.some(lacksLeader);
+    } catch {
+      // The handler reports why the request can not be routed.
+      return false;
+    }
   }
 }
 
