@@ -17,6 +17,7 @@ import { until } from '../harness/wait.js';
 import { runScenario } from '../procedures/run.js';
 import { rollingUpgrade } from '../procedures/upgrades.js';
 import { problemsOf } from '../procedures/verdict.js';
+import { upgradeWithUsers } from './upgrade-with-users.js';
 
 /** Writes format 1. */
 const OLDEST = '0f13a0c';
@@ -125,13 +126,19 @@ describe.skipIf(!hasRelease(OLDEST))(`a cluster of release ${OLDEST}`, () => {
 });
 
 describe.skipIf(!hasRelease(PREVIOUS_RELEASE))(`a default cluster of release ${PREVIOUS_RELEASE}`, () => {
+  let folder: string;
+  let previous: string;
+
+  beforeAll(async () => {
+    folder = temporaryFolder('previous');
+    previous = await buildRelease(PREVIOUS_RELEASE, folder);
+  }, 120_000);
+  afterAll(() => removeFolder(folder));
+
   it('is upgraded one member at a time under load, and can then be split', async () => {
-    const folder = temporaryFolder('previous');
-    try {
-      const outcome = await runScenario(rollingUpgrade, 'hexkeep', await buildRelease(PREVIOUS_RELEASE, folder));
-      expect(problemsOf(outcome), outcome.logs).toEqual([]);
-    } finally {
-      removeFolder(folder);
-    }
+    const outcome = await runScenario(rollingUpgrade, 'hexkeep', previous);
+    expect(problemsOf(outcome), outcome.logs).toEqual([]);
   }, 300_000);
+
+  it('is upgraded with authentication enabled while permissions change', () => upgradeWithUsers(previous), 300_000);
 });
