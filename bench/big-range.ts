@@ -1,5 +1,5 @@
-// What others notice while one caller reads 100 MB in one answer: how long small puts and gets take, on connections of their own
-// and on that of the answer, whether anybody is elected, and what it takes in memory. Over gRPC and as JSON.
+// Measures how one 100 MB Range response, over gRPC and as JSON, affects other clients: the latency of small puts and
+// gets (on separate connections and on the same one), leader elections, and memory use.
 // `npm run bench:big-range -- [--megabytes N] [--value-bytes N] [--rounds N] [--peer etcd|none]`
 
 import { randomBytes } from 'node:crypto';
@@ -15,13 +15,13 @@ import { WireClient } from './wire-client.js';
 
 const PREFIX = 'big/';
 const RANGE = { key: Buffer.from(PREFIX), rangeEnd: Buffer.from('big0') };
-/** Small enough for a machine that is busy with something else. */
+/** Size of a loading transaction, kept small so that it does not time out on a busy machine. */
 const TXN_BYTES = 200_000;
 const TXN_OPS = 100;
 const CALLS_EVERY_MS = 10;
 const MEMORY_EVERY_MS = 20;
 
-/** Reads the whole range and throws it away; resolves to its length. */
+/** Reads the whole range and discards it. Resolves to the size of the response in bytes. */
 type Reader = () => Promise<number>;
 
 async function load(client: WireClient, bytes: number, valueBytes: number): Promise<void> {
@@ -38,20 +38,20 @@ async function load(client: WireClient, bytes: number, valueBytes: number): Prom
 function readJson(endpoint: string): Promise<number> {
   return new Promise((resolve, reject) => {
     const body = JSON.stringify({ key: RANGE.key.toString('base64'), range_end: RANGE.rangeEnd.toString('base64') });
-    const call = httpRequest(`http://${endpoint}/v3/kv/range`, { method: 'POST' }, (answer) => {
+    const call = httpRequest(`http://${endpoint}/v3/kv/range`, { method: 'POST' }, (response) => {
       let bytes = 0;
-      answer.on('data', (chunk: Buffer) => {
+      response.on('data', (chunk: Buffer) => {
         bytes += chunk.length;
       });
-      answer.on('end', () => resolve(bytes));
-      answer.on('error', reject);
+      response.on('end', () => resolve(bytes));
+      response.on('error', reject);
     });
     call.on('error', reject);
     call.end(body);
   });
 }
 
-/** Calls at a fixed rate, whether or not those before are answered: what waits is counted from when it was due. */
+/** Sends requests at a fixed rate without waiting for responses. Latency is measured from the scheduled send time. */
 class Callers {
   readonly #latencies = new Map<string, number[]>();
   readonly #calls: Readonly<Record<string, () => Promise<unknown>>>;
@@ -87,7 +87,7 @@ class Callers {
     this.#running.add(running);
   }
 
-  /** Milliseconds, for each kind of call. */
+  /** Stops sending. Returns the latencies in milliseconds, by kind of request. */
   stop(): Map<string, number[]> {
     this.#isOver = true;
     return this.#latencies;
@@ -114,7 +114,7 @@ async function measure(cluster: Cluster, rounds: number, read: (shared: WireClie
   const callers = new Callers({
     put,
     get: () => gets.unary(KVService.range, { key }),
-    'get on its connection': () => shared.unary(KVService.range, { key }),
+    'get on the same connection': () => shared.unary(KVService.range, { key }),
   });
   let peakBytes = 0;
   const memory = setInterval(() => {
@@ -135,10 +135,10 @@ async function measure(cluster: Cluster, rounds: number, read: (shared: WireClie
 }
 
 const options = new Command('big-range')
-  .option('--megabytes <n>', 'length of the answer', Number, 100)
-  .option('--value-bytes <n>', 'of each value in it', Number, 1_000)
-  .option('--rounds <n>', 'answers one after the other', Number, 5)
-  .option('--partitions <n>', 'of our cluster', Number, 1)
+  .option('--megabytes <n>', 'size of the response', Number, 100)
+  .option('--value-bytes <n>', 'size of each value', Number, 1_000)
+  .option('--rounds <n>', 'number of consecutive range requests', Number, 5)
+  .option('--partitions <n>', 'partitions of the Hexkeep cluster', Number, 1)
   .option('--peer <name>', "'etcd' or 'none'", 'none')
   .parse()
   .opts<{ megabytes: number; valueBytes: number; rounds: number; partitions: number; peer: string }>();
@@ -148,14 +148,14 @@ const mb = (bytes: number): string => String(Math.round(bytes / 1e6));
 
 function print(
   kind: string,
-  door: string,
+  protocol: string,
   { rangeMs, bytes, latencies, failed, elections, peakBytes }: Measured,
 ): void {
   const of = [...latencies.values()].map((values) => {
     const { p50, p99 } = percentiles(values);
     return `${ms(p50)}, ${ms(p99)}, ${ms(values.at(-1) ?? Number.NaN)}`;
   });
-  const cells = [kind, door, mb(bytes), ms(rangeMs), ...of, failed, elections, mb(peakBytes)];
+  const cells = [kind, protocol, mb(bytes), ms(rangeMs), ...of, failed, elections, mb(peakBytes)];
   process.stdout.write(`| ${cells.join(' | ')} |\n`);
 }
 
@@ -168,7 +168,7 @@ async function run(kind: Kind): Promise<void> {
     await load(loader, options.megabytes * 1e6, options.valueBytes);
     loader.close();
     const quiet = await measure(cluster, 1, () => () => sleep(2_000).then(() => 0));
-    print(kind, 'nothing', quiet);
+    print(kind, 'none', quiet);
     print(kind, 'gRPC', await measure(cluster, options.rounds, (shared) => () => shared.drain(KVService.range, RANGE)));
     print(kind, 'JSON', await measure(cluster, options.rounds, () => () => readJson(leader.endpoint)));
   } catch (error) {
@@ -179,7 +179,7 @@ async function run(kind: Kind): Promise<void> {
 }
 
 process.stdout.write(
-  '| server | beside | answer MB | it takes ms | put ms: p50, p99, worst | get | get on its connection | failed | elections | peak memory MB |\n' +
+  '| server | concurrent range | response MB | duration ms | put ms: p50, p99, worst | get | get on the same connection | failed | elections | peak memory MB |\n' +
     '| --- | --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: |\n',
 );
 for (const kind of options.peer === 'etcd' ? (['hexkeep', 'etcd'] as const) : (['hexkeep'] as const)) await run(kind);

@@ -1,6 +1,9 @@
 import { type Client, Code, type RpcError, type Session } from '../src/client/index.js';
 
-/** Leases that end soon after their connection; etcd has none, and gives two seconds where one is asked for. */
+/**
+ * Opens a session that expires soon after its connection closes. etcd lacks these, so it gets a 1 s lease, which it
+ * extends to 2 s.
+ */
 export function briefSession({ lease }: Client, ttlSeconds: number, graceMs: number): Promise<Session> {
   return lease.session(ttlSeconds, { graceMs }).catch((error: RpcError) => {
     if (error.code !== Code.unimplemented) throw error;

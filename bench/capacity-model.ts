@@ -1,12 +1,12 @@
-// How many puts a cluster could take, from what one costs each node that has to do with it.
+// Estimates a cluster's put throughput from the CPU time that one put costs each node involved.
 
 /** CPU time of one put, in µs. */
 export interface Costs {
-  /** The node that the client talks to, if it holds no copy of the partition. */
+  /** The node that receives the client's request, when it has no replica of the partition. */
   readonly serving: number;
   readonly leader: number;
   readonly follower: number;
-  /** Whoever leads the system group: revisions are handed out there. */
+  /** The system group's leader, which assigns revisions. */
   readonly sequencer: number;
 }
 
@@ -14,35 +14,35 @@ export const ROLES = ['serving', 'leader', 'follower', 'sequencer'] as const sat
 
 export interface Capacity {
   readonly putsPerSecond: number;
-  /** Of the node that hands out revisions, the first to have no time left: the share that this takes. */
+  /** Fraction of the sequencer node's CPU time that goes to assigning revisions. That node saturates first. */
   readonly sequencerShare: number;
 }
 
 /**
- * Clients, leaders and copies are spread evenly; each node has one core for all of it, since a server is one thread. What
- * disks and networks can do is left out: both are far from their ends at these rates.
+ * Assumes that clients, leaders and replicas are spread evenly, and that each node has one core, since a server is
+ * single-threaded. Disks and networks are ignored because they are far from saturated at these rates.
  */
-export function capacityOf(costs: Costs, nodes: number, copies: number): Capacity {
-  const others = Math.min(copies, nodes) - 1;
+export function capacityOf(costs: Costs, nodes: number, replicas: number): Capacity {
+  const others = Math.min(replicas, nodes) - 1;
   const spread = (costs.serving + costs.leader + others * costs.follower) / nodes;
   const busiest = spread + costs.sequencer;
   return { putsPerSecond: 1e6 / busiest, sequencerShare: costs.sequencer / busiest };
 }
 
 const SIZES = [3, 5, 9, 25] as const;
-const COPIES = 3;
+const REPLICAS = 3;
 
 export function modelTable(costs: Costs): string {
   const lines = [
-    '| part of a put | CPU µs |',
+    '| role | CPU µs |',
     '| --- | ---: |',
     ...ROLES.map((role) => `| ${role} | ${costs[role].toFixed(1)} |`),
     '',
-    `| nodes of one core, ${COPIES} copies | puts/s, at most | of the busiest node, handing out revisions |`,
+    `| nodes of one core, ${REPLICAS} replicas | puts/s, at most | sequencing share of the busiest node |`,
     '| --- | ---: | ---: |',
   ];
   for (const nodes of SIZES) {
-    const { putsPerSecond, sequencerShare } = capacityOf(costs, nodes, COPIES);
+    const { putsPerSecond, sequencerShare } = capacityOf(costs, nodes, REPLICAS);
     const rounded = Math.round(putsPerSecond / 100) * 100;
     lines.push(`| ${nodes} | ${rounded.toLocaleString('en-US')} | ${Math.round(100 * sequencerShare)} % |`);
   }

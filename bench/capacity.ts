@@ -1,9 +1,8 @@
-// What a put costs each node that has to do with it, and what follows for larger clusters.
+// Measures the CPU cost of a put for each node involved, and extrapolates to larger clusters.
 // `npm run bench:capacity -- [--seconds N]`
 //
-// One partition with two copies on a cluster of five: the node that serves the clients, the partition's leader, the one
-// that follows it, and the one that hands out revisions are four different ones, so that the CPU time of each process is
-// the cost of its part.
+// It writes to one partition with two replicas in a five-node cluster. The serving node, the partition's leader, its
+// follower and the sequencer are four different nodes, so the CPU time of each process is the cost of one role.
 
 import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
@@ -19,20 +18,20 @@ import { h2load } from './h2load.js';
 
 const NODES = 5;
 const PARTITIONS = 8;
-const COPIES = 2;
+const REPLICAS = 2;
 const CALLERS = 64;
 const WARM_UP_SECONDS = 4;
 const PLACED_MS = 60_000;
 
 const note = (text: string): void => void process.stderr.write(`${text}\n`);
 
-interface Cast {
+interface RoleAssignment {
   readonly key: Buffer;
   readonly members: { readonly [Role in keyof Costs]: Member };
 }
 
-/** A partition whose leader, follower, sequencer and serving node are all different. */
-async function cast(cluster: Cluster): Promise<Cast | undefined> {
+/** Finds a partition whose leader, follower, sequencer and serving node all differ; undefined if there is none yet. */
+async function assignRoles(cluster: Cluster): Promise<RoleAssignment | undefined> {
   const sequencer = await cluster.leader();
   const caller = cluster.caller(sequencer);
   const { partitions } = await caller.unary(PartitionsService.ring, {});
@@ -40,7 +39,7 @@ async function cast(cluster: Cluster): Promise<Cast | undefined> {
     await Promise.all(cluster.members.map(async (m) => [(await cluster.status(m)).header?.memberId ?? 0n, m] as const)),
   );
   const settled = ({ voters, target }: RingPartition): boolean =>
-    voters.length === COPIES && [...voters].sort().join() === [...target].sort().join();
+    voters.length === REPLICAS && [...voters].sort().join() === [...target].sort().join();
   if (!partitions.every(settled)) return undefined;
   for (const { number, leaderMemberId, voters } of partitions) {
     const leader = ids.get(leaderMemberId);
@@ -57,7 +56,7 @@ async function cast(cluster: Cluster): Promise<Cast | undefined> {
   return undefined;
 }
 
-async function measureCosts(cluster: Cluster, { key, members }: Cast, seconds: number): Promise<Costs> {
+async function measureCosts(cluster: Cluster, { key, members }: RoleAssignment, seconds: number): Promise<Costs> {
   const folder = mkdtempSync(join(cluster.folder, 'load-'));
   const value = Buffer.alloc(256, 'v');
   const body = (): Uint8Array => KVService.put.request.encode({ key, value });
@@ -82,7 +81,9 @@ async function measureCosts(cluster: Cluster, { key, members }: Cast, seconds: n
 }
 
 const { seconds } = new Command('bench:capacity')
-  .description('Measures what a put costs each node that takes part, and what clusters of other sizes could do.')
+  .description(
+    'Measures the CPU cost of a put for each node involved, and estimates the throughput of other cluster sizes.',
+  )
   .option('--seconds <n>', 'length of the measurement', Number, 10)
   .parse()
   .opts<{ seconds: number }>();
@@ -90,15 +91,15 @@ const { seconds } = new Command('bench:capacity')
 const cluster = await Cluster.start({
   kind: 'hexkeep',
   size: NODES,
-  flags: [`--partitions=${PARTITIONS}`, `--replication-factor=${COPIES}`],
+  flags: [`--partitions=${PARTITIONS}`, `--replication-factor=${REPLICAS}`],
 });
 try {
   const found = await until(
-    'every partition in its place, and four nodes for four parts',
-    () => cast(cluster),
+    'all replicas to be placed, with the four roles on four different nodes',
+    () => assignRoles(cluster),
     PLACED_MS,
   );
-  // What moved there is still being tidied up.
+  // Wait until the nodes have cleaned up after the replica moves.
   await sleep(5_000);
   const costs = await measureCosts(cluster, found, seconds);
   process.stdout.write(`${modelTable(costs)}\n`);

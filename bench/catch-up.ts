@@ -1,5 +1,6 @@
-// How long it takes to catch up on large values: a member that was away while they were written, and a watch from the first
-// of them. `npm run bench:catch-up -- [--values N] [--value-bytes N] [--partitions N] [--peer etcd|none]`
+// Measures how long it takes to catch up on large values, for a member that was down while they were written and for a
+// watch that starts at the first value.
+// `npm run bench:catch-up -- [--values N] [--value-bytes N] [--partitions N] [--peer etcd|none]`
 
 import { randomBytes } from 'node:crypto';
 import { Command } from 'commander';
@@ -11,18 +12,18 @@ import { WireClient } from './wire-client.js';
 
 const PREFIX = 'large/';
 const RANGE = { key: Buffer.from(PREFIX), rangeEnd: Buffer.from('large0') };
-const LOOK_EVERY_MS = 20;
+const POLL_EVERY_MS = 20;
 const START_MS = 120_000;
 
 const options = new Command('catch-up')
-  .option('--values <n>', 'written while the member is away', Number, 1_000)
-  .option('--value-bytes <n>', 'of each', Number, 100_000)
-  .option('--partitions <n>', 'of our cluster', Number, 1)
+  .option('--values <n>', 'number of values written while the member is down', Number, 1_000)
+  .option('--value-bytes <n>', 'size of each value', Number, 100_000)
+  .option('--partitions <n>', 'partitions of the Hexkeep cluster', Number, 1)
   .option('--peer <name>', "'etcd' or 'none'", 'none')
   .parse()
   .opts<{ values: number; valueBytes: number; partitions: number; peer: string }>();
 
-/** Resolves to the revision of the first. */
+/** Writes the values. Resolves to the revision of the first put. */
 async function load(member: Member): Promise<number> {
   const client = new WireClient(member.endpoint);
   let first = 0;
@@ -35,7 +36,7 @@ async function load(member: Member): Promise<number> {
   return first;
 }
 
-/** From when it serves until it has the last value itself. */
+/** Starts the member. Returns the milliseconds from when it is ready until its own replicas have all values. */
 async function memberMs(member: Member): Promise<number> {
   member.start();
   await member.ready(START_MS);
@@ -45,7 +46,7 @@ async function memberMs(member: Member): Promise<number> {
   for (;;) {
     const { count } = await client.unary(KVService.range, request);
     if (count >= options.values) break;
-    await sleep(LOOK_EVERY_MS);
+    await sleep(POLL_EVERY_MS);
   }
   client.close();
   return performance.now() - start;

@@ -1,22 +1,25 @@
-// Processes that may use a fixed share of one core: control groups of Linux, version 1 or 2.
+// Limits processes to a fixed share of one core, using Linux cgroups (v1 or v2).
 
 import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { sleep } from '../test/harness/wait.js';
 
 /**
- * The kernel's default of 100 ms would let a process work for 8 ms and stand still for 92: that is a machine which
- * freezes, not a slow one. The kernel's least is 1 ms of work.
+ * With the kernel's default period of 100 ms, a process would run for 8 ms and be throttled for 92 ms, which resembles
+ * a freezing machine rather than a slow one. The kernel's minimum quota is 1 ms per period.
  */
 const PERIOD_US = 20_000;
-/** While a server starts. It sees from its first moment on that it has less than a core, as in a container. */
+/**
+ * CPU share during startup. It is below 1 so that the server detects from the start that it has less than a core, as in
+ * a container.
+ */
 const SHARE_AT_START = 0.9;
 const REMOVAL_ATTEMPTS = 50;
 const REMOVAL_PAUSE_MS = 20;
 
 interface Controller {
   readonly root: string;
-  /** The file of a group, and what it says, that allows it so much of each period. */
+  /** The cgroup files to write, with their contents, to allow `quotaUs` of CPU time per period. */
   readonly limit: (quotaUs: number) => readonly (readonly [file: string, text: string])[];
 }
 
@@ -40,13 +43,13 @@ function controller(): Controller {
   throw new Error('no control groups that limit CPU time are mounted below /sys/fs/cgroup');
 }
 
-/** Groups that one benchmark has made; `close` removes them. */
+/** The cgroups that one benchmark created; `close` removes them. */
 export class CpuShares {
   readonly #controller: Controller;
   readonly #share: number;
   readonly #folders: string[] = [];
 
-  /** `share` of one core for each process. Throws when this machine, or this user, can not limit processes. */
+  /** `share` is the fraction of one core for each process. Throws if this machine or user cannot create CPU cgroups. */
   constructor(share: number) {
     this.#controller = controller();
     this.#share = share;
@@ -72,26 +75,29 @@ export class CpuShares {
     for (const [file, text] of settings) writeFileSync(join(folder, file), text);
   }
 
-  /** A process that has just been started. It has nearly a core until `limit` is called. */
+  /** Puts a newly started process into its own cgroup. It gets nearly a full core until `limit` is called. */
   add(pid: number): void {
     const folder = this.#make(String(pid));
     this.#allow(folder, SHARE_AT_START);
     writeFileSync(join(folder, 'cgroup.procs'), String(pid));
   }
 
-  /** From now on the process, with all its threads, has no more than its share. */
+  /** Limits the process, including all its threads, to its share. */
   limit(pid: number): void {
     const folder = this.#folder(String(pid));
     if (!this.#folders.includes(folder)) this.add(pid);
     this.#allow(folder, this.#share);
   }
 
-  /** Ends the limit. */
+  /** Removes the limit from the process. */
   free(pid: number): void {
     writeFileSync(join(this.#controller.root, 'cgroup.procs'), String(pid));
   }
 
-  /** Once the processes have ended: the kernel keeps groups that hold any. */
+  /**
+   * Removes the cgroups. Call it after the processes have exited, because the kernel does not remove a non-empty
+   * cgroup.
+   */
   async close(): Promise<void> {
     for (const folder of this.#folders.splice(0)) {
       for (let attempt = 1; ; attempt++) {

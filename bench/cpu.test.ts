@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { measureCpu, processCpuUs, residentBytes } from './cpu.js';
 import { median, percentiles } from './latencies.js';
 
-/** As the process itself counts it: on a busy machine that is not what a clock says. */
+/** Spins until this process has used `cpuMs` of CPU time, which on a busy machine differs from elapsed time. */
 function burn(cpuMs: number): void {
   const before = process.cpuUsage();
   for (;;) {
@@ -12,7 +12,7 @@ function burn(cpuMs: number): void {
 }
 
 describe('CPU accounting', () => {
-  it('counts what this process uses', () => {
+  it('counts the CPU time of this process', () => {
     const stop = measureCpu([]);
     const before = processCpuUs(process.pid);
     burn(300);
@@ -22,17 +22,17 @@ describe('CPU accounting', () => {
     expect(stop().seconds).toBeGreaterThan(0.29);
   });
 
-  it('gives 0 for a process that is gone', () => {
+  it('returns 0 for a process that does not exist', () => {
     expect(processCpuUs(2 ** 22 + 1)).toBe(0);
   });
 
-  it('knows the memory of a process', () => {
+  it('reports the resident memory of a process', () => {
     expect(residentBytes(process.pid)).toBeGreaterThan(10_000_000);
   });
 });
 
 describe('percentiles', () => {
-  it('are nearest ranks', () => {
+  it('use the nearest-rank method', () => {
     const values = Array.from({ length: 100 }, (_, i) => 100 - i);
     expect(percentiles(values)).toEqual({ p50: 50, p99: 99 });
     expect(percentiles([7])).toEqual({ p50: 7, p99: 7 });

@@ -2,14 +2,14 @@
 
 import { readFileSync } from 'node:fs';
 
-/** The kernel's unit of /proc times: 100 a second on every Linux that matters here. */
+/** The unit of times in /proc: 100 ticks per second on all common Linux builds. */
 const TICK_US = 10_000;
 
-/** User and system time of one process, µs; 0 when it is gone. */
+/** User and system CPU time of a process in µs; 0 if the process has exited. */
 export function processCpuUs(pid: number): number {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, 'latin1');
-    // The name in parentheses may hold spaces: fields are counted from behind it.
+    // The process name in parentheses may contain spaces, so fields are counted from after it.
     const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
     return (Number(fields[11]) + Number(fields[12])) * TICK_US;
   } catch {
@@ -17,7 +17,7 @@ export function processCpuUs(pid: number): number {
   }
 }
 
-/** As above, with the children that have ended and been waited for. */
+/** CPU time of this process in µs, including child processes that have exited and been reaped. */
 function ownCpuUs(): number {
   const stat = readFileSync('/proc/self/stat', 'latin1');
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
@@ -27,25 +27,26 @@ function ownCpuUs(): number {
 const machineTicks = (): number[] =>
   readFileSync('/proc/stat', 'latin1').split('\n', 1)[0]?.trim().split(/\s+/).slice(1).map(Number) ?? [];
 
-/** For how long processors of a virtual machine had work, and its host did not run them, µs. */
+/** Steal time in µs: how long the virtual machine's CPUs were runnable but not scheduled by the host. */
 export const stolenUs = (): number => (machineTicks()[7] ?? 0) * TICK_US;
 
-/** What the machine's processes used, and what other guests took from it, µs. */
+/** CPU time of all processes on the machine plus steal time, in µs. */
 function machineCpuUs(): number {
   const [user = 0, nice = 0, system = 0, , , irq = 0, softirq = 0, steal = 0] = machineTicks();
-  // Interrupts: work done for the processes that are being measured is charged to those as well.
+  // Interrupt time is included because interrupts handled for the measured processes are also charged to those
+  // processes.
   return (user + nice + system + irq + softirq + steal) * TICK_US;
 }
 
 export interface CpuUse {
   readonly seconds: number;
-  /** Of the servers together, µs. */
+  /** Total CPU time of the servers, in µs. */
   readonly serversUs: number;
-  /** Cores taken by everything that is neither server nor load. */
+  /** Cores used by everything other than the servers and the load generator. */
   readonly otherCores: number;
 }
 
-/** Starts measuring; the function returned ends it. The processes must not be replaced meanwhile. */
+/** Starts a measurement and returns a function that ends it. The processes must not restart in between. */
 export function measureCpu(pids: readonly number[]): () => CpuUse {
   const sum = (): number => pids.reduce((total, pid) => total + processCpuUs(pid), 0);
   const [servers, own, machine, start] = [sum(), ownCpuUs(), machineCpuUs(), performance.now()];
@@ -57,7 +58,7 @@ export function measureCpu(pids: readonly number[]): () => CpuUse {
   };
 }
 
-/** Resident memory of a process, bytes; `RssFile`: pages of files among it, which the kernel takes back when it needs room. */
+/** Resident memory of a process in bytes. `RssFile` selects the file-backed part, which the kernel can reclaim. */
 export function residentBytes(pid: number, kind: 'VmRSS' | 'RssFile' = 'VmRSS'): number {
   const status = readFileSync(`/proc/${pid}/status`, 'latin1');
   return Number(new RegExp(`^${kind}:\\s+(\\d+) kB`, 'm').exec(status)?.[1] ?? 0) * 1_024;

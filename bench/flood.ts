@@ -1,5 +1,5 @@
-// One caller that asks for as much as it is told to, whatever becomes of it: small puts over one connection, each with a deadline,
-// as a gRPC client sends them. HTTP/2 frames are copied from a template, so that it takes little from the servers.
+// An overloading client: sends small puts with deadlines over one connection, as a gRPC client would, regardless of how
+// the server copes. HTTP/2 frames are copied from a template so that it takes little CPU from the servers.
 
 import { connect, type Socket } from 'node:net';
 import { setPriority } from 'node:os';
@@ -18,7 +18,7 @@ import { frame, HELLO, headerBlock } from './frames.js';
 
 const KEYS = 10_000;
 const VALUE_BYTES = 64;
-/** What does not fit into the socket waits here, and is not sent once its deadline has passed. */
+/** Limit on the socket's write buffer. Further puts wait in a queue and are dropped when their deadline passes. */
 const SOCKET_BYTES_MAX = 64 * 1024;
 const TICK_MS = 2;
 
@@ -27,11 +27,11 @@ const NOTHING = Buffer.alloc(0);
 export interface Outcome {
   readonly seconds: number;
   readonly asked: number;
-  /** Answered in time. */
+  /** Puts that succeeded within the deadline. */
   readonly good: number;
-  /** Refused at once; the others got no answer in time. */
+  /** Puts that the server rejected. The remaining puts timed out. */
   readonly refused: number;
-  /** Of the good ones, ms. */
+  /** Sampled latencies of successful puts, in ms. */
   readonly latencies: readonly number[];
 }
 
@@ -41,20 +41,20 @@ class Caller {
   readonly #keyAt: number;
   readonly #dataAt: number;
   readonly #timeoutMs: number;
-  /** When each was due, by stream, in the order in which they were sent. */
+  /** Scheduled send time of each in-flight put, by stream ID, in send order. */
   readonly #open = new Map<number, number>();
   readonly #answered = new Set<number>();
-  /** Due, and not sent, because the socket is full. Answers to pings stand in the same line, as in Go's client. */
+  /** Puts that are due but unsent because the socket is full. Ping acks wait in the same queue, as in Go's client. */
   #waiting: { readonly dueMs: number; count: number; answer?: Buffer | undefined }[] = [];
-  /** That the server takes; the others wait, as in every gRPC client. */
+  /** The server's limit on concurrent streams. Further puts wait, as in any gRPC client. */
   #callsMax = Number.POSITIVE_INFINITY;
   #next = 1;
   #rest: Buffer = Buffer.alloc(0);
-  #asked = 0;
+  #offered = 0;
   #good = 0;
   #refused = 0;
   #latencies: number[] = [];
-  #onAnswer = (): void => {};
+  #onResponse = (): void => {};
 
   constructor(endpoint: string, timeoutMs: number) {
     this.#timeoutMs = timeoutMs;
@@ -76,12 +76,12 @@ class Caller {
     this.#socket.write(HELLO);
   }
 
-  /** So many puts under way at all times. */
+  /** Keeps `inFlight` puts in flight. */
   async keep(inFlight: number, seconds: number): Promise<Outcome> {
     return this.#measure(seconds, () => inFlight - this.#open.size, true);
   }
 
-  /** So many puts a second, whether or not those before are answered. */
+  /** Sends `perSecond` puts per second without waiting for responses. */
   async ask(perSecond: number, seconds: number): Promise<Outcome> {
     const began = performance.now();
     let due = 0;
@@ -98,13 +98,13 @@ class Caller {
 
   async #measure(seconds: number, wanted: () => number, isSteady: boolean): Promise<Outcome> {
     const began = performance.now();
-    [this.#asked, this.#good, this.#refused, this.#latencies] = [0, 0, 0, []];
+    [this.#offered, this.#good, this.#refused, this.#latencies] = [0, 0, 0, []];
     const tick = (): void => {
       const now = performance.now();
       const count = wanted() - (isSteady ? this.#waiting.reduce((sum, { count: n }) => sum + n, 0) : 0);
       if (count > 0) {
         this.#waiting.push({ dueMs: now, count });
-        this.#asked += count;
+        this.#offered += count;
       }
       this.#expire(now);
       this.#waiting = this.#waiting.filter(
@@ -116,20 +116,20 @@ class Caller {
           group.answer = undefined;
           continue;
         }
-        const room = Math.floor((SOCKET_BYTES_MAX - this.#socket.writableLength) / this.#template.length);
-        const taken = Math.min(group.count, room, this.#callsMax - this.#open.size);
+        const capacity = Math.floor((SOCKET_BYTES_MAX - this.#socket.writableLength) / this.#template.length);
+        const taken = Math.min(group.count, capacity, this.#callsMax - this.#open.size);
         if (taken <= 0) break;
         this.#send(taken, group.dueMs);
         group.count -= taken;
       }
     };
-    this.#onAnswer = tick;
+    this.#onResponse = tick;
     const timer = setInterval(tick, TICK_MS);
     await new Promise((resolve) => setTimeout(resolve, seconds * 1_000));
     clearInterval(timer);
-    this.#onAnswer = () => {};
+    this.#onResponse = () => {};
     const took = (performance.now() - began) / 1_000;
-    const [asked, good, refused, latencies] = [this.#asked, this.#good, this.#refused, this.#latencies];
+    const [asked, good, refused, latencies] = [this.#offered, this.#good, this.#refused, this.#latencies];
     return { seconds: took, asked, good, refused, latencies };
   }
 
@@ -148,7 +148,7 @@ class Caller {
     this.#socket.write(out);
   }
 
-  /** Tells the server that nobody waits any more, as every gRPC client does. */
+  /** Cancels the streams whose deadline has passed, as any gRPC client does. */
   #expire(nowMs: number): void {
     const late: Buffer[] = [];
     for (const [stream, dueMs] of this.#open) {
@@ -176,7 +176,7 @@ class Caller {
       at = end;
     }
     this.#rest = data.subarray(at);
-    this.#onAnswer();
+    this.#onResponse();
   }
 
   #frame(type: number, flags: number, stream: number, data: Buffer, at: number, end: number): void {
@@ -201,7 +201,7 @@ class Caller {
     if (!isGood) this.#refused++;
     else if (tookMs < this.#timeoutMs) {
       this.#good++;
-      // Enough for percentiles, and a few minutes take no memory.
+      // Every 16th latency is enough for percentiles and keeps memory use low in long runs.
       if (this.#good % 16 === 0) this.#latencies.push(tookMs);
     }
   }
@@ -209,11 +209,14 @@ class Caller {
 
 type Order = ['keep' | 'ask', number, number];
 
-/** A caller on a thread of its own: what others notice is measured on this one. */
+/** Runs the overloading client in a worker thread, so that the main thread can measure the latency of other clients. */
 export class Flood {
   readonly #worker: Worker;
 
-  /** `niceness`: of its thread. Above 0 the servers go first, as if it had a machine of its own. */
+  /**
+   * `niceness` applies to the worker thread. Above 0 the servers get the CPU first, as if the client ran on another
+   * machine.
+   */
   constructor(endpoint: string, timeoutMs: number, niceness = 0) {
     this.#worker = new Worker(new URL(import.meta.url), { workerData: { endpoint, timeoutMs, niceness } });
   }
@@ -226,12 +229,12 @@ export class Flood {
     });
   }
 
-  /** So many puts under way at all times. */
+  /** Keeps `inFlight` puts in flight. */
   keep(inFlight: number, seconds: number): Promise<Outcome> {
     return this.#order('keep', inFlight, seconds);
   }
 
-  /** So many puts a second, whether or not those before are answered. */
+  /** Sends `perSecond` puts per second without waiting for responses. */
   ask(perSecond: number, seconds: number): Promise<Outcome> {
     return this.#order('ask', perSecond, seconds);
   }

@@ -1,4 +1,4 @@
-// gRPC messages as they stand in an HTTP/2 body, and what a client sends around them.
+// Builds gRPC message frames and the HTTP/2 frames that a client sends with them.
 
 import {
   FrameType,
@@ -12,7 +12,7 @@ import {
 } from '../src/runtime/http2/frames.js';
 import { type Header, lengthPrefixed, literal } from '../src/runtime/http2/hpack.js';
 
-/** Uncompressed flag and length before the message. */
+/** Prepends the gRPC prefix: a flag (not compressed) and the message length. */
 export function frame(message: Uint8Array): Buffer {
   const framed = Buffer.allocUnsafe(5 + message.length);
   framed[0] = 0;
@@ -21,9 +21,11 @@ export function frame(message: Uint8Array): Buffer {
   return framed;
 }
 
-// ---- HTTP/2 as a client writes it by hand ----
+// ---- Hand-written HTTP/2 client frames ----
 
-/** What a connection begins with: no table for headers, windows of 1 MiB a stream, and all for the connection. */
+/**
+ * The connection preface and settings: no HPACK dynamic table, a 1 MiB stream window and the maximum connection window.
+ */
 export const HELLO = Buffer.concat([
   PREFACE,
   http2Frame(
@@ -38,7 +40,7 @@ export const HELLO = Buffer.concat([
   http2Frame(FrameType.windowUpdate, 0, 0, uint32(WINDOW_MAX - WINDOW_DEFAULT)),
 ]);
 
-/** The headers of a call: fields without indexing, names and whole fields of the static table where it has them. */
+/** HPACK block of a request's headers. It uses the static table where possible and never adds to the dynamic table. */
 export const headerBlock = (authority: string, path: string, ...more: readonly Header[]): Buffer =>
   Buffer.concat([
     Buffer.from([0x83, 0x86, 0x04]), // :method POST, :scheme http, :path

@@ -1,5 +1,5 @@
-// A cluster that grows from three members to five, and shrinks again, under load: how many replicas move, how long it
-// takes, and what clients see. `npm run bench:grow`
+// Grows a cluster from three members to five and shrinks it again under load. Reports how many replicas move, how long
+// that takes, and the failures and pauses that clients see. `npm run bench:grow`
 
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
@@ -16,19 +16,19 @@ const PARTITIONS = 8;
 const KEYS = 2_000;
 const WRITERS = 16;
 const SETTLE_MS = 120_000;
-/** etcd's rule: members must have been connected for 5 s before another one changes. */
+/** As in etcd, members must have been connected for 5 s before the membership can change again. */
 const HEALTHY_MS = 6_000;
 
-interface Seen {
+interface LoadStats {
   done: number;
-  /** Refused or cut off, by code and text. */
+  /** Number of failed puts, by error message. */
   readonly failures: Map<string, number>;
   longestGapMs: number;
 }
 
-/** Puts without any repetition of its own, so that each failure shows. */
+/** Sends puts without retries, so that every failure is counted. */
 class Load {
-  #seen: Seen = fresh();
+  #stats: LoadStats = fresh();
   #lastMs = performance.now();
   #stopped = false;
   readonly #writers: Promise<void>[];
@@ -43,23 +43,23 @@ class Load {
       const key = Buffer.from(`grow-${(writer * 131 + n * 17) % KEYS}/value`);
       try {
         await caller.unary(KVService.put, { key, value }, 10_000);
-        this.#seen.done++;
+        this.#stats.done++;
         const now = performance.now();
-        this.#seen.longestGapMs = Math.max(this.#seen.longestGapMs, now - this.#lastMs);
+        this.#stats.longestGapMs = Math.max(this.#stats.longestGapMs, now - this.#lastMs);
         this.#lastMs = now;
       } catch (error) {
         const what = error instanceof CallError ? error.message : String(error);
-        this.#seen.failures.set(what, (this.#seen.failures.get(what) ?? 0) + 1);
+        this.#stats.failures.set(what, (this.#stats.failures.get(what) ?? 0) + 1);
         await sleep(20);
       }
     }
   }
 
-  /** What was seen since the last call. */
-  take(): Seen {
-    const seen = this.#seen;
-    this.#seen = fresh();
-    return seen;
+  /** Returns the statistics since the last call and resets them. */
+  take(): LoadStats {
+    const stats = this.#stats;
+    this.#stats = fresh();
+    return stats;
   }
 
   async stop(): Promise<void> {
@@ -68,12 +68,12 @@ class Load {
   }
 }
 
-const fresh = (): Seen => ({ done: 0, failures: new Map(), longestGapMs: 0 });
+const fresh = (): LoadStats => ({ done: 0, failures: new Map(), longestGapMs: 0 });
 const same = (a: readonly bigint[], b: readonly bigint[]): boolean => [...a].sort().join() === [...b].sort().join();
 
 async function settled(caller: Caller, members: number): Promise<PartitionRingResponse> {
   return until(
-    `every replica in its place on ${members} members`,
+    `all replicas to be placed on ${members} members`,
     async () => {
       const ring = await caller.unary(PartitionsService.ring, {}, 2_000).catch(() => undefined);
       if (ring === undefined || ring.members.length !== members) return undefined;
@@ -83,7 +83,7 @@ async function settled(caller: Caller, members: number): Promise<PartitionRingRe
   );
 }
 
-/** Replicas that are somewhere else now. */
+/** Counts the replicas that are on a different member in `after` than in `before`. */
 function moved(before: PartitionRingResponse, after: PartitionRingResponse): number {
   const old = new Map(before.partitions.map((p) => [p.number, p.voters]));
   return after.partitions.reduce((n, p) => n + p.voters.filter((id) => !old.get(p.number)?.includes(id)).length, 0);

@@ -1,11 +1,12 @@
-// Everything that keeps others out, beside TLS: users, a limit that nobody reaches, and an audit log of all that is asked.
+// Enables the security features other than TLS: authentication, a rate limit that is never reached, and a full audit
+// log.
 
 import { AuthService } from '../proto/gen/auth.js';
 import { LimitEach, LimitsService } from '../proto/gen/hexkeep.js';
 import { Type } from '../proto/gen/permission.js';
 import type { Cluster } from '../test/harness/cluster.js';
 
-/** All members write into one file, which does not become so long that it is rotated. */
+/** Flags that audit every request. All members write to one file, which stays below the rotation size. */
 export const auditFlags = (folder: string): string[] => [
   `--audit-log=${folder}/audit.log`,
   '--audit-log-filter=verb=all',
@@ -14,14 +15,14 @@ export const auditFlags = (folder: string): string[] => [
 const ROOT = 'root';
 const RATE = 1_000_000;
 
-/** From now on calls need a token, which those of the load have. */
+/** Enables authentication and a rate limit, and adds a token to the metadata of the load's requests. */
 export async function guard(cluster: Cluster): Promise<void> {
   const caller = cluster.caller(await cluster.leader());
   await caller.unary(LimitsService.set, { limit: { name: 'each', each: LimitEach.USER, rate: RATE } });
   await caller.unary(AuthService.userAdd, { name: ROOT, password: ROOT });
   await caller.unary(AuthService.roleAdd, { name: ROOT });
   await caller.unary(AuthService.userGrantRole, { user: ROOT, role: ROOT });
-  // A user as most are: root needs no look at his rights.
+  // The load runs as an ordinary user, because root skips permission checks.
   await caller.unary(AuthService.userAdd, { name: 'load', password: 'load' });
   await caller.unary(AuthService.roleAdd, { name: 'load' });
   const perm = { permType: Type.READWRITE, key: Buffer.from('\0'), rangeEnd: Buffer.from('\0') };

@@ -1,4 +1,4 @@
-// Load from h2load: C, a few µs a request, so that the servers have the machine.
+// Generates load with h2load. It needs only a few µs of CPU per request, which leaves the machine to the servers.
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -12,32 +12,32 @@ export interface LoadOptions {
   readonly endpoints: readonly string[];
   /** Full gRPC path. */
   readonly path: string;
-  /** Message of the n-th connection. */
+  /** Returns the request message for the n-th connection. */
   readonly body: (connection: number) => Uint8Array;
   readonly callers: number;
   readonly metadata?: Readonly<Record<string, string>>;
   readonly seconds: number;
-  /** For body and log files. */
+  /** Directory for request bodies and log files. */
   readonly folder: string;
 }
 
 export interface LoadResult {
-  /** Answers that came within the time. */
+  /** Successful responses received during the run. */
   readonly done: number;
   readonly perSecond: number;
-  /** Of all requests. */
+  /** Latency of every request. */
   readonly latenciesMs: number[];
-  /** DATA bytes of all answers: tells answers from refusals, which h2load cannot. */
+  /** Total DATA bytes of the responses. h2load cannot see gRPC errors, so callers use this to detect them. */
   readonly dataBytes: number;
 }
 
-/** Connections to each node at so many callers. */
+/** Number of connections to each node for the given number of callers. */
 function connectionsPerNode(callers: number): number {
   if (callers < 3) return 1;
   return Math.min(8, Math.max(1, Math.round(callers / 32)));
 }
 
-/** Where each connection goes and how many requests it keeps in flight; they add up to `callers`. */
+/** Returns each connection's endpoint and number of in-flight requests. The numbers add up to `callers`. */
 export function plan(endpoints: readonly string[], callers: number): { endpoint: string; inFlight: number }[] {
   const total = callers < endpoints.length ? callers : connectionsPerNode(callers) * endpoints.length;
   return Array.from({ length: total }, (_, i) => ({
@@ -46,7 +46,10 @@ export function plan(endpoints: readonly string[], callers: number): { endpoint:
   }));
 }
 
-/** One h2load process a connection, so that each may have a key of its own. Rejects when any request failed. */
+/**
+ * Runs one h2load process per connection, so that each can use its own key. Rejects if a process fails or none of its
+ * requests succeeds.
+ */
 export async function h2load(options: LoadOptions): Promise<LoadResult> {
   const { folder, path, seconds } = options;
   const runs = plan(options.endpoints, options.callers).map(({ endpoint, inFlight }, i) => {
@@ -57,7 +60,7 @@ export async function h2load(options: LoadOptions): Promise<LoadResult> {
     const metadata = Object.entries(options.metadata ?? {}).map(([name, value]) => `${name}: ${value}`);
     const headers = ['content-type: application/grpc', 'te: trailers', ...metadata].flatMap((h) => ['-H', h]);
     const load = ['-c1', `-m${inFlight}`, `-D${seconds}`, `-d${body}`, `--log-file=${log}`];
-    return one([...load, ...headers, `${endpoint.includes('://') ? '' : 'http://'}${endpoint}${path}`], log);
+    return runProcess([...load, ...headers, `${endpoint.includes('://') ? '' : 'http://'}${endpoint}${path}`], log);
   });
   const results = await Promise.all(runs);
   const done = results.reduce((sum, r) => sum + r.done, 0);
@@ -69,7 +72,7 @@ export async function h2load(options: LoadOptions): Promise<LoadResult> {
   };
 }
 
-async function one(args: string[], log: string): Promise<Omit<LoadResult, 'perSecond'>> {
+async function runProcess(args: string[], log: string): Promise<Omit<LoadResult, 'perSecond'>> {
   const child = spawn('h2load', args, { stdio: ['ignore', 'pipe', 'pipe'] });
   track(child);
   let out = '';
@@ -91,7 +94,7 @@ async function one(args: string[], log: string): Promise<Omit<LoadResult, 'perSe
   };
 }
 
-/** Lines of start µs, HTTP status, duration µs. */
+/** Returns the latencies in ms from an h2load log, whose columns are start time (µs), HTTP status and duration (µs). */
 function readLog(log: string): number[] {
   const latencies: number[] = [];
   for (const line of readFileSync(log, 'latin1').split('\n')) {

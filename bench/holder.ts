@@ -1,4 +1,5 @@
-// A process that holds a lock until it is killed or stopped, for row-takeover.ts. Tells its parent when it has it.
+// A child process for row-takeover.ts. It acquires a lock, notifies its parent, and holds the lock until it is killed
+// or stopped.
 
 import { Client } from '../src/client/index.js';
 import { briefSession } from './brief-session.js';

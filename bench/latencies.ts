@@ -5,7 +5,7 @@ export interface Percentiles {
   readonly p99: number;
 }
 
-/** Nearest rank; sorts `values` in place. NaN for none. */
+/** Nearest-rank percentiles; NaN if `values` is empty. Sorts `values` in place. */
 export function percentiles(values: number[] | Float64Array): Percentiles {
   values.sort((a: number, b: number) => a - b);
   const at = (q: number): number => values[Math.max(0, Math.ceil(values.length * q) - 1)] ?? Number.NaN;

@@ -1,5 +1,6 @@
-// A million leases, held for ten minutes: how long they take to grant, what they cost in memory, what keeping them alive
-// costs, whether one is lost, and what others see of it. `npm run bench:leases -- [--leases N] [--minutes N] [--partitions N]`
+// Holds a million leases for ten minutes. Reports grant time, memory use, keep-alive cost, lost leases, and the latency
+// that other clients see.
+// `npm run bench:leases -- [--leases N] [--minutes N] [--partitions N]`
 
 import { Command } from 'commander';
 import { KVService, LeaseService } from '../proto/gen/rpc.js';
@@ -12,11 +13,11 @@ import { UnaryClient } from './unary-client.js';
 import { WireClient } from './wire-client.js';
 
 const TTL_SECONDS = 300;
-/** Of its TTL, after which a lease is renewed. */
+/** Fraction of its TTL after which a lease is renewed. */
 const RENEWED_AFTER = 0.5;
 const GRANTS_IN_FLIGHT = 768;
 const TICK_MS = 50;
-/** Memory is read when the servers have written what they had in hand. */
+/** Pause that lets the servers finish pending writes before memory is measured. */
 const SETTLE_MS = 5_000;
 
 const note = (text: string): void => void process.stderr.write(`${text}\n`);
@@ -36,7 +37,10 @@ async function grant(endpoints: readonly string[], ids: BigInt64Array): Promise<
   for (const client of clients) client.close();
 }
 
-/** Renews each in turn, evenly over the time; returns the answers, and how many leases were gone. */
+/**
+ * Renews the leases round-robin at an even rate. Returns how many renewals succeeded and how many found the lease
+ * expired.
+ */
 async function hold(
   endpoints: readonly string[],
   ids: BigInt64Array,
@@ -64,7 +68,7 @@ async function hold(
   return { renewed, lost };
 }
 
-/** Linearizable reads, one after the other, until `isOver`; their times in ms. */
+/** Runs sequential linearizable reads until `isOver` returns true. Returns their latencies in ms. */
 async function readMeanwhile(endpoint: string, isOver: () => boolean): Promise<number[]> {
   const client = new UnaryClient(endpoint);
   const times: number[] = [];
@@ -80,9 +84,9 @@ async function readMeanwhile(endpoint: string, isOver: () => boolean): Promise<n
 
 async function main(): Promise<void> {
   const options = new Command('leases')
-    .option('--leases <n>', 'how many', Number, 1_000_000)
-    .option('--minutes <n>', 'how long they are held', Number, 10)
-    .option('--partitions <n>', 'of the cluster', Number, 8)
+    .option('--leases <n>', 'number of leases', Number, 1_000_000)
+    .option('--minutes <n>', 'how long to hold the leases', Number, 10)
+    .option('--partitions <n>', 'number of partitions', Number, 8)
     .parse()
     .opts<{ leases: number; minutes: number; partitions: number }>();
   const cluster = await Cluster.start({ kind: 'hexkeep', flags: [`--partitions=${options.partitions}`] });
@@ -111,10 +115,10 @@ async function main(): Promise<void> {
       ['renewals', `${renewed.toLocaleString('en-US')}, ${Math.round(renewed / seconds)} a second`],
       ['lost', String(lost)],
       ['CPU of all three members', `${(serversUs / 1e6 / seconds).toFixed(2)} cores`],
-      ['CPU for a renewal', `${(serversUs / renewed).toFixed(0)} µs`],
-      ['memory for a lease, at each member', `${Math.round(perLease)} B`],
-      ['a linearizable read meanwhile', `p50 ${p50.toFixed(1)} ms, p99 ${p99.toFixed(1)} ms`],
-      ['until a view of the dashboard shows', `${medianMs.toFixed(0)} ms, at worst ${worstMs.toFixed(0)} ms`],
+      ['CPU per renewal', `${(serversUs / renewed).toFixed(0)} µs`],
+      ['memory per lease on each member', `${Math.round(perLease)} B`],
+      ['concurrent linearizable read', `p50 ${p50.toFixed(1)} ms, p99 ${p99.toFixed(1)} ms`],
+      ['dashboard view load time', `${medianMs.toFixed(0)} ms, at worst ${worstMs.toFixed(0)} ms`],
     ];
     process.stdout.write(`${lines.map(([what, value]) => `| ${what} | ${value} |`).join('\n')}\n`);
     process.exitCode = lost > 0 ? 1 : 0;

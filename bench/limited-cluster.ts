@@ -1,4 +1,4 @@
-// A cluster whose members each have the same share of one core, and as many callers as the others.
+// A cluster in which every member has the same CPU share and the same number of callers.
 
 import { PartitionsService } from '../proto/gen/hexkeep.js';
 import { KVService } from '../proto/gen/rpc.js';
@@ -13,18 +13,20 @@ import { measureTraffic, type Traffic } from './traffic.js';
 import { UnaryClient } from './unary-client.js';
 
 const VALUE = Buffer.alloc(256, 'v');
-/** Each has a slot of its own, so that all partitions get some. */
+/** Number of keys. Each is hashed separately, so all partitions get some. */
 const KEYS = 10_000;
 const CONNECTIONS_PER_MEMBER = 2;
 const WARM_UP_MS_MAX = 240_000;
 const PLACED_MS = 40_000;
 const FAILED_PAUSE_MS = 100;
 const START_MS = 120_000;
-/** Of each turn, before it is measured: queues fill up, V8 gets back the memory that it gave away, and states begin to be written. */
-const TURN_SETTLE_MS = 7_000;
 /**
- * With a few per cent of a core a member stands still for seconds when it collects garbage or merges tables. The default of one
- * second would make that an election, and the measurement one of elections. etcd has the same.
+ * Unmeasured load at the start of each round, during which queues fill, V8 regrows its heap and state flushes begin.
+ */
+const ROUND_SETTLE_MS = 7_000;
+/**
+ * With a few percent of a core, a member stalls for seconds during garbage collection or LevelDB compaction. The
+ * default election timeout of one second would turn those stalls into elections. etcd gets the same flags.
  */
 const ELECTION_FLAGS = ['--heartbeat-interval=500', '--election-timeout=5000'];
 
@@ -33,21 +35,21 @@ export const note = (text: string): void => void process.stderr.write(`${text}\n
 export interface Setup {
   readonly name: string;
   readonly members: number;
-  /** 0: etcd. */
+  /** Number of partitions; 0 selects etcd. */
   readonly partitions: number;
   readonly kvd?: string;
 }
 
 export interface Load {
-  /** Of one core, for each member. */
+  /** Percent of one core for each member. */
   readonly share: number;
-  /** At each member. */
+  /** Concurrent callers per member. */
   readonly callers: number;
-  /** Puts a second that each member is asked for; undefined: as many as it answers. */
+  /** Puts per second sent to each member; undefined: as many as it can handle. */
   readonly rate?: number;
-  /** Puts that each member answers before the limit begins. */
+  /** Puts that each member handles before the CPU limit is applied. */
   readonly warmUp: number;
-  /** Seconds with the limit before the first measurement. */
+  /** Seconds of load under the CPU limit before the first measurement. */
   readonly settle: number;
 }
 
@@ -57,21 +59,21 @@ export interface Result extends Setup {
   readonly p99Ms: number;
   readonly cpuUs: number;
   readonly otherCores: number;
-  /** Of one put, by all members together. */
+  /** Peer traffic and wake-ups per put, summed over all members. */
   readonly traffic: Traffic;
 }
 
-/** Puts without a pause, by the same number of callers at each member. */
+/** Sends puts continuously, with the same number of callers for each member. */
 class Callers {
   readonly #clients: readonly UnaryClient[];
   readonly #callers: Promise<void>[] = [];
-  /** From the beginning of a caller's put to that of its next. */
+  /** Average interval between the starts of a caller's consecutive puts; 0: no pause. */
   readonly #pauseMs: number;
   #stopped = false;
   latenciesMs: number[] = [];
   failures: string[] = [];
 
-  /** `ratePerMember`: puts a second; undefined: without a pause. */
+  /** `ratePerMember` is in puts per second; undefined: no rate limit. */
   constructor(endpoints: readonly string[], callersPerMember: number, ratePerMember?: number) {
     this.#pauseMs = ratePerMember === undefined ? 0 : (1_000 * callersPerMember) / ratePerMember;
     this.#clients = endpoints.flatMap((endpoint) =>
@@ -103,7 +105,7 @@ class Callers {
   }
 }
 
-/** Every partition where it belongs, with a leader: as it is soon after the start. */
+/** Waits until every partition has a leader and its replicas are on their target members. */
 async function placed(cluster: Cluster): Promise<void> {
   const [first] = cluster.members;
   if (first === undefined || cluster.kind === PEER) return;
@@ -114,7 +116,7 @@ async function placed(cluster: Cluster): Promise<void> {
     );
   };
   const placing = until(
-    'replicas in their places',
+    'all replicas to be placed',
     async () => (await isPlaced().catch(() => false)) || undefined,
     PLACED_MS,
   );
@@ -123,11 +125,11 @@ async function placed(cluster: Cluster): Promise<void> {
 
 export class LimitedCluster {
   readonly setup: Setup;
-  /** The last turn. */
+  /** Time span of the last measurement round. */
   span: Span = { fromUs: 0, toUs: 0 };
-  /** In the last turn. */
+  /** Puts per second in the last round. */
   lastPerSecond = 0;
-  /** Before that, after its rest. */
+  /** Puts per second in the unmeasured start of the last round, just after the cluster was idle. */
   wakingPerSecond = 0;
   readonly #load: Load;
   readonly #shares: CpuShares;
@@ -142,7 +144,10 @@ export class LimitedCluster {
     this.#cluster = cluster;
   }
 
-  /** Resolves when its members are warm, have their limits, and rest. `profiles`: a folder for what they write at the end. */
+  /**
+   * Resolves when the members are warmed up, CPU-limited and idle. `profiles` is a directory for CPU profiles, written
+   * on exit.
+   */
   static async start(setup: Setup, load: Load, profiles?: string): Promise<LimitedCluster> {
     const { members, partitions, kvd } = setup;
     const shares = new CpuShares(load.share / 100);
@@ -178,21 +183,21 @@ export class LimitedCluster {
       callers.latenciesMs.length >= this.#load.warmUp * members.length || undefined;
     await until('servers to be warm', isWarm, WARM_UP_MS_MAX).catch((error: unknown) => note(String(error)));
     for (const pid of this.#cluster.pids) this.#shares.limit(pid);
-    // What runs otherwise than without the limit is compiled: the first reading of metrics, too.
+    // Let V8 compile the code paths that only run under the CPU limit, and the metrics endpoint.
     await measureTraffic(endpoints, pids).then((traffic) => traffic());
     await sleep(this.#load.settle * 1_000);
     await callers.stop();
   }
 
-  /** One turn. Others rest meanwhile. */
+  /** Runs one measurement round. The other clusters are idle meanwhile. */
   async measure(seconds: number): Promise<void> {
     const { endpoints, pids } = this.#cluster;
-    // Before and after the load: to tell its metrics keeps a member from its work.
+    // Metrics are scraped only before and after the load, because a scrape takes CPU time from the member.
     const traffic = await measureTraffic(endpoints, pids);
     const callers = new Callers(endpoints, this.#load.callers, this.#load.rate);
-    await sleep(TURN_SETTLE_MS);
+    await sleep(ROUND_SETTLE_MS);
     const before = callers.latenciesMs.length;
-    this.wakingPerSecond = (1_000 * before) / TURN_SETTLE_MS;
+    this.wakingPerSecond = (1_000 * before) / ROUND_SETTLE_MS;
     callers.failures = [];
     callers.latenciesMs = [];
     const fromUs = nowUs();
@@ -216,7 +221,7 @@ export class LimitedCluster {
     if (failures.length > 0) note(`${this.setup.name}: ${failures.length} puts failed: ${failures[0]}`);
   }
 
-  /** Of all turns. */
+  /** The result over all rounds. */
   get result(): Result {
     const { seconds, serversUs, otherSeconds, counted, frames, bytes, wakeUps } = this.#sums;
     const { p50, p99 } = percentiles(this.#latenciesMs);
@@ -232,7 +237,9 @@ export class LimitedCluster {
     };
   }
 
-  /** In an orderly way, so that profiles are written: that takes more than the share allows in time. */
+  /**
+   * Shuts down gracefully so that profiles are written. The CPU limit is lifted first, or the shutdown would time out.
+   */
   async stop(): Promise<void> {
     for (const pid of this.#cluster.pids) this.#shares.free(pid);
     await Promise.all(this.#cluster.members.map((member) => member.stop()));

@@ -1,7 +1,7 @@
 import { percentiles } from './latencies.js';
 import type { Sample } from './row.js';
 
-/** Runs each step again and again, side by side, until the time is over. */
+/** Runs each step in its own loop, concurrently, for `seconds`. */
 export async function runLoops(steps: readonly (() => Promise<unknown>)[], seconds: number): Promise<Sample> {
   const latencies: number[] = [];
   const start = performance.now();

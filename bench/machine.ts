@@ -1,12 +1,12 @@
-// What holds up every put, whatever the servers do: a host that takes processors away, and a disk that stands still.
+// Measures causes of latency outside the servers: CPU steal time and disk stalls.
 
 import { stolenUs } from './cpu.js';
 import { metricsOf, sum } from './metrics.js';
 
-/** Of a virtual machine. */
+/** Samples the CPU time that the host steals from this virtual machine. */
 export class Host {
   #lastUs = stolenUs();
-  /** In each second. */
+  /** Stolen cores, one sample per second. */
   readonly #cores: number[] = [];
 
   constructor() {
@@ -17,7 +17,7 @@ export class Host {
     }, 1_000).unref();
   }
 
-  /** Since the last call. */
+  /** Formats the mean and maximum since the last call, and resets the samples. */
   take(): string {
     const cores = this.#cores.splice(0);
     const mean = cores.reduce((total, one) => total + one, 0) / Math.max(1, cores.length);
@@ -28,10 +28,10 @@ export class Host {
 const WRITES = /^etcd_disk_wal_fsync_duration_seconds_bucket\{le="\+Inf"\} (\S+)$/gm;
 const QUICK_WRITES = /^etcd_disk_wal_fsync_duration_seconds_bucket\{le="0\.128"\} (\S+)$/gm;
 
-/** Writes of all members' logs that took more than 128 ms, since they started. */
+/** Counts the WAL fsyncs that took more than 128 ms, on all members since they started. */
 export async function slowWrites(endpoints: readonly string[]): Promise<number> {
   const all = await metricsOf(endpoints);
   const slow = sum(all, WRITES) - sum(all, QUICK_WRITES);
-  if (Number.isNaN(slow)) throw new Error('the metrics do not tell how long writes of the log took');
+  if (Number.isNaN(slow)) throw new Error('the metrics have no WAL fsync durations');
   return slow;
 }

@@ -1,4 +1,4 @@
-// `npm run bench`: ours and etcd under the same load, in turn, as a table.
+// `npm run bench`: runs the same load against Hexkeep and etcd alternately and prints a table.
 
 import { writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -18,14 +18,17 @@ function describe(m: Measurement): string {
   return `${figures}, ${round(m.cpuUs)} µs CPU/op, others ${m.otherCores.toFixed(2)} cores`;
 }
 
-/** The machine's own speed changes within seconds: clusters that take short turns meet the same machine. */
-async function inTurn(subjects: readonly Subject[], turns: number, found: Found): Promise<void> {
+/**
+ * Measures the clusters alternately. The machine's speed varies within seconds, so short rounds give all of them the
+ * same conditions.
+ */
+async function alternate(subjects: readonly Subject[], turns: number, found: OnMeasurement): Promise<void> {
   for (let turn = 0; turn < turns; turn++)
     for (const subject of turn % 2 === 0 ? subjects : subjects.toReversed())
       found(subject.server, await subject.measure());
 }
 
-type Found = (server: Server, measurement: Measurement) => void;
+type OnMeasurement = (server: Server, measurement: Measurement) => void;
 
 async function main(): Promise<void> {
   const options = parseOptions(process.argv.slice(2));
@@ -36,21 +39,22 @@ async function main(): Promise<void> {
     const results = new Map(serversFor(row, options).map((server) => [server, [] as Measurement[]]));
     const repeat = row.disruptive === true ? 1 : options.repeat;
     const turns = row.disruptive === true ? 1 : options.turns;
-    const measureTogether = async (some: readonly Server[], found: Found, into?: string): Promise<void> => {
+    const measureTogether = async (some: readonly Server[], found: OnMeasurement, into?: string): Promise<void> => {
       const subjects: Subject[] = [];
       try {
         for (const server of some) subjects.push(await start(row, server, options.seconds, into));
-        await inTurn(subjects, turns, found);
+        await alternate(subjects, turns, found);
       } finally {
         await Promise.all(subjects.map((subject) => subject.close()));
       }
     };
-    const keep: Found = (server, measurement) => {
+    const keep: OnMeasurement = (server, measurement) => {
       results.get(server)?.push(measurement);
       note(`${row.name} ${server.name}: ${describe(measurement)}`);
     };
     const all = [...results.keys()];
-    // Else who is measured first would wait for a load generator that is not compiled yet. What fails here fails again below.
+    // Warm up the load generator, or its JIT compilation would count against the first server. Errors are ignored here
+    // because they recur below.
     if (row.isDrivenHere === true && turns === 1) await measureTogether(all.slice(0, 1), () => {}).catch(() => {});
     for (let i = 0; i < repeat; i++)
       for (const some of turns > 1 ? [all] : all.map((server) => [server]))

@@ -1,4 +1,4 @@
-// One measurement of one row on one cluster, repeated while the machine is busy with something else.
+// Measures one row on one cluster, and retries if other processes disturb the measurement.
 
 import { mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,12 +8,12 @@ import { measureCpu } from './cpu.js';
 import type { Row, RowContext } from './row.js';
 import type { Measurement } from './table.js';
 
-/** More than this taken by others makes a measurement worthless. */
+/** A measurement is unreliable if other processes use more cores than this. */
 export const OTHER_CORES_MAX = 0.3;
 const ATTEMPTS = 4;
-/** Compiled-while-running code reaches its speed after some seconds of load; both servers get them. */
+/** JIT-compiled code needs a few seconds of load to reach full speed. Both products get the same warm-up. */
 const WARM_UP_SECONDS = 4;
-/** After a load the servers write back, compact and collect garbage. */
+/** Pause after a load, while the servers flush, compact and collect garbage. */
 const SETTLE_MS = 500;
 
 let runs = 0;
@@ -24,7 +24,7 @@ async function context(cluster: Cluster, seconds: number): Promise<RowContext> {
   const folder = mkdtempSync(join(cluster.folder, 'load-'));
   const scheme = leader.options.scheme === 'https' ? 'https://' : '';
   const endpoints = [leader, ...others].map((m) => `${scheme}${m.endpoint}`);
-  // Process and count: a cluster that lives on never sees the same run twice.
+  // The run number is unique within this process, so a reused cluster never sees the same one twice.
   return { cluster, endpoints, seconds, folder, run: runs++ };
 }
 
@@ -46,13 +46,13 @@ async function attempt(row: Row, cluster: Cluster, seconds: number): Promise<Mea
   }
 }
 
-/** Once for a cluster, before it is measured. */
+/** Prepares and warms up a cluster. Call it once before measuring. */
 export async function warmUp(row: Row, cluster: Cluster, seconds: number): Promise<void> {
   if (row.prepare !== undefined) await row.prepare(await context(cluster, seconds));
   if (row.disruptive !== true) await attempt(row, cluster, WARM_UP_SECONDS);
 }
 
-/** The least disturbed of a few attempts; `otherCores` tells when none was undisturbed. */
+/** Returns the least disturbed of a few attempts. `otherCores` exceeds `OTHER_CORES_MAX` if all were disturbed. */
 export async function measure(row: Row, cluster: Cluster, seconds: number): Promise<Measurement> {
   let best: Measurement | undefined;
   for (let i = 0; i < ATTEMPTS; i++) {

@@ -1,5 +1,5 @@
-// A million keys of 256 B: how long they take to load, how long a restart takes until the first
-// linearizable read, and what it costs in memory and disk. Ours, and etcd, one member each.
+// Loads a million 256 B values into a single member of Hexkeep and of etcd. Reports load time, time from a restart to
+// the first linearizable read, memory use and disk use.
 // `npm run bench:million -- [--keys N] [--peer etcd|none]`
 
 import { lstatSync, readdirSync } from 'node:fs';
@@ -19,7 +19,7 @@ const SAMPLES = 1_000;
 
 interface Memory {
   readonly bytes: number;
-  /** Of those, pages of files. */
+  /** The file-backed part of `bytes`. */
   readonly fileBytes: number;
 }
 
@@ -37,13 +37,13 @@ interface Report {
   readonly crashRestartSeconds: number;
   readonly restarted: Memory;
   readonly countSeconds: number;
-  /** The same right after the last restart. */
+  /** Time to count all keys right after the last restart. */
   readonly firstCountSeconds: number;
 }
 
 const keyOf = (n: number): Buffer => Buffer.from(`million/${String(n).padStart(9, '0')}`);
 
-/** Different for every key and not compressible; the same in every run. */
+/** Returns a deterministic, incompressible value that differs for every key. */
 function valueFor(n: number): Buffer {
   const value = Buffer.allocUnsafe(VALUE_BYTES);
   let x = (n + 1) * 2_654_435_761;
@@ -76,23 +76,23 @@ function diskBytes(folder: string): number {
   let total = 0;
   for (const name of readdirSync(folder, { recursive: true, encoding: 'utf8' })) {
     const { blocks } = lstatSync(join(folder, name));
-    // Preallocated and sparse files count as what they take.
+    // Count allocated blocks, so that preallocated and sparse files count with their real disk use.
     total += blocks * 512;
   }
   return total;
 }
 
-/** Until a linearizable read of a random key is answered, and right. */
+/** Starts the member and returns the seconds until it serves a linearizable read. Throws if the value is wrong. */
 async function restart(member: Member, keys: number): Promise<number> {
   const start = performance.now();
   member.start();
   await member.ready(120_000);
   const client = new WireClient(member.endpoint);
   const n = Math.floor(keys / 2);
-  const answer = await client.unary(KVService.range, { key: keyOf(n) });
+  const response = await client.unary(KVService.range, { key: keyOf(n) });
   const seconds = (performance.now() - start) / 1_000;
   client.close();
-  if (!valueFor(n).equals(answer.kvs[0]?.value ?? Buffer.alloc(0))) throw new Error(`key ${n} is wrong`);
+  if (!valueFor(n).equals(response.kvs[0]?.value ?? Buffer.alloc(0))) throw new Error(`key ${n} is wrong`);
   return seconds;
 }
 
@@ -108,7 +108,7 @@ async function count(client: WireClient, keys: number): Promise<number> {
   const start = performance.now();
   const range = { key: Buffer.from('million/'), rangeEnd: Buffer.from('million0'), countOnly: true };
   const { count } = await client.unary(KVService.range, range);
-  if (count !== keys) throw new Error(`${count} keys of ${keys} are there`);
+  if (count !== keys) throw new Error(`found ${count} of ${keys} keys`);
   return (performance.now() - start) / 1_000;
 }
 
@@ -156,13 +156,13 @@ const mb = (bytes: number): string => Math.round(bytes / 1e6).toLocaleString('en
 const memory = ({ bytes, fileBytes }: Memory): string => `${mb(bytes)} (${mb(fileBytes)})`;
 
 const options = new Command('million')
-  .option('--keys <n>', 'how many', Number, 1_000_000)
+  .option('--keys <n>', 'number of keys', Number, 1_000_000)
   .option('--peer <name>', "'etcd' or 'none'", 'etcd')
   .parse()
   .opts<{ keys: number; peer: string }>();
 
 process.stdout.write(
-  '| server | load s | memory after load MB (of files) | disk MB | restart s | restart after kill -9 s | memory after restart and 1,000 reads MB (of files) | count of all keys s | right after a restart s |\n' +
+  '| server | load s | memory after load MB (file-backed) | disk MB | restart s | restart after kill -9 s | memory after restart and 1,000 reads MB (file-backed) | count of all keys s | right after a restart s |\n' +
     '| --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: |\n',
 );
 for (const kind of options.peer === 'etcd' ? (['hexkeep', 'etcd'] as const) : (['hexkeep'] as const)) {

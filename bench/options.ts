@@ -1,4 +1,4 @@
-// The command line.
+// Command-line options of `npm run bench`.
 
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -7,28 +7,28 @@ import type { Row } from './row.js';
 import { rows, rowsNamed } from './rows.js';
 
 export interface BenchOptions {
-  /** Rows by name; undefined: all. */
+  /** The rows to measure; all by default. */
   readonly rows: readonly Row[];
   readonly seconds: number;
-  /** Measurements of each row; the median counts. */
+  /** Measurements per row; the median is reported. */
   readonly repeat: number;
-  /** More than one: the clusters of a row run side by side, and each is measured so often. */
+  /** If above 1, a row's clusters run at the same time and are measured alternately, this many times each. */
   readonly turns: number;
   readonly peer: 'etcd' | 'none';
-  /** Only the peer: for looking at it alone. */
+  /** Measure only etcd. */
   readonly peerOnly: boolean;
-  /** Markdown goes there too. */
+  /** File to which the Markdown table is also written. */
   readonly out: string | undefined;
   readonly profile: boolean;
-  /** Ours is measured with each of these, as `kvd` takes them. None: as many as the server has by default. */
+  /** Values of kvd's `--partitions` flag to measure Hexkeep with; empty: the server's default. */
   readonly partitions: readonly string[];
-  /** Puts and gets are measured with encrypted connections, too. */
+  /** Also measure puts and gets over TLS. */
   readonly tls: boolean;
-  /** Ours with users, limits and an audit log as well. */
+  /** Also measure Hexkeep with authentication, limits and an audit log. */
   readonly guarded: boolean;
-  /** All rows are measured with encrypted data on disk, too. */
+  /** Also measure all rows with encryption at rest. */
   readonly encrypted: boolean;
-  /** The server of another build, which is measured in turn with this one. */
+  /** Path to the kvd of another build, which is measured alternately with this one. */
   readonly against: string | undefined;
 }
 
@@ -64,7 +64,7 @@ function peer(text: string): 'etcd' | 'none' {
   return text;
 }
 
-/** `folder`: a copy of the project that was built, of any release. */
+/** Returns the path of kvd in `folder`, a built checkout of any release. */
 export function serverIn(folder: string): string {
   const built = ['kvd.js', 'kvd.cjs']
     .map((name) => resolve(folder, 'dist', 'cli', name))
@@ -76,20 +76,20 @@ export function serverIn(folder: string): string {
 
 export function parseOptions(argv: readonly string[]): BenchOptions {
   const options = new Command('bench')
-    .description('Measures three nodes of ours, and of etcd, under the same load.')
+    .description('Measures three-node clusters of Hexkeep and etcd under the same load.')
     .option('--rows <names>', 'rows to measure, separated by commas (all)', rowsNamed)
     .option('--seconds <n>', 'length of a measurement', positive, 5)
-    .option('--repeat <n>', 'measurements of a row; the median counts', positive, 3)
-    .option('--turns <n>', 'keep the clusters of a row side by side, and measure each so often, in turn', whole, 1)
-    .option('--partitions <counts>', 'of ours, each in turn; else what the server does by itself', partitionings, [])
-    .option('--against <folder>', 'measure the build in this folder, too, in turn with this one', serverIn)
+    .option('--repeat <n>', 'measurements per row; the median is reported', positive, 3)
+    .option('--turns <n>', 'run the clusters of a row together and alternate between them n times', whole, 1)
+    .option('--partitions <counts>', 'partition counts to measure Hexkeep with (default: automatic)', partitionings, [])
+    .option('--against <folder>', 'also measure the build in this folder, for comparison', serverIn)
     .option('--tls', 'measure puts and gets with TLS on all connections, too', false)
-    .option('--guarded', 'with --tls: measure ours with users, limits and an audit log of everything as well', false)
-    .option('--encrypted', 'measure ours with encrypted data on disk, too', false)
-    .option('--peer <name>', "'etcd' compares, 'none' measures ours alone", peer, 'etcd')
-    .option('--peer-only', 'measure the peer alone', false)
+    .option('--guarded', 'with --tls: also measure Hexkeep with authentication, limits and a full audit log', false)
+    .option('--encrypted', 'also measure Hexkeep with encryption at rest', false)
+    .option('--peer <name>', "'etcd' compares, 'none' measures only Hexkeep", peer, 'etcd')
+    .option('--peer-only', 'measure only etcd', false)
     .option('--out <file>', 'write the table into this file as well')
-    .option('--profile', 'record CPU profiles of our servers and tell where the time goes', false)
+    .option('--profile', 'record and summarize CPU profiles of the Hexkeep servers', false)
     .parse(['node', 'bench', ...argv])
     .opts<Omit<BenchOptions, 'rows' | 'out' | 'against'> & { rows?: readonly Row[]; out?: string; against?: string }>();
   return { ...options, rows: options.rows ?? rows, out: options.out, against: options.against };

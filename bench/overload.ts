@@ -1,5 +1,6 @@
-// One caller asks for several times what the cluster can do: how much is still answered in time, and what others notice of it, whose
-// leases are kept alive and who read a key. `npm run bench:overload -- [--seconds N] [--times N] [--peer etcd|none]`
+// One client sends several times the load that the cluster can handle. Reports how many puts still succeed in time, and
+// the effect on other clients, which keep leases alive and read a key.
+// `npm run bench:overload -- [--seconds N] [--times N] [--peer etcd|none]`
 
 import { getPriority, setPriority } from 'node:os';
 import { Command } from 'commander';
@@ -20,7 +21,7 @@ import { WireClient } from './wire-client.js';
 const TTL_SECONDS = 3;
 const RENEWED_EVERY_MS = 1_000;
 const READS_EVERY_MS = 20;
-/** In which a put is of use to the caller. */
+/** Deadline of each put. */
 const TIMEOUT_MS = 2_000;
 const IN_FLIGHT = 1_000;
 const WARM_UP_SECONDS = 15;
@@ -30,7 +31,7 @@ interface Options {
   readonly peakSeconds: number;
   readonly times: number;
   readonly leases: number;
-  /** Percent of one core, for each member; undefined: members and caller share the machine. */
+  /** Percent of one core for each member; undefined: members and client share the machine without limits. */
   readonly share?: number;
   readonly nice: number;
   readonly peer: 'etcd' | 'none';
@@ -38,12 +39,12 @@ interface Options {
   readonly profile: boolean;
 }
 
-/** Everybody else: holders of leases, and a reader. */
+/** The well-behaved clients: lease holders and one reader. */
 class Others {
   renewals: number[] = [];
   reads: number[] = [];
   lost = 0;
-  /** Reads. */
+  /** Number of failed reads. */
   failed = 0;
   readonly #wire: WireClient;
   readonly #client: UnaryClient;
@@ -62,18 +63,18 @@ class Others {
     this.#running = Promise.all([this.#renew(ids), this.#read()]);
   }
 
-  /** Each once a second, spread over it. */
+  /** Renews each lease once per second, spread evenly over the second. */
   async #renew(ids: readonly bigint[]): Promise<void> {
     const sentMs = new Map<bigint, number>();
     const gone = new Set<bigint>();
-    const answered = ({ ID, TTL }: LeaseKeepAliveResponse): void => {
+    const onResponse = ({ ID, TTL }: LeaseKeepAliveResponse): void => {
       this.renewals.push(performance.now() - (sentMs.get(ID) ?? 0));
       sentMs.delete(ID);
       if (TTL <= 0) this.lost = gone.add(ID).size;
     };
-    // It ends when a member loses its leader; the next one goes on.
+    // The stream ends when the member loses its leader, so reopen it.
     const open = () =>
-      this.#wire.stream(LeaseService.leaseKeepAlive, answered, () => {
+      this.#wire.stream(LeaseService.leaseKeepAlive, onResponse, () => {
         if (this.#isOver) return;
         sentMs.clear();
         stream = open();
@@ -83,7 +84,7 @@ class Others {
     for (let n = 0; !this.#isOver; n++) {
       await sleep(Math.max(0, began + (n * RENEWED_EVERY_MS) / ids.length - performance.now()));
       const ID = ids[n % ids.length] as bigint;
-      // The former one still waits.
+      // Skip a lease whose previous renewal is still in flight.
       if (sentMs.has(ID)) continue;
       sentMs.set(ID, performance.now());
       stream.send({ ID });
@@ -99,7 +100,7 @@ class Others {
     }
   }
 
-  /** What was measured since it was last asked. */
+  /** Formats the latencies since the last call, and resets them. */
   take(): string {
     const [renewals, reads] = [this.renewals, this.reads];
     [this.renewals, this.reads] = [[], []];
@@ -118,12 +119,15 @@ class Others {
   }
 }
 
-/** Of this thread alone: what others notice is to be the servers' doing, and not that this one had no processor. Needs root. */
-function goFirst(): void {
+/**
+ * Raises this thread's priority, so that the measured latencies come from the servers and not from waiting for a CPU.
+ * Needs root.
+ */
+function raisePriority(): void {
   try {
     setPriority(-10);
   } catch {
-    process.stderr.write('not root: what others notice includes their own waits for a processor\n');
+    process.stderr.write('not running as root: latencies of the other clients include their own waits for a CPU\n');
   }
 }
 
@@ -167,8 +171,8 @@ async function measure(kind: Kind, options: Options, kvd?: string): Promise<read
     const flood = new Flood(endpoint, TIMEOUT_MS, options.nice);
     await flood.keep(IN_FLIGHT, WARM_UP_SECONDS);
     for (const pid of cluster.pids) shares?.limit(pid);
-    // Not before: servers and threads begin with the priority of who starts them.
-    goFirst();
+    // Raise the priority only now, because the servers and the worker thread would have inherited it.
+    raisePriority();
     await sleep(1_000);
     others.take();
     await phase('no load', async () => void (await sleep(options.peakSeconds * 1_000)));
@@ -197,20 +201,20 @@ async function measure(kind: Kind, options: Options, kvd?: string): Promise<read
 }
 
 const options = new Command('overload')
-  .option('--seconds <n>', 'how long too much is asked for', positive, 300)
+  .option('--seconds <n>', 'duration of the overload', positive, 300)
   .option('--peak-seconds <n>', 'how long the peak is measured', positive, 10)
-  .option('--times <n>', 'how many times the peak is asked for', positive, 3)
-  .option('--leases <n>', 'of others', positive, 500)
-  .option('--share <percent>', 'of one core, for each member: as if the caller had a machine of its own', positive)
-  .option('--nice <n>', 'how far the caller lets the servers go first, as if it had a machine of its own', Number, 0)
-  .option('--peer <name>', "'etcd' compares, 'none' measures ours alone", 'etcd')
-  .option('--profile', 'record CPU profiles of our servers and tell where the time goes', false)
+  .option('--times <n>', 'offered load, as a multiple of the peak throughput', positive, 3)
+  .option('--leases <n>', 'leases that the other clients keep alive', positive, 500)
+  .option('--share <percent>', 'limit each member to this share of one core, leaving the rest to the client', positive)
+  .option('--nice <n>', 'niceness of the overloading client; above 0 the servers get the CPU first', Number, 0)
+  .option('--peer <name>', "'etcd' compares, 'none' measures only Hexkeep", 'etcd')
+  .option('--profile', 'record and summarize CPU profiles of the Hexkeep servers', false)
   .option('--against <folder>', 'measure the build in this folder before this one', serverIn)
   .parse()
   .opts<Options>();
 const kinds: readonly Kind[] = options.peer === 'etcd' ? ['hexkeep', 'etcd'] : ['hexkeep'];
 const table = [
-  '| | asked/s | answered in time/s | refused/s | p99 ms | renewals of others | reads of others | leases lost | memory, MiB | cores of other programs |',
+  '| | offered/s | succeeded in time/s | rejected/s | p99 ms | renewals of others | reads of others | leases lost | memory, MiB | cores of other programs |',
   `|${' --- |'.repeat(10)}`,
 ];
 if (options.against !== undefined) table.push(...(await measure('hexkeep', options, options.against)));

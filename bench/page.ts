@@ -6,9 +6,9 @@ import { percentiles } from './latencies.js';
 const CHROMIUM = process.env['CHROMIUM'] ?? '/usr/bin/chromium';
 const VIEWS = ['overview', 'partitions', 'keys', 'locks', 'changes', 'map'];
 const ROUNDS = 5;
-const PATIENCE_MS = 30_000;
+const TIMEOUT_MS = 30_000;
 
-/** Opens each view several times; the median and the longest time until it shows something, in ms. */
+/** Opens each view several times. Returns the median and maximum time until it shows content, in ms. */
 export async function measurePage(origin: string): Promise<{ readonly medianMs: number; readonly worstMs: number }> {
   const browser = await chromium.launch({ executablePath: CHROMIUM, args: ['--no-sandbox', '--disable-gpu'] });
   try {
@@ -19,8 +19,8 @@ export async function measurePage(origin: string): Promise<{ readonly medianMs: 
       const view = VIEWS[i % VIEWS.length] as string;
       const began = performance.now();
       await page.evaluate(`location.hash = '${view}'`);
-      await page.locator(`nav a[href="#${view}"][aria-current=page]`).waitFor({ timeout: PATIENCE_MS });
-      await page.locator('#view > div > *').first().waitFor({ timeout: PATIENCE_MS });
+      await page.locator(`nav a[href="#${view}"][aria-current=page]`).waitFor({ timeout: TIMEOUT_MS });
+      await page.locator('#view > div > *').first().waitFor({ timeout: TIMEOUT_MS });
       times.push(performance.now() - began);
     }
     return { medianMs: percentiles(times).p50, worstMs: Math.max(...times) };

@@ -1,4 +1,4 @@
-// Where our servers spend their time: V8 CPU profiles, summed up by function and by file.
+// Summarizes V8 CPU profiles of the Hexkeep servers by function and by file.
 
 import { readdirSync, readFileSync } from 'node:fs';
 import { SourceMap } from 'node:module';
@@ -23,11 +23,11 @@ interface CpuProfile {
   readonly nodes: readonly ProfileNode[];
   readonly samples: readonly number[];
   readonly timeDeltas: readonly number[];
-  /** As `process.hrtime` tells it, µs. */
+  /** In µs, on the clock of `process.hrtime`. */
   readonly startTime: number;
 }
 
-/** Part of a profile, µs as `process.hrtime` tells them. */
+/** A time span within a profile, in µs on the clock of `process.hrtime`. */
 export interface Span {
   readonly fromUs: number;
   readonly toUs: number;
@@ -37,7 +37,7 @@ export function nowUs(): number {
   return Number(process.hrtime.bigint() / 1_000n);
 }
 
-/** Node options that write a profile into `folder` when the process ends in an orderly way. */
+/** Node options that write a CPU profile into `folder` when the process exits normally. */
 export function profilingOptions(folder: string): string[] {
   return ['--cpu-prof', `--cpu-prof-dir=${folder}`, '--cpu-prof-interval=500'];
 }
@@ -54,7 +54,7 @@ function shortUrl(url: string): string {
 const SERVER = join(ROOT, 'dist/cli/kvd/main.js');
 const SERVER_URL = pathToFileURL(SERVER).href;
 
-/** The server is one file: its map tells in which module a function was. */
+/** Maps a frame of the bundled server to its original module, using the source map. */
 function originOf(frame: CallFrame, map: SourceMap): CallFrame {
   if (frame.url !== SERVER_URL) return frame;
   const found = map.findEntry(frame.lineNumber, frame.columnNumber);
@@ -62,7 +62,7 @@ function originOf(frame: CallFrame, map: SourceMap): CallFrame {
   return { ...frame, url: join(SERVER, '..', found.originalSource), lineNumber: found.originalLine };
 }
 
-/** Self time of everything that was not idle, µs. */
+/** Self time in µs by function and by file, excluding idle time. */
 function selfTimes(
   profile: CpuProfile,
   map: SourceMap,
@@ -96,7 +96,10 @@ function top(map: ReadonlyMap<string, number>, count: number, total: number): st
 
 const ALL: Span = { fromUs: 0, toUs: Number.POSITIVE_INFINITY };
 
-/** One summary for each profile in the folder, the busiest process (the leader, as a rule) first; of all of it without `span`. */
+/**
+ * Summarizes each profile in the folder, starting with the busiest process (usually the leader). `span` restricts the
+ * time range.
+ */
 export function summarizeProfiles(folder: string, span = ALL): string {
   const map = new SourceMap(JSON.parse(readFileSync(`${SERVER}.map`, 'utf8')));
   const profiles = readdirSync(folder)

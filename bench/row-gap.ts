@@ -1,4 +1,4 @@
-// How long nobody can write after the leader was killed.
+// Measures how long writes are unavailable after the leader is killed.
 
 import { KVService } from '../proto/gen/rpc.js';
 import type { Cluster } from '../test/harness/cluster.js';
@@ -11,7 +11,10 @@ const ROUNDS = 10;
 const PUT_EVERY_MS = 10;
 const GAP_MS_MAX = 20_000;
 
-/** From the kill to the first answer to a put that was sent after it, to a surviving member. */
+/**
+ * Returns the milliseconds from the kill until a surviving member first acknowledges a put that was sent after the
+ * kill.
+ */
 async function oneGap(cluster: Cluster): Promise<number> {
   const leader = await cluster.leader();
   const clients = cluster.members.filter((m) => m !== leader).map((m) => new WireClient(m.endpoint));
@@ -28,18 +31,18 @@ async function oneGap(cluster: Cluster): Promise<number> {
         if (sentAt > killedAt) firstAfter ??= performance.now();
         else answeredBefore++;
       },
-      // Refusals are what a gap is made of: the next put is on its way.
+      // Failures are expected during the gap; the timer sends the next put.
       () => undefined,
     );
   };
   const timer = setInterval(send, PUT_EVERY_MS);
   try {
     await sleep(500);
-    if (answeredBefore === 0) throw new Error('no put was answered before the kill');
+    if (answeredBefore === 0) throw new Error('no put succeeded before the kill');
     killedAt = performance.now();
     const gone = leader.kill();
     while (firstAfter === undefined) {
-      if (performance.now() - killedAt > GAP_MS_MAX) throw new Error(`no put for ${GAP_MS_MAX} ms`);
+      if (performance.now() - killedAt > GAP_MS_MAX) throw new Error(`no put succeeded for ${GAP_MS_MAX} ms`);
       await sleep(1);
     }
     await gone;

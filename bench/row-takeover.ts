@@ -1,4 +1,4 @@
-// How long a lock stays taken when its holder dies, or only stands still.
+// Measures how long a lock stays held after its holder is killed or paused.
 
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
@@ -12,7 +12,7 @@ import type { Row, RowContext, Sample } from './row.js';
 
 const HOLDER = fileURLToPath(new URL('./holder.js', import.meta.url));
 const ROUNDS = 30;
-/** The next one is in the queue by then. */
+/** Time for the waiter to join the lock's queue. */
 const QUEUE_MS = 100;
 
 interface Holder {
@@ -21,7 +21,7 @@ interface Holder {
   readonly graceMs: number;
 }
 
-/** From the signal to the moment in which the one who waits has the lock. */
+/** Returns the milliseconds from signalling the holder until the waiter acquires the lock. */
 async function oneTakeover(
   client: Client,
   endpoints: readonly string[],
@@ -32,7 +32,9 @@ async function oneTakeover(
   const child = fork(HOLDER, [endpoints.join(','), name, String(ttlSeconds), String(graceMs)]);
   track(child);
   try {
-    const ended = once(child, 'exit').then(() => Promise.reject(new Error('the holder ended before it held the lock')));
+    const ended = once(child, 'exit').then(() =>
+      Promise.reject(new Error('the holder exited before it acquired the lock')),
+    );
     await Promise.race([once(child, 'message'), ended]);
     ended.catch(() => {});
     const session = await briefSession(client, 5, 1_000);
@@ -67,13 +69,13 @@ async function takeovers({ cluster, run }: RowContext, holder: Holder): Promise<
 export const takeoverRows: readonly Row[] = [
   {
     name: 'crash',
-    title: 'a lock whose holder was killed has a new one (grace 50 ms; 30 times)',
+    title: 'lock takeover after the holder is killed (grace 50 ms; 30 times)',
     disruptive: true,
     run: (c) => takeovers(c, { signal: 'SIGKILL', ttlSeconds: 1, graceMs: 50 }),
   },
   {
     name: 'silent',
-    title: 'a lock whose holder stands still has a new one (TTL 300 ms; 30 times)',
+    title: 'lock takeover after the holder is paused (TTL 300 ms; 30 times)',
     disruptive: true,
     run: (c) => takeovers(c, { signal: 'SIGSTOP', ttlSeconds: 0.3, graceMs: 50 }),
   },

@@ -1,4 +1,4 @@
-// How long after a put was sent its watchers hear of it.
+// Measures the time from sending a put until its watcher receives the event.
 
 import { KVService, type WatchRequestInit, WatchService } from '../proto/gen/rpc.js';
 import { percentiles } from './latencies.js';

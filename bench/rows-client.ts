@@ -1,15 +1,15 @@
-// What one program sees that uses the client library: with Hexkeep its calls share messages, etcd gets one call each.
+// Rows that use the client library. It batches requests to Hexkeep in a pipeline, and sends etcd one RPC per request.
 
 import { Client, type Session } from '../src/client/index.js';
 import { runLoops } from './loops.js';
 import type { Row, RowContext, Sample } from './row.js';
 
 const VALUE = Buffer.alloc(256, 'v');
-/** As many names of keys as the rows of plain puts have. */
+/** Number of key prefixes, the same as in the plain put rows. */
 const NAMES = 24;
 const LOCK_NAMES = 1_000;
 
-/** Runs `step` in so many loops over one client until the time is over. */
+/** Runs `callers` concurrent loops on one client for the row's duration. `prepare` returns each loop's step. */
 async function loops(
   { endpoints, seconds }: RowContext,
   callers: number,

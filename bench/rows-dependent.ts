@@ -1,4 +1,4 @@
-// Sequences in which one call needs the answer of another: compare-and-set, locks, keep-alives.
+// Rows in which a request depends on an earlier response: compare-and-set, locks and keep-alives.
 
 import { CompareResult, CompareTarget, KVService, LeaseService } from '../proto/gen/rpc.js';
 import { LockService } from '../proto/gen/v3lock.js';
@@ -32,7 +32,7 @@ async function loops<C extends { close(): void }>(
   }
 }
 
-/** One txn: if nobody wrote the key since, write it. Each caller has a key of its own, so every one succeeds. */
+/** A transaction that writes the key if it is unchanged. Each caller has its own key, so every transaction succeeds. */
 const cas =
   (run: number, readFirst: boolean) =>
   async (client: UnaryClient, caller: number): Promise<() => Promise<void>> => {
@@ -41,16 +41,19 @@ const cas =
     let modRevision = first.header?.revision ?? 0;
     return async () => {
       if (readFirst) modRevision = (await client.unary(KVService.range, { key })).kvs[0]?.modRevision ?? 0;
-      const answer = await client.unary(KVService.txn, {
+      const response = await client.unary(KVService.txn, {
         compare: [{ key, target: CompareTarget.MOD, result: CompareResult.EQUAL, modRevision }],
         success: [{ requestPut: { key, value: VALUE } }],
       });
-      if (!answer.succeeded) throw new Error('a compare-and-set without competition failed');
-      modRevision = answer.header?.revision ?? 0;
+      if (!response.succeeded) throw new Error('a compare-and-set without contention failed');
+      modRevision = response.header?.revision ?? 0;
     };
   };
 
-/** Two puts, of keys that lie together or apart; with one partition it is all the same. */
+/**
+ * A transaction of two puts, whose keys share a slot or, with `apart`, hash separately. With one partition this makes
+ * no difference.
+ */
 const pair =
   (run: number, apart: boolean) =>
   async (client: UnaryClient, caller: number): Promise<() => Promise<void>> => {
@@ -72,13 +75,13 @@ const lockAndUnlock = async (client: UnaryClient, caller: number): Promise<() =>
   };
 };
 
-/** Each caller keeps one lease alive, as fast as the answers come, on a stream of its own. */
+/** Each caller renews one lease on its own stream, sending the next renewal as soon as the response arrives. */
 const keepAlive = async (client: WireClient): Promise<() => Promise<void>> => {
   const { ID } = await client.unary(LeaseService.leaseGrant, { TTL: 600 });
   let answered: (() => void) | undefined;
   let failed: ((error: Error) => void) | undefined;
-  const stream = client.stream(LeaseService.leaseKeepAlive, (answer) => {
-    if (answer.TTL > 0) answered?.();
+  const stream = client.stream(LeaseService.leaseKeepAlive, (response) => {
+    if (response.TTL > 0) answered?.();
     else failed?.(new Error('a lease was lost'));
   });
   return () =>
@@ -94,12 +97,12 @@ export const dependentRows: readonly Row[] = [
   { name: 'getcas64', title: 'get + CAS txn, 64 callers', run: (c) => loops(c, 64, unary, cas(c.run, true)) },
   {
     name: 'pair64',
-    title: 'txn of two puts that lie together, 64 callers',
+    title: 'txn of two puts in one slot, 64 callers',
     run: (c) => loops(c, 64, unary, pair(c.run, false)),
   },
   {
     name: 'apart64',
-    title: 'txn of two puts that lie apart, 64 callers',
+    title: 'txn of two puts in different slots, 64 callers',
     run: (c) => loops(c, 64, unary, pair(c.run, true)),
   },
   { name: 'lock64', title: 'lock + unlock, 1,000 names, 64 workers', run: (c) => loops(c, 64, unary, lockAndUnlock) },

@@ -6,13 +6,13 @@ import { percentiles } from './latencies.js';
 import type { Row, RowContext, Sample } from './row.js';
 
 const VALUE = Buffer.alloc(256, 'v');
-/** Those of different connections lie in different partitions. */
+/** Each connection has its own key prefix, so the keys spread over the partitions. */
 const key = (connection: number): Buffer => Buffer.from(`bench-${String(connection).padStart(4, '0')}/key`);
 
 async function revision({ cluster }: RowContext): Promise<number> {
   const leader = await cluster.leader();
-  const answer = await cluster.caller(leader).unary(KVService.range, { key: Buffer.from('none') });
-  return answer.header?.revision ?? 0;
+  const response = await cluster.caller(leader).unary(KVService.range, { key: Buffer.from('none') });
+  return response.header?.revision ?? 0;
 }
 
 function sample(load: LoadResult): Sample {
@@ -27,8 +27,8 @@ async function put(context: RowContext, callers: number): Promise<Sample> {
   const body = (i: number): Uint8Array => KVService.put.request.encode({ key: key(i), value: VALUE });
   const load = await h2load({ endpoints, path: KVService.put.path, body, callers, metadata, seconds, folder });
   const written = (await revision(context)) - before;
-  // h2load takes a refusal for an answer: the store must have taken every write that was answered.
-  if (written < load.done) throw new Error(`${load.done} puts were answered, but only ${written} happened`);
+  // h2load counts a gRPC error as a success, so check that the revision grew by at least the number of responses.
+  if (written < load.done) throw new Error(`${load.done} puts got a response, but only ${written} were applied`);
   return sample(load);
 }
 
@@ -43,7 +43,7 @@ async function get(context: RowContext, callers: number, serializable: boolean):
   const body = (i: number): Uint8Array => KVService.range.request.encode({ key: key(i), serializable });
   const load = await h2load({ endpoints, path: KVService.range.path, body, callers, metadata, seconds, folder });
   if (load.dataBytes < load.done * VALUE.length)
-    throw new Error(`${load.done} gets were answered, but only ${load.dataBytes} bytes came`);
+    throw new Error(`${load.done} gets got a response, but only ${load.dataBytes} bytes were received`);
   return sample(load);
 }
 

@@ -13,7 +13,9 @@ const drivenHere = [...dependentRows, ...clientRows, watchRow].map((row): Row =>
 
 export const rows: readonly Row[] = [...simpleRows, ...drivenHere, gapRow, ...takeoverRows];
 
-/** From names separated by commas. Throws InvalidArgumentError for one that is none, naming those that are. */
+/**
+ * Looks up rows by comma-separated names. Throws InvalidArgumentError, listing the valid names, for an unknown name.
+ */
 export function rowsNamed(names: string): readonly Row[] {
   return names.split(',').map((name) => {
     const row = rows.find((r) => r.name === name);

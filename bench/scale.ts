@@ -1,4 +1,5 @@
-// What more members bring, when each has a fixed share of one core and as many callers as before.
+// Measures how throughput scales with cluster size, when each member has a fixed CPU share and a fixed number of
+// callers.
 // `npm run bench:scale`
 
 import { mkdirSync } from 'node:fs';
@@ -44,7 +45,7 @@ function table(results: readonly Result[]): string {
   return lines.join('\n');
 }
 
-/** The largest of our clusters against each of three members. */
+/** Compares the largest Hexkeep cluster with each three-member cluster. */
 function comparison(results: readonly Result[]): string[] {
   const [largest] = results.filter(({ name }) => name === OURS).sort((a, b) => b.members - a.members);
   if (largest === undefined || largest.members <= 3) return [];
@@ -59,18 +60,18 @@ function comparison(results: readonly Result[]): string[] {
 
 const options = new Command('bench:scale')
   .description('Puts over many partitions, on clusters whose members each have the same share of one core.')
-  .option('--members <counts>', 'sizes of the cluster, each in turn', counts, [3, 6, 9])
-  .option('--partitions <n>', 'partitions of all of them', positive, 24)
-  .option('--share <percent>', 'of one core, for each member', positive, 12)
+  .option('--members <counts>', 'cluster sizes to measure', counts, [3, 6, 9])
+  .option('--partitions <n>', 'partitions of each cluster', positive, 24)
+  .option('--share <percent>', 'share of one core for each member', positive, 12)
   .option('--callers <n>', 'callers at each member', positive, 64)
-  .option('--rate <n>', 'puts a second that each member is asked for; without it as many as it answers', positive)
-  .option('--warm-up <n>', 'puts that each member answers before the limit begins', positive, 25_000)
-  .option('--settle <seconds>', 'time with the limit before the first turn', positive, 45)
-  .option('--seconds <n>', 'length of a turn', positive, 12)
-  .option('--turns <n>', 'of each cluster, one after the other', positive, 6)
+  .option('--rate <n>', 'puts per second sent to each member (default: as many as it can handle)', positive)
+  .option('--warm-up <n>', 'puts per member before the CPU limit is applied', positive, 25_000)
+  .option('--settle <seconds>', 'time under the CPU limit before the first round', positive, 45)
+  .option('--seconds <n>', 'duration of a round', positive, 12)
+  .option('--turns <n>', 'measurement rounds per cluster', positive, 6)
   .option('--no-peer', 'leave out etcd, and three members with one partition')
-  .option('--against <folder>', 'measure the build in this folder, too, in turn with this one', serverIn)
-  .option('--profile', 'record CPU profiles of our servers and tell where the time goes', false)
+  .option('--against <folder>', 'also measure the build in this folder, for comparison', serverIn)
+  .option('--profile', 'record and summarize CPU profiles of the Hexkeep servers', false)
   .parse()
   .opts<Options>();
 
@@ -104,13 +105,13 @@ try {
       ...(into !== undefined && { profiles: into }),
     });
   }
-  // The machine's own speed changes within minutes: all of them meet the same.
+  // The machine's speed varies within minutes, so alternate between the clusters to give them the same conditions.
   for (let turn = 0; turn < options.turns; turn++) {
     for (const { cluster } of clusters) await cluster.measure(options.seconds);
     const rates = clusters.map(
       ({ cluster }) => `${cluster.lastPerSecond.toFixed(0)} (${cluster.wakingPerSecond.toFixed(0)})`,
     );
-    note(`${turn + 1} of ${options.turns}: ${rates.join(' ')} puts/s (in the seconds before)`);
+    note(`${turn + 1} of ${options.turns}: ${rates.join(' ')} puts/s (in brackets: before the measurement began)`);
   }
   for (const { cluster, profiles: into } of clusters) {
     if (into === undefined) continue;

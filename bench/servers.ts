@@ -1,16 +1,16 @@
-// Which servers a run compares, by its options.
+// Derives the server configurations to compare from the command-line options.
 
 import type { Kind } from '../test/harness/member.js';
 import type { BenchOptions } from './options.js';
 import type { Row } from './row.js';
 import { OTHER_BUILD, PEER } from './table.js';
 
-/** What is measured in turn, with its name in the table. */
+/** One server configuration, with its name in the table. */
 export interface Server {
   readonly name: string;
   readonly kind: Kind;
   readonly flags: readonly string[];
-  /** Another build. */
+  /** Path to the kvd of another build. */
   readonly kvd?: string;
   readonly isEncrypted?: boolean;
   readonly isGuarded?: boolean;
@@ -34,10 +34,10 @@ function servers({ peer, peerOnly, partitions, against, encrypted }: BenchOption
   return peer === 'etcd' ? [...ours, theirs] : ours;
 }
 
-/** Its load generator can encrypt. */
+/** Whether the row's load generator supports TLS. */
 const canEncrypt = ({ name }: Row): boolean => /^s?(put|get)\d/.test(name);
 
-/** Each with TLS behind itself without, where that is asked for. */
+/** The configurations to measure for a row. With `--tls`, each is followed by its TLS variants. */
 export const serversFor = (row: Row, options: BenchOptions): Server[] =>
   servers(options).flatMap((server) => {
     if (!options.tls || !canEncrypt(row)) return [server];

@@ -1,4 +1,4 @@
-// A partition with a million keys is split under load: how long it takes, and what writers see of it.
+// Splits a partition with a million keys under load. Reports the duration and the latency that writers see.
 // `npm run bench:split -- [--keys N] [--rate PUTS] [--seconds S] [--first]`
 
 import { Command } from 'commander';
@@ -16,26 +16,31 @@ const PARTITIONS = 3;
 const VALUE = Buffer.alloc(256, 'v');
 const PUTS_PER_TXN = 128;
 const LOADERS = 8;
-/** Of each kind: to the partition that is split, and to another one. */
+/** Writers per partition, for the partition being split and for one other. */
 const WRITERS = 8;
-/** Of the partition that is not split. */
+/** Number of keys written in the partition that is not split. */
 const OTHER_KEYS = 10_000;
-/** Filling leaves the disk with work. */
+/** Pause after loading, until the disk has caught up. */
 const SETTLE_MS = 10_000;
-/** LevelDB merges tables about once a minute under this load: what is usual has to have some of that. */
-const USUAL_MS = 120_000;
+/**
+ * Duration of the baseline. It must include some LevelDB compactions, which occur about once a minute under this load.
+ */
+const BASELINE_MS = 120_000;
 const LONG_MS = 100;
-/** What has no answer so long after the end has failed. */
-const LAST_ANSWERS_MS = 10_000;
+/** Puts that get no response within this time after the run ends count as failed. */
+const DRAIN_TIMEOUT_MS = 10_000;
 
 const keyOf = (number: number): Buffer => Buffer.from(`split-${number}/value`);
 
-/** The keys of a partition, in an order that is no order of keys. */
+/** Generates keys that belong to one partition. They are not in key order. */
 class Keys {
   readonly #slots: SlotMap;
   readonly #partition: number;
   #next = 0;
-  /** Only their numbers: a million buffers would make the garbage collector of the writers the longest pause. */
+  /**
+   * Only the key numbers are stored. With a million buffers, this process's garbage collection would cause the longest
+   * pause.
+   */
   readonly #numbers: Uint32Array;
   count = 0;
 
@@ -73,7 +78,7 @@ async function fill(callers: readonly Caller[], keys: Keys, count: number): Prom
   await Promise.all(Array.from({ length: LOADERS }, (_, i) => worker(callers[i % callers.length] as Caller)));
 }
 
-/** Of some writers, in one part of the run. */
+/** Latencies and failures of a group of writers during one phase of the run. */
 class Puts {
   readonly #ms: number[] = [];
   readonly #failures = new Map<string, number>();
@@ -86,7 +91,10 @@ class Puts {
     this.#failures.set(why, (this.#failures.get(why) ?? 0) + 1);
   }
 
-  /** Puts, failures, how long they took, in ms, and how many took long. Not while others are measured: sorting would hold them up. */
+  /**
+   * Table cells: puts, failures, p50, p99 and maximum latency in ms, and slow puts. Do not call it during a
+   * measurement, because sorting blocks the writers.
+   */
   cells(): readonly string[] {
     const sorted = this.#ms.toSorted((a, b) => a - b);
     const failed = [...this.#failures].map(([text, n]) => `${n} × ${text}`).join('; ') || '0';
@@ -97,8 +105,8 @@ class Puts {
 }
 
 /**
- * Puts without any repetition of its own, so that each failure shows. Not by grpc-js: that takes as much of the processor as a member,
- * and its garbage collection would be measured as the servers' pauses.
+ * Sends puts without retries, so that every failure is counted. It avoids grpc-js, which uses as much CPU as a member
+ * and whose garbage collection would be measured as server pauses.
  */
 class Writers {
   readonly #everyMs: number;
@@ -107,7 +115,7 @@ class Writers {
   #stopped = false;
   readonly #all: Promise<void>[];
 
-  /** `rate`: puts a second, of all together. */
+  /** `rate` is the total puts per second of all writers. */
   constructor(endpoints: readonly string[], keys: Keys, rate: number) {
     this.#everyMs = (1_000 * WRITERS) / rate;
     this.#clients = Array.from(
@@ -132,7 +140,7 @@ class Writers {
     }
   }
 
-  /** Since the last call. */
+  /** Returns the statistics since the last call and resets them. */
   take(): Puts {
     const puts = this.#puts;
     this.#puts = new Puts();
@@ -144,14 +152,17 @@ class Writers {
     const close = (): void => {
       for (const client of this.#clients) client.close();
     };
-    const givesUp = setTimeout(close, LAST_ANSWERS_MS);
+    const givesUp = setTimeout(close, DRAIN_TIMEOUT_MS);
     await Promise.all(this.#all);
     clearTimeout(givesUp);
     close();
   }
 }
 
-/** `parts`: of the run, by their names; in each the puts to the partition that is split, then those to the other. */
+/**
+ * `parts` maps each phase's name to its puts: first those to the partition being split, then those to the other
+ * partition.
+ */
 function tableOf(parts: Readonly<Record<string, readonly Puts[]>>): string {
   const rows = Object.entries(parts).flatMap(([when, both]) =>
     both.map((puts, i) => `| ${[when, i === 0 ? 'the partition' : 'another one', ...puts.cells()].join(' | ')} |`),
@@ -165,10 +176,14 @@ function tableOf(parts: Readonly<Record<string, readonly Puts[]>>): string {
 
 async function main(): Promise<void> {
   const command = new Command()
-    .option('--keys <number>', 'in the partition', '1000000')
+    .option('--keys <number>', 'number of keys in the partition', '1000000')
     .option('--rate <number>', 'puts a second to each of the two partitions', '200')
-    .option('--seconds <number>', 'of the split that are measured; default: all of it', 'Infinity')
-    .option('--first', 'the first split of a cluster with default settings, which has no other partition', false)
+    .option('--seconds <number>', 'how much of the split to measure; default: all of it', 'Infinity')
+    .option(
+      '--first',
+      'measure the first split of a cluster with default settings, which has no other partition',
+      false,
+    )
     .parse();
   const options = command.opts<{ keys: string; rate: string; seconds: string; first: boolean }>();
   const { first } = options;
@@ -180,14 +195,14 @@ async function main(): Promise<void> {
   const [caller] = callers as [Caller];
   const slots = new SlotMap(first ? 1 : PARTITIONS);
   const [split, other] = [new Keys(slots, 1, count), new Keys(slots, 2, OTHER_KEYS)];
-  // LevelDB's tables are pages of files.
+  // Exclude file-backed pages, which are LevelDB's memory-mapped tables.
   const ownBytes = (pid: number): number => residentBytes(pid) - residentBytes(pid, 'RssFile');
   const memory = (): number => Math.max(...cluster.members.map(({ pid }) => ownBytes(pid ?? 0))) / 2 ** 20;
   const writers: Writers[] = [];
   try {
     await fill(callers, split, count);
     if (!first) {
-      // The new partition is empty.
+      // Empty partition 3, which is the destination of the split.
       await caller.unary(PartitionsService.merge, { from: 3, into: 2 }, 60_000);
       other.take(OTHER_KEYS);
     }
@@ -197,8 +212,8 @@ async function main(): Promise<void> {
     await sleep(SETTLE_MS);
     take();
     const host = new Host();
-    await sleep(USUAL_MS);
-    const usual = take();
+    await sleep(BASELINE_MS);
+    const baseline = take();
     const stolenBefore = host.take();
     const beganMs = performance.now();
     let mostMemory = memory();
@@ -214,15 +229,15 @@ async function main(): Promise<void> {
       await sleep(200);
     }
     const seconds = (performance.now() - beganMs) / 1_000;
-    // Puts that wait for the last page count.
+    // Wait for in-flight puts, so that puts blocked by the last page are counted.
     await Promise.all(writers.map((one) => one.stop()));
-    process.stdout.write(`${tableOf({ before: usual, 'during the split': take() })}\n\n`);
+    process.stdout.write(`${tableOf({ before: baseline, 'during the split': take() })}\n\n`);
     process.stdout.write(
       `${count} keys; at least ${moved} moved in ${seconds.toFixed(1)} s${isOver ? '' : ', and the split was not over'}; memory of a member: ${before.toFixed(0)} MiB before, at most ${mostMemory.toFixed(0)} MiB\n`,
     );
-    process.stdout.write(`the machine's host took ${stolenBefore} before, ${host.take()} during the split\n`);
+    process.stdout.write(`CPU steal time: ${stolenBefore} before, ${host.take()} during the split\n`);
     const slow = (await slowWrites(cluster.endpoints)) - slowAtFirst;
-    process.stdout.write(`writes of the members' logs that took more than 128 ms: ${slow}\n`);
+    process.stdout.write(`WAL fsyncs that took more than 128 ms: ${slow}\n`);
   } finally {
     for (const one of writers) await one.stop();
     await cluster.close();

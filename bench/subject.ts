@@ -1,4 +1,4 @@
-// Starts the cluster of a server, and warms it up for a row.
+// Starts a cluster for one server configuration and warms it up for a row.
 
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -14,7 +14,7 @@ import type { Measurement } from './table.js';
 
 let authority: TestAuthority | undefined;
 
-/** The same for all clusters of this run. */
+/** TLS options for a cluster. All clusters of a run share one certificate authority. */
 function certificates(): Pick<ClusterOptions, 'scheme' | 'ca'> & { readonly flags: readonly string[] } {
   authority ??= new TestAuthority();
   const { certFile, keyFile } = authority.issue('member');
@@ -26,19 +26,19 @@ function certificates(): Pick<ClusterOptions, 'scheme' | 'ca'> & { readonly flag
   };
 }
 
-/** At the end of a run. */
+/** Deletes the certificates. Call it at the end of a run. */
 export function removeCertificates(): void {
   authority?.remove();
 }
 
-/** A cluster that is warm for a row. */
+/** A cluster that is warmed up for a row. */
 export interface Subject {
   readonly server: Server;
   measure(): Promise<Measurement>;
   close(): Promise<void>;
 }
 
-/** Fresh for every row: history left by one must not weigh on the next. */
+/** Starts a fresh cluster for each row, so that one row's history does not slow down the next. */
 export async function start(row: Row, server: Server, seconds: number, profiles: string | undefined): Promise<Subject> {
   const { name, kind, flags, kvd, isEncrypted = false, isGuarded = false } = server;
   const into = kind === 'hexkeep' && profiles !== undefined ? join(profiles, row.name) : undefined;
@@ -60,9 +60,9 @@ export async function start(row: Row, server: Server, seconds: number, profiles:
     if (isGuarded) await guard(cluster);
     await warmUp(row, cluster, seconds);
   } catch (error) {
-    const told = explained(error);
+    const failure = explained(error);
     await close();
-    throw told;
+    throw failure;
   }
   return { server, close, measure: () => measure(row, cluster, seconds).catch((e) => Promise.reject(explained(e))) };
 }

@@ -4,7 +4,7 @@ import { rows, rowsNamed } from './rows.js';
 import { formatTable, OTHER_BUILD } from './table.js';
 
 describe('the load', () => {
-  it.each([1, 2, 3, 64, 100, 1000])('of %d callers is spread without loss', (callers) => {
+  it.each([1, 2, 3, 64, 100, 1000])('distributes exactly %d callers over the connections', (callers) => {
     const parts = plan(['a', 'b', 'c'], callers);
     expect(parts.reduce((sum, p) => sum + p.inFlight, 0)).toBe(callers);
     expect(parts.every((p) => p.inFlight > 0)).toBe(true);
@@ -13,12 +13,12 @@ describe('the load', () => {
 });
 
 describe('rows', () => {
-  it('are found by name, or named', () => {
+  it('are found by name, and an unknown name lists the valid ones', () => {
     expect(rowsNamed('get64,put1').map((r) => r.name)).toEqual(['get64', 'put1']);
     expect(() => rowsNamed('put2')).toThrow(/no row "put2": choose from put1, put64/);
   });
 
-  it('have names of their own', () => {
+  it('have unique names', () => {
     const names = rows.map((r) => r.name);
     expect(new Set(names).size).toBe(names.length);
   });
@@ -33,7 +33,7 @@ describe('the table', () => {
     otherCores,
   });
 
-  it('takes medians, sets ours against theirs and marks noise', () => {
+  it('shows medians, compares Hexkeep with etcd and marks noisy rows', () => {
     const results = new Map([
       ['hexkeep', [measured(100, 10), measured(300, 30), measured(200, 20, 0.5)]],
       ['etcd', [measured(100, 40)]],
@@ -47,7 +47,7 @@ describe('the table', () => {
     ]);
   });
 
-  it('sets this build against another one where etcd is not measured', () => {
+  it('compares with the other build when etcd is not measured', () => {
     const results = new Map([
       ['hexkeep, 1 partition', [measured(150, 10)]],
       [OTHER_BUILD, [measured(100, 20)]],
@@ -60,7 +60,7 @@ describe('the table', () => {
     ]);
   });
 
-  it('compares times where there is no rate', () => {
+  it('compares latencies for rows without throughput', () => {
     const results = new Map([
       ['hexkeep', [measured(undefined, undefined)]],
       ['etcd', [{ ...measured(undefined, undefined), p50Ms: 8 }]],

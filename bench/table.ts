@@ -1,4 +1,4 @@
-// Results as a table, for terminal and documentation alike.
+// Formats results as a Markdown table, for both the terminal and the documentation.
 
 import { median } from './latencies.js';
 
@@ -11,16 +11,16 @@ export interface Measurement {
 }
 
 export const PEER = 'etcd';
-/** Of our server; see `--against`. */
+/** Table name of the Hexkeep build that `--against` selects. */
 export const OTHER_BUILD = 'the other build';
 
 export interface RowResult {
   readonly title: string;
-  /** By server, ours first; the peer is called `etcd`. */
+  /** Measurements by server name, Hexkeep first. The peer's name is `etcd`. */
   readonly results: ReadonlyMap<string, readonly Measurement[]>;
 }
 
-/** The middle of several measurements, each figure by itself. */
+/** The median of several measurements, computed separately for each figure. */
 function middle(all: readonly Measurement[]): Measurement {
   const of = (pick: (m: Measurement) => number | undefined): number | undefined => {
     const values = all.map(pick).filter((v) => v !== undefined);
@@ -43,7 +43,10 @@ function number(value: number | undefined): string {
   return value >= 10 ? value.toFixed(1) : value.toFixed(2);
 }
 
-/** Ratio above 1: ours is better in the figure that the row is about. */
+/**
+ * Compares throughput, or latency if the row has no throughput; above 1 Hexkeep is faster. Appends the ratio of CPU per
+ * operation.
+ */
 function ratio(ours: Measurement | undefined, theirs: Measurement | undefined): string {
   if (ours === undefined || theirs === undefined) return '–';
   const speed =

@@ -1,10 +1,10 @@
-// What members send each other, and how often they wake: from their metrics and from /proc.
+// Measures peer traffic (from the members' metrics) and event-loop wake-ups (from /proc).
 
 import { readFileSync } from 'node:fs';
 import { metricsOf, sum } from './metrics.js';
 
 export interface Traffic {
-  /** NaN where the server does not count them. */
+  /** Peer frames sent; NaN if the server does not count them. */
   readonly frames: number;
   readonly bytes: number;
   readonly wakeUps: number;
@@ -13,7 +13,7 @@ export interface Traffic {
 const FRAMES = /^hexkeep_peer_sent_frames_total\{.*\} (\S+)$/gm;
 const BYTES = /^etcd_network_peer_sent_bytes_total\{.*\} (\S+)$/gm;
 
-/** Of the thread that runs the event loop: how often it had nothing to do, and went on later. */
+/** Voluntary context switches of the main thread: how often the event loop went idle and woke up again. */
 function wakeUpsOf(pid: number): number {
   const status = readFileSync(`/proc/${pid}/status`, 'latin1');
   return Number(/^voluntary_ctxt_switches:\s+(\d+)/m.exec(status)?.[1] ?? 0);
@@ -28,7 +28,7 @@ async function total(endpoints: readonly string[], pids: readonly number[]): Pro
   };
 }
 
-/** Starts counting; the function returned tells what came since. */
+/** Starts counting and returns a function that reports the traffic since then. */
 export async function measureTraffic(
   endpoints: readonly string[],
   pids: readonly number[],

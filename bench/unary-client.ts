@@ -1,6 +1,6 @@
-// Unary calls at the least cost: HTTP/2 frames written by hand over a socket, so that the generator
-// takes as little as it can from the servers that share its cores. The same for both servers. It asks
-// for header compression without a table, and so need not read headers but to tell an error.
+// A minimal unary gRPC client, used for both products. It writes HTTP/2 frames directly to a socket, to take as little
+// CPU as possible from the servers on the same machine. It disables the HPACK dynamic table, so it only has to look at
+// headers to report an error.
 
 import { connect, type Socket } from 'node:net';
 import type { MethodDescriptor } from '../proto/wire.js';
@@ -16,7 +16,7 @@ interface Call {
   headers: Buffer | undefined;
 }
 
-/** One connection. */
+/** A client with one connection. */
 export class UnaryClient {
   readonly #socket: Socket;
   readonly #authority: string;
@@ -37,7 +37,7 @@ export class UnaryClient {
     this.#send(HELLO);
   }
 
-  /** Rejects when the call gave no message. */
+  /** Rejects if the RPC ends without a response message. */
   async unary<Req, ReqInit, Res, ResInit>(
     method: MethodDescriptor<Req, ReqInit, Res, ResInit>,
     request: ReqInit,
@@ -61,7 +61,7 @@ export class UnaryClient {
     return method.response.decode(body.subarray(5));
   }
 
-  /** What one turn writes goes out together. */
+  /** Batches writes until the next microtask. */
   #send(...parts: Buffer[]): void {
     if (this.#out.length === 0) {
       queueMicrotask(() => {
@@ -107,7 +107,7 @@ export class UnaryClient {
   #end(stream: number, call: Call): void {
     this.#calls.delete(stream);
     if (call.body !== undefined) call.resolve(call.body);
-    // Unread, but its text shows when the server did not compress it.
+    // The headers are not decoded, but the error text is readable unless the server Huffman-coded it.
     else
       call.reject(new Error(`a call failed: ${call.headers?.toString('latin1').replace(/[^ -~]+/g, ' ') ?? 'reset'}`));
   }

@@ -1,17 +1,17 @@
-// A load generator for what h2load cannot do: calls that depend on the answers before them. Plain
-// node:http2 with gRPC's framing, the same for both servers.
+// A load generator for requests that depend on earlier responses, which h2load cannot send. It uses plain node:http2
+// with gRPC framing, for both products.
 
 import { type ClientHttp2Session, type ClientHttp2Stream, connect } from 'node:http2';
 import type { MethodDescriptor } from '../proto/wire.js';
 import { frame } from './frames.js';
 
-/** One connection. */
+/** A client with one connection. */
 export class WireClient {
   readonly #session: ClientHttp2Session;
 
   constructor(endpoint: string) {
     this.#session = connect(`http://${endpoint}`, { settings: { initialWindowSize: 1 << 20 } });
-    // A lost connection shows in the calls that it carried.
+    // A connection error is reported through the RPCs that it fails.
     this.#session.on('error', () => undefined);
     this.#session.on('connect', () => this.#session.setLocalWindowSize(1 << 24));
   }
@@ -60,7 +60,7 @@ export class WireClient {
     });
   }
 
-  /** Throws the answer away as it comes; resolves to its length. Rejects when the call fails. */
+  /** Discards the response as it arrives and resolves to its size in bytes. Rejects if the RPC fails. */
   drain<Req, ReqInit, Res, ResInit>(
     method: MethodDescriptor<Req, ReqInit, Res, ResInit>,
     request: ReqInit,
@@ -87,7 +87,7 @@ export class WireClient {
     });
   }
 
-  /** `onMessage` is called for every message that comes, `onEnd` when no more will. */
+  /** Opens a bidirectional stream. `onMessage` receives each response, and `onEnd` is called when the stream closes. */
   stream<Req, ReqInit, Res, ResInit>(
     method: MethodDescriptor<Req, ReqInit, Res, ResInit>,
     onMessage: (message: Res) => void,
@@ -96,7 +96,7 @@ export class WireClient {
     const stream = this.#open(method.path);
     let chunks: Buffer[] = [];
     let bytes = 0;
-    /** Until so many are there, no message is whole. */
+    /** Bytes that must be buffered before parsing can continue. */
     let awaited = 5;
     stream.on('error', () => undefined);
     stream.on('close', onEnd);

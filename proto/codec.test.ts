@@ -17,7 +17,7 @@ const txn: TxnRequestInit = {
 };
 
 describe('generated codecs', () => {
-  it('read back what they wrote, however deep and long', () => {
+  it('round-trip long and deeply nested messages', () => {
     const bytes = TxnRequest.encode(txn);
     expect(Buffer.from(TxnRequest.encode(TxnRequest.decode(bytes)))).toEqual(Buffer.from(bytes));
     expect(TxnRequest.decode(bytes)).toMatchObject(txn);
@@ -30,7 +30,7 @@ describe('generated codecs', () => {
   });
 
   it.each([1, 127, 128, 2 ** 28 - 1, 2 ** 28, 2 ** 32 - 1, 2 ** 32, 2 ** 53 - 1, -1, -(2 ** 40)])(
-    'keep the number %d, as protobufjs has it',
+    'encode the number %d as protobufjs does, and decode it again',
     (limit) => {
       const bytes = RangeRequest.encode({ limit });
       expect(RangeRequest.decode(bytes).limit).toBe(limit);
@@ -39,7 +39,7 @@ describe('generated codecs', () => {
     },
   );
 
-  it('write a message while another one is being written, and after one that could not be', () => {
+  it('support re-entrant encoding, and recover after a failed encode', () => {
     const request = { key: Buffer.from('k'), limit: 3 };
     const nested = {
       ...request,
@@ -58,7 +58,7 @@ describe('generated codecs', () => {
     expect(RangeRequest.decode(RangeRequest.encode(request))).toMatchObject(request);
   });
 
-  it('take packed and plain repeated numbers', () => {
+  it('decode packed and unpacked repeated numbers', () => {
     const packed = WatchCreateRequest.encode({ key: Buffer.from('k'), filters: [0, 1] });
     expect(WatchCreateRequest.decode(packed).filters).toEqual([0, 1]);
     expect(WatchCreateRequest.decode(Buffer.from([0x28, 0, 0x28, 1])).filters).toEqual([0, 1]);
@@ -69,9 +69,9 @@ describe('generated codecs', () => {
     ['a field cut off', [0x10]],
     ['field number 0', [0x00, 0x00]],
     ['a nested message that ends inside a field', [0x0a, 0x01, 0x08, 0x01]],
-  ])('refuse %s', (_name, bytes) => expect(() => WatchResponse.decode(Buffer.from(bytes))).toThrow());
+  ])('reject %s', (_name, bytes) => expect(() => WatchResponse.decode(Buffer.from(bytes))).toThrow());
 
-  it.each(['generate-codec.mjs', 'generate-descriptors.mjs'])('are what %s writes', (script) => {
+  it.each(['generate-codec.mjs', 'generate-descriptors.mjs'])('match the output of %s', (script) => {
     execFileSync(process.execPath, [proto(`../scripts/${script}`), '--check']);
   });
 });

@@ -9,13 +9,13 @@ const ruled = new SlotMap(P, [parseRule('cells/ +1'), parseRule('cells/hot/ +2')
 const together = (map: SlotMap, a: string, b: string): boolean =>
   map.partitionOf(bytes(a)) === map.partitionOf(bytes(b));
 
-/** Whether keys with these beginnings are always together: by many continuations, not by luck. */
+/** Whether the two keys from `make` always share a partition. It tries 64 pairs to rule out coincidence. */
 function bound(map: SlotMap, make: (i: number) => [string, string]): boolean {
   return Array.from({ length: 64 }, (_, i) => make(i)).every(([a, b]) => together(map, a, b));
 }
 
 describe('the partition of a key', () => {
-  it('is that of its first segment', () => {
+  it('is determined by its first segment', () => {
     expect(bound(plain, (i) => [`a${i}/x`, `a${i}/y/z`])).toBe(true);
     expect(bound(plain, (i) => [`a${i}`, `a${i}/y`])).toBe(true);
     expect(bound(plain, (i) => [`/a${i}/x`, `/a${i}/y`])).toBe(true);
@@ -23,21 +23,21 @@ describe('the partition of a key', () => {
     expect(bound(plain, (i) => [`/a${i}/x`, `/b${i}/x`])).toBe(false);
   });
 
-  it('is that of what stands in braces, if anything does', () => {
+  it('is determined by the text in braces, if that is not empty', () => {
     expect(bound(plain, (i) => [`x{u${i}}/1`, `y{u${i}}z/2`])).toBe(true);
     expect(bound(plain, (i) => [`x{}${i}/1`, `x{}${i + 1}/1`])).toBe(false);
     // Braces count within the extent only.
     expect(bound(plain, (i) => [`a${i}/{b}`, `c${i}/{b}`])).toBe(false);
   });
 
-  it('follows the longest rule', () => {
+  it('follows the rule with the longest prefix', () => {
     expect(bound(ruled, (i) => [`cells/c${i}/a`, `cells/c${i}/b`])).toBe(true);
     expect(bound(ruled, (i) => [`cells/c${i}/a`, `cells/d${i}/a`])).toBe(false);
     expect(bound(ruled, (i) => [`cells/hot/c${i}/a`, `cells/hot/c${i}/b`])).toBe(false);
     expect(bound(ruled, (i) => [`cells/hot/c${i}/a/1`, `cells/hot/c${i}/a/2`])).toBe(true);
   });
 
-  it('is that to which the slot table gives its slot; every cluster begins with equal runs', () => {
+  it('is the owner of its slot, and a new cluster has equal slot runs', () => {
     const begin = Array.from({ length: SLOTS }, (_, slot) => Math.floor((slot * P) / SLOTS) + 1);
     expect(begin.filter((partition, slot) => plain.partitionOfSlot(slot) !== partition)).toEqual([]);
     const runs = [
@@ -69,7 +69,7 @@ describe('the partition of a range', () => {
     ['a/b/', 'a/b0'],
     ['a/b', 'a/b\0'],
     ['/a/', '/a0'],
-  ])('[%s, %s) lies in one', (key, end) => {
+  ])('[%s, %s) is in one partition', (key, end) => {
     expect(range(plain, key, end)).toBe(plain.partitionOf(bytes(key)));
   });
 
@@ -82,11 +82,11 @@ describe('the partition of a range', () => {
     ['/', '0'],
     ['a/b', 'a1'],
     ['\xff\xff', '\0'],
-  ])('[%s, %s) may lie in several', (key, end) => {
+  ])('[%s, %s) may span several partitions', (key, end) => {
     expect(range(plain, key, end)).toBeUndefined();
   });
 
-  it('is cut by rules as its keys are', () => {
+  it('follows the same routing rules as its keys', () => {
     expect(range(ruled, 'cells/', 'cells0')).toBeUndefined();
     expect(range(ruled, 'cells/c', 'cells/d')).toBeUndefined();
     expect(range(ruled, 'cells/c/', 'cells/c0')).toBe(ruled.partitionOf(bytes('cells/c/x')));
@@ -94,7 +94,7 @@ describe('the partition of a range', () => {
     expect(range(ruled, 'cells/hot/c/a/', 'cells/hot/c/a0')).toBe(ruled.partitionOf(bytes('cells/hot/c/a/x')));
   });
 
-  it('never leaves a key out', () => {
+  it('is the partition of every key in the range', () => {
     const texts = [
       '',
       'a',
@@ -127,13 +127,13 @@ describe('the partition of a range', () => {
     }
   });
 
-  it('with one partition is that', () => {
+  it('is the only partition if there is just one', () => {
     expect(new SlotMap(1).partitionOfRange(bytes('\0'), bytes('\0'))).toBe(1);
   });
 });
 
 describe('a rule', () => {
-  it.each(['cells', 'cells/', 'cells +1', 'cells/ +0', 'cells/ 1', '/ +'])('"%s" is refused', (text) => {
+  it.each(['cells', 'cells/', 'cells +1', 'cells/ +0', 'cells/ 1', '/ +'])('"%s" is rejected', (text) => {
     expect(() => parseRule(text)).toThrow(/routing rule/);
   });
 });
