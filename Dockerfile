@@ -1,28 +1,33 @@
-# The server and kvctl. Data in /data, clients on 2379, the other members on 2380.
+# An image with kvd and kvctl. Data is stored in /data. Port 2379 serves clients and port 2380 serves peers.
 
 FROM node:20-slim AS build
 WORKDIR /build
-# No install scripts: the native parts come ready-made with their packages, and there is no source yet to build.
+# Skip install scripts: the native addons are prebuilt, and the source that postprepare would build is not copied yet.
 COPY package.json package-lock.json ./
 RUN npm ci --ignore-scripts
 COPY . .
-# The user that runs it reads everything, whatever the checkout's permissions are.
+# chmod lets the runtime user read all files, whatever their permissions in the checkout.
 RUN npm run build && npm prune --omit=dev --ignore-scripts && chmod -R a+rX .
 
 FROM node:20-slim
 ENV NODE_ENV=production
 WORKDIR /opt/hexkeep
 COPY --from=build /build/node_modules ./node_modules
-COPY --from=build /build/dist ./dist
+# Everything in dist/ except jepsen-lite, the benchmarks and test helpers.
+COPY --from=build /build/dist/cjs ./dist/cjs
+COPY --from=build /build/dist/cli ./dist/cli
+COPY --from=build /build/dist/examples ./dist/examples
+COPY --from=build /build/dist/proto ./dist/proto
+COPY --from=build /build/dist/src ./dist/src
+COPY --from=build /build/dist/ui ./dist/ui
 COPY --from=build /build/package.json /build/LICENSE ./
 RUN ln -s /opt/hexkeep/dist/cli/kvd.cjs /usr/local/bin/kvd \
   && ln -s /opt/hexkeep/dist/cli/kvctl.js /usr/local/bin/kvctl \
-  && ln -s /opt/hexkeep/dist/jepsen-lite/main.js /usr/local/bin/jepsen-lite \
   && mkdir /data && chown node:node /data && chmod 700 /data
 USER node
 VOLUME /data
 EXPOSE 2379 2380
-# Leadership is handed over before the process ends.
+# On SIGTERM, kvd transfers its leaderships before it exits.
 STOPSIGNAL SIGTERM
 HEALTHCHECK --interval=5s --timeout=3s --start-period=20s --retries=3 \
   CMD ["node", "-e", "fetch('http://127.0.0.1:2379/health').then((r) => process.exit(r.ok ? 0 : 1), () => process.exit(1))"]

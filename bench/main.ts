@@ -55,7 +55,7 @@ async function main(): Promise<void> {
     const all = [...results.keys()];
     // Warm up the load generator, or its JIT compilation would count against the first server. Errors are ignored here
     // because they recur below.
-    if (row.isDrivenHere === true && turns === 1) await measureTogether(all.slice(0, 1), () => {}).catch(() => {});
+    if (row.hasInProcessLoad === true && turns === 1) await measureTogether(all.slice(0, 1), () => {}).catch(() => {});
     for (let i = 0; i < repeat; i++)
       for (const some of turns > 1 ? [all] : all.map((server) => [server]))
         await measureTogether(some, keep, profiles).catch((error: Error) => {

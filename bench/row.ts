@@ -28,7 +28,7 @@ export interface Row {
   /** The row kills or pauses processes. It runs once, without warm-up or noise detection. */
   readonly disruptive?: boolean;
   /** The load comes from this process, which therefore needs a warm-up too. */
-  readonly isDrivenHere?: boolean;
+  readonly hasInProcessLoad?: boolean;
   /** Untimed setup before the load, such as writing keys. */
   readonly prepare?: (context: RowContext) => Promise<void>;
   readonly run: (context: RowContext) => Promise<Sample>;

@@ -9,9 +9,11 @@ import { clientRows } from './rows-client.js';
 import { dependentRows } from './rows-dependent.js';
 import { simpleRows } from './rows-simple.js';
 
-const drivenHere = [...dependentRows, ...clientRows, watchRow].map((row): Row => ({ ...row, isDrivenHere: true }));
+const inProcessRows = [...dependentRows, ...clientRows, watchRow].map(
+  (row): Row => ({ ...row, hasInProcessLoad: true }),
+);
 
-export const rows: readonly Row[] = [...simpleRows, ...drivenHere, gapRow, ...takeoverRows];
+export const rows: readonly Row[] = [...simpleRows, ...inProcessRows, gapRow, ...takeoverRows];
 
 /**
  * Looks up rows by comma-separated names. Throws InvalidArgumentError, listing the valid names, for an unknown name.

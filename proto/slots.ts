@@ -1,14 +1,17 @@
-// Which partition owns a key: key → extent → routing part → slot → partition. Clients may compute it, too.
+// Maps a key to its partition: key → extent → routing part → slot → partition. Clients can compute this too.
 
 import { crc32 } from 'node:zlib';
 import type { RoutingRule, SlotRun } from './gen/hexkeep.js';
 
-/** Hash values of routing parts. */
+/** Number of hash slots. */
 export const SLOTS = 16_384;
 
-/** With several partitions: the group of membership, alarms and the sequencer. With one, that one is. */
+/**
+ * Group number of the system group (membership, alarms, sequencer). In a single-partition cluster, that partition has
+ * this role.
+ */
 export const SYSTEM_GROUP = 0;
-/** Groups of partitions have the partition's number. */
+/** Partitions are numbered from 1, and a partition's Raft group has the same number. */
 export const FIRST_PARTITION = 1;
 
 /** Number of the partition that owns a lease. */
@@ -22,40 +25,43 @@ const CLOSE = 0x7d;
 const startsWith = (key: Uint8Array, prefix: Uint8Array): boolean =>
   key.length >= prefix.length && Buffer.compare(key.subarray(0, prefix.length), prefix) === 0;
 
-/** End of the extent in `key`, and whether that is behind a `/` (else the key ends before the extent does). */
+/**
+ * `end` is the length of a key's extent. `closed` is true if a `/` follows it, and false if the key ends before the
+ * extent is complete.
+ */
 interface Extent {
   readonly end: number;
   readonly closed: boolean;
 }
 
 export interface Location {
-  /** From 1. */
+  /** Partition number, starting at 1. */
   readonly partition: number;
   readonly slot: number;
-  /** What all keys begin with that belong together with this one, without the `/` behind it. */
+  /** The prefix that this key shares with all keys that must stay together with it, without the trailing `/`. */
   readonly extent: Uint8Array;
-  /** What of the extent decides. */
+  /** The part of the extent that is hashed. */
   readonly routingPart: Uint8Array;
-  /** That says where the extent ends; undefined: its first `/` does. */
+  /** The rule that determines the extent; undefined: the extent ends at the key's first `/`. */
   readonly rule: RoutingRule | undefined;
 }
 
-/** The slot table with which every cluster begins: even runs of slots. */
+/** The initial slot table of every cluster: an equal run of slots for each partition. */
 export const evenRuns = (partitions: number): SlotRun[] =>
   Array.from({ length: partitions }, (_, i) => ({ first: Math.ceil((i * SLOTS) / partitions), partition: i + 1 }));
 
 export class SlotMap {
   readonly partitions: number;
-  /** Longest prefix first: that is the rule that counts. */
+  /** Sorted by descending prefix length, because the longest matching prefix wins. */
   readonly #rules: readonly RoutingRule[];
-  /** By their first slots; the first one begins with slot 0. */
+  /** Sorted by first slot, starting at slot 0. */
   readonly runs: readonly SlotRun[];
-  /** Partitions that own slots, by number. */
+  /** Numbers of the partitions that own slots, in ascending order. */
   readonly owners: readonly number[];
-  /** Of all slots; undefined: there are several. */
+  /** The partition that owns all slots; undefined if there are several runs. */
   readonly #owner: number | undefined;
 
-  /** `runs`: which partitions own which slots; empty: as every cluster begins. */
+  /** `runs` assigns slots to partitions; if it is empty, the initial slot table is used. */
   constructor(partitions: number, rules: readonly RoutingRule[] = [], runs: readonly SlotRun[] = []) {
     this.partitions = partitions;
     this.#rules = [...rules].sort((a, b) => b.prefix.length - a.prefix.length);
@@ -85,7 +91,7 @@ export class SlotMap {
     return this.runs.reduce((sum, run, i) => sum + (run.partition === partition ? this.#endOf(i) - run.first : 0), 0);
   }
 
-  /** The first slot behind a run. */
+  /** The first slot after the run with this index. */
   #endOf(run: number): number {
     return this.runs[run + 1]?.first ?? SLOTS;
   }
@@ -101,8 +107,9 @@ export class SlotMap {
   }
 
   /**
-   * The one partition that holds every key of [key, end), or undefined when there may be several: all of them begin
-   * with a whole extent, its `/` included. etcd's meaning of an empty `end` (one key) and of `\0` (no end).
+   * The single partition that holds every key of [key, end), or undefined if the range may span several. A range has
+   * one slot if all its keys begin with the same complete extent and its `/`. As in etcd, an empty `end` means one key
+   * and `\0` means no upper bound.
    */
   partitionOfRange(key: Uint8Array, end: Uint8Array): number | undefined {
     if (this.#owner !== undefined) return this.#owner;
@@ -110,11 +117,11 @@ export class SlotMap {
     return slot === undefined ? undefined : this.partitionOfSlot(slot);
   }
 
-  /** The one slot of all keys of [key, end); undefined: there may be several. */
+  /** The slot of all keys in [key, end); undefined if the range may span several slots. */
   slotOfRange(key: Uint8Array, end: Uint8Array): number | undefined {
     if (end.length === 0) return this.slotOf(key);
     const common = commonPrefix(key, end);
-    // A longer rule would cut some of the keys otherwise than the others.
+    // A rule with a longer prefix would give some keys of the range a different extent.
     if (this.#rules.some(({ prefix }) => prefix.length > common.length && startsWith(prefix, common))) return undefined;
     const extent = this.#extent(common);
     return extent.closed ? this.slotOf(common) : undefined;
@@ -126,7 +133,7 @@ export class SlotMap {
 
   #extent(key: Uint8Array): Extent {
     const rule = this.#ruleOf(key);
-    // Without a rule: up to the first `/` that is not at the key's start.
+    // Without a rule, the extent ends at the first `/` that is not the key's first byte.
     let at = rule === undefined ? 1 : rule.prefix.length;
     for (let segments = rule?.segments ?? 1; segments > 0; segments--) {
       const slash = key.indexOf(SLASH, at);
@@ -137,7 +144,7 @@ export class SlotMap {
   }
 }
 
-/** What stands between the first `{` and the next `}`, if that is not empty; else everything. */
+/** The bytes between the first `{` and the next `}` if there are any, and otherwise the whole extent. */
 function routingPart(extent: Uint8Array): Uint8Array {
   const open = extent.indexOf(OPEN);
   if (open < 0) return extent;
@@ -145,15 +152,15 @@ function routingPart(extent: Uint8Array): Uint8Array {
   return close > open + 1 ? extent.subarray(open + 1, close) : extent;
 }
 
-/** What all keys of [key, end) begin with. */
+/** The longest prefix that all keys in [key, end) share. */
 function commonPrefix(key: Uint8Array, end: Uint8Array): Uint8Array {
   for (let length = key.length; length > 0; length--) {
     const prefix = key.subarray(0, length);
-    const behind = prefixEnd(prefix);
+    const upperBound = prefixEnd(prefix);
     const reaches =
       end.length === 1 && end[0] === 0
-        ? behind === undefined
-        : behind === undefined || Buffer.compare(end, behind) <= 0;
+        ? upperBound === undefined
+        : upperBound === undefined || Buffer.compare(end, upperBound) <= 0;
     if (reaches) return prefix;
   }
   return key.subarray(0, 0);
@@ -162,12 +169,12 @@ function commonPrefix(key: Uint8Array, end: Uint8Array): Uint8Array {
 /** Whether a key of [key, rangeEnd) may begin with `prefix`. */
 export function overlaps(prefix: Uint8Array, key: Uint8Array, rangeEnd: Uint8Array): boolean {
   if (rangeEnd.length === 0) return startsWith(key, prefix);
-  const behind = prefixEnd(prefix);
-  if (behind !== undefined && Buffer.compare(key, behind) >= 0) return false;
+  const upperBound = prefixEnd(prefix);
+  if (upperBound !== undefined && Buffer.compare(key, upperBound) >= 0) return false;
   return (rangeEnd.length === 1 && rangeEnd[0] === 0) || Buffer.compare(rangeEnd, prefix) > 0;
 }
 
-/** The first key behind all that begin with `prefix`; undefined: there is none. */
+/** The smallest key greater than all keys that begin with `prefix`; undefined if there is none. */
 export function prefixEnd(prefix: Uint8Array): Buffer | undefined {
   let last = prefix.length - 1;
   while (last >= 0 && prefix[last] === 0xff) last--;

@@ -1,8 +1,8 @@
-// What the generated codecs share. Reading and writing of the wire format is protobufjs's.
+// Runtime support for the generated codecs. protobufjs's Reader and Writer handle the wire format.
 import Long from 'long';
 import protobuf from 'protobufjs/minimal.js';
 
-// protobufjs finds `long` by itself under CommonJS only; 64-bit identifiers need it.
+// protobufjs loads `long` automatically only under CommonJS, and 64-bit IDs need it.
 protobuf.util.Long = Long;
 protobuf.configure();
 
@@ -13,7 +13,7 @@ export type Writer = protobuf.Writer;
 
 export const EMPTY: Uint8Array = Buffer.alloc(0);
 
-/** What a field holds: a scalar, one of an enum's numbers, or a message. */
+/** The type of a field: a scalar, an enum or a message. */
 export type Field =
   | 'bytes'
   | 'string'
@@ -23,10 +23,13 @@ export type Field =
   | Readonly<Record<string, number>>
   | (() => AnyCodec);
 
-/** What is the same for every codec. */
+/** The part of a codec that does not depend on its message type. */
 export interface AnyCodec {
   readonly name: string;
-  /** By name; in brackets: any number of them. Encoders take their word for it, so what may be wrong is checked before. */
+  /**
+   * Field types by name; an array marks a repeated field. Encoders do not check types, so untrusted input must be
+   * validated against this first.
+   */
   readonly fields: Readonly<Record<string, Field | readonly [Field]>>;
 }
 
@@ -54,10 +57,10 @@ function toNumber(v: Wide): number {
   return typeof v === 'number' ? v : v.high * 4294967296 + (v.low >>> 0);
 }
 
-// ---- numbers of 64 bits that stay below 2^53 by contract: a larger one loses its low bits ----
-// protobufjs makes two objects of each. Most are short.
+// ---- 64-bit integers that stay below 2^53 by contract (larger values lose their low bits) ----
+// protobufjs allocates two objects for each 64-bit integer. These functions avoid that for small values.
 
-/** Of at most 28 bits; -1: it is longer, and still to be read. */
+/** Reads a varint of at most 28 bits. Returns -1, without advancing the reader, if it is longer. */
 function readShort(r: Reader): number {
   const { buf, len } = r;
   let value = 0;
@@ -82,16 +85,16 @@ export function readInt64(r: Reader): number {
   return value < 0 ? toNumber(r.int64()) : value;
 }
 
-/** Signed or not. */
+/** Writes an int64 or uint64 field. */
 export function writeNumber(w: Writer, v: number): Writer {
   return v >= 0 && v <= 0xffffffff ? w.uint32(v) : w.int64(v);
 }
 
 // ---- whole messages ----
 
-/** A writer of a longer one is given up. */
+/** The shared writer is discarded after a message larger than this, to release its buffer. */
 const KEPT_BYTES_MAX = 64 * 1024;
-/** Its buffer has grown by now. Undefined while a message is being written. */
+/** A shared writer, reused so that its buffer need not grow again. Undefined while a message is being encoded. */
 let writer: Writer | undefined;
 
 export function encodeMessage<I>(m: I, encodeTo: (m: I, w: Writer) => Writer): Uint8Array {
@@ -121,8 +124,8 @@ export function fromUnsigned(v: bigint): Long {
 }
 
 /**
- * Skips a field of an unknown number. A known number with another wire type than its own, field
- * number 0 and unknown wire types are malformed input.
+ * Skips an unknown field. Throws for malformed input: a known field with the wrong wire type, field number 0, or an
+ * unknown wire type.
  */
 export function skipField(r: Reader, tag: number, known: readonly number[]): void {
   const field = tag >>> 3;

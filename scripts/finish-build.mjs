@@ -1,21 +1,23 @@
-// What the compiler leaves to do: programs are executable, pages have their HTML and CSS beside their scripts, the server is one
-// file, the demo has its geometry library inside, and what the package exports is there for `require`, too.
+// The build steps after tsc: makes the commands executable, copies the pages' HTML and CSS, bundles the server into one
+// file, makes the demo and jepsen-lite self-contained, and adds CommonJS versions of the package's exports.
 import {
   chmodSync,
   copyFileSync,
   cpSync,
   existsSync,
+  mkdirSync,
   readdirSync,
   readFileSync,
   rmSync,
   statSync,
   writeFileSync,
 } from 'node:fs';
-import { join, relative } from 'node:path';
+import { dirname, join, relative, sep } from 'node:path';
 import { rolldown } from 'rolldown';
 
 const { bin, exports } = JSON.parse(readFileSync('package.json', 'utf8'));
-// Node 20 reads ES modules on the threads of libuv's pool, whose number is fixed from then on: src/runtime/real/pool.ts.
+// Node 20 loads ES modules on libuv's thread pool, which fixes the pool's size, so a CommonJS entry point sets the size
+// first. See src/runtime/real/pool.ts.
 const first = `#!/usr/bin/env node\nprocess.env.UV_THREADPOOL_SIZE ??= '16';\nimport('./kvd.js');\n`;
 writeFileSync(join('dist', 'cli', 'kvd.cjs'), first);
 for (const file of [...Object.values(bin), join('dist', 'cli', 'kvd.js')]) if (existsSync(file)) chmodSync(file, 0o755);
@@ -27,12 +29,13 @@ for (const folder of ['ui', join('examples', 'dispatch', 'page')])
 const files = readdirSync(pages).filter((file) => /\.(html|css|js)$/.test(file));
 writeFileSync(join(pages, 'files.json'), JSON.stringify(files));
 
-// Reading six hundred modules would take half of its start. Where it stands files are found as from the module it replaces.
+// Bundle the server, because loading six hundred modules would take half of its startup time. The bundle replaces its
+// entry module, so relative file paths still resolve.
 const server = join('dist', 'cli', 'kvd', 'main.js');
 const bundle = await rolldown({
   input: server,
   platform: 'node',
-  // They load compiled code from their own folders.
+  // These packages load native addons from their own directories.
   external: ['classic-level', 'snappy', /^@node-rs\//],
 });
 await bundle.write({
@@ -44,15 +47,59 @@ await bundle.write({
 });
 await bundle.close();
 
-// `kvctl dispatch demo` works where the package is installed, and the package does not depend on h3-js.
+// Inline h3-js, so that `kvctl dispatch demo` works in an installed package, which does not depend on it.
 const city = join('dist', 'examples', 'dispatch', 'city.js');
 const geometry = await rolldown({ input: city, platform: 'node', external: /^(node:|\.\/)/ });
 await geometry.write({ file: city, format: 'esm' });
 await geometry.close();
 copyFileSync(join('node_modules', 'h3-js', 'NOTICE'), join('dist', 'examples', 'dispatch', 'h3-js.NOTICE'));
 
-// Node 20 can load ES modules by `require` from 20.19 on only. The same modules again, and their declarations: in a folder
-// that says what they are.
+// Inline the demo's fault proxies, which come from jepsen-lite, because the container image has the demo but not jepsen-lite.
+const demo = join('dist', 'examples', 'dispatch');
+for (const file of readdirSync(demo).map((name) => join(demo, name))) {
+  if (!file.endsWith('.js') || !/from '[./]+jepsen-lite\//.test(readFileSync(file, 'utf8'))) continue;
+  const external = (specifier, importer) => importer?.endsWith(file) === true && !specifier.includes('/jepsen-lite/');
+  const inlined = await rolldown({ input: file, platform: 'node', external });
+  await inlined.write({ file, format: 'esm' });
+  await inlined.close();
+}
+
+// The package ships no test directories, but jepsen-lite shares some simulation code with the unit tests. Copy the modules
+// that it imports from such directories into its own, and rewrite the imports.
+const jepsen = join('dist', 'jepsen-lite');
+const isTestDirectory = (name) => name === 'test' || name === 'testing';
+const isTestSupport = (file) => file.split(sep).some(isTestDirectory);
+const RELATIVE_IMPORT = /(?<=(?:from |import\(?\s*)')\.\.?\/[^']+\.js(?=')/g;
+
+/** Where a built module is in the package. */
+function packagedPath(file) {
+  if (!isTestSupport(file)) return file;
+  const names = relative('dist', file).split(sep);
+  return join(jepsen, 'shared', ...names.filter((name) => !isTestDirectory(name)));
+}
+
+// Iteration over a Set also visits the entries that are added meanwhile.
+const jepsenModules = new Set(
+  readdirSync(jepsen, { recursive: true })
+    .map((name) => join(jepsen, name))
+    .filter((file) => file.endsWith('.js') && !isTestSupport(file) && !file.startsWith(join(jepsen, 'shared', sep))),
+);
+for (const file of jepsenModules) {
+  const packaged = packagedPath(file);
+  const text = readFileSync(file, 'utf8').replace(RELATIVE_IMPORT, (specifier) => {
+    const imported = join(dirname(file), specifier);
+    if (packaged === file && !isTestSupport(imported)) return specifier;
+    // Mutants quote import statements, whose paths are not relative to the quoting module.
+    if (!existsSync(imported)) return specifier;
+    if (isTestSupport(imported)) jepsenModules.add(imported);
+    return `./${relative(dirname(packaged), packagedPath(imported)).replaceAll(sep, '/')}`;
+  });
+  mkdirSync(dirname(packaged), { recursive: true });
+  writeFileSync(packaged, packaged === file ? text : text.replace(/^\/\/# sourceMappingURL=.*$/m, ''));
+}
+
+// Node 20 can `require` ES modules only from 20.19 on. So the exports and their declarations are also built as
+// CommonJS, in a directory whose package.json declares that.
 const commonjs = join('dist', 'cjs');
 rmSync(commonjs, { recursive: true, force: true });
 const entries = Object.values(exports).flatMap((entry) => entry.import?.default ?? []);

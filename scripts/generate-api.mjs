@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Extractor, ExtractorConfig } from '@microsoft/api-extractor';
 
-/** Everything that the package exports, in the order in which it is read. */
+/** Every export of the client library, by section and in page order. */
 const SECTIONS = {
   'The client': [
     'Client Keys ConnectionOptions TlsOptions Credentials',
@@ -22,10 +22,10 @@ const SECTIONS = {
   ],
   'Leases and sessions': ['Leases Session'],
   'Locks and elections': ['Locks LockOptions WaitOptions HeldLock Semaphores Elections Leadership Held Fence'],
-  'Members and upkeep': ['Cluster Maintenance'],
+  'Members and maintenance': ['Cluster Maintenance'],
   'Users and roles': ['Users Roles PermissionKind KeysOfPermission Permission'],
   Errors: ['RpcError Code'],
-  'The outside world': [
+  'Custom transports and timers': [
     'ClientEnvironment ClientTimer Channel ChannelSettings',
     'ChannelStream ChannelStreamHandlers CancellableCall CallMetadata',
   ],
@@ -33,7 +33,7 @@ const SECTIONS = {
 
 const root = join(dirname(fileURLToPath(import.meta.url)), '..');
 
-/** What the package exports, as its declarations say it. */
+/** Reads the exported declarations with API Extractor. */
 function readModel() {
   const folder = mkdtempSync(join(tmpdir(), 'hexkeep-api-'));
   const apiJsonFilePath = join(folder, 'api.json');
@@ -61,7 +61,7 @@ function readModel() {
   }
 }
 
-/** Two names that are the same in different files get numbers. */
+/** Strips the numeric suffix that disambiguates equal names from different files. */
 const nameOf = ({ name }) => name.replace(/_\d+$/, '');
 const indent = (text) => text.replace(/^(?=.)/gm, '  ');
 const declared = ({ excerptTokens }) =>
@@ -72,7 +72,7 @@ const declared = ({ excerptTokens }) =>
     .replace(/^( {4})+/gm, (spaces) => spaces.slice(spaces.length / 2))
     .trim();
 
-/** A comment that the library's author did not write says nothing. */
+/** Returns the item's doc comment, omitting the one that API Extractor generates for constructors. */
 function commentOf({ docComment = '' }) {
   const text = docComment.trim();
   return text === '' || text.includes('Constructs a new instance of the')
@@ -80,11 +80,15 @@ function commentOf({ docComment = '' }) {
     : `${text.replace(/^\/\*\*\n \* ([^\n]*)\n \*\/$/, '/** $1 */')}\n`;
 }
 
-function memberLines(member) {
+/** Classes whose constructor has a comment but takes types that are not exported. */
+const INTERNAL_CONSTRUCTORS = new Set(['Session']);
+
+function memberLines(member, owner) {
   const comment = commentOf(member);
-  // What is made by others only: how is nobody's business.
-  if (member.kind === 'Constructor' && comment === '') return [];
-  // Its further lines stand as far in as it does itself.
+  // Omit protected members and the constructors of classes that only the library instantiates.
+  if (member.isProtected) return [];
+  if (member.kind === 'Constructor' && (comment === '' || INTERNAL_CONSTRUCTORS.has(nameOf(owner)))) return [];
+  // Dedent continuation lines; the caller indents the whole member.
   return [`${comment}${declared(member).replace(/^ {2}/gm, '')}`];
 }
 
@@ -92,19 +96,19 @@ function itemLines(item) {
   const comment = commentOf(item);
   if (item.kind === 'Variable') return `${comment}const ${declared(item)};`;
   if (item.members === undefined) return `${comment}${declared(item)}`;
-  const members = item.members.flatMap(memberLines);
+  const members = item.members.flatMap((member) => memberLines(member, item));
   return `${comment}${declared(item)} {\n${indent(members.join('\n'))}\n}`;
 }
 
 const model = readModel();
 const names = new Set(Object.values(SECTIONS).flatMap((lines) => lines.join(' ').split(' ')));
 const missing = model.map(nameOf).filter((name) => !names.has(name));
-if (missing.length > 0) throw new Error(`name the section of ${missing.join(', ')} in scripts/generate-api.mjs`);
+if (missing.length > 0) throw new Error(`add ${missing.join(', ')} to SECTIONS in scripts/generate-api.mjs`);
 
 function describe(name) {
   const items = model.filter((item) => nameOf(item) === name);
   if (items.length === 0) throw new Error(`scripts/generate-api.mjs names ${name}, which is not exported`);
-  // A message's type, and what reads and writes it: the latter is no part of the interface.
+  // A protobuf message has a type and a codec of the same name. Only the type is part of the public API.
   const shown = items.some(({ kind }) => kind === 'Interface')
     ? items.filter(({ kind }) => kind !== 'Variable')
     : items;
@@ -116,9 +120,9 @@ const sections = Object.entries(SECTIONS).map(
 );
 const text = `<!-- Written by scripts/generate-api.mjs from the declarations of src/client: change the comments there. -->
 
-# The client library, declaration by declaration
+# Client library reference
 
-How to use it, with examples: [the guide](../guide/client.md).
+For an introduction with examples, see [the guide](../guide/client.md).
 
 ${sections.join('\n')}`;
 

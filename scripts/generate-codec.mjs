@@ -160,7 +160,7 @@ function readValue(d) {
   }
 }
 
-/** What `Codec.fields` says of a field. */
+/** Source text of a field's entry in `Codec.fields`. */
 function fieldOf(d) {
   const isNumber = ['int64', 'uint64', 'int32', 'uint32'].includes(d.kind);
   const one =
@@ -182,7 +182,7 @@ function emitMessage(pkg, type) {
     out.push(`  ${d.prop}: ${t};`);
   }
   out.push('}\n');
-  out.push(`/** ${type.name} as callers write it: whatever is left out is zero. */`);
+  out.push(`/** ${type.name} as input to the encoder: omitted fields have their zero value. */`);
   out.push(`export interface ${type.name}Init {`);
   for (const d of ds) {
     const base = d.kind === 'message' ? `${d.ts}Init` : d.ts;
@@ -349,7 +349,7 @@ const check = process.argv.includes('--check');
 for (const [path, text] of outputs) {
   if (check) {
     if (readFileSync(path, 'utf8') !== text) {
-      console.error(`${path} is not what its .proto says: run npm run generate`);
+      console.error(`${path} is out of date: run npm run generate`);
       process.exitCode = 1;
     }
   } else writeFileSync(path, text);

@@ -32,7 +32,7 @@ const REPEATED = 3;
 const ENUM = 14;
 const MESSAGE = 11;
 
-/** Full name of every type, to tell messages from enums. */
+/** Maps the full name of every type to MESSAGE or ENUM. */
 const kinds = new Map();
 const parsed = FILES.map((file) => {
   const text = readFileSync(join(proto, `${file}.proto`), 'utf8');
@@ -49,7 +49,7 @@ const parsed = FILES.map((file) => {
   return { file, pkg, ns, imports: imports ?? [] };
 });
 
-/** The innermost scope that knows the name, as protobuf resolves names. */
+/** Resolves a type name as protobuf does, from the innermost scope outwards. */
 function resolve(scope, name) {
   for (let at = scope; ; at = at.slice(0, at.lastIndexOf('.'))) {
     const full = at === '' ? name : `${at}.${name}`;
@@ -141,7 +141,7 @@ const lines = [
   '  readonly name: string;',
   '  readonly dependencies: readonly string[];',
   '  readonly services: readonly string[];',
-  '  /** Full names of what the file declares. */',
+  '  /** Full names of the types, services and methods that the file declares. */',
   '  readonly symbols: readonly string[];',
   '  /** google.protobuf.FileDescriptorProto, encoded, in base64. */',
   '  readonly encoded: string;',
@@ -168,7 +168,7 @@ const path = join(proto, 'gen', 'descriptors.ts');
 const text = lines.join('\n');
 if (process.argv.includes('--check')) {
   if (readFileSync(path, 'utf8') !== text) {
-    console.error(`${path} is not what proto/*.proto say: run npm run generate`);
+    console.error(`${path} is out of date: run npm run generate`);
     process.exitCode = 1;
   }
 } else writeFileSync(path, text);

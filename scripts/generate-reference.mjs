@@ -10,15 +10,15 @@ const { ALIASES, envName, FLAGS, GROUPS: FLAG_GROUPS } = await built('kvd/flags.
 const { COMMANDS, GROUPS, REFUSED } = await built('kvctl/commands.js');
 const { GLOBAL_FLAGS } = await built('kvctl/flag.js');
 
-/** What the codes of cli/kvctl/exit.ts mean. */
+/** Descriptions of the exit codes in cli/kvctl/exit.ts. */
 const EXIT_CODES = {
-  0: 'done',
-  1: 'failed',
-  2: 'a login was refused, or `lease timetolive`, `list` or `keep-alive --once` failed',
-  3: 'wrong input (`txn`, `watch`)',
-  4: 'a value that is not supported',
-  5: '`watch` or `snapshot save` was broken off',
-  128: 'wrong arguments',
+  0: 'success',
+  1: 'failure',
+  2: 'authentication failed, or `lease timetolive`, `list` or `keep-alive --once` failed',
+  3: 'invalid input (`txn`, `watch`)',
+  4: 'unsupported value',
+  5: '`watch` or `snapshot save` was interrupted',
+  128: 'invalid arguments',
 };
 
 const cell = (text) => text.replaceAll('|', '\\|');
@@ -30,7 +30,7 @@ const notice = (from) => `<!-- Written by scripts/generate-reference.mjs from ${
 function flagsOfGroup(group) {
   const flags = FLAGS.filter((flag) => flag.group === group);
   const refused = flags.every((flag) => flag.effect === 'refused');
-  const head = refused ? ['flag', 'why, and what to do'] : ['flag', 'type', 'default', 'meaning'];
+  const head = refused ? ['flag', 'reason and alternative'] : ['flag', 'type', 'default', 'meaning'];
   const rows = flags.map((flag) =>
     refused
       ? [code(`--${flag.name}`), cell(flag.reason ?? flag.help)]
@@ -39,33 +39,33 @@ function flagsOfGroup(group) {
   return `## ${group}\n\n${table(head, rows)}\n`;
 }
 
-const isGrownUp = ([alias, name]) => alias === `experimental-${name}`;
-const grownUp = Object.entries(ALIASES)
-  .filter(isGrownUp)
+const isGraduated = ([alias, name]) => alias === `experimental-${name}`;
+const graduated = Object.entries(ALIASES)
+  .filter(isGraduated)
   .map(([, name]) => `\`${name}\``);
 const aliases = [
   ...Object.entries(ALIASES)
-    .filter((entry) => !isGrownUp(entry))
+    .filter((entry) => !isGraduated(entry))
     .map(([alias, name]) => `\`--${alias}\` is \`--${name}\`.`),
-  `\`--experimental-NAME\` is \`--NAME\` for ${grownUp.join(', ')}.`,
+  `\`--experimental-NAME\` is \`--NAME\` for ${graduated.join(', ')}.`,
 ];
 
 const kvd = `${notice('cli/kvd/flags.ts')}
 # kvd
 
-\`kvd [flags]\` starts a server. It takes etcd's flags, so that a command line for etcd works with the word
-changed. Write \`--flag=value\`, \`--flag value\` or \`-flag value\`; a switch without a value is true.
+\`kvd [flags]\` starts a server. It takes etcd's flags, so an etcd command line works with only the program name
+changed. Write \`--flag=value\`, \`--flag value\` or \`-flag value\`; a boolean flag without a value is true.
 
 Each flag has an environment variable, \`ETCD_\` and its name in capitals: \`${envName('data-dir')}\` for
-\`--data-dir\`. The command line wins. \`--config-file FILE\` reads a YAML file whose keys are the names of flags (and etcd's
+\`--data-dir\`. A flag overrides its variable. \`--config-file FILE\` reads a YAML file whose keys are the names of flags (and etcd's
 sections \`client-transport-security\`, \`peer-transport-security\` and \`socket-options\`), in UTF-8 or UTF-16; all other flags and variables
 are ignored then.
-An unknown flag or key stops the start and is named, an unknown variable is logged.
-${aliases.length === 0 ? '' : `\nOther names: ${aliases.join(' ')}\n`}
+An unknown flag or key is a startup error; an unknown variable is only logged.
+${aliases.length === 0 ? '' : `\nAliases: ${aliases.join(' ')}\n`}
 A duration is a number with a unit: \`100ms\`, \`5s\`, \`1m30s\`, \`2h\`.
 
-Exit codes: 0 after a clean stop (SIGTERM or SIGINT; a second one ends at once with 1), 1 for a wrong configuration
-and whatever else stopped the server, with one line on stderr that says what and what to do. Logs are JSON lines, or text with \`--log-format=console\`.
+Exit codes: 0 after a clean stop (SIGTERM or SIGINT; a second signal exits immediately with 1), and 1 for an invalid configuration
+or any other fatal error, with one line on stderr that gives the cause and the fix. Logs are JSON lines, or text with \`--log-format=console\`.
 
 ${FLAG_GROUPS.map(flagsOfGroup).join('\n')}`;
 
@@ -87,10 +87,10 @@ function command(spec) {
 const kvctl = `${notice('cli/kvctl/commands.ts')}
 # kvctl
 
-\`kvctl\` takes etcdctl's commands and flags, writes its output formats, and ends with its exit codes; it works with
-etcd, too. Flags may stand anywhere; \`--\` ends them. Each global flag has an environment variable: \`KVCTL_ENDPOINTS\`
+\`kvctl\` takes etcdctl's commands and flags, writes its output formats, and uses its exit codes; it works with
+etcd, too. Flags may appear anywhere; \`--\` ends them. Each global flag has an environment variable: \`KVCTL_ENDPOINTS\`
 or else \`ETCDCTL_ENDPOINTS\` for \`--endpoints\`; giving both a variable and its flag is an error, as with etcdctl.
-\`certs\` (see [Security](../guide/security.md)), \`cluster\` and \`dispatch\` work on this machine and take no global flags.
+\`certs\` (see [Security](../guide/security.md)), \`cluster\` and \`dispatch\` run locally and take no global flags.
 
 On a terminal, control characters appear as \`\\uXXXX\` and bytes that are not UTF-8 as \`\\xXX\`; values keep their line
 breaks and tabs. A pipe or file receives keys and values unchanged.
@@ -110,10 +110,10 @@ ${table(['flag', 'default', 'meaning'], GLOBAL_FLAGS.map(flagRow))}
 ## Commands
 
 ${COMMANDS.map(command).join('\n')}
-## Commands of etcdctl that are refused
+## Unsupported etcdctl commands
 
 ${table(
-  ['command', 'why, and what to do'],
+  ['command', 'reason and alternative'],
   Object.entries(REFUSED).map(([path, why]) => [code(path), cell(why)]),
 )}
 `;

@@ -1,7 +1,7 @@
-// Builds a checkout when it is installed, or when another project installs the package from git. Without the development
-// dependencies (`npm ci --omit=dev`) there is no compiler, and what was built before stays.
+// Builds the package after `npm ci` in a checkout, or when another project installs it from git. Without the
+// development dependencies (`npm ci --omit=dev`) there is no compiler, so any existing build is kept.
 //
-// It is npm's `postprepare`, for a script named `prepare` stays in the package, and npm warns everybody who installs that.
+// This runs as `postprepare` because npm warns users who install a package that has a `prepare` script.
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,6 +11,6 @@ if (existsSync(join('node_modules', 'typescript'))) {
   process.exitCode = status ?? 1;
 } else if (!existsSync('dist')) {
   process.stdout.write(
-    'hexkeep: not built, for the compiler is a development dependency: "npm ci" installs it and builds\n',
+    'hexkeep: not built, because the compiler is a development dependency: "npm ci" installs it and builds\n',
   );
 }

@@ -1,12 +1,13 @@
-// The programs that tests compare with, or put faults on the network with: installs what is missing where that can be done, and
-// finds the tests that have to do without. A test file names what it needs in a line `// Needs: etcd, etcdctl`.
+// Manages the external programs that tests need, such as etcd and nft: installs missing ones where possible, and finds
+// the test files that cannot run without them. A test file declares its needs in a line such as `// Needs: etcd,
+// etcdctl`.
 import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 
 const FOLDERS = ['src', 'proto', 'cli', 'examples', 'bench', 'jepsen-lite', 'test'];
 
-/** By program: the Debian package that brings it. */
+/** The Debian package of each program. */
 const PACKAGES = {
   etcd: 'etcd-server',
   etcdctl: 'etcd-client',
@@ -21,14 +22,14 @@ const PACKAGES = {
 const has = (program, path) => path.split(delimiter).some((folder) => existsSync(join(folder, program)));
 const works = (command, ...args) => spawnSync(command, args, { stdio: 'ignore' }).status === 0;
 
-/** How to run apt-get as root, without asking anybody; undefined where that can not be done. */
+/** The command that runs apt-get as root without prompting; undefined if that is not possible. */
 function aptGet(path) {
   if (!has('apt-get', path)) return undefined;
   if (process.getuid?.() === 0) return ['env', 'DEBIAN_FRONTEND=noninteractive', 'apt-get'];
   return works('sudo', '-n', 'true') ? ['sudo', '-n', 'env', 'DEBIAN_FRONTEND=noninteractive', 'apt-get'] : undefined;
 }
 
-/** `missing`: programs that are still not there; `canInstall`: they could have been. */
+/** Installs missing programs. Returns those that are still `missing`, and whether apt-get was usable (`canInstall`). */
 export function preparePrograms(path, programs = Object.keys(PACKAGES)) {
   const missing = () => programs.filter((program) => !has(program, path));
   const before = missing();

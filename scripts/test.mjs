@@ -1,12 +1,13 @@
-// The whole test run: static checks, build, then every test. Ends with the line `N passed, N failed`
-// and fails when anything failed. Arguments go to vitest (a file, `-t name`).
+// `npm test`: static checks, the build, then all tests. The last line is `N passed, N failed`, and the exit code is 1
+// if anything failed. Arguments are passed to vitest (a file, `-t name`).
 //
-// Programs that tests need are installed first. Where that can not be done those tests are skipped and named, and the last line
-// goes on with `, N skipped`. With CI set, a skipped test is a failed one if its program could have been installed.
+// Programs that tests need are installed first. If that is not possible, the affected tests are skipped and listed, and
+// the last line ends with `, N skipped`. With CI set, skipping is a failure if apt-get was available to install the
+// program.
 //
-// With --procedures as the first argument it builds and runs the procedure suite (test/procedures) instead.
+// With --procedures as the first argument, it builds and runs the procedure suite (test/procedures) instead.
 //
-// HEXKEEP_ALSO_NODE=24 runs the demo under that version of Node, too.
+// HEXKEEP_ALSO_NODE=24 also runs the demo under that version of Node.
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, existsSync, mkdirSync, mkdtempSync, openSync, readdirSync, readFileSync, rmSync } from 'node:fs';
@@ -21,10 +22,10 @@ const vitestArgs = isProcedures
 
 const bin = (name) => join('node_modules', '.bin', name);
 const folder = mkdtempSync(join(tmpdir(), 'hexkeep-test-'));
-/** Temporary files of the tests: a folder of this run alone, so that what stays behind is seen. */
+/** TMPDIR of the tests. It is private to this run, so that leaked files can be detected. */
 const temporary = join(folder, 'tmp');
 mkdirSync(temporary);
-/** Debian keeps some programs where only root looks. */
+/** Debian installs some programs in directories that are only on root's PATH. */
 const PATH = [process.env.PATH, '/usr/sbin', '/sbin'].join(delimiter);
 const env = { ...process.env, PATH, TMPDIR: temporary };
 
@@ -47,7 +48,10 @@ function check(name, command, args) {
   return record(name, status === 0 ? undefined : (error?.message ?? signal ?? `exit code ${status}`));
 }
 
-/** Begins a check that mostly waits: others go on beside it. The function that it returns shows what it wrote, and records it. */
+/**
+ * Starts a mostly idle check in the background. The returned function waits for it, prints its output and records the
+ * result.
+ */
 function begin(name, command, args) {
   const log = join(folder, 'beside.log');
   const file = openSync(log, 'w');
@@ -64,7 +68,7 @@ function begin(name, command, args) {
   };
 }
 
-/** Those tests of some files that were asked for; they do not run. */
+/** Lists the selected tests in `files` without running them. */
 function testsOf(files) {
   const list = join(folder, 'tests.json');
   spawnSync(bin('vitest'), ['list', `--json=${list}`, ...vitestArgs], { stdio: 'ignore', env });
@@ -74,7 +78,7 @@ function testsOf(files) {
     .filter(({ file }) => files.includes(file));
 }
 
-/** Tells what can not run here, and how it could. Returns the files to leave out. */
+/** Prints the tests that must be skipped and how to install their programs. Returns the files to exclude. */
 function skipTests({ missing, canInstall }) {
   const files = filesThatNeed(missing);
   if (files.length === 0) return [];
@@ -82,7 +86,7 @@ function skipTests({ missing, canInstall }) {
   if (tests.length === 0) return [];
   skipped = tests.length;
   const remedy = `apt-get install ${packagesOf(missing).join(' ')}`;
-  process.stdout.write(`\n== skipped, for ${missing.join(', ')} can not be found here; to have them: ${remedy}\n`);
+  process.stdout.write(`\n== skipped because ${missing.join(', ')} cannot be found; install with: ${remedy}\n`);
   for (const { file, name } of tests) process.stdout.write(`${file}: ${name}\n`);
   if (process.env.CI && canInstall) record('no test is skipped', `${missing.join(', ')} could not be installed`);
   return files;
@@ -107,14 +111,14 @@ function runTests(without) {
         record(file.name, file.message || 'failed outside of its tests');
     if ((isProcedures ? numPassedTests + numFailedTests : numTotalTests) === 0 && skipped === 0)
       record('tests', 'there were none');
-    // A run that dies after its tests (an unhandled rejection, say) is a failure of its own.
+    // If vitest fails although no test did (for example on an unhandled rejection), count that as a failure.
     else if (status !== 0 && failed === 0) record('tests', `exit code ${status}`);
   } catch (error) {
     record('tests', `no results: ${error.message}`);
   }
 }
 
-/** Processes that mention the temporary folder in their command line (where there is a /proc). */
+/** Finds processes whose command line mentions the temporary folder. Throws if there is no /proc. */
 function leftProcesses() {
   const found = [];
   for (const pid of readdirSync('/proc').filter((name) => /^\d+$/.test(name) && Number(name) !== process.pid)) {
@@ -122,7 +126,7 @@ function leftProcesses() {
       const line = readFileSync(`/proc/${pid}/cmdline`, 'utf8').replaceAll('\0', ' ');
       if (line.includes(temporary)) found.push({ pid: Number(pid), line });
     } catch {
-      // It has just ended.
+      // The process exited meanwhile.
     }
   }
   return found;
@@ -130,16 +134,16 @@ function leftProcesses() {
 
 function checkLeftovers() {
   process.stdout.write('\n== nothing is left behind\n');
-  // Node's and npm's own caches are not the tests'.
+  // Ignore the caches of Node and npm.
   const files = readdirSync(temporary).filter((name) => !/^(node-compile-cache|v8-compile-cache|npm-|\.)/.test(name));
-  record('no temporary file stays', files.length === 0 ? undefined : files.join(', '));
+  record('no temporary file is left', files.length === 0 ? undefined : files.join(', '));
   let processes = [];
   try {
     processes = leftProcesses();
   } catch {
     process.stdout.write('processes are not checked: there is no /proc here\n');
   }
-  record('no process stays', processes.length === 0 ? undefined : processes.map((p) => p.line).join('\n'));
+  record('no process is left', processes.length === 0 ? undefined : processes.map((p) => p.line).join('\n'));
   for (const { pid } of processes) process.kill(pid, 'SIGKILL');
 }
 
@@ -153,7 +157,7 @@ const built =
   check('build', bin('tsc'), ['-p', 'tsconfig.build.json']) &&
   check('build of the dashboard', bin('tsc'), ['-p', 'ui']) &&
   check("build of the demo's map", bin('tsc'), ['-p', 'examples/dispatch/page']) &&
-  check('end of the build', process.execPath, ['scripts/finish-build.mjs']);
+  check('final build steps', process.execPath, ['scripts/finish-build.mjs']);
 if (built && isProcedures) {
   runTests([]);
   checkLeftovers();

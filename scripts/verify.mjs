@@ -1,44 +1,39 @@
-// The long verification: many seeds of simulation, hours of real faults, every planted bug, and what the simulation
-// reaches of the code. Writes docs/verification.md (and docs/mutants.md).
+// The long verification: many simulated seeds, hours of real faults, every mutant, and the simulation's line coverage.
+// Prints a summary of the run and saves it as .verify/summary.md. The `mutants` part also writes docs/mutants.md.
 //
-//   npm run verify                                  everything, some hours on two cores
-//   npm run verify -- --seeds=500 --minutes=5       shorter
-//   npm run verify -- --only=sim4,real8             some parts, see below; --only=page makes the page alone
+//   npm run verify                                  everything; takes hours on two cores
+//   npm run verify -- --seeds=500 --minutes=5       a shorter run
+//   npm run verify -- --only=sim4,real8             selected parts (see `parts` below)
 //   npm run verify -- --only=sim4 --first=2001 --seeds=1000
-//                                                   the seeds from 2001 on: what ran before still counts
+//                                                   seeds 2001 to 3000
 //   npm run verify -- --only=sim4 --safety=3        seconds of faults in each seed (default: the seed picks 4 to 9)
-//   npm run verify -- --only=operations --seeds=2000
-//   npm run verify -- --only=realOperations --minutes=30
-//                                                   emptied disks, chains of replacements, concurrent maintenance, and
-//                                                   replica moves during key moves
+//   npm run verify -- --only=page                   print the summary of the previous run
 //
-// Parts that run seeds note every piece as soon as it is done, with the version of the source, in
-// docs/verification.jsonl. So they can be ended at any time, and go on with --first where they were.
+// The summary is saved after every batch of seeds, so an interrupted run keeps its results. Continue it with --first.
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { page } from './verification-page.mjs';
-import { readPieces, sourceVersion, withPiece, writePieces } from './verification-pieces.mjs';
+import { summary } from './verify-summary.mjs';
 
 const COMMAND = join('dist', 'jepsen-lite', 'main.js');
 const FOLDER = '.verify';
-const PIECES = join('docs', 'verification.jsonl');
-const PIECE_SEEDS = 500;
+const SUMMARY = join(FOLDER, 'summary.md');
+const BATCH_SEEDS = 500;
 const ROUND_SECONDS = 90;
 const COVERAGE_SEEDS = 300;
-/** Members and replicas are on the move all the time, while leaders are lost. */
+/** Faults that keep changing membership and moving replicas while leaders fail. */
 const MOVES = [
   ...['replaceMember', 'extraMember', 'loseMember', 'refactor', 'moveReplica'],
   ...['crashLeader', 'isolateLeader', 'freeze', 'majorityRing'],
 ];
-/** Keys move between partitions, while what takes part in that is lost. */
+/** Faults that move keys between partitions while the nodes involved fail. */
 const KEY_MOVES = [
   'moveSlots,reroute,settle,crash,crashLeader,crashSome,crashBetweenWrites,isolate,isolateLeader,halves,delay,reset',
   'freeze,slowDisk,moveReplica,replaceMember,compact,lateOutcomes,clientsCut',
 ].join(',');
 const REAL_KEY_MOVES = 'moveSlots,reroute,kill,killLeader,pause,isolate,isolateLeader,clientsCut,slowDisk,moveReplica';
 const REAL_GENERAL = 'kill,killLeader,pause,isolateLeader';
-/** Consecutive rounds take these clusters in turn. */
+/** Consecutive rounds cycle through these cluster configurations. */
 const REAL_OPERATIONS = [
   ['--partitions', '4', '--grows', '--faults', `emptyDisk,replaceChain,maintain,${REAL_GENERAL}`],
   ['--partitions', '4', '--nodes', '5', '--faults', `moveBoth,emptyDisk,maintain,${REAL_GENERAL}`],
@@ -61,7 +56,7 @@ function refuse(why) {
 for (const argument of process.argv.slice(2)) {
   const [, name, value] = /^--(\w+)=(.+)$/.exec(argument) ?? [];
   if (!(name in options))
-    refuse(`what is "${argument}"? There are --seeds=N --first=N --minutes=N --safety=N --only=LIST`);
+    refuse(`unknown argument "${argument}"; the options are --seeds=N --first=N --minutes=N --safety=N --only=LIST`);
   if (name !== 'only' && !/^[1-9]\d*$/.test(value)) refuse(`--${name} needs a whole number of at least 1`);
   options[name] = value;
 }
@@ -69,12 +64,15 @@ const [first, seeds] = [Number(options.first), Number(options.seeds)];
 
 const safety = options.safety === '' ? [] : ['--safety', options.safety];
 
-/** What is built now: the source may be changed while it runs. */
-const source = sourceVersion();
 mkdirSync(FOLDER, { recursive: true });
 let failed = false;
+/** The results so far, by part. */
+const batches = new Map();
+/** Paragraphs that follow the summary's table. */
+const notes = [`Command: \`${['npm run verify --', ...process.argv.slice(2)].join(' ')}\``];
+const saveSummary = () => writeFileSync(SUMMARY, summary(batches, notes));
 
-/** Runs a command and returns what it printed; its progress is shown. */
+/** Runs a command and returns its stdout. Its progress on stderr is passed through. */
 function run(command, args) {
   process.stdout.write(`\n== ${[command, ...args].join(' ')}\n`);
   const { status, signal, stdout, error } = spawnSync(command, args, {
@@ -84,37 +82,37 @@ function run(command, args) {
   });
   if (error !== undefined) throw error;
   process.stdout.write(stdout);
-  if (signal !== null) throw new Error(`it was ended by ${signal}: what is done counts, go on with --first`);
-  if (status === 2) throw new Error('it could not run');
+  if (signal !== null) throw new Error(`the command was killed by ${signal}; continue with --first`);
+  if (status === 2) throw new Error('the command could not run');
   if (status !== 0) failed = true;
   return stdout;
 }
 
-/** Runs a command for some seeds, and notes what it did. */
-function piece(part, from, count, args) {
+/** Runs jepsen-lite for `count` seeds and adds the result to the summary. */
+function runBatch(part, count, args) {
   const line = run(process.execPath, [COMMAND, ...args, '--json'])
     .trim()
     .split('\n')
     .at(-1);
-  const { seeds: ran, failed: bad, simulatedMs, cpuMs, minutes, operations, faults } = JSON.parse(line);
-  if (ran !== count) throw new Error(`${ran} of ${count} seeds ran`);
-  const totals = { seeds: ran, failed: bad, simulatedMs, cpuMs, minutes, operations, faults };
-  writePieces(PIECES, withPiece(readPieces(PIECES), { part, source, first: from, ...totals }));
+  const result = JSON.parse(line);
+  if (result.seeds !== count) throw new Error(`only ${result.seeds} of ${count} seeds ran`);
+  batches.set(part, [...(batches.get(part) ?? []), result]);
+  saveSummary();
 }
 
 function simulate(part, args) {
-  for (let from = first; from < first + seeds; from += PIECE_SEEDS) {
-    const count = Math.min(PIECE_SEEDS, first + seeds - from);
-    piece(part, from, count, ['sim', '--first', String(from), '--seeds', String(count), ...args]);
+  for (let from = first; from < first + seeds; from += BATCH_SEEDS) {
+    const count = Math.min(BATCH_SEEDS, first + seeds - from);
+    runBatch(part, count, ['sim', '--first', String(from), '--seeds', String(count), ...args]);
   }
 }
 
-/** Each round is a cluster of its own, and a piece of its own. The rounds take the `variants` of arguments in turn. */
+/** Runs rounds with real processes, each on a new cluster. The rounds cycle through the argument lists in `variants`. */
 function real(part, ...variants) {
   const rounds = Math.max(1, Math.ceil((Number(options.minutes) * 60) / ROUND_SECONDS));
   for (let seed = first; seed < first + rounds; seed++) {
     const args = variants[seed % variants.length];
-    piece(part, seed, 1, ['run', '--seed', String(seed), '--seconds', String(ROUND_SECONDS), ...args]);
+    runBatch(part, 1, ['run', '--seed', String(seed), '--seconds', String(ROUND_SECONDS), ...args]);
   }
 }
 
@@ -137,8 +135,11 @@ const parts = {
     const c8 = ['--temp-directory', join(folder, 'raw'), '--reports-dir', folder, '--reporter', 'json-summary'];
     const sim = [process.execPath, COMMAND, 'sim', '--seeds', String(COVERAGE_SEEDS)];
     run(join('node_modules', '.bin', 'c8'), [...c8, '--include', 'dist/src/**', '--include', 'src/**', ...sim]);
+    const { covered, total } = JSON.parse(readFileSync(join(folder, 'coverage-summary.json'), 'utf8')).total.lines;
+    const percent = ((100 * covered) / total).toFixed(0);
+    notes.push(`The simulation executes ${percent} % of the lines of \`src/\` (${COVERAGE_SEEDS} seeds).`);
   },
-  page() {}, // Only the page, from what is kept.
+  page() {}, // Runs nothing: by itself, it prints the previous summary.
 };
 
 const chosen = options.only.split(',');
@@ -151,10 +152,9 @@ try {
   failed = true;
 }
 
-const summary = join(FOLDER, 'coverage', 'coverage-summary.json');
-const coverage = existsSync(summary) ? JSON.parse(readFileSync(summary, 'utf8')) : undefined;
-const file = join('docs', 'verification.md');
-const before = existsSync(file) ? readFileSync(file, 'utf8') : '';
-writeFileSync(file, page({ pieces: readPieces(PIECES), coverage, coverageSeeds: COVERAGE_SEEDS, before }));
-process.stdout.write(`\nwritten: ${file}${failed ? '; something went wrong or was found, see above' : ''}\n`);
+if (options.only !== 'page') {
+  notes.push(failed ? 'Failed: an anomaly was found or a part could not run. See the output of the run.' : 'Passed.');
+  saveSummary();
+} else if (!existsSync(SUMMARY)) refuse('there is no previous run to show');
+process.stdout.write(`\n== ${SUMMARY}\n${readFileSync(SUMMARY, 'utf8')}`);
 process.exit(failed ? 1 : 0);

@@ -1,4 +1,5 @@
-// The member that served this page, by its JSON gateway. Bytes are base64 there, 64-bit integers strings.
+// Client for the JSON gateway of the member that served this page. The gateway encodes bytes as base64 and 64-bit
+// integers as strings.
 
 export interface Header {
   readonly revision?: string;
@@ -31,7 +32,7 @@ export interface RingPartition {
   readonly position?: number;
   readonly leader_member_id?: string | undefined;
   readonly voters?: readonly string[] | undefined;
-  /** Undefined: it owns no keys. */
+  /** Number of slots; undefined if the partition owns none. */
   readonly slots?: number | undefined;
 }
 
@@ -42,7 +43,7 @@ export interface Ring {
   readonly partitions?: readonly RingPartition[];
 }
 
-/** Of the change that is under way: how many keys have moved. */
+/** Whether a routing change is in progress, and how many keys it has moved. */
 export interface Routing {
   readonly pending?: boolean;
   readonly keys_moved?: string;
@@ -69,20 +70,20 @@ export function textOf(base64 = ''): string {
   return decoder.decode(Uint8Array.from(atob(base64), (char) => char.charCodeAt(0)));
 }
 
-/** All keys that begin with `prefix`. */
+/** The range of all keys that begin with `prefix`. */
 export function below(prefix: string): { key: string; range_end: string } {
-  // From the first key on, without an end.
+  // In etcd's API, the range from `\0` to `\0` means all keys.
   if (prefix === '') return { key: toBase64('\0'), range_end: toBase64('\0') };
   const bytes = encoder.encode(prefix);
   const last = bytes.length - 1;
-  // Text in UTF-8 never ends with 0xff.
+  // Incrementing cannot overflow, because UTF-8 never contains 0xff.
   bytes[last] = (bytes[last] as number) + 1;
   return { key: toBase64(prefix), range_end: btoa(String.fromCharCode(...bytes)) };
 }
 
 const TOKEN = 'token';
 
-/** Undefined: nobody in particular looks. */
+/** Stores the authentication token; undefined logs out. */
 export function setToken(token: string | undefined): void {
   if (token === undefined) sessionStorage.removeItem(TOKEN);
   else sessionStorage.setItem(TOKEN, token);
@@ -94,33 +95,33 @@ function headers(token: string | null): Record<string, string> {
   return token === null ? {} : { authorization: token };
 }
 
-/** The cluster has users, and wants to know who looks; or it does not know him any more. */
+/** Authentication is enabled, and the token is missing or no longer valid. */
 export class LoginNeeded extends Error {}
 
-/** He may not read all that he has asked for. */
+/** The user has no permission to read the whole requested range. */
 export class Denied extends Error {
   constructor() {
-    super('permission denied: type the beginning of keys that you may read');
+    super('permission denied: enter a key prefix that you may read');
   }
 }
 
-const UNKNOWN = /user name is empty|invalid auth token|revision of auth store is old/;
-let onUnknown = (): void => {};
+const UNAUTHENTICATED = /user name is empty|invalid auth token|revision of auth store is old/;
+let onUnauthenticated = (): void => {};
 
-/** Whichever view has asked. */
+/** Registers a listener that is called when any request fails for lack of a valid token. */
 export function onLoginNeeded(fn: () => void): void {
-  onUnknown = fn;
+  onUnauthenticated = fn;
 }
 
 function errorOf(message: string, token: string | null): Error {
   if (message.endsWith('permission denied')) return new Denied();
-  if (!UNKNOWN.test(message)) return new Error(message);
-  // Whoever has logged in since is known.
-  if (token === tokenNow()) onUnknown();
+  if (!UNAUTHENTICATED.test(message)) return new Error(message);
+  // Do not prompt for a login if the user has logged in since this request was sent.
+  if (token === tokenNow()) onUnauthenticated();
   return new LoginNeeded(message);
 }
 
-/** Rejects with what the member says of a wrong name or password. */
+/** Logs in and returns the token. Rejects with the member's error if the name or password is wrong. */
 export async function tokenFor(name: string, password: string): Promise<string> {
   setToken(undefined);
   return (await call<{ readonly token: string }>('auth/authenticate', { name, password })).token;
@@ -130,19 +131,19 @@ export async function call<T>(path: string, body: object = {}, signal?: AbortSig
   const token = tokenNow();
   const request = { method: 'POST', headers: headers(token), body: JSON.stringify(body), signal: signal ?? null };
   const response = await fetch(`/v3/${path}`, request);
-  const answer = (await response.json()) as T & { readonly message?: string };
-  if (!response.ok) throw errorOf(answer.message ?? response.statusText, token);
-  return answer;
+  const payload = (await response.json()) as T & { readonly message?: string };
+  if (!response.ok) throw errorOf(payload.message ?? response.statusText, token);
+  return payload;
 }
 
-export interface RangeAnswer {
+export interface RangeResponse {
   readonly header?: Header;
   readonly kvs?: readonly KeyValue[];
   readonly count?: string;
   readonly more?: boolean;
 }
 
-/** Calls back with every change below `prefix` until `signal` aborts. Rejects when the stream is lost. */
+/** Calls `onEvents` for every change under `prefix` until `signal` aborts. Rejects if the stream breaks. */
 export async function watch(
   prefix: string,
   startRevision: number,

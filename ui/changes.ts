@@ -1,4 +1,4 @@
-// Changes as they happen.
+// The Changes view: a live feed of watch events.
 
 import { textOf, watch } from './api.js';
 import { h, prefixForm } from './dom.js';
@@ -8,7 +8,7 @@ const SHOWN_MAX = 300;
 const VALUE_MAX = 200;
 
 async function show(place: HTMLElement, signal: AbortSignal): Promise<void> {
-  const feed = h('ol', { class: 'feed', reversed: '', 'aria-label': 'Changes, the newest first' });
+  const feed = h('ol', { class: 'feed', reversed: '', 'aria-label': 'Changes, newest first' });
   let watching = new AbortController();
   signal.addEventListener('abort', () => watching.abort());
   const follow = (prefix: string): Promise<void> => {
@@ -23,14 +23,14 @@ async function show(place: HTMLElement, signal: AbortSignal): Promise<void> {
       while (feed.childElementCount > SHOWN_MAX) feed.lastElementChild?.remove();
     });
   };
-  const told = (error: Error): void => {
+  const showError = (error: Error): void => {
     if (error.name !== 'AbortError') feed.prepend(h('li', { class: 'bad' }, error.message));
   };
   place.replaceChildren(
-    prefixForm('Keys that begin with', '', (prefix) => void follow(prefix).catch(told)),
+    prefixForm('Key prefix', '', (prefix) => void follow(prefix).catch(showError)),
     feed,
   );
-  await follow('').catch(told);
+  await follow('').catch(showError);
 }
 
 export const changes: View = { name: 'changes', title: 'Changes', show };

@@ -1,4 +1,4 @@
-// Elements, and what several views show in the same way.
+// DOM helpers and the components that several views share.
 
 type Child = Node | string | number | undefined;
 type Attributes = Readonly<Record<string, string | number | undefined | ((event: Event) => void)>>;
@@ -25,11 +25,11 @@ export const svg = (tag: string, attributes: Attributes = {}, ...children: reado
 export interface Column {
   readonly name: string;
   readonly isNumber?: boolean;
-  /** Left out on a narrow screen. */
+  /** The column is hidden on narrow screens. */
   readonly isExtra?: boolean;
 }
 
-/** `label` names it for who cannot see it. On a narrow screen it scrolls. */
+/** Builds a table that scrolls on narrow screens. `label` is its name for screen readers. */
 export function table(label: string, columns: readonly Column[], rows: readonly (readonly Child[])[]): HTMLElement {
   const style = ({ isNumber, isExtra }: Column) => {
     const classes = [...(isNumber === true ? ['number'] : []), ...(isExtra === true ? ['extra'] : [])];
@@ -44,7 +44,9 @@ export function table(label: string, columns: readonly Column[], rows: readonly 
   );
 }
 
-/** Puts `children` in the place of those that were there. What scrolls stays where it is, and keeps the focus. */
+/**
+ * Replaces the children of `place`. Scroll containers are kept, so that they retain their scroll position and focus.
+ */
 export function redraw(place: HTMLElement, ...children: readonly Element[]): void {
   for (const [i, child] of children.entries()) {
     const old = place.children[i];
@@ -55,10 +57,10 @@ export function redraw(place: HTMLElement, ...children: readonly Element[]): voi
   while (place.childElementCount > children.length) place.lastElementChild?.remove();
 }
 
-/** So many colours there are: eight hues far apart, light, lighter and dark. */
+/** Size of the palette: eight distinct hues at three lightness levels. */
 const COLOURS = 24;
 const GOLDEN_ANGLE = 137.5;
-/** Place in the row of colours, by name. */
+/** Palette index of each name. */
 const coloured = new Map<string, number>();
 
 function hash(text: string): number {
@@ -68,8 +70,8 @@ function hash(text: string): number {
 }
 
 /**
- * A name has the same colour on every page of every member, and after it is loaded again. Two whose colours would be the same get
- * different ones: name those that are seen together in one call, in any order.
+ * Assigns colours by hashing, so a name has the same colour on every member's dashboard and after a reload. Collisions
+ * are resolved in sorted order, so pass all names that appear together in one call.
  */
 export function colour(...names: readonly string[]): void {
   for (const name of [...names].sort()) {
@@ -81,7 +83,7 @@ export function colour(...names: readonly string[]): void {
   }
 }
 
-/** Nobody has the colour of what is wrong. */
+/** Returns the CSS colour of a name. The empty name (no member) gets the error colour. */
 export function colourOf(name: string): string {
   if (name === '') return 'var(--bad)';
   colour(name);
@@ -91,7 +93,7 @@ export function colourOf(name: string): string {
 
 export const dot = (name: string): HTMLElement => h('span', { class: 'dot', style: `background:${colourOf(name)}` });
 
-/** A name with its colour. */
+/** A label preceded by the coloured dot of `key`. */
 export const named = (key: string, ...text: readonly Child[]): HTMLElement =>
   h('span', { class: 'named' }, dot(key), ...text);
 
@@ -105,12 +107,12 @@ export function bytes(value: number | string | undefined): string {
   return `${size >= 100 || unit === 0 ? Math.round(size) : size.toFixed(1)} ${units[unit]}`;
 }
 
-/** A question for a prefix; `onAsk` is called at once with what it begins with. */
-export function prefixForm(label: string, value: string, onAsk: (prefix: string) => void): HTMLElement {
+/** A form for entering a key prefix, initially `value`. `onSubmit` is called with the prefix on each submit. */
+export function prefixForm(label: string, value: string, onSubmit: (prefix: string) => void): HTMLElement {
   const input = h('input', { name: 'prefix', value, 'aria-label': label, placeholder: label, spellcheck: 'false' });
   const submit = (event: Event): void => {
     event.preventDefault();
-    onAsk((input as HTMLInputElement).value);
+    onSubmit((input as HTMLInputElement).value);
   };
   return h('form', { submit }, input, h('button', {}, 'Show'));
 }

@@ -1,4 +1,4 @@
-// Keys, and what each was before.
+// The Keys view: lists keys and shows their earlier versions.
 
 import { type KeyValue, textOf } from './api.js';
 import { h, prefixForm, table, whole } from './dom.js';
@@ -8,13 +8,13 @@ import { onlyLast, type View } from './view.js';
 const KEYS_MAX = 200;
 const VERSIONS_MAX = 20;
 
-/** The newest version first, as far as history reaches. */
+/** Returns a key's versions, newest first, back to its creation or the last compaction and at most `VERSIONS_MAX`. */
 async function versionsOf(key: string): Promise<KeyValue[]> {
   const versions: KeyValue[] = [];
   let revision = 0;
   while (versions.length < VERSIONS_MAX) {
-    const answer = await read({ key, revision: String(revision) }).catch(() => undefined);
-    const kv = answer?.kvs?.[0];
+    const response = await read({ key, revision: String(revision) }).catch(() => undefined);
+    const kv = response?.kvs?.[0];
     if (kv === undefined) break;
     versions.push(kv);
     revision = Number(kv.mod_revision) - 1;
@@ -26,9 +26,9 @@ async function versionsOf(key: string): Promise<KeyValue[]> {
 function showHistory(place: HTMLElement, key: string, versions: readonly KeyValue[]): void {
   place.replaceChildren(
     h('h2', {}, textOf(key)),
-    ...(versions.length === 0 ? [h('p', {}, 'It is gone.')] : []),
+    ...(versions.length === 0 ? [h('p', {}, 'This key no longer exists.')] : []),
     table(
-      'Its versions',
+      'Versions',
       [{ name: 'Revision', isNumber: true }, { name: 'Version', isNumber: true }, { name: 'Value' }],
       versions.map((kv) => [whole(kv.mod_revision), whole(kv.version), h('pre', {}, textOf(kv.value))]),
     ),
@@ -46,17 +46,17 @@ async function show(place: HTMLElement, signal: AbortSignal): Promise<void> {
     const versions = await lastVersions(versionsOf(key));
     if (versions !== undefined) showHistory(history, key, versions);
   };
-  const ask = async (prefix: string): Promise<void> => {
-    const answer = await lastKeys(list(prefix, { keys_only: true, limit: KEYS_MAX }));
-    if (answer === undefined || signal.aborted) return;
-    const { kvs = [], count } = answer;
+  const loadKeys = async (prefix: string): Promise<void> => {
+    const response = await lastKeys(list(prefix, { keys_only: true, limit: KEYS_MAX }));
+    if (response === undefined || signal.aborted) return;
+    const { kvs = [], count } = response;
     const shown =
       kvs.length < Number(count ?? 0) ? `the first ${kvs.length} of ${whole(count)} keys` : `${whole(count)} keys`;
     found.replaceChildren(
       h('p', { role: 'status' }, shown),
       table(
         'Keys',
-        [{ name: 'Key' }, { name: 'Changed at', isNumber: true }, { name: 'Version', isNumber: true, isExtra: true }],
+        [{ name: 'Key' }, { name: 'Mod revision', isNumber: true }, { name: 'Version', isNumber: true, isExtra: true }],
         kvs.map((kv) => [
           h('button', { class: 'plain', click: open(kv.key) }, h('code', {}, textOf(kv.key))),
           whole(kv.mod_revision),
@@ -66,9 +66,9 @@ async function show(place: HTMLElement, signal: AbortSignal): Promise<void> {
     );
   };
   const failed = (error: Error): void => found.replaceChildren(h('p', { class: 'bad' }, error.message));
-  const form = prefixForm('Keys that begin with', '', (prefix) => void ask(prefix).catch(failed));
+  const form = prefixForm('Key prefix', '', (prefix) => void loadKeys(prefix).catch(failed));
   place.replaceChildren(form, h('div', { class: 'columns' }, found, history));
-  await ask('').catch(failed);
+  await loadKeys('').catch(failed);
 }
 
 export const keys: View = { name: 'keys', title: 'Keys', show };

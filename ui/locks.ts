@@ -1,13 +1,14 @@
-// Locks and elections: who holds them, and who waits. Each is a prefix; its keys have leases, and the oldest holds it.
+// The Locks view: holders and waiters of locks and elections. A lock is a key prefix whose keys have leases; the oldest
+// key holds it.
 
 import { Denied, type KeyValue, textOf } from './api.js';
 import { h, prefixForm, redraw, table, whole } from './dom.js';
-import { nameOf, placesBelow } from './places.js';
+import { candidatesUnder, nameOf } from './places.js';
 import { onlyLast, pause, type View } from './view.js';
 
 const EVERY_MS = 1_000;
-/** Of the time at most this share is spent looking. */
-const LOOKING_SHARE = 0.2;
+/** Refreshing takes at most about this fraction of the time: slow refreshes lengthen the pause. */
+const REFRESH_SHARE = 0.2;
 const LOCKS_MAX = 300;
 
 function queuesIn(kvs: readonly KeyValue[]): Map<string, KeyValue[]> {
@@ -27,16 +28,16 @@ const holderOf = (kv: KeyValue | undefined): string =>
   textOf(kv?.value) || `lease ${BigInt(kv?.lease ?? 0).toString(16)}`;
 
 async function show(place: HTMLElement, signal: AbortSignal): Promise<void> {
-  let places = placesBelow('');
+  let candidates = candidatesUnder('');
   const found = h('div');
   const last = onlyLast();
-  const look = async (): Promise<void> => {
-    const answer = await last(places());
-    if (answer === undefined) return;
-    const { kvs, among } = answer;
+  const refresh = async (): Promise<void> => {
+    const result = await last(candidates());
+    if (result === undefined) return;
+    const { kvs, among } = result;
     const queues = [...queuesIn(kvs)];
     const shown = queues.slice(0, LOCKS_MAX);
-    const partly = among === undefined ? '' : `, among ${among}: ask for a longer prefix`;
+    const partly = among === undefined ? '' : `, among ${among}: enter a longer prefix`;
     redraw(
       found,
       h(
@@ -61,20 +62,20 @@ async function show(place: HTMLElement, signal: AbortSignal): Promise<void> {
       ),
     );
   };
-  const form = prefixForm('Locks whose names begin with', '', (asked) => {
-    places = placesBelow(asked);
-    look().catch(() => {});
+  const form = prefixForm('Lock name prefix', '', (prefix) => {
+    candidates = candidatesUnder(prefix);
+    refresh().catch(() => {});
   });
   place.replaceChildren(form, found);
-  const tellDenied = (error: Error): void => {
+  const showDenied = (error: Error): void => {
     if (!(error instanceof Denied)) throw error;
-    // The form stays: he may read others.
+    // Keep the form, because the user may be allowed to read other prefixes.
     redraw(found, h('p', { class: 'bad', role: 'alert' }, error.message));
   };
   for (;;) {
     const before = performance.now();
-    await look().catch(tellDenied);
-    await pause(Math.max(EVERY_MS, (performance.now() - before) / LOOKING_SHARE), signal);
+    await refresh().catch(showDenied);
+    await pause(Math.max(EVERY_MS, (performance.now() - before) / REFRESH_SHARE), signal);
   }
 }
 

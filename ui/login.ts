@@ -1,4 +1,4 @@
-// Who looks at this page, where the cluster has users: a token of the member, kept until the tab is closed.
+// Login for clusters with authentication enabled. The token is kept until the browser tab is closed.
 
 import { setToken, tokenFor } from './api.js';
 import { h } from './dom.js';
@@ -19,8 +19,8 @@ function remember(name: string, token: string): void {
   showUser();
 }
 
-/** `onLogout`: whoever looked has gone. */
-export function followUser(onLogout: () => void): void {
+/** Sets up the logout button. `onLogout` is called after the user has logged out. */
+export function setUpLogout(onLogout: () => void): void {
   button().addEventListener('click', () => {
     sessionStorage.removeItem(USER);
     setToken(undefined);
@@ -30,7 +30,7 @@ export function followUser(onLogout: () => void): void {
   showUser();
 }
 
-/** Resolves when somebody has logged in. */
+/** Shows the login form in `place`, and resolves after a successful login. */
 export function logIn(place: HTMLElement): Promise<void> {
   return new Promise((resolve) => {
     const name = h('input', { id: 'name', autocomplete: 'username', required: '' }) as HTMLInputElement;
@@ -39,7 +39,7 @@ export function logIn(place: HTMLElement): Promise<void> {
       type: 'password',
       autocomplete: 'current-password',
     }) as HTMLInputElement;
-    const told = h('p', { class: 'bad', role: 'alert' });
+    const errorLine = h('p', { class: 'bad', role: 'alert' });
     const submit = (event: Event): void => {
       event.preventDefault();
       tokenFor(name.value, password.value).then(
@@ -48,13 +48,13 @@ export function logIn(place: HTMLElement): Promise<void> {
           resolve();
         },
         (error: Error) => {
-          told.textContent = error.message;
+          errorLine.textContent = error.message;
           password.value = '';
         },
       );
     };
     place.replaceChildren(
-      h('p', {}, 'This cluster has users.'),
+      h('p', {}, 'Authentication is enabled on this cluster.'),
       h(
         'form',
         { submit, 'aria-label': 'Log in' },
@@ -64,7 +64,7 @@ export function logIn(place: HTMLElement): Promise<void> {
         password,
         h('button', {}, 'Log in'),
       ),
-      told,
+      errorLine,
     );
     name.focus();
   });

@@ -1,19 +1,20 @@
-// The page: one view at a time, by the address; and whether the member that serves it is well.
+// The dashboard's entry point: shows the view that the URL fragment selects, and the health of the member that serves
+// the page.
 
 import { onLoginNeeded } from './api.js';
 import { changes } from './changes.js';
 import { h } from './dom.js';
 import { keys } from './keys.js';
 import { locks } from './locks.js';
-import { followUser, logIn } from './login.js';
+import { logIn, setUpLogout } from './login.js';
 import { overview } from './overview.js';
 import { partitions } from './partitions.js';
-import { type KnownMember, look, type Standing } from './standing.js';
+import { type ClusterStatus, fetchStatus, type KnownMember } from './standing.js';
 import { pause, type View } from './view.js';
 
 const VIEWS: readonly View[] = [overview, partitions, keys, locks, changes];
-const LOOK_EVERY_MS = 1_500;
-const AGAIN_MS = 1_000;
+const POLL_EVERY_MS = 1_500;
+const RETRY_MS = 1_000;
 
 const element = (selector: string): HTMLElement => document.querySelector(selector) as HTMLElement;
 
@@ -33,8 +34,8 @@ function open(): void {
 
 let isLoggingIn = false;
 
-/** In the place of the view, which goes on afterwards. */
-async function askWho(): Promise<void> {
+/** Replaces the view with the login form, and reopens the view after the login. */
+async function promptLogin(): Promise<void> {
   if (isLoggingIn) return;
   isLoggingIn = true;
   shown.abort();
@@ -45,9 +46,9 @@ async function askWho(): Promise<void> {
   open();
 }
 
-/** Until another view is opened: a member that is away comes back. */
+/** Shows a view until another one is opened. It retries after errors, because an unreachable member may come back. */
 async function keepShowing(view: View, signal: AbortSignal): Promise<void> {
-  // Of its own: what the view before still draws is not seen.
+  // Each view gets a new container, so that late updates from the previous view are not visible.
   const place = h('div');
   element('#view').replaceChildren(place);
   while (!signal.aborted) {
@@ -56,72 +57,74 @@ async function keepShowing(view: View, signal: AbortSignal): Promise<void> {
       return;
     } catch (error) {
       if (signal.aborted) return;
-      place.replaceChildren(h('p', { class: 'bad', role: 'alert' }, `${(error as Error).message}: trying again …`));
-      await pause(AGAIN_MS, signal).catch(() => {});
+      place.replaceChildren(h('p', { class: 'bad', role: 'alert' }, `${(error as Error).message}: retrying …`));
+      await pause(RETRY_MS, signal).catch(() => {});
     }
   }
 }
 
 const names = (members: readonly KnownMember[]): string => members.map(({ name }) => name).join(', ');
 
-/** In a word, and whether it is good. */
+/** The status text for the header, and whether it is a good state. */
 function stateOf({
-  answers,
+  responds,
   needsLogin,
   isHealthy,
   hasLeader,
   members,
-}: Standing): readonly [word: string, isGood: boolean] {
+}: ClusterStatus): readonly [word: string, isGood: boolean] {
   const down = members.filter(({ isDown }) => isDown);
-  if (!answers) return ['this member does not answer', false];
-  if (needsLogin) return ['log in to see how the cluster is', true];
+  if (!responds) return ['this member is not responding', false];
+  if (needsLogin) return ['log in to see the cluster status', true];
   if (!hasLeader) return ['no leader', false];
   if (down.length > 0) return [`degraded: ${names(down)} ${down.length === 1 ? 'is' : 'are'} down`, false];
   return isHealthy ? ['healthy', true] : ['this member is not healthy', false];
 }
 
-/** What to do about it, and what goes on all the same; nothing while all is well. */
-function noticeOf({ self, answers, needsLogin, hasLeader, members }: Standing): readonly (Node | string)[] {
+/** The banner's content: what is wrong, what still works and what the user can do. Empty if no banner is needed. */
+function noticeOf({ self, responds, needsLogin, hasLeader, members }: ClusterStatus): readonly (Node | string)[] {
   if (needsLogin) return [];
-  if (!answers) {
+  if (!responds) {
     const others = members.filter(({ id, url }) => id !== self && url !== undefined);
     const links = others.map(({ name, url }) => h('a', { href: `${url}/ui${location.hash}` }, name));
-    return links.length === 0 ? [] : ['The others have this page, too: ', ...links.flatMap((link) => [link, ' '])];
+    return links.length === 0
+      ? []
+      : ['Open the dashboard on another member: ', ...links.flatMap((link) => [link, ' '])];
   }
   if (hasLeader) return [];
   const down = members.filter(({ isDown }) => isDown);
   const needed = Math.floor(members.length / 2) + 1;
-  if (members.length - down.length >= needed) return ['The members are choosing a leader: writes wait for it.'];
+  if (members.length - down.length >= needed) return ['A leader election is in progress; writes wait until it ends.'];
   return [
-    `${names(down)} ${down.length === 1 ? 'is' : 'are'} down: writes, locks and elections wait until ${needed} of the ${members.length} members run. `,
-    'Reads that may be old are still answered, as by ',
+    `${names(down)} ${down.length === 1 ? 'is' : 'are'} down: writes, locks and elections wait until ${needed} of the ${members.length} members are up. `,
+    'Serializable reads still work and may be stale, as with ',
     h('code', {}, 'kvctl get --consistency=s'),
-    ', and this page shows what this member knows.',
+    '. This page shows the local state of this member.',
   ];
 }
 
-async function followStanding(): Promise<void> {
+async function pollStatus(): Promise<void> {
   const forever = new AbortController().signal;
-  let told = '';
+  let shownText = '';
   for (;;) {
-    const standing = await look();
-    const [word, isGood] = stateOf(standing);
+    const status = await fetchStatus();
+    const [word, isGood] = stateOf(status);
     const state = element('#state');
     if (state.textContent !== word) state.textContent = word;
     state.className = isGood ? 'good' : 'bad';
     const notice = element('#notice');
-    const next = h('p', {}, ...noticeOf(standing));
-    // Readers of the screen read it out each time that it changes.
+    const next = h('p', {}, ...noticeOf(status));
+    // Update the banner only when it changes, because screen readers announce every update.
     const text = next.innerHTML;
-    if (text !== told) notice.replaceChildren(...next.childNodes);
-    told = text;
+    if (text !== shownText) notice.replaceChildren(...next.childNodes);
+    shownText = text;
     notice.hidden = !notice.hasChildNodes();
-    await pause(LOOK_EVERY_MS, forever);
+    await pause(POLL_EVERY_MS, forever);
   }
 }
 
 addEventListener('hashchange', open);
-followUser(open);
-onLoginNeeded(() => void askWho());
+setUpLogout(open);
+onLoginNeeded(() => void promptLogin());
 open();
-void followStanding();
+void pollStatus();

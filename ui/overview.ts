@@ -1,15 +1,15 @@
-// How the cluster is: health, members, rates.
+// The Overview view: cluster health, members and request rates.
 
 import { call, type Member, type Partition, type Ring } from './api.js';
 import { bytes, colour, h, named, redraw, svg, table, whole } from './dom.js';
 import { latest, partitionsOf } from './read.js';
-import { known, look } from './standing.js';
+import { fetchStatus, lastStatus } from './standing.js';
 import { pause, type View } from './view.js';
 
 const EVERY_MS = 1_000;
 const POINTS = 60;
 
-/** Sums of the member's own counters, by name. */
+/** The serving member's metrics by name, summed over their labels. */
 async function counters(): Promise<ReadonlyMap<string, number>> {
   const text = await (await fetch('/metrics')).text();
   const sums = new Map<string, number>();
@@ -19,7 +19,7 @@ async function counters(): Promise<ReadonlyMap<string, number>> {
   return sums;
 }
 
-/** What a counter grows by in a second. */
+/** Tracks the per-second rate of a counter. */
 class Rate {
   readonly points: number[] = [];
   #last: readonly [value: number, atMs: number] | undefined;
@@ -55,9 +55,11 @@ interface Alarms {
   readonly alarms?: readonly { readonly alarm?: string }[];
 }
 
-/** A row for each: also for those that the ring knows nothing of, as it is without a leader. */
+/**
+ * One table row per member, including members that are missing from the ring, which is unavailable without a leader.
+ */
 function membersOf(ring: Ring): readonly (Member & { readonly state: string })[] {
-  const { members } = known();
+  const { members } = lastStatus();
   colour(...members.map(({ id }) => id));
   return members.map(({ id, name, isDown, isStarted }) => ({
     ...(ring.members?.find((member) => member.member_id === id) ?? { member_id: id }),
@@ -69,7 +71,7 @@ function membersOf(ring: Ring): readonly (Member & { readonly state: string })[]
 async function show(place: HTMLElement, signal: AbortSignal): Promise<void> {
   const ringNow = latest<Ring>('hexkeep/partitions/ring', {});
   const alarmsNow = latest<Alarms>('maintenance/alarm', {});
-  await look();
+  await fetchStatus();
   const [requests, changes] = [new Rate(), new Rate()];
   for (;;) {
     const [ring, { partitions = [] }, sums, alarms] = await Promise.all([
@@ -89,8 +91,8 @@ async function show(place: HTMLElement, signal: AbortSignal): Promise<void> {
       h(
         'dl',
         { class: 'tiles' },
-        tile('Requests a second, here', requests.now, requests.picture),
-        tile('Changes a second, here', changes.now, changes.picture),
+        tile('Requests/s on this member', requests.now, requests.picture),
+        tile('Changes/s on this member', changes.now, changes.picture),
         tile('Keys', whole(sum('keys'))),
         tile('Data, with history', bytes(sum('size_bytes'))),
         tile('Partitions', whole(Math.max(1, all.length)), leaderless === 0 ? undefined : lost(leaderless)),

@@ -1,16 +1,16 @@
-// Where replicas are and who leads them: the ring, and a row for each partition.
+// The Partitions view: replica placement and leaders, as a ring diagram and a table.
 
 import { call, type Partition, type Ring, type RingPartition, type Routing } from './api.js';
 import { bytes, colour, colourOf, h, named, redraw, svg, table, whole } from './dom.js';
 import { latest, partitionsOf } from './read.js';
-import { known, look } from './standing.js';
+import { fetchStatus, lastStatus } from './standing.js';
 import { pause, type View } from './view.js';
 
 const EVERY_MS = 1_500;
 const RADIUS = 100;
 const CIRCLE = 2 ** 32;
 
-/** Partitions stand on the ring where the hash of their number puts them; one dot outwards for each replica. */
+/** Draws each partition at its hash position on the ring, with one dot per replica extending outwards. */
 function picture(partitions: readonly RingPartition[], nameOf: (id: string) => string): SVGElement {
   const at = (angle: number, radius: number): [number, number] => [Math.sin(angle) * radius, -Math.cos(angle) * radius];
   const marks = partitions.flatMap((partition) => {
@@ -25,7 +25,7 @@ function picture(partitions: readonly RingPartition[], nameOf: (id: string) => s
     const [x, y] = at(angle, RADIUS - 15);
     return [...replicas, svg('text', { x, y }, partition.number)];
   });
-  const label = `The ring with ${partitions.length} partitions; the table below tells the same`;
+  const label = `The ring with ${partitions.length} partitions; the table below has the same data`;
   const circle = svg('circle', { r: RADIUS, fill: 'none', stroke: 'var(--line)' });
   return svg(
     'svg',
@@ -38,23 +38,23 @@ function picture(partitions: readonly RingPartition[], nameOf: (id: string) => s
 async function show(place: HTMLElement, signal: AbortSignal): Promise<void> {
   const ringNow = latest<Ring>('hexkeep/partitions/ring', {});
   const routingNow = latest<Routing>('hexkeep/routing/list', {});
-  await look();
+  await fetchStatus();
   for (;;) {
     const [ring, routing, { partitions: all = [] }] = await Promise.all([
       ringNow(),
       routingNow(),
       call<{ partitions?: readonly Partition[] }>('hexkeep/partitions/list'),
     ]);
-    const { members } = known();
+    const { members } = lastStatus();
     colour(...members.map(({ id }) => id));
     const names = new Map(members.map(({ id, name }) => [id, name]));
-    const nameOf = (id = '0'): string => names.get(id) ?? (id === '0' ? 'nobody' : BigInt(id).toString(16));
+    const nameOf = (id = '0'): string => names.get(id) ?? (id === '0' ? 'none' : BigInt(id).toString(16));
     const figures = new Map(all.map((partition) => [partition.number ?? 0, partition]));
     const partitions = [...partitionsOf(ring, all)].sort((a, b) => a.number - b.number);
     const others = (ring.partitions?.length ?? partitions.length) - partitions.length;
     redraw(
       place,
-      // Places on the ring are told by its leader.
+      // Ring positions come from the system group's leader, so they may be unavailable.
       ...(partitions.some(({ position }) => position !== undefined) ? [picture(partitions, nameOf)] : []),
       h('p', {}, ...members.map(({ id, name }) => named(id, name, ' '))),
       table(
@@ -69,7 +69,7 @@ async function show(place: HTMLElement, signal: AbortSignal): Promise<void> {
         ],
         partitions.map(({ number, leader_member_id: leader, voters = [] }) => [
           number,
-          leader === undefined ? h('span', { class: 'bad' }, 'nobody') : named(leader, nameOf(leader)),
+          leader === undefined ? h('span', { class: 'bad' }, 'none') : named(leader, nameOf(leader)),
           voters.map(nameOf).join(', '),
           whole(figures.get(number)?.keys),
           bytes(figures.get(number)?.size_bytes),
@@ -79,7 +79,9 @@ async function show(place: HTMLElement, signal: AbortSignal): Promise<void> {
       ...(routing.pending === true
         ? [h('p', {}, `Keys are moving between partitions: ${whole(routing.keys_moved)} so far.`)]
         : []),
-      ...(others > 0 ? [h('p', {}, `${others} more ${others === 1 ? 'owns' : 'own'} no keys.`)] : []),
+      ...(others > 0
+        ? [h('p', {}, `${others} more ${others === 1 ? 'partition owns' : 'partitions own'} no keys.`)]
+        : []),
     );
     await pause(EVERY_MS, signal);
   }

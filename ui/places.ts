@@ -1,68 +1,71 @@
-// The places in the queues of locks and elections: keys `NAME/LEASE`, as etcd's own clients name them, that hang on leases.
+// Finds the candidates of locks and elections: keys that have a lease and are named `NAME/LEASE`, as in etcd's clients.
 
-import { call, type KeyValue, type RangeAnswer, textOf } from './api.js';
+import { call, type KeyValue, type RangeResponse, textOf } from './api.js';
 import { whole } from './dom.js';
 import { list } from './read.js';
-import { known } from './standing.js';
+import { lastStatus } from './standing.js';
 
 const KEYS_MAX = 5_000;
 const LEASES_MAX = 500;
-/** A transaction takes 128, unless a member was told otherwise. */
+/** Reads per transaction. It stays below the server's default limit of 128 operations. */
 const READS_MAX = 100;
-const ANSWER_MS = 4_000;
-const PLACE = /^(.*)\/[0-9a-f]{1,16}$/s;
+const TIMEOUT_MS = 4_000;
+const CANDIDATE_KEY = /^(.*)\/[0-9a-f]{1,16}$/s;
 
-/** Of a place; undefined: the key is none. */
-export const nameOf = (key: string): string | undefined => PLACE.exec(textOf(key))?.[1];
+/** The lock name in a candidate's key; undefined if the key is not a candidate. */
+export const nameOf = (key: string): string | undefined => CANDIDATE_KEY.exec(textOf(key))?.[1];
 
 const byText = (a: string, b: string): number => (textOf(a) < textOf(b) ? -1 : 1);
 
-export interface Places {
+export interface Candidates {
   readonly kvs: readonly KeyValue[];
-  /** Among what these were found, where that is not everything. */
+  /** Describes the subset that was searched; undefined if the search was complete. */
   readonly among?: string | undefined;
 }
 
-const ask = <T>(path: string, body: object = {}): Promise<T> => call(path, body, AbortSignal.timeout(ANSWER_MS));
+const request = <T>(path: string, body: object = {}): Promise<T> => call(path, body, AbortSignal.timeout(TIMEOUT_MS));
 
 async function keysOf(ID: string): Promise<readonly string[]> {
-  return (await ask<{ readonly keys?: readonly string[] }>('lease/timetolive', { ID, keys: true })).keys ?? [];
+  return (await request<{ readonly keys?: readonly string[] }>('lease/timetolive', { ID, keys: true })).keys ?? [];
 }
 
 async function valuesOf(keys: readonly string[]): Promise<KeyValue[]> {
-  interface Answer {
-    readonly responses?: readonly { readonly response_range?: RangeAnswer }[];
+  interface TxnResponse {
+    readonly responses?: readonly { readonly response_range?: RangeResponse }[];
   }
   const kvs: KeyValue[] = [];
   for (let i = 0; i < keys.length; i += READS_MAX) {
     const success = keys.slice(i, i + READS_MAX).map((key) => ({ request_range: { key } }));
-    const { responses = [] } = await ask<Answer>('kv/txn', { success });
+    const { responses = [] } = await request<TxnResponse>('kv/txn', { success });
     kvs.push(...responses.flatMap(({ response_range }) => response_range?.kvs ?? []));
   }
   return kvs;
 }
 
-/** By the leases, which know their keys: the others are not read. */
-async function byLeases(prefix: string): Promise<Places> {
-  const { leases = [] } = await ask<{ readonly leases?: readonly { readonly ID: string }[] }>('lease/leases');
-  const asked = leases.slice(0, LEASES_MAX);
-  const keys = (await Promise.all(asked.map(({ ID }) => keysOf(ID)))).flat();
-  const places = keys.filter((key) => nameOf(key)?.startsWith(prefix)).sort(byText);
-  const kvs = await valuesOf(places.slice(0, KEYS_MAX));
-  if (places.length > KEYS_MAX) return { kvs, among: `the first ${whole(KEYS_MAX)} keys with leases` };
-  const isAll = asked.length === leases.length;
+/** Finds candidates through the key lists of the leases, without reading keys that have no lease. */
+async function byLeases(prefix: string): Promise<Candidates> {
+  const { leases = [] } = await request<{ readonly leases?: readonly { readonly ID: string }[] }>('lease/leases');
+  const searched = leases.slice(0, LEASES_MAX);
+  const keys = (await Promise.all(searched.map(({ ID }) => keysOf(ID)))).flat();
+  const candidates = keys.filter((key) => nameOf(key)?.startsWith(prefix)).sort(byText);
+  const kvs = await valuesOf(candidates.slice(0, KEYS_MAX));
+  if (candidates.length > KEYS_MAX) return { kvs, among: `the first ${whole(KEYS_MAX)} keys with leases` };
+  const isAll = searched.length === leases.length;
   return { kvs, among: isAll ? undefined : `the keys of ${whole(LEASES_MAX)} of ${whole(leases.length)} leases` };
 }
 
-/** Looks below `prefix`, again and again. Reads all keys there while they are few; else only those that hang on leases. */
-export function placesBelow(prefix: string): () => Promise<Places> {
+/**
+ * Returns a function that fetches the candidates under `prefix`. It reads all keys there while they are few, and
+ * otherwise only keys that have a lease.
+ */
+export function candidatesUnder(prefix: string): () => Promise<Candidates> {
   let areMany = false;
   return async () => {
     const read = areMany ? undefined : await list(prefix, { limit: KEYS_MAX });
     areMany ||= read?.more === true;
     if (!areMany) return { kvs: read?.kvs ?? [] };
-    // Only root may list leases, and without a leader nobody tells of them.
-    const found = known().hasLeader ? await byLeases(prefix).catch(() => undefined) : undefined;
+    // Listing leases needs the root role and a leader. Without them, fall back to the first keys under the prefix.
+    const found = lastStatus().hasLeader ? await byLeases(prefix).catch(() => undefined) : undefined;
     if (found !== undefined) return found;
     const { kvs = [] } = read ?? (await list(prefix, { limit: KEYS_MAX }));
     return { kvs, among: `the first ${whole(KEYS_MAX)} keys` };

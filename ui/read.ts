@@ -1,15 +1,16 @@
-// Reads of keys. They are linearizable while there is a leader; without one they tell what this member knows, and the page says so.
+// Reads for the dashboard. They are linearizable while there is a leader. Otherwise they return this member's local
+// state, and the page says so.
 
-import { below, call, type Partition, type RangeAnswer, type Ring, type RingPartition } from './api.js';
-import { known } from './standing.js';
+import { below, call, type Partition, type RangeResponse, type Ring, type RingPartition } from './api.js';
+import { lastStatus } from './standing.js';
 
-/** A majority that is lost is noticed later than the first read that waits for it. */
-const ANSWER_MS = 4_000;
+/** Timeout of requests that need a quorum. One may be sent before the page has noticed that the quorum is lost. */
+const TIMEOUT_MS = 4_000;
 
-export async function read(request: object): Promise<RangeAnswer> {
-  if (known().hasLeader) {
+export async function read(request: object): Promise<RangeResponse> {
+  if (lastStatus().hasLeader) {
     try {
-      return await call('kv/range', request, AbortSignal.timeout(ANSWER_MS));
+      return await call('kv/range', request, AbortSignal.timeout(TIMEOUT_MS));
     } catch (error) {
       if ((error as Error).name !== 'TimeoutError') throw error;
     }
@@ -17,24 +18,24 @@ export async function read(request: object): Promise<RangeAnswer> {
   return call('kv/range', { ...request, serializable: true });
 }
 
-export const list = (prefix: string, more: object = {}): Promise<RangeAnswer> => read({ ...below(prefix), ...more });
+export const list = (prefix: string, more: object = {}): Promise<RangeResponse> => read({ ...below(prefix), ...more });
 
 /**
- * Asks again and again, and goes on with the last answer where a new one fails: without a majority some questions have none.
- * `before` is the answer until there is one.
+ * Returns a function that requests `path` and falls back to the last response if that fails, as some requests do
+ * without a quorum. `before` is returned until the first success.
  */
 export function latest<T>(path: string, before: T): () => Promise<T> {
   let last = before;
   return async () => {
-    // Who has no leader does not answer those.
-    if (known().hasLeader) last = await call<T>(path, {}, AbortSignal.timeout(ANSWER_MS)).catch(() => last);
+    // A member without a leader cannot serve these requests.
+    if (lastStatus().hasLeader) last = await call<T>(path, {}, AbortSignal.timeout(TIMEOUT_MS)).catch(() => last);
     return last;
   };
 }
 
 /**
- * Those that own keys, by the ring, which its leader tells of; without one, by what this member knows of its own copies. One that is
- * getting its first keys has some before it owns them. The others are in reserve.
+ * The partitions that own slots or hold keys; a migration's destination holds keys before it owns slots. Spare
+ * partitions are left out. The list comes from the ring or, without a leader, from this member's own replicas.
  */
 export function partitionsOf(ring: Ring, own: readonly Partition[]): readonly RingPartition[] {
   const filled = new Set(own.filter(({ keys = '0' }) => keys !== '0').map(({ number }) => number));
@@ -42,7 +43,7 @@ export function partitionsOf(ring: Ring, own: readonly Partition[]): readonly Ri
 }
 
 function allOf(ring: Ring, own: readonly Partition[]): readonly RingPartition[] {
-  if (known().hasLeader && ring.partitions !== undefined) return ring.partitions;
+  if (lastStatus().hasLeader && ring.partitions !== undefined) return ring.partitions;
   return own.flatMap(({ number, leader_member_id, voters, slots }) => {
     if (number === undefined) return [];
     const before = ring.partitions?.find((one) => one.number === number);

@@ -1,23 +1,23 @@
-// How the cluster stands, as the member knows it that serves this page: it tells that also without a majority.
+// The cluster's status as seen by the member that serves this page. It is available even without a quorum.
 
 import { call, LoginNeeded } from './api.js';
 
 export interface KnownMember {
   readonly id: string;
   readonly name: string;
-  /** It was started once, and can not be reached from here. */
+  /** The member has started before, and the serving member cannot reach it now. */
   readonly isDown: boolean;
-  /** One that was announced, and never came, is not. */
+  /** False for a member that was added but has never started. */
   readonly isStarted: boolean;
-  /** Undefined while it has not told where it serves clients. */
+  /** The member's first client URL; undefined until it has published one. */
   readonly url: string | undefined;
 }
 
-export interface Standing {
-  /** The one that serves the page; undefined before it has answered. */
+export interface ClusterStatus {
+  /** ID of the member that serves the page; undefined before its first response. */
   readonly self: string | undefined;
-  readonly answers: boolean;
-  /** It tells nobody whom it does not know. */
+  readonly responds: boolean;
+  /** The member reports its status only to authenticated users. */
   readonly needsLogin: boolean;
   readonly isHealthy: boolean;
   readonly hasLeader: boolean;
@@ -37,28 +37,28 @@ interface Status {
   readonly leader?: string;
 }
 
-/** A member that takes longer does not answer, as far as somebody who waits is concerned. */
-const ANSWER_MS = 3_000;
+/** A member that takes longer than this is shown as not responding. */
+const TIMEOUT_MS = 3_000;
 
-let standing: Standing = {
+let status: ClusterStatus = {
   self: undefined,
-  answers: true,
+  responds: true,
   needsLogin: false,
   isHealthy: true,
   hasLeader: true,
   members: [],
 };
 
-/** As it was found last. */
-export const known = (): Standing => standing;
+/** The most recently fetched status. */
+export const lastStatus = (): ClusterStatus => status;
 
-/** IDs of members whose streams to this one are broken, in hexadecimal. */
+/** Hexadecimal IDs of the members whose peer connection to the serving member is down. */
 async function lostPeers(signal: AbortSignal): Promise<ReadonlySet<string>> {
   const text = await (await fetch('/metrics', { signal })).text();
   return new Set([...text.matchAll(/^hexkeep_peer_up\{peer="(\w+)"\} 0$/gm)].map(([, id = '']) => id));
 }
 
-/** Members and status may be served without a login. This request never is, and it works without a leader. */
+/** Throws LoginNeeded if a login is required. Unlike member list and status, this request always needs one, and it works without a leader. */
 async function checkLogin(signal: AbortSignal): Promise<void> {
   try {
     await call('hexkeep/partitions/locate', { key: btoa('/') }, signal);
@@ -67,9 +67,9 @@ async function checkLogin(signal: AbortSignal): Promise<void> {
   }
 }
 
-/** Looks anew. */
-export async function look(): Promise<Standing> {
-  const signal = AbortSignal.timeout(ANSWER_MS);
+/** Fetches the current status. */
+export async function fetchStatus(): Promise<ClusterStatus> {
+  const signal = AbortSignal.timeout(TIMEOUT_MS);
   try {
     const [{ members = [] }, { header, leader }, lost, health] = await Promise.all([
       call<MemberList>('cluster/member/list', { linearizable: false }, signal),
@@ -78,9 +78,9 @@ export async function look(): Promise<Standing> {
       fetch('/health', { signal }),
       checkLogin(signal),
     ]);
-    standing = {
+    status = {
       self: header?.member_id,
-      answers: true,
+      responds: true,
       needsLogin: false,
       isHealthy: health.ok,
       hasLeader: leader !== undefined,
@@ -96,7 +96,7 @@ export async function look(): Promise<Standing> {
     };
   } catch (error) {
     const needsLogin = error instanceof LoginNeeded;
-    standing = { ...standing, answers: needsLogin, needsLogin, isHealthy: false };
+    status = { ...status, responds: needsLogin, needsLogin, isHealthy: false };
   }
-  return standing;
+  return status;
 }

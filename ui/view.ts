@@ -1,17 +1,23 @@
-/** A view draws into `place` until `signal` aborts. What it rejects with is shown, and it is begun anew. */
+/**
+ * A view renders into `place` until `signal` aborts. If `show` rejects, the error is displayed and the view is
+ * restarted.
+ */
 export interface View {
   readonly name: string;
   readonly title: string;
   readonly show: (place: HTMLElement, signal: AbortSignal) => Promise<void>;
 }
 
-/** Of several questions only the answer to the last one counts, whichever comes last; the others become undefined. */
-export function onlyLast(): <T>(answer: Promise<T>) => Promise<T | undefined> {
-  let asked = 0;
-  return async (answer) => {
-    const turn = ++asked;
-    const value = await answer;
-    return turn === asked ? value : undefined;
+/**
+ * Returns a wrapper that discards outdated responses: a wrapped promise resolves to undefined if a newer one has been
+ * wrapped since.
+ */
+export function onlyLast(): <T>(response: Promise<T>) => Promise<T | undefined> {
+  let newest = 0;
+  return async (response) => {
+    const sequence = ++newest;
+    const value = await response;
+    return sequence === newest ? value : undefined;
   };
 }
 

@@ -9,7 +9,7 @@ export interface WriteId {
   isolated: boolean;
 }
 
-/** WriteId as callers write it: whatever is left out is zero. */
+/** WriteId as input to the encoder: omitted fields have their zero value. */
 export interface WriteIdInit {
   name?: string | undefined;
   number?: number | undefined;
@@ -74,7 +74,7 @@ export interface OnceWrite {
   request: Uint8Array;
 }
 
-/** OnceWrite as callers write it: whatever is left out is zero. */
+/** OnceWrite as input to the encoder: omitted fields have their zero value. */
 export interface OnceWriteInit {
   id?: WriteIdInit | undefined;
   kind?: number | undefined;
@@ -133,7 +133,7 @@ export interface Answer {
   responseDropped: boolean;
 }
 
-/** Answer as callers write it: whatever is left out is zero. */
+/** Answer as input to the encoder: omitted fields have their zero value. */
 export interface AnswerInit {
   number?: number | undefined;
   fingerprint?: number | undefined;
@@ -209,7 +209,7 @@ export interface CallerAnswers {
   user: string;
 }
 
-/** CallerAnswers as callers write it: whatever is left out is zero. */
+/** CallerAnswers as input to the encoder: omitted fields have their zero value. */
 export interface CallerAnswersInit {
   settled?: number | undefined;
   index?: number | undefined;
@@ -268,7 +268,7 @@ export interface DecidedAnswer {
   answer: Answer | undefined;
 }
 
-/** DecidedAnswer as callers write it: whatever is left out is zero. */
+/** DecidedAnswer as input to the encoder: omitted fields have their zero value. */
 export interface DecidedAnswerInit {
   id?: WriteIdInit | undefined;
   answer?: AnswerInit | undefined;

@@ -6,7 +6,7 @@ import { Permission, UserAddOptions, type PermissionInit, type UserAddOptionsIni
 export interface AuthEnableRequest {
 }
 
-/** AuthEnableRequest as callers write it: whatever is left out is zero. */
+/** AuthEnableRequest as input to the encoder: omitted fields have their zero value. */
 export interface AuthEnableRequestInit {
 }
 
@@ -44,7 +44,7 @@ export interface AuthEnableResponse {
   header: ResponseHeader | undefined;
 }
 
-/** AuthEnableResponse as callers write it: whatever is left out is zero. */
+/** AuthEnableResponse as input to the encoder: omitted fields have their zero value. */
 export interface AuthEnableResponseInit {
   header?: ResponseHeaderInit | undefined;
 }
@@ -86,7 +86,7 @@ export const AuthEnableResponse: Codec<AuthEnableResponse, AuthEnableResponseIni
 export interface AuthDisableRequest {
 }
 
-/** AuthDisableRequest as callers write it: whatever is left out is zero. */
+/** AuthDisableRequest as input to the encoder: omitted fields have their zero value. */
 export interface AuthDisableRequestInit {
 }
 
@@ -124,7 +124,7 @@ export interface AuthDisableResponse {
   header: ResponseHeader | undefined;
 }
 
-/** AuthDisableResponse as callers write it: whatever is left out is zero. */
+/** AuthDisableResponse as input to the encoder: omitted fields have their zero value. */
 export interface AuthDisableResponseInit {
   header?: ResponseHeaderInit | undefined;
 }
@@ -166,7 +166,7 @@ export const AuthDisableResponse: Codec<AuthDisableResponse, AuthDisableResponse
 export interface AuthStatusRequest {
 }
 
-/** AuthStatusRequest as callers write it: whatever is left out is zero. */
+/** AuthStatusRequest as input to the encoder: omitted fields have their zero value. */
 export interface AuthStatusRequestInit {
 }
 
@@ -206,7 +206,7 @@ export interface AuthStatusResponse {
   authRevision: number;
 }
 
-/** AuthStatusResponse as callers write it: whatever is left out is zero. */
+/** AuthStatusResponse as input to the encoder: omitted fields have their zero value. */
 export interface AuthStatusResponseInit {
   header?: ResponseHeaderInit | undefined;
   enabled?: boolean | undefined;
@@ -260,7 +260,7 @@ export interface AuthenticateRequest {
   password: string;
 }
 
-/** AuthenticateRequest as callers write it: whatever is left out is zero. */
+/** AuthenticateRequest as input to the encoder: omitted fields have their zero value. */
 export interface AuthenticateRequestInit {
   name?: string | undefined;
   password?: string | undefined;
@@ -309,7 +309,7 @@ export interface AuthenticateResponse {
   token: string;
 }
 
-/** AuthenticateResponse as callers write it: whatever is left out is zero. */
+/** AuthenticateResponse as input to the encoder: omitted fields have their zero value. */
 export interface AuthenticateResponseInit {
   header?: ResponseHeaderInit | undefined;
   token?: string | undefined;
@@ -360,7 +360,7 @@ export interface AuthUserAddRequest {
   hashedPassword: string;
 }
 
-/** AuthUserAddRequest as callers write it: whatever is left out is zero. */
+/** AuthUserAddRequest as input to the encoder: omitted fields have their zero value. */
 export interface AuthUserAddRequestInit {
   name?: string | undefined;
   password?: string | undefined;
@@ -418,7 +418,7 @@ export interface AuthUserAddResponse {
   header: ResponseHeader | undefined;
 }
 
-/** AuthUserAddResponse as callers write it: whatever is left out is zero. */
+/** AuthUserAddResponse as input to the encoder: omitted fields have their zero value. */
 export interface AuthUserAddResponseInit {
   header?: ResponseHeaderInit | undefined;
 }
@@ -461,7 +461,7 @@ export interface AuthUserGetRequest {
   name: string;
 }
 
-/** AuthUserGetRequest as callers write it: whatever is left out is zero. */
+/** AuthUserGetRequest as input to the encoder: omitted fields have their zero value. */
 export interface AuthUserGetRequestInit {
   name?: string | undefined;
 }
@@ -505,7 +505,7 @@ export interface AuthUserGetResponse {
   roles: string[];
 }
 
-/** AuthUserGetResponse as callers write it: whatever is left out is zero. */
+/** AuthUserGetResponse as input to the encoder: omitted fields have their zero value. */
 export interface AuthUserGetResponseInit {
   header?: ResponseHeaderInit | undefined;
   roles?: readonly string[] | undefined;
@@ -552,7 +552,7 @@ export const AuthUserGetResponse: Codec<AuthUserGetResponse, AuthUserGetResponse
 export interface AuthUserListRequest {
 }
 
-/** AuthUserListRequest as callers write it: whatever is left out is zero. */
+/** AuthUserListRequest as input to the encoder: omitted fields have their zero value. */
 export interface AuthUserListRequestInit {
 }
 
@@ -591,7 +591,7 @@ export interface AuthUserListResponse {
   users: string[];
 }
 
-/** AuthUserListResponse as callers write it: whatever is left out is zero. */
+/** AuthUserListResponse as input to the encoder: omitted fields have their zero value. */
 export interface AuthUserListResponseInit {
   header?: ResponseHeaderInit | undefined;
   users?: readonly string[] | undefined;
@@ -639,7 +639,7 @@ export interface AuthUserDeleteRequest {
   name: string;
 }
 
-/** AuthUserDeleteRequest as callers write it: whatever is left out is zero. */
+/** AuthUserDeleteRequest as input to the encoder: omitted fields have their zero value. */
 export interface AuthUserDeleteRequestInit {
   name?: string | undefined;
 }
@@ -682,7 +682,7 @@ export interface AuthUserDeleteResponse {
   header: ResponseHeader | undefined;
 }
 
-/** AuthUserDeleteResponse as callers write it: whatever is left out is zero. */
+/** AuthUserDeleteResponse as input to the encoder: omitted fields have their zero value. */
 export interface AuthUserDeleteResponseInit {
   header?: ResponseHeaderInit | undefined;
 }
@@ -727,7 +727,7 @@ export interface AuthUserChangePasswordRequest {
   hashedPassword: string;
 }
 
-/** AuthUserChangePasswordRequest as callers write it: whatever is left out is zero. */
+/** AuthUserChangePasswordRequest as input to the encoder: omitted fields have their zero value. */
 export interface AuthUserChangePasswordRequestInit {
   name?: string | undefined;
   password?: string | undefined;
@@ -780,7 +780,7 @@ export interface AuthUserChangePasswordResponse {
   header: ResponseHeader | undefined;
 }
 
-/** AuthUserChangePasswordResponse as callers write it: whatever is left out is zero. */
+/** AuthUserChangePasswordResponse as input to the encoder: omitted fields have their zero value. */
 export interface AuthUserChangePasswordResponseInit {
   header?: ResponseHeaderInit | undefined;
 }
@@ -824,7 +824,7 @@ export interface AuthUserGrantRoleRequest {
   role: string;
 }
 
-/** AuthUserGrantRoleRequest as callers write it: whatever is left out is zero. */
+/** AuthUserGrantRoleRequest as input to the encoder: omitted fields have their zero value. */
 export interface AuthUserGrantRoleRequestInit {
   user?: string | undefined;
   role?: string | undefined;
@@ -872,7 +872,7 @@ export interface AuthUserGrantRoleResponse {
   header: ResponseHeader | undefined;
 }
 
-/** AuthUserGrantRoleResponse as callers write it: whatever is left out is zero. */
+/** AuthUserGrantRoleResponse as input to the encoder: omitted fields have their zero value. */
 export interface AuthUserGrantRoleResponseInit {
   header?: ResponseHeaderInit | undefined;
 }
@@ -916,7 +916,7 @@ export interface AuthUserRevokeRoleRequest {
   role: string;
 }
 
-/** AuthUserRevokeRoleRequest as callers write it: whatever is left out is zero. */
+/** AuthUserRevokeRoleRequest as input to the encoder: omitted fields have their zero value. */
 export interface AuthUserRevokeRoleRequestInit {
   name?: string | undefined;
   role?: string | undefined;
@@ -964,7 +964,7 @@ export interface AuthUserRevokeRoleResponse {
   header: ResponseHeader | undefined;
 }
 
-/** AuthUserRevokeRoleResponse as callers write it: whatever is left out is zero. */
+/** AuthUserRevokeRoleResponse as input to the encoder: omitted fields have their zero value. */
 export interface AuthUserRevokeRoleResponseInit {
   header?: ResponseHeaderInit | undefined;
 }
@@ -1007,7 +1007,7 @@ export interface AuthRoleAddRequest {
   name: string;
 }
 
-/** AuthRoleAddRequest as callers write it: whatever is left out is zero. */
+/** AuthRoleAddRequest as input to the encoder: omitted fields have their zero value. */
 export interface AuthRoleAddRequestInit {
   name?: string | undefined;
 }
@@ -1050,7 +1050,7 @@ export interface AuthRoleAddResponse {
   header: ResponseHeader | undefined;
 }
 
-/** AuthRoleAddResponse as callers write it: whatever is left out is zero. */
+/** AuthRoleAddResponse as input to the encoder: omitted fields have their zero value. */
 export interface AuthRoleAddResponseInit {
   header?: ResponseHeaderInit | undefined;
 }
@@ -1093,7 +1093,7 @@ export interface AuthRoleGetRequest {
   role: string;
 }
 
-/** AuthRoleGetRequest as callers write it: whatever is left out is zero. */
+/** AuthRoleGetRequest as input to the encoder: omitted fields have their zero value. */
 export interface AuthRoleGetRequestInit {
   role?: string | undefined;
 }
@@ -1137,7 +1137,7 @@ export interface AuthRoleGetResponse {
   perm: Permission[];
 }
 
-/** AuthRoleGetResponse as callers write it: whatever is left out is zero. */
+/** AuthRoleGetResponse as input to the encoder: omitted fields have their zero value. */
 export interface AuthRoleGetResponseInit {
   header?: ResponseHeaderInit | undefined;
   perm?: readonly PermissionInit[] | undefined;
@@ -1184,7 +1184,7 @@ export const AuthRoleGetResponse: Codec<AuthRoleGetResponse, AuthRoleGetResponse
 export interface AuthRoleListRequest {
 }
 
-/** AuthRoleListRequest as callers write it: whatever is left out is zero. */
+/** AuthRoleListRequest as input to the encoder: omitted fields have their zero value. */
 export interface AuthRoleListRequestInit {
 }
 
@@ -1223,7 +1223,7 @@ export interface AuthRoleListResponse {
   roles: string[];
 }
 
-/** AuthRoleListResponse as callers write it: whatever is left out is zero. */
+/** AuthRoleListResponse as input to the encoder: omitted fields have their zero value. */
 export interface AuthRoleListResponseInit {
   header?: ResponseHeaderInit | undefined;
   roles?: readonly string[] | undefined;
@@ -1271,7 +1271,7 @@ export interface AuthRoleDeleteRequest {
   role: string;
 }
 
-/** AuthRoleDeleteRequest as callers write it: whatever is left out is zero. */
+/** AuthRoleDeleteRequest as input to the encoder: omitted fields have their zero value. */
 export interface AuthRoleDeleteRequestInit {
   role?: string | undefined;
 }
@@ -1314,7 +1314,7 @@ export interface AuthRoleDeleteResponse {
   header: ResponseHeader | undefined;
 }
 
-/** AuthRoleDeleteResponse as callers write it: whatever is left out is zero. */
+/** AuthRoleDeleteResponse as input to the encoder: omitted fields have their zero value. */
 export interface AuthRoleDeleteResponseInit {
   header?: ResponseHeaderInit | undefined;
 }
@@ -1358,7 +1358,7 @@ export interface AuthRoleGrantPermissionRequest {
   perm: Permission | undefined;
 }
 
-/** AuthRoleGrantPermissionRequest as callers write it: whatever is left out is zero. */
+/** AuthRoleGrantPermissionRequest as input to the encoder: omitted fields have their zero value. */
 export interface AuthRoleGrantPermissionRequestInit {
   name?: string | undefined;
   perm?: PermissionInit | undefined;
@@ -1406,7 +1406,7 @@ export interface AuthRoleGrantPermissionResponse {
   header: ResponseHeader | undefined;
 }
 
-/** AuthRoleGrantPermissionResponse as callers write it: whatever is left out is zero. */
+/** AuthRoleGrantPermissionResponse as input to the encoder: omitted fields have their zero value. */
 export interface AuthRoleGrantPermissionResponseInit {
   header?: ResponseHeaderInit | undefined;
 }
@@ -1451,7 +1451,7 @@ export interface AuthRoleRevokePermissionRequest {
   rangeEnd: Uint8Array;
 }
 
-/** AuthRoleRevokePermissionRequest as callers write it: whatever is left out is zero. */
+/** AuthRoleRevokePermissionRequest as input to the encoder: omitted fields have their zero value. */
 export interface AuthRoleRevokePermissionRequestInit {
   role?: string | undefined;
   key?: Uint8Array | undefined;
@@ -1504,7 +1504,7 @@ export interface AuthRoleRevokePermissionResponse {
   header: ResponseHeader | undefined;
 }
 
-/** AuthRoleRevokePermissionResponse as callers write it: whatever is left out is zero. */
+/** AuthRoleRevokePermissionResponse as input to the encoder: omitted fields have their zero value. */
 export interface AuthRoleRevokePermissionResponseInit {
   header?: ResponseHeaderInit | undefined;
 }

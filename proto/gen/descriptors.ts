@@ -4,7 +4,7 @@ export interface FileDescriptor {
   readonly name: string;
   readonly dependencies: readonly string[];
   readonly services: readonly string[];
-  /** Full names of what the file declares. */
+  /** Full names of the types, services and methods that the file declares. */
   readonly symbols: readonly string[];
   /** google.protobuf.FileDescriptorProto, encoded, in base64. */
   readonly encoded: string;

@@ -9,7 +9,7 @@ export interface StateHashRequest {
   urgent: boolean;
 }
 
-/** StateHashRequest as callers write it: whatever is left out is zero. */
+/** StateHashRequest as input to the encoder: omitted fields have their zero value. */
 export interface StateHashRequestInit {
   format?: number | undefined;
   index?: number | undefined;
@@ -74,7 +74,7 @@ export interface StateHashResponse {
   tables: Uint8Array;
 }
 
-/** StateHashResponse as callers write it: whatever is left out is zero. */
+/** StateHashResponse as input to the encoder: omitted fields have their zero value. */
 export interface StateHashResponseInit {
   keys?: Uint8Array | undefined;
   history?: Uint8Array | undefined;

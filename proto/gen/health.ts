@@ -13,7 +13,7 @@ export interface HealthCheckRequest {
   service: string;
 }
 
-/** HealthCheckRequest as callers write it: whatever is left out is zero. */
+/** HealthCheckRequest as input to the encoder: omitted fields have their zero value. */
 export interface HealthCheckRequestInit {
   service?: string | undefined;
 }
@@ -56,7 +56,7 @@ export interface HealthCheckResponse {
   status: ServingStatus;
 }
 
-/** HealthCheckResponse as callers write it: whatever is left out is zero. */
+/** HealthCheckResponse as input to the encoder: omitted fields have their zero value. */
 export interface HealthCheckResponseInit {
   status?: ServingStatus | undefined;
 }

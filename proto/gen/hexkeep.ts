@@ -19,7 +19,7 @@ export type LimitEach = (typeof LimitEach)[keyof typeof LimitEach];
 export interface PartitionListRequest {
 }
 
-/** PartitionListRequest as callers write it: whatever is left out is zero. */
+/** PartitionListRequest as input to the encoder: omitted fields have their zero value. */
 export interface PartitionListRequestInit {
 }
 
@@ -59,7 +59,7 @@ export interface PartitionListResponse {
   keyMove: KeyMove | undefined;
 }
 
-/** PartitionListResponse as callers write it: whatever is left out is zero. */
+/** PartitionListResponse as input to the encoder: omitted fields have their zero value. */
 export interface PartitionListResponseInit {
   header?: ResponseHeaderInit | undefined;
   partitions?: readonly PartitionInit[] | undefined;
@@ -115,7 +115,7 @@ export interface KeyMove {
   keysMoved: number;
 }
 
-/** KeyMove as callers write it: whatever is left out is zero. */
+/** KeyMove as input to the encoder: omitted fields have their zero value. */
 export interface KeyMoveInit {
   from?: number | undefined;
   to?: number | undefined;
@@ -182,7 +182,7 @@ export interface Partition {
   slots: number;
 }
 
-/** Partition as callers write it: whatever is left out is zero. */
+/** Partition as input to the encoder: omitted fields have their zero value. */
 export interface PartitionInit {
   number?: number | undefined;
   leaderMemberId?: bigint | undefined;
@@ -288,7 +288,7 @@ export interface LocateRequest {
   key: Uint8Array;
 }
 
-/** LocateRequest as callers write it: whatever is left out is zero. */
+/** LocateRequest as input to the encoder: omitted fields have their zero value. */
 export interface LocateRequestInit {
   key?: Uint8Array | undefined;
 }
@@ -337,7 +337,7 @@ export interface LocateResponse {
   rule: RoutingRule | undefined;
 }
 
-/** LocateResponse as callers write it: whatever is left out is zero. */
+/** LocateResponse as input to the encoder: omitted fields have their zero value. */
 export interface LocateResponseInit {
   header?: ResponseHeaderInit | undefined;
   partition?: number | undefined;
@@ -410,7 +410,7 @@ export interface PartitionShowRequest {
   partition: number;
 }
 
-/** PartitionShowRequest as callers write it: whatever is left out is zero. */
+/** PartitionShowRequest as input to the encoder: omitted fields have their zero value. */
 export interface PartitionShowRequestInit {
   partition?: number | undefined;
 }
@@ -457,7 +457,7 @@ export interface PartitionShowResponse {
   replicas: Replica[];
 }
 
-/** PartitionShowResponse as callers write it: whatever is left out is zero. */
+/** PartitionShowResponse as input to the encoder: omitted fields have their zero value. */
 export interface PartitionShowResponseInit {
   header?: ResponseHeaderInit | undefined;
   partition?: number | undefined;
@@ -526,7 +526,7 @@ export interface Replica {
   active: boolean;
 }
 
-/** Replica as callers write it: whatever is left out is zero. */
+/** Replica as input to the encoder: omitted fields have their zero value. */
 export interface ReplicaInit {
   memberId?: bigint | undefined;
   name?: string | undefined;
@@ -598,7 +598,7 @@ export const Replica: Codec<Replica, ReplicaInit> = {
 export interface PartitionRingRequest {
 }
 
-/** PartitionRingRequest as callers write it: whatever is left out is zero. */
+/** PartitionRingRequest as input to the encoder: omitted fields have their zero value. */
 export interface PartitionRingRequestInit {
 }
 
@@ -640,7 +640,7 @@ export interface PartitionRingResponse {
   keyMove: KeyMove | undefined;
 }
 
-/** PartitionRingResponse as callers write it: whatever is left out is zero. */
+/** PartitionRingResponse as input to the encoder: omitted fields have their zero value. */
 export interface PartitionRingResponseInit {
   header?: ResponseHeaderInit | undefined;
   replicationFactor?: number | undefined;
@@ -708,7 +708,7 @@ export interface RingMember {
   down: boolean;
 }
 
-/** RingMember as callers write it: whatever is left out is zero. */
+/** RingMember as input to the encoder: omitted fields have their zero value. */
 export interface RingMemberInit {
   memberId?: bigint | undefined;
   name?: string | undefined;
@@ -782,7 +782,7 @@ export interface RingPartition {
   slots: number;
 }
 
-/** RingPartition as callers write it: whatever is left out is zero. */
+/** RingPartition as input to the encoder: omitted fields have their zero value. */
 export interface RingPartitionInit {
   number?: number | undefined;
   position?: number | undefined;
@@ -884,7 +884,7 @@ export interface PartitionMoveRequest {
   toMember: bigint;
 }
 
-/** PartitionMoveRequest as callers write it: whatever is left out is zero. */
+/** PartitionMoveRequest as input to the encoder: omitted fields have their zero value. */
 export interface PartitionMoveRequestInit {
   partition?: number | undefined;
   fromMember?: bigint | undefined;
@@ -938,7 +938,7 @@ export interface PartitionMoveResponse {
   wanted: bigint[];
 }
 
-/** PartitionMoveResponse as callers write it: whatever is left out is zero. */
+/** PartitionMoveResponse as input to the encoder: omitted fields have their zero value. */
 export interface PartitionMoveResponseInit {
   header?: ResponseHeaderInit | undefined;
   wanted?: readonly bigint[] | undefined;
@@ -996,7 +996,7 @@ export interface PartitionBalanceRequest {
   followMembers: boolean;
 }
 
-/** PartitionBalanceRequest as callers write it: whatever is left out is zero. */
+/** PartitionBalanceRequest as input to the encoder: omitted fields have their zero value. */
 export interface PartitionBalanceRequestInit {
   replicationFactor?: number | undefined;
   followMembers?: boolean | undefined;
@@ -1046,7 +1046,7 @@ export interface PartitionBalanceResponse {
   replicasToMove: number;
 }
 
-/** PartitionBalanceResponse as callers write it: whatever is left out is zero. */
+/** PartitionBalanceResponse as input to the encoder: omitted fields have their zero value. */
 export interface PartitionBalanceResponseInit {
   header?: ResponseHeaderInit | undefined;
   replicationFactor?: number | undefined;
@@ -1101,7 +1101,7 @@ export interface PartitionSplitRequest {
   noWait: boolean;
 }
 
-/** PartitionSplitRequest as callers write it: whatever is left out is zero. */
+/** PartitionSplitRequest as input to the encoder: omitted fields have their zero value. */
 export interface PartitionSplitRequestInit {
   from?: number | undefined;
   to?: number | undefined;
@@ -1155,7 +1155,7 @@ export interface PartitionSplitResponse {
   pending: boolean;
 }
 
-/** PartitionSplitResponse as callers write it: whatever is left out is zero. */
+/** PartitionSplitResponse as input to the encoder: omitted fields have their zero value. */
 export interface PartitionSplitResponseInit {
   header?: ResponseHeaderInit | undefined;
   pending?: boolean | undefined;
@@ -1205,7 +1205,7 @@ export interface PartitionMergeRequest {
   noWait: boolean;
 }
 
-/** PartitionMergeRequest as callers write it: whatever is left out is zero. */
+/** PartitionMergeRequest as input to the encoder: omitted fields have their zero value. */
 export interface PartitionMergeRequestInit {
   from?: number | undefined;
   into?: number | undefined;
@@ -1259,7 +1259,7 @@ export interface PartitionMergeResponse {
   pending: boolean;
 }
 
-/** PartitionMergeResponse as callers write it: whatever is left out is zero. */
+/** PartitionMergeResponse as input to the encoder: omitted fields have their zero value. */
 export interface PartitionMergeResponseInit {
   header?: ResponseHeaderInit | undefined;
   pending?: boolean | undefined;
@@ -1308,7 +1308,7 @@ export interface RoutingRule {
   segments: number;
 }
 
-/** RoutingRule as callers write it: whatever is left out is zero. */
+/** RoutingRule as input to the encoder: omitted fields have their zero value. */
 export interface RoutingRuleInit {
   prefix?: Uint8Array | undefined;
   segments?: number | undefined;
@@ -1357,7 +1357,7 @@ export interface SlotRun {
   partition: number;
 }
 
-/** SlotRun as callers write it: whatever is left out is zero. */
+/** SlotRun as input to the encoder: omitted fields have their zero value. */
 export interface SlotRunInit {
   first?: number | undefined;
   partition?: number | undefined;
@@ -1404,7 +1404,7 @@ export const SlotRun: Codec<SlotRun, SlotRunInit> = {
 export interface RoutingListRequest {
 }
 
-/** RoutingListRequest as callers write it: whatever is left out is zero. */
+/** RoutingListRequest as input to the encoder: omitted fields have their zero value. */
 export interface RoutingListRequestInit {
 }
 
@@ -1446,7 +1446,7 @@ export interface RoutingListResponse {
   keysMoved: number;
 }
 
-/** RoutingListResponse as callers write it: whatever is left out is zero. */
+/** RoutingListResponse as input to the encoder: omitted fields have their zero value. */
 export interface RoutingListResponseInit {
   header?: ResponseHeaderInit | undefined;
   rules?: readonly RoutingRuleInit[] | undefined;
@@ -1509,7 +1509,7 @@ export interface RoutingCheckRequest {
   rule: RoutingRule | undefined;
 }
 
-/** RoutingCheckRequest as callers write it: whatever is left out is zero. */
+/** RoutingCheckRequest as input to the encoder: omitted fields have their zero value. */
 export interface RoutingCheckRequestInit {
   rule?: RoutingRuleInit | undefined;
 }
@@ -1556,7 +1556,7 @@ export interface RoutingCheckResponse {
   more: boolean;
 }
 
-/** RoutingCheckResponse as callers write it: whatever is left out is zero. */
+/** RoutingCheckResponse as input to the encoder: omitted fields have their zero value. */
 export interface RoutingCheckResponseInit {
   header?: ResponseHeaderInit | undefined;
   refused?: string | undefined;
@@ -1620,7 +1620,7 @@ export interface RoutingAddRequest {
   noWait: boolean;
 }
 
-/** RoutingAddRequest as callers write it: whatever is left out is zero. */
+/** RoutingAddRequest as input to the encoder: omitted fields have their zero value. */
 export interface RoutingAddRequestInit {
   rule?: RoutingRuleInit | undefined;
   noWait?: boolean | undefined;
@@ -1670,7 +1670,7 @@ export interface RoutingAddResponse {
   pending: boolean;
 }
 
-/** RoutingAddResponse as callers write it: whatever is left out is zero. */
+/** RoutingAddResponse as input to the encoder: omitted fields have their zero value. */
 export interface RoutingAddResponseInit {
   header?: ResponseHeaderInit | undefined;
   rules?: readonly RoutingRuleInit[] | undefined;
@@ -1724,7 +1724,7 @@ export interface RoutingRemoveRequest {
   noWait: boolean;
 }
 
-/** RoutingRemoveRequest as callers write it: whatever is left out is zero. */
+/** RoutingRemoveRequest as input to the encoder: omitted fields have their zero value. */
 export interface RoutingRemoveRequestInit {
   prefix?: Uint8Array | undefined;
   noWait?: boolean | undefined;
@@ -1774,7 +1774,7 @@ export interface RoutingRemoveResponse {
   pending: boolean;
 }
 
-/** RoutingRemoveResponse as callers write it: whatever is left out is zero. */
+/** RoutingRemoveResponse as input to the encoder: omitted fields have their zero value. */
 export interface RoutingRemoveResponseInit {
   header?: ResponseHeaderInit | undefined;
   rules?: readonly RoutingRuleInit[] | undefined;
@@ -1828,7 +1828,7 @@ export interface SessionGrantRequest {
   lease: bigint;
 }
 
-/** SessionGrantRequest as callers write it: whatever is left out is zero. */
+/** SessionGrantRequest as input to the encoder: omitted fields have their zero value. */
 export interface SessionGrantRequestInit {
   ttlMs?: number | undefined;
   lease?: bigint | undefined;
@@ -1878,7 +1878,7 @@ export interface SessionGrantResponse {
   ttlMs: number;
 }
 
-/** SessionGrantResponse as callers write it: whatever is left out is zero. */
+/** SessionGrantResponse as input to the encoder: omitted fields have their zero value. */
 export interface SessionGrantResponseInit {
   header?: ResponseHeaderInit | undefined;
   lease?: bigint | undefined;
@@ -1932,7 +1932,7 @@ export interface SessionKeepRequest {
   graceMs: number;
 }
 
-/** SessionKeepRequest as callers write it: whatever is left out is zero. */
+/** SessionKeepRequest as input to the encoder: omitted fields have their zero value. */
 export interface SessionKeepRequestInit {
   lease?: bigint | undefined;
   graceMs?: number | undefined;
@@ -1981,7 +1981,7 @@ export interface SessionKeepResponse {
   ttlMs: number;
 }
 
-/** SessionKeepResponse as callers write it: whatever is left out is zero. */
+/** SessionKeepResponse as input to the encoder: omitted fields have their zero value. */
 export interface SessionKeepResponseInit {
   lease?: bigint | undefined;
   ttlMs?: number | undefined;
@@ -2033,7 +2033,7 @@ export interface LockAcquireRequest {
   onlyTry: boolean;
 }
 
-/** LockAcquireRequest as callers write it: whatever is left out is zero. */
+/** LockAcquireRequest as input to the encoder: omitted fields have their zero value. */
 export interface LockAcquireRequestInit {
   name?: Uint8Array | undefined;
   lease?: bigint | undefined;
@@ -2100,7 +2100,7 @@ export interface LockAcquireResponse {
   lease: bigint;
 }
 
-/** LockAcquireResponse as callers write it: whatever is left out is zero. */
+/** LockAcquireResponse as input to the encoder: omitted fields have their zero value. */
 export interface LockAcquireResponseInit {
   header?: ResponseHeaderInit | undefined;
   acquired?: boolean | undefined;
@@ -2164,7 +2164,7 @@ export interface LockReleaseRequest {
   token: number;
 }
 
-/** LockReleaseRequest as callers write it: whatever is left out is zero. */
+/** LockReleaseRequest as input to the encoder: omitted fields have their zero value. */
 export interface LockReleaseRequestInit {
   key?: Uint8Array | undefined;
   token?: number | undefined;
@@ -2212,7 +2212,7 @@ export interface LockReleaseResponse {
   header: ResponseHeader | undefined;
 }
 
-/** LockReleaseResponse as callers write it: whatever is left out is zero. */
+/** LockReleaseResponse as input to the encoder: omitted fields have their zero value. */
 export interface LockReleaseResponseInit {
   header?: ResponseHeaderInit | undefined;
 }
@@ -2254,7 +2254,7 @@ export const LockReleaseResponse: Codec<LockReleaseResponse, LockReleaseResponse
 export interface DescribeRequest {
 }
 
-/** DescribeRequest as callers write it: whatever is left out is zero. */
+/** DescribeRequest as input to the encoder: omitted fields have their zero value. */
 export interface DescribeRequestInit {
 }
 
@@ -2293,7 +2293,7 @@ export interface DescribeResponse {
   capabilities: string[];
 }
 
-/** DescribeResponse as callers write it: whatever is left out is zero. */
+/** DescribeResponse as input to the encoder: omitted fields have their zero value. */
 export interface DescribeResponseInit {
   version?: string | undefined;
   capabilities?: readonly string[] | undefined;
@@ -2340,7 +2340,7 @@ export const DescribeResponse: Codec<DescribeResponse, DescribeResponseInit> = {
 export interface RoutesRequest {
 }
 
-/** RoutesRequest as callers write it: whatever is left out is zero. */
+/** RoutesRequest as input to the encoder: omitted fields have their zero value. */
 export interface RoutesRequestInit {
 }
 
@@ -2382,7 +2382,7 @@ export interface RoutesResponse {
   slots: SlotRun[];
 }
 
-/** RoutesResponse as callers write it: whatever is left out is zero. */
+/** RoutesResponse as input to the encoder: omitted fields have their zero value. */
 export interface RoutesResponseInit {
   partitions?: number | undefined;
   rules?: readonly RoutingRuleInit[] | undefined;
@@ -2455,7 +2455,7 @@ export interface PipelineRequest {
   cancelled: number[];
 }
 
-/** PipelineRequest as callers write it: whatever is left out is zero. */
+/** PipelineRequest as input to the encoder: omitted fields have their zero value. */
 export interface PipelineRequestInit {
   calls?: readonly PipelinedCallInit[] | undefined;
   cancelled?: readonly number[] | undefined;
@@ -2516,7 +2516,7 @@ export interface PipelinedCall {
   metadata: PipelinedMetadata[];
 }
 
-/** PipelinedCall as callers write it: whatever is left out is zero. */
+/** PipelinedCall as input to the encoder: omitted fields have their zero value. */
 export interface PipelinedCallInit {
   number?: number | undefined;
   method?: string | undefined;
@@ -2580,7 +2580,7 @@ export interface PipelinedMetadata {
   value: string;
 }
 
-/** PipelinedMetadata as callers write it: whatever is left out is zero. */
+/** PipelinedMetadata as input to the encoder: omitted fields have their zero value. */
 export interface PipelinedMetadataInit {
   name?: string | undefined;
   value?: string | undefined;
@@ -2628,7 +2628,7 @@ export interface PipelineResponse {
   answers: PipelinedAnswer[];
 }
 
-/** PipelineResponse as callers write it: whatever is left out is zero. */
+/** PipelineResponse as input to the encoder: omitted fields have their zero value. */
 export interface PipelineResponseInit {
   answers?: readonly PipelinedAnswerInit[] | undefined;
 }
@@ -2674,7 +2674,7 @@ export interface PipelinedAnswer {
   error: string;
 }
 
-/** PipelinedAnswer as callers write it: whatever is left out is zero. */
+/** PipelinedAnswer as input to the encoder: omitted fields have their zero value. */
 export interface PipelinedAnswerInit {
   number?: number | undefined;
   response?: Uint8Array | undefined;
@@ -2744,7 +2744,7 @@ export interface Limit {
   historyBytes: number;
 }
 
-/** Limit as callers write it: whatever is left out is zero. */
+/** Limit as input to the encoder: omitted fields have their zero value. */
 export interface LimitInit {
   name?: string | undefined;
   user?: string | undefined;
@@ -2854,7 +2854,7 @@ export interface LimitUsage {
   incomplete: boolean;
 }
 
-/** LimitUsage as callers write it: whatever is left out is zero. */
+/** LimitUsage as input to the encoder: omitted fields have their zero value. */
 export interface LimitUsageInit {
   name?: string | undefined;
   keys?: number | undefined;
@@ -2932,7 +2932,7 @@ export interface LimitSetRequest {
   limit: Limit | undefined;
 }
 
-/** LimitSetRequest as callers write it: whatever is left out is zero. */
+/** LimitSetRequest as input to the encoder: omitted fields have their zero value. */
 export interface LimitSetRequestInit {
   limit?: LimitInit | undefined;
 }
@@ -2975,7 +2975,7 @@ export interface LimitSetResponse {
   header: ResponseHeader | undefined;
 }
 
-/** LimitSetResponse as callers write it: whatever is left out is zero. */
+/** LimitSetResponse as input to the encoder: omitted fields have their zero value. */
 export interface LimitSetResponseInit {
   header?: ResponseHeaderInit | undefined;
 }
@@ -3018,7 +3018,7 @@ export interface LimitGetRequest {
   name: string;
 }
 
-/** LimitGetRequest as callers write it: whatever is left out is zero. */
+/** LimitGetRequest as input to the encoder: omitted fields have their zero value. */
 export interface LimitGetRequestInit {
   name?: string | undefined;
 }
@@ -3063,7 +3063,7 @@ export interface LimitGetResponse {
   usage: LimitUsage | undefined;
 }
 
-/** LimitGetResponse as callers write it: whatever is left out is zero. */
+/** LimitGetResponse as input to the encoder: omitted fields have their zero value. */
 export interface LimitGetResponseInit {
   header?: ResponseHeaderInit | undefined;
   limit?: LimitInit | undefined;
@@ -3115,7 +3115,7 @@ export const LimitGetResponse: Codec<LimitGetResponse, LimitGetResponseInit> = {
 export interface LimitListRequest {
 }
 
-/** LimitListRequest as callers write it: whatever is left out is zero. */
+/** LimitListRequest as input to the encoder: omitted fields have their zero value. */
 export interface LimitListRequestInit {
 }
 
@@ -3155,7 +3155,7 @@ export interface LimitListResponse {
   usage: LimitUsage[];
 }
 
-/** LimitListResponse as callers write it: whatever is left out is zero. */
+/** LimitListResponse as input to the encoder: omitted fields have their zero value. */
 export interface LimitListResponseInit {
   header?: ResponseHeaderInit | undefined;
   limits?: readonly LimitInit[] | undefined;
@@ -3208,7 +3208,7 @@ export interface LimitDeleteRequest {
   name: string;
 }
 
-/** LimitDeleteRequest as callers write it: whatever is left out is zero. */
+/** LimitDeleteRequest as input to the encoder: omitted fields have their zero value. */
 export interface LimitDeleteRequestInit {
   name?: string | undefined;
 }
@@ -3251,7 +3251,7 @@ export interface LimitDeleteResponse {
   header: ResponseHeader | undefined;
 }
 
-/** LimitDeleteResponse as callers write it: whatever is left out is zero. */
+/** LimitDeleteResponse as input to the encoder: omitted fields have their zero value. */
 export interface LimitDeleteResponseInit {
   header?: ResponseHeaderInit | undefined;
 }

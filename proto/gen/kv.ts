@@ -16,7 +16,7 @@ export interface KeyValue {
   lease: bigint;
 }
 
-/** KeyValue as callers write it: whatever is left out is zero. */
+/** KeyValue as input to the encoder: omitted fields have their zero value. */
 export interface KeyValueInit {
   key?: Uint8Array | undefined;
   createRevision?: number | undefined;
@@ -86,7 +86,7 @@ export interface Event {
   prevKv: KeyValue | undefined;
 }
 
-/** Event as callers write it: whatever is left out is zero. */
+/** Event as input to the encoder: omitted fields have their zero value. */
 export interface EventInit {
   type?: EventType | undefined;
   kv?: KeyValueInit | undefined;

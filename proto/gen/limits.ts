@@ -6,7 +6,7 @@ export interface LimitTable {
   limits: NamedLimit[];
 }
 
-/** LimitTable as callers write it: whatever is left out is zero. */
+/** LimitTable as input to the encoder: omitted fields have their zero value. */
 export interface LimitTableInit {
   revision?: number | undefined;
   limits?: readonly NamedLimitInit[] | undefined;
@@ -55,7 +55,7 @@ export interface NamedLimit {
   limit: Uint8Array;
 }
 
-/** NamedLimit as callers write it: whatever is left out is zero. */
+/** NamedLimit as input to the encoder: omitted fields have their zero value. */
 export interface NamedLimitInit {
   name?: string | undefined;
   limit?: Uint8Array | undefined;
@@ -104,7 +104,7 @@ export interface LimitChange {
   limit: Uint8Array;
 }
 
-/** LimitChange as callers write it: whatever is left out is zero. */
+/** LimitChange as input to the encoder: omitted fields have their zero value. */
 export interface LimitChangeInit {
   name?: string | undefined;
   limit?: Uint8Array | undefined;

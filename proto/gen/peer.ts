@@ -15,7 +15,7 @@ export interface Frame {
   lineage: PeerLineage | undefined;
 }
 
-/** Frame as callers write it: whatever is left out is zero. */
+/** Frame as input to the encoder: omitted fields have their zero value. */
 export interface FrameInit {
   hello?: HelloInit | undefined;
   raft?: readonly RaftMessageInit[] | undefined;
@@ -133,7 +133,7 @@ export interface PeerLineage {
   published: boolean;
 }
 
-/** PeerLineage as callers write it: whatever is left out is zero. */
+/** PeerLineage as input to the encoder: omitted fields have their zero value. */
 export interface PeerLineageInit {
   memberId?: bigint | undefined;
   incarnationId?: bigint | undefined;
@@ -212,7 +212,7 @@ export interface MemberDirectory {
   directoryId: bigint;
 }
 
-/** MemberDirectory as callers write it: whatever is left out is zero. */
+/** MemberDirectory as input to the encoder: omitted fields have their zero value. */
 export interface MemberDirectoryInit {
   memberId?: bigint | undefined;
   directoryId?: bigint | undefined;
@@ -260,7 +260,7 @@ export interface Downgrade {
   incarnationId: bigint;
 }
 
-/** Downgrade as callers write it: whatever is left out is zero. */
+/** Downgrade as input to the encoder: omitted fields have their zero value. */
 export interface DowngradeInit {
   incarnationId?: bigint | undefined;
 }
@@ -309,7 +309,7 @@ export interface Beat {
   busy: number;
 }
 
-/** Beat as callers write it: whatever is left out is zero. */
+/** Beat as input to the encoder: omitted fields have their zero value. */
 export interface BeatInit {
   leading?: number | undefined;
   leaving?: boolean | undefined;
@@ -388,7 +388,7 @@ export interface MemberQuery {
   knowsGrowing: boolean;
 }
 
-/** MemberQuery as callers write it: whatever is left out is zero. */
+/** MemberQuery as input to the encoder: omitted fields have their zero value. */
 export interface MemberQueryInit {
   clusterId?: bigint | undefined;
   memberId?: bigint | undefined;
@@ -468,7 +468,7 @@ export interface MemberAnswer {
   lineage: PeerLineage | undefined;
 }
 
-/** MemberAnswer as callers write it: whatever is left out is zero. */
+/** MemberAnswer as input to the encoder: omitted fields have their zero value. */
 export interface MemberAnswerInit {
   refused?: string | undefined;
   removed?: boolean | undefined;
@@ -547,7 +547,7 @@ export interface PeerMember {
   peerUrls: string[];
 }
 
-/** PeerMember as callers write it: whatever is left out is zero. */
+/** PeerMember as input to the encoder: omitted fields have their zero value. */
 export interface PeerMemberInit {
   memberId?: bigint | undefined;
   peerUrls?: readonly string[] | undefined;
@@ -603,7 +603,7 @@ export interface Hello {
   features: number;
 }
 
-/** Hello as callers write it: whatever is left out is zero. */
+/** Hello as input to the encoder: omitted fields have their zero value. */
 export interface HelloInit {
   clusterId?: bigint | undefined;
   memberId?: bigint | undefined;
@@ -689,7 +689,7 @@ export interface LogEntry {
   data: Uint8Array;
 }
 
-/** LogEntry as callers write it: whatever is left out is zero. */
+/** LogEntry as input to the encoder: omitted fields have their zero value. */
 export interface LogEntryInit {
   term?: number | undefined;
   index?: number | undefined;
@@ -758,7 +758,7 @@ export interface RaftMessage {
   snapshot: SnapshotMeta | undefined;
 }
 
-/** RaftMessage as callers write it: whatever is left out is zero. */
+/** RaftMessage as input to the encoder: omitted fields have their zero value. */
 export interface RaftMessageInit {
   group?: number | undefined;
   type?: number | undefined;
@@ -860,7 +860,7 @@ export interface ConfState {
   autoLeave: boolean;
 }
 
-/** ConfState as callers write it: whatever is left out is zero. */
+/** ConfState as input to the encoder: omitted fields have their zero value. */
 export interface ConfStateInit {
   voters?: readonly bigint[] | undefined;
   learners?: readonly bigint[] | undefined;
@@ -962,7 +962,7 @@ export interface SnapshotMeta {
   id: number;
 }
 
-/** SnapshotMeta as callers write it: whatever is left out is zero. */
+/** SnapshotMeta as input to the encoder: omitted fields have their zero value. */
 export interface SnapshotMetaInit {
   index?: number | undefined;
   term?: number | undefined;
@@ -1026,7 +1026,7 @@ export interface SnapshotChunk {
   term: number;
 }
 
-/** SnapshotChunk as callers write it: whatever is left out is zero. */
+/** SnapshotChunk as input to the encoder: omitted fields have their zero value. */
 export interface SnapshotChunkInit {
   group?: number | undefined;
   meta?: SnapshotMetaInit | undefined;
@@ -1103,7 +1103,7 @@ export interface PeerCall {
   body: Uint8Array;
 }
 
-/** PeerCall as callers write it: whatever is left out is zero. */
+/** PeerCall as input to the encoder: omitted fields have their zero value. */
 export interface PeerCallInit {
   id?: number | undefined;
   group?: number | undefined;
@@ -1168,7 +1168,7 @@ export interface Notice {
   led: number[];
 }
 
-/** Notice as callers write it: whatever is left out is zero. */
+/** Notice as input to the encoder: omitted fields have their zero value. */
 export interface NoticeInit {
   known?: number | undefined;
   claims?: readonly number[] | undefined;
@@ -1239,7 +1239,7 @@ export interface NoticeAnswer {
   confirmed: number[];
 }
 
-/** NoticeAnswer as callers write it: whatever is left out is zero. */
+/** NoticeAnswer as input to the encoder: omitted fields have their zero value. */
 export interface NoticeAnswerInit {
   confirmed?: readonly number[] | undefined;
 }
@@ -1294,7 +1294,7 @@ export interface PeerReply {
   body: Uint8Array;
 }
 
-/** PeerReply as callers write it: whatever is left out is zero. */
+/** PeerReply as input to the encoder: omitted fields have their zero value. */
 export interface PeerReplyInit {
   id?: number | undefined;
   code?: number | undefined;

@@ -14,7 +14,7 @@ export interface Permission {
   rangeEnd: Uint8Array;
 }
 
-/** Permission as callers write it: whatever is left out is zero. */
+/** Permission as input to the encoder: omitted fields have their zero value. */
 export interface PermissionInit {
   permType?: Type | undefined;
   key?: Uint8Array | undefined;
@@ -67,7 +67,7 @@ export interface UserAddOptions {
   noPassword: boolean;
 }
 
-/** UserAddOptions as callers write it: whatever is left out is zero. */
+/** UserAddOptions as input to the encoder: omitted fields have their zero value. */
 export interface UserAddOptionsInit {
   noPassword?: boolean | undefined;
 }

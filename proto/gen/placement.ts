@@ -17,7 +17,7 @@ export interface MemberChange {
   incarnationId: bigint;
 }
 
-/** MemberChange as callers write it: whatever is left out is zero. */
+/** MemberChange as input to the encoder: omitted fields have their zero value. */
 export interface MemberChangeInit {
   action?: number | undefined;
   member?: MemberInit | undefined;
@@ -82,7 +82,7 @@ export interface MemberRecord {
   zone: string;
 }
 
-/** MemberRecord as callers write it: whatever is left out is zero. */
+/** MemberRecord as input to the encoder: omitted fields have their zero value. */
 export interface MemberRecordInit {
   memberId?: bigint | undefined;
   leaving?: boolean | undefined;
@@ -137,7 +137,7 @@ export interface MemberRecords {
   incarnationId: bigint;
 }
 
-/** MemberRecords as callers write it: whatever is left out is zero. */
+/** MemberRecords as input to the encoder: omitted fields have their zero value. */
 export interface MemberRecordsInit {
   records?: readonly MemberRecordInit[] | undefined;
   removed?: readonly bigint[] | undefined;
@@ -201,7 +201,7 @@ export interface PartitionReplicas {
   pinned: boolean;
 }
 
-/** PartitionReplicas as callers write it: whatever is left out is zero. */
+/** PartitionReplicas as input to the encoder: omitted fields have their zero value. */
 export interface PartitionReplicasInit {
   partition?: number | undefined;
   voters?: readonly bigint[] | undefined;
@@ -264,7 +264,7 @@ export interface GroupCreation {
   founders: bigint[];
 }
 
-/** GroupCreation as callers write it: whatever is left out is zero. */
+/** GroupCreation as input to the encoder: omitted fields have their zero value. */
 export interface GroupCreationInit {
   partition?: number | undefined;
   founders?: readonly bigint[] | undefined;
@@ -324,7 +324,7 @@ export interface Placement {
   created: GroupCreation[];
 }
 
-/** Placement as callers write it: whatever is left out is zero. */
+/** Placement as input to the encoder: omitted fields have their zero value. */
 export interface PlacementInit {
   replicationFactor?: number | undefined;
   partitions?: readonly PartitionReplicasInit[] | undefined;

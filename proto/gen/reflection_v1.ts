@@ -10,7 +10,7 @@ export interface ServerReflectionRequest {
   listServices: string | undefined;
 }
 
-/** ServerReflectionRequest as callers write it: whatever is left out is zero. */
+/** ServerReflectionRequest as input to the encoder: omitted fields have their zero value. */
 export interface ServerReflectionRequestInit {
   host?: string | undefined;
   fileByFilename?: string | undefined;
@@ -99,7 +99,7 @@ export interface ExtensionRequest {
   extensionNumber: number;
 }
 
-/** ExtensionRequest as callers write it: whatever is left out is zero. */
+/** ExtensionRequest as input to the encoder: omitted fields have their zero value. */
 export interface ExtensionRequestInit {
   containingType?: string | undefined;
   extensionNumber?: number | undefined;
@@ -152,7 +152,7 @@ export interface ServerReflectionResponse {
   errorResponse: ErrorResponse | undefined;
 }
 
-/** ServerReflectionResponse as callers write it: whatever is left out is zero. */
+/** ServerReflectionResponse as input to the encoder: omitted fields have their zero value. */
 export interface ServerReflectionResponseInit {
   validHost?: string | undefined;
   originalRequest?: ServerReflectionRequestInit | undefined;
@@ -232,7 +232,7 @@ export interface FileDescriptorResponse {
   fileDescriptorProto: Uint8Array[];
 }
 
-/** FileDescriptorResponse as callers write it: whatever is left out is zero. */
+/** FileDescriptorResponse as input to the encoder: omitted fields have their zero value. */
 export interface FileDescriptorResponseInit {
   fileDescriptorProto?: readonly Uint8Array[] | undefined;
 }
@@ -276,7 +276,7 @@ export interface ExtensionNumberResponse {
   extensionNumber: number[];
 }
 
-/** ExtensionNumberResponse as callers write it: whatever is left out is zero. */
+/** ExtensionNumberResponse as input to the encoder: omitted fields have their zero value. */
 export interface ExtensionNumberResponseInit {
   baseTypeName?: string | undefined;
   extensionNumber?: readonly number[] | undefined;
@@ -333,7 +333,7 @@ export interface ListServiceResponse {
   service: ServiceResponse[];
 }
 
-/** ListServiceResponse as callers write it: whatever is left out is zero. */
+/** ListServiceResponse as input to the encoder: omitted fields have their zero value. */
 export interface ListServiceResponseInit {
   service?: readonly ServiceResponseInit[] | undefined;
 }
@@ -376,7 +376,7 @@ export interface ServiceResponse {
   name: string;
 }
 
-/** ServiceResponse as callers write it: whatever is left out is zero. */
+/** ServiceResponse as input to the encoder: omitted fields have their zero value. */
 export interface ServiceResponseInit {
   name?: string | undefined;
 }
@@ -420,7 +420,7 @@ export interface ErrorResponse {
   errorMessage: string;
 }
 
-/** ErrorResponse as callers write it: whatever is left out is zero. */
+/** ErrorResponse as input to the encoder: omitted fields have their zero value. */
 export interface ErrorResponseInit {
   errorCode?: number | undefined;
   errorMessage?: string | undefined;

@@ -11,7 +11,7 @@ export interface Submit {
   fence: number;
 }
 
-/** Submit as callers write it: whatever is left out is zero. */
+/** Submit as input to the encoder: omitted fields have their zero value. */
 export interface SubmitInit {
   kind?: number | undefined;
   payload?: Uint8Array | undefined;
@@ -80,7 +80,7 @@ export interface Submitted {
   revoked: boolean;
 }
 
-/** Submitted as callers write it: whatever is left out is zero. */
+/** Submitted as input to the encoder: omitted fields have their zero value. */
 export interface SubmittedInit {
   index?: number | undefined;
   term?: number | undefined;
@@ -178,7 +178,7 @@ export interface SubmitMany {
   commands: Submit[];
 }
 
-/** SubmitMany as callers write it: whatever is left out is zero. */
+/** SubmitMany as input to the encoder: omitted fields have their zero value. */
 export interface SubmitManyInit {
   commands?: readonly SubmitInit[] | undefined;
 }
@@ -221,7 +221,7 @@ export interface SubmittedMany {
   outcomes: SubmitOutcome[];
 }
 
-/** SubmittedMany as callers write it: whatever is left out is zero. */
+/** SubmittedMany as input to the encoder: omitted fields have their zero value. */
 export interface SubmittedManyInit {
   outcomes?: readonly SubmitOutcomeInit[] | undefined;
 }
@@ -266,7 +266,7 @@ export interface SubmitOutcome {
   error: string;
 }
 
-/** SubmitOutcome as callers write it: whatever is left out is zero. */
+/** SubmitOutcome as input to the encoder: omitted fields have their zero value. */
 export interface SubmitOutcomeInit {
   applied?: SubmittedInit | undefined;
   code?: number | undefined;
@@ -320,7 +320,7 @@ export interface LeaseGranted {
   ttlSeconds: number;
 }
 
-/** LeaseGranted as callers write it: whatever is left out is zero. */
+/** LeaseGranted as input to the encoder: omitted fields have their zero value. */
 export interface LeaseGrantedInit {
   lease?: bigint | undefined;
   ttlSeconds?: number | undefined;
@@ -369,7 +369,7 @@ export interface LeaseEnding {
   incarnation: number;
 }
 
-/** LeaseEnding as callers write it: whatever is left out is zero. */
+/** LeaseEnding as input to the encoder: omitted fields have their zero value. */
 export interface LeaseEndingInit {
   lease?: bigint | undefined;
   incarnation?: number | undefined;
@@ -420,7 +420,7 @@ export interface ReadRange {
   cursor: number;
 }
 
-/** ReadRange as callers write it: whatever is left out is zero. */
+/** ReadRange as input to the encoder: omitted fields have their zero value. */
 export interface ReadRangeInit {
   request?: RangeRequestInit | undefined;
   at?: number | undefined;
@@ -484,7 +484,7 @@ export interface RangePart {
   memberId: bigint;
 }
 
-/** RangePart as callers write it: whatever is left out is zero. */
+/** RangePart as input to the encoder: omitted fields have their zero value. */
 export interface RangePartInit {
   revision?: number | undefined;
   kvs?: readonly KeyValueInit[] | undefined;
@@ -560,7 +560,7 @@ export interface ReadHistory {
   prevKv: boolean;
 }
 
-/** ReadHistory as callers write it: whatever is left out is zero. */
+/** ReadHistory as input to the encoder: omitted fields have their zero value. */
 export interface ReadHistoryInit {
   from?: number | undefined;
   to?: number | undefined;
@@ -620,7 +620,7 @@ export interface RevisionEvents {
   subs: number[];
 }
 
-/** RevisionEvents as callers write it: whatever is left out is zero. */
+/** RevisionEvents as input to the encoder: omitted fields have their zero value. */
 export interface RevisionEventsInit {
   revision?: number | undefined;
   events?: readonly EventInit[] | undefined;
@@ -683,7 +683,7 @@ export interface History {
   covered: number;
 }
 
-/** History as callers write it: whatever is left out is zero. */
+/** History as input to the encoder: omitted fields have their zero value. */
 export interface HistoryInit {
   revisions?: readonly RevisionEventsInit[] | undefined;
   covered?: number | undefined;
@@ -734,7 +734,7 @@ export interface Follow {
   begin: boolean;
 }
 
-/** Follow as callers write it: whatever is left out is zero. */
+/** Follow as input to the encoder: omitted fields have their zero value. */
 export interface FollowInit {
   feed?: number | undefined;
   from?: number | undefined;
@@ -794,7 +794,7 @@ export interface Followed {
   rulesRank: number;
 }
 
-/** Followed as callers write it: whatever is left out is zero. */
+/** Followed as input to the encoder: omitted fields have their zero value. */
 export interface FollowedInit {
   history?: HistoryInit | undefined;
   compactRevision?: number | undefined;
@@ -848,7 +848,7 @@ export interface StandingQuery {
   unconfirmed: boolean;
 }
 
-/** StandingQuery as callers write it: whatever is left out is zero. */
+/** StandingQuery as input to the encoder: omitted fields have their zero value. */
 export interface StandingQueryInit {
   tablesIndex?: number | undefined;
   unconfirmed?: boolean | undefined;
@@ -903,7 +903,7 @@ export interface Standing {
   busy: number;
 }
 
-/** Standing as callers write it: whatever is left out is zero. */
+/** Standing as input to the encoder: omitted fields have their zero value. */
 export interface StandingInit {
   configuration?: ConfStateInit | undefined;
   leaderMemberId?: bigint | undefined;
@@ -987,7 +987,7 @@ export interface LeaseKeys {
   ownerRevision: number;
 }
 
-/** LeaseKeys as callers write it: whatever is left out is zero. */
+/** LeaseKeys as input to the encoder: omitted fields have their zero value. */
 export interface LeaseKeysInit {
   exists?: boolean | undefined;
   incarnation?: number | undefined;

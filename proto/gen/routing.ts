@@ -23,7 +23,7 @@ export interface RoutingTable {
   leaseHomes: number;
 }
 
-/** RoutingTable as callers write it: whatever is left out is zero. */
+/** RoutingTable as input to the encoder: omitted fields have their zero value. */
 export interface RoutingTableInit {
   version?: number | undefined;
   pending?: boolean | undefined;
@@ -154,7 +154,7 @@ export interface RoutingStamp {
   term: number;
 }
 
-/** RoutingStamp as callers write it: whatever is left out is zero. */
+/** RoutingStamp as input to the encoder: omitted fields have their zero value. */
 export interface RoutingStampInit {
   version?: number | undefined;
   pending?: boolean | undefined;
@@ -215,7 +215,7 @@ export interface RoutingPast {
   partitions: number[];
 }
 
-/** RoutingPast as callers write it: whatever is left out is zero. */
+/** RoutingPast as input to the encoder: omitted fields have their zero value. */
 export interface RoutingPastInit {
   prefix?: Uint8Array | undefined;
   until?: number | undefined;
@@ -293,7 +293,7 @@ export interface RoutingFollow {
   page: boolean;
 }
 
-/** RoutingFollow as callers write it: whatever is left out is zero. */
+/** RoutingFollow as input to the encoder: omitted fields have their zero value. */
 export interface RoutingFollowInit {
   table?: RoutingTableInit | undefined;
   countsOnly?: boolean | undefined;
@@ -351,7 +351,7 @@ export interface RoutingFollowed {
   stamp: RoutingStamp | undefined;
 }
 
-/** RoutingFollowed as callers write it: whatever is left out is zero. */
+/** RoutingFollowed as input to the encoder: omitted fields have their zero value. */
 export interface RoutingFollowedInit {
   keys?: number | undefined;
   example?: Uint8Array | undefined;
@@ -426,7 +426,7 @@ export interface RoutingEdit {
   settle: boolean;
 }
 
-/** RoutingEdit as callers write it: whatever is left out is zero. */
+/** RoutingEdit as input to the encoder: omitted fields have their zero value. */
 export interface RoutingEditInit {
   add?: RoutingRuleInit | undefined;
   remove?: Uint8Array | undefined;
@@ -506,7 +506,7 @@ export interface SlotMove {
   all: boolean;
 }
 
-/** SlotMove as callers write it: whatever is left out is zero. */
+/** SlotMove as input to the encoder: omitted fields have their zero value. */
 export interface SlotMoveInit {
   from?: number | undefined;
   to?: number | undefined;
@@ -562,7 +562,7 @@ export interface RoutingEdited {
   canMove: boolean;
 }
 
-/** RoutingEdited as callers write it: whatever is left out is zero. */
+/** RoutingEdited as input to the encoder: omitted fields have their zero value. */
 export interface RoutingEditedInit {
   table?: RoutingTableInit | undefined;
   keys?: number | undefined;

@@ -69,7 +69,7 @@ export interface ResponseHeader {
   raftTerm: number;
 }
 
-/** ResponseHeader as callers write it: whatever is left out is zero. */
+/** ResponseHeader as input to the encoder: omitted fields have their zero value. */
 export interface ResponseHeaderInit {
   clusterId?: bigint | undefined;
   memberId?: bigint | undefined;
@@ -139,7 +139,7 @@ export interface RangeRequest {
   maxCreateRevision: number;
 }
 
-/** RangeRequest as callers write it: whatever is left out is zero. */
+/** RangeRequest as input to the encoder: omitted fields have their zero value. */
 export interface RangeRequestInit {
   key?: Uint8Array | undefined;
   rangeEnd?: Uint8Array | undefined;
@@ -245,7 +245,7 @@ export interface RangeResponse {
   count: number;
 }
 
-/** RangeResponse as callers write it: whatever is left out is zero. */
+/** RangeResponse as input to the encoder: omitted fields have their zero value. */
 export interface RangeResponseInit {
   header?: ResponseHeaderInit | undefined;
   kvs?: readonly KeyValueInit[] | undefined;
@@ -308,7 +308,7 @@ export interface PutRequest {
   ignoreLease: boolean;
 }
 
-/** PutRequest as callers write it: whatever is left out is zero. */
+/** PutRequest as input to the encoder: omitted fields have their zero value. */
 export interface PutRequestInit {
   key?: Uint8Array | undefined;
   value?: Uint8Array | undefined;
@@ -377,7 +377,7 @@ export interface PutResponse {
   prevKv: KeyValue | undefined;
 }
 
-/** PutResponse as callers write it: whatever is left out is zero. */
+/** PutResponse as input to the encoder: omitted fields have their zero value. */
 export interface PutResponseInit {
   header?: ResponseHeaderInit | undefined;
   prevKv?: KeyValueInit | undefined;
@@ -427,7 +427,7 @@ export interface DeleteRangeRequest {
   prevKv: boolean;
 }
 
-/** DeleteRangeRequest as callers write it: whatever is left out is zero. */
+/** DeleteRangeRequest as input to the encoder: omitted fields have their zero value. */
 export interface DeleteRangeRequestInit {
   key?: Uint8Array | undefined;
   rangeEnd?: Uint8Array | undefined;
@@ -482,7 +482,7 @@ export interface DeleteRangeResponse {
   prevKvs: KeyValue[];
 }
 
-/** DeleteRangeResponse as callers write it: whatever is left out is zero. */
+/** DeleteRangeResponse as input to the encoder: omitted fields have their zero value. */
 export interface DeleteRangeResponseInit {
   header?: ResponseHeaderInit | undefined;
   deleted?: number | undefined;
@@ -538,7 +538,7 @@ export interface RequestOp {
   requestTxn: TxnRequest | undefined;
 }
 
-/** RequestOp as callers write it: whatever is left out is zero. */
+/** RequestOp as input to the encoder: omitted fields have their zero value. */
 export interface RequestOpInit {
   requestRange?: RangeRequestInit | undefined;
   requestPut?: PutRequestInit | undefined;
@@ -611,7 +611,7 @@ export interface ResponseOp {
   responseTxn: TxnResponse | undefined;
 }
 
-/** ResponseOp as callers write it: whatever is left out is zero. */
+/** ResponseOp as input to the encoder: omitted fields have their zero value. */
 export interface ResponseOpInit {
   responseRange?: RangeResponseInit | undefined;
   responsePut?: PutResponseInit | undefined;
@@ -689,7 +689,7 @@ export interface Compare {
   rangeEnd: Uint8Array;
 }
 
-/** Compare as callers write it: whatever is left out is zero. */
+/** Compare as input to the encoder: omitted fields have their zero value. */
 export interface CompareInit {
   result?: CompareResult | undefined;
   target?: CompareTarget | undefined;
@@ -794,7 +794,7 @@ export interface TxnRequest {
   failure: RequestOp[];
 }
 
-/** TxnRequest as callers write it: whatever is left out is zero. */
+/** TxnRequest as input to the encoder: omitted fields have their zero value. */
 export interface TxnRequestInit {
   compare?: readonly CompareInit[] | undefined;
   success?: readonly RequestOpInit[] | undefined;
@@ -849,7 +849,7 @@ export interface TxnResponse {
   responses: ResponseOp[];
 }
 
-/** TxnResponse as callers write it: whatever is left out is zero. */
+/** TxnResponse as input to the encoder: omitted fields have their zero value. */
 export interface TxnResponseInit {
   header?: ResponseHeaderInit | undefined;
   succeeded?: boolean | undefined;
@@ -903,7 +903,7 @@ export interface CompactionRequest {
   physical: boolean;
 }
 
-/** CompactionRequest as callers write it: whatever is left out is zero. */
+/** CompactionRequest as input to the encoder: omitted fields have their zero value. */
 export interface CompactionRequestInit {
   revision?: number | undefined;
   physical?: boolean | undefined;
@@ -951,7 +951,7 @@ export interface CompactionResponse {
   header: ResponseHeader | undefined;
 }
 
-/** CompactionResponse as callers write it: whatever is left out is zero. */
+/** CompactionResponse as input to the encoder: omitted fields have their zero value. */
 export interface CompactionResponseInit {
   header?: ResponseHeaderInit | undefined;
 }
@@ -993,7 +993,7 @@ export const CompactionResponse: Codec<CompactionResponse, CompactionResponseIni
 export interface HashRequest {
 }
 
-/** HashRequest as callers write it: whatever is left out is zero. */
+/** HashRequest as input to the encoder: omitted fields have their zero value. */
 export interface HashRequestInit {
 }
 
@@ -1032,7 +1032,7 @@ export interface HashResponse {
   hash: number;
 }
 
-/** HashResponse as callers write it: whatever is left out is zero. */
+/** HashResponse as input to the encoder: omitted fields have their zero value. */
 export interface HashResponseInit {
   header?: ResponseHeaderInit | undefined;
   hash?: number | undefined;
@@ -1080,7 +1080,7 @@ export interface HashKVRequest {
   revision: number;
 }
 
-/** HashKVRequest as callers write it: whatever is left out is zero. */
+/** HashKVRequest as input to the encoder: omitted fields have their zero value. */
 export interface HashKVRequestInit {
   revision?: number | undefined;
 }
@@ -1126,7 +1126,7 @@ export interface HashKVResponse {
   hashRevision: number;
 }
 
-/** HashKVResponse as callers write it: whatever is left out is zero. */
+/** HashKVResponse as input to the encoder: omitted fields have their zero value. */
 export interface HashKVResponseInit {
   header?: ResponseHeaderInit | undefined;
   hash?: number | undefined;
@@ -1183,7 +1183,7 @@ export const HashKVResponse: Codec<HashKVResponse, HashKVResponseInit> = {
 export interface SnapshotRequest {
 }
 
-/** SnapshotRequest as callers write it: whatever is left out is zero. */
+/** SnapshotRequest as input to the encoder: omitted fields have their zero value. */
 export interface SnapshotRequestInit {
 }
 
@@ -1224,7 +1224,7 @@ export interface SnapshotResponse {
   version: string;
 }
 
-/** SnapshotResponse as callers write it: whatever is left out is zero. */
+/** SnapshotResponse as input to the encoder: omitted fields have their zero value. */
 export interface SnapshotResponseInit {
   header?: ResponseHeaderInit | undefined;
   remainingBytes?: number | undefined;
@@ -1284,7 +1284,7 @@ export interface WatchRequest {
   progressRequest: WatchProgressRequest | undefined;
 }
 
-/** WatchRequest as callers write it: whatever is left out is zero. */
+/** WatchRequest as input to the encoder: omitted fields have their zero value. */
 export interface WatchRequestInit {
   createRequest?: WatchCreateRequestInit | undefined;
   cancelRequest?: WatchCancelRequestInit | undefined;
@@ -1350,7 +1350,7 @@ export interface WatchCreateRequest {
   fragment: boolean;
 }
 
-/** WatchCreateRequest as callers write it: whatever is left out is zero. */
+/** WatchCreateRequest as input to the encoder: omitted fields have their zero value. */
 export interface WatchCreateRequestInit {
   key?: Uint8Array | undefined;
   rangeEnd?: Uint8Array | undefined;
@@ -1437,7 +1437,7 @@ export interface WatchCancelRequest {
   watchId: number;
 }
 
-/** WatchCancelRequest as callers write it: whatever is left out is zero. */
+/** WatchCancelRequest as input to the encoder: omitted fields have their zero value. */
 export interface WatchCancelRequestInit {
   watchId?: number | undefined;
 }
@@ -1479,7 +1479,7 @@ export const WatchCancelRequest: Codec<WatchCancelRequest, WatchCancelRequestIni
 export interface WatchProgressRequest {
 }
 
-/** WatchProgressRequest as callers write it: whatever is left out is zero. */
+/** WatchProgressRequest as input to the encoder: omitted fields have their zero value. */
 export interface WatchProgressRequestInit {
 }
 
@@ -1524,7 +1524,7 @@ export interface WatchResponse {
   events: Event[];
 }
 
-/** WatchResponse as callers write it: whatever is left out is zero. */
+/** WatchResponse as input to the encoder: omitted fields have their zero value. */
 export interface WatchResponseInit {
   header?: ResponseHeaderInit | undefined;
   watchId?: number | undefined;
@@ -1603,7 +1603,7 @@ export interface LeaseGrantRequest {
   ID: bigint;
 }
 
-/** LeaseGrantRequest as callers write it: whatever is left out is zero. */
+/** LeaseGrantRequest as input to the encoder: omitted fields have their zero value. */
 export interface LeaseGrantRequestInit {
   TTL?: number | undefined;
   ID?: bigint | undefined;
@@ -1654,7 +1654,7 @@ export interface LeaseGrantResponse {
   error: string;
 }
 
-/** LeaseGrantResponse as callers write it: whatever is left out is zero. */
+/** LeaseGrantResponse as input to the encoder: omitted fields have their zero value. */
 export interface LeaseGrantResponseInit {
   header?: ResponseHeaderInit | undefined;
   ID?: bigint | undefined;
@@ -1712,7 +1712,7 @@ export interface LeaseRevokeRequest {
   ID: bigint;
 }
 
-/** LeaseRevokeRequest as callers write it: whatever is left out is zero. */
+/** LeaseRevokeRequest as input to the encoder: omitted fields have their zero value. */
 export interface LeaseRevokeRequestInit {
   ID?: bigint | undefined;
 }
@@ -1755,7 +1755,7 @@ export interface LeaseRevokeResponse {
   header: ResponseHeader | undefined;
 }
 
-/** LeaseRevokeResponse as callers write it: whatever is left out is zero. */
+/** LeaseRevokeResponse as input to the encoder: omitted fields have their zero value. */
 export interface LeaseRevokeResponseInit {
   header?: ResponseHeaderInit | undefined;
 }
@@ -1798,7 +1798,7 @@ export interface LeaseKeepAliveRequest {
   ID: bigint;
 }
 
-/** LeaseKeepAliveRequest as callers write it: whatever is left out is zero. */
+/** LeaseKeepAliveRequest as input to the encoder: omitted fields have their zero value. */
 export interface LeaseKeepAliveRequestInit {
   ID?: bigint | undefined;
 }
@@ -1843,7 +1843,7 @@ export interface LeaseKeepAliveResponse {
   TTL: number;
 }
 
-/** LeaseKeepAliveResponse as callers write it: whatever is left out is zero. */
+/** LeaseKeepAliveResponse as input to the encoder: omitted fields have their zero value. */
 export interface LeaseKeepAliveResponseInit {
   header?: ResponseHeaderInit | undefined;
   ID?: bigint | undefined;
@@ -1897,7 +1897,7 @@ export interface LeaseTimeToLiveRequest {
   keys: boolean;
 }
 
-/** LeaseTimeToLiveRequest as callers write it: whatever is left out is zero. */
+/** LeaseTimeToLiveRequest as input to the encoder: omitted fields have their zero value. */
 export interface LeaseTimeToLiveRequestInit {
   ID?: bigint | undefined;
   keys?: boolean | undefined;
@@ -1949,7 +1949,7 @@ export interface LeaseTimeToLiveResponse {
   keys: Uint8Array[];
 }
 
-/** LeaseTimeToLiveResponse as callers write it: whatever is left out is zero. */
+/** LeaseTimeToLiveResponse as input to the encoder: omitted fields have their zero value. */
 export interface LeaseTimeToLiveResponseInit {
   header?: ResponseHeaderInit | undefined;
   ID?: bigint | undefined;
@@ -2011,7 +2011,7 @@ export const LeaseTimeToLiveResponse: Codec<LeaseTimeToLiveResponse, LeaseTimeTo
 export interface LeaseLeasesRequest {
 }
 
-/** LeaseLeasesRequest as callers write it: whatever is left out is zero. */
+/** LeaseLeasesRequest as input to the encoder: omitted fields have their zero value. */
 export interface LeaseLeasesRequestInit {
 }
 
@@ -2049,7 +2049,7 @@ export interface LeaseStatus {
   ID: bigint;
 }
 
-/** LeaseStatus as callers write it: whatever is left out is zero. */
+/** LeaseStatus as input to the encoder: omitted fields have their zero value. */
 export interface LeaseStatusInit {
   ID?: bigint | undefined;
 }
@@ -2093,7 +2093,7 @@ export interface LeaseLeasesResponse {
   leases: LeaseStatus[];
 }
 
-/** LeaseLeasesResponse as callers write it: whatever is left out is zero. */
+/** LeaseLeasesResponse as input to the encoder: omitted fields have their zero value. */
 export interface LeaseLeasesResponseInit {
   header?: ResponseHeaderInit | undefined;
   leases?: readonly LeaseStatusInit[] | undefined;
@@ -2145,7 +2145,7 @@ export interface Member {
   isLearner: boolean;
 }
 
-/** Member as callers write it: whatever is left out is zero. */
+/** Member as input to the encoder: omitted fields have their zero value. */
 export interface MemberInit {
   ID?: bigint | undefined;
   name?: string | undefined;
@@ -2209,7 +2209,7 @@ export interface MemberAddRequest {
   isLearner: boolean;
 }
 
-/** MemberAddRequest as callers write it: whatever is left out is zero. */
+/** MemberAddRequest as input to the encoder: omitted fields have their zero value. */
 export interface MemberAddRequestInit {
   peerURLs?: readonly string[] | undefined;
   isLearner?: boolean | undefined;
@@ -2259,7 +2259,7 @@ export interface MemberAddResponse {
   members: Member[];
 }
 
-/** MemberAddResponse as callers write it: whatever is left out is zero. */
+/** MemberAddResponse as input to the encoder: omitted fields have their zero value. */
 export interface MemberAddResponseInit {
   header?: ResponseHeaderInit | undefined;
   member?: MemberInit | undefined;
@@ -2312,7 +2312,7 @@ export interface MemberRemoveRequest {
   ID: bigint;
 }
 
-/** MemberRemoveRequest as callers write it: whatever is left out is zero. */
+/** MemberRemoveRequest as input to the encoder: omitted fields have their zero value. */
 export interface MemberRemoveRequestInit {
   ID?: bigint | undefined;
 }
@@ -2356,7 +2356,7 @@ export interface MemberRemoveResponse {
   members: Member[];
 }
 
-/** MemberRemoveResponse as callers write it: whatever is left out is zero. */
+/** MemberRemoveResponse as input to the encoder: omitted fields have their zero value. */
 export interface MemberRemoveResponseInit {
   header?: ResponseHeaderInit | undefined;
   members?: readonly MemberInit[] | undefined;
@@ -2405,7 +2405,7 @@ export interface MemberUpdateRequest {
   peerURLs: string[];
 }
 
-/** MemberUpdateRequest as callers write it: whatever is left out is zero. */
+/** MemberUpdateRequest as input to the encoder: omitted fields have their zero value. */
 export interface MemberUpdateRequestInit {
   ID?: bigint | undefined;
   peerURLs?: readonly string[] | undefined;
@@ -2454,7 +2454,7 @@ export interface MemberUpdateResponse {
   members: Member[];
 }
 
-/** MemberUpdateResponse as callers write it: whatever is left out is zero. */
+/** MemberUpdateResponse as input to the encoder: omitted fields have their zero value. */
 export interface MemberUpdateResponseInit {
   header?: ResponseHeaderInit | undefined;
   members?: readonly MemberInit[] | undefined;
@@ -2502,7 +2502,7 @@ export interface MemberListRequest {
   linearizable: boolean;
 }
 
-/** MemberListRequest as callers write it: whatever is left out is zero. */
+/** MemberListRequest as input to the encoder: omitted fields have their zero value. */
 export interface MemberListRequestInit {
   linearizable?: boolean | undefined;
 }
@@ -2546,7 +2546,7 @@ export interface MemberListResponse {
   members: Member[];
 }
 
-/** MemberListResponse as callers write it: whatever is left out is zero. */
+/** MemberListResponse as input to the encoder: omitted fields have their zero value. */
 export interface MemberListResponseInit {
   header?: ResponseHeaderInit | undefined;
   members?: readonly MemberInit[] | undefined;
@@ -2594,7 +2594,7 @@ export interface MemberPromoteRequest {
   ID: bigint;
 }
 
-/** MemberPromoteRequest as callers write it: whatever is left out is zero. */
+/** MemberPromoteRequest as input to the encoder: omitted fields have their zero value. */
 export interface MemberPromoteRequestInit {
   ID?: bigint | undefined;
 }
@@ -2638,7 +2638,7 @@ export interface MemberPromoteResponse {
   members: Member[];
 }
 
-/** MemberPromoteResponse as callers write it: whatever is left out is zero. */
+/** MemberPromoteResponse as input to the encoder: omitted fields have their zero value. */
 export interface MemberPromoteResponseInit {
   header?: ResponseHeaderInit | undefined;
   members?: readonly MemberInit[] | undefined;
@@ -2685,7 +2685,7 @@ export const MemberPromoteResponse: Codec<MemberPromoteResponse, MemberPromoteRe
 export interface DefragmentRequest {
 }
 
-/** DefragmentRequest as callers write it: whatever is left out is zero. */
+/** DefragmentRequest as input to the encoder: omitted fields have their zero value. */
 export interface DefragmentRequestInit {
 }
 
@@ -2723,7 +2723,7 @@ export interface DefragmentResponse {
   header: ResponseHeader | undefined;
 }
 
-/** DefragmentResponse as callers write it: whatever is left out is zero. */
+/** DefragmentResponse as input to the encoder: omitted fields have their zero value. */
 export interface DefragmentResponseInit {
   header?: ResponseHeaderInit | undefined;
 }
@@ -2766,7 +2766,7 @@ export interface MoveLeaderRequest {
   targetID: bigint;
 }
 
-/** MoveLeaderRequest as callers write it: whatever is left out is zero. */
+/** MoveLeaderRequest as input to the encoder: omitted fields have their zero value. */
 export interface MoveLeaderRequestInit {
   targetID?: bigint | undefined;
 }
@@ -2809,7 +2809,7 @@ export interface MoveLeaderResponse {
   header: ResponseHeader | undefined;
 }
 
-/** MoveLeaderResponse as callers write it: whatever is left out is zero. */
+/** MoveLeaderResponse as input to the encoder: omitted fields have their zero value. */
 export interface MoveLeaderResponseInit {
   header?: ResponseHeaderInit | undefined;
 }
@@ -2854,7 +2854,7 @@ export interface AlarmRequest {
   alarm: AlarmType;
 }
 
-/** AlarmRequest as callers write it: whatever is left out is zero. */
+/** AlarmRequest as input to the encoder: omitted fields have their zero value. */
 export interface AlarmRequestInit {
   action?: AlarmAction | undefined;
   memberID?: bigint | undefined;
@@ -2908,7 +2908,7 @@ export interface AlarmMember {
   alarm: AlarmType;
 }
 
-/** AlarmMember as callers write it: whatever is left out is zero. */
+/** AlarmMember as input to the encoder: omitted fields have their zero value. */
 export interface AlarmMemberInit {
   memberID?: bigint | undefined;
   alarm?: AlarmType | undefined;
@@ -2957,7 +2957,7 @@ export interface AlarmResponse {
   alarms: AlarmMember[];
 }
 
-/** AlarmResponse as callers write it: whatever is left out is zero. */
+/** AlarmResponse as input to the encoder: omitted fields have their zero value. */
 export interface AlarmResponseInit {
   header?: ResponseHeaderInit | undefined;
   alarms?: readonly AlarmMemberInit[] | undefined;
@@ -3004,7 +3004,7 @@ export const AlarmResponse: Codec<AlarmResponse, AlarmResponseInit> = {
 export interface StatusRequest {
 }
 
-/** StatusRequest as callers write it: whatever is left out is zero. */
+/** StatusRequest as input to the encoder: omitted fields have their zero value. */
 export interface StatusRequestInit {
 }
 
@@ -3054,7 +3054,7 @@ export interface StatusResponse {
   downgradeInfo: DowngradeInfo | undefined;
 }
 
-/** StatusResponse as callers write it: whatever is left out is zero. */
+/** StatusResponse as input to the encoder: omitted fields have their zero value. */
 export interface StatusResponseInit {
   header?: ResponseHeaderInit | undefined;
   version?: string | undefined;
@@ -3158,7 +3158,7 @@ export interface DowngradeRequest {
   version: string;
 }
 
-/** DowngradeRequest as callers write it: whatever is left out is zero. */
+/** DowngradeRequest as input to the encoder: omitted fields have their zero value. */
 export interface DowngradeRequestInit {
   action?: DowngradeAction | undefined;
   version?: string | undefined;
@@ -3207,7 +3207,7 @@ export interface DowngradeResponse {
   version: string;
 }
 
-/** DowngradeResponse as callers write it: whatever is left out is zero. */
+/** DowngradeResponse as input to the encoder: omitted fields have their zero value. */
 export interface DowngradeResponseInit {
   header?: ResponseHeaderInit | undefined;
   version?: string | undefined;
@@ -3256,7 +3256,7 @@ export interface DowngradeInfo {
   targetVersion: string;
 }
 
-/** DowngradeInfo as callers write it: whatever is left out is zero. */
+/** DowngradeInfo as input to the encoder: omitted fields have their zero value. */
 export interface DowngradeInfoInit {
   enabled?: boolean | undefined;
   targetVersion?: string | undefined;

@@ -10,7 +10,7 @@ export interface SnapshotBlock {
   events: SnapshotChange[];
 }
 
-/** SnapshotBlock as callers write it: whatever is left out is zero. */
+/** SnapshotBlock as input to the encoder: omitted fields have their zero value. */
 export interface SnapshotBlockInit {
   head?: SnapshotHeadInit | undefined;
   leases?: readonly SnapshotLeaseInit[] | undefined;
@@ -66,7 +66,7 @@ export interface SnapshotChange {
   came: number;
 }
 
-/** SnapshotChange as callers write it: whatever is left out is zero. */
+/** SnapshotChange as input to the encoder: omitted fields have their zero value. */
 export interface SnapshotChangeInit {
   type?: EventType | undefined;
   kv?: KeyValueInit | undefined;
@@ -134,7 +134,7 @@ export interface SnapshotHead {
   limits: LimitTable | undefined;
 }
 
-/** SnapshotHead as callers write it: whatever is left out is zero. */
+/** SnapshotHead as input to the encoder: omitted fields have their zero value. */
 export interface SnapshotHeadInit {
   revision?: number | undefined;
   compactRevision?: number | undefined;
@@ -231,7 +231,7 @@ export interface SnapshotLease {
   ownerRevision: number;
 }
 
-/** SnapshotLease as callers write it: whatever is left out is zero. */
+/** SnapshotLease as input to the encoder: omitted fields have their zero value. */
 export interface SnapshotLeaseInit {
   ID?: bigint | undefined;
   ttl?: number | undefined;
@@ -295,7 +295,7 @@ export interface ReadPart {
   cursor: number;
 }
 
-/** ReadPart as callers write it: whatever is left out is zero. */
+/** ReadPart as input to the encoder: omitted fields have their zero value. */
 export interface ReadPartInit {
   revision?: number | undefined;
   cursor?: number | undefined;
@@ -345,7 +345,7 @@ export interface PartBlock {
   memberId: bigint;
 }
 
-/** PartBlock as callers write it: whatever is left out is zero. */
+/** PartBlock as input to the encoder: omitted fields have their zero value. */
 export interface PartBlockInit {
   block?: SnapshotBlockInit | undefined;
   cursor?: number | undefined;

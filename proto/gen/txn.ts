@@ -17,7 +17,7 @@ export interface TxnName {
   number: number;
 }
 
-/** TxnName as callers write it: whatever is left out is zero. */
+/** TxnName as input to the encoder: omitted fields have their zero value. */
 export interface TxnNameInit {
   term?: number | undefined;
   number?: number | undefined;
@@ -72,7 +72,7 @@ export interface TxnChange {
   came: TxnCame | undefined;
 }
 
-/** TxnChange as callers write it: whatever is left out is zero. */
+/** TxnChange as input to the encoder: omitted fields have their zero value. */
 export interface TxnChangeInit {
   key?: Uint8Array | undefined;
   value?: Uint8Array | undefined;
@@ -153,7 +153,7 @@ export interface TxnCame {
   isLoose: boolean;
 }
 
-/** TxnCame as callers write it: whatever is left out is zero. */
+/** TxnCame as input to the encoder: omitted fields have their zero value. */
 export interface TxnCameInit {
   createRevision?: number | undefined;
   modRevision?: number | undefined;
@@ -212,7 +212,7 @@ export interface TxnPart {
   changes: TxnChange[];
 }
 
-/** TxnPart as callers write it: whatever is left out is zero. */
+/** TxnPart as input to the encoder: omitted fields have their zero value. */
 export interface TxnPartInit {
   group?: number | undefined;
   changes?: readonly TxnChangeInit[] | undefined;
@@ -266,7 +266,7 @@ export interface TxnExecute {
   fence: number;
 }
 
-/** TxnExecute as callers write it: whatever is left out is zero. */
+/** TxnExecute as input to the encoder: omitted fields have their zero value. */
 export interface TxnExecuteInit {
   request?: Uint8Array | undefined;
   groups?: readonly number[] | undefined;
@@ -349,7 +349,7 @@ export interface TxnAnswer {
   revision: number;
 }
 
-/** TxnAnswer as callers write it: whatever is left out is zero. */
+/** TxnAnswer as input to the encoder: omitted fields have their zero value. */
 export interface TxnAnswerInit {
   response?: Uint8Array | undefined;
   revision?: number | undefined;
@@ -398,7 +398,7 @@ export interface TxnPrepare {
   waitMs: number;
 }
 
-/** TxnPrepare as callers write it: whatever is left out is zero. */
+/** TxnPrepare as input to the encoder: omitted fields have their zero value. */
 export interface TxnPrepareInit {
   name?: TxnNameInit | undefined;
   waitMs?: number | undefined;
@@ -447,7 +447,7 @@ export interface TxnPrepared {
   index: number;
 }
 
-/** TxnPrepared as callers write it: whatever is left out is zero. */
+/** TxnPrepared as input to the encoder: omitted fields have their zero value. */
 export interface TxnPreparedInit {
   name?: TxnNameInit | undefined;
   index?: number | undefined;
@@ -500,7 +500,7 @@ export interface TxnRead {
   writes: WriteId[];
 }
 
-/** TxnRead as callers write it: whatever is left out is zero. */
+/** TxnRead as input to the encoder: omitted fields have their zero value. */
 export interface TxnReadInit {
   name?: TxnNameInit | undefined;
   keys?: readonly Uint8Array[] | undefined;
@@ -581,7 +581,7 @@ export interface TxnFrozen {
   answers: DecidedAnswer[];
 }
 
-/** TxnFrozen as callers write it: whatever is left out is zero. */
+/** TxnFrozen as input to the encoder: omitted fields have their zero value. */
 export interface TxnFrozenInit {
   kvs?: readonly KeyValueInit[] | undefined;
   leases?: readonly bigint[] | undefined;
@@ -654,7 +654,7 @@ export interface TxnQuery {
   group: number;
 }
 
-/** TxnQuery as callers write it: whatever is left out is zero. */
+/** TxnQuery as input to the encoder: omitted fields have their zero value. */
 export interface TxnQueryInit {
   name?: TxnNameInit | undefined;
   group?: number | undefined;
@@ -708,7 +708,7 @@ export interface TxnOutcome {
   copied: DecidedAnswer[];
 }
 
-/** TxnOutcome as callers write it: whatever is left out is zero. */
+/** TxnOutcome as input to the encoder: omitted fields have their zero value. */
 export interface TxnOutcomeInit {
   name?: TxnNameInit | undefined;
   state?: TxnState | undefined;
@@ -789,7 +789,7 @@ export interface TxnDecision {
   fenceBelow: number;
 }
 
-/** TxnDecision as callers write it: whatever is left out is zero. */
+/** TxnDecision as input to the encoder: omitted fields have their zero value. */
 export interface TxnDecisionInit {
   name?: TxnNameInit | undefined;
   revision?: number | undefined;
@@ -877,7 +877,7 @@ export interface TxnMove {
   answersTerm: number;
 }
 
-/** TxnMove as callers write it: whatever is left out is zero. */
+/** TxnMove as input to the encoder: omitted fields have their zero value. */
 export interface TxnMoveInit {
   name?: TxnNameInit | undefined;
   answersAfter?: number | undefined;
@@ -947,7 +947,7 @@ export interface TxnLeaving {
   isLoose: boolean;
 }
 
-/** TxnLeaving as callers write it: whatever is left out is zero. */
+/** TxnLeaving as input to the encoder: omitted fields have their zero value. */
 export interface TxnLeavingInit {
   kv?: KeyValueInit | undefined;
   to?: number | undefined;
@@ -1011,7 +1011,7 @@ export interface TxnMoving {
   isScanLimit: boolean;
 }
 
-/** TxnMoving as callers write it: whatever is left out is zero. */
+/** TxnMoving as input to the encoder: omitted fields have their zero value. */
 export interface TxnMovingInit {
   keys?: readonly TxnLeavingInit[] | undefined;
   isLast?: boolean | undefined;

@@ -11,7 +11,7 @@ export interface UserTable {
   fence: number;
 }
 
-/** UserTable as callers write it: whatever is left out is zero. */
+/** UserTable as input to the encoder: omitted fields have their zero value. */
 export interface UserTableInit {
   revision?: number | undefined;
   enabled?: boolean | undefined;
@@ -83,7 +83,7 @@ export interface User {
   restrictedAt: number;
 }
 
-/** User as callers write it: whatever is left out is zero. */
+/** User as input to the encoder: omitted fields have their zero value. */
 export interface UserInit {
   name?: string | undefined;
   password?: string | undefined;
@@ -147,7 +147,7 @@ export interface Role {
   permissions: Permission[];
 }
 
-/** Role as callers write it: whatever is left out is zero. */
+/** Role as input to the encoder: omitted fields have their zero value. */
 export interface RoleInit {
   name?: string | undefined;
   permissions?: readonly PermissionInit[] | undefined;
@@ -200,7 +200,7 @@ export interface UserChange {
   permission: Permission | undefined;
 }
 
-/** UserChange as callers write it: whatever is left out is zero. */
+/** UserChange as input to the encoder: omitted fields have their zero value. */
 export interface UserChangeInit {
   action?: number | undefined;
   user?: string | undefined;
@@ -270,7 +270,7 @@ export interface Caller {
   isServer: boolean;
 }
 
-/** Caller as callers write it: whatever is left out is zero. */
+/** Caller as input to the encoder: omitted fields have their zero value. */
 export interface CallerInit {
   user?: string | undefined;
   since?: number | undefined;
@@ -323,7 +323,7 @@ export interface WithCaller {
   caller: Caller | undefined;
 }
 
-/** WithCaller as callers write it: whatever is left out is zero. */
+/** WithCaller as input to the encoder: omitted fields have their zero value. */
 export interface WithCallerInit {
   caller?: CallerInit | undefined;
 }
@@ -367,7 +367,7 @@ export interface KeyInterval {
   end: Uint8Array;
 }
 
-/** KeyInterval as callers write it: whatever is left out is zero. */
+/** KeyInterval as input to the encoder: omitted fields have their zero value. */
 export interface KeyIntervalInit {
   start?: Uint8Array | undefined;
   end?: Uint8Array | undefined;
@@ -418,7 +418,7 @@ export interface LeaseCheck {
   permitted: KeyInterval[];
 }
 
-/** LeaseCheck as callers write it: whatever is left out is zero. */
+/** LeaseCheck as input to the encoder: omitted fields have their zero value. */
 export interface LeaseCheckInit {
   lease?: bigint | undefined;
   incarnation?: number | undefined;
@@ -478,7 +478,7 @@ export interface PermitRequest {
   nowMs: number;
 }
 
-/** PermitRequest as callers write it: whatever is left out is zero. */
+/** PermitRequest as input to the encoder: omitted fields have their zero value. */
 export interface PermitRequestInit {
   memberId?: bigint | undefined;
   revision?: number | undefined;
@@ -532,7 +532,7 @@ export interface Permit {
   nowMs: number;
 }
 
-/** Permit as callers write it: whatever is left out is zero. */
+/** Permit as input to the encoder: omitted fields have their zero value. */
 export interface PermitInit {
   granted?: boolean | undefined;
   nowMs?: number | undefined;
@@ -580,7 +580,7 @@ export interface UsersSettled {
   revision: number;
 }
 
-/** UsersSettled as callers write it: whatever is left out is zero. */
+/** UsersSettled as input to the encoder: omitted fields have their zero value. */
 export interface UsersSettledInit {
   revision?: number | undefined;
 }

@@ -9,7 +9,7 @@ export interface CampaignRequest {
   value: Uint8Array;
 }
 
-/** CampaignRequest as callers write it: whatever is left out is zero. */
+/** CampaignRequest as input to the encoder: omitted fields have their zero value. */
 export interface CampaignRequestInit {
   name?: Uint8Array | undefined;
   lease?: bigint | undefined;
@@ -63,7 +63,7 @@ export interface CampaignResponse {
   leader: LeaderKey | undefined;
 }
 
-/** CampaignResponse as callers write it: whatever is left out is zero. */
+/** CampaignResponse as input to the encoder: omitted fields have their zero value. */
 export interface CampaignResponseInit {
   header?: ResponseHeaderInit | undefined;
   leader?: LeaderKeyInit | undefined;
@@ -114,7 +114,7 @@ export interface LeaderKey {
   lease: bigint;
 }
 
-/** LeaderKey as callers write it: whatever is left out is zero. */
+/** LeaderKey as input to the encoder: omitted fields have their zero value. */
 export interface LeaderKeyInit {
   name?: Uint8Array | undefined;
   key?: Uint8Array | undefined;
@@ -172,7 +172,7 @@ export interface LeaderRequest {
   name: Uint8Array;
 }
 
-/** LeaderRequest as callers write it: whatever is left out is zero. */
+/** LeaderRequest as input to the encoder: omitted fields have their zero value. */
 export interface LeaderRequestInit {
   name?: Uint8Array | undefined;
 }
@@ -216,7 +216,7 @@ export interface LeaderResponse {
   kv: KeyValue | undefined;
 }
 
-/** LeaderResponse as callers write it: whatever is left out is zero. */
+/** LeaderResponse as input to the encoder: omitted fields have their zero value. */
 export interface LeaderResponseInit {
   header?: ResponseHeaderInit | undefined;
   kv?: KeyValueInit | undefined;
@@ -264,7 +264,7 @@ export interface ResignRequest {
   leader: LeaderKey | undefined;
 }
 
-/** ResignRequest as callers write it: whatever is left out is zero. */
+/** ResignRequest as input to the encoder: omitted fields have their zero value. */
 export interface ResignRequestInit {
   leader?: LeaderKeyInit | undefined;
 }
@@ -307,7 +307,7 @@ export interface ResignResponse {
   header: ResponseHeader | undefined;
 }
 
-/** ResignResponse as callers write it: whatever is left out is zero. */
+/** ResignResponse as input to the encoder: omitted fields have their zero value. */
 export interface ResignResponseInit {
   header?: ResponseHeaderInit | undefined;
 }
@@ -351,7 +351,7 @@ export interface ProclaimRequest {
   value: Uint8Array;
 }
 
-/** ProclaimRequest as callers write it: whatever is left out is zero. */
+/** ProclaimRequest as input to the encoder: omitted fields have their zero value. */
 export interface ProclaimRequestInit {
   leader?: LeaderKeyInit | undefined;
   value?: Uint8Array | undefined;
@@ -399,7 +399,7 @@ export interface ProclaimResponse {
   header: ResponseHeader | undefined;
 }
 
-/** ProclaimResponse as callers write it: whatever is left out is zero. */
+/** ProclaimResponse as input to the encoder: omitted fields have their zero value. */
 export interface ProclaimResponseInit {
   header?: ResponseHeaderInit | undefined;
 }

@@ -7,7 +7,7 @@ export interface LockRequest {
   lease: bigint;
 }
 
-/** LockRequest as callers write it: whatever is left out is zero. */
+/** LockRequest as input to the encoder: omitted fields have their zero value. */
 export interface LockRequestInit {
   name?: Uint8Array | undefined;
   lease?: bigint | undefined;
@@ -56,7 +56,7 @@ export interface LockResponse {
   key: Uint8Array;
 }
 
-/** LockResponse as callers write it: whatever is left out is zero. */
+/** LockResponse as input to the encoder: omitted fields have their zero value. */
 export interface LockResponseInit {
   header?: ResponseHeaderInit | undefined;
   key?: Uint8Array | undefined;
@@ -104,7 +104,7 @@ export interface UnlockRequest {
   key: Uint8Array;
 }
 
-/** UnlockRequest as callers write it: whatever is left out is zero. */
+/** UnlockRequest as input to the encoder: omitted fields have their zero value. */
 export interface UnlockRequestInit {
   key?: Uint8Array | undefined;
 }
@@ -147,7 +147,7 @@ export interface UnlockResponse {
   header: ResponseHeader | undefined;
 }
 
-/** UnlockResponse as callers write it: whatever is left out is zero. */
+/** UnlockResponse as input to the encoder: omitted fields have their zero value. */
 export interface UnlockResponseInit {
   header?: ResponseHeaderInit | undefined;
 }

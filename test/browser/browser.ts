@@ -1,11 +1,11 @@
-// Pages in a real browser.
+// Helpers for testing pages in a real browser.
 
 import { createRequire } from 'node:module';
 import { type Browser, chromium, type Page, type Request } from 'playwright-core';
 import { expect } from 'vitest';
 
 const CHROMIUM = process.env['CHROMIUM'] ?? '/usr/bin/chromium';
-/** Nothing that asks for anything else than the pages. */
+/** Headless, and without any of Chromium's own background requests. */
 const FLAGS = [
   '--headless',
   '--disable-gpu',
@@ -16,31 +16,31 @@ const FLAGS = [
   '--disable-sync',
   ...(process.getuid?.() === 0 ? ['--no-sandbox'] : []),
 ];
-/** Chromium gives up what it loads when the machine gets or loses a network interface, as other tests make and remove them. */
+/** Chromium aborts its requests with this error when a network interface appears or disappears, which other tests cause. */
 export const NETWORK_CHANGED = 'net::ERR_NETWORK_CHANGED';
 const LOADS_MAX = 10;
 const AXE = createRequire(import.meta.url).resolve('axe-core');
 
 export const launch = (): Promise<Browser> => chromium.launch({ executablePath: CHROMIUM, args: FLAGS });
 
-/** With all of its parts: a page that lacks a script shows nothing, however long one waits. */
+/** Loads a page, and retries if a network change aborts any request: a page that misses a script never renders. */
 export async function load(page: Page, url: string): Promise<void> {
   for (let i = 0; i < LOADS_MAX; i++) {
-    let isCut = false;
+    let wasAborted = false;
     const failed = (request: Request): void => {
-      isCut ||= request.failure()?.errorText === NETWORK_CHANGED;
+      wasAborted ||= request.failure()?.errorText === NETWORK_CHANGED;
     };
     page.on('requestfailed', failed);
     await page.goto(url).catch((error: Error) => {
       if (!error.message.includes(NETWORK_CHANGED)) throw error;
-      isCut = true;
+      wasAborted = true;
     });
     page.off('requestfailed', failed);
-    if (!isCut) return;
-    // The same address but for its fragment would not be loaded again.
+    if (!wasAborted) return;
+    // Navigate away first, because going to a URL that differs only in its fragment does not reload the page.
     await page.goto('about:blank');
   }
-  throw new Error(`the network has changed ${LOADS_MAX} times while a page was loaded`);
+  throw new Error(`the network changed during all ${LOADS_MAX} attempts to load the page`);
 }
 
 interface Violation {
@@ -48,7 +48,7 @@ interface Violation {
   readonly nodes: readonly { readonly html: string }[];
 }
 
-/** By people with bad eyes, and without sight; and it fits in its window. */
+/** Asserts that the page passes axe's accessibility checks and does not overflow horizontally. */
 export async function expectReadable(page: Page): Promise<void> {
   await page.addScriptTag({ path: AXE });
   const found = (await page.evaluate('axe.run().then(({ violations }) => violations)')) as Violation[];

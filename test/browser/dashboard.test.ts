@@ -24,7 +24,7 @@ beforeAll(async () => {
     sessions.push(session);
     for (const cell of CELLS) {
       const campaign = client.election.campaign(`cells/${cell}/leader`, name, session);
-      // The second one waits.
+      // The second candidate stays queued.
       if (name === 'anna') await campaign;
       else campaign.catch(() => {});
     }
@@ -38,7 +38,7 @@ afterAll(async () => {
   await cluster?.close();
 });
 
-/** Runs `look` on a view, which must not complain, nor ask for anything from elsewhere. */
+/** Runs `look` on a view, and fails if the page logs an error or makes a request to another origin. */
 async function open(
   view: string,
   look: (page: Page) => Promise<void>,
@@ -47,12 +47,12 @@ async function open(
   const { width = 1_280, colorScheme = 'light', member = 0 } = options;
   const context = await browser.newContext({ viewport: { width, height: 900 }, colorScheme, bypassCSP: true });
   const page = await context.newPage();
-  // Shorter than a test's: what was waited for is told.
+  // Shorter than the test timeout, so that a failure names the element that was awaited.
   page.setDefaultTimeout(15_000);
   const wrong: string[] = [];
   const origin = `http://${cluster.endpoints[member]}/`;
   page.on('console', (message) => {
-    // The browser's own word for a member that says of itself that it is not healthy.
+    // The browser itself logs an error when /health reports an unhealthy member.
     const isKnown = message.text().includes(NETWORK_CHANGED) || message.location().url === `${origin}health`;
     if (!isKnown) wrong.push(message.text());
   });
@@ -69,7 +69,7 @@ async function open(
 }
 
 describe('the dashboard', () => {
-  it.each(VIEWS)('%s can be read by everybody, light and dark, on wide and on narrow screens', async (view) => {
+  it.each(VIEWS)('%s passes accessibility checks in light and dark mode, on wide and narrow screens', async (view) => {
     for (const [width, colorScheme] of [
       [1_280, 'light'],
       [400, 'dark'],
@@ -78,16 +78,16 @@ describe('the dashboard', () => {
     }
   });
 
-  it('tells how the cluster is', () =>
+  it('shows the cluster status', () =>
     open('overview', async (page) => {
       await page.getByText('healthy', { exact: true }).waitFor();
       expect(await page.locator('tbody tr').count()).toBe(3);
       expect(await page.locator('.tile', { hasText: 'Partitions' }).locator('dd').textContent()).toBe('8');
     }));
 
-  it('shows keys, and what they were before', () =>
+  it('shows keys and their earlier versions', () =>
     open('keys', async (page) => {
-      await page.getByLabel('Keys that begin with').fill('config/');
+      await page.getByLabel('Key prefix').fill('config/');
       await page.keyboard.press('Enter');
       await page.getByText('1 keys').waitFor();
       await page.getByRole('button', { name: 'config/colour' }).click();
@@ -95,31 +95,31 @@ describe('the dashboard', () => {
       expect(await page.locator('pre').allTextContents()).toEqual(['new', 'old']);
     }));
 
-  it('shows the keys that were asked for last, whatever is answered last', () =>
+  it('shows the keys of the latest request when responses arrive out of order', () =>
     open('keys', async (page) => {
-      let tellAll = (): void => {};
+      let releaseAll = (): void => {};
       const all = new Promise<void>((resolve) => {
-        tellAll = resolve;
+        releaseAll = resolve;
       });
       await page.route('**/v3/kv/range', async (route) => {
         const isAll = (route.request().postDataJSON() as { readonly key: string }).key === 'AA==';
         if (isAll) await all;
         await route.continue();
       });
-      const prefix = page.getByLabel('Keys that begin with');
+      const prefix = page.getByLabel('Key prefix');
       const answered = page.waitForResponse((response) => response.request().postData()?.includes('AA==') === true);
       for (const text of ['', 'config/']) {
         await prefix.fill(text);
         await page.keyboard.press('Enter');
       }
       await page.getByText('1 keys').waitFor();
-      tellAll();
+      releaseAll();
       await (await answered).finished();
       await page.evaluate('new Promise((done) => setTimeout(done, 50))');
       expect(await page.getByText('1 keys').count()).toBe(1);
     }));
 
-  it('shows who holds a lock, and who waits', () =>
+  it('shows the holder and the waiters of a lock', () =>
     open('locks', async (page) => {
       const row = page.locator('tbody tr', { hasText: CELLS[0] as string });
       await row.waitFor();
@@ -131,9 +131,9 @@ describe('the dashboard', () => {
       ]);
     }));
 
-  it('finds locks behind more keys than it reads', () =>
+  it('finds locks when there are more keys than it reads', () =>
     open('keys', async (page) => {
-      // As if the store was that large.
+      // Simulate a store with more keys than the read limit.
       await page.route('**/v3/kv/range', (route) =>
         route.continue({ postData: { ...(route.request().postDataJSON() as object), limit: 1 } }),
       );
@@ -151,12 +151,12 @@ describe('the dashboard', () => {
       expect(await page.locator('li').first().textContent()).toMatch(/^\d+ PUT live\/key = value \d+$/);
     }));
 
-  it('shows the overview at an address that it does not know', () =>
+  it('shows the overview for an unknown URL fragment', () =>
     open('map', async (page) => {
       expect(await page.locator('[aria-current]').textContent()).toBe('Overview');
     }));
 
-  it('is where browsers are led that ask for nothing in particular; programs get what they got', async () => {
+  it('redirects browsers from / to /ui, and returns 404 to other clients', async () => {
     const ask = (accept: string): Promise<Response> =>
       fetch(`http://${cluster.endpoints[0]}/`, { headers: { accept }, redirect: 'manual' });
     const browsers = await ask('text/html,application/xhtml+xml,*/*;q=0.8');
@@ -165,7 +165,7 @@ describe('the dashboard', () => {
     expect([programs.status, await programs.text()]).toEqual([404, '404 page not found\n']);
   });
 
-  it('gives the same thing the same colour, whichever member one asks', async () => {
+  it('uses the same colours on every member', async () => {
     const seen: string[][] = [];
     for (const member of [0, 1]) {
       const look = async (page: Page): Promise<void> => {
@@ -181,7 +181,7 @@ describe('the dashboard', () => {
 });
 
 describe('when members die', () => {
-  it('calls them down, and tells what goes on', async () => {
+  it('marks them as down and explains what is unavailable', async () => {
     await open('overview', async (page) => {
       await page.getByText('healthy', { exact: true }).waitFor();
       await cluster.members[2]?.kill();
@@ -189,7 +189,9 @@ describe('when members die', () => {
       await page.locator('tbody tr', { hasText: 'n3' }).getByText('down').waitFor();
       await cluster.members[1]?.kill();
       await page.getByText('no leader', { exact: true }).waitFor();
-      await page.getByText('n2, n3 are down: writes, locks and elections wait until 2 of the 3 members run.').waitFor();
+      await page
+        .getByText('n2, n3 are down: writes, locks and elections wait until 2 of the 3 members are up.')
+        .waitFor();
       await page.getByText('8 without a leader').waitFor();
     });
   });
@@ -198,7 +200,7 @@ describe('when members die', () => {
     ['partitions', 'nobody'],
     ['keys', 'config/colour'],
     ['locks', `cells/${CELLS[0]}/leader`],
-  ])('%s shows what the last one knows', (view, text) =>
+  ])('%s shows the local state of the last member', (view, text) =>
     open(view, async (page) => {
       await page.getByText(text).first().waitFor();
     }),

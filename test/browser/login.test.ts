@@ -1,5 +1,4 @@
-// The dashboard of a cluster that has users.
-// Needs: chromium
+// The dashboard of a cluster with authentication enabled.
 
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
@@ -7,7 +6,7 @@ import { Client } from '../../src/client/index.js';
 import { Cluster } from '../harness/cluster.js';
 import { expectReadable, launch, load } from './browser.js';
 
-/** What a careless page would take for HTML. */
+/** A user name that would be parsed as HTML if the page did not escape it. */
 const NAME = '<img src=x onerror=alert(1)>"ü';
 
 let cluster: Cluster;
@@ -43,7 +42,7 @@ const logIn = async (name: string, password: string): Promise<void> => {
   await page.getByRole('button', { name: 'Log in' }).click();
 };
 
-it('asks who looks, and shows what he may read', { timeout: 60_000 }, async () => {
+it('asks for a login and shows only what the user may read', { timeout: 60_000 }, async () => {
   const wrong: string[] = [];
   page.on('pageerror', (error) => wrong.push(error.message));
   page.on('dialog', (dialog) => {
@@ -51,41 +50,41 @@ it('asks who looks, and shows what he may read', { timeout: 60_000 }, async () =
     void dialog.dismiss();
   });
   await load(page, `http://${cluster.endpoints[0]}/ui#keys`);
-  await page.getByText('log in to see how the cluster is').waitFor();
+  await page.getByText('log in to see the cluster status').waitFor();
   await expectReadable(page);
   await logIn(NAME, 'wrong');
   await page.getByText('authentication failed, invalid user ID or password').waitFor();
-  // What the page has asked before he was known is answered when he is.
-  let answerThem = (): void => {};
-  const isKnown = new Promise<void>((resolve) => {
-    answerThem = resolve;
+  // Delay the responses to requests sent before the login until after it.
+  let releaseResponses = (): void => {};
+  const loggedIn = new Promise<void>((resolve) => {
+    releaseResponses = resolve;
   });
   const looks = /\/v3\/(cluster\/member\/list|maintenance\/status)$/;
   await page.route(looks, async (route) => {
     if (route.request().headers()['authorization'] !== undefined) return route.continue();
     const response = await route.fetch();
-    await isKnown;
+    await loggedIn;
     return route.fulfill({ response });
   });
   await page.waitForRequest(looks);
   await logIn(NAME, 'pass');
   await page.getByRole('button', { name: `Log out ${NAME}` }).waitFor();
   await page.getByText('permission denied').first().waitFor();
-  answerThem();
+  releaseResponses();
   await page.waitForRequest(looks);
   expect(await page.getByLabel('Password').count()).toBe(0);
   await page.unrouteAll({ behavior: 'ignoreErrors' });
-  // Of locks and changes, too, he sees what he may read.
+  // The user's permissions also apply to locks and changes.
   await page.goto(`http://${cluster.endpoints[0]}/ui#locks`);
   await page.getByText('permission denied').first().waitFor();
-  await page.getByLabel('Locks whose names begin with').fill('config/');
+  await page.getByLabel('Lock name prefix').fill('config/');
   await page.getByRole('button', { name: 'Show' }).click();
   await page.getByText('0 locks and elections').waitFor();
   await page.goto(`http://${cluster.endpoints[0]}/ui#keys`);
   await page.getByRole('button', { name: 'Log out' }).click();
   await logIn('root', 'r00t');
   await page.getByRole('button', { name: 'secret' }).waitFor();
-  // A page that is loaded again knows him.
+  // The login survives a reload.
   await page.reload();
   await page.getByRole('button', { name: 'secret' }).waitFor();
   expect(wrong).toEqual([]);

@@ -74,7 +74,7 @@ it.each([
   expect(wrong).toEqual([]);
 });
 
-it('answers nothing else', async () => {
+it('serves only the files of the page', async () => {
   const statuses = ['main.js', 'style.css', 'main.js.map', '..%2findex.html'].map(
     async (path) => (await fetch(`${url}${path}`)).status,
   );

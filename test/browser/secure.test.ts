@@ -25,7 +25,7 @@ afterAll(async () => {
   authority.remove();
 });
 
-it('tells how the cluster is, and shows changes as they happen', async () => {
+it('shows the cluster status and live changes', async () => {
   using client = new Client({ endpoints: cluster.endpoints, tls: { ca: authority.ca.cert } });
   const page = await browser.newPage({ ignoreHTTPSErrors: true });
   page.setDefaultTimeout(15_000);

@@ -1,5 +1,5 @@
-// What can be checked of the container files without a container engine: they are read as the engine
-// would read them, and the very commands of docker-compose.yml are started as plain processes.
+// Tests the container files without a container engine: parses them as the engine would, and starts the commands of
+// docker-compose.yml as plain processes.
 
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync } from 'node:fs';
@@ -90,7 +90,7 @@ describe('docker-compose.yml', () => {
     expect(new Set(published).size).toBe(3);
   });
 
-  it('checks health as the image does', () => {
+  it('uses the same health check as the image', () => {
     const [, list = ''] = /CMD (\[.*\])$/.exec(lastOf('HEALTHCHECK') ?? '') ?? [];
     for (const [, { healthcheck }] of services) expect(healthcheck.test.slice(1)).toEqual(JSON.parse(list));
   });
@@ -103,7 +103,7 @@ describe('Dockerfile', () => {
     expect(stages).toBe(2);
   });
 
-  it('copies what exists and what .dockerignore lets in', () => {
+  it('copies only paths that exist and that .dockerignore allows', () => {
     const allowed = read('.dockerignore')
       .split('\n')
       .filter((line) => line.startsWith('!'))
@@ -126,7 +126,7 @@ describe('Dockerfile', () => {
     expect(outside).toEqual([]);
   });
 
-  it('builds from what .dockerignore lets in, and runs from what the last stage copies', {
+  it('builds from the files that .dockerignore allows, and runs without jepsen-lite or the benchmarks', {
     timeout: 120_000,
   }, async () => {
     const folder = temporaryFolder('image');
@@ -152,14 +152,21 @@ describe('Dockerfile', () => {
       expect((await output(process.execPath, args)).stdout).toMatch(/version: /i);
     }
     expect(existsSync(join(installed, 'dist', 'ui', 'files.json'))).toBe(true);
+    expect(readdirSync(join(installed, 'dist')).filter((name) => /^(jepsen-lite|bench|test)$/.test(name))).toEqual([]);
+    // The demo uses jepsen-lite's fault proxies, which the build must inline.
+    const demo = join(installed, 'dist', 'examples', 'dispatch');
+    for (const file of readdirSync(demo).filter((name) => name.endsWith('.js')))
+      expect(readFileSync(join(demo, file), 'utf8'), file).not.toMatch(/from ['"].*jepsen-lite/);
+    await output(process.execPath, [join(demo, 'demo.js')]);
     removeFolder(folder);
   });
 
-  it('runs the programs of the package, not as root, with flags that kvd takes', () => {
+  it('links kvd and kvctl, runs as a non-root user, and passes valid flags to kvd', () => {
     const { bin } = JSON.parse(read('package.json')) as { bin: Record<string, string> };
     const links = last.filter(({ name }) => name === 'RUN').map(({ rest }) => rest);
-    for (const [program, path] of Object.entries(bin))
-      expect(links.join()).toContain(`ln -s /opt/hexkeep/${path} /usr/local/bin/${program}`);
+    for (const program of ['kvd', 'kvctl'])
+      expect(links.join()).toContain(`ln -s /opt/hexkeep/${bin[program]} /usr/local/bin/${program}`);
+    expect(links.join()).not.toContain('jepsen-lite');
     expect(JSON.parse(lastOf('ENTRYPOINT') ?? '')).toEqual(['kvd']);
     expect(lastOf('USER')).toBe('node');
     const config = toNodeConfig(parseArguments(JSON.parse(lastOf('CMD') ?? '')).settings);
@@ -175,7 +182,7 @@ describe('deploy/hexkeep.service', () => {
 });
 
 describe('deploy/kvd.yml', () => {
-  it('is a configuration of one member of three', () => {
+  it('configures one member of a three-member cluster', () => {
     const config = toNodeConfig(parseConfigFile('deploy/kvd.yml', read('deploy/kvd.yml')));
     expect(config.initialCluster.map((m) => m.name)).toEqual(['node1', 'node2', 'node3']);
     expect(config.autoCompaction).toEqual({ mode: 'periodic', retentionMs: 3_600_000 });
@@ -203,7 +210,7 @@ describe('the commands of docker-compose.yml', () => {
   it('start a cluster whose members pass their health checks', { timeout: 60_000 }, async () => {
     const ports = await freePorts(6);
     const folder = temporaryFolder('compose');
-    // The one difference to containers: hosts and folders of their own become ports and folders of this machine.
+    // Map the containers' host names and directories to local ports and directories. Nothing else differs.
     const here = (text: string, self: number): string =>
       text
         .replace(/http:\/\/(?:node([123])|0\.0\.0\.0|127\.0\.0\.1):(2379|2380)/g, (_, node, port) => {
@@ -223,7 +230,7 @@ describe('the commands of docker-compose.yml', () => {
         300,
       );
     }
-    // And the check can fail.
+    // The health check must fail once the member is dead.
     const [first] = running;
     first?.kill('SIGKILL');
     await ended(first as ChildProcess);

@@ -1,4 +1,4 @@
-// The documentation says what is there.
+// Checks that the documentation matches the code and that its links resolve.
 
 import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
@@ -16,7 +16,7 @@ const pages = [
 const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
 const { scripts } = JSON.parse(read('package.json')) as { scripts: Record<string, string> };
 
-/** What a heading is called in a link, as GitHub does it. */
+/** The anchor that GitHub generates for a heading. */
 const anchor = (heading: string): string =>
   heading
     .toLowerCase()
@@ -29,7 +29,7 @@ const anchorsOf = (path: string): string[] =>
 describe.each(pages)('%s', (page) => {
   const text = read(page);
 
-  it('links to what exists', () => {
+  it('has no broken links', () => {
     const broken = [...text.matchAll(/\]\((?!https?:)([^)#\s]*)(?:#([^)\s]*))?\)/g)].filter(([, path = '', hash]) => {
       const target = path === '' ? page : join(dirname(page), path);
       if (!existsSync(join(ROOT, target))) return true;
@@ -41,7 +41,7 @@ describe.each(pages)('%s', (page) => {
   it('names scripts and files that exist', () => {
     const runs = [...text.matchAll(/npm run ([\w:-]+)/g)].map(([, name]) => name);
     expect(runs.filter((name) => scripts[name as string] === undefined)).toEqual([]);
-    // In code spans, from the root: src/x.ts, test/y …
+    // Paths in code spans that are relative to the repository root, such as src/x.ts.
     const files = [...text.matchAll(/`((?:src|proto|cli|docs|deploy|examples|bench|test|scripts)\/[\w./-]*)`/g)];
     expect(files.map(([, path]) => path).filter((path) => !existsSync(join(ROOT, path as string)))).toEqual([]);
   });
@@ -59,13 +59,13 @@ it('every page can be reached from the index', () => {
   expect(pages.filter((page) => !reached.has(page))).toEqual([]);
 });
 
-it("README's first commands are the ones that are meant", () => {
+it('the README starts with the demo and test commands, and CI runs the same test command', () => {
   const commands = [...read('README.md').matchAll(/```sh\n([^`]*)```/g)].map(([, block]) => block?.trim());
   expect(commands.slice(0, 2)).toEqual(['npm ci && npm start', 'npm ci && npm test']);
   expect(read('.ci/run').trimEnd().split('\n').at(-1)).toBe('npm ci && npm test');
 });
 
-/** What the source, the tests and the pages say. */
+/** The path and content of every source, test and documentation file in a folder. */
 const textsIn = (folder: string): (readonly [path: string, text: string])[] =>
   readdirSync(join(ROOT, folder), { recursive: true, encoding: 'utf8' })
     .filter((path) => /\.(?:ts|txt|md)$/.test(path))
@@ -73,7 +73,7 @@ const textsIn = (folder: string): (readonly [path: string, text: string])[] =>
     .map((path) => [path, read(path)] as const);
 const texts = ['src', 'test', 'jepsen-lite', 'docs'].flatMap(textsIn);
 
-it('the pages that the source names are there', () => {
+it('every page that the source refers to exists', () => {
   const named = texts.flatMap(([path, text]) =>
     [...text.matchAll(/(?<![\w/.-])docs\/[\w/-]+\.md/g)].map(([page]) => [path, page as string] as const),
   );
@@ -84,10 +84,10 @@ describe('rules', () => {
   const RULES = 'docs/design/rules.md';
   const defined = [...read(RULES).matchAll(/^- \*\*([A-Z]\d+)\*\* /gm)].map(([, rule]) => rule as string);
 
-  /** H3 cells are hexagons on a map, and the anomalies of transactions have names such as G2. */
+  /** Some names look like rule numbers but are not: H3 map cells, and transaction anomalies such as G2. */
   const isOther = (path: string): boolean => path.startsWith('jepsen-lite/checkers/append');
   const OTHERS = /\bH3(?= cells|\]\()/g;
-  /** B4.2c is a part of B4. No rule: 0xA1, 'B2', A1-B2, and bytes in a row. */
+  /** Matches a rule citation; B4.2c cites B4. It does not match 0xA1, 'B2', A1-B2 or hex dumps. */
   const CITED = /(?<![\w%#&.-]|\b[\dA-F]{2} )([A-IMQSU][1-9]\d?)(?:\.\d[a-c]?)?(?![\w'"`-]| [\dA-F]{2}\b)/g;
   const RANGE = /\b([A-IMQSU])(\d+) to[\s/*]+\1(\d+)\b/g;
 
@@ -104,7 +104,7 @@ describe('rules', () => {
     ['// B4.2c: open from the moment of appending. (E4, B2)', 'B4 E4 B2'],
     ['Rules S1 to\n// S3 of', 'S1 S2 S3 S1 S3'],
     ["0xA1, #B2, 'G2', A1-B2, E2 82 AC, C2A0, [H3](https://h3geo.org), H3 cells, %E2%82", ''],
-  ])('are told from what looks like them: %j', (text, cited) => {
+  ])('are distinguished from similar text: %j', (text, cited) => {
     expect(citedIn(['', text]).join(' ')).toBe(cited);
   });
 
@@ -113,7 +113,7 @@ describe('rules', () => {
     expect([new Set(defined).size, letters]).toEqual([defined.length, letters.toSorted()]);
   });
 
-  it('are defined where they are cited', () => {
+  it('are defined if they are cited', () => {
     const cited = texts.flatMap((file) => citedIn(file).map((rule) => `${rule} in ${file[0]}`));
     expect(cited.filter((rule) => !defined.includes(rule.split(' ')[0] as string))).toEqual([]);
   });
@@ -124,7 +124,7 @@ describe('rules', () => {
   });
 });
 
-describe('the way of', () => {
+describe('the request paths in the design overview', () => {
   const [, text = ''] = read('docs/design/README.md').split('\n## The way of a request\n');
   const ways = new Map<string, readonly string[]>(
     text.split('\n### ').map((way) => {
@@ -133,7 +133,7 @@ describe('the way of', () => {
     }),
   );
 
-  it('names files that exist beside them, too', () => {
+  it('name only files that exist', () => {
     const named = [...text.matchAll(/`(src\/[^`]+)`/g)].map(([, path]) => path as string);
     expect(named.filter((path) => !existsSync(join(ROOT, path)))).toEqual([]);
   });
@@ -144,7 +144,7 @@ describe('the way of', () => {
     ['A watch event', 10],
     ['A lease keep-alive', 10],
     ['A transaction over two partitions', 20],
-  ])('%s passes at most %i files', (title, filesMax) => {
+  ])('%s passes through at most %i files', (title, filesMax) => {
     const files = ways.get(title) ?? [];
     expect(files).not.toEqual([]);
     expect(files.length).toBeLessThanOrEqual(filesMax);
@@ -154,7 +154,7 @@ describe('the way of', () => {
 it.each([
   ['programs', 'generate-reference.mjs'],
   ['declarations', 'generate-api.mjs'],
-])('the reference is what the %s say', { timeout: 60_000 }, (_, script) => {
+])('the reference generated from the %s is up to date', { timeout: 60_000 }, (_, script) => {
   const { status, stderr } = spawnSync(process.execPath, [`scripts/${script}`, '--check'], {
     cwd: ROOT,
     encoding: 'utf8',

@@ -1,4 +1,4 @@
-// Every example of the guide, as a reader would use it: in a project of its own that depends on this package.
+// Compiles and runs every example of the guide, in a separate project that depends on this package.
 
 import { spawn, spawnSync } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -25,7 +25,7 @@ function examplesOf(page: string): Example[] {
 const guide = readdirSync(join(ROOT, 'docs/guide')).map((page) => `docs/guide/${page}`);
 const examples = ['README.md', ...guide].flatMap(examplesOf);
 
-/** What the examples take for granted, and the text around them tells. */
+/** Variables that the examples use without declaring them, because the surrounding text introduces them. */
 const CONTEXT = `
 import { readFileSync } from 'node:fs';
 import { Client, op, when } from 'hexkeep';
@@ -50,7 +50,7 @@ export const tracer = {
 const TAKEN =
   '{ client, session, lease, revision, seen, token, id, name, address, text, drivers, show, stop, standDown, tracer, endpoints }';
 
-/** One that goes on for ever, such as a watch, is well if it does that for so long. */
+/** An example that never ends, such as a watch, passes if it runs for this long without an error. */
 const RUN_MS = 1_000;
 
 const MAIN = `
@@ -69,7 +69,7 @@ client.close();
 process.exit(failed ? 1 : 0);
 `;
 
-/** The code as the body of a function; its imports stay outside, and endpoints are those of the test. */
+/** Wraps an example in a function, hoists its imports, and substitutes the test cluster's endpoints. */
 function moduleOf({ code }: Example): string {
   const lines = code.split('\n');
   const isImport = (line: string): boolean => line.startsWith('import ');
@@ -123,7 +123,7 @@ it('compiles', { timeout: 60_000 }, () => {
 it('runs', { timeout: 120_000 }, async () => {
   const env = {
     ...process.env,
-    // One that is cut short may leave something.
+    // An example that is cut off may leave temporary files behind.
     TMPDIR: folder,
     ENDPOINTS: cluster.endpoints.join(','),
     KVCTL_ENDPOINTS: cluster.endpoints.join(','),

@@ -1,5 +1,5 @@
-// The package as others get it: installed from a tarball and from a git URL, without a warning, and used from ES modules, from
-// CommonJS and from strict TypeScript.
+// Tests the package as users get it: it installs from a tarball and from a git URL without warnings, and works from ES
+// modules, CommonJS and strict TypeScript.
 
 import { execFile } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -10,7 +10,7 @@ import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
 import { ROOT } from '../harness/paths.js';
 
 const run = promisify(execFile);
-/** All of a run's output: warnings are on stderr. */
+/** Runs a command and returns both stdout and stderr, where warnings appear. */
 async function output(cwd: string, command: string, ...args: string[]): Promise<string> {
   const { stdout, stderr } = await run(command, args, { cwd, maxBuffer: 64 * 1024 * 1024 });
   return stdout + stderr;
@@ -72,11 +72,11 @@ let folder: string;
 beforeAll(() => {
   folder = temporaryFolder('package');
 });
-// Three installations: tens of thousands of files.
+// The long timeout is for deleting three installations with tens of thousands of files.
 afterAll(() => removeFolder(folder), 120_000);
 
-/** A project of its own with the package in it. Resolves to what npm said. */
-async function install(name: string, source: string): Promise<[project: string, said: string]> {
+/** Creates a project and installs the package in it. Resolves to the project's path and npm's output. */
+async function install(name: string, source: string): Promise<[project: string, log: string]> {
   const project = join(folder, name);
   mkdirSync(project);
   writeFileSync(join(project, 'package.json'), '{ "private": true }');
@@ -90,18 +90,29 @@ async function expectUsable(project: string): Promise<void> {
   }
 }
 
-/** What `kvctl dispatch demo` draws its map with, whose library is not installed. */
+/** Calls the map geometry of `kvctl dispatch demo`, which must work although h3-js is not installed. */
 const CITY =
   "import { cityCells } from './node_modules/hexkeep/dist/examples/dispatch/city.js'; console.log(cityCells(3).length)";
 
+/** Benchmarks, tests and test helpers. */
+const NOT_SHIPPED = /(^|\/)(bench|test|testing|harness|fakes|fixture)([/.]|$)|\.test\./;
+
 describe('the package', () => {
-  it('from a tarball', { timeout: 300_000 }, async () => {
-    // What is there was built for these tests.
+  it('installs and works from a tarball, which has no benchmarks or test helpers', { timeout: 300_000 }, async () => {
+    // The test run has already built the package, so skip the build script.
     await output(ROOT, 'npm', 'pack', '--ignore-scripts', '--pack-destination', folder);
     const [tarball = ''] = readdirSync(folder).filter((file) => file.endsWith('.tgz'));
-    const [project, said] = await install('tarball', join(folder, tarball));
-    expect(said).not.toMatch(/warn/i);
+    const [project, log] = await install('tarball', join(folder, tarball));
+    expect(log).not.toMatch(/warn/i);
     await expectUsable(project);
+    const shipped = readdirSync(join(project, 'node_modules', 'hexkeep', 'dist'), {
+      recursive: true,
+      encoding: 'utf8',
+    });
+    expect(shipped.filter((path) => NOT_SHIPPED.test(path))).toEqual([]);
+    const jepsenLite = join(project, 'node_modules', '.bin', 'jepsen-lite');
+    for (const world of [[], ['--world', 'core'], ['--world', 'quiet']])
+      await output(project, jepsenLite, 'sim', '--first', '1', '--seeds', '1', ...world);
     writeFileSync(join(project, 'city.mjs'), CITY);
     expect(await output(project, process.execPath, 'city.mjs')).toBe('3\n');
     expect(existsSync(join(project, 'node_modules', 'h3-js'))).toBe(false);
@@ -124,13 +135,13 @@ describe('the package', () => {
         '--types',
         'node',
       ];
-      const said = await output(project, tsc, '--noEmit', '--strict', ...options, ...files).catch((e) => e.stdout);
-      expect([moduleResolution, said]).toEqual([moduleResolution, '']);
+      const log = await output(project, tsc, '--noEmit', '--strict', ...options, ...files).catch((e) => e.stdout);
+      expect([moduleResolution, log]).toEqual([moduleResolution, '']);
     }
   });
 
-  // npm installs the development dependencies and builds: minutes, where nothing is in its cache.
-  it.runIf(process.env['CI'])('from a git URL', { timeout: 600_000 }, async () => {
+  // Only in CI: npm installs the development dependencies and builds, which takes minutes with a cold cache.
+  it.runIf(process.env['CI'])('installs and works from a git URL', { timeout: 600_000 }, async () => {
     const repository = join(folder, 'repository');
     const { stdout } = await run('git', ['ls-files', '-z', '--cached', '--others', '--exclude-standard'], {
       cwd: ROOT,
@@ -140,8 +151,8 @@ describe('the package', () => {
     await output(repository, 'git', 'add', '-A');
     const author = ['-c', 'user.name=test', '-c', 'user.email=test@localhost'];
     await output(repository, 'git', ...author, 'commit', '-q', '-m', 'As it is');
-    const [project, said] = await install('git', `git+file://${repository}`);
-    expect(said).not.toMatch(/warn/i);
+    const [project, log] = await install('git', `git+file://${repository}`);
+    expect(log).not.toMatch(/warn/i);
     await expectUsable(project);
   });
 });
