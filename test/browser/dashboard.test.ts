@@ -197,7 +197,7 @@ describe('when members die', () => {
   });
 
   it.each([
-    ['partitions', 'nobody'],
+    ['partitions', 'none'],
     ['keys', 'config/colour'],
     ['locks', `cells/${CELLS[0]}/leader`],
   ])('%s shows the local state of the last member', (view, text) =>
