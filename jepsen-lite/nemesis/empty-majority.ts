@@ -16,7 +16,7 @@ const TOTAL_MS = 120_000;
 const KEYS = 8;
 const PREFIX = 'history-';
 
-/** What the members that keep their data do meanwhile. */
+/** What the members that keep their data do while the others restart. */
 const SURVIVORS = ['keep running', 'restart later', 'are cut off at first'] as const;
 type Survivors = (typeof SURVIVORS)[number];
 
@@ -45,7 +45,7 @@ class EmptiedMajority {
 
   async run(): Promise<void> {
     const cluster = this.#cluster;
-    // Where partitions have fewer replicas than there are members, other members than these decide about their quorums.
+    // If partitions have fewer replicas than there are members, their quorums differ from the one chosen here.
     const hasAllReplicas = cluster.names.every((name) =>
       cluster.node(name)?.services.router.inUse.every((g) => g.isHere),
     );
@@ -74,7 +74,7 @@ class EmptiedMajority {
     await this.#write();
   }
 
-  /** Keeps writing to the emptied members, whose log, if they have one, grows past that of the survivors. */
+  /** Keeps writing to the emptied members, so that their log, if they have one, grows past that of the survivors. */
   async #write(): Promise<void> {
     const { world } = this.#cluster;
     const client = this.#client(this.#emptied);
@@ -127,7 +127,7 @@ class EmptiedMajority {
   }
 }
 
-/** Drives the simulated world until it is done. Rejects with what went wrong. */
+/** Runs the fault to completion, advancing the simulated world. Rejects if a check fails. */
 export async function emptyMajority(
   cluster: SimCluster,
   random: SimRandom,

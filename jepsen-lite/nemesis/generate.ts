@@ -1,4 +1,4 @@
-// Schedules of faults from a seed.
+// Generates fault schedules from a seed.
 
 import { SimRandom } from '../../src/runtime/sim/random.js';
 import {
@@ -13,7 +13,7 @@ import {
   WRITE_FAULTS,
 } from './types.js';
 
-/** How often each kind is drawn, and how long it lasts in ms: at least, and how much longer at most. */
+/** Relative frequency of a fault kind, and its duration in ms: a minimum plus a random part of up to `spread`. */
 interface Shape {
   readonly weight: number;
   readonly forMs: readonly [least: number, spread: number];
@@ -68,8 +68,8 @@ const SHAPES: Readonly<Record<FaultKind, Shape>> = {
 };
 
 export const FAULT_KINDS = Object.keys(FAULTS) as readonly FaultKind[];
-/** What a plan picks from unless it is told. */
-const DRAWN_APART: readonly FaultKind[] = [
+/** Fault kinds that have their own random streams, and so are excluded from the default mix. */
+const DRAWN_SEPARATELY: readonly FaultKind[] = [
   ...MEMBER_FAULTS,
   ...LATER_FAULTS,
   ...WRITE_FAULTS,
@@ -77,14 +77,14 @@ const DRAWN_APART: readonly FaultKind[] = [
   ...GROWTH_FAULTS,
   ...OPERATION_FAULTS,
 ];
-export const USUAL_KINDS = FAULT_KINDS.filter((kind) => !DRAWN_APART.includes(kind));
+export const USUAL_KINDS = FAULT_KINDS.filter((kind) => !DRAWN_SEPARATELY.includes(kind));
 
 interface ScheduleOptions {
   readonly seed: number;
   readonly lengthMs: number;
-  /** Kinds to draw from. */
+  /** Fault kinds to draw from. */
   readonly kinds: readonly FaultKind[];
-  /** Mean time between the beginnings of two faults, in ms. */
+  /** Mean time between the starts of two faults, in ms. */
   readonly everyMs: number;
 }
 
@@ -97,7 +97,7 @@ export function generateFaults(options: ScheduleOptions): Fault[] {
     const [least, spread] = SHAPES[kind].forMs;
     const forMs = Math.round(least + random.float() * spread);
     faults.push({ kind, atMs: Math.round(atMs), forMs, seed: random.below(2 ** 31) });
-    // Clusters of faults and quiet stretches both find things.
+    // Mix bursts of faults with quiet periods: both find bugs.
     atMs += random.float() < 0.3 ? random.float() * 100 : random.float() * 2.6 * options.everyMs;
   }
   return faults;

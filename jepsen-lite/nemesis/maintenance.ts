@@ -4,15 +4,15 @@
 import type { Client } from '../../src/client/index.js';
 import type { SimRandom } from '../../src/runtime/sim/random.js';
 
-/** History that a compaction leaves, in revisions. */
+/** Number of revisions that a compaction retains. */
 const KEPT_REVISIONS = 40;
 const PAUSE_MS_MAX = 600;
-/** Operations of one burst start within this time, so that each meets the others at different stages. */
+/** The operations of one burst start within this time, so that they overlap at varying stages. */
 const STAGGER_MS_MAX = 8;
 const SHARE = 0.6;
 
 export interface Maintained {
-  /** Connected to this member only. */
+  /** A client that is connected to this member only. */
   readonly client: Client;
   sleep(ms: number): Promise<void>;
   /** Does nothing if the member's disk is not encrypted. */
@@ -35,7 +35,10 @@ const OTHERS: readonly Operation[] = [
   async (member, random) => member.rotateKey(random.float() < 0.5),
 ];
 
-/** Starts bursts until the returned function is called. Each has two defragmentations, and up to two of everything else. */
+/**
+ * Runs bursts until the returned function is called. A burst has two defragmentations and up to two of each other
+ * operation.
+ */
 export function maintain(member: Maintained, random: SimRandom): () => void {
   let isOn = true;
   const start = async (operation: Operation): Promise<void> => {

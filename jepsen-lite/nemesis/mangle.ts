@@ -1,6 +1,6 @@
-// Loss, duplicates and reordering of consensus messages. A stream keeps whole frames in order, so this
-// happens to the messages inside them; greetings and calls between nodes stay as they are, but for those that tell
-// what became of a transaction: what lies between its decision and its end is a moment else.
+// Drops, duplicates and reorders consensus messages. A stream delivers whole frames in order, so the faults apply to
+// the messages inside a frame. Handshakes and peer calls are left alone, except calls that carry a transaction's
+// outcome: without a delay, the window between its decision and its completion is too short to test.
 
 import { Frame, type FrameInit, type PeerCall } from '../../proto/gen/peer.js';
 import { HEARTBEAT_ACK_NUMBERS, HEARTBEAT_NUMBERS } from '../../src/multiraft/transport/wire.js';
@@ -9,20 +9,20 @@ import type { MangledFrame, Mangler } from '../../src/runtime/sim/network.js';
 import type { Random } from '../workloads/types.js';
 
 export interface Mangling {
-  /** Probability that a message arrives a second time, later. */
+  /** Probability that a message is delivered a second time, later. */
   duplicate: number;
-  /** Probability that a message arrives later than those behind it. */
+  /** Probability that a message is delayed, so that later messages overtake it. */
   reorder: number;
-  /** Probability that what became of a transaction is told late. */
+  /** Probability that a call about a transaction's outcome is delayed. */
   lateOutcomes: number;
-  /** `from>to` of what is lost. */
+  /** Directions, as `from>to`, in which consensus messages are dropped. */
   readonly lost: ReadonlySet<string>;
 }
 
 const LATE_MS = 60;
 const OUTCOME_LATE_MS = 2_000;
 
-/** `isNode`: streams of clients are left alone. */
+/** `isNode` distinguishes nodes from client machines, whose streams are left alone. */
 export function mangler(mangling: Mangling, random: Random, isNode: (name: string) => boolean): Mangler {
   return (from, to, bytes) => {
     const isLost = mangling.lost.has(`${from}>${to}`);
@@ -37,7 +37,7 @@ export function mangler(mangling: Mangling, random: Random, isNode: (name: strin
       lateMs: random.float() * OUTCOME_LATE_MS,
     }));
     if (isLost) return [...rest(frame, { raft: [], heartbeats: [], heartbeatAcks: [], beat: undefined }), ...later];
-    /** Those of `all` that arrive now; `alone`: a frame with one of them. */
+    /** Returns the messages to deliver now and queues the delayed ones. `alone` wraps one message in a frame. */
     const mangled = <T>(all: readonly T[], alone: (one: T) => FrameInit): T[] => {
       const delay = (one: T): void => {
         later.push({ frame: Frame.encode(alone(one)), lateMs: random.float() * LATE_MS });
@@ -59,7 +59,7 @@ export function mangler(mangling: Mangling, random: Random, isNode: (name: strin
   };
 }
 
-/** Told by the coordinator, or asked by a partition. */
+/** True for a coordinator's notification of an outcome, and for a partition's query for it. */
 const isOutcome = ({ method }: PeerCall): boolean => method === PeerMethod.txnOutcome || method === PeerMethod.txnQuery;
 
 type Consensus = Pick<Frame, 'raft' | 'heartbeats' | 'heartbeatAcks' | 'beat'>;

@@ -3,7 +3,7 @@ import type { Client } from '../../src/client/index.js';
 import { SimRandom } from '../../src/runtime/sim/random.js';
 import { MemberChanges } from './members.js';
 
-it('changes of members that wait for their turn are not begun when there is no cluster any more', async () => {
+it('queued membership changes do not start after the cluster has shut down', async () => {
   const asked: string[] = [];
   const strays: unknown[] = [];
   const hear = (error: unknown): void => void strays.push(error);
@@ -32,7 +32,7 @@ it('changes of members that wait for their turn are not begun when there is no c
   isGone = true;
   changes.close();
   while (!changes.idle) await new Promise((resolve) => setTimeout(resolve, 1));
-  // Rejections that nobody handles are told in a later turn.
+  // Unhandled rejections are reported in a later event-loop tick.
   await new Promise((resolve) => setTimeout(resolve, 5));
   process.off('unhandledRejection', hear);
   expect(strays).toEqual([]);

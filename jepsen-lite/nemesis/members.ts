@@ -1,5 +1,5 @@
-// Members that come and go while everything else goes on, in simulated and in real clusters. A change that has begun is
-// brought to its end, also after all faults have ended: half of it is not a state to be judged.
+// Adds and removes members during a run, in simulated and in real clusters. A change that has started is always
+// completed, even after all faults have ended, because the checkers cannot judge a half-finished change.
 
 import type { Client } from '../../src/client/index.js';
 import type { RpcError } from '../../src/errors.js';
@@ -11,43 +11,43 @@ const NODES_MAX = 6;
 /** A chain replaces each member up to this many times. */
 const CHAIN_ROUNDS_MAX = 3;
 
-/** A cluster in the hands of its operator. */
+/** The operations that an operator can perform on a cluster. */
 export interface Operated {
-  /** Of its members, those whose removal has begun not included. */
+  /** Names of the members, excluding those whose removal has started. */
   readonly names: readonly string[];
   sleep(ms: number): Promise<void>;
   client(): Client;
-  /** Where other members reach a node of that name, which may not be there yet. */
+  /** The peer URL of the named node, which may not exist yet. */
   peerUrl(name: string): string | Promise<string>;
-  /** It is a member now: its node can be started. */
+  /** Registers a node whose member has been added, so that it can be started. */
   addNode(name: string, id: bigint): void;
   start(name: string): void;
-  /** It is to be a member no more: its node is expected to end by itself. */
+  /** Marks a member as being removed. Its node is expected to stop by itself. */
   forget(name: string): void;
 }
 
-/** Takes a member's node out of service. What it resolves to is called once the member has been removed. */
+/** Takes a member's node out of service. May resolve to a cleanup function, called once the member has been removed. */
 export type Lose = (victim: string) => Promise<(() => unknown) | undefined>;
 
-/** Until a member that was added runs. */
+/** Time between adding a member and starting its node, in ms. */
 const delay = (random: SimRandom): number => (random.float() < 0.5 ? 0 : random.below(1_500));
 
 const STRICT_REFUSALS = ['unhealthy cluster', 'not enough started members'];
 
-const saysThat = (error: unknown, text: string): boolean => (error as RpcError).message.endsWith(text);
+const hasMessage = (error: unknown, text: string): boolean => (error as RpcError).message.endsWith(text);
 
 export class MemberChanges {
   readonly #cluster: Operated;
   readonly #founders: ReadonlySet<string>;
-  readonly #going = new Set<string>();
-  /** So many of those that the cluster began with stay. */
+  readonly #leaving = new Set<string>();
+  /** Minimum number of founding members that must remain. */
   readonly #foundersMin: number;
   #client: Client | undefined;
   #next: number;
   #tail: Promise<void> = Promise.resolve();
   #open = 0;
   #isClosed = false;
-  /** While a chain runs it alone chooses who goes. */
+  /** While a chain of replacements runs, no other change may pick a member to remove. */
   #isChaining = false;
 
   constructor(cluster: Operated, foundersMin: number) {
@@ -57,12 +57,12 @@ export class MemberChanges {
     this.#next = cluster.names.length + 1;
   }
 
-  /** Gives up what is under way: there is no cluster any more. */
+  /** Abandons the changes in progress. Called when the cluster is shut down. */
   close(): void {
     this.#isClosed = true;
   }
 
-  /** Changes that are under way or wait for their turn. */
+  /** Number of running and queued changes. */
   get open(): number {
     return this.#open;
   }
@@ -71,40 +71,43 @@ export class MemberChanges {
     return this.#open === 0;
   }
 
-  /** One member goes, `victim` if it may, and another one comes: in this order, or first the new one. */
+  /**
+   * Replaces `victim`, adding the new member before or after the removal. Returns a description, or undefined if
+   * `victim` may not be removed.
+   */
   replace(random: SimRandom, victim = this.#victim(random)): string | undefined {
-    if (victim === undefined || !this.#mayGo(victim)) return undefined;
-    this.#going.add(victim);
-    const comer = `n${this.#next++}`;
+    if (victim === undefined || !this.#mayRemove(victim)) return undefined;
+    this.#leaving.add(victim);
+    const newcomer = `n${this.#next++}`;
     const first = random.float() < 0.5;
     const startsAfterMs = delay(random);
     this.#enqueue(async () => {
-      if (first) await this.#add(comer, false, startsAfterMs);
+      if (first) await this.#add(newcomer, false, startsAfterMs);
       await this.#remove(victim);
-      if (!first) await this.#add(comer, false, startsAfterMs);
+      if (!first) await this.#add(newcomer, false, startsAfterMs);
     });
-    return first ? `${comer} comes, ${victim} goes` : `${victim} goes, ${comer} comes`;
+    return first ? `add ${newcomer}, remove ${victim}` : `remove ${victim}, add ${newcomer}`;
   }
 
-  /** `lose` ends the node of a member when nobody needs it any more; then the member goes, and another one comes. */
+  /** Takes a member out of service with `lose`, which waits until no quorum needs it; then removes and replaces it. */
   replaceLost(random: SimRandom, lose: Lose): string | undefined {
     const victim = this.#victim(random);
     if (victim === undefined) return undefined;
-    this.#going.add(victim);
-    const comer = `n${this.#next++}`;
+    this.#leaving.add(victim);
+    const newcomer = `n${this.#next++}`;
     const startsAfterMs = delay(random);
     this.#enqueue(async () => {
       const cleanUp = await lose(victim);
       await this.#remove(victim);
       await cleanUp?.();
-      await this.#add(comer, false, startsAfterMs);
+      await this.#add(newcomer, false, startsAfterMs);
     });
-    return `${victim} is lost, ${comer} comes`;
+    return `lose ${victim}, add ${newcomer}`;
   }
 
   /**
-   * Replaces the oldest member again and again, so that soon no founder is left. `lose` is applied to about half of them
-   * first. It starts only when no other change is queued, and stops early once `isOn` returns false.
+   * Replaces the oldest member repeatedly, so that soon no founder is left. About half of the members are first taken
+   * out of service with `lose`. Starts only if no other change is queued, and stops early once `isOn` returns false.
    */
   replaceInTurn(random: SimRandom, lose: Lose, isOn: () => boolean = () => true): string | undefined {
     const { length } = this.#cluster.names;
@@ -114,14 +117,14 @@ export class MemberChanges {
     this.#enqueue(async () => {
       for (let done = 0; done < count && isOn() && !this.#isClosed; done++) {
         const victim = this.#cluster.names[0] as string;
-        const comer = `n${this.#next++}`;
+        const newcomer = `n${this.#next++}`;
         const isLost = random.float() < 0.5;
         const addsFirst = !isLost && random.float() < 0.5;
         const cleanUp = isLost ? await lose(victim) : undefined;
-        if (addsFirst) await this.#add(comer, false, delay(random));
+        if (addsFirst) await this.#add(newcomer, false, delay(random));
         await this.#remove(victim);
         await cleanUp?.();
-        if (!addsFirst) await this.#add(comer, false, delay(random));
+        if (!addsFirst) await this.#add(newcomer, false, delay(random));
       }
       this.#isChaining = false;
     });
@@ -135,36 +138,36 @@ export class MemberChanges {
     });
   }
 
-  /** Returns what it does, and what removes the member again. */
+  /** Adds a temporary member. Returns a description and a function that removes it, or undefined at the size limit. */
   extra(random: SimRandom): readonly [string, () => void] | undefined {
     if (this.#cluster.names.length >= NODES_MAX) return undefined;
-    const comer = `n${this.#next++}`;
-    // It goes again: whoever took its place would stay.
-    this.#going.add(comer);
+    const newcomer = `n${this.#next++}`;
+    // Never pick the temporary member for replacement: its replacement would stay permanently.
+    this.#leaving.add(newcomer);
     const learner = random.float() < 0.5;
     const startsAfterMs = delay(random);
-    this.#enqueue(() => this.#add(comer, learner, startsAfterMs));
-    return [`${comer}${learner ? ' as learner' : ''}`, () => this.#enqueue(() => this.#remove(comer))];
+    this.#enqueue(() => this.#add(newcomer, learner, startsAfterMs));
+    return [`${newcomer}${learner ? ' as learner' : ''}`, () => this.#enqueue(() => this.#remove(newcomer))];
   }
 
   #victim(random: SimRandom): string | undefined {
-    const may = this.#staying.filter((name) => this.#mayGo(name));
+    const may = this.#staying.filter((name) => this.#mayRemove(name));
     return may[random.below(may.length)];
   }
 
-  /** Those whose turn to go is still to come count as gone: else the last founder might go. */
+  /** Members that are not queued for removal. Counting queued members as present could remove the last founder. */
   get #staying(): readonly string[] {
-    return this.#cluster.names.filter((name) => !this.#going.has(name));
+    return this.#cluster.names.filter((name) => !this.#leaving.has(name));
   }
 
-  #mayGo(name: string): boolean {
+  #mayRemove(name: string): boolean {
     const names = this.#staying;
     const founders = names.filter((n) => this.#founders.has(n));
     const stays = this.#founders.has(name) && founders.length <= this.#foundersMin;
     return !this.#isChaining && names.includes(name) && names.length >= NODES_MIN && !stays;
   }
 
-  /** One after another, as an operator would. Once it is closed nothing begins, and what is under way may fail. */
+  /** Runs changes one at a time, as an operator would. After `close`, none starts and failures are ignored. */
   #enqueue(work: () => Promise<void>): void {
     this.#open++;
     this.#tail = this.#tail
@@ -181,14 +184,14 @@ export class MemberChanges {
     return this.#cluster.sleep(ms);
   }
 
-  /** Until `attempt` says that it is done: outcomes may stay open. */
+  /** Retries `attempt` until it returns true. Errors are retried too, because a request's outcome may be unknown. */
   async #until(attempt: (client: Client) => Promise<boolean>): Promise<void> {
     this.#client ??= this.#cluster.client();
     while (!this.#isClosed) {
       try {
         if (await attempt(this.#client)) return;
       } catch {
-        // Tried again below.
+        // Retried below.
       }
       await this.#sleep();
     }
@@ -202,14 +205,15 @@ export class MemberChanges {
         await client.cluster.add([url], { learner });
         return true;
       } catch (error) {
-        // Too many learners: the one before it is still there, and goes later.
-        if (saysThat(error, 'too many learner members in cluster')) return true;
-        if (saysThat(error, 'Peer URLs already exists')) return true;
-        if (!STRICT_REFUSALS.some((text) => saysThat(error, text))) {
+        // The previous temporary learner has not been removed yet, so skip this addition.
+        if (hasMessage(error, 'too many learner members in cluster')) return true;
+        if (hasMessage(error, 'Peer URLs already exists')) return true;
+        if (!STRICT_REFUSALS.some((text) => hasMessage(error, text))) {
           mayBeAdded = true;
           return false;
         }
-        // As in etcd, a member that was added by a request without a response makes the strict check refuse the retry.
+        // As in etcd, if an earlier attempt added the member but its response was lost, the strict check refuses the
+        // retry.
         return mayBeAdded && (await client.cluster.members()).some((m) => m.peerURLs.includes(url));
       }
     });

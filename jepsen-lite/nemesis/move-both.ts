@@ -1,4 +1,4 @@
-// Moves replicas of exactly those partitions whose keys are moving, and reports each time that the two overlapped.
+// Moves replicas of the partitions that take part in a key move, and reports each time the two moves overlap.
 
 import type { RoutingTable } from '../../proto/gen/routing.js';
 import type { SimRandom } from '../../src/runtime/sim/random.js';
@@ -7,9 +7,9 @@ import type { SimCluster } from '../sim/cluster.js';
 import { shuffled } from './partitions.js';
 import { moveSlots } from './rules.js';
 
-const LOOK_EVERY_MS = 20;
+const POLL_EVERY_MS = 20;
 const REQUEST_EVERY_MS = 150;
-/** The workloads have so few keys that a key move would end before a replica has been copied. */
+/** Extra keys. The workloads have so few that a key move would otherwise finish before a replica has been copied. */
 const BALLAST_KEYS = 64;
 const BALLAST_KEYS_AT_ONCE = 32;
 
@@ -21,7 +21,7 @@ export function partitionsInMove({ pending, slots, nextSlots }: RoutingTable): n
   const changes = [...slots, ...nextSlots]
     .map(({ first }) => [ownerIn(slots, first), ownerIn(nextSlots, first)])
     .filter(([from, to]) => from !== to);
-  // An empty `slots` stands for equal runs, and names no owner: then the owners in `nextSlots` count.
+  // An empty `slots` means the default, even assignment and lists no owners, so only those in `nextSlots` are returned.
   return [...new Set(changes.flat())].filter((partition) => partition !== undefined);
 }
 
@@ -34,7 +34,7 @@ async function writeBallast(cluster: SimCluster): Promise<void> {
   client.close();
 }
 
-/** Returns what it does, and what ends it. */
+/** Returns a description of the fault and a function that ends it. */
 export function moveBoth(
   cluster: SimCluster,
   random: SimRandom,
@@ -44,9 +44,9 @@ export function moveBoth(
   const [, stopKeys] = moveSlots(cluster, random.fork());
   void writeBallast(cluster);
   void (async () => {
-    /** The voters at the previous look, by routing version and partition. */
+    /** The voters at the previous poll, by routing version and partition. */
     const seen = new Map<string, string>();
-    for (let requestAtMs = 0; isOn; await sleep(cluster.world, LOOK_EVERY_MS)) {
+    for (let requestAtMs = 0; isOn; await sleep(cluster.world, POLL_EVERY_MS)) {
       const services = cluster.node(cluster.leader ?? '')?.services;
       if (services === undefined) continue;
       const { routing, placement, memberTable } = services.router.system.store;
@@ -65,7 +65,7 @@ export function moveBoth(
       const [fromMember] = shuffled(voters, random);
       const toMember = shuffled([...memberTable.members.keys()], random).find((id) => !voters.includes(id));
       if (fromMember === undefined || toMember === undefined) continue;
-      // It is refused while another replica of the partition moves.
+      // The request is refused while another replica of the partition is moving.
       services.placement.move({ partition, fromMember, toMember }).catch(() => {});
     }
   })();

@@ -11,7 +11,7 @@ export function shuffled<T>(items: readonly T[], random: SimRandom): T[] {
 
 export type Pair = readonly [a: string, b: string];
 
-/** The pairs that see each other no more. */
+/** Returns the pairs of nodes to disconnect for a network partition of the given kind. */
 export function partition(
   kind: 'halves' | 'majorityRing' | 'bridge',
   nodes: readonly string[],
@@ -22,7 +22,7 @@ export function partition(
   const isCut = (i: number, j: number): boolean => {
     if (kind === 'halves') return i < half && j >= half;
     if (kind === 'bridge') return i < half && j > half;
-    // In a ring each one sees its neighbours only; of three, that is everybody, so one pair is cut.
+    // In a ring each node reaches only its neighbours. With three nodes that would cut nothing, so one pair is cut.
     if (names.length === 3) return i === 0 && j === 2;
     return Math.min(j - i, names.length - (j - i)) > Math.floor(names.length / 4);
   };

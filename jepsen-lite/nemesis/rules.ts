@@ -1,4 +1,4 @@
-// Routing rules that come and go, and partitions that are split and merged, while everything else goes on.
+// Adds and removes routing rules, and splits and merges partitions, during a run.
 
 import { RoutingEdit, RoutingEdited, type RoutingEditInit } from '../../proto/gen/routing.js';
 import { type GroupHandle, PeerMethod } from '../../src/multiraft/types.js';
@@ -6,22 +6,22 @@ import type { SimRandom } from '../../src/runtime/sim/random.js';
 import { sleep } from '../../src/runtime/sleep.js';
 import type { SimCluster } from '../sim/cluster.js';
 
-/** Of single keys of the workloads `cells` and `register`. */
+/** Prefixes that each cover a single key of the `cells` or `register` workload. */
 const PREFIXES = ['k0', 'k1', 'k2', 'k3', 'k4', 'k5']
   .map((name) => `cells/${name}/`)
   .concat(['r0', 'r1', 'r2'].map((name) => `register/${name}/`));
 const AT_ONCE_MAX = 3;
-/** A node that dies answers nobody. */
-const PATIENCE_MS = 5_000;
+/** Timeout of a routing change: a request to a node that crashes never completes. */
+const TIMEOUT_MS = 5_000;
 
-/** Of rules that come and go at the same time. */
+/** Picks the prefixes whose rules are toggled concurrently. */
 export function drawPrefixes(random: SimRandom): string[] {
   const first = random.below(PREFIXES.length);
   const count = 1 + random.below(AT_ONCE_MAX);
   return Array.from({ length: count }, (_, i) => PREFIXES[(first + 2 * i) % PREFIXES.length] as string);
 }
 
-/** Returns what it does, and what ends it. */
+/** Keeps adding and removing routing rules. Returns a description of the fault and a function that ends it. */
 export function changeRules(cluster: SimCluster, random: SimRandom): readonly [string, () => void] {
   const prefixes = drawPrefixes(random);
   let on = true;
@@ -35,14 +35,14 @@ export function changeRules(cluster: SimCluster, random: SimRandom): readonly [s
   ];
 }
 
-/** As `changeRules`. */
+/** Keeps splitting and merging partitions. Returns a description of the fault and a function that ends it. */
 export function moveSlots(cluster: SimCluster, random: SimRandom): readonly [string, () => void] {
   let on = true;
   void (async () => {
     while (on) {
       const from = 1 + random.below(cluster.partitions);
       const to = 1 + random.below(cluster.partitions);
-      const done = await inTime(cluster, anySystem(cluster, random), {
+      const done = await editWithTimeout(cluster, anySystem(cluster, random), {
         slots: { from, to, all: random.float() < 0.4 },
       });
       await sleep(cluster.world, 10 + random.below(done ? 600 : 60));
@@ -56,12 +56,12 @@ export function moveSlots(cluster: SimCluster, random: SimRandom): readonly [str
   ];
 }
 
-async function inTime(
+async function editWithTimeout(
   cluster: SimCluster,
   system: GroupHandle | undefined,
   request: RoutingEditInit,
 ): Promise<boolean> {
-  const giveUp = sleep(cluster.world, PATIENCE_MS).then(() => false);
+  const giveUp = sleep(cluster.world, TIMEOUT_MS).then(() => false);
   return system !== undefined && Promise.race([edit(system, request), giveUp]);
 }
 
@@ -72,7 +72,7 @@ async function toggle(cluster: SimCluster, text: string, random: SimRandom, isOn
     const rules = system?.store.routing.table.rules ?? [];
     const isThere = rules.some((rule) => Buffer.compare(rule.prefix, prefix) === 0);
     const request = isThere ? { remove: prefix } : { add: { prefix, segments: 1 } };
-    const done = await inTime(cluster, system, request);
+    const done = await editWithTimeout(cluster, system, request);
     await sleep(cluster.world, 10 + random.below(done ? 400 : 60));
   }
 }
@@ -83,23 +83,23 @@ function anySystem(cluster: SimCluster, random: SimRandom): GroupHandle | undefi
   return name === undefined ? undefined : cluster.node(name)?.services.router.system;
 }
 
-/** False: refused, or nobody knows. */
+/** Resolves to false if the change was refused or its outcome is unknown. */
 const edit = (system: GroupHandle, request: RoutingEditInit): Promise<boolean> =>
   system.callLeader(PeerMethod.routingChange, RoutingEdit.encode(request)).then(
     (body) => RoutingEdited.decode(body).keys === 0,
     () => false,
   );
 
-/** Until it has happened: who is asked first may fail in the middle. */
+/** Hands revision numbering to the sequencer. Retries until it succeeds, because the node it uses may fail midway. */
 export function settle(cluster: SimCluster, random: SimRandom): readonly [string, undefined] {
-  const ask = async (): Promise<void> => {
+  const retry = async (): Promise<void> => {
     for (;;) {
       const system = anySystem(cluster, random);
-      const giveUp = sleep(cluster.world, PATIENCE_MS).then(() => false);
+      const giveUp = sleep(cluster.world, TIMEOUT_MS).then(() => false);
       if (system !== undefined && (await Promise.race([edit(system, { settle: true }), giveUp]))) return;
       await sleep(cluster.world, 100);
     }
   };
-  void ask();
+  void retry();
   return ['revisions come from the sequencer', undefined];
 }

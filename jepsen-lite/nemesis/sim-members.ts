@@ -1,4 +1,4 @@
-// Changes of the membership and of placement in a simulated cluster.
+// Membership and placement changes in a simulated cluster.
 
 import type { SimRandom } from '../../src/runtime/sim/random.js';
 import { sleep } from '../../src/runtime/sleep.js';
@@ -7,14 +7,16 @@ import { isDispensable } from '../sim/outlive.js';
 import { MemberChanges, type Operated } from './members.js';
 import type { MemberFault } from './types.js';
 
-/** Unless clients follow replacements they know only the founders: this many stay. */
+/** Founders that must remain. Unless clients follow replacements, they know only the founders' endpoints. */
 const FOUNDERS_MIN = 2;
-/** How long a member that is to be lost is waited for to be needed no more. */
+/** How long to wait until no quorum needs the member that is to be lost. */
 const NEEDED_MS = 5_000;
-const LOOK_EVERY_MS = 100;
-/** Between another number of voters and the loss of a member: elections and moves are over by then. */
+const POLL_EVERY_MS = 100;
+/**
+ * Minimum time between a change of the replication factor and the loss of a member, so that elections and moves finish.
+ */
 const APART_MS = 2_000;
-/** How long an emptied member is left to itself before its removal begins, at most. */
+/** Maximum time that an emptied member runs before its removal starts. */
 const EMPTIED_MS_MAX = 3_000;
 
 export const operated = (cluster: SimCluster): Operated => ({
@@ -42,12 +44,14 @@ export class SimMembers {
     this.#changes = new MemberChanges(operated(cluster), cluster.followsReplacements ? 0 : FOUNDERS_MIN);
   }
 
-  /** No change is under way. */
+  /** True if no membership change is in progress. */
   get idle(): boolean {
     return this.#changes.idle;
   }
 
-  /** What it does, and what ends it; undefined: it is not possible now. */
+  /**
+   * Starts a fault. Returns a description and a function that ends it, or undefined if the fault is not possible now.
+   */
   begin(
     kind: MemberFault | 'emptyDisk' | 'replaceChain',
     random: SimRandom,
@@ -64,30 +68,33 @@ export class SimMembers {
     return what === undefined ? undefined : [what, undefined];
   }
 
-  /** Its process is gone for good; one without which a group would have no majority stays until it is removed. */
+  /** Crashes the member's process permanently. A member that some quorum needs keeps running until it is removed. */
   async #lose(victim: string): Promise<undefined> {
     await this.#crashWhenDispensable(victim);
   }
 
-  /** Resolves to whether that moment came. `isReady`: a further condition. */
+  /**
+   * Crashes `victim` once no quorum needs it and `isReady` holds. Resolves to false if that does not happen in time.
+   */
   async #crashWhenDispensable(victim: string, isReady = (): boolean => true): Promise<boolean> {
-    for (let waitedMs = 0; waitedMs < NEEDED_MS; waitedMs += LOOK_EVERY_MS) {
+    for (let waitedMs = 0; waitedMs < NEEDED_MS; waitedMs += POLL_EVERY_MS) {
       if (!this.#mayShrink && this.#cluster.isPlaced && isDispensable(this.#cluster, victim) && isReady()) {
         this.#lostAtMs = this.#cluster.world.nowMs;
         this.#cluster.crash(victim);
         return true;
       }
-      await sleep(this.#cluster.world, LOOK_EVERY_MS);
+      await sleep(this.#cluster.world, POLL_EVERY_MS);
     }
     return false;
   }
 
-  /** The emptied process stays up, if it can, until its member has been removed. */
+  /** Restarts `victim` on an empty disk. The process stays up, if it can, until its member has been removed. */
   async #empty(victim: string, random: SimRandom): Promise<(() => void) | undefined> {
     const cluster = this.#cluster;
-    // The flags of a sole founder describe a complete cluster of one, which it may bootstrap again without asking anybody.
+    // A sole founder's flags describe a complete one-member cluster, which it may bootstrap again without contacting a
+    // peer.
     if (cluster.isSoleFounder(victim)) return this.#lose(victim);
-    // Only a member that has served is known to have started, and is sure to be refused.
+    // Only a member that has served is known to have started, and so is certain to be refused with an empty disk.
     if (!(await this.#crashWhenDispensable(victim, () => cluster.isReady(victim)))) return undefined;
     cluster.detachVolume(victim);
     this.#onEmptied(victim);
@@ -96,7 +103,9 @@ export class SimMembers {
     return () => cluster.retire(victim);
   }
 
-  /** Another number of voters was asked for a moment ago: a member may be needed that is not now. */
+  /**
+   * True just after a change of the replication factor, when a quorum may soon need a member that it does not need now.
+   */
   get #mayShrink(): boolean {
     return this.#cluster.world.nowMs - this.#refactoredAtMs < APART_MS;
   }
@@ -116,7 +125,7 @@ export class SimMembers {
     const others = [...members.keys()].filter((id) => !voters.includes(id));
     const [fromMember, toMember] = [voters, others].map((ids) => ids[random.below(Math.max(1, ids.length))]);
     if (fromMember === undefined || toMember === undefined) return undefined;
-    // Refused where it can not be: as good as not asked.
+    // An impossible move is refused, which has no effect.
     services.placement.move({ partition, fromMember, toMember }).catch(() => {});
     const name = (id: bigint): string => members.get(id)?.name ?? id.toString(16);
     return `partition ${partition} from ${name(fromMember)} to ${name(toMember)}`;
@@ -125,11 +134,11 @@ export class SimMembers {
   #refactor(random: SimRandom): string | undefined {
     const services = this.#services;
     if (this.#cluster.partitions === 1 || services === undefined) return undefined;
-    // Nobody could know yet that it is gone: it might be one of two that are to remain.
+    // A member that was just lost is not yet known to be down, and might be chosen as one of two remaining voters.
     if (this.#cluster.world.nowMs - this.#lostAtMs < APART_MS) return undefined;
     this.#refactoredAtMs = this.#cluster.world.nowMs;
     const replicationFactor = 1 + random.below(4);
     services.placement.balance({ replicationFactor }).catch(() => {});
-    return `${replicationFactor} vote`;
+    return `replication factor ${replicationFactor}`;
   }
 }

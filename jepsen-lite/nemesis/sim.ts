@@ -1,4 +1,4 @@
-// Carries a schedule of faults out on a simulated cluster, and ends every one of them.
+// Injects a schedule of faults into a simulated cluster, and ends each of them.
 
 import type { GroupHandle } from '../../src/multiraft/types.js';
 import { SimRandom } from '../../src/runtime/sim/random.js';
@@ -14,20 +14,20 @@ import { changeRules, moveSlots, settle } from './rules.js';
 import { SimMembers } from './sim-members.js';
 import { type Fault, type FaultKind, REPLICA_MOVED_WITH_KEYS, STARTED_ON_EMPTY_DISK } from './types.js';
 
-/** Rates of clocks within what is promised: two of them differ by four hundredths at most. */
+/** Clock drift within the supported bound: the rates of two clocks differ by at most 4%. */
 const DRIFT = 0.02;
 const WILD_DRIFT = 0.6;
-/** History that a compaction leaves, in revisions. */
+/** Number of revisions that a compaction retains. */
 const KEPT_REVISIONS = 40;
 
-/** Changes from one store to another after which a member ends, at most. */
+/** Maximum number of times that writes switch between stores before the member crashes. */
 const BETWEEN_WRITES_MAX = 20;
 
-/** What a fault does, for a reader, and what ends it. */
-type Begun = readonly [what: string, end: (() => void) | undefined];
+/** A description of a started fault, and the function that ends it. */
+type StartedFault = readonly [what: string, end: (() => void) | undefined];
 
-/** Something that is so until the fault ends. */
-function during(what: string, set: (isOn: boolean) => void): Begun {
+/** A fault that switches a condition on now, and off when it ends. */
+function during(what: string, set: (isOn: boolean) => void): StartedFault {
   set(true);
   return [what, () => set(false)];
 }
@@ -42,7 +42,7 @@ export class SimNemesis {
   readonly #open = new Set<() => void>();
   readonly #members: SimMembers;
   #healed = false;
-  /** Set by the fault `emptyMajority`, which waits for `finish`. */
+  /** Set by the fault `emptyMajority`, which is deferred until `finish`. */
   #lastFault: SimRandom | undefined;
 
   constructor(cluster: SimCluster, onFault?: (band: FaultBand, begins: boolean) => void) {
@@ -79,12 +79,12 @@ export class SimNemesis {
     world.after(fault.forMs, finish);
   }
 
-  /** No change of the membership is under way. */
+  /** True if no membership change is in progress. */
   get idle(): boolean {
     return this.#members.idle;
   }
 
-  /** Ends every fault, and begins no other. Nodes that are down are started. */
+  /** Ends all faults, prevents new ones, and restarts the nodes that are down. */
   heal(): void {
     this.#healed = true;
     for (const finish of [...this.#open]) finish();
@@ -98,8 +98,8 @@ export class SimNemesis {
   }
 
   /**
-   * Carries out the fault that loses acknowledged data by its nature, and so has to wait until the workloads have ended.
-   * Resolves to whether the schedule had it. Rejects with what went wrong.
+   * Runs `emptyMajority`, which inherently loses acknowledged data and so has to wait until the workloads have ended.
+   * Resolves to whether the schedule contained it. Rejects if a check fails.
    */
   async finish(): Promise<boolean> {
     if (this.#lastFault === undefined) return false;
@@ -114,7 +114,7 @@ export class SimNemesis {
     this.#onFault?.(band, true);
   }
 
-  #start(kind: FaultKind, random: SimRandom): Begun | undefined {
+  #start(kind: FaultKind, random: SimRandom): StartedFault | undefined {
     const { names, leader } = this.#cluster;
     switch (kind) {
       case 'isolate':
@@ -177,7 +177,7 @@ export class SimNemesis {
       case 'failSync':
       case 'flipBit':
       case 'misdirect':
-        return this.#sicken(kind, random);
+        return this.#breakDisk(kind, random);
       case 'moveLeader':
         return this.#moveLeader(random);
       case 'compact':
@@ -206,8 +206,8 @@ export class SimNemesis {
     }
   }
 
-  /** Half of the members restart afterwards: some damage shows only when the stores are opened again. */
-  #maintain(random: SimRandom): Begun {
+  /** In half of the cases the member restarts afterwards: some damage shows only when the stores are reopened. */
+  #maintain(random: SimRandom): StartedFault {
     const cluster = this.#cluster;
     const name = this.#any(random);
     const client = cluster.client('nemesis', { endpoints: [`${name}:2379`] });
@@ -229,15 +229,15 @@ export class SimNemesis {
     return names[random.below(names.length)] as string;
   }
 
-  /** Cuts the pairs, and heals exactly those. */
-  #cut(pairs: readonly Pair[], what = pairs.map(([a, b]) => `${a}|${b}`).join(', ')): Begun {
+  /** Disconnects the pairs, and reconnects exactly those when the fault ends. */
+  #cut(pairs: readonly Pair[], what = pairs.map(([a, b]) => `${a}|${b}`).join(', ')): StartedFault {
     const { network } = this.#cluster;
     return during(what, (isOn) => {
       for (const [a, b] of pairs) network[isOn ? 'cut' : 'heal'](a, b);
     });
   }
 
-  #isolate(victim: string): Begun {
+  #isolate(victim: string): StartedFault {
     const others = this.#cluster.names.filter((n) => n !== victim);
     return this.#cut(
       others.map((n): Pair => [victim, n]),
@@ -245,23 +245,23 @@ export class SimNemesis {
     );
   }
 
-  #oneWay(random: SimRandom): Begun {
+  #oneWay(random: SimRandom): StartedFault {
     const [from, ...others] = shuffled(this.#cluster.names, random) as [string, ...string[]];
     const outgoing = random.float() < 0.5;
     const ways = others.map((other) => (outgoing ? `${from}>${other}` : `${other}>${from}`));
-    return during(outgoing ? `what ${from} sends` : `what is sent to ${from}`, (isOn) => {
+    return during(outgoing ? `messages from ${from}` : `messages to ${from}`, (isOn) => {
       for (const way of ways) this.#lost[isOn ? 'add' : 'delete'](way);
     });
   }
 
-  /** `factor` times as long, each of the ways. */
-  #slow(what: string, ways: readonly Pair[], factor: number): Begun {
+  /** Multiplies the latency of each direction in `ways` by `factor`. */
+  #slow(what: string, ways: readonly Pair[], factor: number): StartedFault {
     return during(`${what}, ${factor} times`, (isOn) => {
       for (const [from, to] of ways) this.#cluster.network.slow(from, to, isOn ? factor : 1);
     });
   }
 
-  #delay(random: SimRandom): Begun {
+  #delay(random: SimRandom): StartedFault {
     const [a, ...others] = shuffled(this.#cluster.names, random) as [string, ...string[]];
     const ways = others.flatMap((b): Pair[] => [
       [a, b],
@@ -270,44 +270,44 @@ export class SimNemesis {
     return this.#slow(a, ways, Math.round(3 + 10 ** (random.float() * 2.3)));
   }
 
-  #delayClients(random: SimRandom): Begun {
+  #delayClients(random: SimRandom): StartedFault {
     const { names, clientMachines } = this.#cluster;
     const clients = clientMachines.filter(() => random.float() < 0.6);
     const nodes = names.filter(() => random.float() < 0.6);
     const factor = 20 + random.below(5_000);
-    const way = ['requests', 'answers', 'both ways'][random.below(3)] as string;
+    const way = ['requests', 'responses', 'both ways'][random.below(3)] as string;
     const pairs = clients.flatMap((client) => nodes.map((node): Pair => [client, node]));
     const ways = [
-      ...(way === 'answers' ? [] : pairs),
+      ...(way === 'responses' ? [] : pairs),
       ...(way === 'requests' ? [] : pairs.map(([client, node]): Pair => [node, client])),
     ];
     return this.#slow(`${way} of ${clients.join(', ')} and ${nodes.join(', ')}`, ways, factor);
   }
 
-  #reset(random: SimRandom): Begun {
+  #reset(random: SimRandom): StartedFault {
     const { names, network, clientMachines } = this.#cluster;
     const victim = this.#any(random);
     for (const other of [...names, ...clientMachines]) network.reset(victim, other);
     return [`all of ${victim}`, undefined];
   }
 
-  #mangle(kind: 'duplicate' | 'reorder' | 'lateOutcomes', random: SimRandom): Begun {
+  #mangle(kind: 'duplicate' | 'reorder' | 'lateOutcomes', random: SimRandom): StartedFault {
     const chance = (0.05 + random.float() * 0.3) * (kind === 'lateOutcomes' ? 2 : 1);
     return during(`${Math.round(chance * 100)} %`, (isOn) => {
       this.#mangling[kind] = isOn ? chance : 0;
     });
   }
 
-  #cutClients(random: SimRandom): Begun {
+  #cutClients(random: SimRandom): StartedFault {
     const clients = this.#cluster.clientMachines.filter(() => random.float() < 0.6);
-    // From all of them: a machine without a network. From some: its clients find others.
+    // Cutting all nodes simulates a machine without a network. Cutting only some makes its clients fail over.
     const share = random.float() < 0.5 ? 1 : 0.6;
     const nodes = this.#cluster.names.filter(() => random.float() < share);
     const pairs = clients.flatMap((c) => nodes.map((n): Pair => [c, n]));
     return this.#cut(pairs, `${clients.join(', ')} from ${nodes.join(', ')}`);
   }
 
-  #drift(bound: number, random: SimRandom): Begun {
+  #drift(bound: number, random: SimRandom): StartedFault {
     const { names, clientMachines } = this.#cluster;
     const machines = [...names, ...clientMachines].map((name) => this.#cluster.machine(name));
     return during(`up to ${bound * 100} %`, (isOn) => {
@@ -315,7 +315,7 @@ export class SimNemesis {
     });
   }
 
-  #jump(random: SimRandom): Begun {
+  #jump(random: SimRandom): StartedFault {
     const victim = this.#any(random);
     const hours = Math.round((random.float() * 2 - 1) * 48);
     this.#cluster.machine(victim).clock.wallOffsetMs += hours * 3_600_000;
@@ -327,14 +327,14 @@ export class SimNemesis {
     const { life } = machine;
     machine.freeze();
     const thaw = (): void => {
-      // Another life is not frozen.
+      // If the process has restarted since, it is no longer frozen.
       if (machine.life === life) machine.thaw();
     };
     return [name, thaw];
   }
 
-  /** `act` asks for its next turn by itself, while the fault lasts. */
-  #repeatedly(name: string, act: (isOn: () => boolean, again: () => void) => void): Begun {
+  /** Calls `act`, which schedules its own next run through `again`, until the fault ends. */
+  #repeatedly(name: string, act: (isOn: () => boolean, again: () => void) => void): StartedFault {
     let isOn = true;
     const again = (): void => {
       if (isOn) act(() => isOn, again);
@@ -348,8 +348,8 @@ export class SimNemesis {
     ];
   }
 
-  /** Stands still for a moment again and again. */
-  #block(random: SimRandom): Begun {
+  /** Freezes a node briefly and repeatedly. */
+  #block(random: SimRandom): StartedFault {
     const name = this.#any(random);
     const { world } = this.#cluster;
     return this.#repeatedly(name, (_, again) => {
@@ -365,14 +365,14 @@ export class SimNemesis {
     for (const name of names) void this.#cluster.start(name);
   }
 
-  #crash(names: readonly string[]): Begun {
+  #crash(names: readonly string[]): StartedFault {
     const victims = names.filter((name) => this.#cluster.runs(name));
     for (const name of victims) this.#cluster.crash(name);
     return [victims.join(', '), () => this.#startAll(victims)];
   }
 
-  /** As under a supervisor that starts it at once: its lives are so short that what was meant for one reaches the next. */
-  #crashLoop(random: SimRandom): Begun {
+  /** Simulates a supervisor that restarts the process at once, so that messages for one process reach its successor. */
+  #crashLoop(random: SimRandom): StartedFault {
     const name = this.#any(random);
     const { world } = this.#cluster;
     const [, stop] = this.#repeatedly(name, (isOn, again) => {
@@ -391,8 +391,8 @@ export class SimNemesis {
     return [name, end];
   }
 
-  /** At a write to another store than the one before: what takes several has no common commit. */
-  #crashBetweenWrites(random: SimRandom): Begun {
+  /** Crashes a node when its writes switch to another store: an operation that spans stores has no atomic commit. */
+  #crashBetweenWrites(random: SimRandom): StartedFault {
     const name = this.#any(random);
     const { disk } = this.#cluster.machine(name);
     const powerFails = random.float() < 0.5;
@@ -412,13 +412,13 @@ export class SimNemesis {
       disk.stop = undefined;
       if (this.#cluster.names.includes(name) && !this.#cluster.runs(name)) this.#startAll([name]);
     };
-    return [`${name}, ${when} a write${powerFails ? ', with its power' : ''}`, end];
+    return [`${name}, ${when} a write${powerFails ? ', with a power failure' : ''}`, end];
   }
 
-  #sicken(kind: 'fullDisk' | 'failSync' | 'flipBit' | 'misdirect', random: SimRandom): Begun | undefined {
+  #breakDisk(kind: 'fullDisk' | 'failSync' | 'flipBit' | 'misdirect', random: SimRandom): StartedFault | undefined {
     const name = this.#any(random);
     const { disk } = this.#cluster.machine(name);
-    // One sick disk at a time: with two, a majority may rightly be gone for good.
+    // Only one disk is faulty at a time: with two, a quorum could legitimately be lost permanently.
     if (this.#cluster.sick.size > 0) return undefined;
     let what = name;
     let repair = (): void => {
@@ -438,7 +438,7 @@ export class SimNemesis {
     this.#cluster.sick.add(name);
     const end = (): void => {
       repair();
-      // What it has read before may still make it stop: it begins anew.
+      // Restart the node: bad data that it has already read could still make it stop.
       this.#cluster.crash(name);
       this.#cluster.sick.delete(name);
       this.#startAll([name]);
@@ -447,7 +447,7 @@ export class SimNemesis {
   }
 
   /** Of the system group, or of any partition. */
-  #moveLeader(random: SimRandom): Begun | undefined {
+  #moveLeader(random: SimRandom): StartedFault | undefined {
     const running = this.#cluster.names.flatMap((name) => {
       const services = this.#cluster.node(name)?.services;
       return services === undefined ? [] : [{ name, services }];
@@ -465,7 +465,7 @@ export class SimNemesis {
     return [`group ${group.id} from ${from.name} to ${to.name}`, undefined];
   }
 
-  #compact(random: SimRandom): Begun | undefined {
+  #compact(random: SimRandom): StartedFault | undefined {
     const node = this.#cluster.names.map((n) => this.#cluster.node(n)).find((n) => n !== undefined);
     const now = Math.max(0, ...(node?.services.router.groups ?? []).map(({ store }) => store.revision));
     const revision = now - random.below(KEPT_REVISIONS);

@@ -38,7 +38,7 @@ async function started(nodes: number, partitions: number, filter = '') {
   return { cluster, caller, call, pass, logs, log: logs[0] as Entry[] };
 }
 
-/** `who method lease key` for every deletion. */
+/** Formats every logged deletion as `user method lease key`. */
 const deletions = (log: readonly Entry[]): string[] =>
   log
     .flatMap(({ commonName = '-', method, target, deleted = [] }) =>
@@ -50,7 +50,7 @@ describe.each([
   [1, 1],
   [3, 4],
 ])('with %i members and %i partitions', (nodes, partitions) => {
-  it('a revocation has the keys that were attached at that moment, once', async () => {
+  it('a revocation logs, once, the keys that were attached at that moment', async () => {
     const { cluster, caller, call, pass, log, logs } = await started(nodes, partitions);
     await call(GRANT, { ID: 10n, TTL: 600 });
     for (const key of [...KEYS, 'detached']) await call(PUT, { key: b(key), lease: 10n });
@@ -60,7 +60,7 @@ describe.each([
     expect(deletions(log)).toEqual(KEYS.map((key) => `client ${REVOKE} a ${key}`));
     for (const other of logs.slice(1)) expect(deletions(other)).toEqual(KEYS.map((key) => `- LeaseEnd a ${key}`));
 
-    // The same ID, granted again, expires: that is not the work of whoever revoked it before.
+    // When the same ID is granted again and expires, the expiry is not attributed to the earlier revoker.
     log.length = 0;
     await call(GRANT, { ID: 10n, TTL: 3 });
     for (const key of KEYS) await call(PUT, { key: b(key), lease: 10n });
@@ -68,7 +68,7 @@ describe.each([
     expect(deletions(log)).toEqual(KEYS.map((key) => `- LeaseEnd a ${key}`));
   });
 
-  it('the end of a session names the lease that its grant named', async () => {
+  it('the expiry of a session logs the same lease ID as its grant', async () => {
     const { call, pass, log } = await started(nodes, partitions);
     const { lease } = await call('/hexkeep.v1.Sessions/Grant', { ttlMs: 1_500 });
     await call(PUT, { key: b('k'), lease });
@@ -77,7 +77,7 @@ describe.each([
     expect(deletions(log)).toEqual([`- LeaseEnd ${lease.toString(16)} k`]);
   });
 
-  it('an unlock, release or resignation has its key only if it deleted it', async () => {
+  it('an unlock, release or resignation logs its key only if it deleted the key', async () => {
     const { call, log } = await started(nodes, partitions);
     const { ID: lease } = await call(GRANT, { TTL: 600 });
     expect(log[0]?.target?.ID).toBe(lease.toString(16));
@@ -120,7 +120,7 @@ describe.each([
   });
 });
 
-it('some member records each key, also where the revoking member has no replica', async () => {
+it('some member logs each key, even if the revoking member has no replica of it', async () => {
   const { call, pass, log, logs } = await started(5, 8);
   await pass(60_000);
   const keys = Array.from({ length: 30 }, (_, i) => `k${i}`).sort();

@@ -1,5 +1,5 @@
-// The calls between nodes alone, over streams that break and processes that die and come back, without groups and
-// stores: each call that ends must have its own answer, or an error, once.
+// Simulates only peer calls, without groups or stores, over streams that break and processes that crash and restart.
+// Each call must complete exactly once, with its own response or an error.
 
 import type { PeerCall } from '../../proto/gen/peer.js';
 import { Transport } from '../../src/multiraft/transport/transport.js';
@@ -11,9 +11,9 @@ import { SimWorld } from '../../src/runtime/sim/world.js';
 import { type SeedSummary, summaryOf } from './summary.js';
 
 const LENGTH_MS = 20_000;
-/** After the faults: streams come back, and every answer that is still to be given has been. */
+/** Time after the faults for streams to reconnect and all pending responses to arrive. */
 const SETTLE_MS = 15_000;
-/** Callees answer at once, or once something has come that they wait for. */
+/** Maximum response delay. A callee responds at once, or after a delay that stands for waiting on some event. */
 const ANSWER_MS_MAX = 3_000;
 const CLUSTER = 7n;
 const SILENT_TICKS = 40;
@@ -21,7 +21,7 @@ const SILENT_TICKS = 40;
 const nameOf = (id: NodeId): string => `n${id}`;
 const addressOf = (id: NodeId): string => `${nameOf(id)}:2380`;
 
-/** One process after another on the same machine. Numbers of calls begin anew in each, as do those of real ones. */
+/** A machine whose process restarts. As in real nodes, call IDs start over in each process. */
 class CallingNode {
   readonly id: NodeId;
   readonly machine: SimNode;
@@ -29,7 +29,7 @@ class CallingNode {
   #transport: Transport | undefined;
   #life = 0;
   #serial = 0;
-  /** Calls of this life that have not ended. */
+  /** Pending calls of the current process. */
   readonly open = new Set<string>();
 
   constructor(id: NodeId, world: CallsWorld) {
@@ -82,13 +82,14 @@ class CallingNode {
     const { random, ids } = this.#world;
     const peer = transport.peers.get(ids[random.below(ids.length)] as NodeId);
     if (peer === undefined || this.#world.healed) return;
-    const asked = `${this.id}/${this.#life}/${++this.#serial}`;
-    this.open.add(asked);
-    peer.call(1, 1, 1, Buffer.from(asked), (error, body) => {
+    const request = `${this.id}/${this.#life}/${++this.#serial}`;
+    this.open.add(request);
+    peer.call(1, 1, 1, Buffer.from(request), (error, body) => {
       if (this.#transport !== transport) return;
-      if (!this.open.delete(asked)) this.#world.fail(`call ${asked} ended twice`);
-      const answer = Buffer.from(body).toString();
-      if (error === undefined && answer !== asked) this.#world.fail(`call ${asked} was given the answer to ${answer}`);
+      if (!this.open.delete(request)) this.#world.fail(`call ${request} completed twice`);
+      const response = Buffer.from(body).toString();
+      if (error === undefined && response !== request)
+        this.#world.fail(`call ${request} received the response to ${response}`);
       if (error === undefined) this.#world.answered++;
       else this.#world.lost++;
     });
@@ -129,14 +130,14 @@ class CallsWorld {
 
   async run(): Promise<void> {
     for (const node of this.nodes) node.start();
-    this.#trouble();
+    this.#injectFault();
     await this.world.advance(LENGTH_MS);
     this.healed = true;
     await this.world.advance(SETTLE_MS);
-    for (const { open } of this.nodes) if (open.size > 0) this.fail(`${open.size} calls never ended`);
+    for (const { open } of this.nodes) if (open.size > 0) this.fail(`${open.size} calls never completed`);
   }
 
-  #trouble(): void {
+  #injectFault(): void {
     if (this.healed) return;
     const node = this.nodes[this.random.below(this.nodes.length)] as CallingNode;
     const other = this.nodes[this.random.below(this.nodes.length)] as CallingNode;
@@ -146,8 +147,8 @@ class CallsWorld {
       this.resets++;
       this.network.reset(node.machine.name, other.machine.name);
     } else if (!node.machine.isFrozen) this.#freeze(node);
-    // Lives of a few calls and of many.
-    this.world.after(20 * 100 ** this.random.float(), () => this.#trouble());
+    // The intervals vary widely, so that some processes live for a few calls and others for many.
+    this.world.after(20 * 100 ** this.random.float(), () => this.#injectFault());
   }
 
   #crash(node: CallingNode): void {

@@ -1,4 +1,4 @@
-// What a simulated cluster promises at single points in time.
+// Timing guarantees of a simulated cluster.
 
 import { describe, expect, it } from 'vitest';
 import { SimCluster } from './cluster.js';
@@ -12,7 +12,7 @@ async function started(seed: number): Promise<SimCluster> {
 }
 
 describe('a simulated cluster', () => {
-  it('keeps a lease over a change of leader, and ends it when nobody keeps it', async () => {
+  it('keeps a lease across a leader change, and expires it when it is not renewed', async () => {
     const cluster = await started(3);
     const { world } = cluster;
     const client = cluster.client('c');
@@ -21,7 +21,7 @@ describe('a simulated cluster', () => {
     await world.advance(4_000);
     cluster.crash(cluster.leader as string);
     await world.until('another leads', 5_000, () => cluster.leader !== undefined);
-    // Four seconds are gone; a new leader gives the whole TTL again.
+    // Four seconds have passed, but a new leader resets the lease to its full TTL.
     await world.advance(4_000);
     expect(await world.wait(client.kv.get('k'), 5_000)).toBeDefined();
     await world.advance(3_000);
@@ -29,7 +29,7 @@ describe('a simulated cluster', () => {
     cluster.closeClients();
   });
 
-  it('hands leadership over at a planned stop, without an election timeout', async () => {
+  it('transfers leadership on a graceful stop, without waiting for an election timeout', async () => {
     const cluster = await started(5);
     const { world } = cluster;
     const first = cluster.leader as string;
@@ -40,7 +40,7 @@ describe('a simulated cluster', () => {
     await world.wait(stopping, 5_000);
   });
 
-  it('stands still as a whole when a machine is frozen, and goes on in order', async () => {
+  it('pauses everything on a frozen machine, and resumes it in order', async () => {
     const cluster = await started(7);
     const { world } = cluster;
     const machine = cluster.machine('c');
@@ -58,7 +58,7 @@ describe('a simulated cluster', () => {
     cluster.closeClients();
   });
 
-  it('does not let a client that is cut off reach a node', async () => {
+  it('does not let a disconnected client reach a node', async () => {
     const cluster = await started(9);
     const { world, network, names } = cluster;
     const client = cluster.client('c', { callTimeoutMs: 1_000 });

@@ -1,5 +1,4 @@
-// A whole cluster of real nodes in a simulated world, with clients that reach it over the same
-// simulated network.
+// A cluster of real nodes in a simulated world, with clients that connect over the same simulated network.
 
 import { AlarmType } from '../../proto/gen/rpc.js';
 import { Client, type ConnectionOptions } from '../../src/client/index.js';
@@ -25,23 +24,25 @@ const REJOIN_MS = 500;
 export const peerUrlOf = (name: string): string => `http://${name}:2380`;
 
 export interface ClusterEvents {
-  /** A line of a node's log. */
+  /** Called for each log line of a node. */
   log?(node: string, level: string, message: string, fields: LogFields): void;
-  /** A node has ended by itself. `expected`: a fault of its disk is the reason. */
+  /**
+   * Called when a node stops by itself. `expected` is true if an injected fault or the member's removal explains it.
+   */
   stopped?(node: string, reason: Error, expected: boolean): void;
 }
 
 export class SimCluster {
   readonly world: SimWorld;
   readonly network: SimNetwork;
-  /** Of the cluster's nodes, those that were removed not included. */
+  /** Names of the cluster's nodes, excluding removed ones. */
   names: readonly string[];
   readonly #founders: readonly string[];
   readonly nodes = new Map<string, SimNode>();
   readonly #machines = new Map<string, SimNode>();
   readonly #running = new Map<string, Node>();
   readonly #starting = new Set<string>();
-  /** Have been added, and have not run yet: their IDs. */
+  /** Member IDs, by name, of nodes that have been added but have not run yet. */
   readonly #joining = new Map<string, bigint>();
   /** Nodes that run on an empty volume instead of their own. They may refuse to start. */
   readonly #emptied = new Set<string>();
@@ -51,18 +52,20 @@ export class SimCluster {
   readonly #keys = new Map<string, RotatingKeys>();
   readonly #clients: Client[] = [];
   readonly #config: Partial<NodeConfig>;
-  /** Whether calls of one client share messages. */
+  /** Whether clients batch their requests on a pipeline. */
   pipelining = false;
-  /** Whether clients ask the leaders of partitions straight. */
+  /** Whether clients send requests directly to partition leaders. */
   routing = false;
   /** Whether the endpoint of a removed member leads to a current one, so that every founder can be replaced. */
   followsReplacements = false;
-  /** Whether emptied nodes are a majority, and so may bootstrap a cluster of their own. Else they must never serve. */
+  /**
+   * Whether the emptied nodes are a majority, and so may bootstrap their own cluster. Otherwise they must never serve.
+   */
   emptiedMayServe = false;
   readonly #events: ClusterEvents;
-  /** Nodes whose disk fails or lies: they may end by themselves. */
+  /** Nodes whose disk fails or returns bad data. They are allowed to stop by themselves. */
   readonly sick = new Set<string>();
-  /** Nodes that stopped by themselves and had no reason to: broken invariants. */
+  /** Invariant violations, such as a node that stopped by itself without a reason. */
   readonly failures: string[] = [];
 
   constructor(seed: number, size: number, config: Partial<NodeConfig> = {}, events: ClusterEvents = {}) {
@@ -122,17 +125,17 @@ export class SimCluster {
     if (this.runs(name)) this.#keysOf(name)?.rotate(newOperatorKey, (fn) => this.machine(name).run(fn));
   }
 
-  /** From its next start on, a node that is down finds an empty data directory. */
+  /** Gives a stopped node an empty data directory from its next start on. */
   detachVolume(name: string): void {
     this.#emptied.add(name);
   }
 
-  /** From its next start on, a node that is down has its original data again. */
+  /** Gives a stopped node its original data directory back from its next start on. */
   reattachVolume(name: string): void {
     this.#emptied.delete(name);
   }
 
-  /** Ends a node, and ignores later requests to start it. */
+  /** Stops a node, and ignores later requests to start it. */
   retire(name: string): void {
     this.#retired.add(name);
     this.crash(name);
@@ -142,19 +145,19 @@ export class SimCluster {
     return this.#founders.length === 1 && this.#founders[0] === name;
   }
 
-  /** A machine more, for a member that was added; start it as any other. */
+  /** Creates the machine for a newly added member. Start it with `start`. */
   addNode(name: string, id = 0n): void {
     this.nodes.set(name, new SimNode(name, this.world, this.network));
     this.names = [...this.names, name];
     this.#joining.set(name, id);
   }
 
-  /** The member was removed: its node is none of the cluster any more, and is expected to stop. */
+  /** Drops a removed member from `names`. Its node is expected to stop. */
   forget(name: string): void {
     this.names = this.names.filter((n) => n !== name);
   }
 
-  /** Starts a node; one that can not start for a fault of its disk stays down. */
+  /** Starts a node. If a disk fault prevents the start, the node stays down. */
   async start(name: string): Promise<void> {
     const machine = this.machine(name);
     if (this.#running.has(name) || this.#starting.has(name) || this.#retired.has(name)) return;
@@ -191,7 +194,7 @@ export class SimCluster {
 
   #ended(name: string, reason: Error): void {
     if (reason instanceof ConfigError && this.#joining.has(name)) {
-      // Nobody took it in so far: whoever operates it tries again.
+      // The node could not join yet. Retry, as an operator would.
       this.world.after(REJOIN_MS, () => void this.start(name));
       return this.crash(name);
     }
@@ -218,7 +221,7 @@ export class SimCluster {
     return logger;
   }
 
-  /** Of a node, or of clients; those of clients come into being when they are first named. */
+  /** Returns the machine of a node or of clients. A client machine is created on first use. */
   machine(name: string): SimNode {
     const found = this.nodes.get(name) ?? this.#machines.get(name);
     if (found !== undefined) return found;
@@ -236,7 +239,7 @@ export class SimCluster {
       endpoints: this.names.map((n) => `${n}:2379`),
       callTimeoutMs: CLIENT_CALL_MS,
       environment: simEnvironment(this.machine(machine).runtime(), (endpoint) => this.#resolve(endpoint)),
-      // Checkers are to see writes whose outcome is open, too.
+      // Do not retry writes, so that the checkers also see writes with an unknown outcome.
       retryWrites: false,
       pipelining: this.pipelining,
       routing: this.routing,
@@ -266,7 +269,10 @@ export class SimCluster {
     return this.#running.has(name);
   }
 
-  /** Nodes whose members were removed, and that have not ended yet. One that knows no current member has nobody to learn it from. */
+  /**
+   * Removed nodes that are still running. A node that knows no current member is excluded: it cannot learn of its
+   * removal.
+   */
   get leftBehind(): readonly string[] {
     const current = new Set(this.names.map(peerUrlOf));
     const knowsMember = ({ services }: Node): boolean => {
@@ -278,12 +284,12 @@ export class SimCluster {
     );
   }
 
-  /** Serves clients: it knows a leader, and its front listens. */
+  /** Whether the node serves clients: it knows a leader, and its client listener is open. */
   serves(name: string): boolean {
     return (this.#running.get(name)?.clientAddresses.length ?? 0) > 0;
   }
 
-  /** Has joined its cluster in its current life. */
+  /** Whether the node has joined its cluster since its last start. */
   isReady(name: string): boolean {
     const node = this.#running.get(name);
     return node !== undefined && this.#ready.has(node);
@@ -304,7 +310,7 @@ export class SimCluster {
     return new Map(intact.map(([name, { services }]) => [name, services.router]));
   }
 
-  /** The configuration of a group, as its leader has it; undefined: nobody leads it. */
+  /** The configuration of a group according to its leader; undefined if the group has no leader. */
   confOf(id: number, routers: Iterable<Router> = this.#routers().values()): ConfState | undefined {
     let found: { readonly term: number; readonly conf: ConfState } | undefined;
     for (const { system, groups } of routers) {
@@ -315,9 +321,12 @@ export class SimCluster {
     return found?.conf;
   }
 
-  /** A voter that has nothing of its group: it was counted before it had caught up. Undefined: there is none. */
+  /**
+   * Describes a voter without any state of its group, which was promoted before it caught up. Undefined if there is
+   * none.
+   */
   get emptyVoter(): string | undefined {
-    // Founders vote from the beginning.
+    // Founders are voters from the start.
     if (this.nodes.size === this.#founders.length) return undefined;
     const absent = new Set(this.#joining.values());
     const routers = this.#routers();
@@ -328,7 +337,7 @@ export class SimCluster {
       for (const [name, { system, groups }] of routers) {
         const group = id === system.id ? system : (groups[id - 1] as GroupHandle);
         const memberId = this.#running.get(name)?.services.memberId ?? 0n;
-        // The founders of a created group vote from its beginning, too.
+        // The founders of a group that was created later are also voters from its start.
         if ([...routers.values()].some((r) => r.system.store.placement.founders.get(id)?.includes(memberId))) continue;
         if (conf?.voters.includes(memberId) && group.store.confState.voters.length === 0)
           return `${name} votes in group ${id} and has nothing of it`;
@@ -343,12 +352,12 @@ export class SimCluster {
     return alarms.find(({ alarm }) => alarm === AlarmType.CORRUPT)?.memberID;
   }
 
-  /** Leaders let something into a log that all replicas had to refuse. */
+  /** Whether a leader has appended a write that the replicas had to refuse because of its revision. */
   get refusesWrites(): boolean {
     return [...this.#routers().values()].some(({ groups }) => groups.some(({ store }) => store.revisionsRefused > 0));
   }
 
-  /** Of all members, keys that one of them does not know to exist, or takes for existing. */
+  /** Keys, on any member, for which the key index and the stored data disagree about existence. */
   async misplacedKeys(): Promise<string[]> {
     const groups = [...this.#routers()].flatMap(([name, router]) => router.groups.map((group) => ({ name, group })));
     const found = await Promise.all(
@@ -360,7 +369,7 @@ export class SimCluster {
     return found.flatMap(({ name, key }) => (key === undefined ? [] : [`${key} at ${name}`]));
   }
 
-  /** Every group is what the tables say, and has copies nowhere else. */
+  /** Whether every group matches the member and placement tables, and no other member holds a replica of it. */
   get isPlaced(): boolean {
     const routers = this.#routers();
     return this.names.every((name) => {
@@ -390,7 +399,7 @@ export class SimCluster {
     });
   }
 
-  /** The node that leads, if one believes so; the one of the highest term if several do. */
+  /** The node that considers itself the system group's leader; if several do, the one with the highest term. */
   get leader(): string | undefined {
     let found: { name: string; term: number } | undefined;
     for (const name of this.names) {

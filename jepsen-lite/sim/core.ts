@@ -1,5 +1,5 @@
-// Replicas of the consensus core alone, on random schedules with changes of membership: thousands of steps
-// a second, every safety property of the thesis (figure 3.2) checked after each of them.
+// Runs only the Raft core, on random schedules with membership changes, at thousands of steps a second. Every safety
+// property of the Raft thesis (figure 3.2) is checked after each step.
 
 import { TestCluster } from '../../src/raft/testing/cluster.js';
 import type { Faults } from '../../src/raft/testing/faults.js';
@@ -8,13 +8,13 @@ import { type SeedSummary, summaryOf } from './summary.js';
 
 const STEPS_PER_NODE = 1_500;
 const SETTLE_ROUNDS = 150;
-/** Leaders that are left alone: what the rules about entries of earlier terms are for. Needs five nodes. */
+/** Isolates leaders, to exercise the rules for committing entries of earlier terms. Needs five nodes. */
 const STRANDED: Faults = { loss: 0.01, duplicate: 0.02, crash: 0.0005, confChange: 0, compact: 0, strand: 0.03 };
 const STRANDED_SHARE = 0.4;
 
 /**
- * A state machine that stands still while the membership changes: its member would campaign by a configuration
- * that is long replaced.
+ * Stalls a state machine while the membership changes, so that its member could campaign with an obsolete
+ * configuration.
  */
 const STALLED: Faults = {
   loss: 0.02,
@@ -27,7 +27,10 @@ const STALLED: Faults = {
 };
 const STALLED_SHARE = 0.15;
 
-/** Members give their copies up, and meet one that still counts them. Drawn apart: it changes no schedule that there was. */
+/**
+ * Members discard their replicas, then meet a peer that still counts on them. Drawn separately, so other seeds keep
+ * their schedules.
+ */
 const FORGETFUL: Faults = {
   loss: 0.02,
   duplicate: 0.02,
@@ -39,7 +42,7 @@ const FORGETFUL: Faults = {
 const FORGETFUL_SHARE = 0.1;
 const FORGETFUL_SEED = 0x666f7267;
 
-/** Steps of the core have no times; a tick stands for this. */
+/** Nominal duration of a step, for reports. The core's steps have no simulated time. */
 const STEP_MS = 2;
 
 const SHAPES: readonly Faults[] = [
@@ -49,7 +52,7 @@ const SHAPES: readonly Faults[] = [
   { loss: 0.05, duplicate: 0.05, crash: 0.004, confChange: 0.5, compact: 0.5, lag: 0.9 },
 ];
 
-/** Leaders are cut off again and again, and the others would elect another one at once. */
+/** Shapes for leader leases: leaders are repeatedly cut off, and the others would elect a new one at once. */
 const LEASED: readonly Faults[] = [
   { loss: 0.02, duplicate: 0.02, crash: 0.004, confChange: 0, compact: 0, leases: true },
   { loss: 0.05, duplicate: 0.05, crash: 0.004, confChange: 0.5, compact: 0.5, leases: true },
@@ -90,10 +93,10 @@ function runShape(world: string, seed: number, nodes: number, shape: Faults): Se
   });
 }
 
-/** When all faults have ended, all voters have applied the same. */
+/** Checks that all voters have applied the same entries after the faults have ended. Returns the problem, if any. */
 function disagreement(cluster: TestCluster): string | undefined {
   const leaders = [...cluster.members.values()].filter((m) => m.core.role === 'leader');
-  if (leaders.length === 0) return 'nobody leads after all faults have ended';
+  if (leaders.length === 0) return 'there is no leader after all faults have ended';
   const leader = leaders.reduce((a, b) => (a.core.term > b.core.term ? a : b));
   const behind = leader.conf.voters.filter((id) => cluster.members.get(id)?.applied !== leader.applied);
   if (behind.length > 0) return `members ${behind.join(', ')} have not applied what the leader has`;

@@ -1,4 +1,5 @@
-// What takes several writes, and a member that ends just before or just after each of them. Keys that move: move-crash-points.test.ts.
+// Crashes a member just before and just after each write of an operation that takes several. For key moves, see
+// move-crash-points.test.ts.
 
 import { describe, expect, it } from 'vitest';
 import { op } from '../../src/client/index.js';
@@ -8,17 +9,17 @@ const CRASHES = 20;
 const WAIT_MS = 20_000;
 
 interface Step {
-  /** Who ends. */
+  /** The member that crashes. */
   readonly victim: string;
   readonly work: () => Promise<unknown>;
-  /** Beside what holds for every operation. */
+  /** Checks in addition to those for every operation. */
   readonly check?: () => Promise<void>;
 }
 
-/** Brings the cluster to the moment before an operation. Each turn writes something else. */
+/** Brings the cluster to the point just before an operation. Each `turn` writes different data. */
 type Prepare = (bench: CrashBench, turn: string, whose: 'leader' | 'follower') => Promise<Step>;
 
-/** A replica of partition 1 goes from one member to the one that has none. */
+/** Moves a replica of partition 1 from `from` to the member that has none. */
 function move(bench: CrashBench, from: string) {
   const { cluster } = bench;
   const to = cluster.names.find((name) => !bench.votersOf(1).includes(name)) ?? '';
@@ -33,7 +34,7 @@ function move(bench: CrashBench, from: string) {
           () => undefined,
           ({ message }: Error) => message,
         );
-      // The placement driver learns a moment later that the last move is over.
+      // The placement driver notices only a moment later that the previous move has finished.
       if (error?.includes('is moving already') !== true) return;
       await new Promise<void>((resolve) => bench.world.after(100, resolve));
     }
@@ -83,7 +84,7 @@ const OPERATIONS: Record<string, Prepare> = {
     await bench.world.wait(Promise.all(keys.map((key) => kv.put(key, turn, { lease: id }))), WAIT_MS);
     const end = () => leases.revoke(id).catch(() => {});
     const check = async (): Promise<void> => {
-      // It may have had no effect the first time.
+      // Repeat the request, because the first attempt may have had no effect.
       await bench.world.wait(end(), WAIT_MS);
       const found = await bench.world.wait(Promise.all(keys.map((key) => kv.get(key))), WAIT_MS);
       expect(found).toEqual(keys.map(() => undefined));
@@ -105,7 +106,7 @@ const OPERATIONS: Record<string, Prepare> = {
       const found = await bench.world.wait(Promise.all(keys.map((key) => kv.get(key))), WAIT_MS);
       expect(new Set(found.map((pair) => `${pair?.value}`)).size).toBe(1);
     };
-    // Of the coordinator, which is the lowest partition, and of another one.
+    // Crash the leader of the coordinator, which is the lowest partition, or that of another participant.
     return { victim: bench.holder(whose === 'leader' ? 1 : 2, 'leader'), work, check };
   },
 };
@@ -114,41 +115,45 @@ describe.each(Object.entries(OPERATIONS))('%s', (_, prepare) => {
   it.each([
     ['its process ends', false],
     ['its power fails', true],
-  ])('is finished or undone when a member ends at any write: %s', { timeout: 240_000 }, async (_, powerFails) => {
-    const bench = await CrashBench.start(1, 4, 2);
-    const crashAt = async (point: CrashPoint, turn: string, whose: 'leader' | 'follower'): Promise<boolean> => {
-      const { victim, work, check } = await prepare(bench, turn, whose);
-      const came = await bench.crash(victim, point, work);
-      await bench.agree();
-      await check?.();
-      return came;
-    };
-    let crashes = 0;
-    // Until the operation is over before the next write comes; then again, with another member.
-    for (let round = 0; crashes < CRASHES; round++) {
-      const whose = round % 2 === 0 ? 'leader' : 'follower';
-      for (let write = 1, came = true; came; write++) {
-        came = false;
-        for (const when of ['before', 'after'] as const) {
-          if (!(await crashAt({ write, when, powerFails }, `${round}.${write}${when}`, whose))) continue;
-          came = true;
-          crashes++;
+  ])(
+    'is completed or rolled back when a member crashes at any write: %s',
+    { timeout: 240_000 },
+    async (_, powerFails) => {
+      const bench = await CrashBench.start(1, 4, 2);
+      const crashAt = async (point: CrashPoint, turn: string, whose: 'leader' | 'follower'): Promise<boolean> => {
+        const { victim, work, check } = await prepare(bench, turn, whose);
+        const came = await bench.crash(victim, point, work);
+        await bench.agree();
+        await check?.();
+        return came;
+      };
+      let crashes = 0;
+      // Crash at each write until the operation finishes before the crash point; then repeat with another member.
+      for (let round = 0; crashes < CRASHES; round++) {
+        const whose = round % 2 === 0 ? 'leader' : 'follower';
+        for (let write = 1, came = true; came; write++) {
+          came = false;
+          for (const when of ['before', 'after'] as const) {
+            if (!(await crashAt({ write, when, powerFails }, `${round}.${write}${when}`, whose))) continue;
+            came = true;
+            crashes++;
+          }
+          if (round > 0 && crashes >= CRASHES) break;
         }
-        if (round > 0 && crashes >= CRASHES) break;
       }
-    }
-    bench.cluster.closeClients();
-  });
+      bench.cluster.closeClients();
+    },
+  );
 });
 
-describe('a log that is cut under load', () => {
-  it('keeps what the state has not written yet, for a member that ends before it has', {
+describe('a log that is compacted under load', () => {
+  it('retains the entries whose state is not flushed yet, so that a crashed member recovers', {
     timeout: 120_000,
   }, async () => {
     const bench = await CrashBench.start(1, 4, 2);
     const { cluster, world } = bench;
     const leader = bench.holder(1, 'leader');
-    // More than the log keeps, and sooner than the state is written.
+    // Write more entries than the log retains, faster than the state is flushed.
     for (const turn of ['a', 'b', 'c']) await world.wait(bench.put(bench.keys(1, 30), turn), WAIT_MS);
     cluster.crash(leader, false);
     void cluster.start(leader);

@@ -1,4 +1,4 @@
-// A cluster whose members end at chosen writes, and what has to hold once they are back.
+// A cluster whose members crash at chosen writes, and the checks that must pass once they have restarted.
 
 import { fromName } from '../../src/bytes.js';
 import type { Client } from '../../src/client/index.js';
@@ -7,12 +7,12 @@ import type { NodeId } from '../../src/raft/types.js';
 import { StoredGroups } from '../../src/storage/stored-groups.js';
 import { type ClusterEvents, SimCluster } from './cluster.js';
 
-/** Where a member ends: at its n-th write since now, to whatever store. */
+/** Where a member crashes: at its n-th write from now, to any store. */
 export interface CrashPoint {
   readonly write: number;
-  /** `before`: the write is lost. `after`: it is on the disk, and nobody was told. */
+  /** `before`: the write is lost. `after`: the write reaches the disk, but its completion is never reported. */
   readonly when: 'before' | 'after';
-  /** Else only its process ends, and nothing that it wrote is lost. */
+  /** If false, only the process crashes, and none of its writes is lost. */
   readonly powerFails: boolean;
 }
 
@@ -30,7 +30,7 @@ export class CrashBench {
     this.client = cluster.client('client', { callTimeoutMs: 3_000 });
   }
 
-  /** `partitions`: as the flag of that name. */
+  /** `partitions` has the meaning of the `--partitions` flag. */
   static async start(
     seed: number,
     size: number,
@@ -46,7 +46,7 @@ export class CrashBench {
     return bench;
   }
 
-  /** The system group, and the partitions that have a group. */
+  /** IDs of the system group and of the partitions that have a Raft group. */
   get groupIds(): number[] {
     const ids = Array.from({ length: 1 + this.cluster.partitions }, (_, id) => id);
     return ids.filter((id) => id === 0 || this.#running.some(({ services }) => services.hasGroup(id)));
@@ -56,7 +56,7 @@ export class CrashBench {
     return this.cluster.world;
   }
 
-  /** Keys of partition `id`, always the same ones. */
+  /** Returns `count` keys of partition `id`, the same ones on every call. */
   keys(id: number, count: number): string[] {
     const router = this.#running[0]?.services.router;
     const keys: string[] = [];
@@ -81,7 +81,7 @@ export class CrashBench {
     return this.cluster.names.find((name) => this.group(name, id)?.leadership.ready) ?? '';
   }
 
-  /** A member that holds partition `id`. */
+  /** Returns the leader or a follower of partition `id`. */
   holder(id: number, whose: 'leader' | 'follower'): string {
     const leader = this.leaderOf(id);
     return whose === 'leader' ? leader : (this.votersOf(id).find((name) => name !== leader) ?? '');
@@ -91,7 +91,7 @@ export class CrashBench {
     return (this.cluster.confOf(id)?.voters ?? []).map((voter) => this.nameOf(voter));
   }
 
-  /** Puts all at once. What is acknowledged must be there in the end. */
+  /** Writes all keys concurrently, and records the acknowledged writes for `agree` to check. */
   async put(keys: readonly string[], value: string): Promise<void> {
     await Promise.all(
       keys.map(async (key) => {
@@ -104,15 +104,15 @@ export class CrashBench {
     );
   }
 
-  /** What `key` must hold in the end; undefined: that is open. */
+  /** Records the value that `key` must finally have; undefined means that it is unknown. */
   acknowledged(key: string, value: string | undefined): void {
     if (value === undefined) this.#written.delete(key);
     else this.#written.set(key, value);
   }
 
   /**
-   * Does `work`, lets the cluster come to rest, and ends `victim` at `point` if it comes to that meanwhile; it starts again
-   * at once. Resolves to whether it came to that.
+   * Runs `work` and waits for the cluster to settle. If `victim` reaches `point` meanwhile, it crashes and restarts at
+   * once. Resolves to whether it crashed.
    */
   async crash(victim: string, { write, when, powerFails }: CrashPoint, work: () => Promise<unknown>): Promise<boolean> {
     const { cluster, world } = this;
@@ -124,22 +124,22 @@ export class CrashBench {
     };
     disk.stop = { when, end, isAt: () => --left === 0 };
     await world.wait(work(), AGREE_MS);
-    await this.#rest();
+    await this.#settle();
     disk.stop = undefined;
-    if (left <= 0) await this.#rest();
+    if (left <= 0) await this.#settle();
     return left <= 0;
   }
 
-  async #rest(): Promise<void> {
+  async #settle(): Promise<void> {
     const { cluster, world } = this;
-    await world.until('every group is what the tables say, and nothing is left over', AGREE_MS, () => {
+    await world.until('every group matches the tables, and no orphaned state is left', AGREE_MS, () => {
       if (cluster.failures.length > 0) throw new Error(cluster.failures.join('; '));
       const { names } = cluster;
       return cluster.isPlaced && names.every((name) => cluster.serves(name) && leftOver(cluster, name) === undefined);
     });
   }
 
-  /** Throws with what does not hold: all replicas are the same, and hold what was acknowledged. */
+  /** Throws unless all replicas are identical and contain every acknowledged write. */
   async agree(): Promise<void> {
     const { world } = this;
     for (const [key, value] of this.#written) {
@@ -163,7 +163,9 @@ export class CrashBench {
   }
 }
 
-/** Of a member's applied state: the first record that belongs to nothing, or not to the log. */
+/**
+ * Describes the first state on a member's disk that is orphaned or does not match its log; undefined if there is none.
+ */
 function leftOver(cluster: SimCluster, name: string): string | undefined {
   const { disk } = cluster.machine(name);
   const generations = new Map<number, number>();
@@ -176,11 +178,12 @@ function leftOver(cluster: SimCluster, name: string): string | undefined {
   }
   const log = new StoredGroups();
   disk.readLog(`/${name}/member/log`, (data, batch) => log.replay(data, batch));
-  // A log that names an earlier state would take the loss of its own end for a snapshot that came.
+  // If the log named an earlier state, recovery would mistake a lost log tail for an installed snapshot.
   for (const [group, generation] of generations) {
     const point = log.stored.get(group)?.point;
     const named = point === undefined ? generation : point.generation;
-    if (named !== generation) return `the log of group ${group}, which goes on from state ${named}, not ${generation}`;
+    if (named !== generation)
+      return `the log of group ${group}, which continues from state ${named}, not ${generation}`;
   }
   return undefined;
 }

@@ -1,4 +1,5 @@
-// With default settings a cluster takes etcd's membership procedures, and has Raft groups only for partitions that got keys.
+// With default settings a cluster supports etcd's membership procedures, and has Raft groups only for partitions that
+// have received keys.
 
 import { describe, expect, it } from 'vitest';
 import { PartitionsService } from '../../proto/gen/hexkeep.js';
@@ -52,7 +53,7 @@ class Operator {
     return this.services(name).router.groups[partition - 1] as Group;
   }
 
-  /** Partitions of which a member stores anything. */
+  /** The partitions of which the member stores a replica. */
   stored(name: string): number[] {
     return this.services(name).router.groups.flatMap(({ id, store }) =>
       store.confState.voters.length > 0 ? [id] : [],
@@ -114,23 +115,26 @@ describe('a cluster that was grown from one member', () => {
     await operator.expectIntact();
   });
 
-  it.each([false, true])('tolerates two failures as soon as its fifth member counts (learners: %s)', async (learn) => {
-    const operator = await Operator.start(1);
-    const tolerated: number[] = [];
-    for (const name of ['n2', 'n3', 'n4', 'n5']) {
-      const ID = await operator.add(name, learn);
-      if (learn) {
-        await operator.cluster.world.advance(1_000);
-        await operator.wait(operator.services(name).membership.promote(ID));
+  it.each([false, true])(
+    'tolerates two failures as soon as its fifth member is a voter (learners: %s)',
+    async (learn) => {
+      const operator = await Operator.start(1);
+      const tolerated: number[] = [];
+      for (const name of ['n2', 'n3', 'n4', 'n5']) {
+        const ID = await operator.add(name, learn);
+        if (learn) {
+          await operator.cluster.world.advance(1_000);
+          await operator.wait(operator.services(name).membership.promote(ID));
+        }
+        tolerated.push(operator.services(name).failuresTolerated());
       }
-      tolerated.push(operator.services(name).failuresTolerated());
-    }
-    expect(tolerated).toEqual([0, 1, 1, 2]);
-    operator.cluster.crash('n1');
-    await operator.kill('n2');
-    expect(operator.services('n3').failuresTolerated()).toBe(0);
-    await operator.expectIntact();
-  });
+      expect(tolerated).toEqual([0, 1, 1, 2]);
+      operator.cluster.crash('n1');
+      await operator.kill('n2');
+      expect(operator.services('n3').failuresTolerated()).toBe(0);
+      await operator.expectIntact();
+    },
+  );
 
   it('does not promote a learner that has caught up with the system group only', async () => {
     const operator = await Operator.start(1);
@@ -149,7 +153,7 @@ describe('a cluster that was grown from one member', () => {
 });
 
 describe('the removal of a dead member', () => {
-  it.each([4, 5])('does not wait for a member that was added to %i and has not started', async (size) => {
+  it.each([4, 5])('does not wait for a member that was added to a cluster of %i and has not started', async (size) => {
     const operator = await Operator.start(size);
     await operator.announce('n9');
     const ID = await operator.kill('n1');
@@ -161,7 +165,7 @@ describe('the removal of a dead member', () => {
 });
 
 describe('the replication factor', () => {
-  it('stays where an operator has set it, until it is told to follow the members', async () => {
+  it('keeps the value that an operator set, until it is reset to follow the member count', async () => {
     const operator = await Operator.start(5);
     const { placement } = operator.services('n1');
     const voters = (count: number) =>
@@ -200,7 +204,7 @@ describe('the group of a partition', () => {
     await operator.expectIntact();
   });
 
-  it('is founded later by a member that was down, and only once', async () => {
+  it('is created later, and only once, on a member that was down', async () => {
     const operator = await Operator.start(3);
     await operator.kill('n3');
     await operator.split(2);
@@ -212,10 +216,10 @@ describe('the group of a partition', () => {
     await operator.expectIntact();
   });
 
-  it('replaces the idle group of an earlier release, which takes no part until then', async () => {
+  it('replaces the idle group of an earlier release, which stays inactive until then', async () => {
     const operator = await Operator.start(4, { replicationFactor: 3 });
     const { names } = operator.cluster;
-    // Each could elect itself, and its log index is that of the new group's first state.
+    // Each old replica could elect itself, and has the same log index as the new group's initial state.
     for (const name of names) {
       await operator.wait(operator.group(name, 2).found(3, [operator.services(name).memberId], firstTable([], true)));
       operator.cluster.crash(name);

@@ -1,4 +1,4 @@
-// A replica whose state was changed behind the log's back is found, stops serving and leading, and can be replaced.
+// A replica whose state was modified outside the log is detected, stops serving and leading, and can be replaced.
 
 import { describe, expect, it } from 'vitest';
 import { AlarmType } from '../../proto/gen/rpc.js';
@@ -43,7 +43,7 @@ class Scenario extends SimCluster {
     return [system, ...groups].some(({ leadership }) => leadership.isLeader);
   }
 
-  /** Members with a CORRUPT alarm, as `name` knows them. */
+  /** Members with a CORRUPT alarm, according to member `name`. */
   alarmsAt(name: string): bigint[] {
     const { alarms } = this.servicesOf(name).router.system.store;
     return alarms.filter(({ alarm }) => alarm === AlarmType.CORRUPT).map(({ memberID }) => memberID);
@@ -87,7 +87,7 @@ describe.each<[string, Partial<NodeConfig>]>([
     await expect(cluster.wait(cluster.via(bad).kv.get(KEY))).rejects.toThrow('corrupt cluster member');
     expect([bad, good].map((name) => new Health(cluster.servicesOf(name)).isCorrupt)).toEqual([true, false]);
 
-    // Clients with all endpoints go on. The member's vote still counts, but it wins no election.
+    // Clients that have all endpoints keep working. The corrupt member still votes, but cannot win an election.
     const { kv } = cluster.via(...cluster.names);
     for (let i = 0; i < 6; i++) await cluster.wait(kv.put(`k${i}`, 'x'));
     cluster.crash(other);
@@ -114,7 +114,7 @@ describe.each<[string, Partial<NodeConfig>]>([
 describe('a corrupt follower', () => {
   const followerOf = (cluster: Scenario): string => cluster.names.find((name) => name !== cluster.keyLeader) ?? '';
 
-  it('is found after its start by default', async () => {
+  it('is detected after a restart, by default', async () => {
     const cluster = await Scenario.begin({});
     const bad = followerOf(cluster);
     await cluster.setOnDisk(bad, 'evil');
@@ -123,7 +123,7 @@ describe('a corrupt follower', () => {
     expect(cluster.alarmsAt(bad)).toEqual([cluster.servicesOf(bad).memberId]);
   });
 
-  it('is replaced by a sound member while the alarm is active', async () => {
+  it('is replaced by a healthy member while the alarm is active', async () => {
     const cluster = await Scenario.begin({ partitions: 0, grows: true, corruptCheckMs: 2_000 });
     const [good, bad] = [cluster.keyLeader, followerOf(cluster)];
     const badId = cluster.servicesOf(bad).memberId;
@@ -143,7 +143,7 @@ describe('a corrupt follower', () => {
     cluster.closeClients();
   });
 
-  it('never serves with the initial check', async () => {
+  it('never serves when the initial check is enabled', async () => {
     const cluster = await Scenario.begin({ ...ONLY_AT_START, initialCorruptCheck: true });
     const bad = followerOf(cluster);
     await cluster.setOnDisk(bad, 'evil');
@@ -167,7 +167,7 @@ describe('a corrupt follower', () => {
     cluster.closeClients();
   });
 
-  it('passes its longer log on when the leader is lost, without staying the leader', async () => {
+  it('replicates its longer log when the leader is lost, but does not stay the leader', async () => {
     const cluster = await Scenario.begin({ corruptCheckMs: 2_000 });
     const [leader, bad] = [cluster.keyLeader, followerOf(cluster)];
     const behind = cluster.names.find((name) => name !== leader && name !== bad) ?? '';

@@ -1,4 +1,4 @@
-// A member whose data was converted for an earlier release can go on with this one (docs/design/incarnations.md).
+// A member whose data was converted for an earlier release can still run this release (docs/design/incarnations.md).
 
 import { expect, it } from 'vitest';
 import { SYSTEM_GROUP } from '../../proto/slots.js';

@@ -1,5 +1,4 @@
-// What the client library sees of a simulated world: the clock, the chance and the network of the
-// machine that it runs on.
+// The client library's environment in a simulated world: the clock, randomness and network of its machine.
 
 import {
   type CallMetadata,
@@ -65,7 +64,7 @@ class SimChannel implements Channel {
   #dial(): void {
     const link = this.#runtime.network.dial(this.#address());
     this.#link = link;
-    // The node greets nobody: the first round trip tells that it is there.
+    // The node sends no greeting, so a ping establishes that it is reachable.
     const ping = encodeFrame(Kind.message, 0);
     link.send(ping);
     link.onFrame((bytes) => this.#receive(decodeFrame(bytes)));

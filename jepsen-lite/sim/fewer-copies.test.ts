@@ -1,9 +1,10 @@
-// Fewer copies are wanted while a member is down: none of those that answer goes in its place.
+// When the replication factor is lowered while a member is down, no reachable replica is removed instead of the dead
+// one.
 
 import { expect, it } from 'vitest';
 import { SimCluster } from './cluster.js';
 
-it.each([1, 2, 3])('two of three members go on to serve every partition (seed %i)', async (seed) => {
+it.each([1, 2, 3])('two of three members keep serving every partition (seed %i)', async (seed) => {
   const cluster = new SimCluster(seed, 3, { partitions: 8, replicationFactor: 3 });
   const { world } = cluster;
   await cluster.startAll();
@@ -12,7 +13,7 @@ it.each([1, 2, 3])('two of three members go on to serve every partition (seed %i
   await world.advance(20_000);
   const { placement, router, memberId } = cluster.node('n1')?.services ?? expect.fail('n1 does not run');
   await world.wait(placement.balance({ replicationFactor: 2 }), 10_000);
-  // The copies of the dead member are given up, not those that answer.
+  // The dead member's replicas are removed, not the reachable ones.
   const up = [memberId, cluster.node('n2')?.services.memberId].sort();
   const holders = (): unknown[] => router.groups.map(({ id }) => [...(cluster.confOf(id)?.voters ?? [])].sort());
   await world.until('two copies are left', 60_000, () => holders().every((ids) => `${ids}` === `${up}`), 100);

@@ -1,4 +1,4 @@
-// The front of a simulated node: serves its table of methods to clients over simulated streams.
+// The client listener of a simulated node: serves its RPC methods over simulated streams.
 
 import { Code, RpcError } from '../../src/errors.js';
 import type { Link, Listener, Runtime, Timer } from '../../src/runtime/ports.js';
@@ -19,7 +19,7 @@ const CLOSE_POLL_MS = 5;
 type BidiMethod = Extract<RpcMethod, { kind: 'bidi' }>;
 type StreamMethod = Extract<RpcMethod, { kind: 'serverStream' }>;
 
-/** For `startNode`: a front that listens on the simulated network of `runtime`. */
+/** For `startNode`: creates a listener on the simulated network of `runtime`. */
 export function simFront(runtime: Runtime): (options: FrontOptions) => Promise<Front> {
   return async (options) => {
     const methods = new Map(options.methods.map((m) => [m.path, m]));
@@ -33,7 +33,7 @@ export function simFront(runtime: Runtime): (options: FrontOptions) => Promise<F
     const listen = (): void => {
       if (!isClosed) listening = Promise.all(options.listen.map((a) => runtime.network.listen(a, accept)));
     };
-    // The real front holds early connections, which a client cannot tell from having none.
+    // The real listener holds early connections without serving them, which to a client is the same as not listening.
     if (options.grpcAfter === undefined) listen();
     else void options.grpcAfter.then(listen);
     await listening;
@@ -74,17 +74,17 @@ class Connection {
     });
   }
 
-  /** Calls that will end by themselves are under way. */
+  /** Whether any call is in flight that will finish by itself. */
   get isBusy(): boolean {
     return [...this.#calls.values()].some((call) => call.endsByItself);
   }
 
-  /** Streams that have an end of their own come to it. */
+  /** Lets the streams that support draining finish. */
   drain(): void {
     for (const call of [...this.#calls.values()]) call.drain();
   }
 
-  /** As the real front does: its own end says nothing about the callers. */
+  /** As in the real listener, a server-side close does not count as a cancellation by the callers. */
   close(): void {
     for (const call of [...this.#calls.values()]) call.cancel(false);
     this.#link.close();
@@ -124,7 +124,7 @@ class ServedCall implements CallContext, ServerStream<unknown>, ClientStream<unk
   readonly #onEnd: () => void;
   #ended = false;
   #cancels: ((byCaller: boolean) => void)[] = [];
-  /** The client reads no more for now; or the link is full. */
+  /** True while the client has paused the stream. */
   #held = false;
   #onDrain: (() => void) | undefined;
   #onMessage: ((message: unknown) => void) | undefined;
@@ -164,7 +164,7 @@ class ServedCall implements CallContext, ServerStream<unknown>, ClientStream<unk
     return this.#method.kind === 'bidi' && this.#method.drains === true;
   }
 
-  /** What the client sends from now on is not read. */
+  /** Ignores further client messages and signals a half-close, if the method supports draining. */
   drain(): void {
     if (!this.#drains) return;
     this.#onMessage = undefined;
@@ -192,15 +192,15 @@ class ServedCall implements CallContext, ServerStream<unknown>, ClientStream<unk
         this.#runCancels(false);
       });
     }
-    const answer = (result: unknown): void => {
+    const respond = (result: unknown): void => {
       if (this.#ended) return;
       const bytes = encodeAnswer(method, result);
       this.#finish();
       this.#send(encodeFrame(Kind.end, this.#frame.call, '', 0, bytes));
     };
     const result = method.handler(method.request.decode(this.raw), this);
-    if (result instanceof Promise) result.then(answer, (error) => this.fail(error));
-    else answer(result);
+    if (result instanceof Promise) result.then(respond, (error) => this.fail(error));
+    else respond(result);
   }
 
   receive(frame: RpcFrame): void {
@@ -279,7 +279,7 @@ class ServedCall implements CallContext, ServerStream<unknown>, ClientStream<unk
     this.#send(encodeFrame(Kind.error, this.#frame.call, text, code));
   }
 
-  /** `byCaller`: the client has cancelled it, or is gone. */
+  /** `byCaller` is true if the client cancelled the call or disconnected. */
   cancel(byCaller = true): void {
     if (this.#ended) return;
     this.#finish();

@@ -1,4 +1,5 @@
-// A cluster that began with one partition splits it when a member stands idle beside a busy one, and joins what has become idle.
+// A cluster that started with one partition splits it when one member is busy and another idle, and merges idle
+// partitions.
 
 import { expect, it } from 'vitest';
 import { RoutingEdit, type RoutingEditInit } from '../../proto/gen/routing.js';
@@ -12,7 +13,7 @@ import { withLimits } from './tight-limits.js';
 const CALL_MS = 20_000;
 const NAMES = Array.from({ length: 60 }, (_, i) => `cell${i}/state`);
 
-/** As if a partition that owns no keys had lost its majority. */
+/** Simulates the loss of quorum in the partitions that own no keys. */
 function loseReserve(cluster: SimCluster): void {
   for (const name of cluster.names) {
     const { router } = cluster.node(name)?.services ?? {};
@@ -24,7 +25,7 @@ function loseReserve(cluster: SimCluster): void {
   }
 }
 
-it('splits itself under load, and joins its partitions again, while nobody notices', { timeout: 120_000 }, async () => {
+it('splits under load and merges again, without affecting clients', { timeout: 120_000 }, async () => {
   await withLimits({ partitionsGrownMax: 3, partitionSplitWrites: 10, growthLooksToMerge: 6 }, async () => {
     const cluster = new SimCluster(1, 4, { partitions: 0, grows: true, replicationFactor: 3 });
     await cluster.startAll();
@@ -84,7 +85,7 @@ it('splits itself under load, and joins its partitions again, while nobody notic
   });
 });
 
-it('does not split itself where that would divide nothing, and revisions stay dense', async () => {
+it('does not split if that would not divide the load, and its revisions stay gapless', async () => {
   await withLimits({ partitionsGrownMax: 2, partitionSplitWrites: 1 }, async () => {
     const cluster = new SimCluster(1, 4, { partitions: 0, grows: true, replicationFactor: 3 });
     await cluster.startAll();
@@ -105,7 +106,7 @@ it('does not split itself where that would divide nothing, and revisions stay de
   });
 });
 
-it('a member shows all that it has without a leader, while a partition gets its first keys and when it has lost them', async () => {
+it('a leaderless member serves all its keys, while a partition gets its first keys and after it has lost them', async () => {
   await withLimits({ partitionsGrownMax: 2 }, async () => {
     const cluster = new SimCluster(1, 3, { partitions: 0, grows: true });
     await cluster.startAll();
@@ -138,7 +139,7 @@ it('a member shows all that it has without a leader, while a partition gets its 
     await world.until('it has lost them again', CALL_MS, isDone);
     const { revision } = await world.wait(kv.put('cell1', 'after'), CALL_MS);
     await world.wait(sleep(world, 1_000), CALL_MS);
-    // What went and came would be misread by releases that know nothing of it.
+    // The snapshot needs the newer format, because older releases would misread moved keys.
     const pieces = cluster.client('backup').maintenance.snapshot()[Symbol.asyncIterator]();
     const { value: piece } = await world.wait(pieces.next(), CALL_MS);
     expect(Buffer.from(piece ?? []).readUInt32LE(SNAPSHOT_MAGIC.length)).toBe(SnapshotFormat.withMovedKeys);

@@ -1,11 +1,11 @@
-// Health follows what clients can do: over all partitions, with or without a local replica, asleep or awake.
+// Health reflects what clients can do in all partitions, with or without a local replica, quiescent or not.
 
 import { expect, it } from 'vitest';
 import type { Group } from '../../src/multiraft/replica/group.js';
 import { Health } from '../../src/server/health.js';
 import { SimCluster } from './cluster.js';
 
-it.each([1, 2])('names the partitions that have lost their quorum while they slept (seed %i)', async (seed) => {
+it.each([1, 2])('names the partitions that lost their quorum while quiescent (seed %i)', async (seed) => {
   const cluster = new SimCluster(seed, 5, { partitions: 8, replicationFactor: 3 });
   const { world } = cluster;
   const servicesOf = (name: string) => cluster.node(name)?.services ?? expect.fail(`${name} does not run`);

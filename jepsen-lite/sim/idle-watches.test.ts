@@ -1,4 +1,4 @@
-// A watch of an idle partition has missed nothing, however far history is compacted.
+// A watch on an idle partition has missed no events, so no compaction cancels it.
 
 import { describe, expect, it } from 'vitest';
 import { RoutingEdit } from '../../proto/gen/routing.js';
@@ -6,7 +6,7 @@ import { PeerMethod } from '../../src/multiraft/types.js';
 import { SimCluster } from './cluster.js';
 
 const WAIT_MS = 30_000;
-/** Much less than a leader holds the request of a member without a replica. */
+/** Much shorter than a leader holds the long poll of a member without a replica. */
 const AFTER_COMPACTION_MS = 100;
 const IDLE = 2;
 
@@ -61,11 +61,11 @@ class Scene {
   }
 }
 
-describe.each([true, false])('a watch that has missed nothing, at a member with a replica: %s', (hasReplica) => {
+describe.each([true, false])('an up-to-date watch (its member has a replica: %s)', (hasReplica) => {
   it.each<[string, (scene: Scene) => Promise<void>]>([
     ['its partition is merged', (scene) => scene.merge()],
     ['a replica of its partition moves', (scene) => scene.moveReplica()],
-  ])('outlives a compaction when %s', async (_, happen) => {
+  ])('survives a compaction when %s', async (_, happen) => {
     const scene = new Scene();
     const { cluster } = scene;
     await cluster.startAll();

@@ -12,11 +12,11 @@ const BOOTSTRAPPED = /has already been bootstrapped|has been started before/;
 
 class Scene {
   readonly cluster: SimCluster;
-  /** Read at every start. */
+  /** Node settings, read again at every start. */
   readonly config: { -readonly [K in keyof NodeConfig]?: NodeConfig[K] };
-  /** By member: the reason of its last error in the log. */
+  /** The reason in each member's last error log line. */
   readonly errors = new Map<string, string>();
-  /** By member: why it stopped by itself. */
+  /** Why each member stopped by itself. */
   readonly stops = new Map<string, string>();
 
   constructor(size: number, config: Partial<NodeConfig> = {}, seed = 1) {
@@ -88,7 +88,7 @@ describe('a new cluster', () => {
       const incarnation = scene.incarnation('n2');
       expect(incarnation).toBeGreaterThan(0n);
       await scene.put('n2', 'old');
-      // One late founder meets the cluster; the other one starts while the cluster is down.
+      // One late founder joins the running cluster; the other starts while the cluster is down.
       await scene.serve(['n1']);
       scene.crash(names);
       await scene.start(['n5']);
@@ -128,7 +128,10 @@ describe('a new cluster', () => {
   });
 });
 
-/** The members with the smaller ID dial, so it matters which ones are emptied: all sets up to size 3, one of each count at size 5. */
+/**
+ * The sets of members to empty. The member with the smaller ID dials, so the choice matters: all subsets for up to 3
+ * members, and one subset of each size for 5.
+ */
 function emptiedSets(size: number): string[][] {
   const names = Array.from({ length: size }, (_, i) => `n${i + 1}`);
   if (size === 5)
@@ -156,18 +159,23 @@ describe.each(cases)('of $size members, $emptied lose their data', ({ size, empt
   }
 
   if (emptied.length < size) {
-    it.each(['new', 'existing'] as const)('they do not start beside the others with state %s', async (state) => {
-      const { scene, kept } = await prepare();
-      scene.config.initialClusterState = state;
-      await scene.start(emptied);
-      await expectRefused(scene, kept);
-      for (const name of emptied)
-        expect(await scene.wait(scene.cluster.machine(name).disk.exists(`/${name}/member/identity.json`))).toBe(false);
-    });
+    it.each(['new', 'existing'] as const)(
+      'the emptied members refuse to start beside the others, with cluster state %s',
+      async (state) => {
+        const { scene, kept } = await prepare();
+        scene.config.initialClusterState = state;
+        await scene.start(emptied);
+        await expectRefused(scene, kept);
+        for (const name of emptied)
+          expect(await scene.wait(scene.cluster.machine(name).disk.exists(`/${name}/member/identity.json`))).toBe(
+            false,
+          );
+      },
+    );
   }
 
   if (emptied.length < quorum) {
-    it('they start before the others, and stop when those start', async () => {
+    it('the emptied members start first, and stop when the others start', async () => {
       const { scene, kept } = await prepare();
       scene.crash(kept);
       await scene.start(emptied);
@@ -178,7 +186,7 @@ describe.each(cases)('of $size members, $emptied lose their data', ({ size, empt
       await expectRefused(scene, kept);
     });
   } else {
-    it('they start before the others and form a new incarnation, which the others stay out of', async () => {
+    it('the emptied members start first and form a new incarnation, which the others do not join', async () => {
       const { scene, kept } = await prepare();
       const logs = kept.map((name) => scene.logs(name));
       scene.crash(kept);
@@ -194,7 +202,7 @@ describe.each(cases)('of $size members, $emptied lose their data', ({ size, empt
 });
 
 describe('a member of another incarnation', () => {
-  it('is not told that it was removed when the new cluster removes its ID', async () => {
+  it('is not notified of a removal when the new cluster removes its ID', async () => {
     const scene = new Scene(3);
     await scene.serve(scene.cluster.names);
     const { memberId } = scene.cluster.node('n1')?.services ?? { memberId: 0n };
@@ -208,29 +216,32 @@ describe('a member of another incarnation', () => {
     expect(scene.errors.get('n1')).toMatch(/incarnation mismatch/);
   });
 
-  it.each(['a', 'b', 'c', 'd'])('stops if it founded a grown cluster again, alone (token %s)', async (clusterToken) => {
-    const scene = new Scene(1, { clusterToken });
-    const { cluster } = scene;
-    await scene.serve(['n1']);
-    for (const name of ['n2', 'n3']) {
+  it.each(['a', 'b', 'c', 'd'])(
+    'stops if it bootstrapped a grown cluster again on its own (token %s)',
+    async (clusterToken) => {
+      const scene = new Scene(1, { clusterToken });
+      const { cluster } = scene;
+      await scene.serve(['n1']);
+      for (const name of ['n2', 'n3']) {
+        await cluster.world.advance(SETTLE_MS);
+        await scene.wait(cluster.client('operator').cluster.add([peerUrlOf(name)]));
+        cluster.addNode(name);
+        await scene.serve([name]);
+      }
       await cluster.world.advance(SETTLE_MS);
-      await scene.wait(cluster.client('operator').cluster.add([peerUrlOf(name)]));
-      cluster.addNode(name);
-      await scene.serve([name]);
-    }
-    await cluster.world.advance(SETTLE_MS);
-    await scene.put('n1', 'old');
-    await scene.empty(['n1']);
-    await scene.start(['n1']);
-    expect([...scene.stops]).toEqual([['n1', expect.stringMatching(/incarnation mismatch/)]]);
-    expect(await scene.values(cluster.names)).toEqual(['old', 'old']);
-    // It remembers that, also when nobody is there to tell it again.
-    for (const name of ['n2', 'n3']) cluster.crash(name);
-    await scene.start(['n1']);
-    expect([...scene.stops]).toEqual([['n1', expect.stringMatching(/holds a second bootstrap/)]]);
-  });
+      await scene.put('n1', 'old');
+      await scene.empty(['n1']);
+      await scene.start(['n1']);
+      expect([...scene.stops]).toEqual([['n1', expect.stringMatching(/incarnation mismatch/)]]);
+      expect(await scene.values(cluster.names)).toEqual(['old', 'old']);
+      // The member persists the refusal, so it also stops when no peer is running.
+      for (const name of ['n2', 'n3']) cluster.crash(name);
+      await scene.start(['n1']);
+      expect([...scene.stops]).toEqual([['n1', expect.stringMatching(/holds a second bootstrap/)]]);
+    },
+  );
 
-  it('stops too if the member that has the data is left without a quorum', async () => {
+  it('also stops if the member that has the data has no quorum', async () => {
     const scene = new Scene(1);
     const { cluster } = scene;
     await scene.serve(['n1']);
@@ -246,7 +257,7 @@ describe('a member of another incarnation', () => {
 });
 
 describe('a snapshot that is restored twice', () => {
-  it('begins two incarnations', async () => {
+  it('yields two incarnations', async () => {
     const scene = new Scene(3);
     const { cluster } = scene;
     await scene.serve(cluster.names);

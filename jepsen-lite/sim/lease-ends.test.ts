@@ -1,4 +1,4 @@
-// The end of leases, where something about them is still on its way (section F of docs/design/rules.md).
+// Leases that expire while a message about them is still in flight (section F of docs/design/rules.md).
 
 import { expect, it } from 'vitest';
 import { Frame, type PeerCall } from '../../proto/gen/peer.js';
@@ -11,14 +11,14 @@ import { SimCluster } from './cluster.js';
 const PARTITIONS = 4;
 const CALL_MS = 10_000;
 
-/** Leaders are spread, so that what they tell each other can be held up. */
+/** Starts a cluster with leaders on different nodes, so that messages between them can be delayed. */
 async function started(partitions: number): Promise<SimCluster> {
   const cluster = new SimCluster(5, 3, { partitions, gatherLeaders: false });
   await cluster.startAll();
   return cluster;
 }
 
-/** The leader's name. */
+/** The name of the node that leads group `id`. */
 function leaderOf(cluster: SimCluster, id: number): string | undefined {
   return cluster.names.find((name) => {
     const router = cluster.node(name)?.services.router;
@@ -26,13 +26,13 @@ function leaderOf(cluster: SimCluster, id: number): string | undefined {
   });
 }
 
-/** Whether a partition is told by it, or asks, what became of a transaction. */
+/** Whether the call delivers a transaction's outcome to `partition`, or is that partition's query for it. */
 function isOutcomeFor(partition: number, { method, group, body }: PeerCall): boolean {
   if (method === PeerMethod.txnQuery) return TxnQuery.decode(body).group === partition;
   return method === PeerMethod.txnOutcome && group === partition;
 }
 
-/** One partition learns so late what became of transactions. */
+/** Delays the delivery of transaction outcomes to one partition by `lateMs`. */
 function delayOutcomes({ network, names }: SimCluster, partition: number, lateMs: number): void {
   network.mangle = (from, to, bytes) => {
     if (!names.includes(from) || !names.includes(to)) return undefined;
@@ -48,7 +48,7 @@ function delayOutcomes({ network, names }: SimCluster, partition: number, lateMs
 }
 
 it.each([3_500, 9_000])(
-  'F4: a key that a transaction attached goes with the lease, told %i ms late',
+  'F4: a key that a transaction attached expires with its lease, when the outcome arrives %i ms late',
   async (lateMs) => {
     const cluster = await started(PARTITIONS);
     const { world, network } = cluster;
@@ -56,7 +56,7 @@ it.each([3_500, 9_000])(
       [0, 1, 2, 3, 4].every((id) => leaderOf(cluster, id) !== undefined),
     );
     const router = cluster.node('n1')?.services.router;
-    // The coordinator tells its own node at once.
+    // Choose a partition led by another node: the coordinator notifies its own node without delay.
     const home = [1, 2, 3, 4].find((id) => leaderOf(cluster, id) !== leaderOf(cluster, 0)) as number;
     const id = [1n, 2n, 3n, 4n, 5n, 6n, 7n, 8n, 9n].find((one) => homeOfLease(one, PARTITIONS) === home) as bigint;
     const keys = Array.from({ length: 30 }, (_, i) => `job${i}/x`);
@@ -73,7 +73,7 @@ it.each([3_500, 9_000])(
         .commit(),
       CALL_MS,
     );
-    // Nobody renews the lease.
+    // The lease is not renewed.
     await world.advance(lateMs);
     network.mangle = undefined;
     await world.advance(20_000);
@@ -84,7 +84,7 @@ it.each([3_500, 9_000])(
   },
 );
 
-it('F6: the word that a holder is gone ends no later lease of the same ID', async () => {
+it('F6: a late report that a holder disconnected does not expire a later lease with the same ID', async () => {
   const cluster = await started(1);
   const { world } = cluster;
   const lessor = cluster.node('n1')?.services.lessor;

@@ -1,5 +1,5 @@
-// Answers that go in parts to a member without a copy, while the partition's leader changes: the next leader has such answers
-// of its own, to others, and gives nobody the rest of somebody else's.
+// Multi-part responses to a member without a replica, across a leader change. The new leader has multi-part responses
+// of its own in progress, and must never continue one request with the rest of another.
 
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { ReadRange } from '../../proto/gen/remote.js';
@@ -15,7 +15,7 @@ const KEYS = 60;
 const usual = { ...limits };
 
 let cluster: SimCluster;
-/** Below it lies everything in one partition, which `far` has no copy of. */
+/** A prefix whose keys are all in one partition, of which member `far` has no replica. */
 let folder: string;
 let far: string;
 let client: Client;
@@ -27,7 +27,7 @@ const groupAt = (name: string) => {
 };
 
 beforeEach(async () => {
-  // Else it takes answers of megabytes.
+  // With the default limits, only responses of megabytes would be split.
   Object.assign(limits, { remoteAnswerBytesMax: 1_000, snapshotBlockRecords: 10 });
   cluster = new SimCluster(1, 4, { partitions: 4, replicationFactor: 3 });
   await cluster.startAll();
@@ -49,7 +49,7 @@ async function write(part: string, value: string): Promise<number> {
   return (await cluster.world.wait(done.commit(), 10_000)).header?.revision ?? 0;
 }
 
-/** Holds back the first question for more of each of two answers; gives what lets the first of them go on. */
+/** Holds back the first continuation request of each of two responses. Returns the functions that release them. */
 function holdTwo(method: PeerMethod, cursorOf: (body: Uint8Array) => number): (() => void)[] {
   const held: (() => void)[] = [];
   const group = groupAt(far) as { callLeader: GroupHandle['callLeader'] };
@@ -71,7 +71,7 @@ async function changeLeader(): Promise<void> {
   await world.wait(groupAt(leader).transferLeadership(to), 5_000);
 }
 
-it('a range has the keys that were asked for', { timeout: 60_000 }, async () => {
+it('a range returns only the requested keys', { timeout: 60_000 }, async () => {
   const { world } = cluster;
   for (const part of ['x', 'y']) await write(part, 'z'.repeat(50));
   const held = holdTwo(PeerMethod.readRange, (body) => ReadRange.decode(body).cursor);
@@ -88,7 +88,7 @@ it('a range has the keys that were asked for', { timeout: 60_000 }, async () => 
   }
 });
 
-it('a backup is of one revision, and goes on where it began', { timeout: 60_000 }, async () => {
+it('a backup holds a single revision, and continues on the member where it started', { timeout: 60_000 }, async () => {
   const { world } = cluster;
   const save = async () => {
     const values = new Set<string>();
@@ -105,7 +105,7 @@ it('a backup is of one revision, and goes on where it began', { timeout: 60_000 
   await world.until('the first one has begun', 5_000, () => held.length === 1);
   await changeLeader();
   const after = await write('x', 'after');
-  // Who began anew would find nothing of that revision.
+  // After this compaction, a backup that restarted could no longer read its revision.
   await world.wait(client.kv.compact(after), 5_000);
   await world.advance(2_000);
   const second = save();

@@ -1,4 +1,4 @@
-// Members that come and go in simulated clusters, of one and of several partitions.
+// Membership changes in simulated clusters with one and with several partitions.
 
 import { describe, expect, it } from 'vitest';
 import type { Client } from '../../src/client/index.js';
@@ -7,7 +7,7 @@ import type { Router } from '../../src/placement/types.js';
 import { peerUrlOf, SimCluster } from './cluster.js';
 
 const CALL_MS = 20_000;
-/** A member counts as healthy when it has been connected for so long (etcd's figure, and a little). */
+/** A member counts as healthy once it has been connected this long (etcd's 5 s plus a margin). */
 const HEALTHY_MS = 5_500;
 
 class Scene {
@@ -17,7 +17,7 @@ class Scene {
 
   private constructor(seed: number, size: number, partitions: number) {
     const stopped = (node: string, reason: Error): void => void this.stopped.push(`${node}: ${reason.message}`);
-    // Short logs: who joins late needs a snapshot.
+    // Keep logs short, so that a member that joins late needs a snapshot.
     this.cluster = new SimCluster(
       seed,
       size,
@@ -55,7 +55,7 @@ class Scene {
     return found;
   }
 
-  /** What was refused, or `ok`. */
+  /** Resolves to the error as text, or to `ok`. */
   async outcome(promise: Promise<unknown>): Promise<string> {
     return this.wait(
       promise.then(
@@ -90,7 +90,7 @@ class Scene {
     return ids.map((id) => names.get(id) ?? id.toString(16)).sort();
   }
 
-  /** Configurations as every running node has them: voters | learners, by name. */
+  /** The distinct configurations on the running nodes, each as `voters | learners`, by name. */
   #confs(groupsOf: (router: Router) => readonly GroupHandle[]): Set<string> {
     const found = new Set<string>();
     for (const name of this.cluster.names) {
@@ -108,7 +108,10 @@ class Scene {
     return [...this.#confs(({ system, groups }) => [system, ...groups])].sort();
   }
 
-  /** The system group becomes that; partitions lie on three voters, spread evenly, and on the learners. */
+  /**
+   * Waits until the system group has configuration `conf`, and partitions are spread evenly with three voters each,
+   * plus the learners.
+   */
   async settles(conf: string): Promise<void> {
     const settled = (): boolean => {
       const system = [...this.#confs(({ system }) => [system])];
@@ -144,7 +147,7 @@ class Scene {
 }
 
 describe.each([1, 4])('with %i partitions', (partitions) => {
-  it('a cluster grows, loses its leader for good, and keeps what was written', async () => {
+  it('a cluster grows, loses its leader permanently, and keeps its data', async () => {
     const scene = await Scene.of(11 + partitions, 3, partitions);
     await scene.fill(60);
     await scene.add('n4');
@@ -167,7 +170,7 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
     await scene.cluster.world.advance(5_000);
     const reasons = scene.stopped.filter((line) => line.includes('permanently removed from the cluster'));
     expect(reasons.map((line) => line.slice(0, 2)).sort()).toEqual(gone.sort());
-    // It comes back: refused, and told why.
+    // A removed member that restarts is refused, with the reason.
     scene.stopped.length = 0;
     void scene.cluster.start(gone[0] as string);
     await scene.cluster.world.until('it stops', 30_000, () => scene.stopped.length > 0);
@@ -175,7 +178,7 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
     scene.close();
   });
 
-  it('a learner learns, serves little, and is promoted when it is in sync', async () => {
+  it('a learner replicates, serves only some requests, and is promoted once it is in sync', async () => {
     const scene = await Scene.of(21 + partitions, 3, partitions);
     await scene.fill(60);
     const member = await scene.wait(scene.client.cluster.add([peerUrlOf('n4')], { learner: true }));
@@ -202,7 +205,7 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
     scene.close();
   });
 
-  it('refuses what etcd refuses, in its words', async () => {
+  it('refuses the changes that etcd refuses, with the same errors', async () => {
     const scene = await Scene.of(31 + partitions, 3, partitions);
     const { cluster } = scene.client;
     const add = (name: string) => scene.outcome(cluster.add([peerUrlOf(name)]));
@@ -216,20 +219,20 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
     expect(await scene.outcome(cluster.update(7n, [peerUrlOf('x')]))).toBe(notFound);
     scene.cluster.crash('n3');
     await scene.cluster.world.advance(3_000);
-    // Two are left of three: no other may go, and none may come.
+    // With two of three members up, no live member may be removed and none may be added.
     expect(await scene.outcome(cluster.remove(scene.id('n2')))).toBe('14 etcdserver: unhealthy cluster');
     expect(await add('n4')).toBe('14 etcdserver: unhealthy cluster');
     await scene.wait(scene.cluster.start('n3'));
     await scene.whole();
     await scene.settles('n1 n2 n3 | ');
-    // The last one that is added does not run, and so nobody else can be.
+    // While the last added member has not started, no other can be added.
     await scene.cluster.world.advance(HEALTHY_MS);
     expect(await add('n4')).toBe('ok');
     expect(await add('n5')).toBe('14 etcdserver: unhealthy cluster');
     scene.close();
   });
 
-  it('a change goes on when the leader dies in the middle of it', async () => {
+  it('a change continues when the leader crashes in the middle of it', async () => {
     for (const afterMs of [1, 3, 10, 30, 100, 200, 300]) {
       const scene = await Scene.of(51 + partitions, 4, partitions);
       const victim = scene.cluster.names.find((n) => n !== scene.cluster.leader) as string;
@@ -241,7 +244,7 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
       scene.cluster.crash(leader);
       await scene.cluster.world.advance(2_000);
       await scene.wait(scene.cluster.start(leader));
-      // Whether the change was decided before is open; half of it must not be left.
+      // The change may or may not have been committed, but it must not be left half done.
       const said = await removed;
       await scene.cluster.world.advance(3_000);
       const members = await scene.wait(scene.client.cluster.members());
@@ -253,11 +256,11 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
     }
   });
 
-  it('one member becomes three, serving all the while, and one again', async () => {
+  it('a cluster grows from one member to three while serving, and shrinks back to one', async () => {
     const scene = await Scene.of(61 + partitions, 1, partitions);
     await scene.fill(30);
     const second = await scene.wait(scene.client.cluster.add([peerUrlOf('n2')]));
-    // It does not run yet: of no consequence to those who do.
+    // The new member has not started, which does not affect the running one.
     await scene.cluster.world.advance(3_000);
     await scene.fill(30, 'w');
     expect(await scene.outcome(scene.client.cluster.add([peerUrlOf('n3')]))).toContain('not enough started members');
@@ -295,7 +298,7 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
     await scene.add('n4');
     await scene.whole();
     await scene.settles('n1 n2 n4 | ');
-    // Whom it talks to stands in its state, not in its flags.
+    // A member takes its peers from its stored state, not from its flags.
     for (const name of ['n1', 'n2', 'n4']) scene.cluster.crash(name);
     for (const name of ['n2', 'n4']) void scene.cluster.start(name);
     await scene.cluster.world.advance(5_000);

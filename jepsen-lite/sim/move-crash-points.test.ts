@@ -1,5 +1,5 @@
-// Keys move to another partition, and a member ends just before or just after each of its writes: the move goes on or goes
-// back, and says which (section I of docs/design/rules.md).
+// Crashes a member just before and just after each of its writes during a key move. The move must complete or roll
+// back, and report which it did (section I of docs/design/rules.md).
 
 import { describe, expect, it } from 'vitest';
 import { PartitionsService } from '../../proto/gen/hexkeep.js';
@@ -14,17 +14,17 @@ import { withLimits } from './tight-limits.js';
 
 const WAIT_MS = 20_000;
 const PARTITIONS = 2;
-/** Two pages: one after which there is no way back, and the one that puts the change in force. */
+/** A move then has two pages: the first makes it irreversible, and the second activates the change. */
 const LIMITS = { movePageKeys: 2, partitionsGrownMax: PARTITIONS };
 const SLOTS = new SlotMap(PARTITIONS, [], []);
 const keysOf = (partition: number, count: number): string[] =>
   Array.from({ length: 40 }, (_, i) => `k${i}/`)
     .filter((key) => SLOTS.partitionOf(Buffer.from(key)) === partition)
     .slice(0, count);
-/** A split leaves the first one where it is. */
+/** A split moves all of these keys except the first. */
 const KEYS = [...keysOf(1, 1), ...keysOf(2, 3)];
 
-type Outcome = 'went on' | 'went back';
+type Outcome = 'completed' | 'rolled back';
 
 interface Move {
   readonly kind: 'split' | 'merge';
@@ -32,11 +32,11 @@ interface Move {
   readonly to: number;
 }
 
-/** A cluster with some keys, and what has been acknowledged of them. */
+/** A cluster with a few keys, and a record of their acknowledged writes. */
 class Moves {
   readonly bench: CrashBench;
   readonly #writer: Client;
-  /** Through each member. */
+  /** An operator client for each member. */
   readonly #operators: ReadonlyMap<string, Client>;
   readonly #written = new Map<string, { value: string; modRevision: number; version: number }>();
   #revision = 0;
@@ -44,7 +44,7 @@ class Moves {
   private constructor(bench: CrashBench) {
     const { cluster } = bench;
     this.bench = bench;
-    // As applications have it: each write takes effect once, and is acknowledged.
+    // Retry writes as an application would, so that each takes effect once and is acknowledged.
     this.#writer = cluster.client('writer', { retryWrites: true, callTimeoutMs: WAIT_MS });
     const through = (name: string) =>
       cluster.client('operator', { endpoints: [`${name}:2379`], callTimeoutMs: WAIT_MS });
@@ -65,7 +65,7 @@ class Moves {
     return new SlotMap(PARTITIONS, [], this.table.slots).partitionOf(Buffer.from(key));
   }
 
-  /** One after another, so each has a higher revision than all before it. */
+  /** Writes the keys sequentially, so each gets a higher revision than all earlier writes. */
   async #put(keys: readonly string[]): Promise<void> {
     for (const key of keys) {
       const value = `after ${this.#revision}`;
@@ -76,24 +76,24 @@ class Moves {
     }
   }
 
-  /** What an operator is told. Undefined: that it is open. */
-  #ask(through: string, { kind, from, to }: Move): Promise<Outcome | undefined> {
+  /** Requests the move as an operator. Resolves to the reported outcome, or undefined if it is unknown. */
+  #request(through: string, { kind, from, to }: Move): Promise<Outcome | undefined> {
     const operator = this.#operators.get(through) as Client;
     const call =
       kind === 'split'
         ? operator.call(PartitionsService.split, { from, to }, 'write')
         : operator.call(PartitionsService.merge, { from, into: to }, 'write');
     return call.then(
-      () => 'went on',
+      () => 'completed',
       (error: Error) => {
-        if (error.message.includes(errors.rulesUnanswered().message)) return 'went back';
+        if (error.message.includes(errors.rulesUnanswered().message)) return 'rolled back';
         if (error.message.includes(errors.routingOpen().message)) return undefined;
         throw error;
       },
     );
   }
 
-  /** Every group has a leader, and no replica knows of a change that is pending. */
+  /** Whether every group has a leader and no replica has a pending change. */
   get #isOver(): boolean {
     const { bench } = this;
     return bench.groupIds.every(
@@ -103,32 +103,35 @@ class Moves {
     );
   }
 
-  /** Keys move while some are written, and `victim` ends at `point`. Undefined: all was over before that write. */
+  /**
+   * Moves keys during writes, and crashes `victim` at `point`. Resolves to undefined if the move finished before that
+   * point.
+   */
   async crash(move: Move, victim: string, point: CrashPoint): Promise<Outcome | undefined> {
     const { bench } = this;
     const { cluster, world } = bench;
     const before = KEYS.map((key) => this.ownerOf(key));
     const after = before.map((id, i) => (move.kind === 'split' && i === 0 ? id : move.to));
-    let told: Outcome | undefined;
-    const came = await bench.crash(victim, point, async () => {
-      // Who ends answers nobody.
+    let reported: Outcome | undefined;
+    const crashed = await bench.crash(victim, point, async () => {
+      // Send the request to another member, because the victim would never respond.
       const through = cluster.names.find((name) => name !== victim) as string;
-      // The second write meets the sequencer as it takes over.
+      // In the first split, a second write coincides with the handover to the sequencer.
       const written = KEYS.slice(this.table.numbering === Numbering.first ? -2 : -1);
-      [told] = await Promise.all([this.#ask(through, move), this.#put(written)]);
+      [reported] = await Promise.all([this.#request(through, move), this.#put(written)]);
       while (!this.#isOver) await sleep(world, 5);
     });
     await world.until('the move is over', WAIT_MS, () => this.#isOver);
     const owners = KEYS.map((key) => this.ownerOf(key));
-    const outcome = `${owners}` === `${before}` ? 'went back' : 'went on';
-    expect(owners).toEqual(outcome === 'went on' ? after : before);
-    if (told !== undefined || !came) expect(told, 'what the operator was told').toBe(outcome);
-    // I11: the sequencer has taken over, or has not begun to. Keys move only behind that.
-    expect(outcome === 'went on' ? [Numbering.settled] : [Numbering.first, Numbering.settled]).toContain(
+    const outcome = `${owners}` === `${before}` ? 'rolled back' : 'completed';
+    expect(owners).toEqual(outcome === 'completed' ? after : before);
+    if (reported !== undefined || !crashed) expect(reported, 'the outcome reported to the operator').toBe(outcome);
+    // I11: the handover to the sequencer is complete or has not started. Keys move only after it.
+    expect(outcome === 'completed' ? [Numbering.settled] : [Numbering.first, Numbering.settled]).toContain(
       this.table.numbering,
     );
     await this.#check();
-    return came ? outcome : undefined;
+    return crashed ? outcome : undefined;
   }
 
   async #check(): Promise<void> {
@@ -139,7 +142,7 @@ class Moves {
       { value: `${Buffer.from(value)}`, modRevision, version },
     ]);
     expect(found).toEqual([...this.#written].sort(([a], [b]) => (a < b ? -1 : 1)));
-    // Revisions go on above all that were given, in each partition that has keys.
+    // In each partition that has keys, new revisions exceed all earlier ones.
     const oneOfEach = new Map(KEYS.map((key) => [this.ownerOf(key), key]));
     await bench.world.wait(this.#put([...oneOfEach.values()]), WAIT_MS);
     await bench.agree();
@@ -153,20 +156,20 @@ class Moves {
   }
 }
 
-/** Until the move is over before the next write comes. */
+/** Crashes at each write in turn, until the move finishes before the crash point. */
 async function atEveryWrite(
   powerFails: boolean,
   crash: (point: CrashPoint) => Promise<Outcome | undefined>,
 ): Promise<Outcome[]> {
   const outcomes: Outcome[] = [];
-  for (let write = 1, came = true; came; write++) {
-    came = false;
+  for (let write = 1, crashed = true; crashed; write++) {
+    crashed = false;
     for (const when of ['before', 'after'] as const) {
       const outcome = await crash({ write, when, powerFails }).catch((cause: Error) => {
         throw new Error(`${when} write ${write}: ${cause.message}`, { cause });
       });
       if (outcome === undefined) continue;
-      came = true;
+      crashed = true;
       outcomes.push(outcome);
     }
   }
@@ -178,14 +181,17 @@ const ENDS = [
   ['its power fails', true],
 ] as const;
 
-/** A follower of partition `id` that has no vote in `other`, and follows the system group, too. */
+/** A follower of both partition `id` and the system group, preferably one that is not a voter of `other`. */
 function followerOf(bench: CrashBench, id: number, other: number): string {
   const leaders = [id, SYSTEM_GROUP].map((group) => bench.leaderOf(group));
   const followers = bench.votersOf(id).filter((name) => !leaders.includes(name));
   return followers.find((name) => !bench.votersOf(other).includes(name)) ?? (followers[0] as string);
 }
 
-/** Leaders gather at one member. This one is to end while the system group's leader goes on. */
+/**
+ * Returns the leader of partition `id`, after separating it from the system group's leader, which must survive the
+ * crash. Leaders normally gather on one member.
+ */
 async function leaderApart(bench: CrashBench, id: number, other: number): Promise<string> {
   const leader = bench.leaderOf(id);
   if (leader !== bench.leaderOf(SYSTEM_GROUP)) return leader;
@@ -197,7 +203,7 @@ async function leaderApart(bench: CrashBench, id: number, other: number): Promis
 }
 
 const VICTIMS: Record<string, (bench: CrashBench, move: Move, point: CrashPoint) => string | Promise<string>> = {
-  // Each of them, at every write: by one of the tests before it, by the other one after it.
+  // Both leaders crash at every write: before it in one test, and after it in the other.
   'the leader of the source or the target': (bench, { from, to }, { when, powerFails }) =>
     (when === 'before') === powerFails ? leaderApart(bench, from, to) : leaderApart(bench, to, from),
   'the leader of the system group': (bench) => bench.leaderOf(SYSTEM_GROUP),
@@ -205,8 +211,8 @@ const VICTIMS: Record<string, (bench: CrashBench, move: Move, point: CrashPoint)
   'a follower of the target and the system group': (bench, { from, to }) => followerOf(bench, to, from),
 };
 
-describe.each(Object.entries(VICTIMS))('a merge, and %s', (_, victimOf) => {
-  it.each(ENDS)('goes on or back at any write: %s', { timeout: 120_000 }, (_, powerFails) =>
+describe.each(Object.entries(VICTIMS))('a merge with a crash of %s', (_, victimOf) => {
+  it.each(ENDS)('completes or rolls back at any write: %s', { timeout: 120_000 }, (_, powerFails) =>
     withLimits(LIMITS, async () => {
       const moves = await Moves.start(4, PARTITIONS);
       const outcomes = await atEveryWrite(powerFails, async (point) => {
@@ -215,19 +221,20 @@ describe.each(Object.entries(VICTIMS))('a merge, and %s', (_, victimOf) => {
         return moves.crash(move, await victimOf(moves.bench, move, point), point);
       });
       moves.bench.cluster.closeClients();
-      expect(outcomes).toContain('went on');
+      expect(outcomes).toContain('completed');
     }),
   );
 });
 
-// The sequencer takes over (I11), and a partition gets its group and its first keys. That happens once, so each
-// crash has a cluster of its own. All three members vote everywhere: two of them have every part that there is.
+// In the first split the sequencer takes over (I11), and a partition gets its group and its first keys. That happens
+// once per cluster, so each crash needs a new cluster. All three members vote in every group, so two victims cover all
+// roles.
 describe.each([
-  ['leads the source and the system group, and follows the target', [SYSTEM_GROUP, 1], ['went back', 'went on']],
-  ['leads the target, and follows the source and the system group', [2], ['went on']],
-] as const)('the first split of a cluster that grows, and the member that %s', (_, leads, expected) => {
+  ['leads the source and the system group, and follows the target', [SYSTEM_GROUP, 1], ['rolled back', 'completed']],
+  ['leads the target, and follows the source and the system group', [2], ['completed']],
+] as const)('the first split of a growing cluster, with a crash of the member that %s', (_, leads, expected) => {
   const split: Move = { kind: 'split', from: 1, to: 2 };
-  it.each(ENDS)('goes on or back at any write: %s', { timeout: 120_000 }, (_, powerFails) =>
+  it.each(ENDS)('completes or rolls back at any write: %s', { timeout: 120_000 }, (_, powerFails) =>
     withLimits(LIMITS, async () => {
       const run = async (victim: string, point: CrashPoint) => {
         const moves = await Moves.start(3, 'auto');

@@ -1,14 +1,14 @@
-// The `operations` profile: plans built around one thing that operators do or suffer, with a few general faults beside it.
+// The `operations` profile: each plan centres on one operator action or accident, and adds a few general faults.
 
 import { SimRandom } from '../../src/runtime/sim/random.js';
 import { generateFaults, USUAL_KINDS } from '../nemesis/generate.js';
 import { shuffled } from '../nemesis/partitions.js';
 import type { Fault, FaultKind } from '../nemesis/types.js';
-import type { Plan, PlanOptions } from './plan.js';
+import type { Plan, PlanOptions } from './plan-types.js';
 import { smallPages, tightParts } from './tight-limits.js';
 
 const OPERATIONS_SEED = 0x6f706572;
-/** Consecutive seeds take these in turn. */
+/** Consecutive seeds cycle through these themes. */
 const THEMES = ['emptyDisk', 'replaceChain', 'maintain', 'moveBoth', 'emptyMajority'] as const satisfies FaultKind[];
 type Theme = (typeof THEMES)[number];
 
@@ -21,9 +21,9 @@ const PACES: Readonly<Record<Theme, { readonly safetyMs: number; readonly pauseM
   emptyMajority: { safetyMs: 1_500, pauseMs: 150 },
 };
 const WORKLOADS_AT_ONCE = 2;
-/** Of the plans of other themes, those with maintenance too. */
+/** Share of the plans of other themes that also run maintenance. */
 const MAINTAINED_SHARE = 0.2;
-/** Only every second general fault is kept: most operations need a quorum to get anywhere. */
+/** Share of the general faults that is kept: most operations need a quorum to make progress. */
 const GENERAL_SHARE = 0.5;
 
 /** Builds the general plan of the same seed, for the given options. */
@@ -35,7 +35,7 @@ function clusterOf(theme: Theme, random: SimRandom): PlanOptions & Pick<Plan, 'd
   if (theme === 'moveBoth') return { nodes: 5, partitions: 2 + random.below(3) };
   if (theme === 'maintain') return { encrypted: random.float() < 0.7 };
   if (!isDefault) return {};
-  // Emptied members that were added later can only ask to join, so a second history needs several founders.
+  // An emptied member that was added later can only ask to join, so a second history needs several founders.
   return { partitions: 1, defaults: true, grownFromOne: grownFromOne && theme !== 'emptyMajority' };
 }
 
@@ -64,12 +64,12 @@ export function withOperations(seed: number, options: PlanOptions, general: Gene
   return {
     ...plan,
     workloads: options.workloads ?? shuffled(plan.workloads, random).slice(0, WORKLOADS_AT_ONCE),
-    // With default settings the sequencer relies on the bound that such clocks break.
+    // With default settings the sequencer relies on the clock drift bound, which `wildDrift` violates.
     faults: defaults ? faults.filter(({ kind }) => kind !== 'wildDrift') : faults,
     limits: defaults ? {} : { ...plan.limits, ...moveLimits },
     ...(defaults && { defaults }),
     ...(grownFromOne && { grownFromOne }),
-    // With default settings each change of the membership waits 5 s for a healthy cluster.
+    // With default settings each membership change waits 5 s for a healthy cluster.
     pauseMs: defaults && theme === 'replaceChain' ? 4 * pauseMs : pauseMs,
   };
 }

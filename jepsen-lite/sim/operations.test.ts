@@ -23,14 +23,14 @@ async function survive(kind: FaultKind, cluster: Partial<Plan>, seed = 1): Promi
 describe('plans of the operations profile', () => {
   const plans = Array.from({ length: 100 }, (_, seed) => makePlan(seed, { profile: 'operations' }));
 
-  it('have every operational fault, also with default settings in a cluster grown from one member', () => {
+  it('cover every operational fault, also with default settings in a cluster grown from one member', () => {
     expect(kindsIn(plans)).toEqual(expect.arrayContaining([...OPERATION_FAULTS]));
     const grown = plans.filter(({ defaults, grownFromOne }) => defaults === true && grownFromOne === true);
     expect(kindsIn(grown)).toEqual(expect.arrayContaining(['emptyDisk', 'replaceChain']));
     expect(kindsIn(plans.filter(({ encrypted }) => encrypted === true))).toContain('maintain');
   });
 
-  it('come back from a file as they were', () => {
+  it('survive a round trip through JSON', () => {
     for (const plan of plans) expect(parsePlan(JSON.parse(JSON.stringify(plan)))).toEqual(plan);
   });
 });
@@ -52,7 +52,7 @@ describe('a simulated cluster', { timeout: 60_000 }, () => {
     expect(variants.size).toBe(3);
   });
 
-  it('outlives all its first members after growing from one', async () => {
+  it('survives the replacement of all its founders after growing from one member', async () => {
     const { nodes } = await survive('replaceChain', { defaults: true, grownFromOne: true, pauseMs: 2_000 });
     expect(nodes).toHaveLength(3);
     expect(nodes.filter((name) => ['n1', 'n2', 'n3'].includes(name))).toEqual([]);

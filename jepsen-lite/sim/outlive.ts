@@ -1,5 +1,5 @@
-// The last part of a run: a cluster with nothing to do is quiet, and when one node goes then, or is heard of no more, the
-// others take its groups over and serve. (docs/design/leader-balancing.md)
+// The last phase of a run: an idle cluster must become quiescent, and when a node then crashes or goes silent, the
+// others must take over its groups and serve. (docs/design/leader-balancing.md)
 
 import type { Group } from '../../src/multiraft/replica/group.js';
 import type { GroupHandle } from '../../src/multiraft/types.js';
@@ -9,34 +9,36 @@ import { shuffled } from '../nemesis/partitions.js';
 import { settled } from '../workloads/operate.js';
 import type { SimCluster } from './cluster.js';
 
-/** Bounds of simulated time, in ms. Leases that are left over may have to end first. */
+/** In simulated ms, like the bounds below. Leftover leases may have to expire first. */
 const QUIET_MS = 60_000;
-/** Two elections of a second or two: the first one may be split. */
+/** Allows for two elections of one or two seconds each, because the first may be a split vote. */
 const TAKE_OVER_MS = 5_000;
 const SERVE_MS = 20_000;
-/** So many keys lie in most partitions. */
+/** Enough keys to reach most partitions. */
 const KEYS = 8;
 
-/** Throws with what does not come to pass. */
+/** Checks that the cluster survives the loss of one node. Throws if it does not recover in time. */
 export async function outliveOne(cluster: SimCluster): Promise<void> {
   const { world, names } = cluster;
   const isQuiet = (name: string): boolean => groupsOf(cluster, name).every((group) => (group as Group).isQuiet);
-  // One group alone never is.
+  // A cluster with a single group never becomes quiescent.
   if (cluster.partitions > 1) await world.until('all groups are quiet', QUIET_MS, () => names.every(isQuiet));
   const random = world.randomOf('outlive');
-  // Where replicas were moved some groups may have two voters, none of which can be missed.
+  // After replica moves, some groups may have two voters and need both.
   const dispensable = names.filter((name) => isDispensable(cluster, name));
   if (dispensable.length === 0) return;
   const victim = leadingMost(cluster, dispensable);
   const others = names.filter((name) => name !== victim);
-  const how = random.float() < 0.5 ? 'gone' : 'heard of no more';
+  const how = random.float() < 0.5 ? 'gone' : 'silent';
   if (how === 'gone') cluster.crash(victim);
   else silence(cluster, victim, others);
   await world.until(`the others lead when ${victim} is ${how}`, TAKE_OVER_MS, () => isLedBy(cluster, others));
   await serves(cluster, others, `a node serves when ${victim} is ${how}`);
 }
 
-/** With default settings the loss of any minority is tolerated, as in etcd. Throws with what does not come to pass. */
+/**
+ * Checks that, with default settings, the cluster survives the loss of any minority, as etcd does. Throws otherwise.
+ */
 export async function outliveMinority(cluster: SimCluster): Promise<void> {
   const names = shuffled(cluster.names, cluster.world.randomOf('outlive'));
   const victims = names.splice(0, Math.floor((names.length - 1) / 2));
@@ -58,7 +60,7 @@ const leads = (cluster: SimCluster, name: string): number =>
 const leadingMost = (cluster: SimCluster, names: readonly string[]): string =>
   names.reduce((most, name) => (leads(cluster, name) > leads(cluster, most) ? name : most));
 
-/** Every group has a majority without it. */
+/** Whether every group has a quorum without the named member. */
 export function isDispensable(cluster: SimCluster, name: string): boolean {
   const id = cluster.node(name)?.services.memberId;
   return groupsOf(cluster, name).every((group) => {
@@ -76,14 +78,14 @@ export function isDispensable(cluster: SimCluster, name: string): boolean {
   });
 }
 
-/** What consensus sends from it to the others is lost; its streams stand. */
+/** Drops the consensus messages from `victim` to the others, but keeps its streams open. */
 function silence(cluster: SimCluster, victim: string, others: readonly string[]): void {
   const lost = new Set(others.map((other) => `${victim}>${other}`));
   const mangling = { duplicate: 0, reorder: 0, lateOutcomes: 0, lost };
   cluster.network.mangle = mangler(mangling, cluster.world.randomOf('outlive'), () => true);
 }
 
-/** Every group has one of `names` as its leader, in the newest term that any of them knows. */
+/** Whether every group has one of `names` as its leader, in the newest term that any of them knows. */
 function isLedBy(cluster: SimCluster, names: readonly string[]): boolean {
   const count = groupsOf(cluster, names[0] as string).length;
   return Array.from({ length: count }, (_, i) => i).every((i) => {

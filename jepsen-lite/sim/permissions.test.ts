@@ -1,4 +1,5 @@
-// Permissions at a request's place in the log, and leases that several users share, in whole clusters (U5 to U7).
+// Tests, in whole clusters, that permissions are checked at a request's position in the log, and leases that several
+// users share (U5 to U7).
 
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { type Client, op } from '../../src/client/index.js';
@@ -48,7 +49,10 @@ describe.each([
     expect(cluster.failures).toEqual([]);
   });
 
-  /** Holds back what n1 sends towards a log. Resolves when the first such command is held. */
+  /**
+   * Holds back n1's commands of this kind before they reach a log. Resolves to a release function once the first is
+   * held.
+   */
   async function hold(kind: CommandKind, method?: PeerMethod): Promise<() => void> {
     let release = (): void => {};
     const released = new Promise<void>((resolve) => {
@@ -120,7 +124,7 @@ describe.each([
     expect((await wait(root.kv.prefix('late'))).kvs).toEqual([]);
   });
 
-  it('a revocation that a foreign key overtakes is denied, and the lease stays usable', async () => {
+  it('a revocation is denied if a key that the user may not write is attached first, and the lease stays usable', async () => {
     const { id } = await wait(bob.lease.grant(600));
     await attach(bob, 'b-early', id);
     const revoked = bob.lease.revoke(id).then(() => 'revoked', String);

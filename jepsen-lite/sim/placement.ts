@@ -1,6 +1,6 @@
-// Placement alone, on groups without consensus: members come, go, die and come back, the replication factor changes, and
-// replicas catch up when they like. In the end everything is in its place, and no step on the way broke a rule
-// (step-rules.ts stops a node that would).
+// Simulates only placement, on groups without consensus: members join, leave, fail and return, the replication factor
+// changes, and replicas catch up at random times. In the end every replica must be in place, and no step may have
+// broken a rule (step-rules.ts stops a node that would break one).
 
 import { MemberChange, Placement as PlacementChange } from '../../proto/gen/placement.js';
 import { Standing } from '../../proto/gen/remote.js';
@@ -29,18 +29,18 @@ const PARTITIONS = 6;
 const FACTOR_MAX = 3;
 const FOUNDERS_MAX = 5;
 const MEMBERS_MAX = 8;
-const LOOKS = 60;
-const LOOKS_PER_DISTURBANCE = 4;
-/** How likely a member is lost between two looks, if one can be. */
+const ROUNDS = 60;
+const ROUNDS_PER_DISTURBANCE = 4;
+/** Probability per round that a member is lost permanently, if one can be spared. */
 const LOSSES = 0.05;
 const NOTICED = 0.2;
-/** After everybody is back: in so many everything has to be in its place. */
-const LAST_LOOKS_MAX = 200;
+/** Rounds within which placement must converge once all members are back. */
+const LAST_ROUNDS_MAX = 200;
 
 interface Node {
   readonly machine: SimNode;
   up: boolean;
-  /** Never comes back. */
+  /** True if the node never returns. */
   lost: boolean;
   placement: Placement | undefined;
 }
@@ -50,9 +50,9 @@ interface FakeGroup {
   conf: ConfState;
   leader: NodeId;
   term: number;
-  /** Have everything. */
+  /** Replicas that have caught up. */
   readonly caught: Set<NodeId>;
-  /** Nodes that have log and state on disk, whether the group counts on them or not. */
+  /** Nodes that have the group's log and state on disk, whether or not they are in its configuration. */
   readonly stored: Set<NodeId>;
 }
 
@@ -63,8 +63,8 @@ class PlacementWorld {
   readonly #network: SimNetwork;
   readonly #random: SimRandom;
   readonly #lossRandom: SimRandom;
-  /** Lost, and not yet removed. */
-  #mourned: NodeId | undefined;
+  /** The member that is lost but not yet removed. */
+  #lostMember: NodeId | undefined;
   readonly #state: GroupState;
   readonly table = new MemberTable();
   readonly #placement = new PlacementTable();
@@ -131,7 +131,10 @@ class PlacementWorld {
     return this.#nodes.get(id)?.up === true;
   }
 
-  /** A group as one node sees it: whoever has no replica knows what it knew last; whoever leads may change it at once. */
+  /**
+   * One node's view of a group. A node without a replica keeps its last known configuration; the leader's changes apply
+   * at once.
+   */
   #handle(self: NodeId, group: FakeGroup): PlacedGroup & MovableGroup {
     let seen = group.stored.has(self) ? group.conf : NO_CONF;
     let isHere = true;
@@ -144,7 +147,7 @@ class PlacementWorld {
       store: {
         memberTable,
         placement,
-        // Of a cluster that has as many partitions from the start.
+        // As in a cluster that starts with a fixed number of partitions.
         routing: { numbersItself: false, table: { pending: false } },
         appliedIndex: 1,
         get members() {
@@ -180,7 +183,7 @@ class PlacementWorld {
         group.stored.delete(self);
       },
       confirmLeadership: async () => {},
-      // The tables are the same for all.
+      // All nodes share the same tables, so there is nothing to wait for.
       readIndex: async () => 0,
       callLeader: async () => {
         if (!this.#isUp(group.leader)) throw errors.noLeader();
@@ -224,19 +227,19 @@ class PlacementWorld {
   }
 
   async run(): Promise<void> {
-    for (let i = 0; i < LOOKS; i++) {
-      if (i % LOOKS_PER_DISTURBANCE === 0) this.#disturb();
+    for (let i = 0; i < ROUNDS; i++) {
+      if (i % ROUNDS_PER_DISTURBANCE === 0) this.#disturb();
       if (this.#lossRandom.float() < LOSSES) this.#lose();
-      if (this.#lossRandom.float() < NOTICED) this.#bury();
-      await this.#look(0.4, 0.05);
+      if (this.#lossRandom.float() < NOTICED) this.#removeLost();
+      await this.#round(0.4, 0.05);
     }
     this.#reviveAll();
-    this.#bury();
-    for (let i = 0; i < LAST_LOOKS_MAX && this.#unsettled().length > 0; i++) await this.#look(0.8, 0);
+    this.#removeLost();
+    for (let i = 0; i < LAST_ROUNDS_MAX && this.#unsettled().length > 0; i++) await this.#round(0.8, 0);
     this.failures.push(...this.#unsettled());
   }
 
-  /** Something happens to the members: never to so many that a group could lose its majority for good. */
+  /** Applies a random disturbance, but never one that could cost a group its quorum permanently. */
   #disturb(): void {
     const random = this.#random;
     const staying = [...this.table.members.keys()].filter((id) => !this.table.leaving.has(id));
@@ -262,26 +265,26 @@ class PlacementWorld {
     } else this.#reviveAll();
   }
 
-  /** A member dies for good and is removed: one that no group needs for its majority, such as one that is to come. */
+  /** Permanently stops a member that no group needs for its quorum, such as one that is still to become a voter. */
   #lose(): void {
     const isAway = [...this.#nodes.values()].some((n) => !n.up);
-    if (isAway || this.table.leaving.size > 0 || this.#mourned !== undefined) return;
+    if (isAway || this.table.leaving.size > 0 || this.#lostMember !== undefined) return;
     const candidates = [...this.table.members.keys()].filter((id) => this.groups.every((g) => this.#canLose(g, id)));
     if (candidates.length === 0) return;
     const id = candidates[this.#lossRandom.below(candidates.length)] as NodeId;
     this.#setUp(id, false);
     (this.#nodes.get(id) as Node).lost = true;
-    this.#mourned = id;
+    this.#lostMember = id;
     this.#count('loseMember');
   }
 
-  /** Whoever operates the cluster notices some time later. */
-  #bury(): void {
-    if (this.#mourned !== undefined) this.#change(MemberAction.leave, this.#mourned);
-    this.#mourned = undefined;
+  /** Starts the removal of the lost member, as an operator would on noticing the loss. */
+  #removeLost(): void {
+    if (this.#lostMember !== undefined) this.#change(MemberAction.leave, this.#lostMember);
+    this.#lostMember = undefined;
   }
 
-  /** Neither the voters of now nor those that were decided on need this member for their majority. */
+  /** Whether both the current and the planned voters have a quorum without this member. */
   #canLose({ id, conf }: FakeGroup, member: NodeId): boolean {
     const counts = conf.voters.includes(member) || conf.votersOutgoing.includes(member);
     const decided = this.#placement.voters.get(id) ?? [];
@@ -307,8 +310,10 @@ class PlacementWorld {
     for (const id of this.#nodes.keys()) this.#setUp(id, true);
   }
 
-  /** `catches`: how likely a replica catches up; `elects`: how likely a group has another leader for no reason. */
-  async #look(catches: number, elects: number): Promise<void> {
+  /**
+   * Runs one round. `catches` is the probability that a replica catches up, `elects` that of a spontaneous election.
+   */
+  async #round(catches: number, elects: number): Promise<void> {
     for (const group of this.groups) {
       for (const id of membersOf(group.conf))
         if (this.#random.float() < catches && this.#isUp(id)) group.caught.add(id);
@@ -318,7 +323,7 @@ class PlacementWorld {
       if (mayElect && (!candidates.includes(group.leader) || this.#random.float() < elects))
         this.#lead(group, candidates[this.#random.below(candidates.length)] as NodeId);
     }
-    // The end of a removal: the process stops.
+    // A removed member's process stops.
     for (const id of this.table.removed) {
       this.#nodes.get(id)?.placement?.close();
       this.#nodes.delete(id);
@@ -327,7 +332,7 @@ class PlacementWorld {
     await this.#world.advance(INTERVAL_MS);
   }
 
-  /** What is not yet as it should be. */
+  /** Describes everything that has not converged yet. */
   #unsettled(): string[] {
     const members = [...this.table.members.keys()];
     const factor = Math.min(this.#factor, members.length);
@@ -343,7 +348,7 @@ class PlacementWorld {
         (id === 0 || members.every((member) => stored.has(member) === copies.has(member)));
       return right ? [] : [`group ${id}: ${conf.voters} | ${conf.learners}, stored ${[...stored]}, wanted ${voters}`];
     });
-    if (this.table.leaving.size > 0) wrong.push(`${[...this.table.leaving]} still leave`);
+    if (this.table.leaving.size > 0) wrong.push(`${[...this.table.leaving]} are still leaving`);
     if (Math.max(...loads.values()) - Math.min(...loads.values()) > 1) wrong.push(`uneven: ${[...loads.values()]}`);
     return wrong;
   }

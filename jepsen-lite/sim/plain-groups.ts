@@ -1,5 +1,5 @@
-// Replicated groups without consensus: one log for all nodes, which each applies as late as it likes. Who leads changes.
-// For small worlds about what is built on groups: schedules of messages and of applying, thousands in a second.
+// Replicated groups without consensus: all nodes share one log and apply it with arbitrary lag, and the leader changes.
+// Small worlds use them to test the layers above groups, at thousands of message and apply schedules a second.
 
 import { errors } from '../../src/errors.js';
 import { ReplicaReader } from '../../src/multiraft/remote/replica-reader.js';
@@ -16,14 +16,14 @@ import type { SimRandom } from '../../src/runtime/sim/random.js';
 import { sleep } from '../../src/runtime/sleep.js';
 import type { StateStore } from '../../src/storage/state.js';
 
-/** What all groups of a small world share. */
+/** State shared by all groups of a small world. */
 export interface PlainWorld {
   readonly random: SimRandom;
-  /** The newest revision handed out. */
+  /** The newest assigned revision. */
   revision: number;
-  /** How long a message takes from one node to another, in ms. */
+  /** Message latency from one node to another, in ms. */
   distance(from: number, to: number): number;
-  /** How long a node takes to apply what is committed. */
+  /** Delay before a node applies a committed entry, in ms. */
   lag(node: number): number;
 }
 
@@ -46,22 +46,22 @@ export class PlainGroup {
   append(data: Uint8Array): number {
     const { world, term } = this;
     const index = this.entries.length + 1;
-    // Numbered when it is appended: log order is revision order, and both follow real time.
+    // The revision is assigned on append, so log order, revision order and real-time order agree.
     const entry = takesRevision(data) && this.id > 0 ? stamp(data, ++world.revision) : data;
     this.entries.push({ term, index, type: EntryType.normal, data: entry });
     for (const replica of this.replicas) replica.committed();
     return index;
   }
 
-  /** The next leader has applied everything before it serves. */
+  /** Makes `replica` the leader once it has applied the whole log. */
   async elect(replica: PlainReplica): Promise<void> {
     const term = ++this.term;
     this.leader = undefined;
-    for (const one of this.replicas) one.tell({ term, leader: 0n, isLeader: false, ready: false });
+    for (const one of this.replicas) one.setLeadership({ term, leader: 0n, isLeader: false, ready: false });
     await replica.reach(this.entries.length);
     if (this.term !== term) return;
     this.leader = replica;
-    replica.tell({ term, leader: replica.self, isLeader: true, ready: true });
+    replica.setLeadership({ term, leader: replica.self, isLeader: true, ready: true });
   }
 }
 
@@ -114,12 +114,12 @@ export class PlainReplica implements GroupHandle {
     });
   }
 
-  tell(leadership: Leadership): void {
+  setLeadership(leadership: Leadership): void {
     this.leadership = leadership;
     for (const fn of this.#leadershipListeners) fn(leadership);
   }
 
-  /** There is more to apply. */
+  /** Schedules applying newly committed entries. */
   committed(): void {
     if (this.#scheduled || this.#applying) return;
     this.#scheduled = true;
@@ -133,7 +133,7 @@ export class PlainReplica implements GroupHandle {
   async #apply(): Promise<void> {
     const { entries } = this.#group;
     this.#applying = true;
-    // One by one: whoever waits for an entry sees the state right behind it.
+    // Apply one entry at a time, so that a waiter sees the state immediately after its entry.
     const next = entries[this.store.appliedIndex];
     if (next !== undefined) await this.store.apply([next]);
     this.#applying = false;
@@ -149,7 +149,7 @@ export class PlainReplica implements GroupHandle {
     return new Promise((resolve) => this.#waiting.push({ index, resolve }));
   }
 
-  /** Resolves at whoever leads when the message arrives. */
+  /** Simulates a message to the leader. Resolves to the replica that leads when the message arrives. */
   async #leader(): Promise<PlainReplica> {
     const { world } = this.#group;
     for (;;) {
@@ -172,7 +172,10 @@ export class PlainReplica implements GroupHandle {
     return result;
   }
 
-  /** A claim (B4): revisions are handed out when entries are appended, so that nothing is asked for and not answered. */
+  /**
+   * Also closes the current revision (B4). That is safe because revisions are assigned on append, so none is ever
+   * pending.
+   */
   async readIndex(): Promise<number> {
     const beganMs = this.#runtime.clock.monotonicMs();
     const leader = await this.#leader();
@@ -190,9 +193,9 @@ export class PlainReplica implements GroupHandle {
       const handler = leader.#handlers.get(method);
       if (handler === undefined) throw errors.noLeader();
       try {
-        const answer = await handler(body);
+        const response = await handler(body);
         await this.#back(leader);
-        return answer;
+        return response;
       } catch (error) {
         if (!errors.noLeader.is(error) && !errors.leaderChanged.is(error)) throw error;
       }

@@ -1,4 +1,4 @@
-// Everything that a seed decides before a run begins, as data: it can be printed, stored, shrunk and run again.
+// Everything that a seed determines before a run starts, as data: it can be printed, stored, shrunk and run again.
 
 import { SimRandom } from '../../src/runtime/sim/random.js';
 import { FAULT_KINDS, generateFaults, USUAL_KINDS } from '../nemesis/generate.js';
@@ -12,93 +12,36 @@ import {
 } from '../nemesis/types.js';
 import { LATER_WORKLOADS, USUAL_WORKLOADS, workloadNamed } from '../workloads/index.js';
 import { withOperations } from './operations-plan.js';
-import {
-  checkLimits,
-  smallPages,
-  smallTables,
-  type TightLimits,
-  tightLimits,
-  tightParts,
-  tightPlacement,
-} from './tight-limits.js';
+import type { Plan, PlanOptions } from './plan-types.js';
+import { checkLimits, smallPages, smallTables, tightLimits, tightParts, tightPlacement } from './tight-limits.js';
 
-export interface Plan {
-  readonly seed: number;
-  readonly nodes: number;
-  readonly partitions: number;
-  /** It begins with one partition that holds everything; default: no. */
-  readonly grows?: boolean;
-  /** Names of workloads that run at the same time. */
-  readonly workloads: readonly string[];
-  /** How long faults are injected, in simulated ms. */
-  readonly safetyMs: number;
-  readonly faults: readonly Fault[];
-  /** Applied entries between snapshots of the state, and log entries kept behind one. */
-  readonly snapshotCount: number;
-  readonly catchUpEntries: number;
-  /** Calls of one client share messages; default: no. */
-  readonly pipelining?: boolean;
-  /** Clients ask the leaders of partitions straight; default: no. */
-  readonly routing?: boolean;
-  /** Data on disk is encrypted; default: no. */
-  readonly encrypted?: boolean;
-  /** Bounds of the server that are tighter than in real life; default: none. */
-  readonly limits?: TightLimits;
-  /** The members get no settings beyond their addresses, and must tolerate the loss of any minority; default: no. */
-  readonly defaults?: boolean;
-  /** The cluster is bootstrapped with one member and grown to `nodes` before the workloads start; default: no. */
-  readonly grownFromOne?: boolean;
-  /** Mean pause of a client between two operations, in ms; long plans raise it to stay cheap. */
-  readonly pauseMs?: number;
-}
-
-/** `operations`: see operations-plan.ts. */
-export const PROFILES = ['operations'] as const;
-export type Profile = (typeof PROFILES)[number];
-
-export interface PlanOptions {
-  /** Default: the general mix of faults. */
-  readonly profile?: Profile;
-  /** Instead of those that the seed picks. */
-  readonly workloads?: readonly string[];
-  /** Kinds of faults to pick from; default: all. */
-  readonly faults?: readonly FaultKind[];
-  readonly nodes?: number;
-  readonly partitions?: number;
-  readonly grows?: boolean;
-  readonly safetyMs?: number;
-  /** Every one of these kinds, not the few that the seed picks. */
-  readonly allFaults?: boolean;
-  /** The log is cut often; default: the seed decides. */
-  readonly shortLog?: boolean;
-  readonly encrypted?: boolean;
-}
+export { type Plan, type PlanOptions, PROFILES, type Profile } from './plan-types.js';
 
 const WORKLOADS_AT_ONCE = 2;
-/** Limits have random numbers of their own. */
+/** Limits are drawn from a separate random stream. */
 const LIMITS_SEED = 0x6c696d74;
-/** Of the plans that may, those in which members come and go, and how often. */
+/** Share of the eligible plans that have membership changes, and the mean time between changes. */
 const MEMBER_SHARE = 0.25;
 const MEMBER_EVERY_MS = 1_500;
-/** The same of the faults, and of the workloads, that came later. */
+/** Share of plans with `LATER_FAULTS`, the mean time between them, and the seed of their random stream. */
 const LATER_SHARE = 0.15;
 const LATER_EVERY_MS = 2_500;
 const LATER_SEED = 0x6c617465;
-/** The same of crashes between two writes. */
+/** Share, mean interval and seed of crashes between two writes. */
 const WRITES_SHARE = 0.3;
 const WRITES_EVERY_MS = 1_000;
 const WRITES_SEED = 0x77726974;
 const LATER_WORKLOADS_SEED = 0x6c777264;
 const LATER_WORKLOADS_SHARE = 0.2;
-/** The same of routing rules that change, and the workloads whose keys they move. */
+/** Share, mean interval and seed of routing changes, and the workloads whose keys they move. */
 const ROUTING_SHARE = 0.2;
 const ROUTING_EVERY_MS = 1_500;
 const ROUTING_SEED = 0x726f7574;
 const ROUTED_WORKLOADS: readonly string[] = ['cells', 'register'];
-/** Of clusters with several partitions, those that begin with one. */
+/** Share of the multi-partition clusters that start with one partition and grow. */
 const GROWTH_SHARE = 0.2;
 const GROWTH_SEED = 0x67726f77;
-/** One numbers its writes itself. */
+/** Partition counts to draw from. A single partition assigns its own revisions, without the sequencer. */
 const PARTITIONS = [1, 2, 4, 8];
 const PARTS_SEED = 0x72657374;
 const PAGES_SEED = 0x70616765;
@@ -115,7 +58,7 @@ export function makePlan(seed: number, options: PlanOptions = {}): Plan {
 
 function generalPlan(seed: number, options: PlanOptions): Plan {
   const random = new SimRandom(seed);
-  // Drawn always and in this order: an option changes nothing else.
+  // Always draw these values, in this order, so that setting one option changes nothing else in the plan.
   const nodes = random.float() < 0.8 ? 3 : 5;
   const workloads = pickWorkloads(random);
   const safetyMs = Math.round(SAFETY_MS[0] + random.float() * SAFETY_MS[1]);
@@ -201,7 +144,7 @@ function pickWorkloads(random: SimRandom): string[] {
 const laterWorkloads = (random: SimRandom): string[] =>
   LATER_WORKLOADS.filter(() => random.float() < LATER_WORKLOADS_SHARE).map((w) => w.name);
 
-/** A few kinds a run find more than all of them at once, each of which hides the others. */
+/** A few fault kinds per run find more bugs than all kinds at once, which mask each other. */
 function pickKinds(kinds: readonly FaultKind[], random: SimRandom): FaultKind[] {
   const share = 0.15 + random.float() * 0.35;
   const picked = kinds.filter(() => random.float() < share);
@@ -209,15 +152,15 @@ function pickKinds(kinds: readonly FaultKind[], random: SimRandom): FaultKind[] 
   return picked.length > 0 ? picked : [one];
 }
 
-/** A plan from a file. Throws RangeError for what is none, with what is wrong. */
+/** Validates a plan that was read from a file. Throws a RangeError that says what is wrong. */
 export function parsePlan(value: unknown): Plan {
   const plan = (value ?? {}) as Partial<Plan>;
   for (const field of ['seed', 'nodes', 'safetyMs', 'snapshotCount', 'catchUpEntries'] as const) {
-    if (!Number.isFinite(plan[field])) throw new RangeError(`this is no plan: its "${field}" is no number`);
+    if (!Number.isFinite(plan[field])) throw new RangeError(`invalid plan: "${field}" is not a number`);
   }
   const { workloads, faults } = plan;
   if (!Array.isArray(workloads) || !Array.isArray(faults)) {
-    throw new RangeError('this is no plan: it needs lists of "workloads" and "faults"');
+    throw new RangeError('invalid plan: it needs lists of "workloads" and "faults"');
   }
   checkLimits(plan.limits ?? {});
   for (const name of workloads) workloadNamed(name);

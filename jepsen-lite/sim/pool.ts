@@ -1,4 +1,4 @@
-// Many seeds over several processes.
+// Runs many seeds in a pool of worker processes.
 
 import { type ChildProcess, fork } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
@@ -7,8 +7,9 @@ import { whyStuck, workedMs } from './stuck.js';
 import type { SeedSummary } from './summary.js';
 
 /**
- * Whole clusters; replicas of the consensus core alone, also with leases of leaders; one group that goes quiet and wakes; calls between nodes alone;
- * routing rules that change, and placement alone, over groups without consensus.
+ * What can be simulated: whole clusters (`cluster`); the Raft core (`core`), also with leader leases (`leases`); one
+ * group that becomes quiescent and wakes (`quiet`); peer calls (`calls`); and, over groups without consensus, routing
+ * changes (`rules`), placement (`placement`) and authorization (`users`).
  */
 export const WORLDS = ['cluster', 'core', 'quiet', 'calls', 'rules', 'placement', 'users', 'leases'] as const;
 export type WorldKind = (typeof WORLDS)[number];
@@ -20,12 +21,12 @@ interface SeedsOptions {
   readonly jobs: number;
   readonly plan: PlanOptions;
   readonly world: WorldKind;
-  /** No further seed once one has failed. */
+  /** Start no more seeds once one has failed. */
   readonly stopAtFirst: boolean;
   readonly onSeed: (summary: SeedSummary) => void;
 }
 
-/** What a worker is told, and what it answers. */
+/** A request to a worker; `SeedAnswer` is its response. */
 export interface SeedRequest {
   readonly seed: number;
   readonly world: WorldKind;
@@ -33,14 +34,14 @@ export interface SeedRequest {
 }
 export type SeedAnswer = { readonly summary: SeedSummary } | { readonly error: string };
 
-/** A simulated second leaves much garbage that dies young. */
+/** Enlarges the young generation, because simulation produces much short-lived garbage. */
 const YOUNG = '--max-semi-space-size=64';
-/** Between two looks at a seed that takes long. */
-const LOOK_EVERY_MS = 5_000;
+/** Interval between checks for a stuck seed. */
+const CHECK_EVERY_MS = 5_000;
 
 const WORKER = fileURLToPath(new URL('./worker.js', import.meta.url));
 
-/** Runs every seed once. Rejects when a worker could not do its work; no process is left then. */
+/** Runs every seed once. Rejects if a worker fails, and leaves no process running. */
 export async function runSeeds(options: SeedsOptions): Promise<void> {
   let next = options.first;
   const end = options.first + options.seeds;
@@ -60,7 +61,7 @@ export async function runSeeds(options: SeedsOptions): Promise<void> {
   }
 }
 
-/** Lets a worker end by itself: what watches it (coverage, a profiler) writes down what it saw then. */
+/** Lets a worker exit normally, so that coverage tools and profilers can write their output. */
 function dismiss(worker: ChildProcess): Promise<void> {
   return new Promise((resolve) => {
     worker.once('exit', () => resolve());
@@ -68,7 +69,7 @@ function dismiss(worker: ChildProcess): Promise<void> {
   });
 }
 
-/** Runs seeds in one process after another: a new one only where the last one got stuck. */
+/** Runs seeds one after another in one worker process, which is replaced only if it gets stuck. */
 async function serve(
   workers: Set<ChildProcess>,
   take: () => number | undefined,
@@ -81,25 +82,25 @@ async function serve(
       worker = fork(WORKER, [], { execArgv: [...process.execArgv, YOUNG] });
       workers.add(worker);
     }
-    const answer = await ask(worker, { seed, world, plan });
-    if ('stuck' in answer) {
+    const response = await runInWorker(worker, { seed, world, plan });
+    if ('stuck' in response) {
       worker.kill('SIGKILL');
       workers.delete(worker);
       worker = undefined;
-      onSeed(stuck(seed, answer));
-    } else if ('error' in answer) throw new Error(`seed ${seed}: ${answer.error}`);
-    else onSeed(answer.summary);
+      onSeed(stuck(seed, response));
+    } else if ('error' in response) throw new Error(`seed ${seed}: ${response.error}`);
+    else onSeed(response.summary);
   }
 }
 
-/** Why a seed is stuck, and for how long it has been. */
+/** Why a seed counts as stuck, and how long it has run. */
 interface Stuck {
   readonly stuck: string;
   readonly elapsedMs: number;
 }
 
-/** Rejects when the worker ends. */
-function ask(worker: ChildProcess, request: SeedRequest): Promise<SeedAnswer | Stuck> {
+/** Runs one seed in `worker`. Rejects if the worker exits. */
+function runInWorker(worker: ChildProcess, request: SeedRequest): Promise<SeedAnswer | Stuck> {
   return new Promise((resolve, reject) => {
     const settle = (how: () => void): void => {
       clearInterval(timer);
@@ -109,17 +110,17 @@ function ask(worker: ChildProcess, request: SeedRequest): Promise<SeedAnswer | S
     const beginMs = performance.now();
     const pid = worker.pid as number;
     const workedBefore = workedMs(pid) ?? 0;
-    const look = (): void => {
+    const checkStuck = (): void => {
       const elapsedMs = performance.now() - beginMs;
       const worked = workedMs(pid);
       const why = whyStuck(worked === undefined ? undefined : worked - workedBefore, elapsedMs);
       if (why !== undefined) settle(() => resolve({ stuck: why, elapsedMs }));
     };
-    const timer = setInterval(look, LOOK_EVERY_MS);
-    worker.on('message', (answer: SeedAnswer) => settle(() => resolve(answer)));
+    const timer = setInterval(checkStuck, CHECK_EVERY_MS);
+    worker.on('message', (response: SeedAnswer) => settle(() => resolve(response)));
     worker.on('error', (error) => settle(() => reject(error)));
     worker.on('exit', (code, signal) =>
-      settle(() => reject(new Error(`seed ${request.seed}: the worker ended (${signal ?? code})`))),
+      settle(() => reject(new Error(`seed ${request.seed}: the worker exited (${signal ?? code})`))),
     );
     worker.send(request);
   });

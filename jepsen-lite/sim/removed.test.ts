@@ -1,4 +1,4 @@
-// A member that was removed learns of it, however it was cut off meanwhile.
+// A removed member learns of its removal, even if it was cut off at the time.
 
 import { expect, it } from 'vitest';
 import { Frame, SnapshotChunk } from '../../proto/gen/peer.js';
@@ -7,14 +7,17 @@ import { peerUrlOf, SimCluster } from './cluster.js';
 
 const CALL_MS = 20_000;
 
-/** Whether the last part of a state is in the frame. */
+/** Whether the frame contains the last chunk of a snapshot. */
 const endsSnapshot = (frame: Uint8Array): boolean =>
   Frame.decode(frame).calls.some(
     ({ method, body }) => method === PeerMethod.snapshotChunk && SnapshotChunk.decode(body).last,
   );
 
-/** A cluster with a new member whose ID is the highest: it dials nobody, and nobody dials one that was removed. */
-async function clusterWithComer(): Promise<{ cluster: SimCluster; id: bigint }> {
+/**
+ * Starts a cluster whose new member has the highest ID: that member dials no peer, and no peer dials it once it is
+ * removed.
+ */
+async function clusterWithNewMember(): Promise<{ cluster: SimCluster; id: bigint }> {
   for (let seed = 1; ; seed++) {
     const cluster = new SimCluster(seed, 3, { strictReconfigCheck: false });
     await cluster.startAll();
@@ -27,8 +30,8 @@ async function clusterWithComer(): Promise<{ cluster: SimCluster; id: bigint }> 
   }
 }
 
-it('also when its leader went away while it took in the state that it was sent', async () => {
-  const { cluster, id } = await clusterWithComer();
+it('a member learns of its removal even if it lost its leader while installing a snapshot', async () => {
+  const { cluster, id } = await clusterWithNewMember();
   const { world, network, names } = cluster;
   const others = names.filter((name) => name !== 'n4');
   let hasState = false;
@@ -44,7 +47,7 @@ it('also when its leader went away while it took in the state that it was sent',
   }
   cluster.forget('n4');
   await world.wait(cluster.client('c', { callTimeoutMs: CALL_MS }).cluster.remove(id), CALL_MS);
-  // The state is in its place, and names a leader that the member is not connected to.
+  // The installed snapshot names a leader that the member is not connected to.
   await world.until('the state is installed', 10_000, () => {
     return (cluster.node('n4')?.services.router.system.store.confState.voters.length ?? 0) > 0;
   });

@@ -14,16 +14,16 @@ async function started(partitions: number): Promise<SimCluster> {
   return cluster;
 }
 
-/** Answers that the groups of a node keep. */
-function keptBy(cluster: SimCluster, name: string): number {
+/** Number of idempotency records in a node's groups. */
+function idempotencyRecordsAt(cluster: SimCluster, name: string): number {
   const router = cluster.node(name)?.services.router;
   if (router === undefined) throw new Error(`${name} does not run`);
   const groups = new Set([router.system, ...router.groups]);
   return [...groups].reduce((sum, { store }) => sum + store.answers.callers, 0);
 }
 
-describe.each([1, 4])('a write that is repeated, with %i partitions', (partitions) => {
-  it('changes nothing where the first attempt changed nothing', async () => {
+describe.each([1, 4])('a retried write, with %i partitions', (partitions) => {
+  it('has no effect if the first attempt had none', async () => {
     const cluster = await started(partitions);
     const { world } = cluster;
     const { kv } = cluster.client('c');
@@ -37,7 +37,7 @@ describe.each([1, 4])('a write that is repeated, with %i partitions', (partition
     };
     const first = [await cleanUp(), await create()] as const;
     await world.wait(kv.put('k1', 'mine'), CALL_MS);
-    // Whoever leads now knows as much.
+    // The idempotency record survives restarts and leader changes.
     for (const name of cluster.names) {
       cluster.crash(name);
       void cluster.start(name);
@@ -52,7 +52,7 @@ describe.each([1, 4])('a write that is repeated, with %i partitions', (partition
     expect(kvs.map(({ value }) => Buffer.from(value).toString())).toEqual(['mine']);
   });
 
-  it('joins the first attempt while that is under way at another member', async () => {
+  it('joins the first attempt while that is in flight on another member', async () => {
     const cluster = await started(partitions);
     const { world } = cluster;
     const add = (name: string) => {
@@ -69,7 +69,7 @@ describe.each([1, 4])('a write that is repeated, with %i partitions', (partition
     expect(kvs.map(({ version }) => version)).toEqual(KEYS.map(() => 1));
   });
 
-  it('is forgotten everywhere when its time is over', async () => {
+  it('has its idempotency record deleted on every member after the retention time', async () => {
     const cluster = await started(partitions);
     const { world } = cluster;
     const { kv } = cluster.client('c');
@@ -84,13 +84,13 @@ describe.each([1, 4])('a write that is repeated, with %i partitions', (partition
     await world.wait(kv.put('k1', 'x', { idempotencyKey: 'one' }), CALL_MS);
     cluster.closeClients();
     await world.advance(limits.answersKeptMs / 2);
-    expect(cluster.names.map((name) => keptBy(cluster, name))).toEqual([2, 2, 2]);
+    expect(cluster.names.map((name) => idempotencyRecordsAt(cluster, name))).toEqual([2, 2, 2]);
     await world.advance(limits.answersKeptMs);
-    // Whoever leads next knows how old they are.
+    // The next leader also knows the age of the records.
     const { leader } = cluster;
     cluster.crash(leader as string);
     await world.advance(limits.answersKeptMs);
     const others = cluster.names.filter((name) => name !== leader);
-    expect(others.map((name) => keptBy(cluster, name))).toEqual([0, 0]);
+    expect(others.map((name) => idempotencyRecordsAt(cluster, name))).toEqual([0, 0]);
   });
 });

@@ -1,4 +1,4 @@
-// Snapshots of simulated clusters, and new clusters that begin with them: of other sizes, with other partitions.
+// Restores snapshots of simulated clusters into new clusters with other sizes and partition counts.
 
 import { describe, expect, it } from 'vitest';
 import { SnapshotBlock, type SnapshotHead } from '../../proto/gen/snapshot.js';
@@ -10,7 +10,10 @@ import { peerUrlOf, SimCluster } from './cluster.js';
 
 const CALL_MS = 20_000;
 const KEYS = Array.from({ length: 12 }, (_, i) => `k${i}`);
-/** Seconds. One with keys everywhere, one with a key, one with none, one that was revoked. */
+/**
+ * TTLs in seconds, by lease ID: a lease with keys in all partitions, one with one key, one with none, and one that gets
+ * revoked.
+ */
 const LEASES: ReadonlyMap<bigint, number> = new Map([
   [11n, 20],
   [-12n, 600],
@@ -23,7 +26,7 @@ class Scene {
   readonly client: Client;
   readonly #grows: boolean;
 
-  /** `partitions`: 0 where it begins with one, and grows. */
+  /** `partitions` is 0 for a cluster that starts with one partition and grows. */
   constructor(seed: number, nodes: number, partitions: number) {
     this.#grows = partitions === 0;
     this.cluster = new SimCluster(seed, nodes, { partitions, grows: this.#grows, replicationFactor: 3 });
@@ -39,7 +42,7 @@ class Scene {
     return this;
   }
 
-  /** Changes of all kinds, some of them compacted. */
+  /** Makes changes of all kinds, and compacts some of them. */
   async fill(): Promise<void> {
     const { kv, lease } = this.client;
     for (const [id, ttl] of LEASES) await this.wait(lease.grant(ttl, { id }));
@@ -68,7 +71,7 @@ class Scene {
     return Buffer.concat(pieces);
   }
 
-  /** Makes this cluster, which has not started, from a file. */
+  /** Restores this cluster, which must not have started, from a snapshot file. */
   async restore(file: Uint8Array, options: Partial<RestoreOptions> = {}): Promise<Restored[]> {
     const { cluster } = this;
     const initialCluster = cluster.names.map((name) => ({ name, peerUrls: [peerUrlOf(name)] }));
@@ -89,7 +92,7 @@ class Scene {
     return (await this.wait(this.client.kv.prefix('', { revision }))).kvs;
   }
 
-  /** What a watch of everything is told, from one revision to another; those of one revision by their keys. */
+  /** The events of all keys between two revisions, sorted by key within each revision. */
   async watched(from: number, to: number): Promise<Event[]> {
     const seen: Event[] = [];
     const reading = async (): Promise<void> => {
@@ -123,7 +126,7 @@ const shown = (_: string, value: unknown): unknown => (typeof value === 'bigint'
 const revisionIn = (blocks: readonly SnapshotBlock[]): number =>
   (blocks[0]?.head as SnapshotHead | undefined)?.revision ?? 0;
 
-describe('a cluster that begins with a snapshot', () => {
+describe('a cluster restored from a snapshot', () => {
   it.each([
     [3, 4, 3, 4],
     [3, 4, 1, 1],
@@ -132,7 +135,7 @@ describe('a cluster that begins with a snapshot', () => {
     [3, 4, 3, 0],
     [1, 0, 3, 0],
   ])(
-    'of %i nodes, %i partitions, is with %i nodes, %i partitions what that was',
+    'of %i nodes and %i partitions has the same contents with %i nodes and %i partitions',
     { timeout: 60_000 },
     async (nodes, partitions, newNodes, newPartitions) => {
       const old = await new Scene(7, nodes, partitions).start();
@@ -157,7 +160,7 @@ describe('a cluster that begins with a snapshot', () => {
         await old.watched(compactRevision + 1, revision),
       );
 
-      // Leases: the same, with all their time.
+      // The same leases exist, with their full TTL.
       const { lease, kv } = scene.client;
       expect((await scene.wait(lease.list())).sort()).toEqual([-12n, 11n, 13n]);
       const times = await scene.wait(lease.timeToLive(11n, { keys: true }));
@@ -166,11 +169,11 @@ describe('a cluster that begins with a snapshot', () => {
         KEYS.filter((key) => key !== 'k3' && key !== 'k7').sort(),
       ]);
       expect((await scene.wait(kv.put('new', ''))).revision).toBeGreaterThan(revision);
-      // Leaders find their places first, and each new one counts a full TTL.
+      // Wait for leadership to settle, because each new leader resets the TTL.
       await scene.cluster.world.advance(15_000);
       const { ttlSeconds } = await scene.wait(lease.timeToLive(11n));
       expect(ttlSeconds).toBeGreaterThan(0);
-      // It ends with its keys, wherever they are; the others go on.
+      // The lease expires with its keys in all partitions; the other leases stay alive.
       await scene.cluster.world.advance(1_000 * (ttlSeconds + 2));
       const left = (await scene.wait(kv.prefix(''))).kvs.map(({ key }) => String(key));
       expect(left).toEqual(['end', 'k7', 'new', 'single']);
@@ -180,25 +183,28 @@ describe('a cluster that begins with a snapshot', () => {
     },
   );
 
-  it.each([1, 3])('ends leases that were ending, and those that ended meanwhile, %i partitions', async (partitions) => {
-    const old = await new Scene(9, 1, 3).start();
-    await old.fill();
-    const blocks = await blocksOf(await old.save());
-    const changed = blocks.map((block) => ({
-      ...block,
-      leases: block.leases.filter(({ ID }) => ID !== -12n).map((lease) => ({ ...lease, ending: lease.ID === 11n })),
-    }));
-    const pieces: Uint8Array[] = [];
-    for await (const piece of encodeSnapshot(each(...changed))) pieces.push(piece);
-    const scene = new Scene(10, 3, partitions);
-    await scene.restore(Buffer.concat(pieces));
-    await scene.start();
-    await scene.cluster.world.advance(2_000);
-    expect((await scene.wait(scene.client.kv.prefix(''))).kvs.map(({ key }) => String(key))).toEqual(['k7']);
-    expect(await scene.wait(scene.client.lease.list())).toEqual([13n]);
-  });
+  it.each([1, 3])(
+    'revokes leases whose revocation was in progress or completed during the snapshot, %i partitions',
+    async (partitions) => {
+      const old = await new Scene(9, 1, 3).start();
+      await old.fill();
+      const blocks = await blocksOf(await old.save());
+      const changed = blocks.map((block) => ({
+        ...block,
+        leases: block.leases.filter(({ ID }) => ID !== -12n).map((lease) => ({ ...lease, ending: lease.ID === 11n })),
+      }));
+      const pieces: Uint8Array[] = [];
+      for await (const piece of encodeSnapshot(each(...changed))) pieces.push(piece);
+      const scene = new Scene(10, 3, partitions);
+      await scene.restore(Buffer.concat(pieces));
+      await scene.start();
+      await scene.cluster.world.advance(2_000);
+      expect((await scene.wait(scene.client.kv.prefix(''))).kvs.map(({ key }) => String(key))).toEqual(['k7']);
+      expect(await scene.wait(scene.client.lease.list())).toEqual([13n]);
+    },
+  );
 
-  it('goes on at later revisions, with its history compacted, if that is asked for', async () => {
+  it('continues at a higher revision with its history compacted, on request', async () => {
     const old = await new Scene(11, 1, 2).start();
     await old.fill();
     const file = await old.save();
@@ -213,7 +219,7 @@ describe('a cluster that begins with a snapshot', () => {
     expect((await scene.wait(kv.put('a', ''))).revision).toBeGreaterThan(revision + 1_000_000);
   });
 
-  it('may have routing rules that the old one had not', async () => {
+  it('may have routing rules that the old cluster did not have', async () => {
     const old = await new Scene(19, 1, 2).start();
     const keys = Array.from({ length: 16 }, (_, i) => `cells/${i}/x`);
     for (const key of keys) await old.wait(old.client.kv.put(key, key));
@@ -230,7 +236,7 @@ describe('a cluster that begins with a snapshot', () => {
     expect((await scene.wait(kv.get('cells/3/x')))?.value.toString()).toBe('new');
   });
 
-  it('keeps apart members that were made from other files, or in another way', async () => {
+  it('keeps apart members that were restored from different files or with different options', async () => {
     const old = await new Scene(13, 1, 2).start();
     const first = await old.save();
     await old.wait(old.client.kv.put('a', ''));
@@ -249,7 +255,9 @@ describe('a cluster that begins with a snapshot', () => {
     expect(await idOf(first)).toBe(ids[0]);
   });
 
-  it('may come from any member, also with partitions that it holds no copy of', { timeout: 60_000 }, async () => {
+  it('can use the snapshot of any member, even one without a replica of some partitions', {
+    timeout: 60_000,
+  }, async () => {
     const old = await new Scene(17, 5, 8).start();
     await old.fill();
     const { cluster } = old;
@@ -277,7 +285,7 @@ describe('a cluster that begins with a snapshot', () => {
     expect((await scene.wait(scene.client.kv.prefix(''))).kvs).toEqual((await old.wait(old.client.kv.prefix(''))).kvs);
   });
 
-  it('has its users and roles, and no tokens', { timeout: 60_000 }, async () => {
+  it('keeps users and roles, but not tokens', { timeout: 60_000 }, async () => {
     const old = await new Scene(19, 1, 1).start();
     const credentials = { username: 'root', password: 'r00t' };
     const { users, roles } = old.client;
@@ -299,7 +307,7 @@ describe('a cluster that begins with a snapshot', () => {
     expect(scene.cluster.failures).toEqual([]);
   });
 
-  it('is not made of a damaged file, or over another one, and leaves nothing behind', async () => {
+  it('is not created from a damaged file or over existing data, and leaves nothing behind', async () => {
     const old = await new Scene(15, 1, 2).start();
     await old.fill();
     const file = await old.save();

@@ -13,7 +13,7 @@ const CALL_MS = 20_000;
 const mac = (text: string): Buffer => createHmac('sha256', 'key').update(text).digest();
 const JWT: JwtSigner = { algorithm: 'HS256', sign: mac, verify: (text, signature) => mac(text).equals(signature) };
 
-/** As an earlier release or another issuer would make it. */
+/** Removes the token's epoch claim, as if an earlier release or another issuer had created it. */
 function withoutEpoch(token: string): string {
   const [header, body = ''] = token.split('.');
   const claims = { ...JSON.parse(Buffer.from(body, 'base64url').toString()), epoch: undefined };
@@ -41,7 +41,7 @@ async function laterToken(cluster: SimCluster): Promise<string> {
 it.each([
   ['simple', undefined],
   ['JWT', JWT],
-])('a %s token does not outlive a restore', async (_, jwt) => {
+])('a %s token is invalid after a restore', async (_, jwt) => {
   const create = (seed: number): SimCluster =>
     new SimCluster(seed, 1, { partitions: 1, authToken: { ttlSeconds: 3_600, jwt } });
   const old = create(1);

@@ -7,14 +7,14 @@ export class RotatingKeys {
   readonly #initial: EncryptionConfig;
   /** Newest first. Older keys stay listed, because the node may crash before it has switched. */
   readonly #added: Uint8Array[] = [];
-  /** Of the node's latest start. */
+  /** The key-change listener of the node's current process. */
   #notify: ((renews: boolean) => void) | undefined;
 
   constructor(initial: EncryptionConfig) {
     this.#initial = initial;
   }
 
-  /** For one start of the node. */
+  /** Returns the encryption settings for one start of the node. */
   config(): EncryptionConfig {
     const initial = this.#initial;
     this.#notify = undefined;

@@ -1,20 +1,20 @@
-// Calls between simulated clients and nodes: the frames that stand for HTTP/2's.
+// The frames that replace HTTP/2 between simulated clients and nodes.
 
 export const Kind = {
-  /** To the node: path, time left, request. */
+  /** Client to node: starts a unary call, with its path, remaining time and request. */
   unary: 0,
-  /** To the node: path, whether it needs a leader. */
+  /** Client to node: opens a stream, with its path and whether it requires a leader. */
   stream: 1,
-  /** Either way: a message of a stream. */
+  /** Either direction: a stream message. */
   message: 2,
-  /** To the node: no more requests. */
+  /** Client to node: no more requests follow. */
   halfClose: 3,
   cancel: 4,
   pause: 5,
   resume: 6,
-  /** To the client: the answer of a unary call, or the good end of a stream. */
+  /** Node to client: the response of a unary call, or the successful end of a stream. */
   end: 7,
-  /** To the client: code and text. */
+  /** Node to client: an error code and message. */
   error: 8,
 } as const;
 export type Kind = (typeof Kind)[keyof typeof Kind];
@@ -24,12 +24,14 @@ export interface RpcFrame {
   readonly call: number;
   /** Path with metadata, or the text of an error. */
   readonly text: string;
-  /** Time left in ms (NaN: no deadline), a code, or 1 for "needs a leader". */
+  /**
+   * Depending on `kind`: the remaining time in ms (NaN for no deadline), an error code, or 1 for "requires a leader".
+   */
   readonly number: number;
   readonly body: Uint8Array;
 }
 
-/** Metadata goes with the path, as the query of a URL does. */
+/** Appends the metadata to the path as a URL query string. */
 export function withMetadata(path: string, metadata: Readonly<Record<string, string>>): string {
   const query = new URLSearchParams(metadata).toString();
   return query === '' ? path : `${path}?${query}`;

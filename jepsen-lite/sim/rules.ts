@@ -1,5 +1,5 @@
-// Changes of the routing rules alone: nodes that hear of them late, over groups without consensus. Clients put, delete and
-// read keys that move all the time, look at the past, and watch.
+// Simulates only routing rule changes, over groups without consensus and with nodes that learn of changes late. Clients
+// put, delete, read and watch keys that move constantly, and read them at past revisions.
 
 import { RoutingEdit } from '../../proto/gen/routing.js';
 import { DeleteRangeRequest, PutRequest, RangeRequest, RangeResponse, WatchRequest } from '../../proto/gen/rpc.js';
@@ -27,7 +27,7 @@ import { PlainGroup, PlainReplica, type PlainWorld } from './plain-groups.js';
 import { type SeedSummary, summaryOf } from './summary.js';
 
 const LENGTH_MS = 1_500;
-/** Everything ends, and every watcher has caught up. */
+/** Time for all operations to finish and every watcher to catch up. */
 const SETTLE_MS = 8_000;
 const NODES = 3;
 const PARTITIONS = 3;
@@ -43,8 +43,8 @@ interface Node {
   readonly watch: WatchHub;
 }
 
-/** What a read of a key at a revision gave. */
-interface Memory {
+/** The result of reading a key at a revision. */
+interface PastRead {
   readonly key: string;
   readonly revision: number;
   readonly value: string;
@@ -58,9 +58,9 @@ class RulesWorld implements PlainWorld {
   readonly #groups: readonly PlainGroup[];
   readonly #machines: readonly SimNode[];
   #nodes: readonly Node[] = [];
-  /** Of each node: how far from the others. */
-  readonly #far = Array.from({ length: NODES }, () => 1);
-  readonly #memories: Memory[] = [];
+  /** Latency factor of each node. */
+  readonly #latency = Array.from({ length: NODES }, () => 1);
+  readonly #pastReads: PastRead[] = [];
   #process = WORKERS;
   #healed = false;
   changes = 0;
@@ -72,17 +72,17 @@ class RulesWorld implements PlainWorld {
     this.random = this.world.randomOf('rules');
     this.recorder = new Recorder(() => Math.round(this.world.nowMs * 1e6));
     const network = new SimNetwork(this.world);
-    this.#machines = this.#far.map((_, i) => new SimNode(`n${i}`, this.world, network));
+    this.#machines = this.#latency.map((_, i) => new SimNode(`n${i}`, this.world, network));
     this.#groups = Array.from({ length: PARTITIONS + 1 }, (_, id) => new PlainGroup(id, this));
   }
 
   distance(from: number, to: number): number {
-    const factor = Math.max(this.#far[from] as number, this.#far[to] as number);
+    const factor = Math.max(this.#latency[from] as number, this.#latency[to] as number);
     return from === to ? 0 : factor * (0.2 + this.random.float());
   }
 
   lag(node: number): number {
-    return (this.#far[node] as number) * (0.2 + this.random.float());
+    return (this.#latency[node] as number) * (0.2 + this.random.float());
   }
 
   fail(problem: string): void {
@@ -93,16 +93,16 @@ class RulesWorld implements PlainWorld {
     await this.world.wait(this.#start(), 1_000);
     const ending = [this.#toggle(), ...Array.from({ length: WORKERS }, (_, i) => this.#work(i))];
     const watchers = this.#nodes.flatMap((node) => ['', ...KEYS].map((key) => new Watching(node.watch, key)));
-    this.#trouble();
+    this.#injectFault();
     await this.world.advance(LENGTH_MS);
     this.#healed = true;
-    this.#far.fill(1);
+    this.#latency.fill(1);
     let ended = false;
     Promise.all(ending).then(() => {
       ended = true;
     });
     await this.world.advance(SETTLE_MS);
-    if (!ended) this.fail('operations do not end');
+    if (!ended) this.fail('operations do not complete');
     const truth = await this.world.wait(this.#truth(), 1_000);
     for (const watcher of watchers) {
       const wrong = watcher.compare(truth);
@@ -147,7 +147,7 @@ class RulesWorld implements PlainWorld {
       router,
       rerouting: new Rerouting(router, runtime),
       revisions,
-      // What touches several partitions only because a change is pending waits until that is decided.
+      // A request that spans partitions only because a routing change is pending waits until the change is decided.
       transactions: { execute: () => Promise.reject(errors.misrouted()) },
       lessor: lessor as NodeServices['lessor'],
       auth: { enabled: false, serve: () => {} } as Partial<NodeServices['auth']> as NodeServices['auth'],
@@ -164,20 +164,20 @@ class RulesWorld implements PlainWorld {
     return sleep(this.world, ms);
   }
 
-  /** Nodes come to lie far away, and others lead. */
-  #trouble(): void {
+  /** Keeps changing node latencies and group leaders at random. */
+  #injectFault(): void {
     if (this.#healed) return;
     if (this.random.float() < 0.7)
-      this.#far[this.random.below(NODES)] = this.random.float() < 0.4 ? 1 : 60 ** this.random.float();
+      this.#latency[this.random.below(NODES)] = this.random.float() < 0.4 ? 1 : 60 ** this.random.float();
     else {
       this.elections++;
       const group = this.#any(this.#groups);
       void group.elect(this.#any(group.replicas));
     }
-    this.world.after(this.random.float() * 80, () => this.#trouble());
+    this.world.after(this.random.float() * 80, () => this.#injectFault());
   }
 
-  /** The rules of the keys come and go, whenever none of them is in the way. */
+  /** Keeps adding and removing the keys' routing rules. A change succeeds only while no conflicting key exists. */
   async #toggle(): Promise<void> {
     while (!this.#healed) {
       const system = this.#any(this.#groups[0]?.replicas ?? []);
@@ -197,7 +197,7 @@ class RulesWorld implements PlainWorld {
       const node = this.#any(this.#nodes);
       const key = this.#any(KEYS);
       const dice = this.random.float();
-      if (dice < 0.08) await this.#remember(node);
+      if (dice < 0.08) await this.#recheckPastRead(node);
       else if (dice < 0.16) await this.#readHere(node, key);
       else if (dice < 0.35) await this.#read(node, process, key);
       else {
@@ -231,7 +231,7 @@ class RulesWorld implements PlainWorld {
     }
   }
 
-  /** Of whatever age: it is what the key was at the revision in the header. */
+  /** A serializable read may be stale, but must return the key's value at the revision in its header. */
   async #readHere(node: Node, key: string): Promise<void> {
     const request = RangeRequest.encode({ key: bytes(key), serializable: true });
     this.#note(key, RangeResponse.decode(await this.#call(node, 'Range', request)));
@@ -239,13 +239,13 @@ class RulesWorld implements PlainWorld {
 
   #note(key: string, { header, kvs }: RangeResponse): void {
     const value = kvs[0] === undefined ? 'null' : text(kvs[0].value);
-    this.#memories.push({ key, revision: header?.revision ?? 0, value });
+    this.#pastReads.push({ key, revision: header?.revision ?? 0, value });
   }
 
-  /** The past does not change. */
-  async #remember(node: Node): Promise<void> {
-    if (this.#memories.length === 0) return;
-    const { key, revision, value } = this.#any(this.#memories);
+  /** Repeats an earlier read at its revision, and checks that the result is unchanged. */
+  async #recheckPastRead(node: Node): Promise<void> {
+    if (this.#pastReads.length === 0) return;
+    const { key, revision, value } = this.#any(this.#pastReads);
     const now = await this.#range(node, key, revision).catch(() => undefined);
     if (now === undefined) return;
     const found = now.kvs[0] === undefined ? 'null' : text(now.kvs[0].value);
@@ -256,7 +256,7 @@ class RulesWorld implements PlainWorld {
     return RangeResponse.decode(await this.#call(node, 'Range', RangeRequest.encode({ key: bytes(key), revision })));
   }
 
-  /** As a client's call: what comes back is encoded. */
+  /** Calls a method as a client would, and returns the encoded response. */
   async #call(node: Node, name: string, raw: Uint8Array): Promise<Uint8Array> {
     const method = node.methods.find(({ path }) => path.endsWith(`/${name}`));
     if (method?.kind !== 'unary') throw new Error(`there is no method ${name}`);
@@ -271,7 +271,7 @@ class RulesWorld implements PlainWorld {
     return (await method.handler(method.request.decode(raw), context)) as Uint8Array;
   }
 
-  /** Every change of a key, as the logs have them. */
+  /** All key changes according to the partitions' histories, in revision order. */
   async #truth(): Promise<string[]> {
     const { groups } = this.#nodes[0] as Node;
     const parts = await Promise.all(groups.map(({ store }) => store.history(1, this.revision, 1e9, false)));
@@ -282,7 +282,7 @@ class RulesWorld implements PlainWorld {
   }
 }
 
-/** Follows one key, or (empty) all of them, on one stream from the beginning to the end. */
+/** Watches one key, or all keys if `key` is empty, on one stream for the whole run. */
 class Watching {
   readonly #key: string;
   readonly #seen: string[] = [];
@@ -302,12 +302,12 @@ class Watching {
     stream.request(WatchRequest.decode(WatchRequest.encode({ createRequest })));
   }
 
-  /** What is wrong with what it was given. */
+  /** Compares the received events with `all`. Returns the first discrepancy, if any. */
   compare(all: readonly string[]): string | undefined {
     const truth = all.filter((event) => event.includes(` ${this.#key}`));
     const at = truth.findIndex((event, i) => event !== this.#seen[i]);
-    if (at >= 0) return `a watch was given ${this.#seen[at] ?? 'nothing'} where ${truth[at]} had happened`;
-    return this.#seen.length > truth.length ? 'a watch was given more than has happened' : undefined;
+    if (at >= 0) return `a watch received ${this.#seen[at] ?? 'nothing'} instead of ${truth[at]}`;
+    return this.#seen.length > truth.length ? 'a watch received more events than occurred' : undefined;
   }
 }
 

@@ -7,20 +7,20 @@ import { makePlan, type Plan } from './plan.js';
 import { runPlan } from './run.js';
 import { summarize } from './summary.js';
 
-/** The others are tested in operations.test.ts. */
+/** `OPERATION_FAULTS` are tested in operations.test.ts. */
 const GENERAL_KINDS = FAULT_KINDS.filter((kind) => !OPERATION_FAULTS.includes(kind));
 
 const problems = async (plan: Plan) => summarize(await runPlan(plan)).anomalies;
 
 describe('plans', () => {
-  it('are the same for the same seed, and others for others', () => {
+  it('are equal for the same seed and differ between seeds', () => {
     expect(makePlan(5)).toEqual(makePlan(5));
     expect(makePlan(5)).not.toEqual(makePlan(6));
   });
 
-  it('draw all workloads, all kinds of faults, all sizes and both lengths of log', () => {
+  it('cover all workloads, fault kinds and cluster sizes, and both log lengths', () => {
     const plans = Array.from({ length: 300 }, (_, seed) => makePlan(seed));
-    // And the one for routing rules that change.
+    // The extra workload is the one for routing changes.
     expect(new Set(plans.flatMap((p) => p.workloads)).size).toBe(WORKLOADS.length + 1);
     expect(new Set(plans.flatMap((p) => p.faults.map((f) => f.kind))).size).toBe(GENERAL_KINDS.length);
     expect(new Set(plans.map((p) => p.nodes))).toEqual(new Set([3, 5]));
@@ -35,7 +35,7 @@ describe('plans', () => {
 });
 
 describe('a simulated run', () => {
-  it('has no two holders when the member stops that serves a session whose client is cut off', async () => {
+  it("never has two lock holders when a session's client is cut off and its member stops", async () => {
     const plan: Plan = {
       seed: 349_440,
       nodes: 3,
@@ -56,7 +56,7 @@ describe('a simulated run', () => {
     expect(await problems(plan)).toEqual([]);
   }, 60_000);
 
-  it('shows a serializable read no empty store when the first split begins', async () => {
+  it('does not show an empty store to a serializable read when the first split begins', async () => {
     const plan: Plan = {
       seed: 352_408,
       nodes: 3,
@@ -93,7 +93,7 @@ describe('a simulated run', () => {
     expect(await problems(plan)).toEqual([]);
   }, 60_000);
 
-  it('hands no revision out twice when the first partition loses its leader and that copy while the sequencer takes over', async () => {
+  it('assigns no revision twice when the first partition loses its leader and that replica during the handover to the sequencer', async () => {
     const plan: Plan = {
       seed: 356_040,
       nodes: 3,
@@ -135,7 +135,7 @@ describe('a simulated run', () => {
     expect(await problems(plan)).toEqual([]);
   }, 60_000);
 
-  it('gives no empty snapshot at a member that has only just heard that the sequencer has taken over', async () => {
+  it('does not return an empty snapshot from a member that has just learned of the handover to the sequencer', async () => {
     const plan: Plan = {
       seed: 354_281,
       nodes: 3,
@@ -172,7 +172,7 @@ describe('a simulated run', () => {
     expect(await problems(plan)).toEqual([]);
   }, 60_000);
 
-  it('finds no fault with a spare partition that sleeps on through a long move', async () => {
+  it('reports no anomaly for a spare partition that stays quiescent during a long key move', async () => {
     const plan: Plan = {
       seed: 356_788,
       nodes: 3,
@@ -235,29 +235,33 @@ describe('a simulated run', () => {
       expect(lines).toBeGreaterThan(1_000);
       return hash.digest('hex');
     };
-    // Short ones, in which members crash and are replaced.
+    // Short runs in which members crash and are replaced.
     const [one, four] = [await traceOf(1, 1), await traceOf(8, 4)];
     expect([await traceOf(1, 1), await traceOf(8, 4)]).toEqual([one, four]);
     expect(one).not.toBe(four);
   });
 
-  it.each(WORKLOADS.map((w) => w.name))('does what the workload %s is for', { timeout: 60_000 }, async (name) => {
-    const result = await runPlan(makePlan(2, { workloads: [name], faults: ['crash', 'isolate'], nodes: 3 }));
-    expect(summarize(result).anomalies).toEqual([]);
-    const [workload] = result.workloads;
-    const functions = new Map<string, number>();
-    for (const { type, f } of workload?.history ?? []) {
-      if (type === 'ok') functions.set(f, (functions.get(f) ?? 0) + 1);
-    }
-    expect(functions.size).toBeGreaterThan(name === 'append' ? 0 : 1);
-    for (const [f, count] of functions) expect([f, count > 0]).toEqual([f, true]);
-    expect([...functions.values()].reduce((a, b) => a + b, 0)).toBeGreaterThan(50);
-  });
+  it.each(WORKLOADS.map((w) => w.name))(
+    'performs the operations of the workload %s',
+    { timeout: 60_000 },
+    async (name) => {
+      const result = await runPlan(makePlan(2, { workloads: [name], faults: ['crash', 'isolate'], nodes: 3 }));
+      expect(summarize(result).anomalies).toEqual([]);
+      const [workload] = result.workloads;
+      const functions = new Map<string, number>();
+      for (const { type, f } of workload?.history ?? []) {
+        if (type === 'ok') functions.set(f, (functions.get(f) ?? 0) + 1);
+      }
+      expect(functions.size).toBeGreaterThan(name === 'append' ? 0 : 1);
+      for (const [f, count] of functions) expect([f, count > 0]).toEqual([f, true]);
+      expect([...functions.values()].reduce((a, b) => a + b, 0)).toBeGreaterThan(50);
+    },
+  );
 
   const fault = (kind: FaultKind, atMs: number, seed: number): Fault => ({ kind, atMs, forMs: 1_500, seed });
 
-  it.each(GENERAL_KINDS)('survives the fault %s, which is carried out', { timeout: 60_000 }, async (kind) => {
-    // Of one partition, and of those that vote on every node, there is nothing to move.
+  it.each(GENERAL_KINDS)('injects the fault %s and survives it', { timeout: 60_000 }, async (kind) => {
+    // Member faults need a larger cluster: with one partition, or a replica on every node, there is nothing to move.
     const grows = GROWTH_FAULTS.includes(kind);
     const cluster = MEMBER_FAULTS.includes(kind) ? { nodes: 5, partitions: 2 } : { nodes: 3, grows };
     const plan = makePlan(1, { workloads: ['register', 'watch'], ...cluster, safetyMs: 5_000 });
@@ -267,13 +271,13 @@ describe('a simulated run', () => {
     expect(result.faults.filter((f) => f.kind === kind).length).toBeGreaterThan(0);
   });
 
-  it('finds nothing wrong with encrypted disks', { timeout: 60_000 }, async () => {
+  it('finds no anomaly with encrypted disks', { timeout: 60_000 }, async () => {
     const kinds: readonly FaultKind[] = ['crashAll', 'crashBetweenWrites', 'crashSome'];
     const options = { workloads: ['register', 'past'], faults: kinds, nodes: 3, partitions: 1, safetyMs: 1_500 };
     expect(await problems(makePlan(3, { ...options, encrypted: true }))).toEqual([]);
   });
 
-  it('finds that locks without tokens do not guard anything', { timeout: 60_000 }, async () => {
+  it('detects that locks without fencing tokens are unsafe', { timeout: 60_000 }, async () => {
     const found = new Set<string>();
     for (let seed = 1; seed < 60 && found.size === 0; seed++) {
       const plan = makePlan(seed, { workloads: ['lock-unfenced'], faults: ['freezeClient'], nodes: 3 });
@@ -282,7 +286,7 @@ describe('a simulated run', () => {
     expect([...found]).toEqual(['unfenced-overwrite']);
   });
 
-  it('starts again what is down when everything is healed', { timeout: 60_000 }, async () => {
+  it('restarts crashed nodes when the faults are healed', { timeout: 60_000 }, async () => {
     const plan = makePlan(1, { workloads: ['register'], nodes: 3, safetyMs: 3_000 });
     const result = await runPlan({
       ...plan,

@@ -1,4 +1,4 @@
-// One simulated run: a safety phase with faults, then everything is healed and must work again.
+// One simulated run: a safety phase with faults, after which everything is healed and the cluster must recover.
 
 import type { Client } from '../../src/client/index.js';
 import type { NodeConfig } from '../../src/config.js';
@@ -18,14 +18,14 @@ import { withLimits } from './tight-limits.js';
 import { Trace, type TraceLine } from './trace.js';
 import { simWorld } from './world.js';
 
-/** Bounds of simulated time, in ms. */
+/** In simulated ms, like the bounds below. */
 const START_MS = 20_000;
-/** After everything is healed: elections, reconnects and snapshots included. */
+/** Time to recover after healing, including elections, reconnects and snapshots. */
 const HEAL_MS = 20_000;
 const LAST_CALLS_MS = 30_000;
 const FINISH_MS = 90_000;
 const HASH_MS = 20_000;
-/** Of growing to five members or replacing fifteen, each of which may wait 5 s for a healthy cluster. */
+/** Time to grow to five members or to replace fifteen; each change may wait 5 s for a healthy cluster. */
 const CHANGES_MS = 200_000;
 const REPLICATION_FACTOR = 3;
 const REPLACE_AFTER_MS = 2_500;
@@ -38,19 +38,19 @@ export interface RunOptions {
 
 export async function runPlan(plan: Plan, options: RunOptions = {}): Promise<RunResult> {
   const run = new SimRun(plan, options);
-  const strays = (error: unknown): void => run.fail(`an error that nobody caught: ${(error as Error)?.stack ?? error}`);
-  process.on('unhandledRejection', strays);
-  process.on('uncaughtException', strays);
+  const onUncaught = (error: unknown): void => run.fail(`uncaught error: ${(error as Error)?.stack ?? error}`);
+  process.on('unhandledRejection', onUncaught);
+  process.on('uncaughtException', onUncaught);
   try {
     return await withLimits(plan.limits ?? {}, () => run.run());
   } finally {
-    process.off('unhandledRejection', strays);
-    process.off('uncaughtException', strays);
+    process.off('unhandledRejection', onUncaught);
+    process.off('uncaughtException', onUncaught);
   }
 }
 
 async function hashAt(client: Client, revision: number): Promise<string> {
-  // A linearizable read: the member has everything that was acknowledged.
+  // A linearizable read ensures that the member has applied every acknowledged write.
   await client.kv.get('compare');
   const { hash, compactRevision } = await client.maintenance.hashKv(revision);
   return `${hash} above ${compactRevision}`;
@@ -59,20 +59,21 @@ async function hashAt(client: Client, revision: number): Promise<string> {
 function configOf(plan: Plan): Partial<NodeConfig> {
   const encryption = plan.encrypted === true && { encryption: { keys: async () => [ENCRYPTION_KEY] } };
   if (plan.defaults === true) return { partitions: 0, grows: true, ...encryption };
-  // Plans that were kept from before there were partitions have one.
+  // Old stored plans have no `partitions` field, and use one partition.
   const { snapshotCount, catchUpEntries, partitions = 1 } = plan;
   return {
     snapshotCount,
     catchUpEntries,
-    // A fixed factor leaves some of five members without a replica, so that replicas can move.
+    // A fixed replication factor leaves some of five members without a replica, so that replicas can move.
     ...(plan.grows === true ? { partitions: 0, grows: true } : { partitions, replicationFactor: REPLICATION_FACTOR }),
-    // Members come and go faster than would be wise: what protects data must not depend on the advice of etcd's flag.
+    // Members change faster than is advisable, because data safety must not depend on etcd's strict reconfiguration
+    // check.
     strictReconfigCheck: false,
-    // In half of the runs; it relies on the bound that such clocks break.
+    // The sequencer lease is on in half of the runs. It relies on the clock drift bound, which `wildDrift` violates.
     sequencerLease: plan.seed % 2 === 0 && !plan.faults.some(({ kind }) => kind === 'wildDrift'),
     gatherLeaders: plan.seed % 5 > 0,
     replaceAfterMs: REPLACE_AFTER_MS,
-    // Often enough that comparisons of state hashes meet every kind of fault.
+    // Frequent enough that state hash comparisons overlap with every kind of fault.
     corruptCheckMs: 3_000,
     compactHashCheckMs: 500,
     ...encryption,
@@ -96,7 +97,8 @@ class SimRun {
     this.#cluster.followsReplacements = plan.faults.some(({ kind }) => kind === 'replaceChain' || kind === 'emptyDisk');
     this.#cluster.pipelining = plan.pipelining ?? false;
     this.#cluster.routing = plan.routing ?? false;
-    // It decides where leaders are: gathered on a few nodes, wherever they began, or away from a busy one.
+    // Reported load determines leader placement: leaders gather on a few nodes, stay where they are, or avoid a busy
+    // node.
     this.#cluster.names.forEach((name, i) => {
       this.#cluster.machine(name).workload.busy = [0, 0.5, i === 0 ? 0.9 : 0.1][plan.seed % 3] ?? 0;
     });
@@ -137,8 +139,8 @@ class SimRun {
     }
     const isDone = (): boolean => this.#nemesis?.idle === true && this.#isWhole();
     await this.#bounded('every node serves again after healing', HEAL_MS, isDone);
-    await this.#bounded('every replica comes to its place', HEAL_MS, () => this.#cluster.isPlaced);
-    await this.#bounded('every removed member ends', HEAL_MS, () => this.#cluster.leftBehind.length === 0);
+    await this.#bounded('every replica is placed', HEAL_MS, () => this.#cluster.isPlaced);
+    await this.#bounded('every removed member stops', HEAL_MS, () => this.#cluster.leftBehind.length === 0);
     await this.#ends('the last operations', LAST_CALLS_MS, Promise.all(running.map((driver) => driver.stop())));
     await this.#ends('the last reads', FINISH_MS, Promise.all(running.map(({ run }) => run.finish())));
     await this.#compareMembers();
@@ -173,7 +175,7 @@ class SimRun {
     return this.#cluster.leader !== undefined && this.#cluster.names.every((name) => this.#cluster.serves(name));
   }
 
-  /** Notes a failure if something does not come to pass in time. */
+  /** Records a failure if `holds` does not become true within `limitMs`. */
   async #bounded(what: string, limitMs: number, holds: () => boolean): Promise<void> {
     await this.#cluster.world.until(what, limitMs, holds).catch((error: Error) => this.fail(error.message));
   }
@@ -192,14 +194,14 @@ class SimRun {
     await this.#bounded(`${what} end`, limitMs, () => settled);
   }
 
-  /** The same history and the same state everywhere, whatever each has physically removed so far. */
+  /** Checks that all members have the same history and state, however far their physical compaction has progressed. */
   async #compareMembers(): Promise<void> {
     const { names } = this.#cluster;
     const clients = names.map((name) => this.#cluster.client(`hash-${name}`, { endpoints: [`${name}:2379`] }));
     let found: readonly string[] | undefined;
     const comparing = this.#changeAndCompact(clients[0] as Client).then(async (revision) => {
       found = await Promise.all(clients.map((client) => hashAt(client, revision)));
-      for (const key of await this.#cluster.misplacedKeys()) this.fail(`the index of keys is wrong about ${key}`);
+      for (const key of await this.#cluster.misplacedKeys()) this.fail(`the key index is wrong about ${key}`);
     });
     await this.#ends('comparing the members', HASH_MS, comparing);
     for (const machine of this.#cluster.nodes.values()) machine.disk.slowness = 1;
@@ -209,8 +211,8 @@ class SimRun {
   }
 
   /**
-   * Puts a key, deletes it, sees that the hash tells, and compacts while disks differ in speed. Resolves to the
-   * revision at which members are to be compared.
+   * Puts and deletes a key, checks that the hash changes, and compacts while disks differ in speed. Resolves to the
+   * revision at which to compare the members.
    */
   async #changeAndCompact(client: Client): Promise<number> {
     const { world, nodes } = this.#cluster;
@@ -218,20 +220,20 @@ class SimRun {
     const put = await settled(pause, () => client.kv.put('compare', '1'));
     const before = await hashAt(client, put.revision);
     const { revision } = await settled(pause, () => client.kv.delete('compare'));
-    // An open outcome, repeated, finds nothing to delete any more.
+    // A delete that is retried after an unknown outcome may find nothing to delete.
     if (revision > put.revision && (await hashAt(client, revision)) === before) {
       this.fail(`the hash is the same at revisions ${put.revision} and ${revision}, with a deletion between them`);
     }
     const random = world.randomOf('comparing');
     for (const machine of nodes.values()) machine.disk.slowness = 1 + random.below(100);
-    // Compacted by an attempt whose outcome was open: as good.
+    // Ignore the error: an earlier attempt with an unknown outcome may already have compacted.
     await settled(pause, () => client.kv.compact(put.revision)).catch(() => {});
     return revision;
   }
 
   #watchRoles(): void {
     const last = new Map<string, string>();
-    const look = (): void => {
+    const poll = (): void => {
       for (const name of this.#cluster.names) {
         const [role, term] = this.#roleOf(name);
         if (last.get(name) === `${role} ${term}`) continue;
@@ -243,9 +245,9 @@ class SimRun {
       const corrupt = this.#cluster.corruptMember;
       if (corrupt !== undefined) this.fail(`a CORRUPT alarm was raised for member ${corrupt.toString(16)}`);
       if (this.#cluster.refusesWrites) this.fail('a write was refused for its place in the log');
-      this.#cluster.world.after(WATCH_ROLES_MS, look);
+      this.#cluster.world.after(WATCH_ROLES_MS, poll);
     };
-    look();
+    poll();
   }
 
   #roleOf(name: string): [NodeRole, number] {

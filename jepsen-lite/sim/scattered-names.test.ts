@@ -1,4 +1,4 @@
-// Locks and elections whose candidates lie in several partitions: one holder all the same, in the order of arrival.
+// Locks and elections whose candidates are in several partitions still have one holder at a time, in order of arrival.
 
 import { expect, it } from 'vitest';
 import { ElectionService } from '../../proto/gen/v3election.js';
@@ -10,7 +10,7 @@ const LEASES = [1n, 2n, 3n, 4n];
 const name = Buffer.alloc(0);
 const keyOf = (lease: bigint): Buffer => Buffer.from(`/${lease.toString(16)}`);
 
-it('of the empty name there is one lock, and one leader', async () => {
+it('the empty name has one lock holder and one leader', async () => {
   const cluster = new SimCluster(7, 3, { partitions: 4 });
   const { world } = cluster;
   await cluster.startAll();

@@ -20,11 +20,11 @@ describe('delta debugging', () => {
     expect(await reduce(all, needs(...wanted))).toEqual(wanted);
   });
 
-  it('finds that nothing is needed', async () => {
+  it('returns an empty list when no item is needed', async () => {
     expect(await reduce(all, async () => true)).toEqual([]);
   });
 
-  it('keeps all when each is needed', async () => {
+  it('keeps all items when each is needed', async () => {
     expect(await reduce(all, async (items) => items.length === all.length)).toEqual(all);
   });
 
@@ -36,12 +36,13 @@ describe('delta debugging', () => {
 });
 
 describe('shrinking a plan', () => {
-  it('does nothing when it does not fail', async () => {
+  it('returns undefined for a plan that does not fail', async () => {
     expect(await shrink(makePlan(3, { workloads: ['register'], safetyMs: 2_000 }))).toBeUndefined();
   });
 
-  it('leaves the faults that matter', { timeout: 120_000 }, async () => {
-    // A lock without tokens fails when its holder stands still; others may shift the moment. None that is left can go.
+  it('keeps only the faults that matter', { timeout: 120_000 }, async () => {
+    // An unfenced lock fails when its holder is paused; other faults may shift the timing. Every remaining fault must
+    // be needed.
     const options = { workloads: ['lock-unfenced'], safetyMs: 6_000, nodes: 3 };
     const faults = ['freezeClient', 'clockJump', 'compact', 'moveLeader'] as const;
     let shrunk: Awaited<ReturnType<typeof shrink>>;

@@ -1,4 +1,4 @@
-// Which faults of a failing schedule matter? Delta debugging (Zeller and Hildebrandt, "Simplifying and
+// Finds the faults of a failing schedule that matter, by delta debugging (Zeller and Hildebrandt, "Simplifying and
 // Isolating Failure-Inducing Input", 2002) over the list of faults.
 
 import type { Plan } from './plan.js';
@@ -12,16 +12,16 @@ interface Shrunk {
   readonly runs: number;
 }
 
-/** A run takes a second or two: minutes, not hours. */
+/** A run takes one or two seconds, so this limits shrinking to minutes. */
 export const SHRINK_RUNS_MAX = 300;
 
-/** What failed, for comparing runs: any of the same checker and name counts as the same. */
+/** Identifies failures across runs: anomalies with the same workload, checker and name count as the same. */
 const kindsOf = (anomalies: readonly FoundAnomaly[]): Set<string> =>
   new Set(anomalies.map((a) => `${a.workload} ${a.checker} ${a.name}`));
 
 /**
- * A plan with as few workloads and faults as can be found that still fails in a way in which `plan` did.
- * Undefined when `plan` does not fail. At most `runsMax` runs.
+ * Returns a plan with as few workloads and faults as can be found in `runsMax` runs that still shows one of the
+ * failures of `plan`. Returns undefined if `plan` does not fail.
  */
 export async function shrink(
   plan: Plan,

@@ -1,4 +1,4 @@
-// The parts of the system that have a world of their own, by name.
+// The worlds that simulate a single part of the system, by name.
 
 import { type QuietFaults, QuietSchedule } from '../../src/multiraft/testing/schedule.js';
 import { SimRandom } from '../../src/runtime/sim/random.js';
@@ -20,8 +20,8 @@ export const SMALL_WORLDS: Readonly<Record<SmallWorld, (seed: number) => SeedSum
   leases: runLeases,
 };
 
-// One group that goes quiet and wakes, on random schedules: what stands in for its heartbeats alone, without stores,
-// services and clients.
+// The `quiet` world: one group becomes quiescent and wakes on random schedules. It tests only the node heartbeats that
+// replace the group's own, without stores, services or clients.
 
 const STEPS = 400;
 /** A step is a few heartbeat intervals. */

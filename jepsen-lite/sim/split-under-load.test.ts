@@ -1,4 +1,4 @@
-// A split ends while clients keep writing, and none of their writes fails (rule I6).
+// A split finishes while clients keep writing, and none of their writes fails (rule I6).
 
 import { expect, it } from 'vitest';
 import type { Client } from '../../src/client/index.js';
@@ -41,11 +41,11 @@ const replace =
   ({ kv }) =>
     kv.put(key, Buffer.alloc(bytes), { prevKv: true });
 
-it('ends beside retryable writes of large values, without a throttle', SLOW, async () => {
+it('finishes during retryable writes of large values, without throttling', SLOW, async () => {
   expect(await splitWhile(2, 10, replace(LAST, 50_000))).toBe(false);
 });
 
-it('throttles writes whose idempotency records come faster than pages copy them', SLOW, () =>
+it('throttles writes whose idempotency records accumulate faster than pages copy them', SLOW, () =>
   withLimits({ movePageAnswersBytes: 1_000 }, async () => {
     expect(await splitWhile(8, 0, replace(LAST, 2_000))).toBe(true);
   }),
@@ -57,12 +57,12 @@ it('does not wait for the idempotency records of keys that stay', SLOW, () =>
   }),
 );
 
-it('ends beside a hot key that gets a new lease with every write', SLOW, async () => {
+it('finishes despite a hot key that gets a new lease with every write', SLOW, async () => {
   const write: Write = async ({ kv, lease }) => kv.put(FIRST, 'alive', { lease: (await lease.grant(60)).id });
   expect(await splitWhile(2, 0, write)).toBe(true);
 });
 
-/** Puts a hundred keys behind all others of the prefix. */
+/** Appends a hundred keys after all other keys of the prefix. */
 const append =
   (prefix: string): Write =>
   ({ kv }, n) => {
@@ -73,11 +73,11 @@ const append =
       .commit();
   };
 
-it('overtakes writers that append leaving keys ahead of the cursor', SLOW, async () => {
+it('overtakes writers that append moving keys ahead of the cursor', SLOW, async () => {
   expect(await splitWhile(2, 10, append(LAST))).toBe(true);
 });
 
-it('overtakes writers that append staying keys ahead of the cursor, without a throttle', SLOW, () =>
+it('overtakes writers that append non-moving keys ahead of the cursor, without throttling', SLOW, () =>
   withLimits({ movePageLooked: 100 }, async () => {
     expect(await splitWhile(1, 20, append(STAYING))).toBe(false);
   }),

@@ -1,4 +1,4 @@
-// What writers see of a partition that is split, in simulated time: nobody's processor is busy with anything else.
+// Write latency during a partition split. Simulated time makes it independent of machine load.
 
 import { describe, expect, it } from 'vitest';
 import { RoutingEdit } from '../../proto/gen/routing.js';

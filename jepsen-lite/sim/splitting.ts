@@ -1,4 +1,4 @@
-// A simulated cluster with default settings, and the steps that tests of key moves take on it.
+// A simulated cluster with default settings, and helper steps for tests of key moves.
 
 import { RoutingEdit, type RoutingEditInit, type RoutingTable } from '../../proto/gen/routing.js';
 import { SlotMap } from '../../proto/slots.js';
@@ -8,10 +8,10 @@ import { SimCluster } from './cluster.js';
 
 const WAIT_MS = 30_000;
 
-/** In key order. Each has the value `acknowledged` from the start. */
+/** The keys that the cluster starts with, sorted. Each has the value `acknowledged`. */
 export const KEYS = Array.from({ length: 120 }, (_, i) => `k${i}/x`).sort();
 
-/** Whether the first split of a cluster takes the key to the new partition. */
+/** Whether the first split of a cluster moves the key to the new partition. */
 export const leavesInSplit = (key: string): boolean => new SlotMap(2).partitionOf(Buffer.from(key)) === 2;
 
 export class SplittingCluster {
@@ -73,7 +73,7 @@ export class SplittingCluster {
       const fromMember = voters.find((id) => !wanted.includes(id));
       const toMember = wanted.find((id) => !voters.includes(id));
       if (fromMember === undefined || toMember === undefined) return;
-      // It is refused while the balancer moves a replica; the loop looks again.
+      // The move is refused while the balancer is moving a replica; the loop retries.
       await this.wait(this.services().placement.move({ partition, fromMember, toMember })).catch(() => {});
     }
   }

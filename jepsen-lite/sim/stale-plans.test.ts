@@ -9,7 +9,7 @@ import { withLimits } from './tight-limits.js';
 
 const SLOW = { timeout: 120_000 };
 
-it('a split that is dropped in a later term of the member that began it loses no key', SLOW, () =>
+it('a split loses no key when the member that began it aborts it in a later term', SLOW, () =>
   withLimits({ partitionsGrownMax: 3 }, async () => {
     const splitting = await SplittingCluster.start(5);
     const { cluster } = splitting;
@@ -20,7 +20,8 @@ it('a split that is dropped in a later term of the member that began it loses no
     await splitting.lead(1, 'n4');
     await splitting.lead(SYSTEM_GROUP, 'n1');
 
-    // The first page waits for partition 1 to elect a leader. Partition 3 is unreachable, so the next term drops the split.
+    // The first page waits for partition 1 to elect a leader. Partition 3 is unreachable, so the next term aborts the
+    // split.
     const isolate = (): void => {
       for (const a of ['n4', 'n5']) for (const b of ['n1', 'n2', 'n3']) cluster.network.cut(a, b);
     };

@@ -1,4 +1,4 @@
-// How soon a cluster serves: nobody need wait for an election timeout, which is a second here.
+// A cluster serves soon after it starts, without waiting for an election timeout (one second here).
 
 import { describe, it } from 'vitest';
 import { SimCluster } from './cluster.js';
@@ -7,9 +7,9 @@ const SOON_MS = 250;
 
 const shapes = [1, 3, 5].flatMap((nodes) => [1, 4].map((partitions) => ({ nodes, partitions })));
 
-describe('a start', () => {
+describe('starting a cluster', () => {
   it.each(shapes)(
-    'takes no election timeout, the first and every other ($nodes nodes, $partitions partitions)',
+    'takes less than an election timeout, on bootstrap and on restart ($nodes nodes, $partitions partitions)',
     async (shape) => {
       for (let seed = 1; seed <= 5; seed++) {
         const cluster = new SimCluster(seed, shape.nodes, { partitions: shape.partitions });

@@ -1,15 +1,15 @@
-// A member that ends in good order while a state of a group is on its way in, and one that finds its disk full when it is to
-// finish that.
+// A member that stops gracefully while installing a group's snapshot, and one whose disk is full when it has to finish
+// the installation.
 
 import { describe, expect, it, vi } from 'vitest';
 import type { ClusterEvents } from './cluster.js';
 import { CrashBench } from './crash-points.js';
 
 const WAIT_MS = 20_000;
-/** Of the member that a replica comes to: from the last parts of the state to the first entries behind it. */
+/** Write numbers on the receiving member, from the last snapshot chunks to the first log entries after them. */
 const WRITES = [4, 5, 6, 7, 8];
 
-/** Calls `end` when the member that a replica of partition 1 is brought to has made its n-th write. */
+/** Calls `end` when the member that receives a replica of partition 1 has made its n-th write. */
 async function whileInstalling(write: number, events: ClusterEvents, end: (bench: CrashBench, name: string) => void) {
   const bench = await CrashBench.start(1, 4, 2, events);
   const { cluster, world } = bench;
@@ -34,8 +34,8 @@ async function whileInstalling(write: number, events: ClusterEvents, end: (bench
   return { cluster, world, name };
 }
 
-describe.each(WRITES)('after write %i of a member that gets a copy', (write) => {
-  it('it can be stopped: nothing is left running, and nothing is said to have failed', async () => {
+describe.each(WRITES)('after write %i of a member that receives a replica', (write) => {
+  it('the member stops cleanly: nothing keeps running, and no error is logged', async () => {
     const errors: string[] = [];
     const log: ClusterEvents['log'] = (_, level, message) => void (level === 'error' && errors.push(message));
     let stopped: Promise<void> | undefined;
@@ -50,7 +50,7 @@ describe.each(WRITES)('after write %i of a member that gets a copy', (write) => 
     expect(errors).toEqual([]);
   });
 
-  it('it ends, and says why, when its disk is full at the next start', async () => {
+  it('the member exits with the reason when its disk is full at the next start', async () => {
     const reasons: string[] = [];
     const events: ClusterEvents = { stopped: (_, { message }) => void reasons.push(message) };
     const { cluster, world, name } = await whileInstalling(write, events, (bench, victim) =>

@@ -2,23 +2,23 @@ import { existsSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { whyStuck, workedMs } from './stuck.js';
 
-describe('a seed that does not end', () => {
+describe('a seed that has not finished', () => {
   it.each<[shows: string, worked: number | undefined, elapsedMs: number, why: RegExp | undefined]>([
     ['works', 179_000, 179_000, undefined],
-    ['has worked for too long', 180_000, 180_000, /^no end after 180 s of work/],
+    ['has worked for too long', 180_000, 180_000, /^not finished after 180 s of CPU time/],
     ['was not let work by other programs', 4_000, 500_000, undefined],
-    ['waits for ever', 4_000, 600_000, /^no end within 600 s: it waits/],
-    ['takes too long where work can not be measured', undefined, 180_000, /^no end after 180 s of work/],
+    ['waits for ever', 4_000, 600_000, /^not finished within 600 s: probably a deadlock/],
+    ['takes too long where work can not be measured', undefined, 180_000, /^not finished after 180 s of CPU time/],
     ['does not yet take too long there', undefined, 179_000, undefined],
   ])('%s', (_, worked, elapsedMs, why) => {
     if (why === undefined) expect(whyStuck(worked, elapsedMs)).toBeUndefined();
     else expect(whyStuck(worked, elapsedMs)).toMatch(why);
   });
 
-  it.runIf(existsSync('/proc/self/stat'))('is measured as the process itself would', () => {
+  it.runIf(existsSync('/proc/self/stat'))('has its CPU time measured as process.cpuUsage does', () => {
     const own = process.cpuUsage();
     const worked = workedMs(process.pid) ?? Number.NaN;
-    // Threads that have ended, and ticks of ten milliseconds.
+    // The tolerance covers exited threads and the 10 ms resolution of /proc.
     expect(Math.abs(worked - (own.user + own.system) / 1_000)).toBeLessThan(100);
     expect(workedMs(2 ** 30)).toBeUndefined();
   });

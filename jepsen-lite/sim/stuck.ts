@@ -1,16 +1,16 @@
-// When does a seed count as stuck? By the time that its process has worked, not by the clock on the wall: on a
-// machine that is busy otherwise a seed of four seconds has waited for minutes, and nothing was wrong with it.
+// Decides when a seed counts as stuck. The measure is its process's CPU time rather than wall-clock time, because on a
+// busy machine a healthy four-second seed can take minutes.
 
 import { readFileSync } from 'node:fs';
 
-/** A seed is done in a second or so. */
+/** CPU time limit. A seed normally takes about a second. */
 const WORK_MS_MAX = 180_000;
-/** One that waits for what never comes does not work at all. */
+/** Wall-clock limit, for a seed that waits forever and so uses no CPU time. */
 const WAIT_MS_MAX = 600_000;
-/** Of the times in /proc, the same on every Linux (USER_HZ). */
+/** The unit of the times in /proc (USER_HZ), which is the same on every Linux. */
 const TICKS_PER_SECOND = 100;
 
-/** Time that a process has worked so far, in ms. Undefined where there is no /proc, or no such process. */
+/** CPU time of a process so far, in ms. Undefined if there is no /proc or no such process. */
 export function workedMs(pid: number): number | undefined {
   let stat: string;
   try {
@@ -18,15 +18,18 @@ export function workedMs(pid: number): number | undefined {
   } catch {
     return undefined;
   }
-  // The name of the program stands in parentheses and may hold blanks; utime and stime are fields 14 and 15 (proc(5)).
+  // The program name is in parentheses and may contain spaces; utime and stime are fields 14 and 15 (proc(5)).
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
   return ((Number(fields[11]) + Number(fields[12])) * 1_000) / TICKS_PER_SECOND;
 }
 
-/** Why a seed counts as stuck; undefined while it does not. Without `worked` the clock has to do. */
+/**
+ * Returns why a seed counts as stuck, or undefined if it does not. Uses `elapsedMs` if the CPU time `worked` is
+ * unknown.
+ */
 export function whyStuck(worked: number | undefined, elapsedMs: number): string | undefined {
   if ((worked ?? elapsedMs) >= WORK_MS_MAX) {
-    return `no end after ${WORK_MS_MAX / 1_000} s of work: something goes round in circles`;
+    return `not finished after ${WORK_MS_MAX / 1_000} s of CPU time: probably an endless loop`;
   }
-  return elapsedMs >= WAIT_MS_MAX ? `no end within ${WAIT_MS_MAX / 1_000} s: it waits for what never comes` : undefined;
+  return elapsedMs >= WAIT_MS_MAX ? `not finished within ${WAIT_MS_MAX / 1_000} s: probably a deadlock` : undefined;
 }

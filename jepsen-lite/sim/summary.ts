@@ -1,4 +1,4 @@
-// What is kept of a run when thousands of them are counted.
+// Compact summaries of runs, for aggregating thousands of seeds.
 
 import type { RunResult } from '../report/types.js';
 
@@ -16,11 +16,11 @@ export interface SeedSummary {
   readonly anomalies: readonly FoundAnomaly[];
   readonly simulatedMs: number;
   readonly realMs: number;
-  /** What it cost a core, however busy the machine was. Absent where nobody measured it. */
+  /** CPU time of the run, which is independent of machine load. Absent if it was not measured. */
   readonly cpuMs?: number;
   /** Operations by workload and outcome. */
   readonly operations: Readonly<Record<string, Readonly<Record<'ok' | 'fail' | 'info', number>>>>;
-  /** Faults that were carried out, by kind. */
+  /** Number of injected faults, by kind. */
   readonly faults: Readonly<Record<string, number>>;
 }
 
@@ -53,7 +53,7 @@ export function summarize(result: RunResult): SeedSummary {
 
 type Counts = Readonly<Record<'ok' | 'fail' | 'info', number>>;
 
-/** What a part of the system alone has shown. `name`: of its anomalies. */
+/** Builds the summary of a small world's run. `name` is the name given to its anomalies. */
 export function summaryOf(
   world: string,
   name: string,
@@ -77,7 +77,7 @@ export interface Totals {
   seeds: number;
   failed: number;
   simulatedMs: number;
-  /** Of all workers together. */
+  /** Sum over all workers. */
   cpuMs: number;
   readonly operations: Record<string, Record<'ok' | 'fail' | 'info', number>>;
   readonly faults: Record<string, number>;
@@ -94,7 +94,7 @@ export const newTotals = (): Totals => ({
   anomalies: [],
 });
 
-/** Anomalies that are listed, in all. */
+/** Maximum number of anomalies listed in the totals. */
 const LISTED_MAX = 1_000;
 
 export function addTo(totals: Totals, one: SeedSummary): void {

@@ -1,5 +1,5 @@
-// Bounds of the server that are hardly ever reached in a small cluster within seconds: what happens at them is where
-// mistakes hide. In some runs they are tight (FoundationDB's simulation calls such settings knobs).
+// A small cluster rarely reaches the server's limits within seconds, yet bugs hide at those limits. Some runs therefore
+// tighten them (FoundationDB's simulation calls such settings knobs).
 
 import { limits } from '../../src/limits.js';
 import type { SimRandom } from '../../src/runtime/sim/random.js';
@@ -7,7 +7,7 @@ import type { SimRandom } from '../../src/runtime/sim/random.js';
 type LimitName = keyof typeof limits;
 export type TightLimits = Partial<Record<LimitName, number>>;
 
-/** Any value between is one that the server must go on with. */
+/** The server must keep working with any value in these ranges. */
 const RANGES: Partial<Record<LimitName, readonly [least: number, most: number]>> = {
   appendBytesMax: [100, 2_000],
   inflightAppendsMax: [1, 4],
@@ -28,20 +28,22 @@ const RANGES: Partial<Record<LimitName, readonly [least: number, most: number]>>
   keyIndexBytesMax: [500, 5_000],
   rangeAtOnceKeys: [1, 5],
 };
-/** Of placement: only where replicas move. */
+/** Placement limits, tightened only in plans that move replicas. */
 const PLACEMENT_RANGES: typeof RANGES = {
   replicaMovesMax: [1, 16],
   replicaMoveTimeoutMs: [500, 20_000],
   replicaQuarantineMs: [500, 5_000],
 };
-/** Of answers that go in parts to members without a copy; drawn apart, as what came later. */
+/**
+ * Limits on data sent in parts to members without a replica. Drawn separately, so that existing seeds keep their plans.
+ */
 const PARTS_RANGES: typeof RANGES = {
   remoteAnswerBytesMax: [100, 1_000],
   snapshotBlockRecords: [1, 5],
 };
-/** How many partitions a growing cluster may come to have: the plan says it. */
+/** Maximum number of partitions of a growing cluster. The plan sets it; it is not drawn. */
 const GROWTH_RANGES: typeof RANGES = { partitionsGrownMax: [1, 8] };
-/** Of keys that move between partitions: few are there, and they are to go one after another. */
+/** Key move limits. The workloads have few keys, so pages must be tiny for a move to take several. */
 const PAGE_RANGES: typeof RANGES = {
   movePageKeys: [1, 4],
   movePageBytes: [1, 500],
@@ -49,7 +51,7 @@ const PAGE_RANGES: typeof RANGES = {
   movePageAnswersBytes: [1, 500],
   moveRetryMs: [10, 90],
 };
-/** Of encrypted data. */
+/** Page and table sizes of encrypted data. */
 const ENCRYPTION_RANGES: typeof RANGES = { encryptedPageBytes: [200, 2_000], encryptedTableBytes: [500, 20_000] };
 const ALL_RANGES = {
   ...RANGES,
@@ -83,15 +85,15 @@ const drawn = (ranges: typeof RANGES, names: readonly string[], random: SimRando
     }),
   );
 
-/** Throws RangeError. */
+/** Throws a RangeError for an unknown limit or a value that is not a number. */
 export function checkLimits(tight: TightLimits): void {
   for (const [name, value] of Object.entries(tight)) {
     if (!Object.hasOwn(ALL_RANGES, name)) throw new RangeError(`there is no limit "${name}" that a plan can tighten`);
-    if (!Number.isFinite(value)) throw new RangeError(`the limit "${name}" is no number`);
+    if (!Number.isFinite(value)) throw new RangeError(`the limit "${name}" is not a number`);
   }
 }
 
-/** Runs `fn` under tighter limits: they are those of the process, so nothing else may run meanwhile. */
+/** Runs `fn` with tighter limits. Limits are global to the process, so nothing else may run meanwhile. */
 export async function withLimits<T>(tight: TightLimits, fn: () => Promise<T>): Promise<T> {
   const all = limits as Record<LimitName, number>;
   const before = { ...limits };

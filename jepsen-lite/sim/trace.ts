@@ -1,4 +1,4 @@
-// Everything that happens in a simulated run, a line each: the same seed writes the same bytes.
+// Writes one line for each event of a simulated run. The same seed produces identical output.
 
 import { crc32 } from 'node:zlib';
 import type { HistoryEvent } from '../history/types.js';
@@ -23,7 +23,7 @@ export class Trace {
     return {
       log: (node, level, message, fields) => this.#line(`${node} ${level}: ${message} ${plain(fields)}`),
       stopped: (node, reason, expected) =>
-        this.#line(`${node} stopped${expected ? ' (its disk is sick)' : ''}: ${reason.message}`),
+        this.#line(`${node} stopped${expected ? ' (expected)' : ''}: ${reason.message}`),
     };
   }
 

@@ -1,4 +1,4 @@
-// Transactions over partitions, seen by a client of a whole cluster.
+// Cross-partition transactions, seen by a client of a whole cluster.
 
 import { describe, expect, it } from 'vitest';
 import { op, when } from '../../src/client/index.js';
@@ -18,7 +18,7 @@ const groupsOf = (cluster: SimCluster): number => {
 };
 
 describe('a cluster with four partitions', () => {
-  it('changes them in one revision, shows it all, and deletes a range of all of them', async () => {
+  it('writes to all partitions in one revision, and reads and deletes a range across them', async () => {
     const cluster = await started(3);
     const { world } = cluster;
     const { kv } = cluster.client('c');
@@ -46,7 +46,7 @@ describe('a cluster with four partitions', () => {
     cluster.closeClients();
   });
 
-  it('refuses what one partition would refuse, and changes nothing', async () => {
+  it('rejects a transaction that any partition rejects, and changes nothing', async () => {
     const cluster = await started(5);
     const { world } = cluster;
     const { kv } = cluster.client('c');

@@ -1,17 +1,17 @@
-// Watches at members that lack what they watch: for a while, or altogether.
+// Watches on members whose replica of the watched keys is behind or absent.
 
 import { expect, it } from 'vitest';
 import { op, type Watcher } from '../../src/client/index.js';
 import { SimCluster } from './cluster.js';
 
-/** Keys of the events that a watch is told, in their order, those that come later included. */
-function keysTold(watch: Watcher): string[] {
-  const told: string[] = [];
+/** Collects the keys of a watch's events in order. The returned array keeps growing as events arrive. */
+function collectKeys(watch: Watcher): string[] {
+  const received: string[] = [];
   const listen = async (): Promise<void> => {
-    for await (const { events } of watch) for (const { kv } of events) told.push(String(kv?.key));
+    for await (const { events } of watch) for (const { kv } of events) received.push(String(kv?.key));
   };
   listen().catch(() => {});
-  return told;
+  return received;
 }
 
 const groupsOf = (cluster: SimCluster, name: string) => {
@@ -20,25 +20,25 @@ const groupsOf = (cluster: SimCluster, name: string) => {
   return [services.router.system, ...services.router.groups];
 };
 
-it('a watch over partitions misses nothing while snapshots replace its member’s copies', {
+it('a cross-partition watch misses no event while snapshots replace its member’s replicas', {
   timeout: 60_000,
 }, async () => {
   const cluster = new SimCluster(1, 3, { partitions: 2, snapshotCount: 20, catchUpEntries: 5 });
   const { world, network } = cluster;
   await cluster.startAll();
   await world.advance(6_000);
-  // Each leads one group: n3 lacks only what the member that it is cut off from leads.
+  // Each member leads one group, so n3 falls behind only in the group whose leader it is cut off from.
   for (const [group, to] of ['n2', 'n1', 'n3'].entries()) {
     const leader = cluster.names.map((name) => groupsOf(cluster, name)[group]).find((g) => g?.leadership.isLeader);
     const id = cluster.node(to)?.services.memberId as bigint;
     if (leader?.leadership.leader !== id) await world.wait(leader?.transferLeadership(id) as Promise<void>, 5_000);
   }
-  // Much happens while it reads a snapshot.
+  // Slow down n3's disk reads, so that many writes happen while it reads a snapshot.
   const { disk } = cluster.machine('n3');
   const read = disk.read.bind(disk);
   disk.read = (found) => new Promise((resolve) => void world.after(2, () => void read(found).then(resolve)));
   const watch = cluster.client('watcher', { endpoints: ['n3:2379'] }).watch.prefix('');
-  const told = keysTold(watch);
+  const received = collectKeys(watch);
   await world.wait(watch.ready, 5_000);
   const { kv } = cluster.client('writer', { endpoints: ['n2:2379'] });
   const written: string[] = [];
@@ -56,11 +56,11 @@ it('a watch over partitions misses nothing while snapshots replace its member’
   await write(300);
   await world.advance(5_000);
   cluster.closeClients();
-  expect(told).toEqual(written);
+  expect(received).toEqual(written);
   expect(cluster.failures).toEqual([]);
 });
 
-it('a watch at a member without a copy is told of every key that a range deletion removes', {
+it('a watch on a member without a replica receives an event for every key of a range deletion', {
   timeout: 60_000,
 }, async () => {
   const cluster = new SimCluster(1, 4, { partitions: 4, replicationFactor: 3 });
@@ -77,7 +77,7 @@ it('a watch at a member without a copy is told of every key that a range deletio
   const far = places.find(({ group }) => group?.isHere === false);
   if (far === undefined) throw new Error('every member has a copy of everything');
   const client = cluster.client('client', { endpoints: [`${far.name}:2379`] });
-  // More than a leader keeps in memory for those who follow it.
+  // More events than a leader keeps in memory for remote watchers.
   const keys = Array.from({ length: 1_200 }, (_, i) => `${far.folder}/${String(i).padStart(4, '0')}`);
   for (let i = 0; i < keys.length; i += 100) {
     const puts = keys.slice(i, i + 100).map((key) => op.put(key, 'x'));
@@ -90,11 +90,11 @@ it('a watch at a member without a copy is told of every key that a range deletio
     );
   }
   const watch = client.watch.prefix(`${far.folder}/`);
-  const told = keysTold(watch);
+  const received = collectKeys(watch);
   await world.wait(watch.ready, 5_000);
   await world.advance(1_000);
   await world.wait(client.kv.deletePrefix(`${far.folder}/`), 10_000);
   await world.advance(5_000);
   cluster.closeClients();
-  expect(told).toEqual(keys);
+  expect(received).toEqual(keys);
 });

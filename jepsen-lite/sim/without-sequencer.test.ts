@@ -1,4 +1,5 @@
-// The system group loses its majority, the partitions keep theirs: what goes on, what waits, and that it resumes.
+// The system group loses its quorum while the partitions keep theirs: which requests still work, which wait, and that
+// they resume.
 
 import { describe, expect, it } from 'vitest';
 import type { KeyValue } from '../../proto/gen/kv.js';
@@ -12,11 +13,11 @@ import { SimCluster } from './cluster.js';
 const SYSTEM_GROUP = 0;
 const KEYS = ['a/1', 'b/1', 'c/1', 'd/1', 'e/1'];
 
-/** Of lists of numbers, those that are not about the system group. */
+/** Drops the system group's records from a flat list of records of `size` numbers each. */
 const others = (numbers: readonly number[], size: number): number[] =>
   numbers.filter((_, i) => numbers[i - (i % size)] !== SYSTEM_GROUP);
 
-/** The members of the system group hear nothing of each other; those of all other groups do. */
+/** Drops the system group's consensus messages, and delivers those of all other groups. */
 const withoutSystemGroup =
   (isNode: (name: string) => boolean): Mangler =>
   (from, to, bytes) => {
@@ -46,8 +47,8 @@ async function loseSystemGroup(cluster: SimCluster): Promise<void> {
 const shown = (kvs: readonly KeyValue[]): string[] =>
   kvs.map(({ key, value }) => `${Buffer.from(key)}=${Buffer.from(value)}`);
 
-describe('a cluster whose system group has lost its majority', () => {
-  it.each([1, 2, 3])('reads and keeps leases alive; writes wait and resume (seed %i)', async (seed) => {
+describe('a cluster whose system group has lost its quorum', () => {
+  it.each([1, 2, 3])('serves reads and keep-alives; writes wait and then resume (seed %i)', async (seed) => {
     const cluster = await started(seed);
     const { world, network } = cluster;
     const client = cluster.client('c');
@@ -72,13 +73,14 @@ describe('a cluster whose system group has lost its majority', () => {
       }
     }
     let isWritten = false;
-    // Patient: 3 s without a leader, and as long as it takes to elect one.
+    // The timeout covers 3 s without a leader plus an election.
     const written = kv.put('a/1', 'meanwhile', { timeoutMs: 10_000 }).finally(() => {
       isWritten = true;
     });
     await world.wait(sleep(world, 2_000), 3_000);
     expect([isWritten, kept.alive, seen]).toEqual([false, true, []]);
-    // Its time is over, but to delete its keys takes a revision: nobody is told meanwhile that it lives, or is gone (F5).
+    // The lease has expired, but deleting its keys needs a revision. Until then a keep-alive reports it neither alive
+    // nor gone (F5).
     const renewal = lease.keepAliveOnce(dying.id, 1_000);
     await expect(world.wait(renewal, 5_000)).rejects.toThrow('the lease was not renewed in time');
 
@@ -99,7 +101,7 @@ describe('a cluster whose system group has lost its majority', () => {
   });
 
   it.each([1, 2, 3])(
-    'C3: reads ranges and transactions over partitions, linearizable all the same (seed %i)',
+    'C3: still serves linearizable ranges and read-only transactions across partitions (seed %i)',
     async (seed) => {
       const cluster = await started(seed);
       const { world, names } = cluster;
@@ -108,7 +110,7 @@ describe('a cluster whose system group has lost its majority', () => {
       const [first] = clients;
       for (const key of KEYS) await world.wait(first!.kv.put(key, 'before'), 5_000);
       await loseSystemGroup(cluster);
-      // What was acknowledged a moment ago by one member is shown by every other one.
+      // Every member returns the writes that one member has just acknowledged.
       for (const { kv } of clients) {
         const range = await world.wait(kv.prefix(''), 3_000);
         expect(shown(range.kvs)).toEqual(all);
@@ -123,13 +125,13 @@ describe('a cluster whose system group has lost its majority', () => {
     },
   );
 
-  it('serves serializable ranges over partitions from a member that hears of nobody', async () => {
+  it('serves serializable cross-partition ranges from an isolated member', async () => {
     const cluster = await started(1);
     const { world, network, names } = cluster;
     const [name = ''] = names;
     const { kv } = cluster.client('c', { endpoints: [`${name}:2379`] });
     for (const key of KEYS) await world.wait(kv.put(key, 'before'), 5_000);
-    // As long as notices take: heartbeats tell what is applied and what is resolved.
+    // Wait for heartbeats to carry the applied indexes and closed revisions.
     await world.wait(sleep(world, 500), 1_000);
     network.mangle = (from, to) => (names.includes(from) && names.includes(to) ? [] : undefined);
     const isAlone = (): boolean =>

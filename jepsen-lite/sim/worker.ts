@@ -6,11 +6,11 @@ import { runPlan } from './run.js';
 import { SMALL_WORLDS } from './small-worlds.js';
 import { type SeedSummary, summarize } from './summary.js';
 
-// Answers that are errors are part of every run: their stacks cost more than the rest of them.
+// Every run produces many error responses, and capturing their stacks is most of their cost.
 Error.stackTraceLimit = 4;
 
 process.on('message', ({ seed, plan, world }: SeedRequest) => {
-  const answer = (value: SeedAnswer): void => {
+  const respond = (value: SeedAnswer): void => {
     process.send?.(value);
   };
   const run = async (): Promise<SeedSummary> =>
@@ -21,8 +21,8 @@ process.on('message', ({ seed, plan, world }: SeedRequest) => {
     return (user + system) / 1_000;
   };
   run().then(
-    (summary) => answer({ summary: { ...summary, cpuMs: cpuMs() } }),
-    (error: Error) => answer({ error: error.stack ?? String(error) }),
+    (summary) => respond({ summary: { ...summary, cpuMs: cpuMs() } }),
+    (error: Error) => respond({ error: error.stack ?? String(error) }),
   );
 });
 process.on('disconnect', () => process.exit(0));

@@ -7,7 +7,7 @@ import type { FaultKind } from '../nemesis/types.js';
 import type { World } from '../workloads/types.js';
 import type { SimCluster } from './cluster.js';
 
-/** The simulated world as one workload sees it: machines, keys and chance of its own. */
+/** One workload's view of the simulated world, with its own machines, history and random stream. */
 export function simWorld(
   cluster: SimCluster,
   workload: string,

@@ -1,4 +1,4 @@
-// Real processes with settings that etcd starts with: Unix sockets, origin policy, log outputs and systemd's notification.
+// Real processes with etcd's settings for Unix sockets, origin policy, log outputs and systemd notification.
 
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -15,7 +15,7 @@ import { until } from '../harness/wait.js';
 
 const authority = new TestAuthority();
 const { folder, caFile } = authority;
-// The certificate behind a socket is for the socket's file name.
+// On a Unix socket, the certificate is verified against the socket's file name.
 const { certFile, keyFile } = authority.issue('member', { hosts: ['a-peer', 'b-peer', 'a-tls', 'b-tls'] });
 const members = new Map<string, ChildProcess>();
 const at = (name: string): string => join(folder, name);

@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import { ROOT } from '../harness/paths.js';
 
 const BUILT = pathToFileURL(join(ROOT, 'dist/src/observability/sources.js')).href;
-/** A process of its own: in this one some `value` has been changed already. */
+/** Runs in a fresh process, because in the test process some `value` property has already been reassigned. */
 const PROGRAM = `
   import { Registry } from 'prom-client';
   import { Sources } from '${BUILT}';
@@ -23,7 +23,7 @@ const PROGRAM = `
   console.log(before, isCompiled(), text.includes('puts 7'));
 `;
 
-it('the first reading of metrics costs no compiled code', () => {
+it('the first metrics scrape does not deoptimize compiled code', () => {
   const args = ['--allow-natives-syntax', '--input-type=module', '--eval', PROGRAM];
   expect(execFileSync(process.execPath, args, { cwd: ROOT, encoding: 'utf8' }).trim()).toBe('true true true');
 });

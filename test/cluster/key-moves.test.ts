@@ -1,4 +1,4 @@
-// What operators see of keys that move between partitions, in real processes.
+// What operators can observe of key moves between partitions, in real processes.
 
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { type KeyMove, PartitionsService, RoutingService } from '../../proto/gen/hexkeep.js';
@@ -8,7 +8,7 @@ import type { Member } from '../harness/member.js';
 import type { Caller } from '../harness/rpc.js';
 import { until } from '../harness/wait.js';
 
-/** They take dozens of pages, with pauses between them. */
+/** Enough keys for dozens of pages, with pauses between them. */
 const KEYS = 2_000;
 const PUTS_PER_TXN = 100;
 const WAIT_MS = 30_000;
@@ -27,7 +27,7 @@ beforeAll(async () => {
 
 afterAll(() => cluster.close());
 
-/** Those of partitions and moves that are not 0, without their prefix. */
+/** The nonzero metrics of slots and key moves, without the `hexkeep_` prefix. */
 async function metrics(): Promise<Record<string, number>> {
   const text = await (await fetch(`http://${cluster.endpoints[0]}/metrics`)).text();
   const lines = [...text.matchAll(/^hexkeep_((?:key_move|group_slots)\S*) ([1-9]\d*)$/gm)];
@@ -47,7 +47,9 @@ async function follow(kind: string, move: Omit<KeyMove, 'keysMoved'>): Promise<v
   await until('the last keys', async () => (await listed()) === undefined, WAIT_MS);
 }
 
-it('splits, merges and changes of rules show in the list, the ring and the metrics', { timeout: 120_000 }, async () => {
+it('splits, merges and rule changes appear in the partition list, the ring and the metrics', {
+  timeout: 120_000,
+}, async () => {
   expect([await listed(), await metrics()]).toEqual([undefined, { 'group_slots{group="1"}': 16_384 }]);
 
   await caller.unary(PartitionsService.split, { from: 1, to: 2, noWait: true }, WAIT_MS);

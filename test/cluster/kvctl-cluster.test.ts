@@ -1,4 +1,4 @@
-// kvctl cluster: real processes, started and broken from the command line.
+// kvctl cluster: starts, kills and restarts real processes from the command line.
 
 import { spawn } from 'node:child_process';
 import { existsSync, writeFileSync } from 'node:fs';
@@ -47,7 +47,7 @@ afterAll(async () => {
 describe('a cluster of three', { timeout: 60_000 }, () => {
   let endpoints: string[] = [];
 
-  it('comes up and says where', async () => {
+  it('starts and prints its endpoints', async () => {
     const { code, out, err } = await kvctl('cluster', 'up');
     expect({ code, err }).toEqual({ code: 0, err: '' });
     endpoints = endpointsOf(out);
@@ -65,14 +65,14 @@ describe('a cluster of three', { timeout: 60_000 }, () => {
     expect(endpointsOf(out)).toEqual(endpoints);
   });
 
-  it('keeps its number of members, and says so', async () => {
+  it('ignores a different --nodes, with a warning', async () => {
     const { code, out, err } = await kvctl('cluster', 'up', '--nodes=5');
     expect(code).toBe(0);
     expect(endpointsOf(out)).toEqual(endpoints);
     expect(err).toContain('Warning: --nodes 5 is ignored: the cluster in .hexkeep exists, with 3 members.');
   });
 
-  it('goes on without a killed member, which comes back', async () => {
+  it('keeps serving without a killed member, which can be restarted', async () => {
     expect((await kvctl('cluster', 'kill', 'node1')).code).toBe(0);
     expect(await states()).toEqual({ node1: 'stopped', node2: 'serving', node3: 'serving' });
     using client = new Client({ endpoints });
@@ -83,13 +83,13 @@ describe('a cluster of three', { timeout: 60_000 }, () => {
     expect(Buffer.from((await only.kv.get('a'))?.value ?? []).toString()).toBe('2');
   });
 
-  it('shows the end of a log', async () => {
+  it("shows the tail of a member's log", async () => {
     const { out } = await kvctl('cluster', 'logs', 'node1', '--lines', '500');
     expect(out).toContain('ready to serve client requests');
     expect((await kvctl('cluster', 'logs', 'node1', '--lines', '1')).out.trim().split('\n')).toHaveLength(1);
   });
 
-  it('keeps its data over down and up', async () => {
+  it('keeps its data across "down" and "up"', async () => {
     expect((await kvctl('cluster', 'down')).code).toBe(0);
     expect(await states()).toEqual({ node1: 'stopped', node2: 'stopped', node3: 'stopped' });
     expect((await kvctl('cluster', 'up')).code).toBe(0);
@@ -97,7 +97,7 @@ describe('a cluster of three', { timeout: 60_000 }, () => {
     expect(Buffer.from((await client.kv.get('a'))?.value ?? []).toString()).toBe('2');
   });
 
-  it('gets one more member while it runs, which comes back with the others', async () => {
+  it('adds a member while running, and restarts it with the others', async () => {
     const { code, out, err } = await kvctl('cluster', 'add');
     expect({ code, err }).toEqual({ code: 0, err: '' });
     expect(endpointsOf(out)).toEqual([...endpoints, expect.stringMatching(/^http:/)]);
@@ -107,7 +107,7 @@ describe('a cluster of three', { timeout: 60_000 }, () => {
     expect((await kvctl('cluster', 'restart', 'node4')).out).toBe('node4 is back\n');
   });
 
-  it('names what is wrong', async () => {
+  it('reports invalid commands', async () => {
     const unknown = await kvctl('cluster', 'kill', 'node9');
     expect(unknown.code).not.toBe(0);
     expect(unknown.err).toContain('there is no member "node9": write one of node1, node2, node3, node4');
@@ -117,7 +117,7 @@ describe('a cluster of three', { timeout: 60_000 }, () => {
     expect(dead.err).toContain('node2 does not run');
   });
 
-  it('comes up without a member that was removed, and says so', async () => {
+  it('starts without a removed member, and reports that', async () => {
     await kvctl('cluster', 'kill', 'node4');
     expect((await kvctl('cluster', 'restart', 'node2')).code).toBe(0);
     using client = new Client({ endpoints });
@@ -130,7 +130,7 @@ describe('a cluster of three', { timeout: 60_000 }, () => {
     expect(await states()).toEqual({ node1: 'serving', node2: 'serving', node3: 'serving' });
   });
 
-  it('goes with all its data', async () => {
+  it('is deleted with all its data by "down --remove"', async () => {
     expect((await kvctl('cluster', 'down', '--remove')).out).toBe('stopped and removed\n');
     expect(existsSync(join(folder, '.hexkeep'))).toBe(false);
   });
@@ -144,12 +144,12 @@ describe('without a cluster', { timeout: 30_000 }, () => {
     expect(err).not.toMatch(/^\s+at /m);
   };
 
-  it('every command says so', async () => {
+  it('every command reports that there is no cluster', async () => {
     for (const args of [['status'], ['down'], ['kill', 'node1'], ['restart', 'node1'], ['logs', 'node1']])
       await refused('there is no local cluster in', ...args, '--dir', 'elsewhere');
   });
 
-  it('"up" refuses what can not be', async () => {
+  it('"up" rejects invalid options', async () => {
     await refused('--nodes: 10 is not between 1 and 9', 'up', '--nodes', '10');
     await refused('--nodes: 0 is not between 1 and 9', 'up', '--nodes=0');
     await refused('--base-port: 3 nodes would need ports up to 65551', 'up', '--base-port=65530');
@@ -165,7 +165,7 @@ describe('without a cluster', { timeout: 30_000 }, () => {
     await new Promise((resolve) => server.close(resolve));
   });
 
-  it('a record that is none is named', async () => {
+  it('an invalid cluster.json is reported', async () => {
     const dir = temporaryFolder('kvctl-record');
     writeFileSync(join(dir, 'cluster.json'), '{');
     await refused('cluster.json cannot be read', 'status', '--dir', dir);
@@ -174,10 +174,10 @@ describe('without a cluster', { timeout: 30_000 }, () => {
     removeFolder(dir);
   });
 
-  it('a member that ends at once is reported with its last words', async () => {
+  it('a member that exits at once is reported with its last log lines', async () => {
     const dir = temporaryFolder('kvctl-broken');
     const [client, peer] = (await freePorts(2)) as [number, number];
-    // Its data directory is a file.
+    // Make the member's data directory a file, so that it cannot start.
     writeFileSync(join(dir, 'node1'), '');
     const member = {
       name: 'node1',

@@ -11,7 +11,7 @@ import { until } from '../harness/wait.js';
 
 const OPEN_FILES = 256;
 const CALLERS = 400;
-/** Enough for LevelDB to begin new files, again and again. */
+/** Enough values to make LevelDB open new files repeatedly. */
 const VALUES = 200;
 const VALUE_BYTES = 200_000;
 

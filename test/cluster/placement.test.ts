@@ -1,4 +1,4 @@
-// Replicas of partitions in real processes: placed, moved, replaced, and what is refused.
+// Partition replicas in real processes: placement, moves, replacement, and invalid requests.
 
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -39,7 +39,7 @@ const running = (): Member[] => cluster.members.filter((m) => m.pid !== undefine
 const ring = (): Promise<PartitionRingResponse> =>
   cluster.caller(running()[0] as Member).unary(PartitionsService.ring, {}, 2_000);
 
-/** Every partition votes where it should, evenly over `members` members. */
+/** Waits until every partition has its planned voters, spread evenly over `members` members. */
 async function placed(factor: number, members = MEMBERS): Promise<PartitionRingResponse> {
   return until(
     `${factor} votes in each partition on ${members} members`,
@@ -70,7 +70,7 @@ describe('replicas of partitions', () => {
     for (let i = 0; i < 20; i++) expect((await kvctl(`put k${i}/a v${i}`)).stdout).toBe('OK\n');
   });
 
-  it('move on request, and others make up for it', { timeout: 60_000 }, async () => {
+  it('move on request, and are rebalanced afterwards', { timeout: 60_000 }, async () => {
     const before = await placed(3);
     const [partition] = before.partitions;
     const from = partition?.leaderMemberId ?? 0n;
@@ -98,7 +98,7 @@ describe('replicas of partitions', () => {
     await keysAreThere();
   });
 
-  it('refuse what can not be, with the reason and what to do', { timeout: 60_000 }, async () => {
+  it('reject an invalid request with the reason and a remedy', { timeout: 60_000 }, async () => {
     const now = await placed(3);
     const [first] = now.partitions;
     const number = first?.number ?? 0;
@@ -112,12 +112,12 @@ describe('replicas of partitions', () => {
     expect((await kvctl('partition balance --replication-factor=6')).stderr).toContain(
       'a replication factor of 6 needs that many voting members: the cluster has 5',
     );
-    // Who leads may change at any time: the voters may not.
+    // Leaders may change at any time, but the voters must be unchanged.
     const voters = now.partitions.map(({ number, voters }) => ({ number, voters }));
     expect(await ring()).toMatchObject({ replicationFactor: 3, partitions: voters });
   });
 
-  it('of a member that is down go elsewhere, and come back with it', { timeout: 90_000 }, async () => {
+  it('of a member that is down move elsewhere, and return when it is back', { timeout: 90_000 }, async () => {
     const before = await placed(3);
     const victim = cluster.members.find((m) => m !== cluster.members[0]) as Member;
     const id = before.members.find((m) => m.name === victim.name)?.memberId ?? 0n;
@@ -137,8 +137,9 @@ describe('replicas of partitions', () => {
     await placed(3);
   });
 
-  it('join with a member, whatever it says of their number unless it is wrong', { timeout: 90_000 }, async () => {
-    // etcd's rule: a member is added while all that vote have been connected for 5 s. One was started in the test before.
+  it('move to a new member, whose --partitions may be omitted but must not be wrong', { timeout: 90_000 }, async () => {
+    // As in etcd, adding a member requires that all voters have been connected for 5 s. The previous test restarted
+    // one.
     await sleep(6_000);
     const [clientPort = 0, peerPort = 0] = await freePorts(2);
     expect((await kvctl(`member add n6 --peer-urls=http://127.0.0.1:${peerPort}`)).code).toBe(0);
@@ -165,7 +166,7 @@ describe('replicas of partitions', () => {
       await right.ready();
       const now = await placed(3, MEMBERS + 1);
       const id = now.members.find((m) => m.name === 'n6')?.memberId ?? 0n;
-      // Without --partitions, too, once it has a data directory.
+      // The member also restarts without --partitions, once it has a data directory.
       await right.stop();
       right.start();
       await right.ready();

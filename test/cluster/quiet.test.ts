@@ -1,5 +1,5 @@
-// Many groups in real processes: they are quiet when nothing is asked of them, cost next to nothing then, and are led by all
-// nodes alike, whoever goes and comes.
+// Many groups in real processes: idle groups become quiescent and cost almost nothing, and leadership stays evenly
+// spread as nodes stop and start.
 
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
@@ -12,10 +12,11 @@ const PARTITIONS = 64;
 const GROUPS = PARTITIONS + 1;
 const IDLE_MS = 10_000;
 /**
- * Of a core. What a node with one partition takes varies from 2 to 4 % with the machine, and tests run beside each other.
+ * As a fraction of one core. A node with one partition uses 2 to 4%, depending on the machine, and tests run in
+ * parallel.
  */
 const IDLE_CORE_MAX = 0.06;
-/** Beats to two others, ten a second each. */
+/** Allows for ten node heartbeats a second to each of two peers. */
 const IDLE_SENT_BYTES_PER_SECOND_MAX = 1_000;
 const TICK_MS = 10;
 
@@ -71,7 +72,7 @@ async function write(cluster: Cluster, member: Member): Promise<void> {
 }
 
 describe(`three nodes with ${PARTITIONS} partitions`, () => {
-  it('are quiet, spread what they lead, and take over from each other', { timeout: 180_000 }, async () => {
+  it('become quiescent, spread leadership, and take over from each other', { timeout: 180_000 }, async () => {
     const cluster = await Cluster.start({
       kind: 'hexkeep',
       flags: [`--partitions=${PARTITIONS}`, '--gather-leaders=false'],
@@ -98,7 +99,7 @@ describe(`three nodes with ${PARTITIONS} partitions`, () => {
         expect(sent).toBeLessThan(IDLE_SENT_BYTES_PER_SECOND_MAX);
       });
 
-      // Out of the quiet: a process that is gone, and groups without a leader.
+      // Kill a process while the groups are quiescent, which leaves its groups without a leader.
       await third.kill();
       await write(cluster, first);
       await until('the others to lead everything', async () => {
@@ -117,7 +118,7 @@ describe(`three nodes with ${PARTITIONS} partitions`, () => {
       );
       await allQuiet(cluster.members);
 
-      // A planned stop: everything is led elsewhere before the process ends, half here and half there.
+      // On a graceful stop, all leadership is transferred before the process exits, half to each other node.
       expect(await second.stop()).toBe(0);
       const after = await Promise.all([first, third].map(figures));
       expect(after.reduce((total, f) => total + f.leading, 0)).toBe(GROUPS);

@@ -1,4 +1,4 @@
-// Routing rules in real processes: begun with, changed under load, refused, and kept by nodes that come back.
+// Routing rules in real processes: initial rules, changes under load, invalid rules, and restarts.
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { RoutingService } from '../../proto/gen/hexkeep.js';
@@ -37,7 +37,7 @@ const partitionOf = async (key: string): Promise<number> => {
 };
 
 describe('routing rules', () => {
-  it('hold from the first start on, and are told in every format', async () => {
+  it('apply from the first start, and are listed in every output format', async () => {
     expect((await kvctl('routing', 'list')).stdout).toBe('cells/ +1\n');
     expect((await kvctl('routing', 'list', '-w', 'fields')).stdout).toContain(
       '"Rule" : "cells/ +1"\n"Prefix" : "cells/"\n"Segments" : 1\n',
@@ -50,7 +50,7 @@ describe('routing rules', () => {
     );
   });
 
-  it('move the keys that are in their way, and tell before how many', async () => {
+  it('move the affected keys, and report their number beforehand', async () => {
     const client = new Client({ endpoints: cluster.endpoints });
     for (let i = 0; i < 12; i++) await client.kv.put(`fleet/v${i}/at`, 'here');
     const before = (await client.kv.prefix('fleet/')).kvs;
@@ -72,7 +72,7 @@ describe('routing rules', () => {
       return (JSON.parse(stdout) as { partitions: { slots?: number }[] }).partitions.map(({ slots = 0 }) => slots);
     };
     expect(await slotsOf()).toEqual([0, 4096, 4096, 4096, 4096]);
-    // What could not be printed is not done.
+    // A command whose output format is unsupported changes nothing.
     expect(await kvctl('partition', 'merge', '1', '--into=2', '-w', 'protobuf')).toMatchObject({ code: 4 });
     expect(await slotsOf()).toEqual([0, 4096, 4096, 4096, 4096]);
     expect(await kvctl('partition', 'merge', '1', '--into=2')).toMatchObject({ code: 0, stderr: '' });
@@ -84,7 +84,7 @@ describe('routing rules', () => {
     client.close();
   });
 
-  it('change under clients that notice nothing: writers, readers, and a watch', { timeout: 60_000 }, async () => {
+  it('change without affecting writers, readers or a watch', { timeout: 60_000 }, async () => {
     const client = new Client({ endpoints: cluster.endpoints });
     const seen: string[] = [];
     const watching = client.watch.prefix('zone/');
@@ -109,7 +109,7 @@ describe('routing rules', () => {
     })();
     try {
       for (const change of ['add', 'remove', 'add', 'remove'] as const) {
-        // There may be a key in the way just now.
+        // Retry, because a conflicting key may exist at this moment.
         while (!(await isDone(change))) await sleep(5);
       }
       on = false;
@@ -123,7 +123,7 @@ describe('routing rules', () => {
     }
   });
 
-  it('that a node was started with must be those of its cluster, now or when it began', {
+  it("in a node's flags must match the cluster's current or initial rules", {
     timeout: 60_000,
   }, async () => {
     const { options } = cluster.members[0] as Member;
@@ -134,7 +134,7 @@ describe('routing rules', () => {
     expect(other.log).toContain(
       'the routing rules of the cluster are "cells/ +1", "fleet/ +1", not "other/ +1": start this node without --routing-rules',
     );
-    // Its flags still name those that the cluster began with.
+    // The member's own flags still name the cluster's initial rules.
     cluster.members[0]?.start();
     await cluster.members[0]?.ready();
   });

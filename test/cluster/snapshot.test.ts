@@ -1,4 +1,4 @@
-// Snapshots of real clusters under load, and new clusters that are made of them.
+// Snapshots of real clusters under load, and new clusters restored from them.
 // Needs: etcdctl
 
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
@@ -41,7 +41,7 @@ async function save(tool: Tool, name: string, member = old.members[0] as Member)
   return outcome;
 }
 
-/** The flags of `kvctl snapshot restore` are among those that the member is started with. */
+/** The member's start flags that `kvctl snapshot restore` also takes. */
 const FOUNDING = /^--(name|data-dir|initial-advertise-peer-urls|initial-cluster|initial-cluster-token)=/;
 
 function restoreMember(member: Member, name: string, ...flags: string[]): Promise<Outcome> {
@@ -49,7 +49,7 @@ function restoreMember(member: Member, name: string, ...flags: string[]): Promis
   return resident.run(['snapshot', 'restore', file(name), ...founding, ...flags]);
 }
 
-/** Without `partitions` it has as many as the old cluster. */
+/** Restores a new cluster. Without `partitions` it has as many partitions as the old one. */
 async function restored(name: string, size: number, partitions?: number): Promise<Cluster> {
   const cluster = await Cluster.create({ kind: 'hexkeep', size });
   clusters.push(cluster);
@@ -91,7 +91,10 @@ async function transferWhile(saved: Promise<unknown>): Promise<number> {
   return transfers;
 }
 
-/** Events of [from, to], those of one revision by their keys: where partitions meet, their order is by partition. */
+/**
+ * The events in [from, to], sorted by key within each revision, because their delivery order depends on the
+ * partitioning.
+ */
 async function eventsOf(of: Client, from: number, to: number): Promise<Event[]> {
   const events: Event[] = [];
   for await (const batch of of.watch.prefix('', { startRevision: from, prevKv: true })) {
@@ -102,8 +105,8 @@ async function eventsOf(of: Client, from: number, to: number): Promise<Event[]> 
   return events.sort((a, b) => (order(a) < order(b) ? -1 : 1));
 }
 
-describe('a snapshot that is saved while transactions run over partitions', () => {
-  it('holds each of them whole, whoever saves it and wherever', { timeout: 120_000 }, async () => {
+describe('a snapshot that is saved during cross-partition transactions', () => {
+  it('contains each transaction entirely or not at all, with any client and member', { timeout: 120_000 }, async () => {
     await client.kv
       .txn()
       .do(...ACCOUNTS.map((name) => op.put(name, String(TOTAL / ACCOUNTS.length))))
@@ -129,7 +132,7 @@ describe('a snapshot that is saved while transactions run over partitions', () =
 describe('a new cluster with another number of partitions', () => {
   let cluster: Cluster;
   let reader: Client;
-  /** Of the snapshot. */
+  /** The snapshot's revision. */
   let revision = 0;
   const lease = 77n;
 
@@ -154,7 +157,7 @@ describe('a new cluster with another number of partitions', () => {
     expect(JSON.parse(status.stdout)).toMatchObject({ revision, totalSize: readFileSync(file('all')).length - 32 });
   });
 
-  it('lets reads and watches go on from old revisions, and writes at newer ones', async () => {
+  it('serves reads and watches from old revisions, and writes at newer ones', async () => {
     const middle = revision - 150;
     const [theirs, ours] = await Promise.all([
       client.kv.prefix('', { revision: middle }),
@@ -165,7 +168,7 @@ describe('a new cluster with another number of partitions', () => {
     expect(await eventsOf(reader, 2, revision)).toEqual(await eventsOf(client, 2, revision));
   });
 
-  it('has the same leases, which end with their keys wherever these are', async () => {
+  it('has the same leases, whose revocation deletes their keys in all partitions', async () => {
     const [theirs, ours] = await Promise.all([client, reader].map((of) => of.lease.timeToLive(lease, { keys: true })));
     expect(ours?.grantedTtlSeconds).toBe(600);
     expect(ours?.keys.map(String).sort()).toEqual(theirs?.keys.map(String).sort());
@@ -174,7 +177,7 @@ describe('a new cluster with another number of partitions', () => {
     expect((await client.lease.timeToLive(lease)).ttlSeconds).toBeGreaterThan(0);
   });
 
-  it('is another cluster: a member that was not made from the snapshot, or that is started as another, is no part of it', async () => {
+  it('has a new cluster ID, and refuses a member that was not restored or is started under another identity', async () => {
     const member = cluster.members[0] as Member;
     const ids = await Promise.all([old.status(old.members[0] as Member), cluster.status(member)]);
     expect(ids[0]?.header?.clusterId).not.toBe(ids[1]?.header?.clusterId);
@@ -199,7 +202,7 @@ describe('a new cluster with another number of partitions', () => {
   });
 });
 
-describe('what can not be restored', () => {
+describe('an invalid restore is refused', () => {
   const restore = (...args: string[]): Promise<Outcome> => resident.run(['snapshot', 'restore', ...args]);
   const damaged = (name: string, change: (bytes: Buffer) => Buffer): string => {
     writeFileSync(file(name), change(Buffer.from(readFileSync(file('bank-1')))));
@@ -258,10 +261,10 @@ describe('what can not be restored', () => {
   });
 });
 
-describe('a cluster that has lost its majority', () => {
-  // A member waits for others before it gives what it has.
+describe('a cluster that has lost its quorum', () => {
+  // These tests run concurrently, because a member first waits for a quorum before it saves its local state.
   it.concurrent.each([1, 8])(
-    'is restored from what a member has: %i partitions',
+    "is restored from one member's local state: %i partitions",
     { timeout: 60_000 },
     async (partitions) => {
       const lost = await Cluster.start({ kind: 'hexkeep', flags: [`--partitions=${partitions}`] });

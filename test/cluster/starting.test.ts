@@ -5,7 +5,7 @@ import { Client } from '../../src/client/index.js';
 import { Cluster } from '../harness/cluster.js';
 import { until } from '../harness/wait.js';
 
-it('answers probes at once, and keeps a client waiting until it has joined', { timeout: 60_000 }, async () => {
+it("responds to probes at once, and holds a client's request until it has joined", { timeout: 60_000 }, async () => {
   await using cluster = await Cluster.create({ kind: 'hexkeep' });
   const first = cluster.members[0] ?? expect.fail('no member');
   const get = (path: string): Promise<Response> => fetch(`http://${first.endpoint}${path}`);

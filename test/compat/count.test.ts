@@ -1,4 +1,4 @@
-// How much is compared: a step that is dropped must not go unnoticed.
+// Counts the compared steps, so that dropping some does not go unnoticed.
 
 import { expect, it } from 'vitest';
 import { etcd3Steps } from './etcd3-steps.js';

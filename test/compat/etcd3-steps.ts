@@ -1,4 +1,4 @@
-// npm's etcd3 client: everything it offers outside authentication and member changes.
+// Steps for npm's etcd3 client, covering all its features except authentication and membership changes.
 
 import { setTimeout as pause } from 'node:timers/promises';
 import { Etcd3, type IOptions, Range, type Watcher } from 'etcd3';
@@ -15,7 +15,7 @@ function client(session: Session, member = 0, options: Partial<IOptions> = {}): 
   return session.get<Etcd3>(name);
 }
 
-/** What the caller of the library sees: the answer, or the class and text of the error. */
+/** What the library's caller sees: the result, or the class and message of the error. */
 async function outcome(work: () => unknown): Promise<unknown> {
   try {
     return { answer: (await work()) ?? null };
@@ -195,7 +195,7 @@ interface Seen {
   readonly previous: string | undefined;
 }
 
-/** What the watcher reports until `count` events came. */
+/** Collects what the watcher emits until `count` events have arrived. */
 function events(watcher: Watcher, count: number): Promise<Seen[]> {
   return new Promise((resolve, reject) => {
     const seen: Seen[] = [];
@@ -319,7 +319,7 @@ const coordination: readonly Step[] = [
     await campaign.proclaim('changed');
     const second = await election.leader();
     const next = client(s, 2).election('e', 10).campaign('next');
-    // At once: `wait` misses what comes before it is called, and a key may be gone before its lease is, and `resign` with it.
+    // Call `wait` now: it misses anything that happens earlier, and the key may be deleted before `resign` resolves.
     const won = next.wait();
     await pause(300);
     const still = await election.leader();

@@ -1,19 +1,22 @@
-// Users, roles, permissions, tokens: every command of etcdctl about them, in the order of one cluster's life.
+// Every etcdctl command for users, roles, permissions and tokens, run in sequence on one cluster.
 
 import { ctl, type RunOptions } from './etcdctl.js';
 import type { Step } from './session.js';
 
-/** The same for several formats. */
+/** Runs `command` once in each output format. */
 const formats = (command: string): readonly Step[] =>
   ['simple', 'json', 'fields'].map((format) => ctl(`${command} -w ${format}`));
 
-/** Both servers compute for a while before they give a token: on a busy machine for longer than the two seconds that are usual. */
+/**
+ * Runs a command as `user`. Both servers hash the password first, which on a busy machine can exceed the default 2 s
+ * timeout.
+ */
 const as = (user: string, command: string, options?: RunOptions, name = `${user} ${command}`): Step =>
   ctl(`--user=${user} --dial-timeout=15s --command-timeout=15s ${command}`, options, name);
 const asRoot = (command: string, options?: RunOptions, name?: string): Step => as('root:r00t', command, options, name);
 const asBob = (command: string, options?: RunOptions, name?: string): Step => as('bob:b0b', command, options, name);
 
-/** While users do not count. */
+/** Steps before authentication is enabled. */
 const before: readonly Step[] = [
   ctl('user list', {}, 'no users'),
   ctl('role list', {}, 'no roles'),

@@ -1,4 +1,4 @@
-// Watches, leases, locks, elections, upkeep.
+// etcdctl steps for watches, leases, locks, elections and maintenance.
 
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
@@ -6,7 +6,7 @@ import { sleep } from '../harness/wait.js';
 import { type Answer, ctl, etcdctl, Running } from './etcdctl.js';
 import type { Session, Step } from './session.js';
 
-/** etcdctl says nothing when its watch stands. */
+/** Time allowed for a watch to be established; etcdctl prints nothing when it is. */
 const ESTABLISHED_MS = 500;
 
 const revision = async (session: Session): Promise<number> => {
@@ -14,7 +14,7 @@ const revision = async (session: Session): Promise<number> => {
   return (JSON.parse(out) as { header: { revision: number } }).header.revision;
 };
 
-/** Writes first, then watches from before the first write until `last` was seen. */
+/** Performs the writes, then watches from the revision before them until `last` appears in the output. */
 const watchBack = (name: string, args: readonly string[], writes: readonly string[], last: string | RegExp): Step => ({
   name: `watch: ${name}`,
   run: async (session) => {
@@ -79,7 +79,7 @@ const watches: readonly Step[] = [
   },
 ];
 
-/** Remembers the identifier that a command printed. */
+/** Grants a lease and saves its ID under `name`. */
 const grant = (name: string, ttl: string): Step => ({
   name: `lease grant ${ttl} as ${name}`,
   run: async (session) => {
@@ -213,7 +213,7 @@ const listed = (command: string, options: Parameters<typeof ctl>[1] = {}): Step 
   name: options.all === true ? `${command} of all` : command,
   run: async (session) => {
     const { code, out, err } = await etcdctl(session, command.split(' '), options);
-    // Rendered first: members are listed by identifier, and that differs.
+    // Replace IDs with aliases before sorting: members are listed by ID, and IDs differ between the clusters.
     const lines = (text: string): string[] => session.aliases.render(text).split('\n').sort();
     return { code, out: lines(out), err: lines(err) };
   },

@@ -1,4 +1,4 @@
-// Debian's etcdctl, run against one side of a session.
+// Runs Debian's etcdctl against one of the two clusters of a session.
 
 import { spawn } from 'node:child_process';
 import { track } from '../harness/cleanup.js';
@@ -7,9 +7,9 @@ import type { Session, Step } from './session.js';
 
 export interface RunOptions {
   readonly stdin?: string;
-  /** Member to ask; default the first. */
+  /** Index of the member to connect to; default: the first. */
   readonly member?: number;
-  /** Ask all three. */
+  /** Use the endpoints of all three members. */
   readonly all?: boolean;
 }
 
@@ -19,7 +19,7 @@ export interface Answer {
   readonly err: string;
 }
 
-/** A command that goes on until it is stopped. */
+/** A command that runs until it is stopped. */
 export class Running {
   out = '';
   err = '';
@@ -55,7 +55,7 @@ export class Running {
     this.#write(text);
   }
 
-  /** Waits until it has written so. */
+  /** Waits until the command's output contains `text`. */
   async sees(text: string | RegExp, timeoutMs = 8_000): Promise<void> {
     const found = (): boolean => (typeof text === 'string' ? this.out.includes(text) : text.test(this.out));
     await until(`"${text}" in:\n${this.out}\n${this.err}`, found, timeoutMs);
@@ -66,7 +66,7 @@ export class Running {
     return { code, out: this.out, err: this.err };
   }
 
-  /** Ends it with the signal and returns all that it wrote. */
+  /** Stops the command with `signal` and returns all its output. */
   stop(signal: NodeJS.Signals = 'SIGINT'): Promise<Answer> {
     this.#kill(signal);
     return this.answer();
@@ -88,7 +88,10 @@ export const remember = (name: string, key: string): Step => ({
   },
 });
 
-/** A step of one command, written as in a shell without quotes; `$name` stands for what was saved so. */
+/**
+ * A step that runs one command, written as in a shell but without quoting. `$name` expands to the value saved under
+ * that name.
+ */
 export function ctl(command: string, options: RunOptions = {}, name = command): Step {
   return {
     name,

@@ -1,4 +1,5 @@
-// Odd but ordinary JSON, in every field of every message that etcd's gateway takes: both servers take and refuse the same.
+// Unusual but harmless JSON in every field of every message of etcd's gateway: both servers must accept and reject the
+// same inputs.
 // Needs: etcd
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -7,7 +8,7 @@ import { Cluster } from '../harness/cluster.js';
 
 const b64 = (text: string): string => Buffer.from(text).toString('base64');
 
-/** Values as they stand in the JSON. */
+/** Values as JSON source text. */
 const BYTES = ['"YWJjYQ=="', '"YWJj\\nYWJj\\r\\n"', '"\\/+8="', '"/+8="', '""', 'null', '[98,99]'];
 const BYTES_REFUSED = [
   '"%%"',
@@ -22,7 +23,7 @@ const BYTES_REFUSED = [
   '[-1]',
   '["a"]',
 ];
-/** That 3.4 refuses. */
+/** Values that etcd 3.4 rejects and later releases accept. */
 const BYTES_LATER = ['"YWJjYQ"', '"_-8="', '"_-8"'];
 const WHOLE = ['1', '"1"', '" 1 "', '"null"', 'null', '-0'];
 const WHOLE_REFUSED = ['1.0', '1e0', '"1e0"', '"1.5"', '""', '"x"', '"+1"', '"01"', 'true', '{}', '[]', '1e400'];
@@ -36,7 +37,10 @@ const LARGE = [
 ];
 const TOO_LARGE = ['18446744073709551616', '"-9223372036854775809"'];
 
-/** All that is odd, for the first fields of a type; for the others what tells that they are read alike. */
+/**
+ * All unusual values, used for the first fields of each type. Later fields get only enough to show that they are parsed
+ * alike.
+ */
 const LONG_LISTS: Readonly<Record<string, readonly string[]>> = {
   bytes: [...BYTES, ...BYTES_REFUSED, ...BYTES_LATER],
   int64: [...WHOLE, ...WHOLE_REFUSED, ...LARGE, ...TOO_LARGE],
@@ -76,9 +80,9 @@ type Body = Record<string, unknown>;
 interface Call {
   readonly path: string;
   readonly rpc: string;
-  /** A request that does something with `key`, which is another one each time. */
+  /** Builds a request that uses `key`, which is different for each case. */
   readonly body: (key: string) => Body;
-  /** A second one for the same name would wait for the first. */
+  /** True if a second call with the same name would block until the first is released. */
   readonly waits?: boolean;
 }
 
@@ -130,13 +134,13 @@ interface Case {
   readonly call: Call;
   readonly key: string;
   readonly text: string;
-  /** What is odd. */
+  /** Describes what is unusual about the request. */
   readonly name: string;
 }
 
 const ODD = '"@odd"';
 
-/** Of the whole body; `{` stands for a request that is right up to there. */
+/** Variations of the whole body. Each function receives the JSON of a valid request. */
 const BODIES: readonly (readonly [name: string, text: (json: string) => string])[] = [
   ['as it is', (json) => json],
   ['white space around it', (json) => `\n  ${json} \r\n\t\n`],
@@ -150,7 +154,7 @@ const BODIES: readonly (readonly [name: string, text: (json: string) => string])
   ['a number', () => '5'],
   ['a string', () => '"x"'],
 ];
-/** Without a name. */
+/** Bodies without any fields. */
 const EMPTY_BODIES: typeof BODIES = [
   ['nothing', () => ''],
   ['white space', () => ' \n'],
@@ -164,11 +168,11 @@ function casesOf(): Case[] {
   const ofType = new Map<unknown, number>();
   const add = (call: Call, name: string, write: (key: string) => string): void => {
     const key = b64(`odd/${cases.length}`);
-    // Not every message of a watch is answered: the second is.
+    // A watch does not respond to every message, so a second one follows that always gets a response.
     const text = call.path === 'watch' ? `${write(key)}\n{"create_request":{"key":"${key}"}}` : write(key);
     cases.push({ call, key, name: `${call.path}: ${name}`, text });
   };
-  /** Varies each field of `type`, which `place` finds or makes in a request. */
+  /** Varies each field of `type`. `place` finds or creates that message inside a request. */
   const vary = (call: Call, type: MessageType, where: string, place: (body: Body) => Body): void => {
     if (seen.has(type.name)) return;
     seen.add(type.name);
@@ -176,9 +180,9 @@ function casesOf(): Case[] {
       const before = ofType.get(field.type) ?? 0;
       ofType.set(field.type, before + 1);
       for (const value of valuesFor(field, before)) {
-        // Whoever has a name already would be waited for.
+        // An accepted name could already be held, and the call would block.
         if (call.waits === true && field.name === 'name' && !BYTES_REFUSED.includes(value)) continue;
-        if (ENDS_ETCD.some((name) => name === `${call.path}: ${field.name} = ${value}`)) continue;
+        if (CRASHES_ETCD.some((name) => name === `${call.path}: ${field.name} = ${value}`)) continue;
         add(call, `${where}${field.name} = ${value}`, (key) => {
           const body = call.body(key);
           const message = place(body);
@@ -209,13 +213,13 @@ function casesOf(): Case[] {
   return cases;
 }
 
-/** It panics. */
-const ENDS_ETCD = ['maintenance/alarm: action = "ACTIVATE"', 'maintenance/alarm: action = 1'];
+/** Requests that make etcd panic. */
+const CRASHES_ETCD = ['maintenance/alarm: action = "ACTIVATE"', 'maintenance/alarm: action = 1'];
 
-/** Where the two differ on purpose, and why. */
+/** The intended differences between the servers, with their reasons. */
 const DIFFERENCES: readonly (readonly [why: string, concerns: (c: Case, etcd: unknown, ours: unknown) => boolean])[] = [
   [
-    'base64 without padding and in the URL-safe alphabet is plain enough, and taken by etcd 3.6',
+    'base64 without padding and in the URL-safe alphabet is unambiguous, and accepted by etcd 3.6',
     ({ name }) => BYTES_LATER.some((value) => name.endsWith(` = ${value}`)),
   ],
   [
@@ -245,7 +249,7 @@ async function outcome(endpoint: string, { call, key, text }: Case): Promise<unk
   const leaving = new AbortController();
   const timer = setTimeout(() => leaving.abort(), 20_000);
   try {
-    // etcd drops a change of members, without an answer, until its Raft counts the one before as applied: behind a write it does.
+    // etcd silently drops a membership change until its Raft counts the previous one as applied, which a write ensures.
     if (call.path.startsWith('cluster/')) await (await post('kv/put', JSON.stringify({ key }), leaving.signal)).text();
     const response = await post(call.path, text, leaving.signal);
     if (response.status !== 200) {
@@ -265,13 +269,13 @@ async function outcome(endpoint: string, { call, key, text }: Case): Promise<unk
   }
 }
 
-/** Without what is the server's own: revisions depend on what else was taken. */
+/** Strips headers and revisions, which depend on which other requests each server accepted. */
 const contents = (answer: unknown): unknown =>
   JSON.parse(JSON.stringify(answer, (name, value) => (/^header$|revision$/.test(name) ? undefined : value)));
 
 const clusters: Cluster[] = [];
 
-describe('odd JSON', () => {
+describe('unusual JSON', () => {
   beforeAll(async () => {
     for (const kind of ['etcd', 'hexkeep'] as const) clusters.push(await Cluster.start({ kind, size: 1 }));
   }, 60_000);

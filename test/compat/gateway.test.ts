@@ -17,7 +17,7 @@ async function post(session: Session, path: string, body: unknown, member = 0): 
   return { status: response.status, type: response.headers.get('content-type'), answer: parsed(answer) };
 }
 
-/** Names in their order: it is not the same in both. */
+/** Parses JSON and sorts object keys, because the two servers order them differently. */
 function parsed(text: string): unknown {
   try {
     return JSON.parse(text, (_, value: unknown) =>
@@ -35,7 +35,7 @@ const step = (name: string, path: string, body: unknown): Step => ({
   run: (session) => post(session, path, body),
 });
 
-/** The first `count` lines of a stream, which is left then. */
+/** Reads the first `count` lines of a streaming response, then aborts it. */
 async function lines(session: Session, path: string, body: unknown, count: number, then?: () => unknown) {
   const leaving = new AbortController();
   const url = `http://${session.member(0).endpoint}${path}`;
@@ -97,7 +97,7 @@ const steps: readonly Step[] = [
     name: 'members',
     run: async (session) => {
       const { answer } = (await post(session, '/v3/cluster/member/list', {})) as { answer: { members: Member[] } };
-      // By ID, which is another one each time.
+      // The servers sort members by ID, which differs between runs.
       return answer.members.sort((a, b) => (a.name < b.name ? -1 : 1));
     },
   },

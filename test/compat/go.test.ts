@@ -1,5 +1,5 @@
-// A program with Go's client, beside etcd. It takes minutes to compile for the first time, so it runs only with HEXKEEP_ALSO_GO=1,
-// and needs Debian's golang-go, golang-etcd-server-dev and etcd-server.
+// Runs a program that uses etcd's Go client against etcd and Hexkeep. Its first compilation takes minutes, so it runs
+// only with HEXKEEP_ALSO_GO=1. It needs Debian's golang-go, golang-etcd-server-dev and etcd-server.
 
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
@@ -12,7 +12,7 @@ import { ROOT } from '../harness/paths.js';
 
 const run = promisify(execFile);
 
-/** Where ours is stricter, which docs/guide/etcd.md lists. */
+/** Output lines where Hexkeep is stricter than etcd, as listed in docs/guide/etcd.md. */
 const DIFFERS = new Map([
   [
     'alice is told afterwards: [PUT dir/w=2]',
@@ -21,12 +21,12 @@ const DIFFERS = new Map([
 ]);
 
 describe.skipIf(process.env['HEXKEEP_ALSO_GO'] !== '1')("Go's client", () => {
-  it('is told the same as by etcd, but for what the guide lists', { timeout: 900_000 }, async () => {
+  it('gets the same responses as from etcd, except for the documented differences', { timeout: 900_000 }, async () => {
     const folder = temporaryFolder('go');
     const authority = new TestAuthority();
     try {
       const program = join(folder, 'session');
-      // Debian's packages are no modules.
+      // Debian's Go packages are not modules.
       const env = { ...process.env, GO111MODULE: 'off', GOPATH: '/usr/share/gocode' };
       await run('go', ['build', '-o', program, join(ROOT, 'test/compat/go/main.go')], { env });
       const { certFile, keyFile } = authority.issue('member');

@@ -1,5 +1,5 @@
-// The same changes of the membership of an etcd cluster and of ours, with real processes: the same answers, and the
-// same end of a member that was removed.
+// Applies the same membership changes to real etcd and Hexkeep clusters. The responses must match, and a removed member
+// must stop in the same way.
 // Needs: etcd, etcdctl
 
 import { join } from 'node:path';
@@ -19,7 +19,7 @@ interface Step {
   readonly outcome: unknown;
 }
 
-/** What `kvctl member add` says beyond etcdctl's output. */
+/** The line that `kvctl member add` prints in addition to etcdctl's output. */
 const TOLERANCE = /\n(.* and tolerates .*)\n/;
 
 class Script {
@@ -55,7 +55,7 @@ class Script {
     }
   }
 
-  /** IDs and ports get names, so that two clusters can be compared. */
+  /** Assigns aliases to IDs and ports, so that two clusters can be compared. */
   async #name(): Promise<void> {
     const { members } = this.#cluster;
     for (const member of members) {
@@ -73,8 +73,7 @@ class Script {
   #plain(text: string): string {
     let plain = text;
     for (const [real, name] of this.#names) plain = plain.replaceAll(real, name);
-    // Diagnostics of the client library, before the line that counts.
-    // IDs are filled up with a space where they are short of a digit.
+    // Remove the client library's log lines, and the spaces that pad short IDs.
     return plain.replace(/^\{"level".*\n/gm, '').replace(/(Member|cluster) +</g, '$1 <');
   }
 
@@ -151,7 +150,7 @@ class Script {
     await this.#step('put voter x', this.#joiner.endpoint);
   }
 
-  /** The member moves to another peer address. */
+  /** Moves the new member to another peer address. */
   async #move(): Promise<void> {
     const second = this.#ports[2] ?? 0;
     await this.#step(`member update ${this.#n4} --peer-urls=http://127.0.0.1:${second}`);
@@ -167,7 +166,7 @@ class Script {
     await this.#step('member list');
   }
 
-  /** It is removed, stops with the reason, and is refused when it comes back. */
+  /** Removes the new member, which must stop with the reason and be refused when it restarts. */
   async #leave(): Promise<void> {
     await this.#step(`member remove ${this.#n4}`);
     await until('the removed member to stop', () => (this.#joiner.pid === undefined ? true : undefined), 15_000);
@@ -182,7 +181,7 @@ class Script {
   }
 }
 
-/** Members of a list stand in the order of their IDs, which differ. */
+/** Sorts a member list, which is ordered by IDs that differ between clusters. */
 const sortedList = (text: string): string =>
   text.includes(', started, ')
     ? text.split('\n').sort().join('\n')
@@ -197,7 +196,7 @@ describe('membership', () => {
     await Promise.all([etcd.run(), ours.run(), theirTool.run()]);
   }, 240_000);
 
-  it('answers as etcd does', () => {
+  it('responds as etcd does', () => {
     expect(etcd.steps.length).toBeGreaterThan(20);
     expect(ours.steps).toEqual(etcd.steps);
   });
@@ -208,7 +207,7 @@ describe('membership', () => {
     ]);
   });
 
-  it("answers etcdctl as etcd's", () => {
+  it('responds to etcdctl as etcd does', () => {
     expect(theirTool.steps).toEqual(etcd.steps);
   });
 });

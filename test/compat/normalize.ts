@@ -1,26 +1,26 @@
-// Answers as text, with what may differ between two clusters replaced: addresses, identifiers,
-// times, sizes, raft terms and indexes. Revisions stay.
+// Renders responses as text, masking what may differ between two clusters: addresses, IDs, times, sizes, Raft terms and
+// indexes. Revisions are kept.
 
 const NUMBERS_ASIDE =
   /("?(?:raft_?term|raft_?index|raft_?applied_?index|db_?size(?:_?in_?use)?|hash|remaining_?bytes)"?\s*[:=]\s*)"?\d+"?/gi;
 
 const RULES: readonly (readonly [RegExp, string])[] = [
   [NUMBERS_ASIDE, '$1<n>'],
-  // Remaining time of a live lease; a dead one's -1 and a zero stay.
+  // The remaining TTL of a live lease. Zero and an expired lease's -1 are kept.
   [/(remaining\()\d+(s\))/g, '$1<n>$2'],
   [/("ttl"\s*:\s*)[1-9]\d*/gi, '$1<n>'],
   [/("ts":")[^"]*/g, '$1<ts>'],
   [/endpoint:\/\/client-[0-9a-f-]{36}/g, 'endpoint://<client>'],
   [/("?took"?\s*[:=]\s*"?)[0-9.]+(?:µ|Âµ|m|n)?s/gi, '$1<time>'],
   [/\n\ngoroutine 1 \[running\][\s\S]*?(?=" *\n|$)/g, '\n<stack>'],
-  // Whether a call was under way when a signal came is chance.
+  // This warning appears only if a request happens to be in flight when the signal arrives.
   [/\{"level":"warn"[^\n]*code = Canceled desc = context canceled"\}\n/g, ''],
   [/\b\d{16,20}\b/g, '<id>'],
   [/-\d{16,20}\b/g, '<id>'],
-  // Leases begin with bits of their member, which may be zeros.
+  // A lease ID starts with bits of its member's ID, which may be zeros, so its length varies.
   [/\b[0-9a-f]{12,16}\b/g, '<id>'],
   [/\b\d+(?:\.\d+)? (?:kB|MB|B)\b/g, '<size>'],
-  // Column widths follow the contents.
+  // Column widths depend on the contents.
   [/-{4,}/g, '----'],
   [/ {2,}/g, ' '],
 ];
@@ -28,13 +28,13 @@ const RULES: readonly (readonly [RegExp, string])[] = [
 export class Aliases {
   readonly #names: (readonly [RegExp, string])[] = [];
 
-  /** From now on `text` shows as `<name>`. */
+  /** Renders `text` as `<name>` from now on. */
   add(text: string, name: string): void {
     const literal = text.replace(/[.*+?^${}()|[\]\\]/g, '\\$&');
     this.#names.push([new RegExp(`(?<![0-9a-zA-Z])${literal}(?![0-9a-zA-Z])`, 'g'), `<${name}>`]);
   }
 
-  /** In every way in which identifiers are written: decimal, signed decimal, hexadecimal. */
+  /** Adds an alias for each notation of an ID: decimal, signed decimal and hexadecimal. */
   addId(id: bigint, name: string): void {
     const unsigned = BigInt.asUintN(64, id);
     const hex = unsigned.toString(16);
@@ -44,7 +44,7 @@ export class Aliases {
 
   render(answer: unknown): string {
     let text = typeof answer === 'string' ? answer : JSON.stringify(answer, plain, 1);
-    // As a reader sees it: names are found at the beginnings of lines too.
+    // Undo JSON's escapes, so that aliases also match at the start of a line.
     text = text.replaceAll('\\"', '"').replaceAll('\\n', '\n').replaceAll('\\t', '\t');
     for (const [pattern, replacement] of [...this.#names, ...RULES]) text = text.replace(pattern, replacement);
     return text;
@@ -54,7 +54,7 @@ export class Aliases {
 function plain(_key: string, value: unknown): unknown {
   if (typeof value === 'bigint') return value.toString();
   if (typeof value === 'object' && value !== null) {
-    // A Buffer has turned itself into this before a replacer sees it.
+    // `Buffer.toJSON` has already produced this form when the replacer is called.
     const { type, data } = value as { type?: unknown; data?: unknown };
     if (type === 'Buffer' && Array.isArray(data)) return Buffer.from(data as number[]).toString('latin1');
     if (value instanceof Uint8Array) return Buffer.from(value).toString('latin1');

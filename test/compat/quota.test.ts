@@ -1,4 +1,4 @@
-// A member that is full, of either kind: what it refuses, what it goes on with, and until when.
+// An etcd or Hexkeep member that exceeds its quota: what it refuses, what it still serves, and how it recovers.
 // Needs: etcd
 
 import { afterEach, expect, it } from 'vitest';
@@ -18,8 +18,7 @@ afterEach(() => cluster?.close());
 
 it.each(['etcd', 'hexkeep'] as const)('%s: has one quota for all keys', { timeout: 60_000 }, async (kind) => {
   const flags = [`--quota-backend-bytes=${QUOTA_BYTES}`];
-  // etcd knows the size of its file as of the last batch that it wrote: a fast machine gets far beyond the quota
-  // within one.
+  // etcd updates its file size only when it commits a batch, and a fast machine far exceeds the quota within one batch.
   if (kind === 'etcd') flags.push('--backend-batch-limit=1');
   cluster = await Cluster.start({ kind, size: 1, flags });
   const caller = cluster.caller(cluster.members[0] as Member);
@@ -28,7 +27,7 @@ it.each(['etcd', 'hexkeep'] as const)('%s: has one quota for all keys', { timeou
       () => 'ok',
       (error) => (error instanceof CallError ? `${error.code} ${error.details}` : String(error)),
     );
-  // Each in an extent of its own.
+  // Each key is in its own extent.
   const put = (i: number, value = VALUE): Promise<string> =>
     outcome(caller.unary(KVService.put, { key: b(`k${i}`), value }));
 
@@ -36,7 +35,7 @@ it.each(['etcd', 'hexkeep'] as const)('%s: has one quota for all keys', { timeou
   let last = 'ok';
   while (last === 'ok' && written < 200) last = await put(written++);
   expect(last).toBe(NO_SPACE);
-  // etcd counts pages of its file.
+  // The bounds are loose because etcd counts the pages of its file.
   expect((written * VALUE.length) / QUOTA_BYTES).toBeGreaterThan(0.5);
   expect((written * VALUE.length) / QUOTA_BYTES).toBeLessThan(1.1);
 
@@ -52,7 +51,7 @@ it.each(['etcd', 'hexkeep'] as const)('%s: has one quota for all keys', { timeou
     outcome(caller.unary(LeaseService.leaseGrant, { TTL: 60 })),
     outcome(caller.unary(LockService.lock, { name: b('l') })),
   ];
-  // The lock service speaks through a client of its own, which loses the code.
+  // etcd's lock service uses an internal client, which loses the status code.
   expect(await Promise.all(refused)).toEqual([NO_SPACE, NO_SPACE, NO_SPACE, NO_SPACE, NO_SPACE.replace('8', '2')]);
 
   expect(await outcome(caller.unary(KVService.range, { key: b('k1') }))).toBe('ok');
@@ -60,7 +59,7 @@ it.each(['etcd', 'hexkeep'] as const)('%s: has one quota for all keys', { timeou
   const revision = header?.revision ?? 0;
   expect(await outcome(caller.unary(KVService.compact, { revision, physical: true }))).toBe('ok');
   expect(await outcome(caller.unary(MaintenanceService.defragment, {}))).toBe('ok');
-  // There is room again, and still the alarm holds.
+  // Space is available again, but the alarm stays active until it is disarmed.
   expect(await put(0, small)).toBe(NO_SPACE);
   for (const alarm of alarms)
     await caller.unary(MaintenanceService.alarm, { action: AlarmAction.DEACTIVATE, ...alarm });

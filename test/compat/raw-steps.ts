@@ -1,4 +1,4 @@
-// Single calls over gRPC, for what the clients have no word for.
+// Raw gRPC calls, for cases that the clients cannot express.
 
 import { HealthService } from '../../proto/gen/health.js';
 import {
@@ -24,7 +24,7 @@ import type { Session, Step } from './session.js';
 const b = (text: string): Buffer => Buffer.from(text);
 const value = b('value');
 
-/** The answer, or the code and text of the refusal. */
+/** The response, or the code and message of the error. */
 export async function outcome(work: Promise<unknown>): Promise<unknown> {
   try {
     return await work;
@@ -93,7 +93,7 @@ const ranges: readonly Step[] = [
   ...Object.entries(SortTarget)
     .flatMap(([name, sortTarget]) =>
       [SortOrder.ASCEND, SortOrder.DESCEND].map((sortOrder) =>
-        // Distinct in every target but version, which is cut to what is distinct there.
+        // The keys differ in every sort target except version, so that case is narrowed to a range without ties.
         range(`sorted by ${name}, order ${sortOrder}`, {
           ...letters,
           ...(name === 'VERSION'
@@ -221,7 +221,7 @@ const txns: readonly Step[] = [
   txn('read only', { success: yes }),
   txn('a delete of nothing', { success: [del('missing')] }),
   txn('read of an old revision', { success: [{ requestRange: { key: b('a'), revision: 3 } }] }),
-  // Without a write before it: real etcd comes apart over a write followed by this.
+  // No write precedes the read, because etcd itself breaks on a write followed by this read.
   txn('read of a future revision', { success: [{ requestRange: { key: b('a'), revision: 1_000_000 } }] }),
   txn('unknown lease', { success: [{ requestPut: { key: b('ul'), value, lease: 77n } }] }),
   txn('sorted and limited read', {
@@ -255,7 +255,7 @@ const bytes = (name: string, path: string, body: Buffer, metadata: Record<string
   run: (session) => outcome(caller(session).bytes(path, body, metadata)),
 });
 
-/** As above, when the text is the implementation's own. */
+/** Sends raw bytes and compares only the status code, for errors whose message depends on the implementation. */
 const codeOnly = (name: string, path: string, body: Buffer): Step => ({
   name: `bytes: ${name}`,
   run: async (session) => ({ code: ((await outcome(caller(session).bytes(path, body))) as { code?: number }).code }),
@@ -316,7 +316,7 @@ const leases: readonly Step[] = [
     name: 'lease: list',
     run: async (session) => {
       const { leases: found } = await caller(session, 1).unary(LeaseService.leaseLeases, {});
-      // The two shortest may be over by now.
+      // The shortest leases may have expired by now.
       return found
         .map((l) => l.ID)
         .filter((id) => id < 50n || id > 52n)
@@ -450,7 +450,7 @@ const upkeep: readonly Step[] = [
   call('alarm: none', MaintenanceService.alarm, { action: 0 }),
   call('alarm: disarm none', MaintenanceService.alarm, { action: 2, alarm: 1 }),
   {
-    // Of whoever leads now: on a busy machine that may have changed since the session began.
+    // Sent to the current leader, which on a busy machine may have changed since the session started.
     name: 'move leader: to nobody',
     run: async ({ cluster }) =>
       outcome(cluster.caller(await cluster.leader()).unary(MaintenanceService.moveLeader, { targetID: 0n })),

@@ -1,4 +1,4 @@
-// Watch streams, message by message.
+// Steps that compare watch streams message by message.
 
 import {
   FilterType,
@@ -16,7 +16,7 @@ import type { Session, Step } from './session.js';
 type WatchStream = Stream<WatchRequestInit, WatchResponse>;
 
 const b = (text: string): Buffer => Buffer.from(text);
-/** How long nothing must come before "nothing came" is said. */
+/** How long a stream must stay silent before a step concludes that no message is coming. */
 const SILENCE_MS = 250;
 
 const write = (session: Session, key: string, text: string, member = 0): Promise<unknown> =>
@@ -27,7 +27,7 @@ const revision = async (session: Session, member = 0): Promise<number> =>
   (await session.cluster.caller(session.member(member)).unary(KVService.range, { key: b('none') })).header?.revision ??
   0;
 
-/** Events are what is promised; into how many messages they are packed is not. */
+/** Collects `count` events. The API guarantees the events, but not how they are batched into messages. */
 async function events(stream: WatchStream, count: number): Promise<unknown[]> {
   const found: unknown[] = [];
   while (found.length < count) {
@@ -56,7 +56,7 @@ const create = async (stream: WatchStream, request: WatchCreateRequestInit): Pro
   return stream.next();
 };
 
-/** Three writes and a delete of keys under `prefix`. */
+/** Performs three puts and a delete on keys under `prefix`. */
 async function changes(session: Session, prefix: string): Promise<void> {
   await write(session, `${prefix}a`, '1');
   await write(session, `${prefix}b`, '2', 1);
@@ -73,7 +73,7 @@ const fromHistory = (name: string, options: WatchCreateRequestInit, count: numbe
       const startRevision = (await revision(session)) + 1;
       const keys = name.replaceAll(' ', '-');
       await changes(session, `${keys}/`);
-      // A member may be behind in what it tells of itself; after a linearizable read it is not.
+      // A member's own revision may lag; a linearizable read brings it up to date.
       await revision(session, member);
       const created = await create(stream, { ...prefix(keys), startRevision, ...options });
       return { created, events: await events(stream, count) };
@@ -82,7 +82,7 @@ const fromHistory = (name: string, options: WatchCreateRequestInit, count: numbe
   );
 
 const everything = { key: b('\0'), rangeEnd: b('\0') };
-/** In no order, and with several partitions in most of them. */
+/** Unsorted keys that, with several partitions, fall into most of them. */
 const SCATTERED = ['mu', 'beta', 'omega', 'alpha', 'tau', 'delta', 'zeta', 'iota'];
 
 export const watchSteps: readonly Step[] = [
@@ -269,7 +269,7 @@ export const watchSteps: readonly Step[] = [
       seen += message.events.length;
       pieces.push(message);
     }
-    // How much goes into a piece is the server's business; that all but the last say so is not.
+    // The fragment size is up to the server, but every fragment except the last must be marked.
     return {
       several: pieces.length > 1,
       marked: pieces.every((piece, i) => piece.fragment === i < pieces.length - 1),

@@ -1,12 +1,13 @@
-// With several partitions revisions have gaps: what is compared then is their order. Those of keys become their ranks, and
-// all others say which of these they follow: a header tells of the same changes, whatever their numbers.
+// With several partitions revisions have gaps, so only their order is compared. Key revisions are replaced by their
+// ranks. Other revisions are replaced by the key revision they follow, so headers that cover the same changes compare
+// equal.
 
-/** Of keys, in every form in which the clients write them. */
+/** Matches key revisions in every client's output format. */
 const OF_KEYS = /("?(?:mod_?revision|create_?revision|mod|rev)"?\s*:\s*"?)(\d+)/gi;
-/** Of headers and compactions. */
+/** Matches header and compaction revisions. */
 const OTHERS = /("?(?<!mod_?|create_?)(?:compact_?)?revision"?\s*:\s*"?|compacted revision )(\d+)/gi;
 
-/** Answers of one session with ranks in place of revisions. 0 stays. */
+/** Replaces the revisions in one session's responses with ranks. Revision 0 is kept. */
 export function ranked(answers: readonly string[]): string[] {
   const found = new Set<number>();
   for (const answer of answers) for (const [, , digits] of answer.matchAll(OF_KEYS)) found.add(Number(digits));

@@ -1,4 +1,4 @@
-// The same steps against real etcd and against ours; what they answer must be equal.
+// Runs the same steps against etcd and Hexkeep, and requires equal responses.
 
 import { beforeAll, describe, expect, it } from 'vitest';
 import { ClusterService, KVService } from '../../proto/gen/rpc.js';
@@ -10,7 +10,7 @@ import { ranked } from './revisions.js';
 
 export interface Step {
   readonly name: string;
-  /** What it resolves to is compared; what it throws fails the step on that server. */
+  /** The resolved value is compared. If it throws, the step fails on that server. */
   readonly run: (session: Session) => Promise<unknown>;
 }
 
@@ -18,7 +18,7 @@ export interface Step {
 export class Session {
   readonly cluster: Cluster;
   readonly aliases: Aliases;
-  /** What later steps need from earlier ones, by a name of the script's. */
+  /** Values that earlier steps save for later ones, by name. */
   readonly saved = new Map<string, unknown>();
   readonly #onClose: (() => unknown)[] = [];
 
@@ -47,7 +47,8 @@ export class Session {
 }
 
 /**
- * Scripts name the revisions of the first writes. Had the sequencer changed hands before these, they would be others.
+ * Starts a cluster, retrying until its revisions begin without a gap. Scripts hard-code the revisions of the first
+ * writes, which would differ if the sequencer had changed before them.
  */
 async function startAtFirstRevision(kind: Kind, flags: readonly string[]): Promise<Cluster> {
   for (;;) {
@@ -61,7 +62,7 @@ async function startAtFirstRevision(kind: Kind, flags: readonly string[]): Promi
 
 async function open(kind: Kind, flags: readonly string[]): Promise<Session> {
   const cluster = await startAtFirstRevision(kind, flags);
-  // Members publish themselves after they serve, and etcd agrees on a version after that.
+  // Members publish their attributes after they start serving, and etcd agrees on a cluster version after that.
   const members = await until('all members to be published', async () => {
     const answers = await Promise.all(
       cluster.members.map((m) =>
@@ -102,7 +103,7 @@ function withinTime<T>(work: Promise<T>): Promise<T> {
 
 type Outcome = { readonly answer: string } | { readonly failure: Error };
 
-/** All answers are known: what they have in common can be told apart from what they say. */
+/** Replaces revisions with ranks, which needs all responses of the session. */
 function withRanks(outcomes: readonly Outcome[]): Outcome[] {
   const answers = ranked(outcomes.map((outcome) => ('answer' in outcome ? outcome.answer : '')));
   return outcomes.map((outcome, i) => ('answer' in outcome ? { answer: answers[i] as string } : outcome));
@@ -126,13 +127,13 @@ async function play(kind: Kind, steps: readonly Step[], flags: readonly string[]
 
 export interface CompareOptions {
   /**
-   * Of our cluster. With one, the default, it numbers its writes as etcd does, without gaps; with several revisions are
-   * compared by their order.
+   * Number of Hexkeep partitions. With one, the default, revisions have no gaps, as in etcd. With several, only the
+   * order of revisions is compared.
    */
   readonly partitions?: number;
 }
 
-/** Declares one test a step. With HEXKEEP_COMPAT_SELF=1 etcd is compared with itself, which tests the script. */
+/** Declares one test per step. With HEXKEEP_COMPAT_SELF=1 etcd is compared with itself, which tests the script. */
 export function compareSessions(title: string, steps: readonly Step[], { partitions = 1 }: CompareOptions = {}): void {
   const ours: Kind = process.env['HEXKEEP_COMPAT_SELF'] === '1' ? 'etcd' : 'hexkeep';
   describe(title, () => {

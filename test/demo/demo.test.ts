@@ -1,4 +1,4 @@
-// The demo as a user starts it, but shorter.
+// Runs the demo as a user would, but for a shorter time.
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
@@ -10,7 +10,7 @@ import { sleep, until } from '../harness/wait.js';
 
 interface Run {
   readonly child: ChildProcess;
-  /** Where it puts its temporary files. */
+  /** The folder for the demo's temporary files. */
   readonly folder: string;
   readonly output: () => string;
   readonly code: Promise<number | null>;
@@ -28,7 +28,7 @@ function start(...args: string[]): Run {
   return { child, folder, output: () => text, code: new Promise((resolve) => child.once('close', resolve)) };
 }
 
-/** Command lines that mention the folder. */
+/** The command lines of running processes that mention the folder. */
 function processesOf(folder: string): string[] {
   return readdirSync('/proc')
     .filter((name) => /^\d+$/.test(name))
@@ -74,9 +74,9 @@ it('proves its claim under faults and while the store grows, and leaves nothing 
   expectNothingLeft(run);
 });
 
-// They mostly wait for rides.
+// These tests run concurrently, because they mostly wait for rides.
 it.concurrent.each(['SIGINT', 'SIGTERM'] as const)(
-  'ends cleanly on %s, however far it came',
+  'exits cleanly on %s at any stage',
   { timeout: 60_000 },
   async (signal) => {
     const early = start('--seconds=60');
@@ -88,11 +88,11 @@ it.concurrent.each(['SIGINT', 'SIGTERM'] as const)(
 
     const late = start('--seconds=60', '--cells=10');
     await until('rides', () => late.output().includes('killed dispatcher'), 40_000);
-    // The map tells who takes over, and somebody who looks at it holds up nothing.
+    // The map reports takeovers, and a connected viewer does not delay the shutdown.
     const takeovers = await fetch(`${/the map: (\S+)/.exec(late.output())?.[1]}city`);
     await expect(untilSays(takeovers, 'event: takeover')).resolves.toBeUndefined();
     late.child.kill(signal);
-    // As npm does: what the terminal sends to both, it passes on.
+    // Send the signal twice, as under npm: the terminal signals both processes, and npm forwards its own signal.
     late.child.kill(signal);
     expect(await late.code).toBe(130);
     expect(late.output()).not.toContain('dispatch:');
@@ -100,7 +100,7 @@ it.concurrent.each(['SIGINT', 'SIGTERM'] as const)(
   },
 );
 
-it('refuses a wrong command line', async () => {
+it('rejects an invalid command line', async () => {
   const run = start('--dispatchers=1');
   expect(await run.code).toBe(1);
   expect(run.output()).toContain('write a whole number from 2 to 50');

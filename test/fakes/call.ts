@@ -1,4 +1,4 @@
-// Calls rows of a method table as a front would, without a wire.
+// Calls RPC handlers as a listener would, without a network.
 
 import { Code, RpcError } from '../../src/errors.js';
 import {
@@ -41,7 +41,7 @@ const statusOf = (error: unknown): Status =>
     ? { code: error.code, message: error.message }
     : { code: Code.unknown, message: (error as Error).message };
 
-/** Both sides of a stream. `full` makes `send` ask for a pause. */
+/** Both sides of a stream. While `full` is set, `send` signals backpressure. */
 export class FakeStream implements ServerStream<unknown>, ClientStream<unknown> {
   readonly #method: RpcMethod;
   // biome-ignore lint/suspicious/noExplicitAny: messages of every type.
@@ -90,7 +90,7 @@ export class FakeStream implements ServerStream<unknown>, ClientStream<unknown> 
     this.full = false;
     this.#drain();
   }
-  /** From the caller. */
+  /** Delivers a message from the client. */
   write(request: unknown): void {
     this.#message(this.#method.request.decode(this.#method.request.encode(request)));
   }
@@ -122,7 +122,7 @@ export class FakeCaller {
     return method.response.decode(encodeAnswer(method, result));
   }
 
-  /** A unary call that its caller may give up. */
+  /** A unary call that the test can cancel. */
   cancellable(path: string, request: unknown): { readonly result: Promise<unknown>; cancel(): void } {
     const method = this.#method(path);
     if (method.kind !== 'unary') throw new Error(`${path} is a stream`);
@@ -133,7 +133,7 @@ export class FakeCaller {
     return { result, cancel: () => context.cancel() };
   }
 
-  /** `code message` of the error. */
+  /** Makes a call that must fail, and returns its error as `code message`. */
   async refusal(path: string, request: unknown = {}, metadata: Metadata = {}): Promise<string> {
     try {
       await this.unary(path, request, metadata);
@@ -158,7 +158,7 @@ export class FakeCaller {
   }
 }
 
-/** Waits until `condition` holds; for work that needs no time to pass. */
+/** Waits until `condition` holds. Only for work that does not depend on timers. */
 export async function eventually(condition: () => boolean): Promise<void> {
   for (let i = 0; i < 200; i++) {
     if (condition()) return;

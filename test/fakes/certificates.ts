@@ -1,4 +1,4 @@
-// Certificates for tests, made when a test runs.
+// Generates certificates while a test runs.
 
 import { X509Certificate } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { type CertificateRequest, type Issued, issue, revoke } from '../../src/runtime/real/tls/issue.js';
 
 const DAY_MS = 86_400_000;
-/** So many days from now. */
+/** The date `n` days from now. */
 export const day = (n: number): Date => new Date(Date.now() + n * DAY_MS);
 
 export interface CertificateFiles extends Issued {
@@ -15,7 +15,7 @@ export interface CertificateFiles extends Issued {
   readonly keyFile: string;
 }
 
-/** A CA, and a folder for what it signs. */
+/** A CA, and a temporary folder for the certificates it signs. */
 export class TestAuthority {
   readonly folder = mkdtempSync(join(tmpdir(), 'hexkeep-tls-'));
   readonly ca: Issued;
@@ -32,7 +32,10 @@ export class TestAuthority {
     return path;
   }
 
-  /** Writes `NAME.pem` and `NAME-key.pem`; by default a good certificate of this machine's. `issuer` null: signed by itself. */
+  /**
+   * Writes `NAME.pem` and `NAME-key.pem`; by default a valid certificate for localhost. A null `issuer` makes it
+   * self-signed.
+   */
   issue(name: string, request: Partial<CertificateRequest> = {}, issuer: Issued | null = this.ca): CertificateFiles {
     const whole: CertificateRequest = {
       commonName: name,
@@ -50,7 +53,7 @@ export class TestAuthority {
     };
   }
 
-  /** Returns the path of the list. */
+  /** Writes a certificate revocation list and returns its path. */
   revoke(certificates: readonly Issued[], name = 'revoked.pem'): string {
     const serials = certificates.map(({ cert }) => new X509Certificate(cert).serialNumber);
     return this.write(name, revoke(serials, this.ca, day(-1), day(1)));

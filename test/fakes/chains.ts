@@ -1,4 +1,4 @@
-// Certificates with arbitrary extensions, keys and faults, which `issue` refuses to make.
+// Builds certificates with arbitrary extensions, keys and defects, which `issue` refuses to create.
 
 import { createPublicKey, generateKeyPairSync, type KeyObject, sign, X509Certificate } from 'node:crypto';
 import { AsnConvert, OctetString } from '@peculiar/asn1-schema';
@@ -16,17 +16,17 @@ export interface Made {
 
 export interface Spec {
   readonly name: string;
-  /** Default: it signs itself. */
+  /** The issuer. Default: self-signed. */
   readonly by?: Made | undefined;
   readonly key?: KeyObject;
   /** A SubjectPublicKeyInfo in DER, which replaces that of `key`. */
   readonly publicKey?: Buffer;
   /** From 0x100 to 0x7fff. */
   readonly serial?: number;
-  /** Days from now. */
+  /** Validity period, in days from now. */
   readonly valid?: readonly [from: number, until: number];
   readonly hash?: 'sha1' | 'sha256';
-  /** Of extensions with one identifier, the last counts. Without any, the certificate is of version 1. */
+  /** If several extensions have the same OID, the last wins. Without extensions the certificate has version 1. */
   readonly extensions: readonly asn.Extension[];
 }
 

@@ -1,4 +1,4 @@
-// The services of locks and elections of one node, in a cluster of fakes.
+// The lock and election services of one node in a fake cluster.
 
 import { createElectionService, type ElectionService } from '../../src/coordination/election.js';
 import { createLockService, type LockService, Locks } from '../../src/coordination/lock.js';
@@ -16,7 +16,7 @@ export interface Watched<T> {
   readonly settled: boolean;
 }
 
-/** What became of a promise so far. */
+/** Exposes the current state of a promise. */
 export function track<T>(promise: Promise<T>): Watched<T> {
   const state: { value: T | undefined; error: Watched<T>['error']; settled: boolean } = {
     value: undefined,
@@ -38,7 +38,7 @@ export class Coordinated {
   readonly elections: ElectionService;
   readonly subscriptions: () => number;
 
-  /** `leases`: that there are from the beginning. */
+  /** `leases`: the IDs of leases that exist from the start. */
   constructor(leases: readonly bigint[]) {
     const { router, host } = this.cluster.leader;
     const { runtime } = host;
@@ -64,11 +64,11 @@ export class Coordinated {
     return this.cluster.scheduler.settle();
   }
 
-  /** What a promise comes to without time passing. */
+  /** Returns the outcome of a promise that must settle without the clock advancing. */
   async done<T>(promise: Promise<T>): Promise<Watched<T>> {
     const state = track(promise);
     await this.settle();
-    if (!state.settled) throw new Error('it is still waiting');
+    if (!state.settled) throw new Error('the promise is still pending');
     return state;
   }
 }

@@ -1,6 +1,6 @@
-// What etcd's command line and its example of a configuration file have, for tests of ours.
+// etcd's flags and its sample configuration file, for testing that kvd accepts them.
 
-/** Flags that releases brought. */
+/** Flags by the etcd release that introduced them. */
 export const RELEASES: Readonly<Record<string, string>> = {
   'up to 3.4':
     'advertise-client-urls auth-token auth-token-ttl auto-compaction-mode auto-compaction-retention auto-tls ' +
@@ -42,7 +42,7 @@ export const RELEASES: Readonly<Record<string, string>> = {
     'compaction-sleep-interval downgrade-check-time snapshot-catchup-entries memory-mlock',
 };
 
-/** Its keys and values. */
+/** The keys and values of etcd's sample configuration file. */
 export const EXAMPLE = `
 name: 'default'
 data-dir:

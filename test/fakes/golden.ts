@@ -1,10 +1,13 @@
-// Golden dialogues. HEXKEEP_REWRITE_DIALOGUES=1 writes what happens now; read the difference then.
+// Golden-file tests of scripted dialogues. HEXKEEP_REWRITE_DIALOGUES=1 rewrites the files; review the diff afterwards.
 
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 
-/** Declares a test for each script in `folder`: played, it is as it stands there. `least`: how many there must be. */
+/**
+ * Declares one test per script in `folder`: playing the script must reproduce the file. `least` is the minimum number
+ * of scripts.
+ */
 export function goldenDialogues(title: string, folder: string, least: number, play: (script: string) => string): void {
   const files = readdirSync(folder).filter((name) => name.endsWith('.txt'));
   const rewrite = process.env['HEXKEEP_REWRITE_DIALOGUES'] === '1';

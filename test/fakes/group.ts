@@ -1,5 +1,5 @@
-// A replicated group without Raft: one log, applied on every member as fast as each lets it; who
-// leads is what the test says. A member believes what it was told last: a deposed leader may not know.
+// A replicated group without Raft: all members apply one shared log, each at its own pace, and the test chooses the
+// leader. A member knows only the leader it was last notified of, so a deposed leader may still think that it leads.
 
 import { errors } from '../../src/errors.js';
 import { ClosedRevisionTracker } from '../../src/multiraft/replica/closed-revision.js';
@@ -23,7 +23,7 @@ export class FakeCluster {
 
   readonly id: number;
 
-  /** `hosts`: those of the members, where several groups share them. */
+  /** `hosts`: the members' hosts, if several groups share them. */
   constructor(size = 1, scheduler = new Scheduler(), id = 1, hosts: readonly ManualHost[] = []) {
     this.scheduler = scheduler;
     this.id = id;
@@ -32,7 +32,7 @@ export class FakeCluster {
     this.elect(this.leader);
   }
 
-  /** `told`: who learns of it now; the others keep their belief. */
+  /** Makes `member` the leader. Only the members in `told` are notified; the others keep their old view. */
   elect(member: FakeMember, told: readonly FakeMember[] = this.members): void {
     this.term++;
     this.leader = member;
@@ -50,11 +50,11 @@ export class FakeMember {
   readonly #handlers = new Map<PeerMethod, LeaderHandler>();
   readonly #listeners: ((l: Leadership) => void)[] = [];
   #leadership: Leadership = { term: 0, leader: 0n, isLeader: false, ready: false };
-  /** While true, committed entries wait. */
+  /** While true, committed entries are not applied. */
   applyPaused = false;
   confirmations = 0;
   calls = 0;
-  /** Awaited before a confirmation is decided. */
+  /** Awaited before a leadership confirmation is decided. */
   confirmDelay: () => Promise<void> = () => Promise.resolve();
 
   constructor(cluster: FakeCluster, id: number, host: ManualHost) {
@@ -90,7 +90,7 @@ export class FakeMember {
     });
   }
 
-  /** Learns who leads. */
+  /** Notifies this member of the current leader. */
   tell(): void {
     this.applyAll();
     const { term, leader } = this.#cluster;
@@ -163,7 +163,7 @@ export class FakeMember {
     }
   }
 
-  /** Calls this member's own handler, as a peer does that still believes in it. */
+  /** Calls this member's own leader handler, as a peer would that still considers it the leader. */
   async callHere(method: PeerMethod, body: Uint8Array): Promise<Uint8Array> {
     return this.#handlers.get(method)!(body);
   }

@@ -1,4 +1,5 @@
-// The other end of a connection of the front: sends frames as they are given, and tells what comes back. No socket is opened.
+// The client end of an HTTP/2 connection to the listener: sends raw frames and records the responses. No socket is
+// opened.
 
 import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
@@ -15,7 +16,7 @@ import { Turns } from '../../src/server/http2/stream.js';
 const nameOf = (names: Readonly<Record<string, number>>, value: number): string =>
   Object.keys(names).find((name) => names[name] === value) ?? String(value);
 
-/** A header block of literals that enter no table. Names and values have less than 127 bytes. */
+/** Encodes a header block of literals without indexing. Names and values must be shorter than 127 bytes. */
 export function block(fields: readonly (readonly [name: string, value: string])[]): Buffer {
   const text = (value: string): Buffer => Buffer.concat([Buffer.from([value.length]), Buffer.from(value, 'latin1')]);
   return Buffer.concat(fields.flatMap(([name, value]) => [Buffer.from([0]), text(name), text(value)]));
@@ -32,12 +33,12 @@ export class H2Caller {
   /** Frames that the server has sent. */
   readonly frames: HeardFrame[] = [];
   isClosed = false;
-  /** Calls that the server has begun and not ended. */
+  /** Number of calls that the server has started and not finished. */
   open = 0;
   /** The server's clock. */
   nowMs = 0;
   #reads = true;
-  /** Takes what waits while it does not read. */
+  /** Completes the server's write that is blocked while this side is not reading. */
   #goOn: (() => void) | undefined;
   readonly #shared: ServerShared;
   readonly #socket: Duplex;
@@ -79,7 +80,7 @@ export class H2Caller {
     });
   }
 
-  /** Of the memory budget. */
+  /** Bytes currently charged to the server's memory budget. */
   get heldBytes(): number {
     return this.#shared.budget.bytes;
   }
@@ -95,7 +96,7 @@ export class H2Caller {
     if (reads) this.#goOn?.();
   }
 
-  /** The preface, an empty SETTINGS frame, and what follows. */
+  /** Sends the preface, an empty SETTINGS frame, and then `bytes`. */
   begin(...bytes: readonly Uint8Array[]): this {
     return this.send(PREFACE, frame(FrameType.settings, 0, 0, Buffer.alloc(0)), ...bytes);
   }
@@ -117,7 +118,7 @@ export class H2Caller {
     }
   }
 
-  /** What has come so far but for the server's settings and windows, as text: `rstStream 1 streamClosed`. */
+  /** The frames received so far, except SETTINGS and WINDOW_UPDATE, as text such as `rstStream 1 streamClosed`. */
   async heard(): Promise<string[]> {
     for (let i = 0; i < 5; i++) await new Promise(setImmediate);
     const { settings, windowUpdate, rstStream, goaway } = FrameType;

@@ -1,4 +1,4 @@
-// A group whose copy is on this node for good.
+// Completes a fake group handle whose replica stays on this node permanently.
 
 import { ReplicaReader } from '../../src/multiraft/remote/replica-reader.js';
 import type { GroupHandle } from '../../src/multiraft/types.js';

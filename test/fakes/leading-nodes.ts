@@ -1,4 +1,5 @@
-// Nodes that lead groups, without Raft and messages: only who leads what, and the beats that tell it.
+// Models group leadership without Raft or messages: only which node leads which group, and the node heartbeats that
+// report it.
 
 import { Beat } from '../../proto/gen/peer.js';
 import { type BalancedGroup, LeaderBalancer } from '../../src/multiraft/leadership/leader-balancer.js';
@@ -20,26 +21,26 @@ export interface TestGroup {
   isJoint: boolean;
   isQuiet: boolean;
   transferee: NodeId;
-  /** Voters that lack something. */
+  /** Voters whose log is behind. */
   readonly behind: Set<NodeId>;
-  /** Voters that have not answered the last entries yet. */
+  /** Voters that have not acknowledged the latest entries yet. */
   readonly probed: Set<NodeId>;
 }
 
-/** Nodes that only say in their beats what they lead, and groups whose leadership moves at once. */
+/** Nodes whose heartbeats only report what they lead, and groups whose leadership transfers complete at once. */
 export class Nodes {
   readonly ids: readonly NodeId[];
   readonly groups: TestGroup[] = [];
   readonly moves: string[] = [];
   readonly leaving = new Set<NodeId>();
   readonly down = new Set<NodeId>();
-  /** How much each has to do. Undefined: members of a release that does not tell. */
+  /** Each node's load. Undefined simulates members of a release that does not report load. */
   busy: ((node: NodeId) => number) | undefined;
   readonly #liveness = new Map<string, Liveness>();
   readonly #spreads = new Map<NodeId, LeaderBalancer>();
-  /** Transfers fail. */
+  /** While true, leadership transfers fail. */
   broken = false;
-  /** Elections take longer than a beat: nobody leads meanwhile. */
+  /** While true, elections take longer than a heartbeat, and the group has no leader meanwhile. */
   isSlow = false;
   readonly #elected: (() => void)[] = [];
   isOfOne = false;
@@ -86,7 +87,7 @@ export class Nodes {
     return this.#liveness.get(`${self} ${other}`) as Liveness;
   }
 
-  /** So many groups led by each node, with all nodes as voters. */
+  /** Adds `counts[i]` groups led by node i, with all nodes as voters. */
   lead(...counts: number[]): void {
     counts.forEach((count, i) => {
       for (let n = 0; n < count; n++) this.add(this.ids[i] as NodeId, this.ids);

@@ -1,5 +1,5 @@
-// Several groups without Raft on the same nodes. Keys belong to the group whose number they begin with, leases to the
-// one that their ID gives modulo the number of groups.
+// Several groups without Raft on the same nodes. A key belongs to the group whose number it starts with; a lease
+// belongs to the group given by its ID modulo the number of groups.
 
 import type { GroupHandle } from '../../src/multiraft/types.js';
 import type { Router } from '../../src/placement/types.js';
@@ -10,7 +10,7 @@ import { type ManualHost, Scheduler } from './scheduler.js';
 export interface FakeNodeOfPartitions {
   readonly router: Router;
   readonly host: ManualHost;
-  /** By number, from 1. */
+  /** This node's member of a partition. Partitions are numbered from 1. */
   member(partition: number): FakeMember;
 }
 

@@ -1,4 +1,4 @@
-// A group's applied state in memory, for tests of what stands above storage.
+// A group's applied state in memory, for testing the layers above storage.
 
 import type { KeyRange, StoreIterator } from '../../src/runtime/ports.js';
 import type { GroupState, StateBatch, StateReplacement, StateSnapshot } from '../../src/storage/types.js';
@@ -100,7 +100,7 @@ export class MemoryState implements GroupState {
   async compact(): Promise<void> {}
 }
 
-/** What is read comes some turns later, as from a disk. */
+/** Reads complete a few event-loop ticks later, as they would from a disk. */
 export class SlowState extends MemoryState {
   override iterate(range: KeyRange): StoreIterator {
     return slowly(super.iterate(range));

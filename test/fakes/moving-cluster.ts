@@ -1,4 +1,5 @@
-// Partitions and a system group without Raft, between which keys move: changes of routing, transactions and the router are real.
+// Partitions and a system group without Raft, for testing key moves. Routing changes, transactions and the router are
+// real.
 
 import { RoutingEdit, RoutingEdited, type RoutingEditInit } from '../../proto/gen/routing.js';
 import { PutRequest } from '../../proto/gen/rpc.js';
@@ -26,7 +27,7 @@ export class MovingCluster {
   readonly changes: RuleChanges;
   readonly router: Router;
   revision = 10;
-  /** False: some member has a version that does not know how. */
+  /** False simulates a member whose version does not support key moves. */
   canMove = true;
 
   static async start(): Promise<MovingCluster> {
@@ -75,7 +76,7 @@ export class MovingCluster {
     return this.revision - count + 1;
   }
 
-  /** For the next page, as the system group's leader would plan it now. */
+  /** The plan for the next page, as the system group's leader would make it now. */
   get plan(): PagePlan {
     return { stamp: stampOf(this.system.store.routing.table, this.system.leadership.term), keysMax: 0 };
   }
@@ -94,7 +95,7 @@ export class MovingCluster {
     return this.groups[number - 1] as FakeTxnGroup;
   }
 
-  /** Puts so many keys into partition 1, each its own extent, and tells them in order. */
+  /** Puts `count` keys into partition 1, each its own extent, and returns them in order. */
   async fill(count: number): Promise<string[]> {
     const even = new SlotMap(PARTITIONS);
     const keys: string[] = [];
@@ -103,7 +104,7 @@ export class MovingCluster {
     return keys.sort();
   }
 
-  /** Undefined: done. */
+  /** Resolves to the error message, or to undefined on success. */
   async put(partition: number, key: string, value = '1', lease = 0n): Promise<string | undefined> {
     const payload = PutRequest.encode({ key: Buffer.from(key), value: Buffer.from(value), lease });
     const { error } = await this.partition(partition).propose(CommandKind.put, payload);

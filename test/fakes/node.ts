@@ -1,4 +1,4 @@
-// One node's services over a real state machine in memory and a group without Raft.
+// One node's services, over a real in-memory state machine and a group without Raft.
 
 import type { Member } from '../../proto/gen/rpc.js';
 import { Auth } from '../../src/auth/auth.js';
@@ -65,7 +65,7 @@ export class FakeNode {
   /** Makes readIndex and propose fail. */
   broken: Error | undefined;
   readonly transfers: bigint[] = [];
-  /** What was asked of the membership. */
+  /** The membership changes that were requested. */
   readonly memberChanges: unknown[][] = [];
   readonly membership = {
     add: async (member: Member) => void this.memberChanges.push(['add', member]),
@@ -207,7 +207,7 @@ export class FakeNode {
     };
   }
 
-  /** Makes this member see another leader; 0n: none. */
+  /** Sets the leader that this member sees; 0n means none. */
   lead(leader: bigint, term = this.leadership.term): void {
     this.leadership = { term, leader, isLeader: leader === MEMBER, ready: leader === MEMBER };
     for (const fn of this.leadershipListeners) fn(this.leadership);

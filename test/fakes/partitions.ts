@@ -1,5 +1,5 @@
-// Several partitions of one node, numbered by one counter. A write takes its revision at once and is applied when
-// the test says so: until then its partition resolves nothing at or above it.
+// Several partitions of one node that share a revision counter. A write gets its revision at once, but is applied only
+// when the test says so; until then its partition closes no revision at or above it.
 
 import { errors } from '../../src/errors.js';
 import { ReadServer } from '../../src/multiraft/remote/read-server.js';
@@ -16,7 +16,7 @@ import { type FakeChange, FakeStore } from './store.js';
 
 type Changes = FakeChange[];
 
-interface Owed {
+interface PendingWrite {
   readonly revision: number;
   readonly changes: Changes;
 }
@@ -26,13 +26,13 @@ export class FakePartition {
   readonly closed = new ClosedRevisionTracker(this.store);
   readonly group: GroupHandle;
   readonly #cluster: FakePartitions;
-  /** Numbered, not applied, in revision order. */
-  #owed: Owed[] = [];
+  /** Writes that have a revision but are not applied yet, in revision order. */
+  #pending: PendingWrite[] = [];
   #claims: { readonly at: number; readonly resolve: (revision: number) => void }[] = [];
   #isHere = true;
   readonly #movedListeners: (() => void)[] = [];
   readonly #handlers = new Map<PeerMethod, LeaderHandler>();
-  /** While set, claims fail with it, and nobody answers elsewhere. */
+  /** While set, claims and requests to remote replicas fail with this error. */
   failure: Error | undefined;
   claims = 0;
 
@@ -69,32 +69,32 @@ export class FakePartition {
     new ReadServer({ group: leader, self: 1n, seen: new SeenRevision(), runtime, groups: () => [leader] });
   }
 
-  /** The node's copy goes, or a new one comes that has everything. The leader's stays. */
+  /** Toggles whether the node has a replica; a new replica is fully caught up. The leader's replica is unaffected. */
   move(): void {
     this.#isHere = !this.#isHere;
     for (const fn of this.#movedListeners) fn();
   }
 
-  /** Takes a revision; `apply` brings it. */
+  /** Assigns a revision to `changes`; `apply` applies them later. */
   number(changes: Changes, revision = ++this.#cluster.known): number {
-    this.#owed.push({ revision, changes });
+    this.#pending.push({ revision, changes });
     return revision;
   }
 
-  /** At once, with everything before it. */
+  /** Puts a key and applies it at once, together with all earlier writes. */
   put(key: string, value = ''): number {
     const revision = this.number([{ put: key, value }]);
     this.apply();
     return revision;
   }
 
-  apply(count = this.#owed.length): void {
-    for (const { revision, changes } of this.#owed.splice(0, count)) this.#take(revision, changes);
+  apply(count = this.#pending.length): void {
+    for (const { revision, changes } of this.#pending.splice(0, count)) this.#take(revision, changes);
     this.closed.applied();
     this.#answer();
   }
 
-  /** Without changes it is a write that had nothing to do: nobody is told of it. */
+  /** Empty `changes` stand for a write without effect, which emits no event. */
   #take(revision: number, changes: Changes): void {
     if (changes.length > 0) {
       this.store.revision = revision - 1;
@@ -104,16 +104,16 @@ export class FakePartition {
     this.store.appliedIndex++;
   }
 
-  /** The leader has closed everything that is numbered by now, and tells so without being asked. */
+  /** Simulates the leader's broadcast that all revisions assigned so far are closed. */
   tell(): void {
-    this.closed.told(this.store.appliedIndex + this.#owed.length, this.#cluster.known);
+    this.closed.told(this.store.appliedIndex + this.#pending.length, this.#cluster.known);
   }
 
-  /** What was numbered so far comes as a snapshot. */
+  /** Delivers all pending writes as a snapshot. */
   installSnapshot(compactRevision?: number): void {
-    const owed = this.#owed.splice(0);
+    const pending = this.#pending.splice(0);
     this.store.installSnapshot(() => {
-      for (const { revision, changes } of owed) this.#take(revision, changes);
+      for (const { revision, changes } of pending) this.#take(revision, changes);
     }, compactRevision);
     this.closed.applied();
     this.#answer();
@@ -130,7 +130,7 @@ export class FakePartition {
   }
 
   #answer(): void {
-    const first = this.#owed[0]?.revision ?? Number.POSITIVE_INFINITY;
+    const first = this.#pending[0]?.revision ?? Number.POSITIVE_INFINITY;
     for (const { at, resolve } of this.#claims) {
       if (at >= first) continue;
       this.closed.reached(at, 0);
@@ -147,7 +147,7 @@ export class FakePartitions {
   readonly router: Router;
   known = 1;
 
-  /** Single keys belong to the partition of their first letter (`a` to the first), ranges to all of them. */
+  /** A key belongs to the partition of its first letter (`a` to the first); a range spans all partitions. */
   constructor(size: number) {
     this.partitions = Array.from({ length: size }, (_, i) => new FakePartition(this, i + 1));
     const groups = this.partitions.map(({ group }) => group);
@@ -159,7 +159,10 @@ export class FakePartitions {
     });
   }
 
-  /** The same revision in several partitions, as a transaction over them has; in this order; not applied yet. */
+  /**
+   * Assigns one revision to changes in several partitions, in the given order, as a cross-partition transaction does.
+   * Applies nothing.
+   */
   transaction(changes: readonly (readonly [FakePartition, Changes])[]): number {
     const revision = ++this.known;
     const parts = new Map<FakePartition, Changes>();
@@ -173,7 +176,7 @@ export class FakePartitions {
     return revision;
   }
 
-  /** Everything that was applied anywhere, as one history. */
+  /** The applied events of all partitions, merged into one history. */
   get log(): FakeStore['log'] {
     const all = this.partitions.flatMap(({ store }) => store.log).sort((a, b) => a.revision - b.revision);
     const out: FakeStore['log'] = [];

@@ -1,4 +1,4 @@
-// A socket whose other end the test holds: it sends what it likes to a link between members, and reads what comes back.
+// A peer link whose remote end is the test, which can send arbitrary bytes and read what the link sends.
 
 import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
@@ -15,12 +15,15 @@ export class PeerLine {
   readonly link: Link;
   readonly frames: string[] = [];
   readonly closed: string[] = [];
-  /** What the link sends stays where it is. */
+  /** While true, the link's writes do not complete. */
   isStuck = false;
   readonly #socket: Duplex;
   #heard: Buffer = Buffer.alloc(0);
 
-  /** `side`: of the link; the test is the other one. `listens`: somebody takes its frames. */
+  /**
+   * `side` is the link's role; the test plays the other. `listens` says whether a frame listener is attached to the
+   * link.
+   */
   constructor(side: 'caller' | 'server', listens = true) {
     const socket = new Duplex({
       read() {},
@@ -47,7 +50,7 @@ export class PeerLine {
     this.link.onFrame((bytes) => this.frames.push(String(bytes)));
   }
 
-  /** As a member does it. */
+  /** Opens the stream as a real member would. */
   begin(side: 'caller' | 'server'): this {
     const call = [
       [':method', 'POST'],
@@ -62,7 +65,7 @@ export class PeerLine {
     return this;
   }
 
-  /** What the link has sent so far. */
+  /** The HTTP/2 frames that the link has sent so far. */
   async heard(): Promise<HeardFrame[]> {
     await new Promise(setImmediate);
     const found: HeardFrame[] = [];
@@ -77,7 +80,7 @@ export class PeerLine {
     return found;
   }
 
-  /** Of all that it has sent in DATA frames. */
+  /** Total payload bytes that the link has sent in DATA frames. */
   async dataBytes(): Promise<number> {
     return (await this.heard()).reduce(
       (sum, { type, payload }) => sum + (type === FrameType.data ? payload.length : 0),
@@ -85,7 +88,7 @@ export class PeerLine {
     );
   }
 
-  /** By which it has widened the window of the call. */
+  /** Total bytes by which the link has increased the stream's flow-control window. */
   async widened(): Promise<number> {
     const updates = (await this.heard()).filter(({ type, stream }) => type === FrameType.windowUpdate && stream === 1);
     return updates.reduce((sum, { payload }) => sum + payload.readUInt32BE(0), 0);

@@ -1,4 +1,5 @@
-// Commands as clients and other partitions may send them to a state machine: odd ones included, refused ones left out.
+// Random commands that clients and other partitions could send to a state machine. Unusual ones are included, but not
+// those that a server rejects before proposing them.
 
 import { OnceWrite } from '../../proto/gen/answers.js';
 import {
@@ -26,14 +27,14 @@ import type { SimRandom } from '../../src/runtime/sim/random.js';
 export interface RandomCommand {
   readonly kind: CommandKind;
   readonly payload: Uint8Array;
-  /** How many revisions it takes, where they come from a sequencer. */
+  /** Number of revisions that the command needs from the sequencer. */
   readonly revisions?: number;
 }
 
 const latin1 = (text: string): Buffer => Buffer.from(text, 'latin1');
 export const KEYS = ['a', 'a/', 'a/1', 'a/1/x', 'b', '\0', '\xff', '\xff\xff', 'a\0'].map(latin1);
 const NO_KEY = Buffer.alloc(0);
-/** Leases that are at home in the group, and others. */
+/** Leases whose home partition is this group, and leases of other partitions. */
 export const [HOME_LEASES, FAR_LEASES] = [
   [5n, 6n],
   [7n, 8n],
@@ -43,9 +44,9 @@ const TXN_OPS_MAX = 128;
 
 export class RandomCommands {
   readonly #random: SimRandom;
-  /** Knows what was applied so far. */
+  /** The state machine, consulted for what has been applied so far. */
   readonly #store: MvccStore;
-  /** Of the writes that may be repeated, and of transactions over partitions. */
+  /** Counter for idempotency keys and cross-partition transaction names. */
   #number = 0;
   #term = 1;
 
@@ -54,7 +55,7 @@ export class RandomCommands {
     this.#store = store;
   }
 
-  /** For a group that numbers its writes itself. */
+  /** The next command for a group that assigns its own revisions. */
   next(): RandomCommand {
     const dice = this.#random.float();
     if (dice < 0.1) return this.#maybeOnce(CommandKind.put, PutRequest.encode(this.#put()));
@@ -64,7 +65,7 @@ export class RandomCommands {
     return this.#maybeOnce(CommandKind.txn, TxnRequest.encode(this.#txn(0)));
   }
 
-  /** For one of several partitions. */
+  /** The next command for a group that is one of several partitions. */
   nextOfPartition(): RandomCommand {
     const { prepared } = this.#store.txns;
     if (prepared !== undefined && this.#chance(0.5)) return this.#outcome(prepared.name);
@@ -87,7 +88,7 @@ export class RandomCommands {
     return list[this.#random.below(list.length)] as T;
   }
 
-  /** One that no server lets in becomes a plain write. */
+  /** Sometimes adds an idempotency key. A request that a server would reject is replaced by a plain write. */
   #maybeOnce(kind: CommandKind, request: Uint8Array): RandomCommand {
     let [admitted, payload] = [kind, request];
     try {
@@ -98,7 +99,7 @@ export class RandomCommands {
       [admitted, payload] = [CommandKind.put, PutRequest.encode({ key: this.#pick(KEYS) })];
     }
     if (this.#chance(0.7)) return { kind: admitted, payload };
-    // Some of them come again.
+    // Sometimes reuse the previous number, to simulate a retry.
     const number = this.#chance(0.8) ? ++this.#number : Math.max(1, this.#number);
     const id = { name: this.#pick(['.m', '.n']), number, settled: Math.max(0, this.#number - 4) };
     return { kind: CommandKind.once, payload: OnceWrite.encode({ id, kind: admitted, request: payload }) };
@@ -129,7 +130,7 @@ export class RandomCommands {
     const odd = (): number => this.#pick([0, 0, 0, 1, 2, 5, 10, -1, 2 ** 31, 2 ** 40]);
     return {
       ...this.#span(),
-      // The past, the present, and sometimes the future.
+      // A past revision, the current one, or sometimes a future one.
       revision: this.#chance(0.3) ? Math.max(-1, this.#store.revision - this.#random.below(6) + 1) : 0,
       limit: odd(),
       sortOrder: this.#pick([0, 1, 2]),
@@ -146,7 +147,7 @@ export class RandomCommands {
     const compare = (): CompareInit => ({
       key: this.#pick(KEYS),
       rangeEnd: this.#pick([NO_KEY, NO_KEY, ...KEYS]),
-      // Some that there are not.
+      // Includes invalid enum values.
       target: this.#pick([0, 1, 2, 3, 4, 9]) as CompareTarget,
       result: this.#pick([0, 1, 2, 3, 7]) as CompareResult,
       ...this.#pick<CompareInit>([{}, { version: 1 }, { modRevision: 3 }, { value: latin1('v') }, { lease: 5n }]),
@@ -181,7 +182,7 @@ export class RandomCommands {
       : { kind: CommandKind.leaseRevoke, payload: LeaseRevokeRequest.encode({ ID }) };
   }
 
-  /** Mostly one that there is; else one that is gone or never was. */
+  /** Usually an existing lease incarnation; otherwise one that has ended or never existed. */
   #life(ids: readonly bigint[]): LeaseLife {
     const id = this.#pick(ids);
     const known = this.#store.lease(id)?.incarnation ?? this.#store.leaseStub(id);
@@ -200,7 +201,7 @@ export class RandomCommands {
     return { kind: dice < 0.8 ? leaseStub : leaseCut, payload: encodeLives([this.#life(FAR_LEASES)]) };
   }
 
-  // ---- transactions over partitions ----
+  // ---- cross-partition transactions ----
 
   #nextName() {
     if (this.#chance(0.2)) this.#term++;

@@ -1,4 +1,4 @@
-// The state machine of one group, on a disk in memory: commands go in one by one, as its log would bring them.
+// One group's state machine on an in-memory disk. Commands are applied one at a time, as if from its log.
 
 import { encodeCommand, stamp } from '../../src/mvcc/command.js';
 import { type MvccStore, openMvcc } from '../../src/mvcc/store.js';
@@ -25,7 +25,7 @@ export class Replica {
     return new Replica(state, await Replica.store(state, sequenced));
   }
 
-  /** `sequenced`: revisions come with the commands. */
+  /** If `sequenced` is true, commands carry their revisions. */
   protected static store(state: MemoryState, sequenced: boolean): Promise<MvccStore> {
     return openMvcc({ self: SELF, state, quotaBytes: 1e9, sequenced });
   }

@@ -1,4 +1,4 @@
-// A sample of what every RPC is asked.
+// A sample request for every RPC.
 
 const b = (text: string): Buffer => Buffer.from(text);
 const key = b('k');
@@ -12,7 +12,10 @@ type Sample = readonly [
   ...keys: string[],
 ];
 
-/** Of each method: who may call it while users count, a request, whether that writes, and the keys that it names. */
+/**
+ * For each method: who may call it when authentication is enabled, a request, whether it writes, and the keys it
+ * accesses.
+ */
 export const REQUESTS: Readonly<Record<string, Sample>> = {
   '/etcdserverpb.KV/Range': ['users', { key, rangeEnd: b('m') }, 'reads', 'read k..m'],
   '/etcdserverpb.KV/Put': ['users', { key }, 'writes', 'write k'],
@@ -106,6 +109,6 @@ export const REQUESTS: Readonly<Record<string, Sample>> = {
   '/grpc.health.v1.Health/Watch': ['everybody', {}, 'reads'],
   '/grpc.reflection.v1.ServerReflection/ServerReflectionInfo': ['everybody', {}, 'reads'],
   '/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo': ['everybody', {}, 'reads'],
-  // Its calls are told of one by one.
+  // The requests inside a pipeline are reported individually.
   '/hexkeep.v1.Pipeline/Run': ['everybody', {}, 'reads'],
 };

@@ -1,4 +1,4 @@
-// Time for tests: one clock for all hosts; each host's timers can be frozen, as a stopped process's are.
+// Manual time for tests: all hosts share one clock, and each host's timers can be frozen, as in a stopped process.
 
 import type { Clock, Logger, Random, Runtime, Timer } from '../../src/runtime/ports.js';
 
@@ -17,7 +17,7 @@ const silent: Logger = {
   child: () => silent,
 };
 
-/** Lets every microtask and every promise that is already settled run. */
+/** Waits one event-loop tick, so that all pending microtasks run. */
 export const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 export class ManualHost {
@@ -74,7 +74,7 @@ export class Scheduler {
     }
   }
 
-  /** Time passes, timer by timer. */
+  /** Advances the clock, firing timers in order. */
   async advance(ms: number): Promise<void> {
     const endMs = this.nowMs + ms;
     await this.settle();
@@ -113,7 +113,7 @@ export class Scheduler {
   }
 }
 
-/** xorshift32: the same numbers for the same seed. */
+/** xorshift32: a deterministic random source. */
 export function seeded(seed: number): Random {
   let x = seed | 0 || 1;
   const next = (): number => {

@@ -1,5 +1,5 @@
-// A small in-memory MvccStore: enough of etcd's data model for the layers above it, by a way of its
-// own (a list of everything that happened), so that it can serve as their oracle too.
+// A small in-memory MvccStore with enough of etcd's data model for the layers above it. Its implementation is
+// independent (a list of all events), so it can also serve as their test oracle.
 
 import type { KeyValue } from '../../proto/gen/kv.js';
 import {
@@ -44,14 +44,14 @@ const inSpan = (key: string, r: { key: Uint8Array; rangeEnd: Uint8Array }): bool
   return key >= start && key < text(r.rangeEnd);
 };
 
-/** Nothing is written. */
+/** A batch that discards its writes. */
 const NO_BATCH: StateBatch = { length: 0, put() {}, del() {} };
 
 type Reply = ApplyResult['response'];
 
-/** Cast to MvccStore by `asStore`: what it lacks, nobody in these layers calls. */
+/** A put or a delete, for `FakeStore.commit`. */
 export type FakeChange = ({ put: string; value?: string | Uint8Array; lease?: bigint } | { del: string }) & {
-  /** Default: its place in the list. */
+  /** Sub-revision. Default: the change's index in the list. */
   sub?: number;
 };
 
@@ -61,7 +61,7 @@ export class FakeStore {
   appliedIndex = 0;
   readonly routing = new RoutingRecord();
   readonly txns: { prepared: Prepared | undefined } = { prepared: undefined };
-  /** Every revision ever, also compacted ones. */
+  /** All revisions, including compacted ones. */
   readonly log: RevisionEvents[] = [];
   readonly current = new Map<string, KeyValue>();
   readonly users = { fence: 0 };
@@ -79,6 +79,7 @@ export class FakeStore {
   historyDelay: () => Promise<void> = () => Promise.resolve();
   historyReads = 0;
 
+  /** Casts to MvccStore. The layers under test call none of the missing methods. */
   asStore(): MvccStore {
     return this as unknown as MvccStore;
   }
@@ -135,7 +136,7 @@ export class FakeStore {
     return this.commit(keys.map((key) => ({ del: key })));
   }
 
-  /** All changes as one revision; no effect, no revision. */
+  /** Commits all changes as one revision. Changes without any effect take no revision. */
   commit(changes: FakeChange[]): number {
     const modRevision = this.revision + 1;
     const events: MvccEvent[] = [];
@@ -181,7 +182,7 @@ export class FakeStore {
     for (const fn of this.#compacts) fn(revision);
   }
 
-  /** As if a snapshot had brought what `changes` did: no events of it are announced. */
+  /** Runs `changes` as if their effects had arrived in a snapshot: no events are emitted. */
   installSnapshot(changes: () => void, compactRevision = this.compactRevision): void {
     const listeners = this.#events.splice(0);
     changes();
@@ -209,7 +210,7 @@ export class FakeStore {
     return out;
   }
 
-  /** The version before, unless the compaction took it: it keeps the newest at its revision. */
+  /** The event's previous version, or undefined if compaction has removed it. */
   keptPrev(revision: number, event: MvccEvent): KeyValue | undefined {
     return revision <= this.compactRevision ? undefined : event.prev;
   }
@@ -316,7 +317,7 @@ export class FakeStore {
     if (id !== 0n && !this.#leases.accepts(id)) throw errors.leaseNotFound();
   }
 
-  /** Compares of revisions only; one level. */
+  /** Supports only revision compares, and no nested transactions. */
   #txn(request: TxnRequest): TxnResponse {
     const succeeded = request.compare.every((c) => {
       const kv = this.current.get(text(c.key));

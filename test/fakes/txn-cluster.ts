@@ -1,4 +1,4 @@
-// The partitions and the system group of a small cluster without Raft, with transactions over them at one node.
+// The partitions and system group of a small cluster without Raft, with cross-partition transactions on one node.
 
 import { PutRequest, TxnRequest, type TxnRequestInit } from '../../proto/gen/rpc.js';
 import { decodeCommand } from '../../src/mvcc/command.js';
@@ -13,12 +13,12 @@ export const PLENTY_MS = 60_000;
 
 export class TxnCluster {
   readonly scheduler = new Scheduler();
-  /** Its leader coordinates. */
+  /** The system group, whose leader coordinates transactions. */
   readonly system: FakeTxnGroup;
   readonly groups: FakeTxnGroup[] = [];
   readonly transactions: Transactions;
   revision = 10;
-  /** While true the sequencer answers nobody. */
+  /** While true, the sequencer does not respond. */
   silent = false;
   takes = 0;
   #unanswered: (() => void)[] = [];
@@ -94,7 +94,7 @@ export class TxnCluster {
     return track(this.transactions.execute(groups, TxnRequest.encode(request), PLENTY_MS));
   }
 
-  /** A plain write of one partition. */
+  /** A plain write to a single partition. */
   write(key: string, value: string) {
     const payload = PutRequest.encode({ key: Buffer.from(key), value: Buffer.from(value) });
     return track(this.groupOf(key).propose(CommandKind.put, payload));
@@ -105,7 +105,7 @@ export class TxnCluster {
     return kv && `${Buffer.from(kv.value)}@${kv.modRevision}`;
   }
 
-  /** Kinds in the log of a key's partition, or of the system group. */
+  /** The command kinds in the log of a key's partition, or of the system group for `system`. */
   kinds(of: string): CommandKind[] {
     const { log } = of === 'system' ? this.system : this.groupOf(of);
     return log.map(({ data }) => decodeCommand(data).kind);

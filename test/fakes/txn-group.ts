@@ -1,5 +1,6 @@
-// A partition's group without Raft, for transactions over partitions: one log, a real state machine in memory, writes
-// numbered as at a leader. Who leads, what is applied, and whether a leader can confirm itself is what the test says.
+// A partition's group without Raft, for cross-partition transactions: one log, a real in-memory state machine, and
+// revisions assigned as on a leader. The test controls who leads, what is applied, and whether leadership can be
+// confirmed.
 
 import { errors } from '../../src/errors.js';
 import { ReplicaReader } from '../../src/multiraft/remote/replica-reader.js';
@@ -33,9 +34,9 @@ export class FakeTxnGroup implements TxnGroup {
   readonly assigner: RevisionAssigner;
   readonly log: Entry[] = [];
   leadership: Leadership = { term: 0, leader: 0n, isLeader: false, ready: false };
-  /** Kinds of calls that never arrive. */
+  /** Peer methods whose calls are dropped. */
   readonly lost = new Set<PeerMethod>();
-  /** While true, a quorum does not answer: nothing commits, and nobody is confirmed. */
+  /** While true, the quorum is unreachable: nothing commits, and leadership cannot be confirmed. */
   cutOff = false;
   openWork: OpenWork | undefined;
   readonly #waiting = new Map<number, { resolve(r: ApplyResult): void; reject(e: Error): void }>();
@@ -67,23 +68,23 @@ export class FakeTxnGroup implements TxnGroup {
     });
   }
 
-  /** Leads from now on, in a new term, with everything in the log applied. */
+  /** Becomes the leader in a new term, after applying the whole log. */
   async lead(): Promise<void> {
     this.cutOff = false;
     await this.#apply();
     const term = this.leadership.term + 1;
-    this.#tell({ term, leader: SELF, isLeader: true, ready: true });
+    this.#setLeadership({ term, leader: SELF, isLeader: true, ready: true });
   }
 
-  /** Does not lead any more. What it has appended and nobody has seen is lost with `loses`. */
+  /** Steps down. If `loses` is true, the unapplied log entries are discarded. */
   depose(loses: boolean): void {
     if (loses) this.log.length = this.store.appliedIndex;
-    this.#tell({ term: this.leadership.term + 1, leader: 0n, isLeader: false, ready: false });
+    this.#setLeadership({ term: this.leadership.term + 1, leader: 0n, isLeader: false, ready: false });
     for (const { reject } of this.#waiting.values()) reject(errors.leaderChanged());
     this.#waiting.clear();
   }
 
-  #tell(leadership: Leadership): void {
+  #setLeadership(leadership: Leadership): void {
     this.leadership = leadership;
     const { term, isLeader } = leadership;
     this.assigner.lead(isLeader ? term : 0);
@@ -101,7 +102,7 @@ export class FakeTxnGroup implements TxnGroup {
     return { ok: true, term, firstIndex };
   }
 
-  /** Everything in the log is committed. */
+  /** Restores the quorum, and commits the whole log. */
   heal(): Promise<void> {
     this.cutOff = false;
     return this.#apply();

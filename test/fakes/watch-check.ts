@@ -1,5 +1,5 @@
-// Whether the responses of a watch are the full history of its range from its start on, without a gap or a repeat,
-// up to where it was cancelled, and whether progress that is told is true.
+// Checks that a watch received the full history of its range, from its start revision until its cancellation, without
+// gaps or duplicates, and that its progress notifications are correct.
 
 import { expect } from 'vitest';
 import { EventType } from '../../proto/gen/kv.js';
@@ -17,12 +17,12 @@ export interface ExpectedWatch {
 }
 
 interface History {
-  /** Everything that happened, in revision order. */
+  /** All events, in revision order. */
   readonly log: readonly RevisionEvents[];
   readonly compactRevision: number;
 }
 
-/** What the watch must get of the full log; revisions below `end`. */
+/** The events below revision `end` that the watch must receive. */
 function history(log: History['log'], w: ExpectedWatch, end: number): string[] {
   const out: string[] = [];
   for (const { revision, events } of log) {
@@ -58,14 +58,17 @@ export function checkWatch(all: History, w: ExpectedWatch, responses: readonly W
   else expect(got).toEqual(wanted.slice(0, got.length));
   const last = own.at(-1)!;
   if (last.compactRevision > 0) {
-    // Canceled as compacted only where the next event's revision may really be gone.
+    // A watch may be cancelled as compacted only if its next event's revision could really have been compacted.
     const delivered = Number(got.at(-1)?.split(' ')[0] ?? 0);
     expect(Math.max(w.start, delivered + 1)).toBeLessThan(all.compactRevision + 1);
   }
   checkShape(w, own);
 }
 
-/** Whole revisions in each response, fragments apart; header = newest revision; prev_kv only if asked. */
+/**
+ * Checks that responses other than fragments hold whole revisions, that headers have the newest revision, and that
+ * prev_kv is set only on request.
+ */
 function checkShape(w: ExpectedWatch, own: readonly WatchResponse[]): void {
   let before = 0;
   let inFragments = false;
@@ -83,7 +86,7 @@ function checkShape(w: ExpectedWatch, own: readonly WatchResponse[]): void {
   expect(inFragments).toBe(false);
 }
 
-/** A progress response tells R: all events up to R of the watches it speaks for came before it, none after. */
+/** Checks that, for the watches it covers, a progress notification for revision R follows all events up to R. */
 export function checkProgress(watches: readonly ExpectedWatch[], responses: readonly WatchResponse[]): void {
   const told = new Map<number, number>();
   const open = new Set<number>();

@@ -1,4 +1,4 @@
-// The client's side of a watch stream in tests: a sink that can be slow, and what came through it.
+// The client side of a watch stream in tests: a sink that records responses and can apply backpressure.
 
 import { EventType } from '../../proto/gen/kv.js';
 import { WatchRequest, type WatchRequestInit, type WatchResponse } from '../../proto/gen/rpc.js';
@@ -9,7 +9,7 @@ import type { WatchSink } from '../../src/watch/stream.js';
 export class WatchClient implements WatchSink {
   readonly received: WatchResponse[] = [];
   readonly stream: WatchStream;
-  /** Responses taken before the sink says that it is full; then `drain` is needed. */
+  /** Number of responses that the sink accepts before it reports being full; `drain` then resumes it. */
   room = Number.POSITIVE_INFINITY;
   failure: RpcError | undefined;
 
@@ -51,13 +51,13 @@ export class WatchClient implements WatchSink {
     this.request({ progressRequest: {} });
   }
 
-  /** Takes what came so far, in short. */
+  /** Removes the responses received so far and returns them in short form. */
   take(): string[] {
     return this.received.splice(0).map(short);
   }
 }
 
-/** `2@7 +a=1 -b` : watch 2, header revision 7, a put and a delete. */
+/** Formats a response in short form. `2@7 +a=1 -b` means watch 2, header revision 7, a put and a delete. */
 export function short(r: WatchResponse): string {
   let out = `${r.watchId}@${r.header?.revision}`;
   if (r.created) out += ' created';

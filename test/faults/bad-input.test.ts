@@ -1,5 +1,5 @@
-// What an operator can get wrong or a machine can do to us: the program ends with a code other than
-// 0 and one line that says what is wrong and what to do, and nothing acknowledged is lost.
+// Operator mistakes and machine failures: the server exits with a nonzero code and one line that says what is wrong and
+// what to do, and no acknowledged write is lost.
 
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
@@ -19,7 +19,7 @@ afterEach(async () => {
   await Promise.all(clusters.splice(0).map((c) => c.close()));
 });
 
-/** A cluster of one; `running` or only its configuration. */
+/** Creates a one-member cluster, and starts it if `running` is true. */
 async function single(running: boolean): Promise<{ cluster: Cluster; member: Member }> {
   const options = { kind: 'hexkeep', size: 1 } as const;
   const cluster = await (running ? Cluster.start(options) : Cluster.create(options));
@@ -29,7 +29,7 @@ async function single(running: boolean): Promise<{ cluster: Cluster; member: Mem
 
 const END_MS_MAX = 15_000;
 
-/** Starts a member like `like` and expects it to end by itself; resolves to the one line it said why. */
+/** Starts a member configured like `like` and expects it to exit. Resolves to the single line that gives the reason. */
 async function refusal(like: Member, changes: Partial<MemberOptions> = {}): Promise<string> {
   const member = new Member({ ...like.options, ...changes });
   started.push(member);
@@ -57,7 +57,7 @@ async function countKeys(cluster: Cluster, member: Member): Promise<number> {
   return (await cluster.caller(member).unary(KVService.range, everything)).count;
 }
 
-describe('wrong configuration', () => {
+describe('an invalid configuration is refused', () => {
   it.each([
     ['an unknown flag', ['--data-dri=x'], /data-dri.*data-dir/],
     ['a flag without a number', ['--heartbeat-interval=soon'], /heartbeat-interval/],
@@ -70,7 +70,7 @@ describe('wrong configuration', () => {
     expect(await refusal(member, { flags })).toMatch(says);
   });
 
-  it('a wrong value in the configuration file, with the unknown keys before it', async () => {
+  it('an invalid value in the configuration file, reported after the unknown keys', async () => {
     const { cluster, member } = await single(false);
     mkdirSync(cluster.folder, { recursive: true });
     const file = join(cluster.folder, 'kvd.yaml');
@@ -82,11 +82,11 @@ describe('wrong configuration', () => {
 });
 
 describe('data directories', () => {
-  it('say whose they are, whatever the --initial-* flags say, and a difference is logged', async () => {
+  it("determine the member's identity regardless of the --initial-* flags, and a mismatch is logged", async () => {
     const { cluster, member } = await single(true);
     await fill(cluster, member, 10);
     await member.stop();
-    // The last of two flags counts.
+    // If a flag is repeated, the last value wins.
     const flags = ['--initial-cluster=other=http://127.0.0.1:1', '--initial-cluster-state=existing'];
     const again = new Member({ ...member.options, token: 'another', flags });
     started.push(again);
@@ -101,7 +101,7 @@ describe('data directories', () => {
     expect(third.log).toContain('--initial-* flags are ignored: the data belongs to cluster ');
   });
 
-  it('in use by another process are refused, and the other is not disturbed', async () => {
+  it('in use by another process are refused, without disturbing that process', async () => {
     const { cluster, member } = await single(true);
     await fill(cluster, member, 5);
     expect(await refusal(member)).toMatch(/in use|already/);
@@ -109,20 +109,20 @@ describe('data directories', () => {
     expect(await countKeys(cluster, member)).toBe(10);
   });
 
-  it('that cannot be written', async () => {
+  it('that cannot be written are refused', async () => {
     const { member } = await single(false);
-    // Not even root can make a folder there.
+    // Not even root can create a directory in /proc.
     expect(await refusal(member, { dataDir: '/proc/hexkeep-test' })).toMatch(/\/proc\/hexkeep-test/);
   });
 
-  it('that are files', async () => {
+  it('that are files are refused', async () => {
     const { cluster, member } = await single(false);
     const file = join(cluster.folder, 'file');
     writeFileSync(file, '');
     expect(await refusal(member, { dataDir: file })).toMatch(/is a file and no folder: choose another --data-dir/);
   });
 
-  it('whose identity is damaged', async () => {
+  it('with a damaged identity file are refused', async () => {
     const { member } = await single(true);
     await member.stop();
     truncateSync(join(member.options.dataDir, 'member', 'identity.json'), 10);
@@ -130,7 +130,7 @@ describe('data directories', () => {
   });
 });
 
-describe('ports in use', () => {
+describe('a port in use is refused', () => {
   it.each(['clientPort', 'peerPort'] as const)('%s', async (which) => {
     const { member } = await single(false);
     const port = member.options[which];
@@ -145,7 +145,7 @@ describe('ports in use', () => {
   });
 });
 
-/** Files of a store with data in them. */
+/** The store's files that contain data. */
 function dataFiles(folder: string): string[] {
   return readdirSync(folder, { recursive: true, encoding: 'utf8' })
     .filter((name) => /\.(log|ldb|sst)$/.test(name))
@@ -154,7 +154,7 @@ function dataFiles(folder: string): string[] {
 }
 
 describe('damaged stores', () => {
-  it('are found, named, and not served from', async () => {
+  it('are detected, reported, and not served', async () => {
     const { cluster, member } = await single(true);
     await fill(cluster, member, 200);
     await member.stop();
@@ -162,7 +162,7 @@ describe('damaged stores', () => {
     expect(files.length).toBeGreaterThan(0);
     for (const file of files) {
       const bytes = readFileSync(file);
-      // In the middle: neither a torn end, which is no damage, nor a header.
+      // Corrupt the middle of the file, avoiding the header and the tail, where a torn write is tolerated.
       for (let i = Math.floor(bytes.length / 2); i < bytes.length / 2 + 64; i++) bytes[i] = (bytes[i] ?? 0) ^ 0xff;
       writeFileSync(file, bytes);
     }
@@ -197,7 +197,7 @@ describe('a full disk', () => {
 
         execFileSync('mount', ['-o', 'remount,size=200m', dataDir]);
         await cluster.startAll();
-        // gRPC's channel may still wait after what was refused before.
+        // The gRPC channel may still be backing off after the earlier connection failures.
         await until('the connection to come back', () => cluster.status(member).catch(() => undefined));
         for (let i = 0; i < acked; i++) {
           const { kvs } = await cluster.caller(member).unary(KVService.range, { key: Buffer.from(`k${i}`) });

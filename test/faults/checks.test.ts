@@ -1,4 +1,4 @@
-// The checks themselves: each broken promise must be found.
+// Tests of the checks themselves: each violated guarantee must be detected.
 
 import { describe, expect, it } from 'vitest';
 import type { KeyValue } from '../../proto/gen/kv.js';
@@ -21,10 +21,10 @@ const stored = (...acks: Ack[]): Map<string, KeyValue> =>
     ]),
   );
 
-describe('broken promises', () => {
+describe('violated guarantees', () => {
   const [a, b] = [ack('a', 2), ack('b', 3)];
 
-  it('are none when all is there, and more', () => {
+  it('are not reported when all acknowledged writes and some others exist', () => {
     expect(brokenPromises([a, b], stored(a, b, ack('c', 4)))).toEqual([]);
   });
 
@@ -32,11 +32,11 @@ describe('broken promises', () => {
     ['a lost write', [a, b], stored(a), 'b was acknowledged at revision 3 and is lost'],
     ['another revision', [a], stored(ack('a', 9)), 'a: promised 2, stored at 9'],
     ['another value', [{ ...a, value: 'x' }], stored(a), 'a has another value'],
-  ] as const)('are found: %s', (_, acks, state, text) => {
+  ] as const)('are detected: %s', (_, acks, state, text) => {
     expect(brokenPromises(acks, state)).toEqual([text]);
   });
 
-  it('are found: one revision for two writes', () => {
+  it('are detected: one revision for two writes', () => {
     const twice = ack('b', 2);
     expect(brokenPromises([a, twice], stored(a, twice))).toEqual([
       'revision 2 was given to a and b',

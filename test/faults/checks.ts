@@ -1,4 +1,4 @@
-// What must hold after any sequence of crashes.
+// Invariants that must hold after any sequence of crashes.
 
 import { expect } from 'vitest';
 import type { KeyValue } from '../../proto/gen/kv.js';
@@ -11,8 +11,8 @@ import { type Ack, type Load, PREFIX, PREFIX_END } from './load.js';
 const range = { key: Buffer.from(PREFIX), rangeEnd: Buffer.from(PREFIX_END) };
 
 /**
- * The newest revision, once all members have applied it. That they agree is not enough: right after a write all may still show
- * the same older moment.
+ * Resolves to the newest revision once all members have applied it. Agreement alone is not enough: just after a write,
+ * all members may still show the same older revision.
  */
 export function settledRevision(cluster: Cluster): Promise<number> {
   const revisionAt = async (member: Member, serializable: boolean) => {
@@ -30,13 +30,13 @@ export function settledRevision(cluster: Cluster): Promise<number> {
   );
 }
 
-/** Keys with their revisions as this member has them by itself. */
+/** The member's local keys with their revisions, from a serializable read. */
 export async function stateOf(cluster: Cluster, member: Member): Promise<Map<string, KeyValue>> {
   const { kvs } = await cluster.caller(member).unary(KVService.range, { ...range, serializable: true }, 30_000);
   return new Map(kvs.map((kv) => [Buffer.from(kv.key).toString(), kv]));
 }
 
-/** One text for each promise that was broken. */
+/** Returns one message for each violated guarantee of an acknowledged write. */
 export function brokenPromises(acks: readonly Ack[], state: ReadonlyMap<string, KeyValue>): string[] {
   const broken: string[] = [];
   const owners = new Map<number, string>();
@@ -58,7 +58,7 @@ export function brokenPromises(acks: readonly Ack[], state: ReadonlyMap<string, 
   return broken;
 }
 
-/** Whole history of the load as a watch from the start tells it: key by revision. */
+/** The load's whole history, as the key of each revision, read with a watch from the first revision. */
 export async function historyOf(cluster: Cluster, member: Member, revision: number): Promise<Map<number, string>> {
   const stream = cluster.caller(member).stream(WatchService.watch);
   const history = new Map<number, string>();
@@ -68,7 +68,7 @@ export async function historyOf(cluster: Cluster, member: Member, revision: numb
     for (let reached = 0; reached < revision; ) {
       const message = await stream.next(20_000);
       if (message === undefined) throw new Error(`the watch ended at ${reached}: ${stream.end?.message ?? 'silence'}`);
-      // The answer about progress: what is newer was handed out to no write, or to one that failed.
+      // A progress notification: the revisions since the last event belong to no write, or to a failed one.
       if (message.events.length === 0 && !message.created) reached = Math.max(reached, message.header?.revision ?? 0);
       for (const { kv } of message.events) {
         if (kv === undefined) continue;
@@ -91,7 +91,7 @@ export async function hashes(cluster: Cluster, revision: number): Promise<number
   return answers.map((a) => a.hash);
 }
 
-/** All members agree, and have every write that was acknowledged, once, in their state and their history. */
+/** Asserts that all members agree, and have every acknowledged write exactly once in their state and history. */
 export async function expectKept(cluster: Cluster, { acks }: Load): Promise<void> {
   const revision = await settledRevision(cluster);
   expect(new Set(await hashes(cluster, revision)).size, 'different hashes').toBe(1);

@@ -1,5 +1,5 @@
-// kill -9 under load, again and again: a follower, the leader, all nodes at once.
-// HEXKEEP_KILL_ROUNDS sets how often; long runs find what short ones do not.
+// Repeated kill -9 under load, of a follower, the leader, or all nodes at once. HEXKEEP_KILL_ROUNDS sets the number of
+// rounds; long runs find bugs that short ones miss.
 
 import { describe, expect, it } from 'vitest';
 import { Cluster } from '../harness/cluster.js';
@@ -32,7 +32,7 @@ async function progress(load: Load, what: string): Promise<void> {
 
 describe('kill -9 under load', () => {
   it(
-    `keeps every promise through ${ROUNDS} rounds`,
+    `loses no acknowledged write in ${ROUNDS} rounds`,
     async () => {
       const cluster = await Cluster.start({ kind: 'hexkeep', flags: ['--partitions=8'] });
       const load = new Load(cluster, WRITERS);
@@ -42,7 +42,7 @@ describe('kill -9 under load', () => {
           await progress(load, `before round ${round}`);
           const chosen = await victims[kind](cluster, round);
           await Promise.all(chosen.map((m) => m.kill()));
-          // A majority has to go on without the dead one; nobody can when all are dead.
+          // A quorum must make progress without the killed member, unless all members were killed.
           if (kind === 'all') await sleep(50);
           else await progress(load, `without the ${kind} in round ${round}`);
           await cluster.startAll();

@@ -1,4 +1,4 @@
-// Writers that go on through failures and remember what was promised to them.
+// Writers that keep going through failures and record their acknowledged writes.
 
 import { KVService } from '../../proto/gen/rpc.js';
 import type { Cluster } from '../harness/cluster.js';
@@ -6,9 +6,9 @@ import type { Member } from '../harness/member.js';
 import { Caller } from '../harness/rpc.js';
 import { sleep } from '../harness/wait.js';
 
-/** Each writer has a first segment of its own: their keys lie in all partitions. */
+/** Each writer's keys have a different first segment, so the keys spread over all partitions. */
 export const PREFIX = 'load-';
-/** Smallest key behind all of the load's. */
+/** The exclusive end of the load's key range. */
 export const PREFIX_END = 'load.';
 
 export interface Ack {
@@ -19,13 +19,13 @@ export interface Ack {
 
 const VALUE_BYTES = 128;
 const CALL_MS = 1_000;
-/** After a refusal; without it a cluster without a leader is asked thousands of times a second. */
+/** Pause after an error. Without it a leaderless cluster would get thousands of requests a second. */
 const PAUSE_MS = 20;
 
-/** Every write has a key of its own, so one that was acknowledged and lost cannot hide behind a later one. */
+/** Every write uses a new key, so a later write cannot mask the loss of an acknowledged one. */
 export class Load {
   readonly acks: Ack[] = [];
-  /** Neither acknowledged nor refused for certain: may be there or not. */
+  /** Number of writes with an unknown outcome. */
   inDoubt = 0;
   readonly #callers: Map<Member, Caller>;
   readonly #loops: Promise<void>[];

@@ -1,4 +1,4 @@
-// Conversations of random frames on a connection of the front.
+// Sends random HTTP/2 frames on a client connection.
 
 import { expect } from 'vitest';
 import { KeyValue } from '../../proto/gen/kv.js';
@@ -22,7 +22,7 @@ const METHODS: readonly RpcMethod[] = [
   },
 ];
 
-/** What a caller might send on a few streams, in any order. */
+/** A frame that a client might send on one of a few streams, in any order. */
 function anyFrame(random: Random): Buffer {
   const stream = random.below(8) === 0 ? random.below(5) : 1 + 2 * random.below(6);
   const isLast = random.below(2) === 0 ? Flag.endStream : 0;
@@ -56,7 +56,7 @@ function anyFrame(random: Random): Buffer {
   }
 }
 
-/** It ends as the protocol says, and nothing is kept of it. */
+/** Checks that the connection ends as the protocol requires, and that its resources are released. */
 export async function converse(random: Random): Promise<void> {
   const caller = new H2Caller(METHODS, 10_000).begin();
   for (let n = random.below(20); n > 0; n--) {
@@ -67,7 +67,7 @@ export async function converse(random: Random): Promise<void> {
     if (random.below(4) === 0) await new Promise(setImmediate);
     caller.send(sent.subarray(cut));
   }
-  // Whatever frame has begun, it ends in these, and what follows is data without a stream.
+  // The zeros complete any partial frame; the rest parses as DATA on stream 0, which is a protocol error.
   caller.send(Buffer.alloc(20_000));
   const heard = await caller.heard();
   expect(heard.at(-1)).toMatch(/^goaway /);

@@ -1,6 +1,6 @@
-// Every parser gets random input, the same in every run. `HEXKEEP_FUZZ_SECONDS=3600 npx vitest run
-// test/fuzz` goes on with new seeds for an hour in all. Whatever is thrown beside the errors that a parser names fails the test, as
-// does memory that grows; an exception that would reach the process is one that vitest reports.
+// Feeds every parser random input from fixed seeds. To continue with new seeds for an hour in total, run
+// `HEXKEEP_FUZZ_SECONDS=3600 npx vitest run test/fuzz`.
+// A test fails if a parser throws anything but its own errors, or if memory grows. Vitest reports uncaught exceptions.
 
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
@@ -16,8 +16,8 @@ import { readConfigFile, readEnvironment, readFlags } from './settings.js';
 import { readComparisons, readOperations } from './txn-script.js';
 
 const TARGETS: readonly (readonly [what: string, seeds: number, run: (random: Random) => void | Promise<void>])[] = [
-  ['frames of HTTP/2', 1_000, converse],
-  ['frames of HTTP/2 between members', 300, converseAsMember],
+  ['HTTP/2 frames', 1_000, converse],
+  ['HTTP/2 frames between members', 300, converseAsMember],
   ['header blocks', 5_000, readBlocks],
   ['JSON for messages', 5_000, mapJson],
   ['JSON in pieces', 2_000, cutJson],
@@ -33,7 +33,7 @@ const TARGETS: readonly (readonly [what: string, seeds: number, run: (random: Ra
 ];
 const SECONDS = Number(process.env['HEXKEEP_FUZZ_SECONDS'] ?? 0);
 const EACH_MS = (SECONDS * 1_000) / TARGETS.length;
-/** What caches and compiled code may take. */
+/** Allowed memory growth, for caches and compiled code. */
 const GROWTH_BYTES_MAX = 32 * 1024 * 1024;
 
 setFlagsFromString('--expose-gc');
@@ -50,7 +50,7 @@ it.each(TARGETS)('%s', { timeout: 60_000 + 2 * EACH_MS }, async (_what, seeds, r
   const end = performance.now() + EACH_MS;
   let before = 0;
   for (let seed = 1; seed <= seeds || performance.now() < end; seed++) {
-    // Once all has been compiled.
+    // Take the baseline halfway through, when all code has been compiled.
     if (seed === seeds / 2) before = await usedBytes();
     try {
       await run(seeded(seed));

@@ -1,4 +1,4 @@
-// Random header blocks, of which many are nearly right.
+// Random HPACK header blocks, many of them almost valid.
 
 import { expect } from 'vitest';
 import { HEADER_BLOCK_BYTES_MAX } from '../../src/runtime/http2/frames.js';
@@ -11,7 +11,7 @@ const VALUES = ['POST', '/t.S/Echo', 'http', 'trailers', 'application/grpc', '5'
 
 const oneOf = <T>(random: Random, values: readonly T[]): T => values[random.below(values.length)] as T;
 
-/** With a wrong length now and then, or said to be in Huffman's code. */
+/** Encodes a string literal, occasionally with a wrong length or a false Huffman flag. */
 function text(random: Random, value: string): Buffer {
   const bytes = Buffer.from(value, 'latin1');
   const length = random.below(200) === 0 ? random.below(300) : bytes.length;
@@ -42,13 +42,13 @@ function outcome(read: () => RequestHead | undefined): RequestHead | undefined |
   try {
     return read();
   } catch (error) {
-    // Anything else would reach the process.
+    // Any other error would be uncaught in the server.
     if (!(error instanceof HpackError)) throw error;
     return error.message;
   }
 }
 
-/** What is remembered of blocks that came before changes nothing, and only an HpackError comes of a wrong one. */
+/** Checks that caching earlier blocks does not change the result, and that an invalid block throws only HpackError. */
 export function readBlocks(random: Random): void {
   const reader = new HeadReader(new Map());
   const decoder = new HpackDecoder(HEADER_BLOCK_BYTES_MAX);
@@ -63,7 +63,7 @@ export function readBlocks(random: Random): void {
       return headers && readHead(headers, new Map());
     });
     expect(outcome(() => reader.read(block))).toEqual(expected);
-    // The connection is over.
+    // A decoding error closes the connection.
     if (typeof expected === 'string') return;
   }
 }

@@ -1,4 +1,4 @@
-// Random JSON for the gateway: what a message may be, what is nearly one, and damaged text.
+// Random JSON for the gateway: valid messages, almost valid ones, and corrupted text.
 
 import { expect } from 'vitest';
 import { RpcError } from '../../src/errors.js';
@@ -81,7 +81,7 @@ function damaged(random: Random, text: string): string {
 
 const PATHS = Object.keys(GATEWAY_PATHS);
 
-/** A message that is taken means the same when it is written and read again; anything else is refused. */
+/** Checks that a message is either rejected or survives a round trip through JSON unchanged. */
 export function mapJson(random: Random): void {
   const path = oneOf(random, PATHS);
   const { request } = messagesOf(path);
@@ -99,7 +99,7 @@ export function mapJson(random: Random): void {
   expect(again, text).toBe(written);
 }
 
-/** Values are found wherever the text is cut. */
+/** Checks that JSON values are parsed correctly wherever the text is split into chunks. */
 export function cutJson(random: Random): void {
   const texts = Array.from({ length: random.below(4) }, () =>
     messageFor(random, messagesOf(oneOf(random, PATHS)).request),
@@ -119,7 +119,7 @@ export function cutJson(random: Random): void {
 const CALLS = 10;
 const PATIENCE_MS = 20;
 
-/** Any bodies for any methods of a new member: there is an answer to each. */
+/** Checks that a new member responds to arbitrary bodies on any method. */
 export async function callGateway(random: Random): Promise<void> {
   const node = await FakeNode.create();
   const methods = createMethods(createApi(node.services)).filter(
@@ -157,7 +157,7 @@ async function ask(
     },
     onStop() {},
   });
-  // A call that waits for something is given up by its caller.
+  // The client cancels a call that blocks.
   const left = new Promise<void>((resolve) => setTimeout(resolve, PATIENCE_MS));
   const response = await Promise.race([answer, left]);
   if (response) expect(response.status).toBeGreaterThanOrEqual(200);

@@ -1,4 +1,4 @@
-// Random frames on a connection between members, sent to the side that has dialled or to the other.
+// Sends random HTTP/2 frames to either end of a peer connection.
 
 import { expect } from 'vitest';
 import { Flag, FrameType, frame, settings, uint32 } from '../../src/runtime/http2/frames.js';
@@ -30,7 +30,7 @@ function anyFrame(random: Random): Buffer {
   }
 }
 
-/** The stream ends, for a reason, and nothing is kept of it. */
+/** Checks that the link closes with a reason, and that its resources are released. */
 export async function converseAsMember(random: Random): Promise<void> {
   const side = random.below(2) === 0 ? 'caller' : 'server';
   const line = new PeerLine(side);
@@ -44,7 +44,7 @@ export async function converseAsMember(random: Random): Promise<void> {
     if (random.below(4) === 0) await new Promise(setImmediate);
     line.send(sent.subarray(cut));
   }
-  // Whatever frame has begun, it ends in these, and what follows is data without a stream.
+  // The zeros complete any partial frame; the rest parses as DATA on stream 0, which is a protocol error.
   line.send(Buffer.alloc(20_000));
   expect(await line.last()).toMatch(/^goaway (?!internalError)/);
   expect([line.closed.length, line.assembling.bytes]).toEqual([1, 0]);

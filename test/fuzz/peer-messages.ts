@@ -1,4 +1,4 @@
-// What members send each other: any messages of their protocol, whole and damaged.
+// Arbitrary messages of the peer protocol, intact and corrupted.
 
 import fc, { type Arbitrary } from 'fast-check';
 import { expect } from 'vitest';
@@ -25,7 +25,7 @@ const isCodec = (value: object): value is AnyMessage => 'decode' in value;
 const exported: readonly object[] = [...Object.values(peer), ...Object.values(remote)];
 const BODIES = exported.filter(isCodec);
 
-/** A codec's word for a malformed message; a TypeError, say, is none. */
+/** Whether this is a codec's error for a malformed message, as opposed to a bug such as a TypeError. */
 const isMalformed = (error: unknown): boolean =>
   error instanceof Error && (error.constructor === Error || error.constructor === RangeError);
 
@@ -83,7 +83,7 @@ function damagedBy(bytes: Uint8Array, harm: Damage | undefined): Buffer {
   return Buffer.concat([all.subarray(0, at + 1), all.subarray(at + 1 + harm.lost)]);
 }
 
-/** A whole message says the same when it is written and read again; a damaged one is taken or refused. */
+/** An intact message survives a round trip unchanged; a corrupted one is either decoded or rejected. */
 export const readBodies = holds(
   fc.constantFrom(...BODIES).chain((codec) => fc.tuple(fc.constant(codec), messageOf(codec), damage)),
   ([codec, message, harm]) => {
@@ -96,7 +96,7 @@ export const readBodies = holds(
   },
 );
 
-/** A frame that is taken can be given to the groups. */
+/** A frame that decodes successfully is safe to pass to the groups. */
 export const readFrames = holds(fc.tuple(messageOf(peer.Frame), damage), ([message, harm]) => {
   const frame = orRefusal(
     () => decodeFrame(damagedBy(peer.Frame.encode(message as peer.FrameInit), harm)),

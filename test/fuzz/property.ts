@@ -1,17 +1,19 @@
-// Properties of fast-check as targets: what it finds it also makes short.
+// Turns fast-check properties into fuzz targets, so that failing inputs are shrunk.
 
 import fc, { type Arbitrary } from 'fast-check';
 import type { Random } from '../../src/runtime/ports.js';
 
 const RUNS = 20;
 
-/** Holds for a few values; `check` throws where it does not. */
+/** A target that runs `check` on a few generated values. `check` throws if the property is violated. */
 export function holds<T>(arbitrary: Arbitrary<T>, check: (value: T) => void): (random: Random) => void {
   const property = fc.property(arbitrary, check);
   return (random) => fc.assert(property, { seed: random.below(2 ** 31), numRuns: RUNS });
 }
 
-/** What a parser says, unless it refuses its input with one of its own errors. Any other error goes on. */
+/**
+ * Returns the parser's result, or undefined if it rejects the input with one of its own errors. Other errors propagate.
+ */
 export function orRefusal<T>(parse: () => T, isRefusal: (error: unknown) => boolean): T | undefined {
   try {
     return parse();
@@ -21,7 +23,7 @@ export function orRefusal<T>(parse: () => T, isRefusal: (error: unknown) => bool
   }
 }
 
-/** Text with a few characters lost, doubled or put in. */
+/** Text with a few characters deleted, duplicated or inserted. */
 export const damaged = (text: Arbitrary<string>, more: readonly string[]): Arbitrary<string> =>
   fc.oneof(
     { weight: 2, arbitrary: text },

@@ -1,4 +1,4 @@
-// Command lines, environments and configuration files of kvd.
+// Random command lines, environments and configuration files for kvd.
 
 import fc, { type Arbitrary } from 'fast-check';
 import { expect } from 'vitest';
@@ -50,12 +50,12 @@ const value = fc.oneof({ weight: 4, arbitrary: fc.constantFrom(...VALUES) }, fc.
 
 const isRefusal = (error: unknown): boolean => {
   if (!(error instanceof ConfigError)) return false;
-  // It is the last line of a server that does not start.
+  // This message is the last line that a server prints when it refuses to start.
   expect(error.message).not.toBe('');
   return true;
 };
 
-/** A node starts with what is taken: nothing in it is no number. */
+/** Checks that accepted settings yield a configuration without NaN. */
 function take(settings: Settings): void {
   for (const read of [toNodeConfig, toLogSettings]) {
     const config = orRefusal<object>(() => read(settings), isRefusal);

@@ -1,4 +1,4 @@
-// Lines that people type into `kvctl txn`.
+// Random input lines for `kvctl txn`.
 
 import fc from 'fast-check';
 import { expect } from 'vitest';
@@ -25,7 +25,7 @@ const comparison = fc
   )
   .map(([target, key, operator, value]) => `${target}(${key}) ${operator} ${value}`);
 
-/** What is taken compares what the line names, and can be sent. */
+/** An accepted line yields a comparison of the target that it names, and can be encoded. */
 export const readComparisons = holds(damaged(comparison, PIECES), (line) => {
   const compare = orRefusal(() => parseComparison(line), isRefusal);
   if (compare === undefined) return;

@@ -1,4 +1,4 @@
-// Whatever ends this process, no server and no folder of a test stays behind.
+// Ensures that no test server or temporary folder outlives this process, however it exits.
 
 import type { ChildProcess } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';

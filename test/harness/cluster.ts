@@ -1,4 +1,4 @@
-// A cluster of real processes on loopback, of either kind.
+// A cluster of real etcd or Hexkeep processes on loopback.
 
 import { join } from 'node:path';
 import { MaintenanceService, type StatusResponse } from '../../proto/gen/rpc.js';
@@ -14,13 +14,13 @@ export interface ClusterOptions {
   readonly size?: number;
   /** Flags for every member. */
   readonly flags?: readonly string[];
-  /** Of all URLs; with `https`, `flags` tell the certificates. Default `http`. */
+  /** Scheme of all URLs. With `https`, `flags` must name the certificates. Default `http`. */
   readonly scheme?: 'http' | 'https';
-  /** For `caller` with `https`: who signed the certificates, in PEM. */
+  /** The CA certificate, in PEM, that `caller` trusts with `https`. */
   readonly ca?: string;
-  /** Options of the Node process; only for our server. */
+  /** Node.js options; only for Hexkeep. */
   readonly nodeOptions?: readonly string[];
-  /** Our server, of another build; default: this one. */
+  /** Path of another build of kvd; default: this build. */
   readonly kvd?: string;
 }
 
@@ -30,7 +30,7 @@ export class Cluster {
   readonly kind: Kind;
   readonly folder: string;
   readonly members: readonly Member[];
-  /** Of all calls by `caller`. */
+  /** Metadata sent with the calls made through `caller`. */
   readonly metadata: Record<string, string> = {};
   readonly #ca: string | undefined;
   readonly #callers = new Map<Member, Caller>();
@@ -42,7 +42,7 @@ export class Cluster {
     this.members = members;
   }
 
-  /** Resolves when every member serves. On failure nothing is left behind and the error holds the logs. */
+  /** Resolves when every member serves. On failure it cleans up and rejects with the members' logs. */
   static async start(options: ClusterOptions): Promise<Cluster> {
     const cluster = await Cluster.create(options);
     try {
@@ -54,7 +54,7 @@ export class Cluster {
     }
   }
 
-  /** As `start`, without starting the processes. */
+  /** Like `start`, but does not start the processes. */
   static async create(options: ClusterOptions): Promise<Cluster> {
     const { size = 3, scheme = 'http' } = options;
     const ports = await freePorts(2 * size);
@@ -82,7 +82,7 @@ export class Cluster {
     return new Cluster(options.kind, folder, members, options.ca);
   }
 
-  /** Starts the members that do not run and waits until they serve. */
+  /** Starts the stopped members and waits until they serve. */
   async startAll(timeoutMs = 30_000): Promise<void> {
     const stopped = this.members.filter((m) => m.pid === undefined);
     for (const member of stopped) member.start();
@@ -111,7 +111,7 @@ export class Cluster {
     return this.caller(member).unary(MaintenanceService.status, {}, timeoutMs);
   }
 
-  /** The running member that says of itself that it leads. */
+  /** Waits for a running member that reports itself as the leader. */
   leader(timeoutMs = 15_000): Promise<Member> {
     return until(
       'a leader',
@@ -127,12 +127,12 @@ export class Cluster {
     );
   }
 
-  /** The ends of all members' logs, for a failure's message. */
+  /** The tail of each member's log, for failure messages. */
   logs(chars = 3_000): string {
     return this.members.map((m) => `--- ${this.kind} ${m.name}\n${m.log.slice(-chars)}`).join('\n');
   }
 
-  /** Stops everything at once and removes the data. */
+  /** Kills all members and removes their data. */
   async close(): Promise<void> {
     for (const caller of this.#callers.values()) caller.close();
     this.#callers.clear();

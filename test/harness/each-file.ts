@@ -1,4 +1,4 @@
-// Runs before each file of tests. Files share a process: limits that one has changed must not reach the next.
+// Runs before each test file. Files share a process, so changes to `limits` must not leak into the next file.
 
 import { afterAll } from 'vitest';
 import { limits } from '../../src/limits.js';

@@ -1,4 +1,4 @@
-// One server process: real etcd or ours, started with the same flags.
+// One server process, etcd or Hexkeep, started with the same flags.
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { nodeOptionsFor } from '../../cli/kvctl/cluster/node-options.js';
@@ -19,9 +19,9 @@ export interface MemberOptions {
   readonly clusterState?: 'new' | 'existing';
   readonly token: string;
   readonly flags: readonly string[];
-  /** Of all its URLs. Default `http`. */
+  /** Scheme of all the member's URLs. Default `http`. */
   readonly scheme?: 'http' | 'https';
-  /** Options of the Node process; only for our server. */
+  /** Node.js options; only for Hexkeep. */
   readonly nodeOptions: readonly string[];
 }
 
@@ -34,7 +34,7 @@ export class Member {
   #log = '';
   #exit: Promise<number | string> = Promise.resolve('not started');
   #readyAfter = 0;
-  /** What the next start runs, of our own server: an earlier release takes part in upgrades. */
+  /** The build of kvd that the next start runs. Upgrade tests set it to an earlier release. */
   kvd = KVD;
 
   constructor(options: MemberOptions) {
@@ -50,12 +50,12 @@ export class Member {
     return `127.0.0.1:${this.options.clientPort}`;
   }
 
-  /** Undefined while it does not run. */
+  /** Undefined while the process is not running. */
   get pid(): number | undefined {
     return this.#child?.pid;
   }
 
-  /** The end of what it wrote to stdout and stderr, over all its starts. */
+  /** The tail of the member's stdout and stderr, across restarts. */
   get log(): string {
     return this.#log;
   }
@@ -85,7 +85,7 @@ export class Member {
 
   /** Starts the process; does not wait until it serves. */
   start(): void {
-    if (this.#child !== undefined) throw new Error(`${this.name} runs already`);
+    if (this.#child !== undefined) throw new Error(`${this.name} is already running`);
     const { kind, nodeOptions } = this.options;
     const [program, prefix] =
       kind === 'etcd'
@@ -115,7 +115,7 @@ export class Member {
     });
   }
 
-  /** Resolves when the server has said that it serves clients. */
+  /** Resolves when the server has logged that it is ready to serve clients. */
   async ready(timeoutMs = 20_000): Promise<void> {
     try {
       await until(
@@ -148,7 +148,7 @@ export class Member {
     return this.#exit;
   }
 
-  /** Stops it from running without its knowledge, as a stalled machine would. */
+  /** Suspends the process with SIGSTOP, to simulate a stalled machine. */
   pause(): void {
     this.signal('SIGSTOP');
   }

@@ -1,4 +1,4 @@
-// Where the programs under test are.
+// Paths of the programs under test.
 
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -14,8 +14,8 @@ function findRoot(): string {
   return folder;
 }
 
-/** The project's folder, found from the source tree and from the build output alike. */
+/** The project's root folder, whether this file runs from the source tree or from the build output. */
 export const ROOT = findRoot();
 
-/** The built server; HEXKEEP_KVD names another build of it. */
+/** The built server; HEXKEEP_KVD selects another build. */
 export const KVD = process.env['HEXKEEP_KVD'] ?? join(ROOT, 'dist', 'cli', 'kvd.js');

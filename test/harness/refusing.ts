@@ -1,10 +1,12 @@
-// An address at which nobody listens, and nobody else can begin to.
+// Reserves an address that refuses connections and that no other process can listen on.
 
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
 
 export interface Refusing {
-  /** `127.0.0.1:port`: the near end of a connection to ourselves, so that the port is taken, and connections to it are refused. */
+  /**
+   * `127.0.0.1:port`, the client end of a loopback connection: the port is in use, but connections to it are refused.
+   */
   readonly address: string;
   close(): void;
 }

@@ -1,10 +1,10 @@
-// gRPC calls with the project's own codecs and nothing in between: no retries, no balancing. What
-// the server answered is what the caller sees.
+// Plain gRPC calls with the project's own codecs, without retries or load balancing, so that tests see exactly the
+// server's response.
 
 import * as grpc from '@grpc/grpc-js';
 import type { MethodDescriptor } from '../../proto/wire.js';
 
-/** A call that the server refused. */
+/** The error status of a call. */
 export class CallError extends Error {
   readonly code: number;
   readonly details: string;
@@ -23,7 +23,7 @@ const DEADLINE_MS = 10_000;
 /** One open stream; messages in arrival order. */
 export class Stream<ReqInit, Res> {
   readonly received: Res[] = [];
-  /** Set once it has ended. */
+  /** The final status, set once the stream has ended. */
   end: CallError | undefined;
   readonly #call: grpc.ClientDuplexStream<Buffer, Buffer>;
   readonly #encode: (m: ReqInit) => Uint8Array;
@@ -55,7 +55,7 @@ export class Stream<ReqInit, Res> {
     this.#call.write(raw(this.#encode(message)));
   }
 
-  /** Tells the server that nothing more comes. */
+  /** Half-closes the stream. */
   finish(): void {
     this.#call.end();
   }
@@ -64,13 +64,13 @@ export class Stream<ReqInit, Res> {
     this.#call.cancel();
   }
 
-  /** Waits for the first message not yet taken; undefined when the stream ended or none came in time. */
+  /** Waits for the next unread message; undefined if the stream ends or the timeout expires first. */
   async next(timeoutMs = 5_000): Promise<Res | undefined> {
     await this.when(() => this.received.length > 0, timeoutMs);
     return this.received.shift();
   }
 
-  /** Waits until `condition` holds, the stream ends, or the time is over; resolves to whether it holds. */
+  /** Waits until `condition` holds, the stream ends or the timeout expires. Resolves to whether it holds. */
   when(condition: () => boolean, timeoutMs = 5_000): Promise<boolean> {
     return new Promise((resolve) => {
       const finish = (): void => {
@@ -92,14 +92,16 @@ export class Caller {
   readonly #client: grpc.Client;
   readonly #metadata: Readonly<Record<string, string>>;
 
-  /** `ca`: of a server that encrypts, in PEM. Its certificate has to be for localhost. */
-  /** `metadata`: of all unary calls, as it is when they are made. */
+  /**
+   * `ca` is the CA certificate, in PEM, of a TLS server, whose own certificate must be for localhost. `metadata` is
+   * sent with every unary call, and may be changed between calls.
+   */
   constructor(endpoint: string, ca?: string, metadata: Readonly<Record<string, string>> = {}) {
     this.#metadata = metadata;
     const credentials =
       ca === undefined ? grpc.credentials.createInsecure() : grpc.credentials.createSsl(Buffer.from(ca));
     this.#client = new grpc.Client(endpoint, credentials, {
-      // An IP address is no name for TLS.
+      // An IP address is not a valid TLS server name.
       ...(ca !== undefined && { 'grpc.ssl_target_name_override': 'localhost' }),
       'grpc.max_receive_message_length': -1,
       'grpc.max_send_message_length': -1,
@@ -107,7 +109,7 @@ export class Caller {
       'grpc.max_reconnect_backoff_ms': 200,
       'grpc.enable_channelz': 0,
       'grpc.service_config_disable_resolution': 1,
-      // Callers of one process must not share a connection: tests count on who is connected to whom.
+      // Callers in one process must not share a connection, because tests depend on which client is connected where.
       'grpc.use_local_subchannel_pool': 1,
     });
   }
@@ -123,7 +125,7 @@ export class Caller {
     );
   }
 
-  /** Sends what need not be a message at all. */
+  /** Sends raw bytes, which need not be a valid message. */
   bytes(
     path: string,
     body: Uint8Array,

@@ -1,8 +1,8 @@
-// Waiting for something to become true.
+// Helpers that wait for a condition.
 
 export const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
-/** Polls until `probe` answers something other than undefined or false; rejects with `what` after `timeoutMs`. */
+/** Polls until `probe` returns something other than undefined or false. Rejects with `what` after `timeoutMs`. */
 export async function until<T>(
   what: string,
   probe: () => T | undefined | false | Promise<T | undefined | false>,

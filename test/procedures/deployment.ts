@@ -14,9 +14,9 @@ import { COMMAND_MS, retry } from './retry.js';
 type Address = Pick<MemberOptions, 'name' | 'clientPort' | 'peerPort'>;
 
 export interface AddOptions {
-  /** Adds it as a learner, and promotes it once it has caught up. */
+  /** Adds the member as a learner, and promotes it once it has caught up. */
   readonly learner?: boolean;
-  /** A removed member whose name and ports it takes. */
+  /** A removed member whose name and ports the new member reuses. */
   readonly at?: Member | undefined;
 }
 
@@ -96,7 +96,7 @@ export class Deployment {
     if (listed !== undefined) await caller.unary(ClusterService.memberRemove, { ID: listed.ID });
   }
 
-  /** Waits until no other member lists it, then stops its process. */
+  /** Waits until no other member lists `member`, then stops its process. */
   async awaitRemoval(member: Member): Promise<void> {
     this.members = this.members.filter((other) => other !== member);
     await this.#awaitLists(`${member.name} is no longer listed`, (list) => !isListed(list, member.options));
@@ -137,7 +137,7 @@ export class Deployment {
     });
   }
 
-  /** The end of each member's log. */
+  /** The tail of each member's log. */
   logs(chars = 2_000): string {
     return this.members.map((member) => `--- ${this.kind} ${member.name}\n${member.log.slice(-chars)}`).join('\n');
   }

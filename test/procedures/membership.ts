@@ -30,7 +30,7 @@ export async function grow(procedure: Procedure, size: number, learner = false):
   }
 }
 
-/** Kills each largest minority in turn. A cluster of one or two has none: all its members restart instead. */
+/** Kills each largest minority in turn. A cluster of one or two has no minority, so all its members restart instead. */
 export async function loseEveryMinority(procedure: Procedure): Promise<void> {
   const { cluster } = procedure;
   const { members } = cluster;
@@ -50,7 +50,7 @@ export async function replace(procedure: Procedure, member: Member, { state, add
   const { cluster } = procedure;
   const at = address === 'same' ? member : undefined;
   const add = (): Promise<void> => procedure.step(`add a successor of ${member.name}`, () => cluster.add({ at }));
-  // Only a live member's successor can come first: an addition is refused while a member is down.
+  // The successor can be added first only if the old member is alive: additions are refused while a member is down.
   const addsFirst = state === 'live' && address === 'new';
   if (state === 'dead') await procedure.step(`kill ${member.name}`, () => member.kill());
   if (addsFirst) await add();
@@ -118,7 +118,7 @@ export const replaceDeadFounder: Scenario = {
   },
 };
 
-/** The longest come first. */
+/** Ordered longest first. */
 export const MEMBERSHIP_SCENARIOS: readonly Scenario[] = [
   minoritiesWhileGrowing,
   minoritiesWhileShrinking,

@@ -26,7 +26,7 @@ describe('Hexkeep is no worse than etcd', () => {
       const [etcd, hexkeep] = await Promise.all([runScenario(scenario, 'etcd'), runScenario(scenario, 'hexkeep')]);
       comparisons.push({ scenario: scenario.name, etcd, hexkeep });
       expect(problemsOf(hexkeep), hexkeep.logs).toEqual([]);
-      // Without a cluster of etcd nothing was compared.
+      // If the etcd cluster never started, nothing was compared.
       expect(etcd.steps.length, etcd.failure).toBeGreaterThan(0);
     });
   }

@@ -21,7 +21,7 @@ describe('the checks of a procedure', () => {
     expect(lostWrites(views)).toEqual(['n2 lacks 2 of 2 acknowledged writes']);
   });
 
-  it('tell a member with another history from one that was read earlier', () => {
+  it('distinguish a member with a divergent history from one that was read earlier', () => {
     const [earlier, later] = [view('n1', 2, { a: 2 }), view('n2', 3, { a: 2, b: 3 })];
     expect(divergences([earlier, later])).toEqual([]);
     expect(divergences([later, view('n3', 2, { x: 2 })])).toEqual(['n2 and n3 serve different data']);

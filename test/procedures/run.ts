@@ -26,7 +26,7 @@ export interface Outcome {
   readonly notes: readonly string[];
   readonly acknowledged: number;
   readonly seconds: number;
-  /** Of the members, if anything went wrong. */
+  /** The members' logs, if anything went wrong. */
   readonly logs: string;
 }
 

@@ -9,7 +9,7 @@ import type { Procedure, Scenario } from './run.js';
 import type { Pace } from './workload.js';
 
 const LOAD: Pace = { writers: 4, pauseMs: 25 };
-/** Acknowledged writes in each mixture of releases. */
+/** Number of acknowledged writes to wait for with each mix of releases. */
 const PROGRESS = 50;
 
 async function upgrade(procedure: Procedure): Promise<void> {
@@ -68,7 +68,7 @@ const grownUpgrade: Scenario = {
   },
 };
 
-/** The replication factor rises in the background. */
+/** Waits until every member is a voter. The replication factor rises in the background after the upgrade. */
 function awaitVoters(procedure: Procedure): Promise<void> {
   const { cluster } = procedure;
   return procedure.step('every member becomes a voter', () =>

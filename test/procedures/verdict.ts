@@ -11,8 +11,8 @@ export interface Comparison {
 }
 
 /**
- * Hexkeep must have none. That includes every step that works on etcd, and it keeps a failure of etcd from excusing the
- * same failure in Hexkeep.
+ * The failure and violations of a run. Hexkeep must have none, so it must pass every step that etcd passes, and a
+ * failure of etcd does not excuse the same failure in Hexkeep.
  */
 export const problemsOf = ({ failure, violations }: Outcome): string[] =>
   failure === undefined ? [...violations] : [...violations, failure];

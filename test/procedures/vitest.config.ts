@@ -3,7 +3,8 @@ import { defineConfig } from 'vitest/config';
 export default defineConfig({
   test: {
     include: ['test/procedures/*.suite.ts'],
-    // Scenarios mostly wait. Every command in them has its own deadline, so this one only ends a hang.
+    // Scenarios mostly wait, so several run at once. Every command has its own deadline; the test timeout only ends a
+    // hang.
     maxConcurrency: 6,
     testTimeout: 900_000,
   },

@@ -10,7 +10,7 @@ import { divergences, lostWrites, type View } from './safety.js';
 const OBSERVE_MS = 5_000;
 const LOOK_EVERY_MS = 500;
 
-/** What the members that keep their data do meanwhile. */
+/** What the members that keep their data do while the emptied ones restart. */
 type Others = 'keep running' | 'restart too' | 'restart later';
 const OTHERS: readonly Others[] = ['keep running', 'restart too', 'restart later'];
 
@@ -38,7 +38,7 @@ async function observe({ cluster, workload }: Procedure): Promise<View[]> {
   return reads.flatMap((read) => (read.status === 'fulfilled' ? [read.value] : []));
 }
 
-/** Returns the members that serve afterwards. */
+/** Restarts `emptied` on empty volumes, and returns the members that serve afterwards. */
 async function restartEmptied(procedure: Procedure, emptied: readonly Member[], others: Others): Promise<Member[]> {
   const { cluster, violations, notes } = procedure;
   const survivors = cluster.members.filter((member) => !emptied.includes(member));
@@ -61,7 +61,9 @@ async function restartEmptied(procedure: Procedure, emptied: readonly Member[], 
   return serving;
 }
 
-/** The others keep their quorum. Emptied members that do not serve are removed and added again. */
+/**
+ * Empties a minority, so the others keep their quorum. Emptied members that do not serve are removed and added again.
+ */
 async function emptyMinority(procedure: Procedure, emptied: readonly Member[], others: Others): Promise<void> {
   const { cluster } = procedure;
   const survivors = cluster.members.filter((member) => !emptied.includes(member));

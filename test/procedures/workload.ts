@@ -12,7 +12,7 @@ const ALL_KEYS = { key: Buffer.from('key-'), rangeEnd: Buffer.from('key.') };
 
 export interface Pace {
   readonly writers: number;
-  /** Between two writes of one writer. */
+  /** Pause between two writes of one writer. */
   readonly pauseMs: number;
 }
 
@@ -52,7 +52,7 @@ export class Workload {
     this.acknowledged.set(key, revision);
   }
 
-  /** The same for a member that may belong to another cluster: the key is not expected to survive. */
+  /** Like `put`, for a member that may belong to another cluster: the key is not expected to survive. */
   async putUnrecorded(member: Member): Promise<[key: string, revision: number]> {
     // Keys without a slash are spread over all slots.
     const key = `key-${this.#keys++}`;

@@ -1,4 +1,4 @@
-// A session of Go's client with one server: each line is a step and what it came to, without what differs between clusters.
+// Runs etcd's Go client against one server, and prints each step with its result, omitting what differs between clusters.
 // Usage: session ENDPOINT FOLDER, where FOLDER has ca.pem, and a certificate and key for each common name: alice.pem, alice-key.pem.
 package main
 
@@ -20,7 +20,7 @@ import (
 
 const patience = 15 * time.Second
 
-// Longer than any server needs for an event, on a machine that is not busy.
+// Longer than either server needs to deliver an event on an idle machine.
 const silence = 2 * time.Second
 
 type permission = clientv3.PermissionType
@@ -41,7 +41,7 @@ func say(step string, outcome ...interface{}) {
 	fmt.Println(step+":", strings.TrimSpace(fmt.Sprintln(outcome...)))
 }
 
-// told is the error as a program sees it: its message, and whether it is one of those that have a name.
+// told describes an error as a program sees it: its message, and whether it is one of the named errors.
 func told(err error) string {
 	if err == nil {
 		return "ok"
@@ -259,7 +259,7 @@ func locks(root *clientv3.Client) {
 		}
 		time.Sleep(silence / 100)
 	}
-	// With its session all that it holds ends.
+	// Closing a session releases everything that it holds.
 	say("the leader's session ends", told(sessions[0].Close()))
 	say("campaign", told(<-waiting))
 	say("observed", next())
@@ -274,7 +274,7 @@ func locks(root *clientv3.Client) {
 	say("locks left", keys(root.Get(ctx, "/l", clientv3.WithPrefix())))
 }
 
-// next is what a watch tells soon.
+// next describes the next response of a watch, waiting briefly for it.
 func next(events clientv3.WatchChan) string {
 	select {
 	case response, open := <-events:

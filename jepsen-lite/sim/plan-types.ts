@@ -1,0 +1,56 @@
+// The plan of a simulated run, and the options that override parts of it.
+
+import type { Fault, FaultKind } from '../nemesis/types.js';
+import type { TightLimits } from './tight-limits.js';
+
+export interface Plan {
+  readonly seed: number;
+  readonly nodes: number;
+  readonly partitions: number;
+  /** The cluster starts with one partition that holds all keys; default: no. */
+  readonly grows?: boolean;
+  /** Names of workloads that run at the same time. */
+  readonly workloads: readonly string[];
+  /** How long faults are injected, in simulated ms. */
+  readonly safetyMs: number;
+  readonly faults: readonly Fault[];
+  /** Applied entries between state snapshots, and log entries retained before a snapshot. */
+  readonly snapshotCount: number;
+  readonly catchUpEntries: number;
+  /** Clients batch their requests on a pipeline; default: no. */
+  readonly pipelining?: boolean;
+  /** Clients send requests directly to partition leaders; default: no. */
+  readonly routing?: boolean;
+  /** Data on disk is encrypted; default: no. */
+  readonly encrypted?: boolean;
+  /** Server limits that are tighter than in production; default: none. */
+  readonly limits?: TightLimits;
+  /** The members get no settings beyond their addresses, and must tolerate the loss of any minority; default: no. */
+  readonly defaults?: boolean;
+  /** The cluster is bootstrapped with one member and grown to `nodes` before the workloads start; default: no. */
+  readonly grownFromOne?: boolean;
+  /** Mean pause of a client between two operations, in ms; long plans raise it to stay cheap. */
+  readonly pauseMs?: number;
+}
+
+/** `operations`: see operations-plan.ts. */
+export const PROFILES = ['operations'] as const;
+export type Profile = (typeof PROFILES)[number];
+
+export interface PlanOptions {
+  /** Default: the general mix of faults. */
+  readonly profile?: Profile;
+  /** Overrides the workloads that the seed picks. */
+  readonly workloads?: readonly string[];
+  /** Fault kinds to pick from; default: all. */
+  readonly faults?: readonly FaultKind[];
+  readonly nodes?: number;
+  readonly partitions?: number;
+  readonly grows?: boolean;
+  readonly safetyMs?: number;
+  /** Use all of `faults`, instead of the few kinds that the seed picks. */
+  readonly allFaults?: boolean;
+  /** Compact the Raft log frequently; default: the seed decides. */
+  readonly shortLog?: boolean;
+  readonly encrypted?: boolean;
+}
