@@ -333,14 +333,15 @@ export class SimCluster {
     const ids = new Set([...routers.values()].flatMap(({ system, groups }) => [system.id, ...groups.map((g) => g.id)]));
     for (const id of ids) {
       const conf = this.confOf(id, routers.values());
-      if (conf?.voters.some((voter) => absent.has(voter))) return `a member votes in group ${id} that has never run`;
+      if (conf?.voters.some((voter) => absent.has(voter)))
+        return `a member that has never run is a voter in group ${id}`;
       for (const [name, { system, groups }] of routers) {
         const group = id === system.id ? system : (groups[id - 1] as GroupHandle);
         const memberId = this.#running.get(name)?.services.memberId ?? 0n;
         // The founders of a group that was created later are also voters from its start.
         if ([...routers.values()].some((r) => r.system.store.placement.founders.get(id)?.includes(memberId))) continue;
         if (conf?.voters.includes(memberId) && group.store.confState.voters.length === 0)
-          return `${name} votes in group ${id} and has nothing of it`;
+          return `${name} is a voter in group ${id} but has none of its state`;
       }
     }
     return undefined;

@@ -43,7 +43,7 @@ function move(bench: CrashBench, from: string) {
 }
 
 const OPERATIONS: Record<string, Prepare> = {
-  'cutting the log': async (bench, turn, whose) => ({
+  'compacting the log': async (bench, turn, whose) => ({
     victim: bench.holder(1, whose),
     work: () => bench.put(bench.keys(1, 30), turn),
   }),
@@ -69,15 +69,15 @@ const OPERATIONS: Record<string, Prepare> = {
     return { victim: bench.holder(1, 'leader'), work: () => begin(bench.holder(1, 'follower')) };
   },
 
-  'giving a copy up': async (bench, turn) => {
+  'discarding a replica': async (bench, turn) => {
     await bench.world.wait(bench.put(bench.keys(1, 5), turn), WAIT_MS);
     const from = bench.holder(1, 'follower');
     await bench.world.wait(move(bench, from).begin(from), WAIT_MS);
-    await bench.world.until('its vote is gone', WAIT_MS, () => !bench.votersOf(1).includes(from));
+    await bench.world.until('the member is no longer a voter', WAIT_MS, () => !bench.votersOf(1).includes(from));
     return { victim: from, work: async () => {} };
   },
 
-  'ending a lease': async (bench, turn, whose) => {
+  'revoking a lease': async (bench, turn, whose) => {
     const { lease: leases, kv } = bench.client;
     const keys = [1, 2].flatMap((id) => bench.keys(id, 2)).map((key) => `${key}leased`);
     const { id } = await bench.world.wait(leases.grant(60), WAIT_MS);
@@ -93,7 +93,7 @@ const OPERATIONS: Record<string, Prepare> = {
     return { victim: bench.holder(1, whose), work: end, check };
   },
 
-  'deciding a transaction over partitions': async (bench, turn, whose) => {
+  'deciding a cross-partition transaction': async (bench, turn, whose) => {
     const { kv } = bench.client;
     const keys = [1, 2].flatMap((id) => bench.keys(id, 2));
     const work = async (): Promise<void> => {
@@ -113,8 +113,8 @@ const OPERATIONS: Record<string, Prepare> = {
 
 describe.each(Object.entries(OPERATIONS))('%s', (_, prepare) => {
   it.each([
-    ['its process ends', false],
-    ['its power fails', true],
+    ['process crash', false],
+    ['power failure', true],
   ])(
     'is completed or rolled back when a member crashes at any write: %s',
     { timeout: 240_000 },

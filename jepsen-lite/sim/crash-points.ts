@@ -153,7 +153,7 @@ export class CrashBench {
     const { world } = this;
     const holders = this.votersOf(id).map((name) => this.group(name, id));
     const applied = (): Set<number> => new Set(holders.map(({ store }) => store.appliedIndex));
-    await world.until(`replicas of group ${id} have applied the same`, AGREE_MS, () => applied().size === 1);
+    await world.until(`replicas of group ${id} have the same applied index`, AGREE_MS, () => applied().size === 1);
     const hashes = await world.wait(
       Promise.all(holders.map(({ store }) => store.hashKv(Math.max(store.revision, store.compactRevision)))),
       AGREE_MS,
@@ -173,7 +173,7 @@ function leftOver(cluster: SimCluster, name: string): string | undefined {
     const key = fromName(stored);
     const [group, generation] = [key.readUInt32BE(0), key.readUInt32BE(4)];
     if (generation === POINTER) continue;
-    if ((generations.get(group) ?? generation) !== generation) return `a state of group ${group}`;
+    if ((generations.get(group) ?? generation) !== generation) return `an orphaned state of group ${group}`;
     generations.set(group, generation);
   }
   const log = new StoredGroups();

@@ -251,7 +251,9 @@ describe('the group of a partition', () => {
       .client()
       .call(PartitionsService.split, { from: 1, to: 2 }, 'write')
       .catch(() => {});
-    await operator.until('it is created', () => cluster.names.some((name) => operator.services(name).hasGroup(2)));
+    await operator.until('the group is created', () =>
+      cluster.names.some((name) => operator.services(name).hasGroup(2)),
+    );
     await cluster.world.advance(ms);
     cluster.closeClients();
     for (const name of cluster.names) cluster.crash(name);

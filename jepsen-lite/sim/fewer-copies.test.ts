@@ -16,7 +16,7 @@ it.each([1, 2, 3])('two of three members keep serving every partition (seed %i)'
   // The dead member's replicas are removed, not the reachable ones.
   const up = [memberId, cluster.node('n2')?.services.memberId].sort();
   const holders = (): unknown[] => router.groups.map(({ id }) => [...(cluster.confOf(id)?.voters ?? [])].sort());
-  await world.until('two copies are left', 60_000, () => holders().every((ids) => `${ids}` === `${up}`), 100);
+  await world.until('two replicas are left', 60_000, () => holders().every((ids) => `${ids}` === `${up}`), 100);
   const { kv } = cluster.client('c', { endpoints: ['n1:2379', 'n2:2379'] });
   const served = new Set<number>();
   for (let i = 0; served.size < 8; i++) {

@@ -72,12 +72,12 @@ it('splits under load and merges again, without affecting clients', { timeout: 1
     const all = await world.wait(kv.prefix('cell'), CALL_MS);
     expect(all.kvs.map(({ key }) => Buffer.from(key).toString())).toEqual([...NAMES].sort());
 
-    await world.until('they are one again', 120_000, () => working() === 1 && routing()?.pending === false);
+    await world.until('the partitions are merged', 120_000, () => working() === 1 && routing()?.pending === false);
     await put(NAMES[0] as string, 'after');
     const count = await world.wait(kv.prefix('cell', { countOnly: true }), CALL_MS);
     await world.wait(kv.compact(count.header?.revision ?? 0), CALL_MS);
     expect(count.count).toBe(NAMES.length);
-    await world.until('the watch has seen it', 20_000, () => seen.length >= told.length);
+    await world.until('the watch has caught up', 20_000, () => seen.length >= told.length);
     expect(seen).toEqual(told);
     cluster.closeClients();
     await watching.catch(() => {});
@@ -134,9 +134,9 @@ it('a leaderless member serves all its keys, while a partition gets its first ke
     expect([...counts]).toEqual([2]);
 
     const isDone = () => cluster.node('n1')?.services.router.routes.view.table.pending === false;
-    await world.until('it has them', CALL_MS, isDone);
+    await world.until('the partition has keys', CALL_MS, isDone);
     await edit({ slots: { from: 2, to: 1, all: true } });
-    await world.until('it has lost them again', CALL_MS, isDone);
+    await world.until('the partition is empty again', CALL_MS, isDone);
     const { revision } = await world.wait(kv.put('cell1', 'after'), CALL_MS);
     await world.wait(sleep(world, 1_000), CALL_MS);
     // The snapshot needs the newer format, because older releases would misread moved keys.

@@ -13,8 +13,8 @@ const KEYS = Array.from({ length: 12 }, (_, i) => `k${i}/x`);
 const ROUNDS = 25;
 
 const PLACES = [
-  ['every member has a copy of everything', 3],
-  ['members serve partitions that they hold no copy of', 5],
+  ['every member has every replica', 3],
+  ['members serve partitions that they have no replica of', 5],
 ] as const;
 
 const textOf = ({ key, value }: KeyValue): [string, string] => [`${Buffer.from(key)}`, `${Buffer.from(value)}`];

@@ -12,7 +12,12 @@ it.each([1, 2])('names the partitions that lost their quorum while quiescent (se
   await cluster.startAll();
   await world.until('replicas are placed', 120_000, () => cluster.isPlaced, 100);
   const { router } = servicesOf('n1');
-  await world.until('the groups sleep', 60_000, () => router.groups.every((group) => (group as Group).isQuiet), 100);
+  await world.until(
+    'the groups are quiescent',
+    60_000,
+    () => router.groups.every((group) => (group as Group).isQuiet),
+    100,
+  );
   const healths = new Map(cluster.names.map((name) => [name, new Health(servicesOf(name))]));
   for (const health of healths.values()) expect(await world.wait(health.outage(), 2_000)).toBeUndefined();
 

@@ -177,8 +177,8 @@ async function atEveryWrite(
 }
 
 const ENDS = [
-  ['its process ends', false],
-  ['its power fails', true],
+  ['process crash', false],
+  ['power failure', true],
 ] as const;
 
 /** A follower of both partition `id` and the system group, preferably one that is not a voter of `other`. */

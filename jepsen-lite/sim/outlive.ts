@@ -22,7 +22,7 @@ export async function outliveOne(cluster: SimCluster): Promise<void> {
   const { world, names } = cluster;
   const isQuiet = (name: string): boolean => groupsOf(cluster, name).every((group) => (group as Group).isQuiet);
   // A cluster with a single group never becomes quiescent.
-  if (cluster.partitions > 1) await world.until('all groups are quiet', QUIET_MS, () => names.every(isQuiet));
+  if (cluster.partitions > 1) await world.until('all groups are quiescent', QUIET_MS, () => names.every(isQuiet));
   const random = world.randomOf('outlive');
   // After replica moves, some groups may have two voters and need both.
   const dispensable = names.filter((name) => isDispensable(cluster, name));

@@ -178,7 +178,7 @@ class PlacementWorld {
       },
       discard: async () => {
         if (membersOf(group.conf).has(self))
-          this.failures.push(`${self} discards group ${group.id}, which counts on it`);
+          this.failures.push(`${self} discards group ${group.id}, of which it is still a member`);
         seen = NO_CONF;
         group.stored.delete(self);
       },

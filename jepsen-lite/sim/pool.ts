@@ -7,9 +7,9 @@ import { whyStuck, workedMs } from './stuck.js';
 import type { SeedSummary } from './summary.js';
 
 /**
- * What can be simulated: whole clusters (`cluster`); the Raft core (`core`), also with leader leases (`leases`); one
- * group that becomes quiescent and wakes (`quiet`); peer calls (`calls`); and, over groups without consensus, routing
- * changes (`rules`), placement (`placement`) and authorization (`users`).
+ * What can be simulated: whole clusters (`cluster`), also with changing permissions (`users`); the Raft core (`core`),
+ * also with leader leases (`leases`); one group that becomes quiescent and wakes (`quiet`); peer calls (`calls`); and,
+ * over groups without consensus, routing changes (`rules`) and placement (`placement`).
  */
 export const WORLDS = ['cluster', 'core', 'quiet', 'calls', 'rules', 'placement', 'users', 'leases'] as const;
 export type WorldKind = (typeof WORLDS)[number];

@@ -261,7 +261,7 @@ describe('a cluster restored from a snapshot', () => {
     const old = await new Scene(17, 5, 8).start();
     await old.fill();
     const { cluster } = old;
-    await cluster.world.until('the copies are where they belong', 60_000, () => cluster.isPlaced);
+    await cluster.world.until('the replicas are placed', 60_000, () => cluster.isPlaced);
     const contents = new Set<string>();
     for (const name of cluster.names) {
       const groups = cluster.node(name)?.services.router.groups ?? [];

@@ -244,7 +244,7 @@ class SimRun {
       if (wrong !== undefined) this.fail(wrong);
       const corrupt = this.#cluster.corruptMember;
       if (corrupt !== undefined) this.fail(`a CORRUPT alarm was raised for member ${corrupt.toString(16)}`);
-      if (this.#cluster.refusesWrites) this.fail('a write was refused for its place in the log');
+      if (this.#cluster.refusesWrites) this.fail('replicas refused a logged write because of its revision');
       this.#cluster.world.after(WATCH_ROLES_MS, poll);
     };
     poll();

@@ -4,12 +4,12 @@ import { whyStuck, workedMs } from './stuck.js';
 
 describe('a seed that has not finished', () => {
   it.each<[shows: string, worked: number | undefined, elapsedMs: number, why: RegExp | undefined]>([
-    ['works', 179_000, 179_000, undefined],
-    ['has worked for too long', 180_000, 180_000, /^not finished after 180 s of CPU time/],
-    ['was not let work by other programs', 4_000, 500_000, undefined],
-    ['waits for ever', 4_000, 600_000, /^not finished within 600 s: probably a deadlock/],
-    ['takes too long where work can not be measured', undefined, 180_000, /^not finished after 180 s of CPU time/],
-    ['does not yet take too long there', undefined, 179_000, undefined],
+    ['is not stuck below the CPU limit', 179_000, 179_000, undefined],
+    ['is stuck after too much CPU time', 180_000, 180_000, /^not finished after 180 s of CPU time/],
+    ['is not stuck when other programs starve it', 4_000, 500_000, undefined],
+    ['is stuck after waiting too long', 4_000, 600_000, /^not finished within 600 s: probably a deadlock/],
+    ['is stuck by wall-clock time if CPU time is unknown', undefined, 180_000, /^not finished after 180 s of CPU time/],
+    ['is not stuck below the limit if CPU time is unknown', undefined, 179_000, undefined],
   ])('%s', (_, worked, elapsedMs, why) => {
     if (why === undefined) expect(whyStuck(worked, elapsedMs)).toBeUndefined();
     else expect(whyStuck(worked, elapsedMs)).toMatch(why);

@@ -75,7 +75,7 @@ it('a watch on a member without a replica receives an event for every key of a r
     })),
   );
   const far = places.find(({ group }) => group?.isHere === false);
-  if (far === undefined) throw new Error('every member has a copy of everything');
+  if (far === undefined) throw new Error('every member has every replica');
   const client = cluster.client('client', { endpoints: [`${far.name}:2379`] });
   // More events than a leader keeps in memory for remote watchers.
   const keys = Array.from({ length: 1_200 }, (_, i) => `${far.folder}/${String(i).padStart(4, '0')}`);

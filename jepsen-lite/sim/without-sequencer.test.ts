@@ -41,7 +41,7 @@ async function started(seed: number): Promise<SimCluster> {
 async function loseSystemGroup(cluster: SimCluster): Promise<void> {
   cluster.network.mangle = withoutSystemGroup((name) => cluster.names.includes(name));
   const isLost = (): boolean => cluster.names.every((n) => !cluster.node(n)?.services.router.system.leadership.ready);
-  await cluster.world.until('nobody leads the system group', 20_000, isLost);
+  await cluster.world.until('the system group has no leader', 20_000, isLost);
 }
 
 const shown = (kvs: readonly KeyValue[]): string[] =>
@@ -92,7 +92,7 @@ describe('a cluster whose system group has lost its quorum', () => {
     }
     expect(await world.wait(isGone(), 5_000)).toBe(true);
     expect(await world.wait(kv.get('a/kept'), 5_000)).toBeDefined();
-    await world.until('the watch tells of the write', 5_000, () => seen.length > 0);
+    await world.until('the watch receives the write', 5_000, () => seen.length > 0);
     expect(seen).toEqual([answer.revision]);
     watcher.close();
     await watching;
@@ -136,7 +136,7 @@ describe('a cluster whose system group has lost its quorum', () => {
     network.mangle = (from, to) => (names.includes(from) && names.includes(to) ? [] : undefined);
     const isAlone = (): boolean =>
       cluster.node(name)?.services.router.groups.every(({ leadership }) => leadership.leader === 0n) === true;
-    await world.until('it knows no leader', 20_000, isAlone);
+    await world.until('the member knows no leader', 20_000, isAlone);
     const begunMs = world.nowMs;
     const range = await world.wait(kv.prefix('', { serializable: true }), 1_000);
     expect(shown(range.kvs)).toEqual(KEYS.map((key) => `${key}=before`));

@@ -22,7 +22,9 @@ afterAll(async () => {
   await cluster?.close();
 });
 
-it(`a member with ${OPEN_FILES} files goes on, whoever connects and says nothing`, { timeout: 120_000 }, async () => {
+it(`a member with ${OPEN_FILES} file descriptors keeps serving despite many idle connections`, {
+  timeout: 120_000,
+}, async () => {
   cluster = await Cluster.create({ kind: 'hexkeep', size: 1, flags: ['--partitions=1'] });
   const [member] = cluster.members as [Member];
   const limited = `ulimit -n ${OPEN_FILES} && exec "$@"`;

@@ -57,7 +57,7 @@ const spread = (all: readonly Figures[]): number =>
   Math.max(...all.map((f) => f.leading)) - Math.min(...all.map((f) => f.leading));
 
 async function allQuiet(members: readonly Member[]): Promise<Figures[]> {
-  return until('all groups to be quiet', async () => {
+  return until('all groups to be quiescent', async () => {
     const all = await Promise.all(members.map(figures));
     return all.every((f) => f.quiet === GROUPS) && all;
   });

@@ -211,7 +211,7 @@ describe('an invalid restore is refused', () => {
 
   it.each<[string, () => string[], number, RegExp]>([
     ['no file', () => [], 128, /^Error: snapshot restore requires exactly one argument\n$/],
-    ['a file that is not there', () => [file('none')], 1, /^Error: open .*none: no such file or directory\n$/],
+    ['a missing file', () => [file('none')], 1, /^Error: open .*none: no such file or directory\n$/],
     ['a folder', () => [folder], 1, /^Error: EISDIR/],
     [
       'a truncated file',
@@ -238,7 +238,7 @@ describe('an invalid restore is refused', () => {
       1,
       /--initial-cluster has default=http:\/\/127\.0\.0\.1:1 but missing from --initial-advertise-peer-urls/,
     ],
-    ['fewer than no partitions', () => [file('bank-1'), '--partitions=-1'], 1, /--partitions: -1 is too small/],
+    ['a negative partition count', () => [file('bank-1'), '--partitions=-1'], 1, /--partitions: -1 is too small/],
     [
       'a bump alone',
       () => [file('bank-1'), '--bump-revision=5'],
@@ -246,9 +246,14 @@ describe('an invalid restore is refused', () => {
       /--mark-compacted required if --bump-revision > 0/,
     ],
     ['a compaction alone', () => [file('bank-1'), '--mark-compacted'], 128, /only for use with --bump-revision > 0/],
-    ['a step back', () => [file('bank-1'), '--bump-revision=-5', '--mark-compacted'], 128, /revisions never go back/],
     [
-      'a log in the state',
+      'a negative revision bump',
+      () => [file('bank-1'), '--bump-revision=-5', '--mark-compacted'],
+      128,
+      /revisions never go back/,
+    ],
+    [
+      'a WAL directory inside the state directory',
       () => [file('bank-1'), `--wal-dir=${file('never')}/member/state`],
       1,
       /uses .* for other data/,

@@ -147,7 +147,7 @@ const leases: readonly Step[] = [
   grant('leaseB', '2'),
   ctl('put l/short v --lease=$leaseB'),
   {
-    name: 'an expired lease takes its key along',
+    name: 'an expired lease deletes its key',
     run: async (session) => {
       const watch = new Running(session, ['watch', 'l/short', `--rev=${await revision(session)}`]);
       await watch.sees('DELETE');

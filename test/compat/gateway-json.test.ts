@@ -144,11 +144,11 @@ const ODD = '"@odd"';
 const BODIES: readonly (readonly [name: string, text: (json: string) => string])[] = [
   ['as it is', (json) => json],
   ['white space around it', (json) => `\n  ${json} \r\n\t\n`],
-  ['something behind it', (json) => `${json} xyz`],
+  ['trailing text', (json) => `${json} xyz`],
   ['a byte order mark', (json) => `\ufeff${json}`],
   ['unknown names', (json) => `{"nothing":{"of":["that",null,1e999]},${json.slice(1)}`.replace(',}', '}')],
   ['cut short', (json) => json.slice(0, -1)],
-  ['a comma too many', (json) => json.replace(/.$/, ',}')],
+  ['an extra comma', (json) => json.replace(/.$/, ',}')],
   ['single quotes', (json) => json.replaceAll('"', "'").replace('{}', "{'a':1}")],
   ['a list', () => '[]'],
   ['a number', () => '5'],
@@ -223,18 +223,18 @@ const DIFFERENCES: readonly (readonly [why: string, concerns: (c: Case, etcd: un
     ({ name }) => BYTES_LATER.some((value) => name.endsWith(` = ${value}`)),
   ],
   [
-    'what can not be read in a stream is the mistake of its caller, as elsewhere',
+    'an unparsable stream message is a client error, as in unary calls',
     ({ call }, etcd, ours) => isStream(call) && etcd === '500, code 2' && ours === '400, code 3',
   ],
   [
-    'nor is it passed over in silence when it comes later',
+    'an unparsable message later in a stream is not silently ignored',
     ({ call, name }, _, ours) =>
       isStream(call) && /cut short|behind it|order mark/.test(name) && ours === '400, code 3',
   ],
-  ['etcd breaks the connection, or takes nothing for something', ({ name }) => name.endsWith('[null]')],
+  ['etcd drops the connection, or treats a missing message as a request', ({ name }) => name.endsWith('[null]')],
   ['etcd 3.4 does not know the field', ({ name }) => name.startsWith('cluster/member/list: linearizable')],
   [
-    'a member has an address',
+    'a member must have an address',
     ({ name }) => /^cluster\/member\/update: (peerURLs = (\[\]|null)|nothing|null|white space$|an empty)/.test(name),
   ],
 ];
@@ -281,7 +281,7 @@ describe('unusual JSON', () => {
   }, 60_000);
   afterAll(() => Promise.all(clusters.map((cluster) => cluster.close())));
 
-  it(`is taken and refused as by etcd, in ${cases.length} ways`, async () => {
+  it(`is accepted and rejected as by etcd in ${cases.length} cases`, async () => {
     const [theirs = [], ours = []] = await Promise.all(
       clusters.map(async (cluster) => {
         const outcomes: unknown[] = [];

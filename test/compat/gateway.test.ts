@@ -64,7 +64,7 @@ const steps: readonly Step[] = [
   step('range', '/v3/kv/range', { key }),
   step('range of a prefix', '/v3/kv/range', { key: b64('gate/'), range_end: b64('gate0'), limit: '5' }),
   step('range with numbers as numbers', '/v3/kv/range', { key, limit: 5, keys_only: true }),
-  step('an empty answer', '/v3/kv/range', { key: b64('nothing') }),
+  step('an empty response', '/v3/kv/range', { key: b64('nothing') }),
   step('a transaction', '/v3/kv/txn', {
     compare: [{ target: 'VERSION', result: 'EQUAL', key, version: '4' }],
     success: [{ request_put: put('5') }, { requestRange: { key } }],
@@ -74,7 +74,7 @@ const steps: readonly Step[] = [
     compare: [{ target: 'VALUE', result: 'EQUAL', key, value: b64('x') }],
     failure: [{ request_range: { key } }],
   }),
-  step('a revision of the future', '/v3/kv/range', { key, revision: '100000000' }),
+  step('a future revision', '/v3/kv/range', { key, revision: '100000000' }),
   step('no key', '/v3/kv/put', {}),
   step('no body', '/v3/lease/leases', ''),
   step('a lease', '/v3/lease/grant', { TTL: '600', ID: '77' }),
@@ -85,7 +85,7 @@ const steps: readonly Step[] = [
   { name: 'a renewal', run: (session) => lines(session, '/v3/lease/keepalive', { ID: '77' }, 1) },
   step('leases', '/v3/lease/leases', {}),
   step('its end', '/v3/lease/revoke', { ID: '77' }),
-  step('a lease that is not there', '/v3/lease/revoke', { ID: '78' }),
+  step('an unknown lease', '/v3/lease/revoke', { ID: '78' }),
   {
     name: 'a watch',
     run: (session) =>
@@ -111,14 +111,14 @@ const steps: readonly Step[] = [
     },
   },
   {
-    name: 'what is no JSON',
+    name: 'invalid JSON',
     run: async (session) => {
       const { status } = (await post(session, '/v3/kv/range', '{"key":')) as { status: number };
       return status;
     },
   },
   {
-    name: 'what is no base64',
+    name: 'invalid base64',
     run: async (session) => {
       const { status } = (await post(session, '/v3/kv/range', { key: '%%' })) as { status: number };
       return status;

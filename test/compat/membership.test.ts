@@ -170,11 +170,14 @@ class Script {
   async #leave(): Promise<void> {
     await this.#step(`member remove ${this.#n4}`);
     await until('the removed member to stop', () => (this.#joiner.pid === undefined ? true : undefined), 15_000);
-    this.steps.push({ what: 'it says why', outcome: this.#joiner.log.includes(REMOVED) });
+    this.steps.push({ what: 'the removed member logs the reason', outcome: this.#joiner.log.includes(REMOVED) });
     const before = this.#joiner.log.length;
     this.#joiner.start();
     await until('it to stop again', () => (this.#joiner.pid === undefined ? true : undefined), 20_000);
-    this.steps.push({ what: 'and says it again', outcome: this.#joiner.log.slice(before).includes(REMOVED) });
+    this.steps.push({
+      what: 'it logs the reason again after a restart',
+      outcome: this.#joiner.log.slice(before).includes(REMOVED),
+    });
     await this.#step('member list');
     await this.#step('get k4');
     await this.#step(`member remove ${this.#n4}`);

@@ -117,7 +117,7 @@ const writes: readonly Step[] = [
   call('put: unknown lease', KVService.put, { key: b('a'), value, lease: 5n }),
   call('put: ignored value of a missing key', KVService.put, { key: b('missing'), ignoreValue: true }),
   call('put: ignored lease of a missing key', KVService.put, { key: b('missing'), value, ignoreLease: true }),
-  call('put: as large as can be', KVService.put, { key: b('large'), value: Buffer.alloc(1_572_000) }),
+  call('put: maximum size', KVService.put, { key: b('large'), value: Buffer.alloc(1_572_000) }),
   call('put: too large', KVService.put, { key: b('large'), value: Buffer.alloc(1_572_864) }),
   call('put: larger than a message may be', KVService.put, { key: b('large'), value: Buffer.alloc(2_200_000) }),
   call('delete: no key', KVService.deleteRange, {}),
@@ -201,7 +201,7 @@ const txns: readonly Step[] = [
     success: [nested({ success: [putOp('dup')] }), nested({ failure: [putOp('dup')] })],
   }),
   txn('reads see earlier writes', { success: [putOp('seen'), { requestRange: { key: b('seen') } }, del('seen')] }),
-  txn('compares of nested ones come first', {
+  txn('nested compares are evaluated first', {
     success: [
       putOp('order'),
       nested({
@@ -270,7 +270,7 @@ const malformed: readonly Step[] = [
   bytes('unknown service', '/nothing.Here/Get', Buffer.alloc(0)),
   codeOnly('path without a method', '/nothing', Buffer.alloc(0)),
   {
-    name: 'bytes: unknown fields are left aside',
+    name: 'bytes: unknown fields are ignored',
     run: async (session) => {
       const body = Buffer.concat([
         KVService.range.request.encode({ key: b('b') }),

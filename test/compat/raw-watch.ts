@@ -94,7 +94,7 @@ export const watchSteps: readonly Step[] = [
     await write(session, 's/b', '2');
     return { created, first, second: await events(stream, 1) };
   }),
-  watch('identifier of the client', async (stream, session) => {
+  watch('client-chosen watch ID', async (stream, session) => {
     const created = await create(stream, { key: b('i'), watchId: 7 });
     const twice = await create(stream, { key: b('i'), watchId: 7 });
     const next = await create(stream, { key: b('j') });
@@ -159,7 +159,7 @@ export const watchSteps: readonly Step[] = [
     const message = await stream.next();
     return message;
   }),
-  watch('events of a transaction over keys of many beginnings', async (stream, session) => {
+  watch('events of a transaction over keys with many prefixes', async (stream, session) => {
     const caller = session.cluster.caller(session.member(1));
     for (const key of SCATTERED) await write(session, key, 'old');
     await create(stream, { ...everything, prevKv: true });
@@ -182,7 +182,7 @@ export const watchSteps: readonly Step[] = [
     await session.cluster.caller(session.member(2)).unary(KVService.deleteRange, everything);
     return stream.next();
   }),
-  watch('a lease takes all its keys along at once', async (stream, session) => {
+  watch('a revoked lease deletes all its keys at once', async (stream, session) => {
     const caller = session.cluster.caller(session.member(0));
     await caller.unary(LeaseService.leaseGrant, { ID: 0xa11n, TTL: 120 });
     for (const key of SCATTERED) await caller.unary(KVService.put, { key: b(key), value: b('v'), lease: 0xa11n });
@@ -227,7 +227,7 @@ export const watchSteps: readonly Step[] = [
     return (await stream.next(500)) ?? 'nothing';
   }),
   watch('progress notification asked for', (stream) => create(stream, { key: b('pn'), progressNotify: true })),
-  watch('the client ends its side', async (stream) => {
+  watch('the client half-closes', async (stream) => {
     await create(stream, { key: b('k') });
     stream.finish();
     await stream.when(() => stream.end !== undefined);

@@ -96,7 +96,7 @@ const STEP_MS_MAX = 20_000;
 function withinTime<T>(work: Promise<T>): Promise<T> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<never>((_, reject) => {
-    timer = setTimeout(() => reject(new Error(`no answer for ${STEP_MS_MAX} ms`)), STEP_MS_MAX);
+    timer = setTimeout(() => reject(new Error(`no response for ${STEP_MS_MAX} ms`)), STEP_MS_MAX);
   });
   return Promise.race([work, late]).finally(() => clearTimeout(timer));
 }
@@ -147,7 +147,7 @@ export function compareSessions(title: string, steps: readonly Step[], { partiti
 
     it.each(steps.map((step, i) => [step.name, i] as const))('%s', (_, i) => {
       const [etcd, hexkeep] = [expected[i], actual[i]];
-      if (etcd === undefined || 'failure' in etcd) throw new Error('etcd could not be asked', { cause: etcd?.failure });
+      if (etcd === undefined || 'failure' in etcd) throw new Error('the step failed on etcd', { cause: etcd?.failure });
       if (hexkeep === undefined) throw new Error('not run');
       if ('failure' in hexkeep) throw hexkeep.failure;
       expect(hexkeep.answer, 'first: hexkeep, second: etcd').toBe(etcd.answer);

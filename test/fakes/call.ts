@@ -153,7 +153,7 @@ export class FakeCaller {
     stream.context = context;
     if (method.kind === 'bidi') method.handler(stream, stream, context);
     else if (method.kind === 'serverStream') method.handler(method.request.decode(raw), stream, context);
-    else throw new Error(`${path} is no stream`);
+    else throw new Error(`${path} is not a stream`);
     return stream;
   }
 }
@@ -164,5 +164,5 @@ export async function eventually(condition: () => boolean): Promise<void> {
     if (condition()) return;
     await turn();
   }
-  throw new Error('it did not come to hold');
+  throw new Error('the condition never became true');
 }

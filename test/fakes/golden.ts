@@ -13,7 +13,7 @@ export function goldenDialogues(title: string, folder: string, least: number, pl
   const rewrite = process.env['HEXKEEP_REWRITE_DIALOGUES'] === '1';
 
   describe(title, () => {
-    it(`are at least ${least}`, () => expect(files.length).toBeGreaterThanOrEqual(least));
+    it(`include at least ${least} scripts`, () => expect(files.length).toBeGreaterThanOrEqual(least));
 
     for (const name of files) {
       it(name.replace('.txt', '').replaceAll('-', ' '), () => {

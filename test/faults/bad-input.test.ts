@@ -138,7 +138,7 @@ describe('a port in use is refused', () => {
     await new Promise<void>((resolve) => server.listen(port, '127.0.0.1', resolve));
     try {
       expect(await refusal(member)).toMatch(new RegExp(`${port}.*in use|in use.*${port}`));
-      expect(started.at(-1)?.log, 'a port is no matter of the cluster').not.toContain('its cluster');
+      expect(started.at(-1)?.log, 'a port conflict must not be blamed on the cluster').not.toContain('its cluster');
     } finally {
       await new Promise((resolve) => server.close(resolve));
     }

@@ -97,7 +97,7 @@ export async function expectKept(cluster: Cluster, { acks }: Load): Promise<void
   expect(new Set(await hashes(cluster, revision)).size, 'different hashes').toBe(1);
   for (const member of cluster.members) {
     const state = await stateOf(cluster, member);
-    expect(brokenPromises(acks, state), `broken promises at ${member.name}`).toEqual([]);
+    expect(brokenPromises(acks, state), `violated guarantees at ${member.name}`).toEqual([]);
     const stored = new Map([...state].map(([key, kv]) => [kv.modRevision, key]));
     expect(await historyOf(cluster, member, revision), `history at ${member.name}`).toEqual(stored);
   }

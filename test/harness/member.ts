@@ -122,7 +122,7 @@ export class Member {
         `${this.name} to serve`,
         () => {
           if (this.#log.indexOf(READY, this.#readyAfter) >= 0) return true;
-          if (this.#child === undefined) throw new Error(`${this.name} ended before it served`);
+          if (this.#child === undefined) throw new Error(`${this.name} exited before it served`);
           return undefined;
         },
         timeoutMs,

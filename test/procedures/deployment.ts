@@ -190,7 +190,7 @@ export class Deployment {
   #awaitLists(what: string, holds: (list: readonly Listed[]) => boolean): Promise<void> {
     return retry(`waiting until ${what}`, async () => {
       for (const member of this.running) {
-        if (!holds(await this.#list(this.caller(member)))) throw new Error(`not so at ${member.name}`);
+        if (!holds(await this.#list(this.caller(member)))) throw new Error(`not yet true at ${member.name}`);
       }
     });
   }
