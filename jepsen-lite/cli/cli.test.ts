@@ -168,7 +168,7 @@ describe('usage errors', () => {
     [['replay'], /a seed is required/],
     [['replay', 'seven'], /whole number/],
     [['replay', '--plan', '/nowhere/plan.json'], /no such file/],
-    [['replay', '--plan', 'package.json'], /this is no plan: its "seed" is no number/],
+    [['replay', '--plan', 'package.json'], /invalid plan: "seed" is not a number/],
     [['replay', '--plan', 'README.md'], /README.md: not valid JSON/],
     [['replay', '7', '--plan', 'package.json'], /cannot be combined with a seed/],
     [['replay', '--grows', '--plan', 'package.json'], /cannot be combined with a seed/],
