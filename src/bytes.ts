@@ -1,4 +1,5 @@
-// Bytes as buffers, and as map keys: latin1 strings, whose order in JavaScript is byte order.
+// Conversions between byte arrays, buffers and map keys. Map keys are latin1 strings, which JavaScript sorts in byte
+// order.
 
 interface Latin1 {
   latin1Slice(start?: number, end?: number): string;
@@ -14,6 +15,6 @@ export function fromName(name: string): Buffer {
   return Buffer.from(name, 'latin1');
 }
 
-/** The same bytes, not a copy. */
+/** Returns a Buffer view of the bytes, without copying. */
 export const asBuffer = (bytes: Uint8Array): Buffer =>
   Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);

@@ -1,4 +1,4 @@
-// Connects a node to the member table: which peers it talks to, and what it records about its cluster.
+// Connects a node to the member table, which determines the node's peers and what it records about its cluster.
 
 import { addressOf, type NodeConfig } from './config.js';
 import { type Identity, markRefused, writeIdentity } from './identity.js';
@@ -15,16 +15,16 @@ export interface ClusterMembershipOptions {
   readonly config: NodeConfig;
   readonly runtime: Runtime;
   readonly identity: Identity;
-  /** Not started yet. */
+  /** The host must not have been started yet. */
   readonly host: MultiRaft;
   readonly system: Group;
-  /** The removal of this member has begun. */
+  /** Called when the removal of this member begins. */
   readonly onLeaving: () => void;
-  /** This member was removed. */
+  /** Called when this member has been removed. */
   readonly onRemoved: () => void;
 }
 
-/** The caller starts the result after the host, and closes it when the node stops. */
+/** The caller starts the returned watcher after the host, and closes it when the node stops. */
 export function watchMembership(options: ClusterMembershipOptions): MembershipWatcher {
   const { config, runtime, identity, host, system, onLeaving, onRemoved } = options;
   const { clusterId, memberId: self, partitions, grows, members } = identity;
@@ -65,7 +65,7 @@ export function watchMembership(options: ClusterMembershipOptions): MembershipWa
   return watcher;
 }
 
-/** Writes changes of the identity one after the other, so that none undoes another. */
+/** Serializes updates of the identity file, so that no update overwrites another. */
 function identityWriter(options: ClusterMembershipOptions): (change: Partial<Identity>) => Promise<void> {
   const { config, runtime } = options;
   let { identity } = options;
@@ -78,7 +78,7 @@ function identityWriter(options: ClusterMembershipOptions): (change: Partial<Ide
 }
 
 function replicasOf({ identity, host, system }: ClusterMembershipOptions): Replicas {
-  // The logs of a restored member begin after one entry, which stands for the snapshot.
+  // The logs of a restored member start after one entry, which represents the snapshot.
   const firstIndex = identity.origin === '' ? 0 : 1;
   const isEmpty = (group: Group): boolean => group.status().lastIndex <= firstIndex;
   return {
@@ -89,7 +89,10 @@ function replicasOf({ identity, host, system }: ClusterMembershipOptions): Repli
   };
 }
 
-/** Has an incarnation committed, records it, and refuses earlier releases from then on. */
+/**
+ * Proposes an incarnation if the cluster has none. Once one is committed, records it and rejects peers that run earlier
+ * releases.
+ */
 function followIncarnation({ identity, runtime, host, system }: ClusterMembershipOptions, admission: Admission): void {
   const proposer = new IncarnationProposer({
     system,

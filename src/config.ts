@@ -1,5 +1,5 @@
-// What a node is started with. cli/ makes it from flags, environment and file; tests and embedders
-// write it by hand.
+// A node's configuration. cli/ builds it from flags, environment variables and the config file; tests and embedding
+// programs construct it directly.
 
 import { ConfigError } from './errors.js';
 
@@ -15,43 +15,46 @@ export type AutoCompaction =
 
 export type TlsVersion = 'TLSv1.2' | 'TLSv1.3';
 
-/** How a port speaks TLS. Files hold PEM; when they change, new connections go by what they hold then. */
+/**
+ * TLS settings of a listener. The files contain PEM. They are reloaded when they change, and new connections use the
+ * new contents.
+ */
 export interface TlsConfig {
   readonly certFile: string;
   readonly keyFile: string;
-  /** Under which others are told to reach this node: the log warns where the certificate is not for one of them. */
+  /** Hosts that this node advertises. A warning is logged for each one that the certificate does not cover. */
   readonly ownHosts?: readonly string[];
-  /** What this node shows where it is the caller. Default: the same. */
+  /** The certificate that this node presents on outgoing connections. Default: `certFile`. */
   readonly clientCertFile?: string;
   readonly clientKeyFile?: string;
-  /** Who may have signed the certificates of callers, which have to have one then. */
+  /** CAs that may sign client certificates. If set, clients must present a certificate. */
   readonly trustedCaFile?: string;
-  /** Callers have to have a certificate, and are known by its common name. Default false. */
+  /** Requires a client certificate, and identifies the client by its common name. Default false. */
   readonly clientCertAuth?: boolean;
-  /** Serial numbers of callers' certificates that count no more. */
+  /** Certificate revocation list: the serial numbers of certificates that are no longer accepted. */
   readonly crlFile?: string;
-  /** Callers' certificates are for one of these common names, or of these hosts. Default: any. */
+  /** A client certificate must have one of these common names, or be valid for one of `allowedHosts`. Default: any. */
   readonly allowedCommonNames?: readonly string[];
   readonly allowedHosts?: readonly string[];
-  /** A caller's certificate that names hosts has to name the one that it comes from. Default false. */
+  /** A client certificate that lists hosts must include the host that the connection comes from. Default false. */
   readonly checksOrigin?: boolean;
   /**
-   * The server makes the certificate for itself where there is none: for these hosts, and so many years. Nobody can tell whose it
-   * is, and where this node is the caller it does not ask either.
+   * Auto TLS: if there is no certificate, the server generates a self-signed one for `hosts`, valid for `years`. Others
+   * cannot verify it, and this node does not verify peers on outgoing connections either.
    */
   readonly selfMade?: { readonly hosts: readonly string[]; readonly years: number };
   /** Default TLSv1.2. */
   readonly minVersion?: TlsVersion;
   readonly maxVersion?: TlsVersion;
-  /** Of TLS 1.2, as OpenSSL names them. Default: Node's. */
+  /** TLS 1.2 cipher suites, by their OpenSSL names. Default: Node's. */
   readonly ciphers?: readonly string[];
 }
 
-/** How tokens of another kind are signed and checked. */
+/** Signs and verifies JSON Web Tokens. */
 export interface JwtSigner {
-  /** As in RFC 7518, such as RS256. */
+  /** An algorithm name from RFC 7518, such as RS256. */
   readonly algorithm: string;
-  /** Undefined: others make the tokens. */
+  /** Undefined if this member only verifies tokens that are issued elsewhere. */
   readonly sign?: ((text: string) => Buffer) | undefined;
   readonly verify: (text: string, signature: Uint8Array) => boolean;
   /** The `aud` claim that tokens of other issuers must contain. Default: a token with an `aud` claim is refused. */
@@ -60,13 +63,19 @@ export interface JwtSigner {
   readonly issuer?: string | undefined;
 }
 
-/** The keys of who operates the node, 32 bytes each: data on disk is encrypted. */
+/** Encryption at rest, with 32-byte keys that the operator supplies. */
 export interface EncryptionConfig {
-  /** The first one counts; others did before, and data that is encrypted with them opens, too. Rejects with ConfigError. */
+  /**
+   * Loads the keys. The first is the current key; the others are earlier keys, used only to decrypt. Rejects with
+   * ConfigError.
+   */
   readonly keys: () => Promise<readonly Uint8Array[]>;
-  /** Calls back when they may have changed; with `renews` data gets new keys even if they have not. */
+  /**
+   * Registers a callback for when the keys may have changed. If `renews` is true, data keys are rotated even if the
+   * operator's keys are unchanged.
+   */
   readonly onChange?: (fn: (renews: boolean) => void) => void;
-  /** Data is decrypted, and not encrypted any more. Default false. */
+  /** Turns encryption off: existing data is decrypted and new data is written unencrypted. Default false. */
   readonly isOff?: boolean;
 }
 
@@ -83,60 +92,77 @@ export interface NodeConfig {
   readonly advertisePeerUrls: readonly string[];
   readonly listenClientUrls: readonly string[];
   readonly advertiseClientUrls: readonly string[];
-  /** For `https://` among the URLs for clients and metrics. */
+  /** TLS settings for the `https://` client and metrics URLs. */
   readonly clientTls?: TlsConfig | undefined;
-  /** For those of peers: the network of the node's runtime has to know it, too. */
+  /** TLS settings for the peer URLs. The network of the node's runtime must be created with the same settings. */
   readonly peerTls?: TlsConfig | undefined;
-  /** For HTTP alone; unless there are none, `listenClientUrls` are for gRPC alone. Default none. */
+  /** URLs that serve only HTTP requests. If there are any, `listenClientUrls` serve only gRPC. Default none. */
   readonly listenClientHttpUrls?: readonly string[];
-  /** More places for /metrics and /health. */
+  /** Additional URLs that serve /metrics and /health. */
   readonly listenMetricsUrls: readonly string[];
   /** Origins, in lower case, whose pages may read HTTP responses (etcd's --cors). Default: all. */
   readonly corsOrigins?: readonly string[] | undefined;
   /** Host names, in lower case, that HTTP requests without TLS may be addressed to (etcd's flag). Default: all. */
   readonly hostWhitelist?: readonly string[] | undefined;
-  /** Whether there is a JSON gateway. Default true. */
+  /** Whether the JSON gateway is enabled. Default true. */
   readonly jsonGateway?: boolean;
-  /** Calls that one client connection may have open; those of the gateway count as one connection. Default limits.callsPerConnectionMax. */
+  /**
+   * Maximum concurrent RPCs per client connection. All gateway requests count as one connection. Default
+   * limits.callsPerConnectionMax.
+   */
   readonly callsPerConnectionMax?: number | undefined;
-  /** The release of etcd that clients are told. Default ETCD_VERSION. */
+  /** The etcd version that is reported to clients. Default ETCD_VERSION. */
   readonly reportedVersion?: string;
   /**
-   * How many Raft groups share the keys; fixed when the cluster first starts. 0: as many as the cluster has; a new one
-   * `grows`.
+   * Number of Raft groups that the keys are divided among; fixed when the cluster is bootstrapped. 0 accepts the number
+   * of an existing cluster, and gives a new cluster automatic partitioning (see `grows`).
    */
   readonly partitions: number;
   /**
-   * A new cluster begins as one with a single partition, and is split while it runs; `partitions` is 0 then. Of one that is
-   * there it says nothing. Default: where `partitions` is 0.
+   * Whether a new cluster starts with one partition and splits it at run time; `partitions` must then be 0. Has no
+   * effect on an existing cluster. Default: true if `partitions` is 0.
    */
   readonly grows?: boolean;
-  /** A cluster that grows splits busy partitions by itself, and joins idle ones. Default true. */
+  /** Whether a cluster with `grows` automatically splits busy partitions and merges idle ones. Default true. */
   readonly autoSplit?: boolean;
-  /** The routing rules that the cluster begins with, `PREFIX/ +N` each. Not needed later. Default: whatever it has. */
+  /**
+   * Initial routing rules of the cluster, each of the form `PREFIX/ +N`. Only needed at bootstrap. Default: the
+   * cluster's current rules.
+   */
   readonly routingRules?: readonly string[] | undefined;
-  /** With several partitions: voters of each. Ignored once an operator has set a number. Default: every member, up to five. */
+  /**
+   * Voters per partition, if there are several partitions. Ignored once an operator has set the replication factor at
+   * run time. Default: every member, up to five.
+   */
   readonly replicationFactor?: number;
-  /** Replicas of a partition share no zone while another one has room. Default none. */
+  /**
+   * This member's failure zone. Two replicas of a partition share a zone only if no other zone can take one. Default
+   * none.
+   */
   readonly zone?: string;
-  /** A member that is down for so long has its replicas replaced. Default limits.replaceAfterMsDefault. */
+  /** How long a member may be down before its replicas are replaced. Default limits.replaceAfterMsDefault. */
   readonly replaceAfterMs?: number;
-  /** Refuse changes of the membership that could cost the cluster its quorum (etcd's flag). Default true. */
+  /** Rejects membership changes that could cost the cluster its quorum (etcd's flag). Default true. */
   readonly strictReconfigCheck?: boolean;
-  /** How many members may be learners at a time (etcd's flag). Default limits.learnersMax. */
+  /** Maximum number of learners at a time (etcd's flag). Default limits.learnersMax. */
   readonly learnersMax?: number;
-  /** Whether the sequencer relies on clocks instead of asking a quorum each time (A3). Default true. */
+  /**
+   * Whether the sequencer relies on a clock-based leader lease instead of a quorum round each time (A3). Default true.
+   */
   readonly sequencerLease?: boolean;
-  /** Whether partitions on the same members may have one leader while it has time to spare (S6). Default true. */
+  /**
+   * Whether partitions with the same members may all be led by one member while that member has spare capacity (S6).
+   * Default true.
+   */
   readonly gatherLeaders?: boolean;
   readonly heartbeatMs: number;
   readonly electionMs: number;
   readonly preVote: boolean;
   /** Applied entries between truncations of the log. */
   readonly snapshotCount: number;
-  /** Entries that stay in the log behind a truncation, for slow followers. Default limits.logCatchUpEntries. */
+  /** Applied entries that a log truncation retains for slow followers. Default limits.logCatchUpEntries. */
   readonly catchUpEntries?: number;
-  /** 0 = the default. */
+  /** Storage quota; 0 selects the default. */
   readonly quotaBytes: number;
   readonly maxTxnOps: number;
   readonly maxRequestBytes: number;
@@ -144,27 +170,38 @@ export interface NodeConfig {
   readonly memoryBudgetBytes?: number | undefined;
   readonly autoCompaction: AutoCompaction;
   readonly watchProgressIntervalMs: number;
-  /** Comparison of state hashes at the start. True: before clients are served. False: none. Default: in the background. */
+  /**
+   * The state hash comparison at startup. True: it runs before clients are served. False: it is skipped. Default: it
+   * runs in the background.
+   */
   readonly initialCorruptCheck?: boolean | undefined;
   /** Interval between periodic comparisons; 0 disables them. Default limits.corruptCheckMsDefault. */
   readonly corruptCheckMs?: number | undefined;
   /** Minimum interval between comparisons after compactions; 0 disables them. Default limits.compactHashCheckMsDefault. */
   readonly compactHashCheckMs?: number | undefined;
-  /** How long users are known by a token, and whether those are JSON Web Tokens. Default: etcd's, for 300 s since their last use. */
+  /**
+   * Lifetime and type of authentication tokens. Default: simple tokens that expire 300 s after their last use, as in
+   * etcd.
+   */
   readonly authToken?: { readonly ttlSeconds?: number; readonly jwt?: JwtSigner | undefined } | undefined;
   /** Whether MemberList, Status and the list of alarms need a login when authentication is enabled. Default: they do not. */
   readonly authProtectStatus?: boolean;
-  /** Whether all users see all routing rules, and `/metrics` names limits, when authentication is enabled. Default false. */
+  /**
+   * Whether, with authentication enabled, all users see all routing rules and `/metrics` shows the names of limits.
+   * Default false.
+   */
   readonly exposeTenantNames?: boolean;
-  /** Which requests the audit log has, as `--audit-log-filter` says. Default: what changes something, logins, and what is refused. */
+  /**
+   * Selects the requests to audit, in the syntax of `--audit-log-filter`. Default: changes, logins and denied requests.
+   */
   readonly auditFilter?: string;
-  /** Default: data on disk is not encrypted; if it is, the node does not start. */
+  /** Encryption at rest. Default: off, and the node refuses to start if its data is encrypted. */
   readonly encryption?: EncryptionConfig | undefined;
-  /** Answers before data is on disk. Loses acknowledged writes when the machine stops. */
+  /** Acknowledges writes without fsync. Acknowledged writes can be lost if the machine crashes. */
   readonly unsafeNoFsync: boolean;
 }
 
-/** Raft ticks in one heartbeat interval: how finely elections are timed. */
+/** Raft ticks per heartbeat interval, which sets the resolution of election timeouts. */
 export const TICKS_PER_HEARTBEAT = 4;
 
 export const electionTicks = ({ electionMs, heartbeatMs }: NodeConfig): number =>
@@ -172,7 +209,7 @@ export const electionTicks = ({ electionMs, heartbeatMs }: NodeConfig): number =
 
 export const hasLeases = ({ sequencerLease }: NodeConfig): boolean => sequencerLease ?? true;
 
-/** etcd's bound: a lease must outlive an election. */
+/** The minimum lease TTL, computed as in etcd: a lease must outlive an election. */
 export function minTtlSeconds({ electionMs, heartbeatMs }: NodeConfig): number {
   const heartbeats = Math.floor((3 * Math.ceil(electionMs / heartbeatMs)) / 2);
   return Math.ceil((heartbeats * heartbeatMs) / 1000);
@@ -180,7 +217,7 @@ export function minTtlSeconds({ electionMs, heartbeatMs }: NodeConfig): number {
 
 const SECURE = 'https://';
 
-/** An address without its mark of TLS: `host:port`, or `unix://path`. */
+/** Strips the TLS scheme from an address, leaving `host:port` or `unix://path`. */
 export const hostAndPort = (address: string): string =>
   address.replace(/^https:\/\//, '').replace(/^unixs:\/\//, 'unix://');
 /** Whether an address or a URL uses TLS. */
@@ -192,14 +229,17 @@ export const socketPathOf = (address: string): string | undefined => /^unixs?:\/
 /** The name that the certificate behind a Unix socket must have. As in etcd, it is the file's name without a `:port`. */
 export const socketHostOf = (path: string): string => path.slice(path.lastIndexOf('/') + 1).replace(/:\d+$/, '');
 
-/** Of `host:port`; an IPv6 address without its brackets. */
+/** The host part of `host:port`. An IPv6 address is returned without its brackets. */
 export const hostOf = (address: string): string =>
   address.slice(0, address.lastIndexOf(':')).replace(/^\[(.*)\]$/, '$1');
 
-/** An IPv4 address that came by way of IPv6 as the address itself. */
+/** Converts an IPv4-mapped IPv6 address to plain IPv4. */
 export const plainAddress = (address: string): string => address.replace(/^::ffff:(?=\d+\.)/i, '');
 
-/** `host:port` of a URL, with `https://` before it where TLS is spoken. The URL of a Unix socket is its own address. Throws ConfigError. */
+/**
+ * Converts a URL to `host:port`, prefixed with `https://` if it uses TLS. A Unix socket URL is returned unchanged.
+ * Throws ConfigError.
+ */
 export function addressOf(url: string): string {
   if (socketPathOf(url) !== undefined) return url;
   let parsed: URL;

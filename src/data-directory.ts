@@ -23,7 +23,7 @@ export interface DataDirectory {
   close(onError: (error: unknown) => void): Promise<void>;
 }
 
-/** Rejects with ConfigError or CorruptionError when the directory is in use, damaged or of another member. */
+/** Rejects with ConfigError or CorruptionError if the directory is in use, is corrupt or belongs to another member. */
 export async function openDataDirectory(config: NodeConfig, given: Runtime): Promise<DataDirectory> {
   const { dataDir } = config;
   if (await isOfEtcd(config, given.disk)) {
@@ -70,7 +70,7 @@ export async function openDataDirectory(config: NodeConfig, given: Runtime): Pro
       usedBytes: () => usedBytes(directory, isEncrypted),
       async close(onError) {
         await closeStores(stores, onError);
-        // The stamps are valid wherever this fails, as it does on a full disk.
+        // A failure here, such as a full disk, is harmless: the stamps are valid at every step of the renewal.
         await stamps.renewAtStop().catch(() => {});
         await directory.release().catch(onError);
       },
@@ -87,7 +87,10 @@ async function closeStores({ log, state }: Stores, onError: (error: unknown) => 
   await state.close().catch(onError);
 }
 
-/** Changes nothing, so it needs no lock: etcd's directory is left as it is. */
+/**
+ * Whether the data directory was written by etcd. Takes no lock and changes nothing, so etcd's directory is left
+ * untouched.
+ */
 export async function isOfEtcd({ dataDir, walDir }: Places, disk: Disk): Promise<boolean> {
   if (await disk.exists(identityFileIn(dataDir))) return false;
   // Configurations that were written for etcd often name member/wal as the WAL directory.
@@ -110,7 +113,10 @@ async function refuseOwnerlessData(directory: LockedDirectory): Promise<void> {
   throw new CorruptionError(identityFileIn(dataDir), -1, what, DAMAGE_REMEDY);
 }
 
-/** The unused form of a folder survives a start only if an operator set it up, as a link or a mount point. */
+/**
+ * Each folder has an encrypted and an unencrypted variant. The unused variant survives a start only if an operator made
+ * it a symlink or a mount point.
+ */
 async function warnOfUnusedFolders(directory: LockedDirectory, isEncrypted: boolean, logger: Logger): Promise<void> {
   for (const folder of directory.walDir === undefined ? [directory.log, directory.state] : [directory.state]) {
     const [used, unused] = isEncrypted ? [encryptedPath(folder), folder] : [folder, encryptedPath(folder)];
@@ -122,7 +128,10 @@ async function warnOfUnusedFolders(directory: LockedDirectory, isEncrypted: bool
   }
 }
 
-/** Each folder is measured by itself, because it may be a link, and the data directory may hold files of other programs. */
+/**
+ * Measures each folder separately, because a folder may be a symlink and the data directory may contain other programs'
+ * files.
+ */
 async function usedBytes({ disk, dataDir, log, state }: LockedDirectory, isEncrypted: boolean): Promise<number> {
   let bytes = 0;
   for (const folder of [log, state, spoolIn(dataDir)]) {

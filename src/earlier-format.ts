@@ -30,8 +30,8 @@ const span = (first: number, last: number): number[] => Array.from({ length: las
 const FIRST_COMMANDS = [...span(1, 15), ...span(20, 27), ...span(40, 44)];
 
 /**
- * The formats of earlier releases, with the commands that each can apply. These are facts about released code, so they are
- * numbers: a command that is added later is refused without a change here.
+ * The data formats of earlier releases, with the command kinds that each can apply. The kinds are literal numbers
+ * because they describe released code: a command kind that is added later is rejected without a change here.
  */
 const COMMANDS_BY_FORMAT: ReadonlyMap<number, readonly number[]> = new Map([
   [2, FIRST_COMMANDS],
@@ -56,7 +56,10 @@ function obstacleInState(state: GroupState, commands: readonly number[]): string
   return undefined;
 }
 
-/** The state is written some time after the log, so the earlier release would apply the entries that it lacks. */
+/**
+ * Returns why the log prevents the conversion, if it does. The stored state lags the log, so the earlier release would
+ * replay the entries after `appliedIndex`.
+ */
 function obstacleInLog(log: LogReader, appliedIndex: number, commands: readonly number[]): string | undefined {
   for (let index = Math.max(log.firstIndex, appliedIndex + 1); index <= log.lastIndex; ) {
     for (const { type, data } of log.entries(index, log.lastIndex + 1, READ_BYTES)) {
@@ -91,8 +94,8 @@ const refusal = (dataDir: string, format: number, obstacle: string): ConfigError
   );
 
 /**
- * Converts the data of a stopped member to `format`. Until that is complete earlier releases refuse the directory, and this
- * one still opens it. Rejects with ConfigError or CorruptionError.
+ * Converts the data of a stopped member to `format`. Until the conversion is complete, earlier releases reject the
+ * directory and this release can still open it. Rejects with ConfigError or CorruptionError.
  */
 export async function writeEarlierFormat(
   dataDir: string,
@@ -116,7 +119,8 @@ export async function writeEarlierFormat(
     const stored = await readFormat(dataDir, runtime);
     // Earlier releases have no --wal-dir, so this also refuses a log that is elsewhere.
     await new Stamps(directory).check(runtime.disk, false);
-    // Format 2 spreads keys over all partitions. Format 4 expects a group for each, also for those that never had keys.
+    // Format 2 spreads keys over all partitions. Format 4 expects a group for every partition, including those that
+    // never had keys.
     if (stored.grows && (format === FORMAT_WITH_LEVEL_LOG || stored.format > format)) {
       throw refusal(dataDir, format, 'its cluster was created with --partitions auto, which is the default');
     }
@@ -164,7 +168,7 @@ async function convert(
       await forgetIncarnation(group);
     }
     if (format !== FORMAT_WITH_LEVEL_LOG) return;
-    // That release has one record for each change, and its log in a LevelDB.
+    // A release with format 2 stores one record per change, and keeps its log in LevelDB.
     for (const group of groups) await separateAll(group);
     await giveBack(runtime.disk, logFolder, log, logs);
   } finally {

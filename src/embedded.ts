@@ -1,5 +1,5 @@
-// A cluster inside this process, for tests of programs that use one: real nodes on loopback, on free ports, with their data
-// in a temporary folder. Nothing is left behind when it is closed.
+// An in-process cluster for testing applications: real nodes on free loopback ports, with their data in a temporary
+// folder. Closing the cluster removes everything.
 
 import type { NodeConfig } from './config.js';
 import { limits } from './limits.js';
@@ -10,29 +10,32 @@ import { removeFolder, temporaryFolder } from './runtime/real/temporary.js';
 import { createFront } from './server/http2/front.js';
 
 export interface EmbeddedOptions {
-  /** Members; default 3. */
+  /** Number of members. Default 3. */
   readonly nodes?: number;
-  /** Raft groups that share the keys. Default: one, which is split when members are added, as with `kvd`. */
+  /**
+   * Number of partitions (Raft groups) that the keys are divided among. Default: one, which is split when members are
+   * added, as with `kvd`.
+   */
   readonly partitions?: number;
-  /** Members that hold each partition. Default: all, up to five, as with `kvd`. */
+  /** Replicas per partition. Default: all members, up to five, as with `kvd`. */
   readonly replicationFactor?: number;
   /**
-   * Election timeout, ms: how soon the others take over from a node that was stopped without a word, and half of the
-   * least TTL of etcd's leases. Default 500.
+   * Election timeout in milliseconds: how soon the other nodes take over from a node that fails without a handover. It
+   * also determines the minimum TTL of etcd leases. Default 500.
    */
   readonly electionMs?: number;
 }
 
-interface Place {
+interface NodeSlot {
   readonly config: NodeConfig;
   readonly endpoint: string;
-  /** From when its start is asked for until its stop is. */
+  /** Set from the call of `start` until the call of `stop`. */
   node: Promise<Node> | undefined;
-  /** Resolves when the one before has ended: it has the data and the ports until then. */
+  /** Resolves when the previous node has stopped and released the data directory and the ports. */
   ended: Promise<void>;
 }
 
-const LEAST: Readonly<Record<keyof EmbeddedOptions, number>> = {
+const MINIMUMS: Readonly<Record<keyof EmbeddedOptions, number>> = {
   nodes: 1,
   partitions: 1,
   replicationFactor: 1,
@@ -41,10 +44,11 @@ const LEAST: Readonly<Record<keyof EmbeddedOptions, number>> = {
 
 function check(options: EmbeddedOptions): void {
   for (const [name, value] of Object.entries(options)) {
-    const least = LEAST[name as keyof EmbeddedOptions];
-    if (least === undefined) throw new TypeError(`${name} is not known: there are ${Object.keys(LEAST).join(', ')}`);
-    const isRight = value === undefined || (Number.isSafeInteger(value) && value >= least);
-    if (!isRight) throw new RangeError(`${name} is ${String(value)}: give ${least} or more`);
+    const minimum = MINIMUMS[name as keyof EmbeddedOptions];
+    if (minimum === undefined)
+      throw new TypeError(`${name} is not known: there are ${Object.keys(MINIMUMS).join(', ')}`);
+    const isValid = value === undefined || (Number.isSafeInteger(value) && value >= minimum);
+    if (!isValid) throw new RangeError(`${name} is ${String(value)}: give ${minimum} or more`);
   }
 }
 
@@ -52,24 +56,24 @@ const HEARTBEATS_PER_ELECTION = 10;
 const SNAPSHOT_COUNT = 10_000;
 
 export class EmbeddedCluster implements AsyncDisposable {
-  readonly #places: readonly Place[];
+  readonly #slots: readonly NodeSlot[];
   readonly #folder: string;
   #isClosed = false;
 
-  private constructor(places: readonly Place[], folder: string) {
-    this.#places = places;
+  private constructor(slots: readonly NodeSlot[], folder: string) {
+    this.#slots = slots;
     this.#folder = folder;
   }
 
-  /** Resolves when all nodes serve. Rejects with the reason of the first that does not. */
+  /** Resolves when all nodes are serving. Rejects with the error of the first node that fails to start. */
   static async start(options: EmbeddedOptions = {}): Promise<EmbeddedCluster> {
     check(options);
     const { nodes = 3 } = options;
     const folder = await temporaryFolder('hexkeep-');
     const ports = await freePorts(2 * nodes);
-    const cluster = new EmbeddedCluster(placesOf(nodes, ports, folder, options), folder);
+    const cluster = new EmbeddedCluster(slotsOf(nodes, ports, folder, options), folder);
     try {
-      await Promise.all(cluster.#places.map((_, index) => cluster.start(index)));
+      await Promise.all(cluster.#slots.map((_, index) => cluster.start(index)));
       return cluster;
     } catch (error) {
       await cluster.close();
@@ -77,50 +81,50 @@ export class EmbeddedCluster implements AsyncDisposable {
     }
   }
 
-  /** `host:port` of every node, whether it runs or not: what a client is given. */
+  /** `host:port` of every node, running or not. Pass these to a client. */
   get endpoints(): readonly string[] {
-    return this.#places.map(({ endpoint }) => endpoint);
+    return this.#slots.map(({ endpoint }) => endpoint);
   }
 
-  /** Stops one node, by its place in `endpoints`: it hands over what it leads. Its data stays. */
+  /** Stops the node at this index of `endpoints`. The node transfers its leaderships first, and its data is kept. */
   async stop(index: number): Promise<void> {
-    const place = this.#at(index);
-    const { node } = place;
-    place.node = undefined;
-    // Whoever started one that could not is told there.
+    const slot = this.#at(index);
+    const { node } = slot;
+    slot.node = undefined;
+    // A failed start is reported to the caller of `start`, so it is ignored here.
     if (node !== undefined)
-      place.ended = node.then(
+      slot.ended = node.then(
         (started) => started.stop(),
         () => {},
       );
-    await place.ended;
+    await slot.ended;
   }
 
-  /** Starts a node that was stopped. Resolves when it serves. */
+  /** Starts a stopped node. Resolves when the node is serving. */
   async start(index: number): Promise<void> {
-    const place = this.#at(index);
+    const slot = this.#at(index);
     if (this.#isClosed) throw new Error('the cluster is closed');
-    place.node ??= run(place);
-    const { node } = place;
+    slot.node ??= run(slot);
+    const { node } = slot;
     try {
       await (await node).ready;
     } catch (error) {
-      if (place.node === node) await this.stop(index);
+      if (slot.node === node) await this.stop(index);
       throw error;
     }
   }
 
-  #at(index: number): Place {
-    const place = this.#places[index];
-    if (place === undefined)
-      throw new RangeError(`there is no node ${index}: the last one is ${this.#places.length - 1}`);
-    return place;
+  #at(index: number): NodeSlot {
+    const slot = this.#slots[index];
+    if (slot === undefined)
+      throw new RangeError(`there is no node ${index}: the last one is ${this.#slots.length - 1}`);
+    return slot;
   }
 
-  /** Ends all nodes, also those that are starting, and removes their data. */
+  /** Stops all nodes, including those that are still starting, and removes their data. */
   async close(): Promise<void> {
     this.#isClosed = true;
-    await Promise.all(this.#places.map((_, index) => this.stop(index)));
+    await Promise.all(this.#slots.map((_, index) => this.stop(index)));
     await removeFolder(this.#folder);
   }
 
@@ -129,16 +133,16 @@ export class EmbeddedCluster implements AsyncDisposable {
   }
 }
 
-async function run({ config, ended }: Place): Promise<Node> {
+async function run({ config, ended }: NodeSlot): Promise<Node> {
   await ended;
   const runtime = createRealRuntime({ logLevel: 'error', logDestination: 'stderr', unsafeNoFsync: true });
   return startNode(config, runtime, { createFront, processMetrics: false });
 }
 
-/** Starts a cluster in this process. It answers before data is on disk: a crash of the machine would lose it. */
+/** Starts a cluster in this process. Writes are acknowledged without fsync, so a machine crash can lose them. */
 export const startCluster = (options?: EmbeddedOptions): Promise<EmbeddedCluster> => EmbeddedCluster.start(options);
 
-function placesOf(count: number, ports: readonly number[], folder: string, options: EmbeddedOptions): Place[] {
+function slotsOf(count: number, ports: readonly number[], folder: string, options: EmbeddedOptions): NodeSlot[] {
   const { partitions = 0, replicationFactor, electionMs = 500 } = options;
   const addresses = Array.from({ length: count }, (_, i) => ({
     name: `node${i + 1}`,

@@ -1,5 +1,4 @@
-// Who a member is: 64-bit IDs derived from the configuration, as etcd derives them, and the record
-// of them in the data directory.
+// A member's identity: 64-bit IDs derived from the configuration as in etcd, and their record in the data directory.
 
 import { createHash } from 'node:crypto';
 import { Member } from '../proto/gen/rpc.js';
@@ -20,40 +19,46 @@ export interface KnownMember {
 export interface Identity {
   readonly clusterId: bigint;
   readonly memberId: bigint;
-  /** Of those that the cluster may come to have, if it grows. */
+  /** Number of partitions. If `grows` is set, the maximum that the cluster can reach. */
   readonly partitions: number;
-  /** It began with one partition that holds everything, and splits that as it grows. */
+  /** Whether the cluster started with a single partition and splits it as it grows. */
   readonly grows: boolean;
-  /** It joined a cluster that others had founded. */
+  /** Whether this member joined an existing cluster instead of bootstrapping it. */
   readonly joined: boolean;
   /**
-   * Of a founder: all founders, which is what the configuration of every group begins with; of one that joined: whom
-   * it was told of.
+   * For a founding member: all founding members, which form the initial configuration of every group. For a member that
+   * joined: the members listed in the join response.
    */
   readonly members: readonly KnownMember[];
-  /** Members have come, gone or moved: the flags that it was founded with describe it no more. */
+  /**
+   * Whether members have been added, removed or given new URLs, so that the bootstrap flags no longer describe the
+   * cluster.
+   */
   readonly changed: boolean;
-  /** A founder that was started with routing rules: the cluster is to begin with them. */
+  /** Whether this founding member was started with routing rules, which become the cluster's initial rules. */
   readonly foundsRules: boolean;
-  /** Names the snapshot that the cluster began with; empty: it began with nothing. */
+  /** Identifies the snapshot that the cluster was restored from. Empty if the cluster started without data. */
   readonly origin: string;
-  /** Which history of the cluster the data belongs to. Undefined: this release has not started the member yet. */
+  /** Which incarnation of the cluster the data belongs to. Undefined until this release has started the member. */
   readonly lineage?: Lineage | undefined;
 }
 
-/** What a cluster is founded by. */
+/** The settings that bootstrap a cluster. */
 export type Founding = Pick<
   NodeConfig,
   'name' | 'dataDir' | 'initialCluster' | 'clusterToken' | 'partitions' | 'grows' | 'routingRules'
 >;
 
-/** Raised when the layout of the data directory changes in a way that needs a migration. */
+/** Incremented when the layout of the data directory changes in a way that needs a migration. */
 const FORMAT = 5;
-/** As 5, while the member knows no incarnation: until then it can go back to the previous release as it is. */
+/**
+ * Format 5 without an incarnation. Until the member learns one, it can be downgraded to the previous release without
+ * conversion.
+ */
 export const FORMAT_WITHOUT_INCARNATION = 4;
-/** As 4, without blocks of changes in the state. */
+/** Format 4 without blocks of changes in the state store. */
 const FORMAT_WITHOUT_BLOCKS = 3;
-/** As 3, with the log in a LevelDB: the first start takes it over. */
+/** Format 3 with the log in LevelDB. The first start migrates the log. */
 export const FORMAT_WITH_LEVEL_LOG = 2;
 const FORMATS: readonly number[] = [FORMAT_WITH_LEVEL_LOG, FORMAT_WITHOUT_BLOCKS, FORMAT_WITHOUT_INCARNATION, FORMAT];
 
@@ -73,11 +78,17 @@ export function clusterId(members: readonly InitialMember[], clusterToken: strin
   return first8(bytes);
 }
 
-/** What IDs are made with: clusters that began differently have none in common, whatever their flags. */
+/**
+ * The token that IDs are derived from. It includes the origin, so clusters with different origins share no IDs even if
+ * their flags are equal.
+ */
 const tokenOf = ({ clusterToken }: Founding, origin: string): string =>
   origin === '' ? clusterToken : `${clusterToken}\n${origin}`;
 
-/** Identity of a founder by configuration. Throws ConfigError when this node is not among the initial members, or of too many partitions. */
+/**
+ * Derives a founding member's identity from the configuration. Throws ConfigError if this node is not an initial
+ * member, or if there are too many partitions.
+ */
 export function foundingIdentity(config: Founding, origin: string): Identity {
   const token = tokenOf(config, origin);
   const { partitions, grows = partitions === 0 } = config;
@@ -97,12 +108,15 @@ export function foundingIdentity(config: Founding, origin: string): Identity {
   };
 }
 
-/** Asks the other founders first: the cluster may exist already, and this member may have been part of it and lost its data. */
+/**
+ * Queries the other founding members first, because the cluster may already exist and this member may have lost its
+ * data.
+ */
 async function newFounder(config: NodeConfig, runtime: Runtime): Promise<Identity> {
   const identity = foundingIdentity(config, '');
   const asker = { ...identity, peerUrls: ownEntry(config).peerUrls, dataDir: config.dataDir };
-  const there = await partitionsThere({ ...asker, addresses: othersIn(config), runtime });
-  return there === undefined || config.partitions !== 0 ? identity : { ...identity, ...there };
+  const existing = await partitionsThere({ ...asker, addresses: othersIn(config), runtime });
+  return existing === undefined || config.partitions !== 0 ? identity : { ...identity, ...existing };
 }
 
 /** Peer addresses of the other members that the configuration names. */
@@ -119,21 +133,23 @@ function ownEntry(config: Founding): InitialMember {
   );
 }
 
-/** Asks the members that the configuration names. Rejects with ConfigError when none takes this node in. */
+/**
+ * Sends a join request to the members in the configuration. Rejects with ConfigError if none of them accepts this node.
+ */
 async function joiningIdentity(config: NodeConfig, runtime: Runtime): Promise<Identity> {
   const { peerUrls } = ownEntry(config);
   const { partitions } = config;
   const routingRules = config.routingRules && parseRules(config.routingRules.join()).map(formatRule);
-  const answer = await askToJoin({ addresses: othersIn(config), peerUrls, partitions, routingRules, runtime });
-  const { clusterId, memberId, members } = answer;
+  const response = await askToJoin({ addresses: othersIn(config), peerUrls, partitions, routingRules, runtime });
+  const { clusterId, memberId, members } = response;
   const joined = { joined: true, changed: true, foundsRules: false, origin: '' };
-  return { clusterId, memberId, partitions: answer.partitions, grows: answer.grows, members, ...joined };
+  return { clusterId, memberId, partitions: response.partitions, grows: response.grows, members, ...joined };
 }
 
 /**
- * Who this member is: by the record in its data directory; at the first start by the configuration, or by what the
- * members of the cluster say that it joins, and then recorded. Rejects with ConfigError when nobody takes the node in,
- * or it has another number of partitions than it is told.
+ * Returns the identity recorded in the data directory. On the first start, derives it from the configuration or obtains
+ * it from the cluster being joined, and records it. Rejects with ConfigError if no member accepts this node, or if the
+ * configured number of partitions differs from the actual one.
  */
 export async function identify(config: NodeConfig, runtime: Runtime): Promise<Identity> {
   const file = identityFileIn(config.dataDir);
@@ -147,9 +163,9 @@ export async function identify(config: NodeConfig, runtime: Runtime): Promise<Id
         { dataDir: config.dataDir },
         `--partitions auto has no effect: this cluster was made with --partitions ${identity.partitions}, which can not change`,
       );
-    const mixUp = mixUpIn(config, identity);
-    if (mixUp !== undefined)
-      runtime.logger.warn({ dataDir: config.dataDir }, `--initial-* flags are ignored: ${mixUp}`);
+    const mismatch = flagMismatch(config, identity);
+    if (mismatch !== undefined)
+      runtime.logger.warn({ dataDir: config.dataDir }, `--initial-* flags are ignored: ${mismatch}`);
     return identity;
   }
   const joins = config.initialClusterState === 'existing';
@@ -158,10 +174,10 @@ export async function identify(config: NodeConfig, runtime: Runtime): Promise<Id
   return identity;
 }
 
-/** A data directory has it from the moment on in which it belongs to a member. */
+/** Path of the identity file. The file exists as soon as the data directory belongs to a member. */
 export const identityFileIn = (dataDir: string): string => `${dataDir}/member/identity.json`;
 
-/** Where a member has its data, for a disk that encrypts it. */
+/** The paths of a member's data, for the encrypting disk. */
 export const dataIn = (dataDir: string) => ({
   dataDir,
   stores: [`${dataDir}/member/state`],
@@ -174,9 +190,9 @@ export function writeIdentity(config: Founding, runtime: Runtime, identity: Iden
 }
 
 /**
- * Says that the data directory has this format, which it must have in all other respects. By default the newest: earlier releases refuse
- * it from then on, as what they know of it will be out of date. Only for whoever has locked it: another process may be one of those.
- * A format of an earlier release has no incarnation.
+ * Records the format of the data directory, whose contents must already be in that format. The default is the newest
+ * format, which earlier releases refuse to open because they would read stale data. The caller must hold the directory
+ * lock, since another process may be running such a release. Writing an earlier format drops the incarnation.
  */
 export async function writeFormat(dataDir: string, runtime: Runtime, format?: number): Promise<void> {
   const file = identityFileIn(dataDir);
@@ -190,14 +206,17 @@ export async function writeFormat(dataDir: string, runtime: Runtime, format?: nu
   await runtime.disk.writeFile(file, Buffer.from(`${JSON.stringify(next)}\n`));
 }
 
-/** From now on the flags of this member need not describe the cluster as it began. */
+/** Records that the membership has changed, so this member's flags no longer need to match the initial cluster. */
 export async function recordChange(config: NodeConfig, runtime: Runtime, identity: Identity): Promise<void> {
   if (!identity.changed) await writeIdentity(config, runtime, { ...identity, changed: true });
 }
 
 const refusalFileIn = (dataDir: string): string => `${dataDir}/member/refused`;
 
-/** The data is a second bootstrap of a cluster that still runs. It is kept, but no later start serves it. */
+/**
+ * Marks the data as a second bootstrap of a cluster that is still running. The data is kept, but later starts refuse to
+ * serve it.
+ */
 export const markRefused = (dataDir: string, { disk }: Runtime): Promise<void> =>
   disk.writeFile(refusalFileIn(dataDir), Buffer.alloc(0));
 
@@ -217,11 +236,12 @@ function checkPartitions({ partitions, dataDir }: NodeConfig, stored: Identity):
 }
 
 /**
- * The flags of a founder describe the cluster as it began. etcd ignores them once there is data, and so does this; what
- * they say all the same may be the sign of a data directory in the wrong place. Once the membership has changed they may
- * well say something else. Who was down meanwhile does not know that: then `--initial-cluster-state existing` says it.
+ * Describes a mismatch between the --initial-* flags and the stored identity, if there is one. As in etcd, the flags
+ * are ignored once there is data, but a mismatch may mean that the wrong data directory is in use. A mismatch is
+ * expected after a membership change. A member that was down during the change does not know of it, so
+ * `--initial-cluster-state existing` also suppresses the comparison.
  */
-function mixUpIn(config: NodeConfig, stored: Identity): string | undefined {
+function flagMismatch(config: NodeConfig, stored: Identity): string | undefined {
   const token = tokenOf(config, stored.origin);
   const named = config.initialCluster.find((m) => memberId(m, token) === stored.memberId);
   if (named !== undefined && named.name !== config.name) {
@@ -229,7 +249,7 @@ function mixUpIn(config: NodeConfig, stored: Identity): string | undefined {
   }
   if (stored.changed) return undefined;
   if (config.initialClusterState === 'existing') {
-    // Nobody can have joined it while it was down.
+    // No member can have joined a single-member cluster while its only member was down.
     const isAlone = !stored.joined && stored.members.length === 1 && config.initialCluster.length > 1;
     if (!isAlone) return undefined;
     return `the data belongs to cluster ${hex(stored.clusterId)}, which has no other member: to join the one that they describe, start again without the data directory`;
@@ -242,14 +262,16 @@ function mixUpIn(config: NodeConfig, stored: Identity): string | undefined {
 const foundersIn = ({ initialCluster }: Founding, token: string): KnownMember[] =>
   initialCluster.map((m) => ({ memberId: memberId(m, token), peerUrls: m.peerUrls }));
 
-/** What the member table begins with: of one that joined, nothing. They tell their names themselves. */
+/**
+ * The initial contents of the member table; empty for a member that joined. Each member publishes its own name later.
+ */
 export const foundersOf = ({ joined, members }: Identity): Member[] =>
   joined ? [] : members.map((m) => ({ ...Member.empty(), ID: m.memberId, peerURLs: [...m.peerUrls] }));
 
 const hex = (id: bigint): string => id.toString(16);
 const unhex = (text: string): bigint => BigInt(`0x${text}`);
 
-/** As the first versions had it, too: they knew no more than the first three. */
+/** The JSON in the identity file. The earliest releases wrote only `format`, `clusterId` and `memberId`. */
 interface StoredIdentity extends Partial<Omit<Identity, 'clusterId' | 'memberId' | 'members' | 'lineage'>> {
   readonly format: number;
   readonly clusterId: string;
@@ -295,15 +317,15 @@ const toRecord = ({ origin, lineage, ...identity }: Identity): StoredIdentity =>
 
 const HEX = /^[0-9a-f]{1,16}$/;
 
-const isWholeLineage = (lineage: StoredLineage): boolean =>
+const isValidLineage = (lineage: StoredLineage): boolean =>
   HEX.test(lineage?.incarnation) &&
   HEX.test(lineage.formerIncarnation) &&
   typeof lineage.legacy === 'boolean' &&
   Array.isArray(lineage.directories) &&
   lineage.directories.every((pair) => HEX.test(pair?.[0]) && HEX.test(pair[1]));
 
-const isWhole = ({ format, clusterId, memberId, members = [], lineage }: StoredIdentity): boolean =>
-  (lineage === undefined ? format !== FORMAT : isWholeLineage(lineage)) &&
+const isValidRecord = ({ format, clusterId, memberId, members = [], lineage }: StoredIdentity): boolean =>
+  (lineage === undefined ? format !== FORMAT : isValidLineage(lineage)) &&
   HEX.test(clusterId) &&
   HEX.test(memberId) &&
   Array.isArray(members) &&
@@ -314,9 +336,9 @@ function parse(file: string, bytes: Uint8Array, config: NodeConfig): Identity {
   try {
     record = { ...JSON.parse(Buffer.from(bytes).toString('utf8')) };
   } catch {
-    // The same error as for a record that lacks a field.
+    // Invalid JSON is reported below, with the same error as a missing field.
   }
-  if (record === undefined || !isWhole(record)) {
+  if (record === undefined || !isValidRecord(record)) {
     throw new CorruptionError(file, 0, 'not a readable identity record', DAMAGE_REMEDY);
   }
   const { format } = record;
@@ -326,13 +348,14 @@ function parse(file: string, bytes: Uint8Array, config: NodeConfig): Identity {
     );
   }
   const id = unhex(record.clusterId);
-  // Records of the first versions do not name the founders: the flags do, if they are still those of the first start.
+  // Records from the earliest releases do not list the founding members. Use the flags, if they still produce the same
+  // cluster ID.
   const first =
     clusterId(config.initialCluster, config.clusterToken) === id ? foundersIn(config, config.clusterToken) : [];
   return {
     clusterId: id,
     memberId: unhex(record.memberId),
-    // Where no record says how many there are, there is one.
+    // A record without a partition count belongs to a cluster with one partition.
     partitions: record.partitions ?? 1,
     grows: record.grows ?? false,
     joined: record.joined ?? false,

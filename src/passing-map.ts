@@ -1,9 +1,10 @@
-// A map that lives long, of things that come and go: calls, proposals.
+// A long-lived map of short-lived entries, such as calls and proposals.
 //
-// V8 gives a Map a new table again and again while entries come and go. Once the Map is old, so is each new table, and one that was
-// given up keeps what it held until the whole heap is collected: half of all calls became old that way. A young Map does not do that.
+// V8 repeatedly reallocates a Map's table as entries are added and deleted. Once the Map is in the old generation, so
+// is each new table, and a discarded table keeps its entries alive until a full garbage collection. That promoted half
+// of all calls to the old generation. A young Map has no such effect, so this class replaces its Map regularly.
 
-/** Entries that are set before the Map is made anew, at least. */
+/** Minimum number of `set` calls between two replacements of the Map. */
 const SETS_MIN = 32;
 
 export class PassingMap<K, V> {
@@ -31,12 +32,12 @@ export class PassingMap<K, V> {
     return this.#map.delete(key);
   }
 
-  /** As they are now, in the order in which they came. */
+  /** Returns a copy of the current values, in insertion order. */
   values(): V[] {
     return [...this.#map.values()];
   }
 
-  /** Invariant: what is copied is a fraction of what is set. */
+  /** Replaces the Map. The interval grows with its size, so copying costs a fraction of an entry per `set`. */
   #renew(): void {
     this.#map = new Map(this.#map);
     this.#setsLeft = Math.max(SETS_MIN, 4 * this.#map.size);

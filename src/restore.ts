@@ -1,7 +1,7 @@
-// A data directory for a member of a new cluster that begins with a snapshot (docs/design/snapshot.md).
+// Creates the data directory of a member of a new cluster from a snapshot (docs/design/restore.md).
 //
-// Every member is made from the same file, by itself. All of them hold the same state at the same place of each group's
-// log, so that the cluster needs no member to begin with, and is consistent from the first moment.
+// Each member is restored independently from the same file. All members then have the same state at the same log index
+// in each group, so the cluster needs no seed member and is consistent from the start.
 
 import { createHash } from 'node:crypto';
 import type { RoutingTable } from '../proto/gen/routing.js';
@@ -27,15 +27,19 @@ import type { StateStore } from './storage/state.js';
 import { openStores, type Stores } from './storage/stores.js';
 
 export interface RestoreOptions extends Founding {
-  /** Receives the log. Default: it is inside the data directory. */
+  /** Directory for the write-ahead log. Default: inside the data directory. */
   readonly walDir?: string | undefined;
-  /** Of the data directory. */
+  /** Encryption of the new data directory. */
   readonly encryption?: EncryptionConfig | undefined;
-  /** 0: as many as the cluster had that the snapshot is of, or, if that grew, it grows again. */
+  /**
+   * Number of partitions. 0 keeps the setting of the snapshot's cluster: the same number, or automatic partitioning.
+   */
   readonly partitions: number;
-  /** Clients may have seen revisions behind the snapshot: new ones begin so much later. */
+  /** Added to the snapshot's revision, because clients may have seen later revisions than the snapshot has. */
   readonly bumpRevision: number;
-  /** History is compacted at the newest revision: clients that resume are told to read anew. */
+  /**
+   * Marks history as compacted at the newest revision, so that clients which resume a watch must read the keys again.
+   */
   readonly markCompacted: boolean;
 }
 
@@ -46,16 +50,22 @@ export interface Restored {
   readonly leases: number;
 }
 
-/** Where every group's log begins: behind an entry whose effect is the snapshot. */
+/** Every group's log starts after this entry, which represents the snapshot. */
 const BEGINNING = { index: 1, term: 1 };
-/** Of every restored lease: no grant will stand at the first index of a log (F6). */
+/**
+ * The lease incarnation of every restored lease. It is unique because no grant can be at the first index of a log (F6).
+ */
 const INCARNATION = 1;
-/** Of a lease that ended while the snapshot was taken: it ends as soon as there is a leader. */
+/**
+ * Placeholder for a lease that was revoked or expired while the snapshot was taken. It is revoked as soon as there is a
+ * leader.
+ */
 const ENDED: Omit<SnapshotLease, 'ID'> = { ttl: 1, ending: true, owner: '', ownerRevision: 0 };
 
 /**
- * Added to the revision of the user table. A JWT names the revision at which it was issued, and the former cluster may have gone
- * beyond the snapshot's. This also ends tokens without an `epoch` claim: those of earlier releases and of other issuers.
+ * Added to the revision of the user table. A JWT contains the revision at which it was issued, and the original cluster
+ * may have advanced past the snapshot. The bump also invalidates tokens without an `epoch` claim: those of earlier
+ * releases and of other issuers.
  */
 const AUTH_REVISION_BUMP = 1_000_000_000;
 
@@ -63,14 +73,14 @@ const notEmpty = (flag: string, path: string): ConfigError =>
   new ConfigError(`${flag} "${path}" is not empty: choose another --${flag}, or move it away`);
 
 /**
- * Fills `options.dataDir` and `options.walDir`, which must hold no data of a member, or leaves nothing there. Entries of other
- * programs stay. Rejects with ConfigError or CorruptionError.
+ * Restores the snapshot into `dataDir` and `walDir`, which must not contain a member's data. On failure, removes
+ * everything that it wrote. Other programs' files are left alone. Rejects with ConfigError or CorruptionError.
  */
 export async function restore(file: SnapshotReader, given: RestoreOptions, on: Runtime): Promise<Restored> {
   const { disk } = on;
   const { dataDir, walDir } = given;
   const hasMember = async (): Promise<boolean> => (await disk.exists(identityFileIn(dataDir))) || isOfEtcd(given, disk);
-  // Also before the lock, so that a directory which is refused gets no folder for one.
+  // Check before locking too, so that no lock folder is created in a directory that is then rejected.
   if (await hasMember()) throw notEmpty('data-dir', dataDir);
   const created: string[] = [];
   for (const folder of [...(walDir === undefined ? [] : [walDir]), `${dataDir}/member`, dataDir]) {
@@ -79,7 +89,7 @@ export async function restore(file: SnapshotReader, given: RestoreOptions, on: R
   const directory = await LockedDirectory.lock(given, disk);
   const removeCreated = async (): Promise<void> => {
     await directory.removeLocks();
-    // Another process may have filled a WAL directory between the look above and the lock.
+    // Another process may have filled a WAL directory between the check above and the lock.
     for (const folder of created) if (!(await disk.hasLog(folder))) await disk.clear(folder);
   };
   try {
@@ -90,7 +100,7 @@ export async function restore(file: SnapshotReader, given: RestoreOptions, on: R
       throw found.isInWalDir ? notEmpty('wal-dir', found.place) : notEmpty('data-dir', dataDir);
     }
     try {
-      // A first start that failed to join may have left its keys.
+      // A first start that failed to join may have left an encryption key file.
       await disk.remove(keyFileIn(dataDir));
       return await fill(file, given, { ...on, disk: directory.disk }, directory);
     } catch (error) {
@@ -103,7 +113,7 @@ export async function restore(file: SnapshotReader, given: RestoreOptions, on: R
   }
 }
 
-/** The identity goes first: no member starts from what is left then. */
+/** Removes the identity file first, so that no member can start from partly removed data. */
 async function removeMember(directory: LockedDirectory): Promise<void> {
   const { disk, dataDir, log, state } = directory;
   await disk.remove(identityFileIn(dataDir));
@@ -121,7 +131,7 @@ async function fill(
   const { dataDir, encryption } = given;
   const stamps = new Stamps(directory);
   const blocks = file.blocks();
-  // Before a store is made: most wrong files are known by their beginning.
+  // Read the head before creating any store: most invalid files are detected by their first bytes.
   const head = (await blocks.next()).value?.head;
   invariant(head !== undefined, 'a snapshot without a head was read');
   const grows = given.grows ?? (given.partitions === 0 && head.grows);
@@ -136,16 +146,16 @@ async function fill(
     const { disk, keys } = await openDisk(on, { encryption, ...dataIn(dataDir), isNested: directory.hasNestedStore });
     const runtime = { ...on, disk };
     const restored = await withStores(folder, runtime, async ({ log, state }) => {
-      const filling = new Filling(options, state);
-      const figures = await filling.run(head, blocks);
+      const loader = new SnapshotLoader(options, state);
+      const figures = await loader.run(head, blocks);
       const identity = foundingIdentity(options, originOf(file, head, options));
-      for (const group of filling.groups) await beginLog(log, group, identity);
+      for (const group of loader.groups) await beginLog(log, group, identity);
       return { identity, ...figures };
     });
-    // Opening makes synced tables of what LevelDB's own logs held, and looks at every file once.
+    // Reopening flushes LevelDB's own logs into synced tables, and checks every file once.
     await withStores(folder, runtime, async () => {});
     await stamps.renew(restored.identity, keys !== undefined, on.random);
-    // The identity comes last: no member starts without it.
+    // Write the identity last: without it, no member can start from an incomplete restore.
     await writeIdentity(options, runtime, restored.identity);
     return restored;
   } catch (error) {
@@ -164,8 +174,9 @@ async function withStores<T>(folder: string, runtime: Runtime, use: (stores: Sto
 }
 
 /**
- * What keeps the new cluster's IDs apart from those of the old one, and from those of members that were made from another
- * file or in another way: they would hold something else at the same place of the log.
+ * A hash of the snapshot and the restore options, from which the new IDs are derived. It separates the new cluster from
+ * the original one, and from members restored from another file or with other options, which would have different state
+ * at the same log index.
  */
 function originOf(file: SnapshotReader, head: SnapshotHead, options: RestoreOptions): string {
   const { partitions, grows, routingRules = [], bumpRevision, markCompacted } = options;
@@ -191,8 +202,8 @@ async function beginLog(store: LogStore, group: number, { members }: Identity): 
   });
 }
 
-/** Spreads what a snapshot holds over the groups of the new cluster. */
-class Filling {
+/** Distributes the contents of a snapshot among the groups of the new cluster. */
+class SnapshotLoader {
   readonly #options: RestoreOptions;
   readonly #state: StateStore;
   readonly #table: RoutingTable | undefined;
@@ -208,7 +219,7 @@ class Filling {
     this.#slots = new SlotMap(options.partitions, rules, this.#table?.slots);
   }
 
-  /** All there are, by number. */
+  /** The numbers of all groups that were written. */
   get groups(): readonly number[] {
     const partitions = this.#writers.map((_, i) => i + FIRST_PARTITION);
     return this.#options.partitions === 1 ? partitions : [SYSTEM_GROUP, ...partitions];
@@ -234,7 +245,10 @@ class Filling {
     return this.#writers[partition - FIRST_PARTITION] as HistoryWriter;
   }
 
-  /** F1: a lease's home knows every other partition that holds keys with it, and that one has a stub. */
+  /**
+   * F1: a lease's home partition lists every other partition that has keys attached to the lease, and each of those
+   * gets a lease stub.
+   */
   async #writeLeases(): Promise<void> {
     const holders = new Map<bigint, Set<number>>([...this.#leases.keys()].map((id) => [id, new Set()]));
     for (const [i, { leased }] of this.#writers.entries()) {

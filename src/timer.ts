@@ -1,16 +1,23 @@
-// The one place where timers are made, for runtime/ and for the client library, which share nothing else with effects.
+// The only place where timers are created. runtime/ and the client library both use it, and share no other code with
+// side effects.
 
-/** What Node's timers hold; they take more for 1 ms. For libraries that make their own. */
+/**
+ * The longest delay that Node's timers support; a longer one fires after 1 ms. Exported for libraries that create their
+ * own timers.
+ */
 export const NODE_TIMER_MS_MAX = 2 ** 31 - 1;
 
-/** Throws RangeError for what is no number: a timer at a wrong moment is harder to find than its cause. */
+/**
+ * Throws RangeError if the delay is not a number, because a timer that fires at the wrong time is harder to debug than
+ * an exception.
+ */
 export function checkDelay(delayMs: number): void {
   if (typeof delayMs !== 'number' || Number.isNaN(delayMs)) throw new RangeError(`a timer of ${delayMs} ms`);
 }
 
 /**
- * Runs `fn` once after `delayMs`, however long that is: a month takes two timers of Node. What lies in the past runs soon.
- * Infinity is never, and keeps no process alive.
+ * Runs `fn` once after `delayMs`. Delays beyond Node's maximum use a chain of timers. A negative delay fires as soon as
+ * possible. Infinity never fires and does not keep the process alive.
  */
 export function startTimer(delayMs: number, fn: () => void): { cancel(): void; unref(): void } {
   checkDelay(delayMs);
@@ -22,7 +29,7 @@ export function startTimer(delayMs: number, fn: () => void): { cancel(): void; u
         : setTimeout(fn, leftMs);
   };
   if (delayMs !== Number.POSITIVE_INFINITY) wait(Math.max(0, delayMs));
-  // A process may end before it: that counts for its first leg, which is longer than most processes live.
+  // `unref` affects only the current timer of a chain. The first lasts almost 25 days, longer than most processes run.
   return { cancel: () => clearTimeout(timer), unref: () => void timer?.unref() };
 }
 

@@ -1,5 +1,5 @@
-// JSON Web Tokens (RFC 7519, RFC 8725) with etcd's claims: username, revision, exp. Other programs may issue them, too.
-// docs/design/jwt.md explains the checks, and why no library makes them.
+// JSON Web Tokens (RFC 7519, RFC 8725) with etcd's claims: username, revision, exp. Other programs may also issue them.
+// docs/design/jwt.md explains the checks, and why they do not use a library.
 
 import { isUtf8 } from 'node:buffer';
 import { createHmac } from 'node:crypto';
@@ -51,7 +51,7 @@ export class JwtTokens implements Tokens {
   readonly #ttlMs: number;
   readonly #nowMs: () => number;
   readonly #cluster: JwtCluster | undefined;
-  /** Reasons for refusals that have been logged. All are constants, so the set is bounded. */
+  /** Rejection reasons that have already been logged. All are constants, so the set is bounded. */
   readonly #logged = new Set<string>();
 
   constructor(
@@ -76,13 +76,17 @@ export class JwtTokens implements Tokens {
         'auth: token signing attempted with verify-only key: give --auth-token a priv-key',
       );
     const exp = Math.floor((this.#nowMs() + this.#ttlMs) / 1_000);
-    // No `aud`: while that option is rolled out, members that lack it would have to refuse the token.
+    // The token has no `aud` claim: while the `aud` option is being rolled out, members without it would have to reject
+    // the token.
     const claims = { username: name, revision: this.#table.revision, exp, [EPOCH]: this.#epoch() };
     const text = `${encode({ alg: algorithm, typ: 'JWT' })}.${encode(claims)}`;
     return `${text}.${sign(text).toString('base64url')}`;
   }
 
-  /** Snapshots omit the secret, so every restored cluster has another epoch. Undefined until its first login. */
+  /**
+   * Derives the cluster's epoch from the signing secret. Snapshots omit the secret, so every restored cluster has a
+   * different epoch. Undefined until the cluster's first login.
+   */
   #epoch(): string | undefined {
     const { secret } = this.#table;
     if (secret.length === 0) return undefined;
@@ -96,7 +100,7 @@ export class JwtTokens implements Tokens {
     const header = decode(head);
     // RFC 8725, 3.1: the configuration chooses the algorithm and the key, never the token.
     if (header['alg'] !== algorithm || !verify(text, bytesOf(signature))) throw errors.invalidAuthToken();
-    // RFC 7515, 4.1.11: no extension is understood.
+    // RFC 7515, 4.1.11: we support no header extensions, so a token with critical ones is rejected.
     if (header['crit'] !== undefined) this.#refuse('it has a crit header');
     const claims = decode(body);
     const { username, revision, exp, nbf = 0, iat = 0 } = claims;
@@ -108,12 +112,13 @@ export class JwtTokens implements Tokens {
     return { name: username, revision, expiresMs: exp * 1_000, slides: false };
   }
 
-  /** RFC 7519, 4.1.1 and 4.1.3; RFC 8725, 3.8 and 3.9. */
+  /** Checks the token's audience and issuer (RFC 7519, 4.1.1 and 4.1.3; RFC 8725, 3.8 and 3.9). */
   #checkOrigin({ aud, iss, [EPOCH]: epoch }: JsonObject): void {
     const { audience, issuer } = this.#signer;
     if (epoch !== undefined && epoch !== this.#epoch())
       this.#refuse('it was issued by another cluster, or before a restore or before authentication was enabled again');
-    // The epoch identifies both issuer and audience. Members of earlier releases send none of the three.
+    // The epoch identifies both issuer and audience. Tokens from members of earlier releases have no `epoch`, `aud` or
+    // `iss`.
     const isOwn =
       epoch !== undefined || (aud === undefined && iss === undefined && this.#cluster?.isUpgrading() === true);
     const isForUs = audience !== undefined && (Array.isArray(aud) ? aud.includes(audience) : aud === audience);

@@ -1,5 +1,6 @@
-// Simple tokens: they say who their holder is, and since when, and are signed by a secret that the members share. So every
-// member knows each of them at once, also after a restart, and none has to be kept. (etcd's are random, and replicated.)
+// Simple tokens: each contains a user name and an issue time, and is signed with a secret that all members share. Every
+// member can therefore verify any token immediately, even after a restart, and no token is stored. (etcd's are random
+// and replicated.)
 
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import type { User } from '../../proto/gen/users.js';
@@ -9,23 +10,26 @@ import type { UserTableView } from '../mvcc/user-table.js';
 
 export interface Tokens {
   issue(user: User): string;
-  /** Whose it is, as far as the token says: whether he still has those rights is for the table to say. Throws invalidAuthToken. */
+  /**
+   * Verifies the token and returns its claims. The caller must check the user's current permissions in the user table.
+   * Throws invalidAuthToken.
+   */
   open(token: string): TokenClaims;
 }
 
 export interface TokenClaims {
   readonly name: string;
-  /** Of the table when the password was set; undefined: the token names `revision`. */
+  /** Revision of the user table at which the password was set. Undefined if the token has `revision` instead. */
   readonly since?: number;
-  /** Of the table, which must not have changed since. */
+  /** Revision of the user table when the token was issued. Any later change to the table invalidates the token. */
   readonly revision?: number;
   readonly expiresMs: number;
-  /** It lasts on where it is used. */
+  /** Whether each use extends the token's lifetime on the member where it is used. */
   readonly slides: boolean;
 }
 
 const MAC_BYTES = 24;
-/** Members tell each other the time now and then only. */
+/** How far in the future a token's issue time may be. Members synchronize their time only occasionally. */
 const EARLY_MS_MAX = 60_000;
 
 export class SimpleTokens implements Tokens {
@@ -46,7 +50,7 @@ export class SimpleTokens implements Tokens {
     return `${text}.${this.#sign(text).toString('base64url')}`;
   }
 
-  /** A cluster that was restored from another one's snapshot has its secret, but not its ID. */
+  /** The signature covers the cluster ID, so a token is invalid in another cluster even if that has the same secret. */
   #sign(text: string): Buffer {
     const mac = createHmac('sha256', this.#table.secret).update(`${this.#clusterId}.${text}`);
     return mac.digest().subarray(0, MAC_BYTES);
@@ -57,12 +61,12 @@ export class SimpleTokens implements Tokens {
       /^(([\w-]*)\.(\d{1,15})\.([\da-z]{1,11}))\.([\w-]{32})$/.exec(token) ?? [];
     if (since === undefined || this.#table.secret.length === 0) throw errors.invalidAuthToken();
     if (!timingSafeEqual(this.#sign(text), Buffer.from(mac, 'base64url'))) throw errors.invalidAuthToken();
-    const madeMs = Number.parseInt(made, 36);
-    if (madeMs > this.#nowMs() + EARLY_MS_MAX) throw errors.invalidAuthToken();
+    const issuedMs = Number.parseInt(made, 36);
+    if (issuedMs > this.#nowMs() + EARLY_MS_MAX) throw errors.invalidAuthToken();
     return {
       name: Buffer.from(name, 'base64url').toString(),
       since: Number(since),
-      expiresMs: madeMs + this.#ttlMs,
+      expiresMs: issuedMs + this.#ttlMs,
       slides: true,
     };
   }
@@ -73,12 +77,12 @@ interface Known {
   usedMs: number;
 }
 
-/** Looks at each signature once, and keeps tokens alive that are used. */
+/** A cache of verified tokens: checks each signature once, and extends the lifetime of sliding tokens on each use. */
 export class KnownTokens {
   readonly #tokens: Tokens;
   readonly #ttlMs: number;
   readonly #nowMs: () => number;
-  /** Who was used last stands last. */
+  /** Ordered from least to most recently used. */
   readonly #known = new Map<string, Known>();
 
   constructor(tokens: Tokens, ttlMs: number, nowMs: () => number) {
@@ -94,20 +98,21 @@ export class KnownTokens {
   /** Throws invalidAuthToken. */
   open(token: string): TokenClaims {
     const nowMs = this.#nowMs();
-    const known = this.#known.get(token) ?? this.#learn(token, nowMs);
+    const known = this.#known.get(token) ?? this.#verifyAndCache(token, nowMs);
     const { expiresMs, slides } = known.claims;
     if (nowMs >= expiresMs && !(slides && nowMs < known.usedMs + this.#ttlMs)) {
       this.#known.delete(token);
       throw errors.invalidAuthToken();
     }
     known.usedMs = nowMs;
-    // One that lives by its use would end if it had to be learnt again.
+    // Move the token to the end of the LRU order. A token that is only valid through its sliding expiry would be
+    // rejected after eviction.
     this.#known.delete(token);
     this.#known.set(token, known);
     return known.claims;
   }
 
-  #learn(token: string, nowMs: number): Known {
+  #verifyAndCache(token: string, nowMs: number): Known {
     const claims = this.#tokens.open(token);
     if (nowMs >= claims.expiresMs) throw errors.invalidAuthToken();
     const [oldest] = this.#known.keys();

@@ -1,4 +1,4 @@
-// Counters of the gRPC front under the names of Go's gRPC interceptors, which etcd's dashboards use.
+// Counters of the gRPC server, named as in Go's gRPC interceptors because etcd's dashboards use those names.
 
 import { Counter } from 'prom-client';
 import { CODE_NAMES } from '../errors.js';
@@ -14,7 +14,7 @@ interface Counts {
   readonly finished: number[];
 }
 
-/** Counts calls in plain fields; the registry takes them over when it is read. */
+/** Counts RPCs in plain fields, which are copied into the registry on each scrape. */
 export class CallMetrics implements CallObserver {
   readonly #counts = new Map<RpcMethod, Counts>();
   readonly #sources: Sources;
@@ -71,16 +71,20 @@ export class CallMetrics implements CallObserver {
 
   connections(counts: ConnectionCounts): void {
     const sources = this.#sources;
-    sources.gauge('hexkeep_client_connections', 'Open connections of clients, of any protocol.', () => counts.open);
-    sources.gauge('hexkeep_client_connections_max', 'Connections beyond this are refused.', () => counts.max);
+    sources.gauge('hexkeep_client_connections', 'Open client connections, of any protocol.', () => counts.open);
+    sources.gauge(
+      'hexkeep_client_connections_max',
+      'Maximum number of client connections. Further connections are refused.',
+      () => counts.max,
+    );
     sources.counter(
       'hexkeep_client_connections_refused_total',
-      'Connections that were refused because there were too many.',
+      'Client connections refused because the connection limit was reached.',
       () => counts.refused,
     );
     sources.counter(
       'hexkeep_client_certificates_refused_total',
-      'Connections that were refused for the certificate of the client.',
+      'Connections refused because the client certificate was missing or not accepted.',
       () => counts.untrusted,
     );
   }
@@ -102,7 +106,7 @@ export class CallMetrics implements CallObserver {
   }
 
   limits(refused: ReadonlyMap<string, number>): void {
-    this.#sources.counters('hexkeep_limited_requests_total', 'Requests that a limit has refused.', 'limit', () =>
+    this.#sources.counters('hexkeep_limited_requests_total', 'Requests rejected by a limit.', 'limit', () =>
       this.#hidesLimitNames() ? [[HIDDEN_NAME, [...refused.values()].reduce((a, b) => a + b, 0)]] : refused,
     );
   }

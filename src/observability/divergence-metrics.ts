@@ -1,4 +1,4 @@
-// The comparison of state hashes between replicas.
+// Metrics of the state hash comparisons between replicas.
 
 import type { CheckCounters } from '../divergence/checker.js';
 import type { Sources } from './sources.js';

@@ -1,5 +1,5 @@
-// The metrics of a node, under etcd's names where the meaning is etcd's, else as `hexkeep_*`. What
-// can be read at any time is read when the metrics are; nothing is done for it on the way of a request.
+// A node's metrics. They have etcd's names where the meaning is the same, and `hexkeep_*` names otherwise. Values that
+// are always available are read at scrape time, so they cost nothing on the request path.
 
 import { Histogram, Registry } from 'prom-client';
 import type { CheckCounters } from '../divergence/checker.js';
@@ -18,9 +18,9 @@ import { addPartitionMetrics } from './partition-metrics.js';
 import { addProcessMetrics, addTickDelay, type TickTimes } from './process-metrics.js';
 import { Sources } from './sources.js';
 
-/** A log that tells how long its synced writes take. */
+/** A log that reports the duration of its synced writes. */
 export interface SyncTimes {
-  /** Called after each, with milliseconds. */
+  /** Registers a callback that receives the duration of each synced write in milliseconds. */
   onSynced?(fn: (ms: number) => void): void;
 }
 
@@ -28,13 +28,13 @@ export interface Metrics {
   /** For FrontOptions.observer. */
   readonly observer: CallObserver;
   readonly contentType: string;
-  /** Prometheus' text format. */
+  /** Returns all metrics in the Prometheus text format. */
   text(): Promise<string>;
   healthChecked(healthy: boolean): void;
 }
 
 export interface MetricsOptions {
-  /** `process_*` and `nodejs_*`; not wanted where many nodes share a process. Default true. */
+  /** Whether to include `process_*` and `nodejs_*`. Turn it off where many nodes share a process. Default true. */
   readonly process?: boolean;
   readonly health?: Health;
   readonly checks?: CheckCounters;
@@ -43,7 +43,7 @@ export interface MetricsOptions {
   readonly log?: SyncTimes;
   readonly ticks?: TickTimes;
   readonly auditFile?: Pick<RecordFile, 'written' | 'lost'> | undefined;
-  /** Undefined: data on disk is not encrypted. */
+  /** Undefined if encryption at rest is off. */
   readonly encryption?: KeysInUse | undefined;
 }
 
@@ -62,7 +62,7 @@ function addServer(sources: Sources, services: NodeServices): void {
   sources.info('etcd_server_version', 'Which version is running.', 'server_version', reportedVersion);
   sources.info(
     'etcd_cluster_version',
-    'Which version the cluster runs as.',
+    'The etcd version that the cluster reports.',
     'cluster_version',
     minorOf(reportedVersion),
   );
@@ -81,7 +81,7 @@ function addServer(sources: Sources, services: NodeServices): void {
   );
   sources.gauge(
     'hexkeep_members_leaving',
-    'Members whose removal has begun and not ended.',
+    'Members whose removal is in progress.',
     () => system.store.memberTable.leaving.size,
   );
   sources.gauge(
@@ -89,7 +89,7 @@ function addServer(sources: Sources, services: NodeServices): void {
     'How many more members may fail before the system group or a partition loses its quorum.',
     () => services.failuresTolerated(),
   );
-  sources.gauge('hexkeep_replicas_moving', 'Partitions whose voters are not yet those of the placement table.', () =>
+  sources.gauge('hexkeep_replicas_moving', 'Partitions whose voters do not yet match the placement table.', () =>
     movingIn(services),
   );
   sources.counter('etcd_server_leader_changes_seen_total', 'The number of leader changes seen.', () => leaderChanges);
@@ -174,7 +174,7 @@ function addWatchAndLease(sources: Sources, services: NodeServices): void {
   });
 }
 
-/** One registry a node. */
+/** Creates a separate registry for each node. */
 export function createMetrics(services: NodeServices, options: MetricsOptions = {}): Metrics {
   const registry = new Registry();
   const sources = new Sources(registry);
@@ -207,10 +207,10 @@ export function createMetrics(services: NodeServices, options: MetricsOptions = 
   if (options.ticks !== undefined) addTickDelay(registry, options.ticks);
   const { auditFile } = options;
   if (auditFile !== undefined) {
-    sources.counter('hexkeep_audit_records_total', 'Records in the audit log.', () => auditFile.written);
+    sources.counter('hexkeep_audit_records_total', 'Records written to the audit log.', () => auditFile.written);
     sources.counter(
       'hexkeep_audit_records_lost_total',
-      'Records that the disk of the audit log did not take.',
+      'Audit records dropped because they could not be written to disk.',
       () => auditFile.lost,
     );
   }
@@ -218,7 +218,7 @@ export function createMetrics(services: NodeServices, options: MetricsOptions = 
   if (encryption !== undefined) {
     sources.gauges(
       'hexkeep_encryption_data_key',
-      'Number of the data key that is written with, by the name of the key that it is sealed with.',
+      'ID of the data key that encrypts new writes, labelled with the name of the key that wraps it.',
       'key',
       () => [[encryption.name, encryption.current.id]],
     );

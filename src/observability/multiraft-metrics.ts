@@ -1,9 +1,9 @@
-// Metrics of groups and of the streams between nodes, from counters that multiraft/ keeps anyway.
+// Metrics of Raft groups and peer streams, read from counters that multiraft/ already maintains.
 
 import type { Sources } from './sources.js';
 
 export interface GroupCounters {
-  /** Proposals of this node without an outcome. */
+  /** This node's proposals: how many are pending, and how many have failed. */
   readonly proposals: { readonly size: number; readonly failures: number };
   readonly reads: { readonly size: number };
   readonly isQuiet: boolean;
@@ -25,7 +25,7 @@ export interface TransportCounters {
 export function addGroupCounters(sources: Sources, groups: readonly GroupCounters[]): void {
   const sum = (value: (group: GroupCounters) => number) => () => groups.reduce((n, group) => n + value(group), 0);
   const quiescent = sum((g) => (g.isQuiet ? 1 : 0));
-  const quiescentHelp = 'Those of them that have nothing to do and get no ticks.';
+  const quiescentHelp = 'Raft groups on this node that are idle and receive no ticks.';
   sources.gauge(
     'etcd_server_proposals_pending',
     'The current number of pending proposals to commit.',
@@ -33,19 +33,19 @@ export function addGroupCounters(sources: Sources, groups: readonly GroupCounter
   );
   sources.gauge(
     'hexkeep_reads_pending',
-    'Linearizable reads that wait for their confirmation.',
+    'Linearizable reads that are waiting for ReadIndex confirmation.',
     sum((g) => g.reads.size),
   );
   sources.gauge(
     'hexkeep_groups',
-    'Groups that this node serves, with or without a replica: the system group and the reserve included.',
+    'Raft groups that this node serves, with or without a local replica, including the system group and unused partitions.',
     () => groups.length,
   );
   sources.gauge('hexkeep_groups_quiescent', quiescentHelp, quiescent);
   sources.gauge('hexkeep_groups_quiet', `${quiescentHelp} The same as hexkeep_groups_quiescent.`, quiescent);
   sources.gauge(
     'hexkeep_groups_leading',
-    'Those of them that this node leads.',
+    'Raft groups that this node leads.',
     sum((g) => (g.leadership.isLeader ? 1 : 0)),
   );
   sources.counter(
@@ -66,13 +66,13 @@ export function addPeerCounters(sources: Sources, { peers }: TransportCounters):
   );
   sources.gauges(
     'hexkeep_peer_calls_pending',
-    'Calls to a peer without an answer.',
+    'Requests to a peer that are waiting for a response.',
     'peer',
     each((peer) => peer.pendingCalls),
   );
   sources.counters(
     'hexkeep_peer_sent_frames_total',
-    'Frames sent to peers: each has what one turn had for that peer.',
+    'Frames sent to a peer. A frame batches the messages of one event-loop tick.',
     'peer',
     each((peer) => peer.sentFrames),
   );

@@ -1,4 +1,4 @@
-// The partitions of a cluster as one node sees them, and keys that move between them.
+// Metrics of the partitions as this node sees them, and of key moves between partitions.
 
 import type { KeyMove } from '../../proto/gen/hexkeep.js';
 import { FIRST_PARTITION } from '../../proto/slots.js';
@@ -18,7 +18,7 @@ function addGroups(sources: Sources, router: Router): void {
     sources.gauges(name, help, 'group', () => owners().map((group) => [String(group.id), value(group)]));
   sources.gauge(
     'hexkeep_partitions_in_reserve',
-    'Partitions that own no keys. Metrics that name a group leave them out.',
+    'Partitions that own no keys. Per-group metrics omit them.',
     () => router.groups.length - owners().length,
   );
   perGroup('hexkeep_group_slots', 'Slots that a partition owns, of 16384.', (group) =>
@@ -59,7 +59,7 @@ function addKeyMoves(sources: Sources, router: Router): void {
   });
   sources.gauge(
     'hexkeep_key_move_keys',
-    'Keys that the move under way has moved so far.',
+    'Keys migrated so far by the current key move.',
     () => current()?.keysMoved ?? 0,
   );
 }

@@ -1,8 +1,8 @@
-// Figures that are asked for when the metrics are read, and cost nothing before.
+// Metrics whose values are computed at scrape time and cost nothing in between.
 
 import { Counter, Gauge, type Registry } from 'prom-client';
 
-/** A value for each value of a label. */
+/** Pairs of label value and metric value. */
 type Labelled = Iterable<readonly [label: string, value: number]>;
 
 export class Sources {
@@ -10,7 +10,7 @@ export class Sources {
 
   constructor(registry: Registry) {
     this.registry = registry;
-    spareCompiledCode();
+    preventLateDeoptimization();
   }
 
   gauge(name: string, help: string, value: () => number | Promise<number>): void {
@@ -63,17 +63,17 @@ export class Sources {
     });
   }
 
-  /** A gauge of 1 that carries a text. */
+  /** An info metric: a gauge that is always 1 and carries its text in a label. */
   info(name: string, help: string, label: string, value: string): void {
     new Gauge({ name, help, labelNames: [label], registers: [this.registry] }).set({ [label]: value }, 1);
   }
 }
 
 /**
- * V8 compiles iteration for as long as no `value` of an object like `{ value, done }` is ever changed, and throws all of that
- * code away when one is. The library changes one as soon as a counter is read, after hours maybe: so here, before anything is
- * compiled.
+ * V8 optimizes iteration on the assumption that the `value` of objects shaped like `{ value, done }` never changes, and
+ * discards all such code when one does. The metrics library changes one on the first scrape of a counter, which may be
+ * hours after startup. This function triggers that change early, before any code is optimized.
  */
-function spareCompiledCode(): void {
+function preventLateDeoptimization(): void {
   new Counter({ name: 'first', help: 'first', registers: [] }).inc();
 }

@@ -15,7 +15,10 @@ import {
   timeOf,
 } from './der.js';
 
-/** Subject alternative names, or the subtrees of a name constraint. There an address is followed by its mask. */
+/**
+ * Subject alternative names, or the subtrees of a name constraint. In a name constraint, each IP address is followed by
+ * its mask.
+ */
 export interface Names {
   readonly dns: readonly string[];
   readonly ip: readonly Buffer[];
@@ -110,7 +113,7 @@ export function attributesOf(name: Element): (readonly [oid: string, value: stri
     });
 }
 
-/** The last one counts, as in Go. */
+/** If a name has several common names, the last one is used, as in Go. */
 const commonNameOf = (name: Element): string | undefined =>
   attributesOf(name).findLast(([oid]) => oid === COMMON_NAME)?.[1];
 
@@ -134,9 +137,9 @@ export class Certificate {
   readonly publicKeyInfo: Buffer;
   readonly hasStrongSignature: boolean;
   names: Names = { dns: [], ip: [], email: [], uri: [] };
-  /** Undefined without basic constraints. */
+  /** Undefined if the certificate has no basic constraints extension. */
   isCa: boolean | undefined;
-  /** How many intermediates may follow it. */
+  /** Maximum number of intermediate CAs below this certificate. */
   pathLengthMax = Number.POSITIVE_INFINITY;
   /** False if it has key usages and keyCertSign is not among them. */
   maySignCertificates = true;
@@ -188,7 +191,7 @@ export class Certificate {
     return this.#x509;
   }
 
-  /** Names it in a message. */
+  /** A description of the certificate for use in messages. */
   get title(): string {
     const name = this.commonName ?? this.names.dns[0];
     return name === undefined ? `the certificate number ${this.serialNumber}` : `the certificate "${name}"`;

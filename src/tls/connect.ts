@@ -1,4 +1,4 @@
-// The calling side of TLS, for members, kvctl and the client library.
+// The client side of TLS, for members, kvctl and the client library.
 
 import { isIP, type Socket } from 'node:net';
 import { connect, type SecureContext, type TLSSocket } from 'node:tls';
@@ -18,7 +18,9 @@ export interface ConnectOptions {
   readonly trust: TrustStore | 'anyone';
 }
 
-/** OpenSSL's words for the common cases, which `tlsTrouble` in errors.ts explains and operators search for. */
+/**
+ * OpenSSL's error texts for the common cases. `tlsTrouble` in errors.ts matches them, and operators search for them.
+ */
 const USUAL_WORDS: Readonly<Partial<Record<Rejection['kind'], string>>> = {
   expired: 'certificate has expired',
   notYetValid: 'certificate is not yet valid',
@@ -41,9 +43,9 @@ function verifyServer(socket: TLSSocket, host: string, trust: TrustStore): Peer 
 }
 
 /**
- * Starts the handshake. Invariant: nothing is read or written before `onVerified` is called, so use the returned socket only
- * to handle errors and to give up. A failed verification, or an exception from `onVerified`, destroys it with that error.
- * `peer` is undefined where verification is turned off.
+ * Starts the handshake. Invariant: nothing is read or written before `onVerified` is called, so use the returned socket
+ * only to handle errors or to abort. A failed verification, or an exception from `onVerified`, destroys the socket with
+ * that error. `peer` is undefined if verification is turned off.
  */
 export function connectVerified(
   { socket: raw, host, secureContext, protocols, trust }: ConnectOptions,

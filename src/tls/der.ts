@@ -54,7 +54,7 @@ export function childrenOf(element: Element | undefined, tag: number = Tag.seque
   return children;
 }
 
-/** In dotted notation. */
+/** Decodes an object identifier to dotted notation. */
 export function oidOf(element: Element | undefined): string {
   const arcs: bigint[] = [];
   let arc = 0n;
@@ -72,7 +72,7 @@ export function oidOf(element: Element | undefined): string {
   return [top, head - top * 40n, ...rest].join('.');
 }
 
-/** Of an integer that is not negative. */
+/** Decodes a non-negative integer. Throws if it is negative. */
 export function countOf(element: Element | undefined): number {
   const { content } = expectTag(element, Tag.integer);
   if ((content[0] ?? 0x80) >= 0x80) throw malformed();

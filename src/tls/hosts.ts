@@ -1,17 +1,17 @@
-// Which hosts a certificate is for, by Go's rules and by Node's.
+// Matches host names against a certificate, by Go's rules and by Node's.
 
 import { isIP, SocketAddress } from 'node:net';
 import { checkServerIdentity, type PeerCertificate } from 'node:tls';
 import type { Certificate } from './certificate.js';
 
-/** One spelling for each address. An IPv4 address equals its IPv4-mapped form. */
+/** Normalizes an IP address. An IPv4-mapped IPv6 address becomes plain IPv4. */
 function canonical(address: string): string {
   if (isIP(address) === 4) return address;
   const [withoutZone = ''] = address.split('%');
   return new SocketAddress({ address: withoutZone, family: 'ipv6' }).address.replace(/^::ffff:(?=\d+\.)/, '');
 }
 
-/** Of 4 or 16 bytes. */
+/** Formats an IP address of 4 or 16 bytes. */
 export const addressText = (bytes: Buffer): string =>
   bytes.length === 16 ? canonical(bytes.toString('hex').replace(/(.{4})(?!$)/g, '$1:')) : bytes.join('.');
 

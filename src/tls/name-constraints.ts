@@ -15,7 +15,7 @@ function isInDomain(name: string, constraint: string): boolean {
   return domain === '' || lower === domain || lower.endsWith(domain.startsWith('.') ? domain : `.${domain}`);
 }
 
-/** `*.example.com` would be accepted for the excluded host `secret.example.com`. */
+/** Also matches wildcards: `*.example.com` overlaps the excluded host `secret.example.com`. */
 const mayBeInDomain = (name: string, constraint: string): boolean =>
   isInDomain(name, constraint) || name.toLowerCase() === constraint.toLowerCase().replace(/^[^.]+/, '*');
 
@@ -43,7 +43,10 @@ function hostOfUri(uri: string): string {
 
 const sizeOf = ({ dns, ip, email, uri }: Names): number => dns.length + ip.length + email.length + uri.length;
 
-/** Returns a name that the constraints do not allow, or undefined. A kind of name without constraints is free. */
+/**
+ * Returns a name that the constraints do not allow, or undefined. A type of name that has no constraints is always
+ * allowed.
+ */
 export function forbiddenName(names: Names, { permitted, excluded }: NameConstraints): string | undefined {
   if (sizeOf(names) * (sizeOf(permitted) + sizeOf(excluded)) > COMPARISONS_MAX) return `${sizeOf(names)} names at once`;
   type Covers<Kind extends keyof Names> = (constraint: Names[Kind][number]) => boolean;

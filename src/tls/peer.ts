@@ -7,7 +7,7 @@ import type { TrustStore } from './trust-store.js';
 import { type Rejection, type VerifyOptions, verifyChain } from './verify.js';
 
 const INTERMEDIATES_MAX = 32;
-/** How much memory a process may lose by reading full lists; see `FullLists`. */
+/** How much memory the process may leak by reading full certificate lists; see `FullLists`. */
 const LEAKED_BYTES_MAX = 32 << 20;
 /** An estimate of what OpenSSL allocates for a certificate, with our copy. */
 const leakedBytesOf = (der: Buffer): number => 4_096 + 4 * der.length;
@@ -19,7 +19,7 @@ export interface Peer {
   readonly intermediates: readonly Certificate[];
   /** Undefined if the chain is valid by Go's rules. */
   readonly rejection: Rejection | undefined;
-  /** OpenSSL's verdict. Earlier releases relied on it alone, so it suffices, too. */
+  /** Whether OpenSSL accepted the chain. That alone is sufficient, because earlier releases relied only on OpenSSL. */
   readonly isValidInOpenSsl: boolean;
 }
 
@@ -65,7 +65,10 @@ export class FullLists {
 
 const fullListsOfProcess = new FullLists();
 
-/** Go's rules may object to something that OpenSSL allows, such as the type of a key. Then OpenSSL's reason is the useful one. */
+/**
+ * Adds OpenSSL's error to a rejection. Go's rules may object to something that OpenSSL allows, such as a key type;
+ * OpenSSL's reason is then the useful one.
+ */
 function explained(peer: Peer, { authorized, authorizationError }: TLSSocket): Peer {
   const { rejection } = peer;
   if (authorized || rejection?.kind !== 'invalid') return peer;
@@ -73,9 +76,9 @@ function explained(peer: Peer, { authorized, authorizationError }: TLSSocket): P
 }
 
 /**
- * Call it once, directly after the handshake; afterwards the socket may no longer report its peer's certificates. Returns
- * undefined if the other side has sent none. Throws if its certificate is malformed. Invariant: the socket's secure context
- * holds no CA that `trust` does not stand for.
+ * Call it once, directly after the handshake; afterwards the socket may no longer report its peer's certificates.
+ * Returns undefined if the peer sent no certificate. Throws if the certificate is malformed. Invariant: every CA in the
+ * socket's secure context is also trusted by `trust`.
  */
 export function verifyPeer(
   socket: TLSSocket,

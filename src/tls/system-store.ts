@@ -7,9 +7,9 @@ import { type PemBlock, pemBlocks } from './pem.js';
 import { TrustStore } from './trust-store.js';
 
 export interface StoreLocations {
-  /** The first of these that can be read counts. */
+  /** CA bundle files. Only the first readable one is used. */
   readonly bundles: readonly string[];
-  /** Every file in each of these counts. */
+  /** Directories of CA files. Every file in each of them is used. */
   readonly directories: readonly string[];
 }
 
@@ -49,18 +49,18 @@ function platformCertificates(): readonly string[] {
   return ['darwin', 'win32'].includes(process.platform) ? (getCACertificates?.('system') ?? []) : [];
 }
 
-/** `client`: kvctl and the client library. */
+/** `client` means kvctl or the client library. */
 type Role = 'member' | 'client';
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** Stores keep distrusted CAs, too, in blocks of other types. */
+/** Returns only the plain CERTIFICATE blocks, because system stores keep distrusted CAs in blocks of other types. */
 const blocksIn = (contents: readonly (string | Buffer)[]): PemBlock[] =>
   contents.flatMap(pemBlocks).filter(({ label }) => label === 'CERTIFICATE');
 
 const grpcFileOf = (role: Role, env: Environment): string =>
   role === 'client' ? (env['GRPC_DEFAULT_SSL_ROOTS_FILE_PATH'] ?? '') : '';
 
-/** True unless the variables have replaced all of the usual places. */
+/** Whether Node's built-in roots are trusted: true unless environment variables replace all default locations. */
 const trustsNodeRoots = (role: Role, env: Environment): boolean =>
   grpcFileOf(role, env) === '' && !(env['SSL_CERT_FILE'] && env['SSL_CERT_DIR']);
 
@@ -89,14 +89,20 @@ export function loadSystemStore(role: Role, env: Environment, usual = USUAL): Tr
   return new TrustStore([...new Map(blocks.map((block) => [block.der?.toString('latin1'), block])).values()]);
 }
 
+/** The trust settings that the environment selects. Loading the store is slow, so it is left to `load`. */
+const systemTrust = (role: Role, env: Environment = process.env) => ({
+  includesNodeRoots: trustsNodeRoots(role, env),
+  load: (): TrustStore => loadSystemStore(role, env),
+});
+
 const loaded: Partial<Record<Role, TrustStore>> = {};
 
-/** Read once in a process, at first use. */
+/** Returns the system's trust store, which is read once per process, on first use. */
 export function systemStore(role: Role): TrustStore {
-  loaded[role] ??= loadSystemStore(role, process.env);
+  loaded[role] ??= systemTrust(role).load();
   return loaded[role];
 }
 
 /** The `ca` option of a secure context that goes with `systemStore`. Undefined selects Node's own roots. */
 export const systemCasForOpenSsl = (role: Role): string[] | undefined =>
-  trustsNodeRoots(role, process.env) ? undefined : systemStore(role).forOpenSsl();
+  systemTrust(role).includesNodeRoots ? undefined : systemStore(role).forOpenSsl();

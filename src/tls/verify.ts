@@ -23,7 +23,7 @@ export interface Rejection {
   readonly kind: 'expired' | 'notYetValid' | 'purpose' | 'untrusted' | 'selfSigned' | 'invalid';
   /** The certificate at fault. */
   readonly certificate: Certificate;
-  /** A sentence that names it. */
+  /** A sentence that names the certificate and the problem. */
   readonly message: string;
 }
 
@@ -52,7 +52,7 @@ function checkAlone(certificate: Certificate, { purpose, nowMs }: VerifyOptions)
   return undefined;
 }
 
-/** Whether `issuer` may stand above `chain`, which begins with the leaf. */
+/** Checks that `issuer` may sign the last certificate of `chain`, which begins with the leaf. */
 function checkIssuer(issuer: Certificate, isAnchor: boolean, chain: readonly Certificate[]): Rejection | undefined {
   // Certificates before version 3 have no extensions, so only the trust store can declare them a CA.
   if (!(issuer.isCa ?? (isAnchor && issuer.version < 3)))
@@ -96,7 +96,7 @@ export function verifyChain(
     const anchors = trust.issuersOf(last);
     for (const issuer of [...anchors, ...intermediates.filter((each) => last.namesAsIssuer(each))]) {
       if (chain.some((each) => isSameCa(each, issuer))) continue;
-      // Before the signature, because one check with such a key can take tens of milliseconds.
+      // Check the key first, because verifying a signature with an unsupported key can take tens of milliseconds.
       if (!issuer.hasSupportedKey) {
         rejection ??= unsupportedKey(issuer);
         continue;

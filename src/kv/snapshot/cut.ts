@@ -1,4 +1,4 @@
-// The whole cluster at one revision: the parts of all partitions as one.
+// A consistent cut: the whole cluster at one revision, merged from the parts that the partitions provide.
 
 import type { SnapshotBlock, SnapshotChange, SnapshotHead, SnapshotLease } from '../../../proto/gen/snapshot.js';
 import { errors } from '../../errors.js';
@@ -8,22 +8,28 @@ import type { ReadPart } from './parts.js';
 
 export interface CutSource {
   readonly readPart: ReadPart;
-  /** C3: the newest revision handed out, asked for after this call, and the partitions that hold what there was then. */
+  /**
+   * C3: returns the newest assigned revision, read after this call began, and the partitions that hold the data at that
+   * revision.
+   */
   newest(): Promise<Moment>;
 }
 
 export interface Moment {
   readonly revision: number;
-  /** By number. */
+  /** Partition numbers. */
   readonly partitions: readonly number[];
 }
 
-/** Compactions that may overtake a cut before it is frozen: each needs another one, at a newer revision. */
+/**
+ * A compaction can pass the cut's revision before all parts are frozen. Each time, the cut is retried at a newer
+ * revision.
+ */
 const ATTEMPTS_MAX = 10;
 
 /**
- * Everything at or below one revision that is newest after this call, and nothing above: a head, all leases, all
- * changes. Nothing is in memory but a block of each partition. Throws RpcError.
+ * Yields the cluster's state at exactly one revision, which was the newest at some time after this call: a head, all
+ * leases, then all changes. Only one block per partition is held in memory. Throws RpcError.
  */
 export async function* cut(source: CutSource): AsyncGenerator<SnapshotBlock, void, void> {
   const parts = await open(source);
@@ -59,7 +65,10 @@ async function open(source: CutSource): Promise<Part[]> {
   }
 }
 
-/** What is compacted in one partition is compacted: the others follow. */
+/**
+ * Merges the heads. A revision that is compacted in one partition counts as compacted in all, because the others will
+ * follow.
+ */
 const headOf = (heads: readonly SnapshotHead[]): SnapshotHead => ({
   ...(heads[0] as SnapshotHead),
   compactRevision: Math.max(...heads.map((head) => head.compactRevision)),
@@ -87,17 +96,17 @@ class Part {
     return part;
   }
 
-  /** The record that comes next, if it is a lease. */
+  /** The current record, if it is a lease. */
   get lease(): SnapshotLease | undefined {
     return this.#block?.leases[this.#at];
   }
 
-  /** The record that comes next, if it is a change. */
+  /** The current record, if it is a change. */
   get event(): SnapshotChange | undefined {
     return this.#block?.events[this.#at];
   }
 
-  /** Goes on to the next record. False: it has to be loaded first. */
+  /** Advances to the next record. Returns false if the next block must be loaded first. */
   step(): boolean {
     this.#at++;
     return this.lease !== undefined || this.event !== undefined;
@@ -116,7 +125,10 @@ class Part {
   }
 }
 
-/** Of equal ones, those of the lower partition come first, in their own order. */
+/**
+ * Merges the sorted records of all parts into blocks. On a tie, the records of the lower partition come first, in their
+ * original order.
+ */
 async function* merged<T>(
   parts: readonly Part[],
   recordOf: (part: Part) => T | undefined,

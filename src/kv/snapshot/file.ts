@@ -1,14 +1,15 @@
-// The file of a snapshot. Its inside is ours (etcd's is a bbolt file); the frame is etcd's: a multiple of 512 bytes,
-// then their SHA-256, so that tools that check only that accept it. docs/design/snapshot.md describes it.
+// The snapshot file. Its contents are specific to Hexkeep (etcd's is a bbolt file), but the envelope is etcd's: a
+// multiple of 512 bytes followed by their SHA-256, so tools that check only the envelope accept it. See
+// docs/design/restore.md.
 //
-//   magic     16 bytes
-//   format    u32
-//   blocks    length u32 (not 0), CRC-32 of the block u32, CRC-32 of these eight bytes u32, SnapshotBlock
-//   end       u32 0
-//   padding   zeros up to a multiple of 512
-//   sha256    32 bytes over everything before
+//    magic     16 bytes
+//    format    u32
+//    blocks    length u32 (not 0), CRC-32 of the block u32, CRC-32 of these eight bytes u32, SnapshotBlock
+//    end       u32 0
+//    padding   zeros up to a multiple of 512
+//    sha256    32 bytes over everything before
 //
-// All numbers little-endian.
+// All numbers are little-endian.
 
 import { createHash } from 'node:crypto';
 import { crc32 } from 'node:zlib';
@@ -16,17 +17,17 @@ import { SnapshotBlock } from '../../../proto/gen/snapshot.js';
 import { ConfigError, CorruptionError } from '../../errors.js';
 
 export const SNAPSHOT_MAGIC = Buffer.from('HEXKEEP SNAPSHOT', 'latin1');
-/** The number is raised when a file says something that older programs must not overlook. */
+/** A file gets a higher format number when it contains something that older releases must not ignore. */
 export const SnapshotFormat = { plain: 2, withUsers: 3, withMovedKeys: 4 } as const;
 export type SnapshotFormat = (typeof SnapshotFormat)[keyof typeof SnapshotFormat];
 const PADDED_BYTES = 512;
 const FRAME_BYTES = 12;
 const SHA256_BYTES = 32;
-/** Where an etcd (bbolt) file says what it is. */
+/** Offset of the magic number in an etcd (bbolt) snapshot. */
 const BBOLT_MAGIC_AT = 16;
 const BBOLT_MAGIC = 0xed0cdaed;
 
-const paddingBehind = (bytes: number): number => (PADDED_BYTES - (bytes % PADDED_BYTES)) % PADDED_BYTES;
+const paddingAfter = (bytes: number): number => (PADDED_BYTES - (bytes % PADDED_BYTES)) % PADDED_BYTES;
 
 function u32(value: number): Buffer {
   const out = Buffer.allocUnsafe(4);
@@ -51,7 +52,7 @@ async function* framed(blocks: AsyncIterable<SnapshotBlock>, format: SnapshotFor
   yield u32(0);
 }
 
-/** The whole file, in pieces. */
+/** Yields the complete file as a sequence of chunks. */
 export async function* encodeSnapshot(
   blocks: AsyncIterable<SnapshotBlock>,
   format: SnapshotFormat = SnapshotFormat.plain,
@@ -63,31 +64,34 @@ export async function* encodeSnapshot(
     size += piece.length;
     yield piece;
   }
-  const padding = Buffer.alloc(paddingBehind(size));
+  const padding = Buffer.alloc(paddingAfter(size));
   yield Buffer.concat([padding, sha.update(padding).digest()]);
 }
 
 const REMEDY = 'Copy the file again from where it was saved, or use another snapshot.';
 
-/** Reads a file once, from its beginning to its end. */
+/** Reads a snapshot file once, sequentially. */
 export class SnapshotReader {
   readonly #path: string;
   readonly #pieces: AsyncIterator<Uint8Array>;
   readonly #sha = createHash('sha256');
-  #waiting: Uint8Array[] = [];
-  #waitingBytes = 0;
-  /** Bytes taken. */
+  #buffered: Uint8Array[] = [];
+  #bufferedBytes = 0;
+  /** Bytes consumed so far. */
   #at = 0;
   #contentCrc = 0;
   #digest: Buffer | undefined;
 
-  /** `path`: for messages. */
+  /** `path` is used only in error messages. */
   constructor(path: string, pieces: AsyncIterable<Uint8Array>) {
     this.#path = path;
     this.#pieces = pieces[Symbol.asyncIterator]();
   }
 
-  /** Of what was read: equal where leases, changes and their order are. */
+  /**
+   * CRC of the blocks read so far, without the head. It is equal for files with the same leases and changes in the same
+   * order.
+   */
   get contentCrc(): number {
     return this.#contentCrc;
   }
@@ -97,15 +101,16 @@ export class SnapshotReader {
     return this.#at - SHA256_BYTES;
   }
 
-  /** The file's checksum, which has been found right. Throws before the last block was read. */
+  /** The file's verified checksum. Throws until the whole file has been read. */
   get digest(): Buffer {
     if (this.#digest === undefined) throw new Error('the snapshot was not read to its end');
     return this.#digest;
   }
 
   /**
-   * Blocks as they come: none is to be believed for good before the generator has ended. Throws CorruptionError for a
-   * damaged or truncated file, and ConfigError for one that is no snapshot of a format that is known.
+   * Yields blocks as they are read. The file's checksum is verified only at the end, so the blocks are provisional
+   * until the generator finishes. Throws CorruptionError for a corrupt or truncated file, and ConfigError for a file
+   * that is not a snapshot in a known format.
    */
   async *blocks(): AsyncGenerator<SnapshotBlock, void, void> {
     try {
@@ -145,13 +150,13 @@ export class SnapshotReader {
     );
   }
 
-  /** Of the next block; undefined behind the last one. */
+  /** Reads the body of the next block. Returns undefined after the last block. */
   async #body(): Promise<Buffer | undefined> {
     const length = await this.#take(4);
     const bytes = length.readUInt32LE();
     if (bytes === 0) return undefined;
     const rest = await this.#take(FRAME_BYTES - 4);
-    // Before the length is believed.
+    // Verify the frame's checksum before trusting the length.
     if (rest.readUInt32LE(4) !== crc32(rest.subarray(0, 4), crc32(length))) throw this.#damaged('it is damaged');
     const body = await this.#take(bytes);
     if (rest.readUInt32LE(0) !== crc32(body)) throw this.#damaged('it is damaged');
@@ -167,7 +172,7 @@ export class SnapshotReader {
   }
 
   async #finish(): Promise<void> {
-    await this.#take(paddingBehind(this.#at));
+    await this.#take(paddingAfter(this.#at));
     const digest = this.#sha.copy().digest();
     const stored = await this.#take(SHA256_BYTES);
     if (!stored.equals(digest)) throw this.#damaged('its checksum does not fit');
@@ -175,25 +180,25 @@ export class SnapshotReader {
     this.#digest = digest;
   }
 
-  /** Up to `bytes` of what comes, which stay. */
+  /** Returns up to `bytes` upcoming bytes without consuming them. */
   async #peek(bytes: number): Promise<Buffer> {
-    while (this.#waitingBytes < bytes) {
+    while (this.#bufferedBytes < bytes) {
       const next = await this.#pieces.next();
       if (next.done === true) break;
-      this.#waiting.push(next.value);
-      this.#waitingBytes += next.value.length;
+      this.#buffered.push(next.value);
+      this.#bufferedBytes += next.value.length;
     }
-    if (this.#waiting.length !== 1) this.#waiting = [Buffer.concat(this.#waiting)];
-    const [all = Buffer.alloc(0)] = this.#waiting;
+    if (this.#buffered.length !== 1) this.#buffered = [Buffer.concat(this.#buffered)];
+    const [all = Buffer.alloc(0)] = this.#buffered;
     return Buffer.from(all.buffer, all.byteOffset, Math.min(bytes, all.length));
   }
 
   async #take(bytes: number): Promise<Buffer> {
     const out = await this.#peek(bytes);
     if (out.length < bytes) throw this.#damaged('it is cut short');
-    const [all = Buffer.alloc(0)] = this.#waiting;
-    this.#waiting = [all.subarray(bytes)];
-    this.#waitingBytes -= bytes;
+    const [all = Buffer.alloc(0)] = this.#buffered;
+    this.#buffered = [all.subarray(bytes)];
+    this.#bufferedBytes -= bytes;
     this.#at += bytes;
     this.#sha.update(out);
     return out;

@@ -1,4 +1,4 @@
-// Where the parts of a snapshot come from. A cut knows nothing else of partitions.
+// Reads each partition's part of a snapshot. This is the only interface between a cut and the partitions.
 
 import { crc32 } from 'node:zlib';
 import { PartBlock, ReadPart as ReadPartRequest, SnapshotBlock } from '../../../proto/gen/snapshot.js';
@@ -16,20 +16,21 @@ import type { NodeServices } from '../services.js';
 type Blocks = AsyncGenerator<SnapshotBlock, void, void>;
 
 /**
- * What a partition (from 1) held at exactly `revision`, in the shape of proto/snapshot.proto: a head, leases, changes.
+ * Yields the contents of a partition (numbered from 1) at exactly `revision`, as in proto/snapshot.proto: a head,
+ * leases, changes.
  *
- * - `revision` was handed out before the call.
- * - The first block comes when the part is safe: from then on neither writes nor compactions nor changes of leaders
- *   touch it, however slowly it is read.
- * - Not more than a block is in memory. Whoever stops early calls `return`.
- * - Throws `compacted` instead of the first block when history up to there is gone, and RpcError when the partition can
- *   not tell in time what it held.
+ * - `revision` must have been assigned before the call.
+ * - The first block is yielded once the part is frozen. After that, writes, compactions and leader changes do not
+ *   affect it, however slowly it is read.
+ * - At most one block is held in memory. A caller that stops early must call `return`.
+ * - Throws `compacted` instead of yielding the first block if the revision has been compacted, and RpcError if the
+ *   partition does not respond in time.
  */
 export type ReadPart = (partition: number, revision: number) => Blocks;
 
 type Services = Pick<NodeServices, 'router' | 'runtime' | 'config'>;
 
-/** Reads this node's replicas, and those of leaders where it has none. */
+/** Reads each part from the local replica, or from the partition's leader if there is no local replica. */
 export function partsOf({ router, runtime, config }: Services): ReadPart {
   const spool = new Spool(runtime.disk, spoolIn(config.dataDir));
   return async function* (partition, revision) {
@@ -41,12 +42,16 @@ export function partsOf({ router, runtime, config }: Services): ReadPart {
   };
 }
 
-/** This node's replica, with everything at or below `revision`; undefined: there is none. */
+/**
+ * Returns a frozen view of the local replica that includes everything up to `revision`, or undefined if there is no
+ * local replica.
+ */
 async function frozenAt(group: GroupHandle, revision: number): Promise<StateSnapshot | undefined> {
   const replica = ReplicaView.of(group);
   if (replica === undefined) return undefined;
   try {
-    // B4: whatever is at or below it is applied here, or void; transactions that are prepared have their outcome.
+    // B4: once the revision is closed, every write at or below it is applied here or void, and prepared transactions
+    // are resolved.
     if (group.closed.revision < revision) await group.readIndex();
     const { closed } = group;
     invariant(closed.revision >= revision, `partition ${group.id} has not closed ${revision}, which a snapshot is of`);
@@ -56,12 +61,12 @@ async function frozenAt(group: GroupHandle, revision: number): Promise<StateSnap
   }
   const view = await group.store.frozen();
   if (!replica.isGone) return view;
-  // It went meanwhile, and may have been cleared.
+  // The replica was removed in the meantime, and its data may have been cleared.
   await view.close();
   return undefined;
 }
 
-/** Leaders that may be lost one after the other before a part is whole. */
+/** Maximum attempts to fetch a part. An attempt fails if the connection to the leader is lost. */
 const ATTEMPTS_MAX = 10;
 
 async function* fetched(group: GroupHandle, revision: number, spool: Spool): Blocks {
@@ -72,7 +77,8 @@ async function* fetched(group: GroupHandle, revision: number, spool: Spool): Blo
         await fetchInto(part, group, revision);
         break;
       } catch (error) {
-        // Who kept the rest is gone: its successor begins anew.
+        // The member that held the rest of the part is unreachable. Start again from the beginning with the next
+        // leader.
         if (!errors.timeoutConnectionLost.is(error) || attempt === ATTEMPTS_MAX) throw error;
         await part.clear();
       }
@@ -85,19 +91,19 @@ async function* fetched(group: GroupHandle, revision: number, spool: Spool): Blo
 
 async function fetchInto(part: SpooledPart, group: GroupHandle, revision: number): Promise<void> {
   let request = ReadPartRequest.encode({ revision });
-  let keeper: NodeId | undefined;
+  let sourceMember: NodeId | undefined;
   for (;;) {
-    // Once: of a block that is asked for twice, one would be missing.
-    const answer = await group.callLeader(PeerMethod.readPart, request, limits.requestTimeoutMs, true, keeper);
-    const { block, cursor, memberId } = PartBlock.decode(answer);
+    // Never retry this request: it advances the cursor, so a repeat would skip a block.
+    const response = await group.callLeader(PeerMethod.readPart, request, limits.requestTimeoutMs, true, sourceMember);
+    const { block, cursor, memberId } = PartBlock.decode(response);
     if (block !== undefined) await part.add(SnapshotBlock.encode(block));
     if (cursor === 0) return;
     request = ReadPartRequest.encode({ cursor });
-    keeper = memberId;
+    sourceMember = memberId;
   }
 }
 
-// ---- parts that other nodes gave, on disk until a client has taken them: it may be slow, and they may be large ----
+// ---- the spool: parts from other nodes wait on disk, because they may be large and the client may be slow ----
 
 const CACHE_BYTES = 1024 * 1024;
 const WRITE_BUFFER_BYTES = 4 * 1024 * 1024;
@@ -111,14 +117,14 @@ function keyOf(part: number, number: number): Buffer {
 
 export const spoolIn = (dataDir: string): string => `${dataDir}/spool`;
 
-/** Lies on the disk only while somebody has a part in it. */
+/** Temporary storage for parts. It exists on disk only while at least one part is open. */
 class Spool {
   readonly #disk: Disk;
   readonly #path: string;
   #store: OrderedStore | undefined;
-  #users = 0;
+  #references = 0;
   #nextPart = 1;
-  /** Opening and removing follow each other. */
+  /** Serializes opening and removing the store. */
   readonly #queue = new SerialQueue();
 
   constructor(disk: Disk, path: string) {
@@ -126,9 +132,9 @@ class Spool {
     this.#path = path;
   }
 
-  /** Close it with `close`. */
+  /** The caller must close the returned part. */
   async open(): Promise<SpooledPart> {
-    this.#users++;
+    this.#references++;
     try {
       const store = await this.#queue.run(() => this.#opened());
       return new SpooledPart(store, this.#nextPart++, () => this.#leave());
@@ -147,9 +153,9 @@ class Spool {
   }
 
   #leave(): Promise<void> {
-    this.#users--;
+    this.#references--;
     return this.#queue.run(async () => {
-      if (this.#users > 0 || this.#store === undefined) return;
+      if (this.#references > 0 || this.#store === undefined) return;
       await this.#store.close();
       this.#store = undefined;
       await this.#disk.clear(this.#path);
@@ -184,7 +190,7 @@ class SpooledPart {
     await this.#store.clear(keyOf(this.#part, 0), keyOf(this.#part + 1, 0));
   }
 
-  /** What was added, in order. Throws CorruptionError. */
+  /** Yields the added blocks in order. Throws CorruptionError. */
   async *blocks(): AsyncGenerator<Uint8Array, void, void> {
     for (let number = 0; number < this.#size; number++) {
       const key = keyOf(this.#part, number);

@@ -1,4 +1,4 @@
-// Maintenance.Snapshot: one consistent cut of the cluster as a stream.
+// Maintenance.Snapshot: streams a consistent cut of the cluster.
 
 import type { ResponseHeader, SnapshotResponseInit } from '../../../proto/gen/rpc.js';
 import type { SnapshotBlock, SnapshotHead } from '../../../proto/gen/snapshot.js';
@@ -19,14 +19,14 @@ type Services = Pick<
   'clusterId' | 'memberId' | 'router' | 'rerouting' | 'revisions' | 'runtime' | 'config'
 >;
 
-/** A member without a leader gives the users that it knows. */
+/** How long to wait for an up-to-date user table. After that, a member without a leader uses its local copy. */
 const USERS_TIMEOUT_MS = 1_000;
 
 type Blocks = AsyncGenerator<SnapshotBlock, void, void>;
 
 export interface SnapshotCall {
   readonly header: () => ResponseHeader;
-  /** Gives a promise when the caller is to be waited for. */
+  /** Returns a promise under backpressure; await it before sending more. */
   readonly send: (message: SnapshotResponseInit) => Promise<void> | undefined;
   readonly cancelled: () => boolean;
 }
@@ -41,7 +41,7 @@ export class SnapshotService {
     this.#readPart = readPart;
   }
 
-  /** Resolves when everything is sent, or nobody wants it any more. Rejects with RpcError. */
+  /** Resolves when the snapshot has been sent or the call is cancelled. Rejects with RpcError. */
   async serve(call: SnapshotCall): Promise<void> {
     if (this.#serving >= limits.snapshotsForClientsMax) throw errors.tooManyRequests();
     this.#serving++;
@@ -52,7 +52,7 @@ export class SnapshotService {
     }
   }
 
-  /** How much remains is an estimate, but 0 in the last message and nowhere else. */
+  /** `remainingBytes` is an estimate, but it is 0 in the last message and only there. */
   async #send({ header, send, cancelled }: SnapshotCall): Promise<void> {
     const version = reportedBy(this.#services.config);
     const estimate = this.#services.router.groups.reduce((sum, { store }) => sum + store.sizeBytes, 0);
@@ -62,7 +62,8 @@ export class SnapshotService {
       return { header: header(), remainingBytes: last ? 0 : Math.max(1, estimate - sent), blob, version };
     };
     const { users, routing } = this.#services.router.system.store;
-    // What the file holds is said before it is made.
+    // The format number comes first in the file and depends on whether there are users, so catch up on the user table
+    // now.
     await this.#services.router.system.readIndex(USERS_TIMEOUT_MS).catch(() => 0);
     const withUsers = users.revision > 1;
     const format = withUsers ? SnapshotFormat.withUsers : SnapshotFormat.plain;
@@ -71,7 +72,7 @@ export class SnapshotService {
       routing.table.hasMoved ? SnapshotFormat.withMovedKeys : format,
     );
     try {
-      // The first piece comes before the cut is made: clients give up on a server that is silent.
+      // Send the file header before making the cut, because clients time out on a silent server.
       const first = await file.next();
       if (first.done !== true) await send(message(first.value, false));
       for (let piece = await file.next(); piece.done !== true && !cancelled(); ) {
@@ -94,8 +95,8 @@ export class SnapshotService {
       const { store } = router.system;
       const users = withUsers ? usersToKeep(store.users) : undefined;
       const { revision, limits: named } = store.limits;
-      const asked = revision > 0 ? { revision, limits: [...named] } : undefined;
-      yield { ...first, head: { ...head, serverVersion: VERSION, unconfirmed, users, limits: asked } };
+      const limitTable = revision > 0 ? { revision, limits: [...named] } : undefined;
+      yield { ...first, head: { ...head, serverVersion: VERSION, unconfirmed, users, limits: limitTable } };
       yield* blocks;
     } finally {
       await blocks.return();
@@ -103,8 +104,8 @@ export class SnapshotService {
   }
 
   /**
-   * A member that has lost its majorities gives what it has, as etcd's do: it may be all that is left of the cluster. That
-   * is one cut as well, of the newest revision that it has whole.
+   * Starts the cut. As in etcd, a member without a quorum serves its local data, which may be all that is left of the
+   * cluster. That snapshot is also consistent: it is taken at the newest revision that the member has completely.
    */
   async #begin(): Promise<{ blocks: Blocks; first: SnapshotBlock; unconfirmed: boolean }> {
     const { revisions, router } = this.#services;
@@ -132,5 +133,5 @@ export class SnapshotService {
   }
 }
 
-/** Nobody has answered for as long as a request may take. */
+/** Whether the error means that no leader responded within the request timeout. */
 const isLeaderless = (error: unknown): boolean => errors.timeout.is(error) || errors.noLeader.is(error);

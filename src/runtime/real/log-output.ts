@@ -1,5 +1,5 @@
-// Where log lines go. An output that takes nothing, as a file on a full disk or a pipe that nobody reads, must
-// not stop the server: lines wait for it, and those that find too many before them are dropped and counted.
+// Log destinations. A blocked destination, such as a file on a full disk or a pipe that is not read, must not stall the
+// server. Lines are queued for it; when the queue is full, further lines are dropped and counted.
 
 import { closeSync, fstatSync, mkdirSync, openSync, writeSync } from 'node:fs';
 import { dirname } from 'node:path';
@@ -9,19 +9,22 @@ import { explainIo } from './store-errors.js';
 
 const WAITING_BYTES_MAX = 256 * 1024;
 const RETRY_MS = 250;
-/** As etcd creates a file that it rotates. */
+/** The file mode that etcd uses for log files with rotation. */
 const ROTATED_MODE = 0o600;
 
 export type LogDestination = 'stdout' | 'stderr' | { readonly file: string };
 
-/** Node writes warnings of its own to these streams, and an error that nobody hears ends the process. */
+/**
+ * Error listener for stdout and stderr. Node writes its own warnings there, and an unhandled stream error would end the
+ * process.
+ */
 const ignore = (): void => {};
 
 const warning = (fields: object, msg: string): string =>
   `${JSON.stringify({ level: 'warn', time: new Date().toISOString(), ...fields, msg })}\n`;
 
 export interface LogSink {
-  /** Takes one whole line. Never throws. */
+  /** Writes one complete line. Never throws. */
   write(line: string): void;
 }
 
@@ -41,20 +44,20 @@ interface Rotating {
   readonly path: string;
   readonly bytesMax: number;
   readonly backups: LogBackups;
-  /** Written to the open file, or since the last rotation that failed. */
+  /** Size of the open file, or the bytes written since the last failed rotation. */
   bytes: number;
 }
 
 export class LogOutput implements LogSink {
   #file: number;
-  /** Only for a regular file: a device or a pipe must never be renamed. */
+  /** Set only for a regular file, because a device or a pipe must never be renamed. */
   readonly #rotating: Rotating | undefined;
   /** Part of the first waiting line has been written, so the rest belongs in the same file. */
   #isMidLine = false;
-  /** Lines, and the rest of the one that was written in part. */
+  /** Queued lines. The first may be the remainder of a partly written line. */
   readonly #waiting: Buffer[] = [];
   #waitingBytes = 0;
-  /** Since the last time that the number was told. */
+  /** Lines dropped since the count was last logged. */
   #dropped = 0;
   #retry: ReturnType<typeof startTimer> | undefined;
 
@@ -100,7 +103,7 @@ export class LogOutput implements LogSink {
     process.off('exit', this.#flush);
     for (let line = this.#waiting[0]; line !== undefined; line = this.#waiting[0]) {
       if (!this.#isMidLine) this.#rotateBefore(line);
-      const written = this.#take(line);
+      const written = this.#tryWrite(line);
       if (this.#rotating !== undefined) this.#rotating.bytes += written;
       if (written > 0) this.#isMidLine = written < line.length;
       this.#waitingBytes -= written;
@@ -112,7 +115,7 @@ export class LogOutput implements LogSink {
         return;
       }
       this.#waiting.shift();
-      if (this.#waiting.length === 0 && this.#dropped > 0) this.#add(this.#told());
+      if (this.#waiting.length === 0 && this.#dropped > 0) this.#add(this.#droppedWarning());
     }
   };
 
@@ -128,13 +131,13 @@ export class LogOutput implements LogSink {
       closeSync(former);
       rotating.backups.clean();
     } catch (error) {
-      // Not queued: a queued line could start the next rotation, and so on without end.
-      this.#take(Buffer.from(warning({ error: (error as Error).message }, 'failed to rotate the log file')));
+      // Write this warning directly: a queued line could trigger another rotation attempt, in an endless loop.
+      this.#tryWrite(Buffer.from(warning({ error: (error as Error).message }, 'failed to rotate the log file')));
     }
   }
 
-  /** How many bytes the output takes; none of them for whatever reason: nobody could be told. */
-  #take(bytes: Buffer): number {
+  /** Returns the number of bytes written. Any error counts as 0 bytes, because there is nowhere to report it. */
+  #tryWrite(bytes: Buffer): number {
     try {
       return writeSync(this.#file, bytes);
     } catch {
@@ -142,7 +145,7 @@ export class LogOutput implements LogSink {
     }
   }
 
-  #told(): Buffer {
+  #droppedWarning(): Buffer {
     const dropped = this.#dropped;
     this.#dropped = 0;
     return Buffer.from(warning({ dropped }, 'the log output took no more lines'));

@@ -10,7 +10,7 @@ import { createGzip } from 'node:zlib';
 export interface LogRotation {
   /** A file is rotated before a line would take it beyond this size. */
   readonly bytesMax: number;
-  /** Rotated files that are kept; 0 keeps all. */
+  /** Number of rotated files to keep; 0 keeps all. */
   readonly backupsMax: number;
   /** Rotated files older than this are removed; 0 keeps all. */
   readonly ageMsMax: number;
@@ -59,7 +59,7 @@ export class LogBackups {
     return join(dir, `${name}-${timestamp}${ext}`);
   }
 
-  /** NaN for a file that is not a backup of this log. */
+  /** Returns the timestamp in a backup's file name, or NaN if the file is not a backup of this log. */
   #timeOf(file: string): number {
     const { name, ext } = this.#parts;
     if (!file.startsWith(`${name}-`) || !file.endsWith(ext)) return Number.NaN;

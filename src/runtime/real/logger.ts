@@ -1,4 +1,4 @@
-// Structured logs over pino: one JSON object a line.
+// Structured logging with pino: one JSON object per line.
 
 import pino from 'pino';
 import { escapeControlCharacters } from '../../terminal-text.js';
@@ -37,14 +37,20 @@ class PinoLogger implements Logger {
   }
 }
 
-/** Time, level, message and the rest as JSON, with tabs between them: what etcd writes with `--log-format=console`. */
+/**
+ * Formats a line like etcd's `--log-format=console`: time, level, message and the other fields as JSON, separated by
+ * tabs.
+ */
 export function consoleLine(line: string): string {
   const { time, level, msg, ...rest } = JSON.parse(line) as Record<string, unknown>;
   const fields = Object.keys(rest).length === 0 ? [] : [JSON.stringify(rest)];
   return `${[time, level, msg, ...fields].map((part) => escapeControlCharacters(String(part ?? ''))).join('\t')}\n`;
 }
 
-/** JSON escapes C0 only. Files and pipes get the same treatment as a terminal, because `tail` shows them on one. */
+/**
+ * Escapes the control characters that JSON does not (it escapes only C0). This applies to files and pipes too, because
+ * `tail` shows them on a terminal.
+ */
 const jsonLine = (line: string): string => `${escapeControlCharacters(line.trimEnd())}\n`;
 
 /** `destination`: a file's path, or the number of an open descriptor (1 stdout, 2 stderr), or an open sink. */

@@ -1,4 +1,5 @@
-// Node-to-node streams over gRPC: hexkeep.peer.v1.Peer/Exchange, frames as raw bytes. Each has a connection of its own.
+// Node-to-node streams over gRPC (hexkeep.peer.v1.Peer/Exchange), with frames as raw bytes. Each stream has its own
+// connection.
 
 import { lookup } from 'node:dns/promises';
 import { connect, createServer, isIP, type Server, type Socket } from 'node:net';
@@ -18,9 +19,11 @@ import type { TlsIdentity } from './tls/identity.js';
 import { listenOnUnixSocket, pipeName } from './unix-socket.js';
 
 const SILENCE_MS_MIN = 1_000;
-/** Where a name has several addresses, each is tried for so long. */
+/** Connection timeout per address, when a host name resolves to several. */
 const ATTEMPT_MS = 1_000;
-/** From members there are two at most for each; the rest is for those who have lost one and not heard of it. */
+/**
+ * Each member needs at most two connections. The rest is headroom for dead connections that have not been detected yet.
+ */
 const CONNECTIONS_MAX = 1_000;
 
 const FLAGS = { ca: '--peer-trusted-ca-file', own: '--peer-cert-file' };
@@ -28,7 +31,10 @@ const UNTRUSTED = "it ended the connection: its log tells whether it was for thi
 
 type Failure = Pick<NodeJS.ErrnoException, 'code' | 'syscall' | 'message'>;
 
-/** Says nothing about certificates. A hang-up during the handshake may: it has the code ECONNRESET, but no system call. */
+/**
+ * Whether the failure is a network error, unrelated to certificates. A disconnect during the handshake may be about
+ * certificates: it has the code ECONNRESET but no system call.
+ */
 const isNetworkFailure = ({ code = '', syscall }: Failure): boolean =>
   syscall !== undefined && /^(?:ECONN|ENOENT|EHOST|ETIMEDOUT)/.test(code);
 
@@ -36,11 +42,11 @@ const listenError = (address: string, { message }: Error): ConfigError =>
   new ConfigError(`cannot listen on ${address} for peers (${message}): free the port or choose another`);
 
 export interface NetworkOptions {
-  /** A peer that does not answer for so long is lost, as one is whose machine has vanished: the election timeout. */
+  /** How long a peer may be silent before its connection counts as dead. Set to the election timeout. */
   readonly silenceMs?: number | undefined;
-  /** Members are reached through the proxy that the environment names for gRPC. */
+  /** Whether to connect to members through the gRPC proxy that the environment variables specify. */
   readonly isProxied?: boolean | undefined;
-  /** What members know each other by, at addresses with `https://`. */
+  /** The certificates that members use to authenticate each other at `https://` addresses. */
   readonly tls?: PeerTls | undefined;
 }
 
@@ -51,10 +57,13 @@ export interface PeerTls {
 
 const portOf = (address: string): number => Number(address.slice(address.lastIndexOf(':') + 1));
 
-/** It has no such address, or nothing of its family. */
+/** Error codes that mean that this machine lacks the address or its address family. */
 const ABSENT = ['EADDRNOTAVAIL', 'EAFNOSUPPORT'];
 
-/** A name stands for all its addresses; those that this machine does not have are left out, unless it has none of them. */
+/**
+ * Listens on every address that the host name resolves to. Addresses that this machine lacks are skipped, unless it
+ * lacks all of them.
+ */
 async function listenAt(address: string, onSocket: (socket: Socket) => void): Promise<Server[]> {
   const path = socketPathOf(address);
   if (path !== undefined) {
@@ -72,7 +81,7 @@ async function listenAt(address: string, onSocket: (socket: Socket) => void): Pr
     server.maxConnections = CONNECTIONS_MAX;
     try {
       await new Promise<void>((resolve, reject) => {
-        // Also later: a connection that can not be accepted ends nothing else.
+        // This error listener stays attached, so that a failed accept does not end the process.
         server.on('error', reject);
         server.listen({ host: one, port: portOf(address) }, resolve);
       });
@@ -93,12 +102,12 @@ export class GrpcNetwork implements Network {
   readonly #silenceMs: number;
   readonly #isProxied: boolean;
   readonly #tls: PeerTls | undefined;
-  /** Of peers that this one has called. */
+  /** Logs TLS failures of outgoing connections. */
   readonly #refused: RefusalLog | undefined;
-  /** Not over yet. */
+  /** Links that are still open. */
   readonly #links = new Set<PeerLink>();
   readonly #assembling: Assembling = { bytesMax: limits.peerFramesAssemblingBytesMax, bytes: 0 };
-  #looks: Timer | undefined;
+  #livenessTimer: Timer | undefined;
 
   constructor({ silenceMs = SILENCE_MS_MIN, isProxied = false, tls }: NetworkOptions = {}) {
     this.#silenceMs = Math.max(SILENCE_MS_MIN, silenceMs);
@@ -107,10 +116,10 @@ export class GrpcNetwork implements Network {
     this.#refused = tls && new RefusalLog(tls.logger, 'can not speak with a peer over TLS');
   }
 
-  /** Asks silent peers for an answer, as long as there are any. */
+  /** Adds the link to the periodic liveness check, whose timer runs while any link is open. */
   #watch(link: PeerLink): void {
     this.#links.add(link);
-    this.#looks ??= every(LOOK_MS, () => {
+    this.#livenessTimer ??= every(LOOK_MS, () => {
       for (const each of this.#links) each.look(this.#silenceMs);
     });
   }
@@ -118,8 +127,8 @@ export class GrpcNetwork implements Network {
   #forget(link: PeerLink): void {
     this.#links.delete(link);
     if (this.#links.size > 0) return;
-    this.#looks?.cancel();
-    this.#looks = undefined;
+    this.#livenessTimer?.cancel();
+    this.#livenessTimer = undefined;
   }
 
   async listen(address: string, accept: (link: Link) => void): Promise<Listener> {
@@ -133,24 +142,27 @@ export class GrpcNetwork implements Network {
         this.#forget(link);
       });
     };
-    const door = isSecure(address) ? this.#door(address, serve) : undefined;
+    const acceptor = isSecure(address) ? this.#tlsAcceptor(address, serve) : undefined;
     let servers: Server[];
     try {
-      servers = await listenAt(hostAndPort(address), door === undefined ? serve : (socket) => door.accept(socket));
+      servers = await listenAt(
+        hostAndPort(address),
+        acceptor === undefined ? serve : (socket) => acceptor.accept(socket),
+      );
     } catch (error) {
       throw error instanceof ConfigError ? error : listenError(address, error as Error);
     }
     return {
       close: async () => {
         for (const server of servers) server.close();
-        door?.close();
+        acceptor?.close();
         for (const link of accepted) link.close();
       },
     };
   }
 
-  /** Whoever is let in is handed to `serve`. */
-  #door(address: string, serve: (socket: Socket) => void): Door {
+  /** Creates a TLS acceptor that passes each verified connection to `serve`. */
+  #tlsAcceptor(address: string, serve: (socket: Socket) => void): Door {
     if (this.#tls === undefined) {
       throw new ConfigError(
         `cannot listen on ${address} for peers: there is no certificate: give --peer-cert-file and --peer-key-file`,
@@ -179,18 +191,18 @@ export class GrpcNetwork implements Network {
     this.#watch(link);
     const open = (socket: Socket): void => (secure ? this.#secure(socket, address, link) : link.open(socket));
     try {
-      this.#reach(target, link, open);
+      this.#connect(target, link, open);
     } catch (error) {
       link.fail((error as Error).message);
     }
     return link;
   }
 
-  /** Names are resolved anew each time: a member that comes back may have another address. */
-  #reach(target: string, link: CallingLink, open: (socket: Socket) => void): void {
+  /** Resolves the host name on every dial, because a restarted member may have a new address. */
+  #connect(target: string, link: CallingLink, open: (socket: Socket) => void): void {
     const host = hostOf(target);
     const path = socketPathOf(target);
-    // Members are reached straight: a proxy in the environment is for what lies outside.
+    // By default, members connect directly: a proxy in the environment is usually meant for external traffic.
     const proxy = this.#isProxied && path === undefined ? proxyFor(host) : undefined;
     const fail = (reason: string): void => link.fail(reason);
     if (proxy !== undefined) {
@@ -211,7 +223,7 @@ export class GrpcNetwork implements Network {
     const host = path === undefined ? hostOf(hostAndPort(address)) : socketHostOf(path);
     let isSecured = false;
     const lost = (error: Failure): void => {
-      // Who refuses a certificate only hangs up.
+      // A peer that rejects our certificate just closes the connection.
       if (!link.isClosed && !link.isAnswered) this.#explain(address, isSecured ? undefined : error);
       link.fail(error.message);
     };
@@ -229,7 +241,7 @@ export class GrpcNetwork implements Network {
     link.await(socket);
   }
 
-  /** A connection that certificates prevent is tried again and again: nobody would hear why it fails. */
+  /** Logs why a TLS connection failed. Otherwise a certificate problem would cause endless silent retries. */
   #explain(address: string, error: Failure | undefined): void {
     if (error === undefined) this.#refused?.add(address, UNTRUSTED);
     else if (!isNetworkFailure(error)) this.#refused?.add(address, tlsTrouble(error.message, FLAGS) ?? error.message);

@@ -1,5 +1,6 @@
-// Records, one a line, in a file that is rotated by its size. It is opened anew for each write, on a thread of Node's pool: who moves or
-// removes it, or its folder, has no need to tell. A disk that is full, slow or gone costs records, never anybody's time.
+// Writes records, one per line, to a file that is rotated by size. The file is reopened for each write, on Node's
+// thread pool, so it or its folder can be moved or removed at any time. A full, slow or missing disk loses records but
+// never delays a request.
 
 import { constants } from 'node:fs';
 import { type FileHandle, open, rename, rm, stat } from 'node:fs/promises';
@@ -8,27 +9,29 @@ import { startTimer } from '../../timer.js';
 import type { Logger, RecordFile } from '../ports.js';
 
 const NEWLINE = 0x0a;
-/** Lines of so long a time are written together. */
-const GATHER_MS = 100;
-/** Pause after a write that failed. */
+/** Lines are batched for this long before they are written. */
+const BATCH_MS = 100;
+/** Delay before a failed write is retried. */
 const RETRY_MS = 1_000;
-/** Of one write. */
+/** Maximum size of one write. */
 const CHUNK_BYTES_MAX = 1024 * 1024;
-/** How long the end of the process may take for it. */
+/** How long `close` waits for queued lines to be written. */
 const CLOSE_MS_MAX = 1_000;
 
 export interface RotatingFileOptions {
   readonly path: string;
-  /** It is renamed to `path.1` before it gets longer, that to `path.2`, and so on. */
+  /**
+   * Before the file would exceed this size, it is renamed to `path.1`, the previous `path.1` to `path.2`, and so on.
+   */
   readonly bytesMax: number;
-  /** How many of these are kept. */
+  /** Number of rotated files to keep. */
   readonly formerMax: number;
-  /** Lines that wait for the disk; more are lost. */
+  /** Maximum bytes of queued lines. Further lines are dropped. */
   readonly waitingBytesMax: number;
   readonly logger: Logger;
 }
 
-/** Many come in one millisecond. */
+/** The last formatted timestamp, cached because many records arrive in the same millisecond. */
 let time = { ms: 0, text: '' };
 
 function lineOf(json: string): string {
@@ -37,16 +40,16 @@ function lineOf(json: string): string {
   return `${time.text}${json.slice(1)}\n`;
 }
 
-/** What a disk says that has no room: that comes by itself, and a server that is started again meanwhile serves. */
+/** Error codes of a full disk. A disk can fill up in normal operation, so these must not prevent a restart. */
 const FULL = ['ENOSPC', 'EDQUOT'];
 
 const openFile = (path: string): Promise<FileHandle> =>
   open(path, constants.O_RDWR | constants.O_APPEND | constants.O_CREAT, 0o600);
 
-/** Written whole, or not at all. */
+/** Appends all lines or none: a failed write is truncated away. */
 async function append(file: FileHandle, lines: Buffer): Promise<void> {
   const { size } = await file.stat();
-  // Of a line that was cut short, because the machine stopped.
+  // If a crash left the last line incomplete, start a new line first.
   const last = Buffer.alloc(1, NEWLINE);
   if (size > 0) await file.read(last, 0, 1, size - 1);
   const bytes = last[0] === NEWLINE ? lines : Buffer.concat([Buffer.of(NEWLINE), lines]);
@@ -60,13 +63,13 @@ async function append(file: FileHandle, lines: Buffer): Promise<void> {
 
 export class RotatingFile implements RecordFile {
   readonly #options: RotatingFileOptions;
-  /** They become bytes together. */
+  /** Queued lines. They stay strings until a whole batch is encoded at once. */
   readonly #waiting: string[] = [];
   #waitingBytes = 0;
   written = 0;
   lost = 0;
-  /** Of them, those that the file tells of. */
-  #told = 0;
+  /** How many of the lost records have been reported in the file. */
+  #lostReported = 0;
   #timer: ReturnType<typeof startTimer> | undefined;
   #writing: Promise<void> | undefined;
   #isFailing = false;
@@ -76,7 +79,10 @@ export class RotatingFile implements RecordFile {
     this.#options = options;
   }
 
-  /** Rejects with ConfigError where nothing can be written: whoever wants records is not to find out later that there are none. */
+  /**
+   * Rejects with ConfigError if the file cannot be opened for writing, so that the operator finds out at startup. A
+   * full disk only causes a warning.
+   */
   static async open(options: RotatingFileOptions): Promise<RotatingFile> {
     const file = new RotatingFile(options);
     try {
@@ -99,7 +105,7 @@ export class RotatingFile implements RecordFile {
     }
     this.#waiting.push(line);
     this.#waitingBytes += bytes;
-    this.#wait(GATHER_MS);
+    this.#wait(BATCH_MS);
   }
 
   #wait(ms: number): void {
@@ -114,7 +120,7 @@ export class RotatingFile implements RecordFile {
   #flush(): void {
     this.#writing ??= this.#writeAll().then((isDone) => {
       this.#writing = undefined;
-      if (this.#waiting.length > 0) this.#wait(isDone ? GATHER_MS : RETRY_MS);
+      if (this.#waiting.length > 0) this.#wait(isDone ? BATCH_MS : RETRY_MS);
     });
   }
 
@@ -128,9 +134,10 @@ export class RotatingFile implements RecordFile {
         count++;
       }
       const lost = this.lost;
-      const told = lost === this.#told ? [] : [lineOf(JSON.stringify({ lost: lost - this.#told }))];
+      const lossRecords =
+        lost === this.#lostReported ? [] : [lineOf(JSON.stringify({ lost: lost - this.#lostReported }))];
       try {
-        await this.#append(Buffer.from(this.#waiting.slice(0, count).concat(told).join('')));
+        await this.#append(Buffer.from(this.#waiting.slice(0, count).concat(lossRecords).join('')));
       } catch (error) {
         this.#failed((error as Error).message);
         return false;
@@ -138,7 +145,7 @@ export class RotatingFile implements RecordFile {
       this.#waiting.splice(0, count);
       this.#waitingBytes -= bytes;
       this.written += count;
-      this.#told = lost;
+      this.#lostReported = lost;
     }
     if (this.#isFailing) this.#options.logger.info({ lost: this.lost }, `${this.#options.path} is written again`);
     this.#isFailing = false;
@@ -168,7 +175,7 @@ export class RotatingFile implements RecordFile {
     await rename(path, `${path}.1`);
   }
 
-  /** Said once, until it is written again. */
+  /** Logs a warning once per outage, until a write succeeds again. */
   #failed(reason: string): void {
     if (this.#isFailing || this.#isClosed) return;
     this.#isFailing = true;

@@ -8,7 +8,7 @@ import { ConfigError } from '../../errors.js';
 /** The size of `sun_path` without its final zero. Node 20 silently cuts a longer path off. */
 const PATH_BYTES_MAX = process.platform === 'linux' ? 107 : 103;
 
-/** Node takes a path that is a number for a TCP port. */
+/** Prefixes a numeric path with `./`, because Node would treat it as a TCP port. */
 export const pipeName = (path: string): string => (Number(path) >= 0 ? `./${path}` : path);
 
 /** Resolves with the error code of a connection attempt, or undefined if a process accepts it. */
@@ -22,7 +22,7 @@ function probe(path: string): Promise<string | undefined> {
   });
 }
 
-/** Removes the socket of a process that was killed. A socket in use, and any other kind of file, stay. */
+/** Removes a socket file left by a killed process. Throws if the socket is in use or the file is not a socket. */
 async function removeStale(path: string): Promise<void> {
   const found = await lstat(path).catch(() => undefined);
   if (found === undefined) return;
@@ -45,7 +45,7 @@ export async function listenOnUnixSocket(server: Server, path: string): Promise<
     });
     await removeStale(name);
     await new Promise<void>((resolve, reject) => {
-      // The listener stays, so that a failed accept does not end the process.
+      // This error listener stays attached, so that a failed accept does not end the process.
       server.on('error', reject);
       server.listen({ path: name }, resolve);
     });

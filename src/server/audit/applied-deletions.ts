@@ -1,5 +1,6 @@
-// Deletions that no response reports: the keys of a lease that ended, and the key of an unlock or resignation. They are taken from
-// the events of this member's replicas, and matched with the requests in flight here.
+// Finds deletions that no response reports: the keys of a revoked or expired lease, and the key of an unlock or
+// resignation. They are taken from the events of this member's replicas, and matched with this member's in-flight
+// requests.
 
 import { LocksService } from '../../../proto/gen/hexkeep.js';
 import { type LeaseRevokeRequest, LeaseRevokeResponse, LeaseService } from '../../../proto/gen/rpc.js';
@@ -13,7 +14,7 @@ import type { Router } from '../../placement/types.js';
 import { decoded } from './effects.js';
 import type { Deletion, Effects } from './record.js';
 
-/** Keys that one partition deleted because their lease ended. */
+/** Keys that one partition deleted because their lease was revoked or expired. */
 export interface LeaseEnd {
   readonly lease: bigint;
   readonly revision: number;
@@ -22,35 +23,40 @@ export interface LeaseEnd {
 
 /** A request in flight. Exactly one of the two methods must be called, once. */
 export interface Tracked {
-  /** `recordLate` receives deletions of this request that a replica here applies after the response. */
+  /** `recordLate` receives any deletions by this request that a local replica applies after the response. */
   succeeded(response: unknown, recordLate: (effects: Effects) => void): Effects;
   failed(): void;
 }
 
-/** Invariant: it is recorded exactly once, by the first revocation that succeeds, or without a user when all have failed. */
+/**
+ * A lease's deletions, held while LeaseRevoke requests are in flight. Invariant: they are recorded exactly once, with
+ * the first request that succeeds, or without a user if all requests fail.
+ */
 interface HeldEnd extends LeaseEnd {
-  /** Revocations that were in flight when it was applied, and still are. */
+  /** Number of LeaseRevoke requests that were in flight when the deletions were applied, and still are. */
   candidates: number;
   isRecorded: boolean;
 }
 
 interface Revocation {
-  /** Of its response: no deletion that it caused has a higher one (C2). */
+  /** The revision of the LeaseRevoke response. No deletion that the request caused has a higher revision (C2). */
   readonly revision: number;
   readonly record: (effects: Effects) => void;
 }
 
-/** A deletion of the key of a release in flight. */
+/** A deletion of a key for which an unlock, release or resignation is in flight. */
 interface SeenDeletion {
   readonly revision: number;
   /** Undefined if several releases were in flight: those that delete nothing may respond with the same revision. */
   readonly count: 1 | undefined;
 }
 
-/** All of these responses have the header as field 1, and no other field. */
+/**
+ * The revision in a response's header. All tracked methods have responses whose only field is the header, as field 1.
+ */
 const revisionOf = (response: unknown): number => decoded(LeaseRevokeResponse, response).header?.revision ?? 0;
 
-/** Adds a new list to those under `key`; returns it, and the function that removes it. */
+/** Adds an empty list to the set under `key`. Returns the list, and a function that removes it. */
 function register<Key, Item>(lists: Map<Key, Set<Item[]>>, key: Key): readonly [list: Item[], remove: () => void] {
   const list: Item[] = [];
   const all = lists.get(key) ?? new Set();
@@ -61,21 +67,21 @@ function register<Key, Item>(lists: Map<Key, Set<Item[]>>, key: Key): readonly [
 export class AppliedDeletions {
   readonly #router: Router;
   readonly #recordEnd: (end: LeaseEnd) => void;
-  /** By lease: what each revocation in flight has seen. */
+  /** By lease ID: the deletions that each in-flight LeaseRevoke has seen. */
   readonly #revoking = new Map<bigint, Set<HeldEnd[]>>();
-  /** By lease, oldest first. */
+  /** Recently completed revocations, by lease ID, oldest first. */
   readonly #revoked = new Map<bigint, Revocation>();
   /** By key: the deletions that each release in flight has seen. */
   readonly #releasing = new Map<string, Set<SeenDeletion[]>>();
 
-  /** `recordEnd` receives the ends of leases that no request at this member caused. */
+  /** `recordEnd` receives the lease deletions that no request at this member caused. */
   constructor(router: Router, recordEnd: (end: LeaseEnd) => void) {
     this.#router = router;
     this.#recordEnd = recordEnd;
     for (const { store } of router.groups) store.onEvents((events) => this.#applied(events));
   }
 
-  /** Undefined: the method deletes no keys in this way. */
+  /** Starts tracking a request. Returns undefined unless it is a lease revocation, unlock, release or resignation. */
   track(path: string, request: unknown): Tracked | undefined {
     switch (path) {
       case LeaseService.leaseRevoke.path:
@@ -96,7 +102,7 @@ export class AppliedDeletions {
       succeeded: (response, record) => {
         remove();
         const revision = revisionOf(response);
-        // A later end belongs to a new lease with the same ID.
+        // Deletions at a later revision belong to a new lease with the same ID.
         const own = ends.filter((end) => !end.isRecorded && end.revision <= revision);
         for (const end of own) end.isRecorded = true;
         this.#release(ends);
@@ -141,7 +147,7 @@ export class AppliedDeletions {
     let ends: Map<bigint, LeaseEnd> | undefined;
     for (const { type, sub, kv, prev } of events) {
       if (type !== 'delete') continue;
-      // Only the end of a lease places its deletions by key.
+      // Only the deletions of a revoked or expired lease have a sub-revision of SUB_BY_KEY or more.
       if (sub >= SUB_BY_KEY && prev !== undefined) {
         ends ??= new Map();
         const end = ends.get(prev.lease) ?? { lease: prev.lease, revision, deleted: [] };

@@ -34,7 +34,7 @@ const REFUSAL_CODES: ReadonlySet<number> = new Set([
 
 /** Whether a write that was admitted and then failed is known to have changed nothing. */
 function isRefusal(path: string, code: number): boolean {
-  // There may have been no capacity for the response to a deletion that took effect.
+  // A deletion can take effect and still fail with ResourceExhausted, if there is no capacity for its response.
   const mayDelete = path === KVService.deleteRange.path || path === KVService.txn.path;
   return REFUSAL_CODES.has(code) && !(mayDelete && code === Code.resourceExhausted);
 }
@@ -46,7 +46,7 @@ export class Audit {
   readonly #file: RecordFile;
   readonly #filter: AuditFilter;
   readonly #refusals: Refusals;
-  /** Undefined: the filter excludes writes. */
+  /** Undefined if the filter excludes writes. */
   readonly #deletions: AppliedDeletions | undefined;
 
   constructor(services: Services, file: RecordFile, filter: string) {
@@ -60,15 +60,15 @@ export class Audit {
   }
 
   /**
-   * Runs `serve` and records its outcome. A denied request is recorded whichever verbs the filter selects. `known`: the user who sent
-   * earlier messages on this stream.
+   * Runs `serve` and records its outcome. A denied request is recorded regardless of the filter's verbs. `known` is the
+   * user who sent earlier messages on this stream.
    */
   run<Req, Res>(method: MethodInfo<Req>, request: Req, caller: Caller, serve: () => Res, known?: Principal): Res {
     const { clock } = this.#services.runtime;
     const { path } = method;
     const verb = verbOf(method, request);
     const isChosen = this.#filter.verbs.has(verb);
-    // Before the request runs, because it may delete its own user.
+    // Identify the user before the request runs, because the request may delete that user.
     const nameOf = (): string | undefined => known?.user.name ?? this.#userOf(method, request, caller);
     const user = isChosen ? nameOf() : undefined;
     const startedMs = clock.monotonicMs();
@@ -80,7 +80,8 @@ export class Audit {
     };
     const succeeded = (response: unknown): void => {
       if (!isChosen) return;
-      // Health checks, pages and the cluster's status need no login, so they can be a flood, too.
+      // Health checks, web pages and cluster status need no login, so their records are rate-limited like those of
+      // refused requests.
       if (method.callersOf(request, false) === 'everybody' && verb !== 'auth')
         return this.#recordRefusal(audited(Code.ok, user));
       if (verb !== 'write') return this.#record(audited(Code.ok, user));
@@ -92,7 +93,7 @@ export class Audit {
       tracked?.failed();
       if (!isChosen && !isAccessError(error)) return;
       const record = audited(toldOf(error).code, isChosen ? user : nameOf());
-      // Invariant: a request that may have changed something is never folded, or a flood could hide it.
+      // Invariant: a request that may have changed something is never folded into a summary, or a flood could hide it.
       if (wasAdmitted && method.isWrite(request) && !isRefusal(path, record.code)) this.#record(record);
       else this.#recordRefusal(record);
     };
@@ -108,18 +109,21 @@ export class Audit {
     return result;
   }
 
-  /** Writes the summaries of folded requests. Call it before the file is closed. */
+  /** Writes the pending summaries of rate-limited records. Call it before the file is closed. */
   close(): void {
     this.#refusals.close();
   }
 
-  /** The result is kept for a while, so it is made here, where it holds neither the call nor its connection. */
+  /**
+   * The returned closure is long-lived. Creating it in a separate method keeps it from retaining the call and its
+   * connection.
+   */
   #recorderOf(record: Audited): (effects: Effects) => void {
     return (effects) => this.#record({ ...record, effects });
   }
 
   #matches({ user, commonName, keys, effects }: Audited): boolean {
-    // A revocation names no keys; it touches those that it deleted.
+    // A LeaseRevoke request has no keys, so the filter is applied to the keys that it deleted.
     return this.#filter.matches(user ?? commonName ?? '', keys.length > 0 ? keys : (effects?.deleted ?? keys));
   }
 
@@ -141,7 +145,10 @@ export class Audit {
     this.#record({ verb: 'write', method: LEASE_END, keys: [], request, code: Code.ok, effects });
   }
 
-  /** Only when authentication is enabled. For a login it is the name that was given, whether the login succeeds or not. */
+  /**
+   * The user name for a record; undefined if authentication is disabled. For a login it is the claimed name, even if
+   * the login fails.
+   */
   #userOf<Req>({ callers, path }: MethodInfo<Req>, request: Req, caller: Caller): string | undefined {
     const { auth } = this.#services;
     if (!auth.enabled) return undefined;

@@ -1,4 +1,4 @@
-// What a successful request changed, as far as its response says.
+// Extracts from a response what a successful request changed.
 
 import { SessionsService } from '../../../proto/gen/hexkeep.js';
 import {
@@ -13,7 +13,7 @@ import { type Codec, EMPTY } from '../../../proto/wire.js';
 import { LongMessage } from '../../runtime/rpc.js';
 import type { Deletion, Effects, Span } from './record.js';
 
-/** Handlers return a response as an object, encoded, or encoded in pieces. */
+/** Decodes a handler's response, which may be an object, encoded bytes, or encoded bytes in several pieces. */
 export function decoded<Res>(codec: Pick<Codec<Res, never>, 'decode'>, response: unknown): Res {
   if (response instanceof LongMessage) return codec.decode(Buffer.concat(response.pieces));
   return response instanceof Uint8Array ? codec.decode(response) : (response as Res);
@@ -34,7 +34,10 @@ function addExecuted(request: TxnRequest, response: TxnResponse, puts: Span[], d
   }
 }
 
-/** Undefined: the request says all there is to record. Not for transactions that only read, whose responses may be huge. */
+/**
+ * Returns undefined if the response adds nothing to the record. Do not call it for read-only transactions, whose
+ * responses may be huge.
+ */
 export function effectsOf(path: string, request: unknown, response: unknown): Effects | undefined {
   switch (path) {
     case KVService.deleteRange.path: {

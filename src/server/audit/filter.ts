@@ -1,22 +1,23 @@
-// Which requests the audit log has: `user=anna verb=write,auth prefix=cells/`. All terms have to hold, and of each one value.
+// Selects the requests to audit, for example `user=anna verb=write,auth prefix=cells/`. Every term must match, and a
+// term matches if any of its values does.
 
 import { overlaps, prefixEnd } from '../../../proto/slots.js';
 import { ConfigError } from '../../errors.js';
 import { VERBS, type Verb } from '../verbs.js';
 import type { Span } from './record.js';
 
-/** A value, and the name of the term that it begins. */
+/** Matches one value, preceded by `name=` or `name!=` if it starts a term. */
 const ITEM = /([\s,]*)(?:([A-Za-z]+)(!?=)|(?![A-Za-z]+!?=))("(?:[^"\\]|\\.)*"|[^\s,"]+)/y;
 
 const TERMS = ['user', 'verb', 'prefix'] as const;
 type Term = (typeof TERMS)[number];
 type Values = Readonly<Record<Term, string[]>>;
 
-/** Plain reads and renewals are most of what a server does, and change nothing. */
+/** Reads and lease renewals are excluded by default: they are most of the traffic and change nothing. */
 const VERBS_DEFAULT: readonly Verb[] = ['write', 'auth', 'admin'];
 const EVERY = 'all';
 
-const wrong = (text: string, what: string): ConfigError =>
+const invalidFilter = (text: string, what: string): ConfigError =>
   new ConfigError(
     `--audit-log-filter: ${what} in '${text}': write terms such as user=anna verb=write,auth prefix=cells/`,
   );
@@ -28,7 +29,7 @@ function unquoted(text: string, item: string): string {
   try {
     return String(JSON.parse(item));
   } catch {
-    throw wrong(text, `${item} is no quoted text`);
+    throw invalidFilter(text, `${item} is no quoted text`);
   }
 }
 
@@ -40,12 +41,12 @@ function parse(text: string): { readonly only: Values; readonly but: Values } {
   for (ITEM.lastIndex = 0; ITEM.lastIndex < end; ) {
     const from = ITEM.lastIndex;
     const [, gap = '', name, sign, item = ''] = ITEM.exec(text) ?? [];
-    if (item === '') throw wrong(text, `a value is missing after '${text.slice(0, from)}'`);
+    if (item === '') throw invalidFilter(text, `a value is missing after '${text.slice(0, from)}'`);
     if (name !== undefined) {
-      if (!isTerm(name)) throw wrong(text, `there is no '${name}': it has ${TERMS.join(', ')};`);
+      if (!isTerm(name)) throw invalidFilter(text, `there is no '${name}': it has ${TERMS.join(', ')};`);
       values = (sign === '=' ? only : but)[name];
     } else if (values === undefined || !gap.includes(',')) {
-      throw wrong(text, `'${item}' belongs to nothing (what has spaces or commas goes in quotes)`);
+      throw invalidFilter(text, `'${item}' belongs to nothing (what has spaces or commas goes in quotes)`);
     }
     values?.push(unquoted(text, item));
   }
@@ -56,7 +57,8 @@ function verbsOf(text: string, names: readonly string[]): Verb[] {
   return names.flatMap((name) => {
     if (name === EVERY) return VERBS;
     const verb = VERBS.find((known) => known === name);
-    if (verb === undefined) throw wrong(text, `there is no verb '${name}': it has ${VERBS.join(', ')} and ${EVERY};`);
+    if (verb === undefined)
+      throw invalidFilter(text, `there is no verb '${name}': it has ${VERBS.join(', ')} and ${EVERY};`);
     return verb;
   });
 }
@@ -88,7 +90,10 @@ export class AuditFilter {
     this.#otherPrefixes = but.prefix.map((prefix) => Buffer.from(prefix));
   }
 
-  /** Whatever its verb. `user`: or whom a certificate names; empty: nobody knows. */
+  /**
+   * Applies the user and prefix terms, but not the verb terms. `user` is a user name or a certificate's common name, or
+   * empty if the caller is unknown.
+   */
   matches(user: string, keys: readonly Span[]): boolean {
     if (this.#users.length > 0 && !this.#users.includes(user)) return false;
     if (this.#otherUsers.includes(user)) return false;

@@ -1,4 +1,5 @@
-// A record of the audit log. Of a request it has only what is named here: a new field of a message is left out until it is added.
+// Formats audit records. Only the request fields listed in this file are recorded, so a new protobuf field is omitted
+// until it is added here.
 
 import { isUtf8 } from 'node:buffer';
 import { prefixEnd } from '../../../proto/slots.js';
@@ -11,14 +12,14 @@ import type { Verb } from '../verbs.js';
 export type Span = Pick<KeyRange, 'key' | 'rangeEnd'>;
 
 export interface Deletion extends Span {
-  /** Keys deleted in the range; undefined: this member can not tell whether the key existed. */
+  /** Number of keys deleted in the range. Undefined if this member cannot tell whether the request deleted the key. */
   readonly count: number | undefined;
 }
 
 /** What a successful request changed. */
 export interface Effects {
   readonly revision?: number | undefined;
-  /** Of a transaction: its outermost comparison held. */
+  /** For a transaction: whether its top-level comparisons succeeded. */
   readonly succeeded?: boolean;
   readonly puts?: readonly Span[];
   readonly deleted?: readonly Deletion[];
@@ -26,7 +27,7 @@ export interface Effects {
   readonly target?: object;
 }
 
-/** The fields of a caller are absent in the record of a lease's end. */
+/** The input of a record. The caller fields are absent in a LeaseEnd record. */
 export interface Audited {
   readonly user?: string | undefined;
   readonly commonName?: string | undefined;
@@ -38,7 +39,7 @@ export interface Audited {
   readonly request: unknown;
   readonly code: number;
   readonly tookMs?: number;
-  /** It is known to have changed nothing, so it gets less space. */
+  /** Whether the request is known to have changed nothing. Its record then has a lower size limit. */
   readonly isRefused?: boolean;
   readonly effects?: Effects | undefined;
 }
@@ -49,7 +50,7 @@ const shortened = (text: string, charactersMax: number): string =>
 export const shortName = (name: string | undefined): string | undefined =>
   name && shortened(name, limits.auditNameCharactersMax);
 
-/** `name` with the text, or `nameBase64` for bytes that are not UTF-8. */
+/** Returns the bytes as the text field `name`, or as `<name>Base64` if they are not UTF-8. */
 function named(name: string, bytes: Uint8Array): object {
   const charactersMax = limits.auditKeyCharactersMax;
   // No character takes more than four bytes, so this is enough to fill the field and to see that more follows.
@@ -59,7 +60,7 @@ function named(name: string, bytes: Uint8Array): object {
     : { [`${name}Base64`]: shortened(start.toString('base64'), charactersMax) };
 }
 
-/** `key`, `prefix`, or `from` with or without `to`. */
+/** Describes a key range with the fields `key`, `prefix`, or `from` and optionally `to`. */
 function rangeText({ key, rangeEnd }: Span): object {
   if (isSingle(rangeEnd)) return named('key', key);
   if (isToLast(rangeEnd)) return key.length === 0 || isToLast(key) ? { prefix: '' } : named('from', key);
@@ -68,7 +69,7 @@ function rangeText({ key, rangeEnd }: Span): object {
   return { ...named('from', key), ...named('to', rangeEnd) };
 }
 
-/** What requests name beside keys. Passwords, hashes and values are not among it. */
+/** The request fields that are recorded besides keys. Passwords, hashes and values are deliberately absent. */
 const TEXTS = ['name', 'user', 'role', 'version', 'address', 'verb'];
 const NUMBERS = [
   ...['TTL', 'ttlMs', 'revision', 'partition', 'from', 'to', 'into', 'replicationFactor', 'action', 'alarm'],
@@ -79,10 +80,10 @@ const PEER_URLS_MAX = 8;
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** Which of them messages have, by their kind: a put has one. */
+/** Caches which of the recorded fields each kind of message has. */
 const fieldsOf = new Map<string, readonly (readonly string[])[]>();
 
-/** `kind`: of what has the same fields. */
+/** Extracts the recorded fields of a message. `kind` is the cache key: messages of one kind have the same fields. */
 function targetOf(kind: string, request: Fields): object | undefined {
   let fields = fieldsOf.get(kind);
   if (fields === undefined) {
@@ -104,7 +105,7 @@ function targetOf(kind: string, request: Fields): object | undefined {
     if (typeof id === 'bigint' && id !== 0n) told[field] = BigInt.asUintN(64, id).toString(16);
   }
   const { peerURLs } = request;
-  // Somebody may have written a password into one.
+  // Strip everything up to `@`, because a URL may contain a password.
   if (Array.isArray(peerURLs))
     told['peerURLs'] = peerURLs
       .slice(0, PEER_URLS_MAX)
@@ -115,7 +116,7 @@ function targetOf(kind: string, request: Fields): object | undefined {
 const isLimit = (request: unknown): request is { readonly limit: Fields } =>
   typeof (request as Fields)['limit'] === 'object';
 
-/** A permission that is given or taken away. */
+/** Describes the permission that a request grants or revokes, if any. */
 function permissionOf({ perm, role, key, rangeEnd }: Fields): object | undefined {
   const span = (perm ?? (typeof role === 'string' && key instanceof Uint8Array ? { key, rangeEnd } : undefined)) as
     | (Span & { readonly permType?: number })
@@ -125,7 +126,7 @@ function permissionOf({ perm, role, key, rangeEnd }: Fields): object | undefined
   return { ...(type && { type }), ...rangeText(span) };
 }
 
-/** What a terminal or a page would take for more than text. JSON escapes the lower control characters by itself. */
+/** Control and formatting characters that a terminal or web page would interpret. JSON escapes only the C0 controls. */
 const HIDDEN = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu;
 const PLAIN = /^[ -~]*$/;
 const escaped = (text: string): string =>
@@ -151,7 +152,7 @@ class Lists<Item> {
     return this.#items.length - this.#next;
   }
 
-  /** At least one item, if any is left. */
+  /** Returns the next list, which has at least one item, or undefined if there is nothing to take. */
   take(bytesMax: number, countMax: number = limits.auditRangesMax): object[] | undefined {
     const list: object[] = [];
     for (let bytes = 0; this.left > 0 && list.length < countMax; this.#next++) {
@@ -177,15 +178,17 @@ export function recordsOf(audited: Audited): string[] {
       rangeText,
     );
   const [writes, reads] = [listsOf('write'), listsOf('read')];
-  // Writes first: comparisons must not push them out.
+  // Take the written ranges first, so that comparisons cannot use up the limit.
   const written = writes.take(bytesMax);
   const puts = new Lists(effects.puts ?? [], rangeText);
   const deleted = new Lists(effects.deleted ?? [], deletionText);
   const user = shortName(audited.user);
   const commonName = shortName(audited.commonName);
   const address = audited.peer;
-  const asked = isLimit(request) ? targetOf(`${method} limit`, request.limit) : targetOf(method, request as Fields);
-  const target = effects.target ? { ...asked, ...targetOf(`${method} response`, effects.target as Fields) } : asked;
+  const requested = isLimit(request) ? targetOf(`${method} limit`, request.limit) : targetOf(method, request as Fields);
+  const target = effects.target
+    ? { ...requested, ...targetOf(`${method} response`, effects.target as Fields) }
+    : requested;
   const { revision, succeeded } = effects;
   const first = jsonOf({
     user,

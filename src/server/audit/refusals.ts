@@ -1,10 +1,11 @@
-// Bounds what refused requests add to the audit log, so that a flood of them can not rotate other records away.
+// Rate-limits the records of refused requests, so that a flood of them cannot rotate other records out of the audit
+// log. Requests over the limit are "folded": they are only counted in a summary record.
 
 import { limits } from '../../limits.js';
 import type { RecordFile, Timer, Timers } from '../../runtime/ports.js';
 import { codeName, jsonOf, shortName } from './record.js';
 
-/** A flood is reported after this time, and again at the end of the window. */
+/** The first summary is written this long after folding starts, and another at the end of the window. */
 const FIRST_SUMMARY_MS = 1_000;
 
 export interface Refusal {
@@ -25,26 +26,26 @@ interface Kind {
   count: number;
 }
 
-/** One caller's part of a window. */
+/** One caller's usage in the current rate-limit window. */
 interface Share {
   readonly caller: { readonly user?: string | undefined; readonly address?: string };
-  /** Of its records. Once it reaches the bound, the rest of the window is folded. */
+  /** Bytes of this caller's records. Once they reach the limit, further refusals in this window are only counted. */
   bytes: number;
-  /** Since the last summary. Invariant: every refusal is either recorded or counted here. */
+  /** Refusals counted since the last summary. Invariant: every refusal is either recorded or counted here. */
   folded: number;
   readonly kinds: Map<string, Kind>;
   firstSummary?: Timer;
 }
 
-/** Stands for the addresses that found no share of their own. */
+/** The name of the share for all addresses beyond the limit on tracked addresses. */
 const OTHERS = '*';
 
 export class Refusals {
   readonly #file: Pick<RecordFile, 'write'>;
   readonly #timers: Pick<Timers, 'after'>;
-  /** By name; bounded by the user table. */
+  /** Shares by user name. The user table bounds their number. */
   readonly #users = new Map<string, Share>();
-  /** By host. */
+  /** Shares of unauthenticated callers, by host. */
   readonly #anonymous = new Map<string, Share>();
   #window: Timer | undefined;
   #isClosed = false;
@@ -54,7 +55,10 @@ export class Refusals {
     this.#timers = timers;
   }
 
-  /** `record` is not called for a request that is folded. */
+  /**
+   * Writes the record, or only counts the refusal if the caller is over its limit. `record` formats the record on
+   * demand.
+   */
   add(refusal: Refusal, record: () => string): void {
     if (this.#isClosed) return this.#file.write(record());
     this.#window ??= this.#timers.after(limits.auditRefusalWindowMs, () => this.#endWindow());
@@ -111,7 +115,7 @@ export class Refusals {
     }
   }
 
-  /** Writes the open summaries, and leaves no timer. */
+  /** Writes the pending summaries and cancels all timers. */
   close(): void {
     this.#isClosed = true;
     this.#endWindow();

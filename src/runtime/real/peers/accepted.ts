@@ -1,4 +1,4 @@
-// The side of a connection between members that was called.
+// The server side of a connection between members.
 
 import type { Socket } from 'node:net';
 import { Code } from '../../../errors.js';
@@ -9,24 +9,28 @@ import type { Assembling } from '../../http2/messages.js';
 import type { Link } from '../../ports.js';
 import { EXCHANGE, PeerLink } from './link.js';
 
-/** Who has not called by then is no member. */
+/** A connection that has not started its gRPC call within this time is closed. */
 const CALL_TIMEOUT_MS = 10_000;
 
 const block = (...fields: readonly Header[]): Buffer =>
   Buffer.concat([TABLE_EMPTIED, ...fields.map(([name, value]) => literal(name, value))]);
-const ANSWERED: readonly Header[] = [
+const RESPONSE_HEADERS: readonly Header[] = [
   [':status', '200'],
   ['content-type', 'application/grpc'],
 ];
-const HEAD = block(...ANSWERED);
+const HEAD = block(...RESPONSE_HEADERS);
 const OK = block(['grpc-status', '0']);
-const UNKNOWN = block(...ANSWERED, ['grpc-status', String(Code.unimplemented)], ['grpc-message', 'unknown method']);
+const UNKNOWN = block(
+  ...RESPONSE_HEADERS,
+  ['grpc-status', String(Code.unimplemented)],
+  ['grpc-message', 'unknown method'],
+);
 
 export class AcceptedLink extends PeerLink {
   readonly #accept: (link: Link) => void;
   #lastStream = 0;
 
-  /** `accept` is called when the other side has begun its call. */
+  /** `accept` is called when the peer starts its gRPC call. */
   constructor(socket: Socket, assembling: Assembling, accept: (link: Link) => void) {
     super('server', assembling);
     this.#accept = accept;
@@ -39,7 +43,7 @@ export class AcceptedLink extends PeerLink {
 
   protected override headed(stream: number, headers: readonly Header[] | undefined, isLast: boolean): void {
     if (stream === this.stream) {
-      // What stands behind its messages.
+      // A second HEADERS frame on the stream must be the trailers.
       if (!isLast) throw new ConnectionError(H2Code.protocolError, 'HEADERS');
       this.finish('closed by the other side');
       return;

@@ -1,4 +1,4 @@
-// The side of a connection between members that has dialled.
+// The client side of a connection between members.
 
 import type { Socket } from 'node:net';
 import { H2Code, PREFACE, Setting } from '../../http2/frames.js';
@@ -6,7 +6,7 @@ import { type Header, literal, TABLE_EMPTIED } from '../../http2/hpack.js';
 import type { Assembling } from '../../http2/messages.js';
 import { EXCHANGE, PeerLink } from './link.js';
 
-/** What is under way to a connection, and can be given up. */
+/** A connection attempt in progress, which can be aborted. */
 export interface Attempt {
   destroy(): void;
 }
@@ -16,11 +16,11 @@ export interface CallingOptions {
   readonly authority: string;
   readonly scheme: 'http' | 'https';
   readonly assembling: Assembling;
-  /** Called once. */
+  /** Called once, when the link closes. */
   readonly onEnd: () => void;
 }
 
-/** Of a connection that a caller has opened. */
+/** The ID of the first client-initiated HTTP/2 stream, the only one that a link uses. */
 const STREAM = 1;
 
 export class CallingLink extends PeerLink {
@@ -33,13 +33,13 @@ export class CallingLink extends PeerLink {
     this.#options = options;
   }
 
-  /** The link waits for this, and gives it up when it ends before. */
+  /** Registers the pending connection attempt, which is aborted if the link closes first. */
   await(attempt: Attempt): void {
     if (this.isClosed) attempt.destroy();
     else this.#attempt = attempt;
   }
 
-  /** The way to the other side is open, and it has proved who it is. */
+  /** Starts the gRPC call on a socket that is connected and, with TLS, verified. */
   open(socket: Socket): void {
     if (this.isClosed) {
       socket.destroy();
@@ -64,7 +64,7 @@ export class CallingLink extends PeerLink {
     this.begin(STREAM);
   }
 
-  /** There is no way to the other side. */
+  /** Closes the link because the connection failed. */
   fail(reason: string): void {
     this.finish(reason);
   }

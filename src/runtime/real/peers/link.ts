@@ -1,5 +1,5 @@
-// A connection between two members: HTTP/2 with one gRPC call on it, whose messages are the frames of a Link. What both sides do
-// alike stands here.
+// A connection between two members: HTTP/2 with a single gRPC call, whose messages are the frames of a Link. This file
+// has the code that the client and server sides share.
 
 import type { Socket } from 'node:net';
 import { startTimer } from '../../../timer.js';
@@ -28,24 +28,26 @@ import type { Link } from '../../ports.js';
 export const EXCHANGE = '/hexkeep.peer.v1.Peer/Exchange';
 
 /**
- * What may be under way to one side. HTTP/2 begins with 64 KiB, which is all that is sent in the time of a round trip:
- * 0.7 MB/s where that takes 100 ms.
+ * The HTTP/2 receive window. The default of 64 KiB per round trip would limit throughput to 0.7 MB/s at a round-trip
+ * time of 100 ms.
  */
 const WINDOW_BYTES = 16 * 1024 * 1024;
-/** It is given back in such steps. Who sends much hears by them, too, that this side lives. */
+/**
+ * A window update is sent after this many received bytes. The updates also show a busy sender that this side is alive.
+ */
 const WINDOW_STEP_BYTES = 1024 * 1024;
-/** The other side has so long to take what is under way, and to close the connection. */
+/** On close, how long the peer has to read the remaining data and close the connection. */
 const LINGER_MS = 2_000;
 
-/** How often connections are looked at. One on which nothing came since is asked for an answer. */
+/** Interval of the liveness check. A connection that has received nothing since the last check is pinged. */
 export const LOOK_MS = 500;
-/** Timers are not that exact. */
+/** Tolerance for timer inaccuracy. */
 const SLACK_MS = 50;
 
 export abstract class PeerLink implements Link, FrameHandler {
-  /** The call's; 0: there is none yet. */
+  /** The HTTP/2 stream ID of the gRPC call; 0 until the call starts. */
   protected stream = 0;
-  /** Something has come from the other side. */
+  /** Whether any bytes have been received from the peer. */
   isAnswered = false;
   readonly #side: ReadingSide;
   readonly #reader: FrameReader;
@@ -53,47 +55,50 @@ export abstract class PeerLink implements Link, FrameHandler {
   readonly #messages: MessageReader;
   #socket: Socket | undefined;
   #output: Output | undefined;
-  /** Why it is over. What was sent before may still wait for the other side's window. */
+  /** The reason why the link closed. Data sent earlier may still be waiting for the peer's flow-control window. */
   #closed: string | undefined;
   #code: H2Code = H2Code.noError;
-  #isLeaving = false;
+  #isFlushingBeforeClose = false;
 
-  // Sending. What does not fit into the windows or the socket waits, and of its first part `queueAt` bytes are gone.
+  // Sending. Data that does not fit the flow-control windows or the socket is queued. `#queueAt` bytes of the first
+  // item are already sent.
   #queue: Uint8Array[] = [];
   #queueAt = 0;
   #queuedBytes = 0;
   #initialWindow = WINDOW_DEFAULT;
   #streamWindow = WINDOW_DEFAULT;
   #connectionWindow = WINDOW_DEFAULT;
-  /** Somebody was told to wait. */
+  /** Whether `send` has returned false, so that the drain callback is due. */
   #owesDrain = false;
 
   // Receiving.
-  /** Bytes taken from the other side's windows and not given back. */
+  /** Received bytes that have not yet been acknowledged with a window update. */
   #unreturned = 0;
-  /** Frames that nobody has asked for yet. */
+  /** Frames that arrived before `onFrame` registered a listener. */
   #early: Buffer[] = [];
-  #isHeard = false;
-  /** Looks since something came. */
-  #silentLooks = 0;
-  #askedMs = 0;
+  #sawActivity = false;
+  /** Consecutive liveness checks without any sign of life from the peer. */
+  #silentChecks = 0;
+  #pingedMs = 0;
 
   #onFrame: ((frame: Uint8Array) => void) | undefined;
   #onDrain: (() => void) | undefined;
   #onClose: ((reason: string) => void) | undefined;
 
-  /** `assembling`: of all connections together. */
+  /** `assembling` counts the bytes of partly received messages, across all connections. */
   constructor(side: ReadingSide, assembling: Assembling) {
     this.#side = side;
-    this.#messages = new MessageReader(assembling, (message) => this.#hear(message));
+    this.#messages = new MessageReader(assembling, (message) => this.#deliver(message));
     this.#reader = new FrameReader(this, side);
   }
 
-  // ---- what the two sides do differently ----
+  // ---- implemented by the client and server sides ----
 
-  /** Of the call: a head, or what stands behind its messages. Undefined: too long to be read. */
+  /**
+   * Handles a HEADERS frame: initial headers or trailers. `headers` is undefined if the block was too large to decode.
+   */
   protected abstract headed(stream: number, headers: readonly Header[] | undefined, isLast: boolean): void;
-  /** Ends the call, in words of HTTP/2. */
+  /** Sends the HTTP/2 frame that ends the gRPC call. */
   protected abstract farewell(stream: number): void;
 
   // ---- Link ----
@@ -137,10 +142,13 @@ export abstract class PeerLink implements Link, FrameHandler {
   // ---- the connection ----
 
   get isClosed(): boolean {
-    return this.#closed !== undefined && !this.#isLeaving;
+    return this.#closed !== undefined && !this.#isFlushingBeforeClose;
   }
 
-  /** The socket is open, to a side that has proved who it is. `beginning`: what this side begins with. */
+  /**
+   * Starts HTTP/2 on a socket that is connected and, with TLS, verified. `beginning` is written first, before the
+   * SETTINGS frame.
+   */
   protected attach(
     socket: Socket,
     beginning: Uint8Array,
@@ -152,8 +160,8 @@ export abstract class PeerLink implements Link, FrameHandler {
     socket.setNoDelay(true);
     socket.on('data', (chunk: Buffer) => this.#receive(chunk));
     socket.on('drain', () => {
-      // So the other side's machine takes something.
-      this.#isHeard = true;
+      // A drained socket shows that the peer's machine is accepting data.
+      this.#sawActivity = true;
       this.#pump();
     });
     socket.on('end', () => this.finish('closed by the other side'));
@@ -163,16 +171,16 @@ export abstract class PeerLink implements Link, FrameHandler {
     });
     socket.on('close', () => this.finish('closed'));
     output.write(beginning);
-    const told = [
+    const localSettings = [
       [Setting.initialWindowSize, WINDOW_BYTES],
       [Setting.maxHeaderListSize, HEADER_BLOCK_BYTES_MAX],
       ...extra,
     ] as const;
-    output.write(frame(FrameType.settings, 0, 0, settings(told)));
+    output.write(frame(FrameType.settings, 0, 0, settings(localSettings)));
     output.write(frame(FrameType.windowUpdate, 0, 0, uint32(WINDOW_BYTES - WINDOW_DEFAULT)));
   }
 
-  /** The call has begun: what has waited for it goes. */
+  /** Marks the gRPC call as started, and sends the data that was queued for it. */
   protected begin(stream: number): void {
     this.stream = stream;
     this.#pump();
@@ -187,7 +195,7 @@ export abstract class PeerLink implements Link, FrameHandler {
     this.#output?.write(frame(FrameType.rstStream, 0, stream, uint32(code)));
   }
 
-  /** The first reason counts. */
+  /** Closes the link. Only the first call has an effect. */
   protected finish(reason: string): void {
     if (this.#closed !== undefined) return;
     this.#closed = reason;
@@ -197,43 +205,46 @@ export abstract class PeerLink implements Link, FrameHandler {
     if (socket !== undefined && !socket.destroyed) {
       const linger = startTimer(LINGER_MS, () => socket.destroy());
       socket.on('close', () => linger.cancel());
-      // Of what the caller sent last, the part that waits is dropped.
-      this.#isLeaving = this.#side === 'server' && this.#code === H2Code.noError && this.#queuedBytes > 0;
-      if (!this.#isLeaving) this.#hangUp(socket);
+      // On a clean close, the server side sends its queued data first. The client side drops it.
+      this.#isFlushingBeforeClose = this.#side === 'server' && this.#code === H2Code.noError && this.#queuedBytes > 0;
+      if (!this.#isFlushingBeforeClose) this.#hangUp(socket);
     }
     this.ended();
     this.#onClose?.(reason);
   }
 
-  /** Called once. */
+  /** Called once, when the link closes. */
   protected ended(): void {}
 
   #hangUp(socket: Socket): void {
-    this.#isLeaving = false;
+    this.#isFlushingBeforeClose = false;
     this.#queue = [];
     this.#queuedBytes = 0;
     if (this.#code === H2Code.noError && this.stream !== 0) this.farewell(this.stream);
-    // Streams of a server there are none.
+    // GOAWAY names the last stream that the peer opened. A server opens none, so the client side sends 0.
     const last = this.#side === 'server' ? this.stream : 0;
     this.#output?.write(frame(FrameType.goaway, 0, 0, Buffer.concat([uint32(last), uint32(this.#code)])));
     this.#output?.flush();
     socket.end();
   }
 
-  /** To be called every LOOK_MS. Without an answer for `silenceMs` the other side is lost, as one is whose machine has vanished. */
+  /**
+   * The liveness check; call it every LOOK_MS. Pings a silent peer, and closes the link if there is no response within
+   * `silenceMs`.
+   */
   look(silenceMs: number): void {
     if (this.#closed !== undefined || this.#output === undefined) return;
-    if (this.#isHeard) {
-      this.#isHeard = false;
-      this.#silentLooks = 0;
+    if (this.#sawActivity) {
+      this.#sawActivity = false;
+      this.#silentChecks = 0;
       return;
     }
     const nowMs = performance.now();
-    if (++this.#silentLooks === 1) {
-      this.#askedMs = nowMs;
+    if (++this.#silentChecks === 1) {
+      this.#pingedMs = nowMs;
       this.#output.write(frame(FrameType.ping, 0, 0, Buffer.alloc(8)));
-      // Looks are counted, too: a process that stood still has not read yet what came meanwhile.
-    } else if (this.#silentLooks > silenceMs / LOOK_MS && nowMs - this.#askedMs >= silenceMs - SLACK_MS) {
+      // Count checks as well as time: if this process was paused, it has not yet read what arrived in the meantime.
+    } else if (this.#silentChecks > silenceMs / LOOK_MS && nowMs - this.#pingedMs >= silenceMs - SLACK_MS) {
       this.finish(`no answer for ${silenceMs} ms`);
       this.#socket?.destroy();
     }
@@ -241,13 +252,16 @@ export abstract class PeerLink implements Link, FrameHandler {
 
   // ---- sending ----
 
-  /** What one frame may carry now. */
+  /** The maximum payload of a DATA frame that may be sent now. */
   get #budget(): number {
     if (this.stream === 0) return 0;
     return Math.min(this.#streamWindow, this.#connectionWindow, FRAME_BYTES_MAX);
   }
 
-  /** The header of a DATA frame of `bytes`, and room for `following` behind it. Returns where that begins. */
+  /**
+   * Writes the header of a DATA frame with a payload of `bytes`, and reserves `following` bytes after it. Returns the
+   * offset of the reserved space.
+   */
   #startData(output: Output, bytes: number, following: number): number {
     this.#streamWindow -= bytes;
     this.#connectionWindow -= bytes;
@@ -255,7 +269,7 @@ export abstract class PeerLink implements Link, FrameHandler {
     return writeFrameHeader(output.reserve(size), output.claim(size), bytes, FrameType.data, 0, this.stream);
   }
 
-  /** The usual case: a short message goes as one frame. */
+  /** Fast path: sends a short message as a single frame. */
   #sendWhole(output: Output, bytes: Uint8Array, size: number): void {
     const at = this.#startData(output, size, size);
     const out = output.chunk;
@@ -275,13 +289,13 @@ export abstract class PeerLink implements Link, FrameHandler {
       for (let left = size; left > 0; ) left -= this.#sendPart(output, left);
     }
     if (this.#queuedBytes > 0 || output.isFull) return;
-    if (this.#isLeaving && this.#socket !== undefined) this.#hangUp(this.#socket);
+    if (this.#isFlushingBeforeClose && this.#socket !== undefined) this.#hangUp(this.#socket);
     if (!this.#owesDrain) return;
     this.#owesDrain = false;
     this.#onDrain?.();
   }
 
-  /** At most `max` bytes of what waits first. */
+  /** Sends up to `max` bytes of the first queued item, and returns how many were sent. */
   #sendPart(output: Output, max: number): number {
     const part = this.#queue[0] as Uint8Array;
     const size = Math.min(max, part.length - this.#queueAt);
@@ -297,7 +311,7 @@ export abstract class PeerLink implements Link, FrameHandler {
   // ---- receiving ----
 
   #receive(chunk: Buffer): void {
-    this.#isHeard = true;
+    this.#sawActivity = true;
     this.isAnswered = true;
     if (this.isClosed) return;
     try {
@@ -311,8 +325,8 @@ export abstract class PeerLink implements Link, FrameHandler {
 
   #abort(code: H2Code, message: string): void {
     this.#code = code;
-    // What was still to be sent does not matter any more.
-    if (this.#isLeaving && this.#socket !== undefined) this.#hangUp(this.#socket);
+    // Discard any data that was still queued for a clean close.
+    if (this.#isFlushingBeforeClose && this.#socket !== undefined) this.#hangUp(this.#socket);
     this.finish(`broken HTTP/2: ${message}`);
   }
 
@@ -320,7 +334,7 @@ export abstract class PeerLink implements Link, FrameHandler {
     this.#unreturned += framedBytes;
     if (this.#unreturned > WINDOW_BYTES) throw new ConnectionError(H2Code.flowControlError, 'window');
     if (this.#closed !== undefined) return;
-    // Of a call that was refused nothing is kept.
+    // Data on a refused stream is discarded.
     if (stream === this.stream) this.#messages.read(payload);
     this.#returnWindow();
     if (isLast && stream === this.stream) this.finish('closed by the other side');
@@ -333,9 +347,9 @@ export abstract class PeerLink implements Link, FrameHandler {
     for (const stream of [0, this.stream]) this.#output?.write(frame(FrameType.windowUpdate, 0, stream, bytes));
   }
 
-  #hear(message: Buffer): void {
+  #deliver(message: Buffer): void {
     const fn = this.#onFrame;
-    // Who keeps a part of a frame keeps all that was read with it: that must not be much more.
+    // A slice keeps its whole read buffer alive, so copy a message that fills less than half of that buffer.
     const own = 2 * message.length < message.buffer.byteLength ? Buffer.from(message) : message;
     if (fn === undefined || this.#early.length > 0) this.#early.push(own);
     else fn(own);
@@ -348,14 +362,17 @@ export abstract class PeerLink implements Link, FrameHandler {
     this.#returnWindow();
   }
 
-  /** Before an answer that the other side makes us give: it could ask without end, and never read. */
+  /**
+   * Call before sending a reply that the peer can trigger. Otherwise a peer that never reads could grow the output
+   * buffer without limit.
+   */
   #checkReads(): void {
     if (this.#output?.choked === true) throw new ConnectionError(H2Code.enhanceYourCalm, 'it does not read');
   }
 
   headers(stream: number, block: Buffer, isLast: boolean): void {
     this.#checkReads();
-    // Decoded in any case: the table must follow the other side's.
+    // Always decode, so that the HPACK table stays in sync with the peer's.
     const headers = this.#hpack.decode(block);
     if (this.#closed === undefined) this.headed(stream, headers, isLast);
   }
@@ -364,7 +381,7 @@ export abstract class PeerLink implements Link, FrameHandler {
     if (stream === this.stream) this.finish(`ended by the other side (code ${code})`);
   }
 
-  /** Without an error the call goes on to its end. */
+  /** After a GOAWAY without an error, the call continues until it ends normally. */
   goaway(code: number, reason: string): void {
     if (code !== H2Code.noError) this.finish(`the other side ended the connection: ${reason} (code ${code})`);
   }

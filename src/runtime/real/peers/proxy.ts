@@ -1,5 +1,5 @@
-// The way to a member through the proxy that the environment names: `grpc_proxy`, and `no_grpc_proxy` or `no_proxy` for those
-// that are reached without it, as gRPC has them.
+// Connects to a member through an HTTP proxy. As in gRPC, `grpc_proxy` names the proxy, and `no_grpc_proxy` or
+// `no_proxy` lists the hosts that bypass it.
 
 import { request } from 'node:http';
 import { BlockList, isIP, type Socket } from 'node:net';
@@ -7,7 +7,7 @@ import type { Attempt } from './calling.js';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** Names by their endings, addresses also by their networks (`10.0.0.0/8`). */
+/** Whether `host` bypasses the proxy. An entry matches by suffix, or as a CIDR range such as `10.0.0.0/8`. */
 function isExcepted(host: string, exceptions: string): boolean {
   const parts = exceptions.split(',').map((part) => part.trim());
   return parts.some((part) => part !== '' && (host.endsWith(part) || isWithin(host, part)));
@@ -24,14 +24,16 @@ function isWithin(host: string, network: string): boolean {
   return list.check(host, type);
 }
 
-/** Undefined: `host` is reached straight. Throws TypeError for what is no URL. */
+/**
+ * Returns the proxy for `host`, or undefined for a direct connection. Throws TypeError if `grpc_proxy` is not a URL.
+ */
 export function proxyFor(host: string, env: Environment = process.env): URL | undefined {
   const url = env['grpc_proxy'];
   if (url === undefined || url === '') return undefined;
   return isExcepted(host, env['no_grpc_proxy'] || env['no_proxy'] || '') ? undefined : new URL(url);
 }
 
-/** Has the proxy connect to `host:port`. One of the two functions is called, once. */
+/** Opens a CONNECT tunnel to `target` (`host:port`). Exactly one of the two callbacks is called, once. */
 export function connectThrough(
   proxy: URL,
   target: string,
@@ -40,7 +42,7 @@ export function connectThrough(
 ): Attempt {
   const { hostname, port, username, password } = proxy;
   const credentials = [username, password].map(decodeURIComponent).join(':');
-  const asking = request({
+  const connectRequest = request({
     method: 'CONNECT',
     host: hostname.replace(/^\[(.*)\]$/, '$1'),
     port: port === '' ? 80 : Number(port),
@@ -51,7 +53,7 @@ export function connectThrough(
     },
     agent: false,
   });
-  asking.once('connect', ({ statusCode }, socket: Socket, head: Buffer) => {
+  connectRequest.once('connect', ({ statusCode }, socket: Socket, head: Buffer) => {
     if (statusCode === 200) {
       if (head.length > 0) socket.unshift(head);
       onOpen(socket);
@@ -60,11 +62,11 @@ export function connectThrough(
     socket.destroy();
     onFailure(`the proxy ${proxy.host} answers with status ${statusCode}`);
   });
-  asking.once('response', ({ statusCode }) => {
-    asking.destroy();
+  connectRequest.once('response', ({ statusCode }) => {
+    connectRequest.destroy();
     onFailure(`the proxy ${proxy.host} answers with status ${statusCode}`);
   });
-  asking.on('error', (error) => onFailure(`the proxy ${proxy.host}: ${error.message}`));
-  asking.end();
-  return asking;
+  connectRequest.on('error', (error) => onFailure(`the proxy ${proxy.host}: ${error.message}`));
+  connectRequest.end();
+  return connectRequest;
 }

@@ -1,4 +1,5 @@
-// Decides whether a caller's certificate admits it. A refusal is worded for the caller and for the log.
+// Decides whether to accept a client's or peer's certificate. A rejection reason is worded for both the client and the
+// log.
 
 import { lookup, reverse } from 'node:dns/promises';
 import type { TLSSocket } from 'node:tls';
@@ -28,11 +29,17 @@ function reasonOf({ kind, certificate, message }: Rejection, leaf: Certificate):
   }
 }
 
-/** A caller's common name is its user, never a host. */
+/**
+ * Whether the certificate is valid for `host`. The common name of a client certificate is a user name and never counts
+ * as a host.
+ */
 const isFor = ({ leaf, isValidInOpenSsl }: Peer, host: string): boolean =>
   isForHost(leaf, host) || (isValidInOpenSsl && isForHostInNode(leaf, host, 'ignored'));
 
-/** By the address itself, by the name that it has, or by the addresses that the names in the certificate have (etcd's rule). */
+/**
+ * etcd's rule: the certificate must match the source address or its reverse DNS name, or list a name that resolves to
+ * that address. A certificate without hosts always passes.
+ */
 async function comesFromItsHost(address: string, peer: Peer): Promise<boolean> {
   const { leaf: certificate } = peer;
   if (hostsOf(certificate).length === 0 || isFor(peer, address)) return true;
@@ -50,11 +57,11 @@ export type Admission =
   | {
       readonly refusal?: undefined;
       readonly commonName: string | undefined;
-      /** The connection ends when one of these is revoked. */
+      /** The connection is closed when one of these certificates is revoked. */
       readonly revocables: readonly Revocable[];
     };
 
-/** Applies the revocation list and the allowed names to the other side of a connection, whose chain is valid. */
+/** Checks a peer with a valid chain against the revocation list and the allowed names. */
 export function admissionOf(peer: Peer, identity: TlsIdentity): Admission {
   const { allowedCommonNames = [], allowedHosts = [], crlFile } = identity.config;
   const { commonName, title } = peer.leaf;
@@ -70,7 +77,10 @@ export function admissionOf(peer: Peer, identity: TlsIdentity): Admission {
   return { commonName, revocables };
 }
 
-/** Reads the socket before it waits for anything, because the caller may disconnect. Rejects for a malformed certificate. */
+/**
+ * Verifies the client's certificate. Reads it from the socket before the first await, because the client may
+ * disconnect. Rejects for a malformed certificate.
+ */
 export async function verifyCaller(socket: TLSSocket, identity: TlsIdentity): Promise<Admission> {
   const peer = verifyPeer(socket, identity.trust, 'clientAuth');
   if (peer === undefined) {

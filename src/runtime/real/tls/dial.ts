@@ -1,4 +1,4 @@
-// The calling side of TLS between members.
+// The client side of TLS between members.
 
 import type { Socket } from 'node:net';
 import { createSecureContext, type TLSSocket } from 'node:tls';
@@ -9,11 +9,11 @@ import { admissionOf } from './callers.js';
 import type { TlsIdentity } from './identity.js';
 
 export interface DialOptions {
-  /** The other member's certificate must be for it. */
+  /** The host that the other member's certificate must be valid for. */
   readonly host: string;
   /** Undefined: this member has no certificate, and trusts the system's CAs. */
   readonly tls: { readonly identity: TlsIdentity; readonly logger: Logger } | undefined;
-  /** The socket may be used from now on. */
+  /** Called once the peer is verified and the socket may be used. */
   onVerified(socket: TLSSocket): void;
   /** Called before the connection is closed because a certificate of the other member was revoked. */
   onRevoked(reason: string): void;
@@ -32,7 +32,7 @@ export function secureToPeer(socket: Socket, { host, tls, onVerified, onRevoked 
       onVerified,
     );
   const { identity, logger } = tls;
-  // This reloads changed files, so it comes before the trust store is taken.
+  // This call reloads changed files, so it must come before `identity.trust` is read.
   const secureContext = identity.client(logger);
   const trust = identity.config.selfMade === undefined ? identity.trust : 'anyone';
   return connectVerified({ ...common, secureContext, trust }, (secured, peer) => {

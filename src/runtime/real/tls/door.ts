@@ -1,4 +1,4 @@
-// The server's side of TLS on connections that others have accepted.
+// The server side of TLS, for connections that a listener has already accepted.
 
 import { constants } from 'node:crypto';
 import type { Socket } from 'node:net';
@@ -8,12 +8,12 @@ import type { Logger } from '../../ports.js';
 import { type Admission, verifyCaller } from './callers.js';
 import type { TlsIdentity } from './identity.js';
 
-/** A caller that has not proved who it is after this is given up. */
+/** A connection whose handshake takes longer than this is closed. */
 const HANDSHAKE_TIMEOUT_MS = 10_000;
 const REPEATED_WARNING_MS = 60_000;
 const WARNINGS_KNOWN_MAX = 1_000;
 
-/** What OpenSSL says of a handshake that failed, and what it means. */
+/** Explanations of OpenSSL's handshake error codes. */
 const FAILURES: Readonly<Record<string, string>> = {
   ERR_TLS_HANDSHAKE_TIMEOUT: 'it said nothing more during the handshake',
   ERR_SSL_HTTP_REQUEST: 'it does not encrypt: it has to write https:// before the address',
@@ -26,10 +26,10 @@ const FAILURES: Readonly<Record<string, string>> = {
     "it does not accept this server's certificate: is it for the name that was called?",
   ERR_SSL_SSLV3_ALERT_CERTIFICATE_EXPIRED: "this server's certificate has expired, or a clock is wrong",
 };
-/** Somebody only looked whether the port is open. */
+/** The client disconnected during the handshake, as a port check does. This is not logged. */
 const GONE = 'ECONNRESET';
 
-/** Logs each refusal; those that one host repeats, once a minute. */
+/** Logs rejected connections, at most once a minute for the same host and reason. */
 export class RefusalLog {
   readonly #logger: Logger;
   readonly #message: string;
@@ -51,33 +51,33 @@ export class RefusalLog {
 }
 
 export interface VerifiedCaller {
-  /** Of its certificate, where callers are known by that. */
+  /** The common name of the client's certificate, if client certificate authentication is enabled. */
   readonly commonName: string | undefined;
-  /** Why it may not go on. */
+  /** Why the client is rejected; undefined if it is accepted. */
   readonly refusal: string | undefined;
 }
 
 export interface DoorOptions {
   readonly identity: TlsIdentity;
   readonly logger: Logger;
-  /** Who calls, for the log. */
+  /** The kind of caller, for log messages. */
   readonly caller: 'client' | 'peer';
   readonly protocols: readonly string[];
-  /** Encrypted. */
+  /** Called after the handshake with the encrypted socket, even if the caller is rejected. */
   onConnection(socket: TLSSocket, caller: VerifiedCaller): void;
 }
 
 export interface Door {
-  /** Nothing may have been taken from the socket, or has to have been put back. */
+  /** Starts the handshake. Any bytes that were already read from the socket must have been put back. */
   accept(socket: Socket): void;
-  /** Gives up those whose handshake goes on. */
+  /** Closes the connections whose handshake is still in progress. */
   close(): void;
 }
 
 const ANONYMOUS: Admission = { commonName: undefined, revocables: [] };
 const unreadable = (): Admission => ({ refusal: 'its certificate can not be read: get a new one' });
 const nameOf = ({ remoteAddress, remotePort = 0 }: Socket): string =>
-  // Whoever has hung up by now is no longer known.
+  // A socket that is already disconnected has no remote address.
   remoteAddress === undefined
     ? 'unknown'
     : `${remoteAddress.includes(':') ? `[${remoteAddress}]` : remoteAddress}:${remotePort}`;
@@ -87,7 +87,7 @@ export function createDoor({ identity, logger, caller, protocols, onConnection }
   const failed = new RefusalLog(logger, `a ${caller} could not connect over TLS`);
   const { trustedCaFile, clientCertAuth = false, selfMade } = identity.config;
   const requestCert = selfMade === undefined && (clientCertAuth || trustedCaFile !== undefined);
-  /** In their handshake, by their callers. */
+  /** Sockets whose handshake is in progress, by remote address. */
   const pending = new Map<string, Socket>();
   // Resuming a session would skip verification, and renegotiating could replace the verified certificate.
   const secureOptions = requestCert
@@ -98,7 +98,7 @@ export function createDoor({ identity, logger, caller, protocols, onConnection }
     ...context,
     ...secureOptions,
     requestCert,
-    // Whoever is refused is to hear why.
+    // Complete the handshake even for a bad certificate, so that the client can be sent the reason for its rejection.
     rejectUnauthorized: false,
     ALPNProtocols: [...protocols],
     handshakeTimeout: HANDSHAKE_TIMEOUT_MS,

@@ -1,4 +1,4 @@
-// What a port proves who it is with, and what it knows of its callers: the files of a TlsConfig, as they are now.
+// A listener's certificate, key, trusted CAs and revocation list: the files of a TlsConfig, reloaded when they change.
 
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
@@ -16,7 +16,7 @@ import { OpenConnections } from './open-connections.js';
 import { Revocations } from './revocations.js';
 
 const DAY_MS = 86_400_000;
-/** Before a certificate expires, its file is warned of for so long whenever it is read. */
+/** Loading a certificate that expires within this time logs a warning. */
 const EXPIRES_SOON_MS = 14 * DAY_MS;
 
 interface Pair {
@@ -24,12 +24,12 @@ interface Pair {
   readonly key: string;
 }
 
-/** What the files hold. */
+/** The parsed contents of the files. */
 interface Contents {
   readonly server: Pair;
-  /** Shown by this side where it is the caller. */
+  /** The certificate and key for outgoing connections. */
   readonly client: Pair;
-  /** Undefined: the system's store applies. */
+  /** Undefined if the system's trust store applies. */
   readonly trust: TrustStore | undefined;
   readonly revoked: Revocations;
   readonly warnings: readonly string[];
@@ -136,8 +136,11 @@ function contentsOf(config: TlsConfig): Contents {
   };
 }
 
-/** One that has expired is made anew. */
-async function makeFor({ certFile, keyFile }: TlsConfig, { hosts, years }: NonNullable<TlsConfig['selfMade']>) {
+/** Generates a self-signed certificate, unless an unexpired one exists. */
+async function ensureSelfSigned(
+  { certFile, keyFile }: TlsConfig,
+  { hosts, years }: NonNullable<TlsConfig['selfMade']>,
+) {
   const now = new Date();
   if (existsSync(certFile) && existsSync(keyFile)) {
     if (Date.parse(certificateIn(certFile).certificate.validTo) > now.getTime()) return;
@@ -161,12 +164,15 @@ async function makeFor({ certFile, keyFile }: TlsConfig, { hosts, years }: NonNu
   }
 }
 
-/** States: as the files are; or as they were, after they have changed into what can not be used. */
+/**
+ * Holds the current contents of the TLS files. If the files change and become invalid, the previous contents stay in
+ * use.
+ */
 export class TlsIdentity {
   readonly config: TlsConfig;
   readonly connections = new OpenConnections(this);
   readonly #files: readonly string[];
-  /** Of the files that were read last. */
+  /** Inode, size and modification time of the files when they were last read. */
   #stamp: string;
   #contents: Contents;
   #server: SecureContextOptions | undefined;
@@ -184,43 +190,46 @@ export class TlsIdentity {
 
   /** Rejects with ConfigError, which names the file and what is wrong with it. */
   static async open(config: TlsConfig): Promise<TlsIdentity> {
-    if (config.selfMade !== undefined) await makeFor(config, config.selfMade);
+    if (config.selfMade !== undefined) await ensureSelfSigned(config, config.selfMade);
     return new TlsIdentity(config);
   }
 
-  /** The anchors for the certificates of clients and peers, as of the last call of `server` or `client`. */
+  /** The trust anchors for client and peer certificates, as of the last call of `server` or `client`. */
   get trust(): TrustStore {
     return this.#contents.trust ?? systemStore('member');
   }
 
-  /** For a server. The same object until a file changes. */
+  /** The TLS options for incoming connections. Returns the same object until a file changes. */
   server(logger: Logger): SecureContextOptions {
     this.#refresh(logger);
     this.#server ??= this.#options(this.#contents.server);
     return this.#server;
   }
 
-  /** For a caller. The same object until a file changes. */
+  /** The secure context for outgoing connections. Returns the same object until a file changes. */
   client(logger: Logger): SecureContext {
     this.#refresh(logger);
     this.#client ??= createSecureContext(this.#options(this.#contents.client));
     return this.#client;
   }
 
-  /** With a logger, changed files are reloaded first. The same object until a file changes. */
+  /**
+   * The revocation list. If a logger is given, changed files are reloaded first. Returns the same object until a file
+   * changes.
+   */
   revoked(logger?: Logger): Revocations {
     if (logger !== undefined) this.#refresh(logger);
     return this.#contents.revoked;
   }
 
-  /** Throws ConfigError unless all of it can be used. */
+  /** Reads and validates all files. Throws ConfigError if any is unusable. */
   #read(): Contents {
     const contents = contentsOf(this.config);
     for (const pair of new Set([contents.server, contents.client])) this.#options(pair, contents);
     return contents;
   }
 
-  /** Throws ConfigError for what OpenSSL does not take, such as a key that is too short. */
+  /** Throws ConfigError if OpenSSL rejects the options, for example because the key is too short. */
   #options({ cert, key }: Pair, { trust } = this.#contents): SecureContextOptions {
     const { minVersion = 'TLSv1.2', maxVersion = 'TLSv1.3', ciphers } = this.config;
     const options: SecureContextOptions = {
@@ -262,14 +271,17 @@ export class TlsIdentity {
     for (const warning of this.#contents.warnings) logger.warn({}, warning);
   }
 
-  /** Follows links, which is how Kubernetes replaces files. */
+  /**
+   * A fingerprint of the files' metadata. Follows symlinks, because Kubernetes updates mounted files by swapping a
+   * symlink.
+   */
   #stampNow(): string {
     const stamps = this.#files.map((file) => {
       try {
         const { ino, size, mtimeMs } = statSync(file);
         return `${ino} ${size} ${mtimeMs}`;
       } catch (error) {
-        // Whoever reads the file tells of it.
+        // The error is reported when the file is read.
         return String((error as NodeJS.ErrnoException).code);
       }
     });

@@ -1,5 +1,5 @@
-// Makes certificates and revocation lists. Import this file on demand: the library
-// behind it takes as long to load as a good part of the server.
+// Creates certificates and revocation lists. Import this file lazily: its ASN.1 library would add noticeably to the
+// server's startup time.
 
 import { createHash, createPrivateKey, generateKeyPairSync, randomBytes, sign, X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
@@ -57,16 +57,16 @@ export interface Issued {
 export interface CertificateRequest {
   readonly commonName: string;
   readonly organization?: string;
-  /** Names and IP addresses under which its holder is reached. */
+  /** Host names and IP addresses that the certificate is valid for. */
   readonly hosts?: readonly string[];
   readonly notBefore: Date;
   readonly notAfter: Date;
-  /** `ca`: signs others; the others: what it may be shown as. */
+  /** `ca` may sign certificates; `server` and `client` are the extended key usages. */
   readonly usages: readonly ('ca' | 'server' | 'client')[];
 }
 
 const toDer = (value: unknown): Buffer => Buffer.from(AsnConvert.serialize(value));
-/** With memory of its own, as the library wants it. */
+/** Copies the bytes into their own ArrayBuffer, as the ASN.1 library requires. */
 const bytesOf = (bytes: Uint8Array): ArrayBuffer => Uint8Array.from(bytes).buffer;
 
 const attribute = (type: string, utf8String: string): RelativeDistinguishedName =>
@@ -95,11 +95,11 @@ function signatureOf(value: TBSCertificate | TBSCertList, key: string): ArrayBuf
 const parsed = (cert: string): TBSCertificate =>
   AsnConvert.parse(bytesOf(new X509Certificate(cert).raw), Certificate).tbsCertificate;
 
-/** As most do it: the hash of the public key (RFC 5280, section 4.2.1.2). */
+/** The usual key identifier: the SHA-1 hash of the public key (RFC 5280, section 4.2.1.2). */
 const keyIdOf = ({ subjectPublicKey }: SubjectPublicKeyInfo): Uint8Array =>
   createHash('sha1').update(Buffer.from(subjectPublicKey)).digest();
 
-/** Positive, with random bits: no two certificates share it. */
+/** Returns a positive random serial number, long enough to be unique. */
 function serialNumber(): ArrayBuffer {
   const bytes = randomBytes(SERIAL_BYTES);
   bytes[0] = ((bytes[0] as number) & 0x7f) | 0x40;
@@ -129,7 +129,7 @@ function extensionsOf({ usages, hosts = [] }: CertificateRequest, keyId: Uint8Ar
   ]);
 }
 
-/** Makes a key and its certificate, signed by `issuer`, else by itself. */
+/** Generates a key and its certificate, signed by `issuer`, or self-signed if there is none. */
 export function issue(request: CertificateRequest, issuer?: Issued): Issued {
   const { privateKey, publicKey } = generateKeyPairSync('ec', {
     namedCurve: CURVE,
@@ -158,7 +158,7 @@ export function issue(request: CertificateRequest, issuer?: Issued): Issued {
   return { cert: toPem('CERTIFICATE', toDer(cert)), key: privateKey };
 }
 
-/** A list in PEM of certificates that `issuer` no longer stands for, by their serial numbers as X509Certificate writes them. */
+/** Returns a PEM revocation list signed by `issuer`. `serials` are hexadecimal, as X509Certificate reports them. */
 export function revoke(serials: Iterable<string>, issuer: Issued, thisUpdate: Date, nextUpdate: Date): string {
   const revokedCertificates = [...serials].map(
     (serial) =>
@@ -173,14 +173,14 @@ export function revoke(serials: Iterable<string>, issuer: Issued, thisUpdate: Da
     issuer: parsed(issuer.cert).subject,
     thisUpdate: new Time(thisUpdate),
     nextUpdate: new Time(nextUpdate),
-    // An empty list may not stand there (RFC 5280, section 5.1.2.6).
+    // An empty list must be omitted (RFC 5280, section 5.1.2.6).
     ...(revokedCertificates.length > 0 && { revokedCertificates }),
   });
   const signature = signatureOf(tbsCertList, issuer.key);
   return toPem('X509 CRL', toDer(new CertificateList({ tbsCertList, signatureAlgorithm: SIGNED_AS, signature })));
 }
 
-/** With a zero before it where it would be taken for a negative number. */
+/** Encodes a hexadecimal serial number, with a leading zero byte if it would otherwise be negative in DER. */
 const serialBytes = (text: string): ArrayBuffer => {
   const bytes = Buffer.from(text.padStart(text.length + (text.length % 2), '0'), 'hex');
   return bytesOf((bytes[0] ?? 0) < 0x80 ? bytes : Buffer.concat([Buffer.of(0), bytes]));

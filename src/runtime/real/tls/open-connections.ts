@@ -1,31 +1,35 @@
-// Ends connections whose certificate is revoked while they are open.
+// Closes open connections when their certificate is revoked.
 
 import type { TLSSocket } from 'node:tls';
 import type { Logger, Timer } from '../../ports.js';
 import { every } from '../timers.js';
-import type { TlsIdentity } from './identity.js';
 import type { Revocable, Revocations } from './revocations.js';
 
-const LOOK_MS = 1_000;
+const CHECK_INTERVAL_MS = 1_000;
+
+interface RevocationSource {
+  /** The current revocation list. If a logger is given, a changed file is reloaded first. */
+  revoked(logger?: Logger): Revocations;
+}
 
 interface Open {
   readonly certificates: readonly Revocable[];
   readonly onRevoked: (reason: string) => void;
 }
 
-/** Of one port, in both directions. */
+/** The incoming and outgoing connections that use one TLS configuration. */
 export class OpenConnections {
-  readonly #identity: TlsIdentity;
+  readonly #source: RevocationSource;
   readonly #open = new Map<TLSSocket, Open>();
-  /** By which all were looked at. */
+  /** The revocation list that all connections were last checked against. */
   #revoked: Revocations | undefined;
-  #looks: Timer | undefined;
+  #timer: Timer | undefined;
 
-  constructor(identity: TlsIdentity) {
-    this.#identity = identity;
+  constructor(source: RevocationSource) {
+    this.#source = source;
   }
 
-  /** One that was let in just now. `onRevoked` is told why it ends. */
+  /** Tracks a newly verified connection. `onRevoked` receives the reason before the connection is closed. */
   add(
     socket: TLSSocket,
     certificates: readonly Revocable[],
@@ -34,19 +38,20 @@ export class OpenConnections {
   ): void {
     if (certificates.length === 0 || socket.destroyed) return;
     this.#open.set(socket, { certificates, onRevoked });
-    this.#looks ??= every(LOOK_MS, () => this.#look(logger));
+    this.#timer ??= every(CHECK_INTERVAL_MS, () => this.#checkAll(logger));
     socket.once('close', () => {
       this.#open.delete(socket);
       if (this.#open.size > 0) return;
-      this.#looks?.cancel();
-      this.#looks = undefined;
+      this.#timer?.cancel();
+      this.#timer = undefined;
     });
-    // The list may have changed since the certificate was let in, and the others been looked at.
-    this.#check(socket, this.#identity.revoked());
+    // The list may have changed since this certificate was verified, and the periodic check may already have run for
+    // that change.
+    this.#check(socket, this.#source.revoked());
   }
 
-  #look(logger: Logger): void {
-    const revoked = this.#identity.revoked(logger);
+  #checkAll(logger: Logger): void {
+    const revoked = this.#source.revoked(logger);
     if (revoked === this.#revoked) return;
     this.#revoked = revoked;
     for (const socket of this.#open.keys()) this.#check(socket, revoked);

@@ -13,7 +13,7 @@ const CERTIFICATE_ISSUER = '2.5.29.29';
 const ANY_ISSUER = '*';
 
 /**
- * Tools that are written in Go encode the issuer of a list anew: they change string types and order, and drop uncommon
+ * Go tools re-encode the issuer name of a revocation list: they change string types and order, and drop uncommon
  * attributes. A missed match would admit a revoked certificate, so names are compared loosely.
  */
 const issuerKeyOf = (name: Element): string =>
@@ -24,7 +24,7 @@ const issuerKeyOf = (name: Element): string =>
       .sort(),
   );
 
-/** What is kept of a certificate while its connection is open. */
+/** The fields of a certificate that are kept for revocation checks while its connection is open. */
 export interface Revocable {
   readonly issuer: string;
   readonly serialNumber: string;
@@ -37,7 +37,7 @@ export const revocableOf = ({ issuer, serialNumber, title }: Certificate): Revoc
   title,
 });
 
-/** The leaf and the CAs above it, sent or trusted, that can be reached through CAs for which `counts` holds. */
+/** Returns the leaf and the sent or trusted CAs above it, following only CAs for which `counts` returns true. */
 function signersOf({ leaf, intermediates }: Peer, trust: TrustStore, counts = (_: Certificate) => true): Certificate[] {
   const reached = new Set([leaf]);
   for (const at of reached) {
@@ -53,15 +53,15 @@ function signersOf({ leaf, intermediates }: Peer, trust: TrustStore, counts = (_
 export const revocablesOf = (peer: Peer, trust: TrustStore): Revocable[] => signersOf(peer, trust).map(revocableOf);
 
 /**
- * OpenSSL does not report the path that it has verified. Unless we know a path ourselves, a caller could hide a revoked CA
- * behind an expired or forged duplicate.
+ * Whether we can link the leaf to a trust anchor ourselves. OpenSSL does not report the path that it verified, so
+ * without this check a client could hide a revoked CA behind an expired or forged duplicate.
  */
 export const isPathKnown = (peer: Peer, trust: TrustStore, nowMs: number): boolean =>
   peer.rejection === undefined ||
   signersOf(peer, trust, (ca) => ca.notBeforeMs <= nowMs && nowMs <= ca.notAfterMs).some((each) => trust.has(each));
 
 export class Revocations {
-  /** By serial number. */
+  /** The issuers of revoked certificates, by serial number. */
   readonly #issuers = new Map<string, string[]>();
 
   /** Reads one list in DER, or all lists in PEM. Throws if there is none or one is damaged. */
@@ -91,13 +91,14 @@ export class Revocations {
     const fields = childrenOf(childrenOf(firstElement(der))[0]);
     if (fields[0]?.tag === Tag.integer) fields.shift();
     const [, name, thisUpdate, ...rest] = fields;
-    // This field tells a list from a certificate.
+    // This field distinguishes a revocation list from a certificate.
     if (thisUpdate?.tag !== Tag.utcTime) expectTag(thisUpdate, Tag.generalizedTime);
     let issuer = issuerKeyOf(expectTag(name, Tag.sequence));
     for (const entry of rest.filter(({ tag }) => tag === Tag.sequence).flatMap((list) => childrenOf(list))) {
       const [serial, , extensions] = childrenOf(entry);
       const ids = extensions === undefined ? [] : childrenOf(extensions).map((each) => oidOf(childrenOf(each)[0]));
-      // From here on the entries are those of other CAs. They match by serial number alone, as all entries do in etcd.
+      // This entry and the following ones belong to other CAs. They match by serial number alone, as all entries do in
+      // etcd.
       if (ids.includes(CERTIFICATE_ISSUER)) issuer = ANY_ISSUER;
       const serialNumber = serialOf(serial);
       this.#issuers.set(serialNumber, [...(this.#issuers.get(serialNumber) ?? []), issuer]);
