@@ -1,4 +1,4 @@
-// On real folders, because links, copies and foreign entries are the subject.
+// These tests use real folders, because they are about symlinks, copies and other programs' files.
 
 import {
   cpSync,
@@ -95,7 +95,7 @@ async function expectWhole(settings: Settings = {}): Promise<void> {
   }
 }
 
-/** As an earlier release leaves the directory. */
+/** Removes the stamp files, which earlier releases do not write. */
 function removeStamps(): void {
   for (const file of filesIn('data')) if (/stamps?\.json$/.test(file)) rmSync(file);
 }
@@ -118,7 +118,7 @@ describe.each(['log', 'state'])('a start refuses a %s', (part) => {
       () => create({ dataDir: at('other') }).then(() => copy(`other/member/${part}`, folder)),
       /belongs to another data directory, of member \w+ of cluster \w+\. Check the mounts/,
     ],
-  ])('%s, also before it encrypts, and starts when the right one is back', async (_, replace, message) => {
+  ])('%s, also before encrypting, and succeeds once the correct folder is back', async (_, replace, message) => {
     await create();
     copy(folder, 'backup');
     await expectWhole();
@@ -159,16 +159,16 @@ describe('a start refuses', () => {
   it.each([{}, ENCRYPTED])('data without an identity', async (settings) => {
     await create(settings);
     remove('data/member/identity.json');
-    await expect(open(settings)).rejects.toThrow('no record of whom they belong to');
+    await expect(open(settings)).rejects.toThrow('no member identity file');
   });
 
-  it.each(['wal', 'snap'])('a data directory of etcd with member/%s, and leaves it as it is', async (name) => {
+  it.each(['wal', 'snap'])('an etcd data directory with member/%s, and leaves it untouched', async (name) => {
     mkdirSync(at(`data/member/${name}`), { recursive: true });
-    await expect(open(ENCRYPTED)).rejects.toThrow(/^data directory .* is one of etcd, /);
+    await expect(open(ENCRYPTED)).rejects.toThrow(/^data directory .* belongs to etcd, /);
     expect(readdirSync(at('data/member'))).toEqual([name]);
   });
 
-  it('a directory that another start is converting, at every step of that', async () => {
+  it('a directory that another process is converting, at every step of the conversion', async () => {
     await create();
     const { disk } = runtime;
     const second = { ...runtime, disk: new RealDisk() };
@@ -237,36 +237,39 @@ describe.each([
   });
 });
 
-it.each(['links', 'a WAL directory'])('conversion with %s keeps foreign entries and no plaintext', async (layout) => {
-  const foreign = ['data', 'log-disk', 'state-disk', 'spool-disk'].flatMap((disk) =>
-    ['lost+found/1', 'backup.log', 'notes'].map((name) => at(`${disk}/${name}`)),
-  );
-  for (const file of foreign) {
-    mkdirSync(join(file, '..'), { recursive: true });
-    writeFileSync(file, 'foreign');
-  }
-  mkdirSync(at('data/member'));
-  symlinkSync(at('state-disk'), at('data/member/state'));
-  symlinkSync(at('spool-disk'), at('data/spool'));
-  if (layout === 'links') symlinkSync(at('log-disk'), at('data/member/log'));
-  const settings = layout === 'links' ? {} : { walDir: at('log-disk') };
-  const withSecret = (path: string): string[] => filesIn(path).filter((file) => readFileSync(file).includes(SECRET));
-  await create(settings);
-  writeFileSync(at('spool-disk/000003.log'), SECRET);
-  expect(warnings).toEqual([]);
-  await expectWhole({ ...settings, ...ENCRYPTED });
-  expect(withSecret('')).toEqual([]);
-  expect(warnings).toEqual([]);
-  expect(filesIn('log-disk/encrypted').join()).toContain('.segment');
-  expect(filesIn('state-disk/encrypted').join()).toContain('CURRENT');
-  // Earlier releases read format 1 only. They would remove member/state with the encrypted state in it.
-  expect(JSON.parse(readFileSync(at('data/member/encryption.json'), 'utf8')).format).toBe(2);
-  await expectWhole({ ...settings, ...ENCRYPTED });
-  await expectWhole({ ...settings, ...DECRYPTED });
-  await expectWhole(settings);
-  expect(withSecret('log-disk')).toHaveLength(1);
-  expect(foreign.map((file) => readFileSync(file, 'utf8'))).toEqual(foreign.map(() => 'foreign'));
-});
+it.each(['links', 'a WAL directory'])(
+  'conversion with %s keeps unrelated files and leaves no plaintext',
+  async (layout) => {
+    const foreign = ['data', 'log-disk', 'state-disk', 'spool-disk'].flatMap((disk) =>
+      ['lost+found/1', 'backup.log', 'notes'].map((name) => at(`${disk}/${name}`)),
+    );
+    for (const file of foreign) {
+      mkdirSync(join(file, '..'), { recursive: true });
+      writeFileSync(file, 'foreign');
+    }
+    mkdirSync(at('data/member'));
+    symlinkSync(at('state-disk'), at('data/member/state'));
+    symlinkSync(at('spool-disk'), at('data/spool'));
+    if (layout === 'links') symlinkSync(at('log-disk'), at('data/member/log'));
+    const settings = layout === 'links' ? {} : { walDir: at('log-disk') };
+    const withSecret = (path: string): string[] => filesIn(path).filter((file) => readFileSync(file).includes(SECRET));
+    await create(settings);
+    writeFileSync(at('spool-disk/000003.log'), SECRET);
+    expect(warnings).toEqual([]);
+    await expectWhole({ ...settings, ...ENCRYPTED });
+    expect(withSecret('')).toEqual([]);
+    expect(warnings).toEqual([]);
+    expect(filesIn('log-disk/encrypted').join()).toContain('.segment');
+    expect(filesIn('state-disk/encrypted').join()).toContain('CURRENT');
+    // Earlier releases read format 1 only. They would remove member/state with the encrypted state in it.
+    expect(JSON.parse(readFileSync(at('data/member/encryption.json'), 'utf8')).format).toBe(2);
+    await expectWhole({ ...settings, ...ENCRYPTED });
+    await expectWhole({ ...settings, ...DECRYPTED });
+    await expectWhole(settings);
+    expect(withSecret('log-disk')).toHaveLength(1);
+    expect(foreign.map((file) => readFileSync(file, 'utf8'))).toEqual(foreign.map(() => 'foreign'));
+  },
+);
 
 describe.each(['log', 'state'])('a %s on a volume of its own', (part) => {
   const folder = `data/member/${part}`;
@@ -275,7 +278,7 @@ describe.each(['log', 'state'])('a %s on a volume of its own', (part) => {
     symlinkSync(at('volume'), at(path));
   };
 
-  it('is missed while the volume is not mounted, and opens in a copy without links', async () => {
+  it('is reported missing while the volume is not mounted, and opens in a copy without symlinks', async () => {
     await create();
     moveToVolume(folder);
     await expectWhole(ENCRYPTED);
@@ -353,7 +356,7 @@ describe.each([undefined, '/wal'])('a power failure at any step, with the WAL di
         ];
         if (!isStamped) for (const file of stamps) await node.disk.remove(file);
       }
-      // Twice: a start that recovers from one failure may meet the next.
+      // Crash twice, because a start that recovers from one failure may be interrupted by another.
       for (let times = 0; times < 2; times++) {
         const life = node.runtime();
         const crashed = new Promise<boolean>((resolve) => {
@@ -379,7 +382,7 @@ describe.each([undefined, '/wal'])('a power failure at any step, with the WAL di
   });
 });
 
-/** Calls `crash` in place of the change with the number `step`. */
+/** Wraps the disk so that write operation number `step` calls `crash` instead. */
 function failingAt(step: number, disk: Disk, crash: () => void): Disk {
   let left = step;
   const change =

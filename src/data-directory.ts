@@ -28,7 +28,7 @@ export async function openDataDirectory(config: NodeConfig, given: Runtime): Pro
   const { dataDir } = config;
   if (await isOfEtcd(config, given.disk)) {
     throw new ConfigError(
-      `data directory ${dataDir} is one of etcd, whose files this server does not read: choose another --data-dir, and copy the keys from etcd while that runs, with "etcdctl make-mirror"`,
+      `data directory ${dataDir} belongs to etcd, whose files this server cannot read: choose another --data-dir, and copy the keys from the running etcd with "etcdctl make-mirror"`,
     );
   }
   const directory = await LockedDirectory.lock(config, given.disk);
@@ -109,7 +109,7 @@ async function refuseOwnerlessData(directory: LockedDirectory): Promise<void> {
       `--wal-dir ${walDir} holds a log, but ${dataDir} holds no member: if the disk of the data directory is not mounted, mount it; to start this member without its data, empty the WAL directory too`,
     );
   }
-  const what = `the data directory has stores but no record of whom they belong to (${found.place})`;
+  const what = `the data directory has stores but no member identity file (${found.place})`;
   throw new CorruptionError(identityFileIn(dataDir), -1, what, DAMAGE_REMEDY);
 }
 

@@ -80,7 +80,7 @@ describe.each([2, 4])('a downgrade to format %i', (format) => {
     ['an anonymous idempotency key in the log', writeOf(''), '', []],
     ["a user's idempotency key in the log", writeOf('anna'), 'stop it cleanly', [2, 4]],
     ['a newer command', { command: [63] }, 'command of kind 63', [2, 4]],
-  ])('takes only what the target reads: %s', async (_, contents, reason, refusedBy) => {
+  ])('succeeds only if the target release can read the data: %s', async (_, contents, reason, refusedBy) => {
     const member = await memberWith(contents);
     const isRefused = refusedBy.includes(format);
     if (isRefused) await expect(member.downgrade(format)).rejects.toThrow(reason);

@@ -113,7 +113,7 @@ export async function writeEarlierFormat(
   try {
     if (await runtime.disk.exists(keyFileIn(dataDir))) {
       throw new ConfigError(
-        `${dataDir} is encrypted: decrypt it first, by a start with --encryption-off beside the key, until the log says that it is done`,
+        `${dataDir} is encrypted: decrypt it first: start the member with its key and --encryption-off, and wait until the log reports that decryption is done`,
       );
     }
     const stored = await readFormat(dataDir, runtime);

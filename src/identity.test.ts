@@ -26,7 +26,7 @@ const CLUSTER = clusterIdOf(founded.initialCluster, founded.clusterToken);
 
 const warnings: string[] = [];
 
-/** A disk of files in memory, and what members of the cluster answer, if any run. */
+/** A runtime with an in-memory disk. `answer` is the response of the other members, if any are running. */
 function machine(answer?: MemberAnswerInit): Runtime {
   warnings.length = 0;
   const files = new Map<string, Uint8Array>();
@@ -46,15 +46,15 @@ function machine(answer?: MemberAnswerInit): Runtime {
   return { disk, timers, logger, network: { dial } } as unknown as Runtime;
 }
 
-describe('the identity of a founder', () => {
-  it('comes from its flags at first, and from its record then', async () => {
+describe('the identity of a founding member', () => {
+  it('comes from its flags on the first start, and from its record afterwards', async () => {
     const runtime = machine();
     const first = await identify({ ...founded, partitions: 4 }, runtime);
     expect(first).toMatchObject({ memberId: memberId(cluster('a')[0]!, 't'), partitions: 4, changed: false });
     expect(await identify(founded, runtime)).toEqual(first);
   });
 
-  it('grows unless it is told a number of partitions', async () => {
+  it('has automatic partitioning unless a number of partitions is configured', async () => {
     expect(await identify(founded, machine())).toMatchObject({ grows: true });
     expect(await identify({ ...founded, partitions: 1 }, machine())).toMatchObject({ partitions: 1, grows: false });
   });
@@ -70,11 +70,11 @@ describe('the identity of a founder', () => {
       grows: false,
       joined: false,
     });
-    // Of members that begin at the same moment.
+    // The other members are starting at the same time.
     expect(await identify(founded, machine({ refused: 'this member is starting' }))).toMatchObject({ grows: true });
   });
 
-  it('has one partition where a record of the first version does not say it', async () => {
+  it('has one partition if a record from the earliest releases has no count', async () => {
     const runtime = machine();
     const { clusterId, memberId } = await identify({ ...founded, partitions: 8 }, runtime);
     const record = { format: 2, clusterId: clusterId.toString(16), memberId: memberId.toString(16) };
@@ -82,13 +82,13 @@ describe('the identity of a founder', () => {
     expect(await identify(founded, runtime)).toMatchObject({ partitions: 1 });
   });
 
-  it('holds the founders, which every group begins with, whatever flags say later', async () => {
+  it('keeps the founding members, the initial configuration of every group, even if the flags change', async () => {
     const runtime = machine();
     const first = await identify(founded, runtime);
     expect(foundersOf(first).map((m) => m.peerURLs)).toEqual([['http://a:2380'], ['http://b:2380'], ['http://c:2380']]);
     const later = { ...founded, initialCluster: cluster('a', 'b', 'c', 'd'), initialClusterState: 'existing' as const };
     expect(foundersOf(await identify(later, runtime))).toEqual(foundersOf(first));
-    // A record of the first versions does not name them.
+    // A record from the earliest releases does not list the founding members.
     const { clusterId, memberId } = first;
     const record = { format: 2, clusterId: clusterId.toString(16), memberId: memberId.toString(16) };
     await runtime.disk.writeFile('/a/member/identity.json', Buffer.from(JSON.stringify(record)));
@@ -107,11 +107,15 @@ describe('the identity of a founder', () => {
 
   const moved = { ...founded, initialCluster: [...cluster('b', 'c'), { name: 'a', peerUrls: ['http://x:1'] }] };
   it.each<[string, NodeConfig, RegExp]>([
-    ['members', { ...founded, initialCluster: cluster('a', 'b') }, /belongs to cluster \w+, they describe cluster/],
-    ['token', { ...founded, clusterToken: 'u' }, /belongs to cluster \w+, they describe cluster/],
-    ['name', { ...founded, name: 'b' }, /belongs to member \w+, which they call a$/],
-    ['place', moved, /belongs to cluster \w+, they describe cluster/],
-  ])('stays what it is with flags of another %s, and tells', async (_, flags, why) => {
+    [
+      'members',
+      { ...founded, initialCluster: cluster('a', 'b') },
+      /belongs to cluster \w+, but the flags describe cluster/,
+    ],
+    ['token', { ...founded, clusterToken: 'u' }, /belongs to cluster \w+, but the flags describe cluster/],
+    ['name', { ...founded, name: 'b' }, /belongs to member \w+, which the flags name a$/],
+    ['place', moved, /belongs to cluster \w+, but the flags describe cluster/],
+  ])('is unchanged, with a warning, if the flags give a different %s', async (_, flags, why) => {
     const runtime = machine();
     const first = await identify(founded, runtime);
     expect([await identify(founded, runtime), warnings]).toEqual([first, []]);
@@ -119,7 +123,7 @@ describe('the identity of a founder', () => {
     expect(warnings).toEqual([expect.stringMatching(why)]);
   });
 
-  it('tells that a member which was started alone by mistake joins nobody later', async () => {
+  it('warns that a member which was bootstrapped alone by mistake cannot join another cluster', async () => {
     const runtime = machine();
     const first = await identify({ ...founded, initialCluster: cluster('a') }, runtime);
     expect(await identify({ ...founded, initialClusterState: 'existing' }, runtime)).toEqual(first);
@@ -131,17 +135,17 @@ describe('the identity of a founder', () => {
     expect(warnings).toHaveLength(1);
   });
 
-  it('does not fit to another number of partitions', async () => {
+  it('rejects a different number of partitions', async () => {
     for (const partitions of [0, 1]) {
       const runtime = machine();
       await identify({ ...founded, partitions }, runtime);
       await expect(identify({ ...founded, partitions: 2 }, runtime)).rejects.toThrow(
-        `was made with --partitions ${partitions || 'auto'}, which can not change`,
+        `was created with --partitions ${partitions || 'auto'}, which cannot be changed`,
       );
     }
   });
 
-  it('tells that a cluster of before does not begin to grow', async () => {
+  it('warns that an existing cluster cannot switch to automatic partitioning', async () => {
     const runtime = machine();
     const first = await identify({ ...founded, partitions: 1 }, runtime);
     expect(await identify(founded, runtime)).toEqual(first);
@@ -150,7 +154,7 @@ describe('the identity of a founder', () => {
     expect(warnings).toEqual([expect.stringMatching(/^--partitions auto has no effect: .* --partitions 1,/)]);
   });
 
-  it('tells only of mix-ups that are certain once members have come, gone or moved', async () => {
+  it('warns only of definite mismatches after the membership has changed', async () => {
     const runtime = machine();
     const first = await identify(founded, runtime);
     const grown = { ...founded, initialCluster: cluster('a', 'b', 'c', 'd') };
@@ -160,11 +164,11 @@ describe('the identity of a founder', () => {
     expect(warnings).toEqual([]);
     await identify({ ...grown, name: 'b' }, runtime);
     expect(warnings).toHaveLength(1);
-    await expect(identify({ ...grown, partitions: 2 }, runtime)).rejects.toThrow('which can not change');
+    await expect(identify({ ...grown, partitions: 2 }, runtime)).rejects.toThrow('which cannot be changed');
   });
 });
 
-describe('a founder without data', () => {
+describe('a founding member without data', () => {
   const self = memberId(cluster('a')[0]!, 't');
   const known = { clusterId: CLUSTER, partitions: 1 };
 

@@ -93,7 +93,9 @@ export function foundingIdentity(config: Founding, origin: string): Identity {
   const token = tokenOf(config, origin);
   const { partitions, grows = partitions === 0 } = config;
   if (partitions > SLOTS) {
-    throw new ConfigError(`--partitions: ${partitions} is too large: the keys have ${SLOTS} slots to be divided by`);
+    throw new ConfigError(
+      `--partitions: ${partitions} is too large: the maximum is the number of hash slots, ${SLOTS}`,
+    );
   }
   return {
     clusterId: clusterId(config.initialCluster, token),
@@ -161,7 +163,7 @@ export async function identify(config: NodeConfig, runtime: Runtime): Promise<Id
     if (config.grows === true && !identity.grows)
       runtime.logger.warn(
         { dataDir: config.dataDir },
-        `--partitions auto has no effect: this cluster was made with --partitions ${identity.partitions}, which can not change`,
+        `--partitions auto has no effect: this cluster was created with --partitions ${identity.partitions}, which cannot be changed`,
       );
     const mismatch = flagMismatch(config, identity);
     if (mismatch !== undefined)
@@ -224,14 +226,14 @@ async function checkNotRefused(dataDir: string, { disk }: Runtime): Promise<void
   const file = refusalFileIn(dataDir);
   if (!(await disk.exists(file))) return;
   throw new ConfigError(
-    `cluster incarnation mismatch: ${dataDir} holds a second bootstrap of a cluster that still counts on this member. Start the member with its original volume. If that is lost, replace the member with "kvctl member remove" and "kvctl member add", and start it with an empty data directory and --initial-cluster-state existing. To serve this data anyway, delete ${file}`,
+    `cluster incarnation mismatch: ${dataDir} holds a second bootstrap of a cluster that still includes this member. Start the member with its original volume. If that is lost, replace the member with "kvctl member remove" and "kvctl member add", and start it with an empty data directory and --initial-cluster-state existing. To serve this data anyway, delete ${file}`,
   );
 }
 
 function checkPartitions({ partitions, dataDir }: NodeConfig, stored: Identity): void {
   if (partitions === 0 || (partitions === stored.partitions && !stored.grows)) return;
   throw new ConfigError(
-    `${dataDir} was made with --partitions ${stored.grows ? 'auto' : stored.partitions}, which can not change: start it without --partitions ${partitions}, or copy the keys into a new cluster`,
+    `${dataDir} was created with --partitions ${stored.grows ? 'auto' : stored.partitions}, which cannot be changed: start it without --partitions ${partitions}, or copy the keys into a new cluster`,
   );
 }
 
@@ -245,18 +247,18 @@ function flagMismatch(config: NodeConfig, stored: Identity): string | undefined 
   const token = tokenOf(config, stored.origin);
   const named = config.initialCluster.find((m) => memberId(m, token) === stored.memberId);
   if (named !== undefined && named.name !== config.name) {
-    return `the data belongs to member ${hex(stored.memberId)}, which they call ${named.name}`;
+    return `the data belongs to member ${hex(stored.memberId)}, which the flags name ${named.name}`;
   }
   if (stored.changed) return undefined;
   if (config.initialClusterState === 'existing') {
     // No member can have joined a single-member cluster while its only member was down.
     const isAlone = !stored.joined && stored.members.length === 1 && config.initialCluster.length > 1;
     if (!isAlone) return undefined;
-    return `the data belongs to cluster ${hex(stored.clusterId)}, which has no other member: to join the one that they describe, start again without the data directory`;
+    return `the data belongs to cluster ${hex(stored.clusterId)}, which has no other member: to join the cluster that the flags describe, start again without the data directory`;
   }
   const described = clusterId(config.initialCluster, token);
   if (described === stored.clusterId) return undefined;
-  return `the data belongs to cluster ${hex(stored.clusterId)}, they describe cluster ${hex(described)}`;
+  return `the data belongs to cluster ${hex(stored.clusterId)}, but the flags describe cluster ${hex(described)}`;
 }
 
 const foundersIn = ({ initialCluster }: Founding, token: string): KnownMember[] =>

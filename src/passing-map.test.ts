@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { PassingMap } from './passing-map.js';
 import { SimRandom } from './runtime/sim/random.js';
 
-it.each([3, 40, 1_000])('holds what a Map does, in the same order: %i keys', (keys) => {
+it.each([3, 40, 1_000])('has the same entries as a Map, in the same order: %i keys', (keys) => {
   const random = new SimRandom(keys);
   const [map, model] = [new PassingMap<number, number>(), new Map<number, number>()];
   for (let step = 0; step < 10_000; step++) {

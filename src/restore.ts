@@ -272,7 +272,7 @@ class SnapshotLoader {
     const { bumpRevision, markCompacted } = this.#options;
     const revision = head.revision + bumpRevision;
     if (!Number.isSafeInteger(revision)) {
-      throw new ConfigError(`--bump-revision=${bumpRevision} is too much: revisions stay below 2^53`);
+      throw new ConfigError(`--bump-revision=${bumpRevision} is too large: revisions must stay below 2^53`);
     }
     const end = {
       revision,

@@ -17,7 +17,7 @@ describe('a timer', () => {
     expect(vi.getTimerCount()).toBe(0);
   });
 
-  it('can be cancelled in any of its legs', () => {
+  it('can be cancelled at any point of a chain of timers', () => {
     const fn = vi.fn();
     const timer = startTimer(60 * DAY_MS, fn);
     vi.advanceTimersByTime(40 * DAY_MS);
@@ -25,7 +25,7 @@ describe('a timer', () => {
     expect(vi.getTimerCount()).toBe(0);
   });
 
-  it('of Infinity is none', () => {
+  it('of Infinity creates no Node timer', () => {
     startTimer(Number.POSITIVE_INFINITY, () => {}).cancel();
     expect(vi.getTimerCount()).toBe(0);
   });

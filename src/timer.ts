@@ -12,7 +12,7 @@ export const NODE_TIMER_MS_MAX = 2 ** 31 - 1;
  * an exception.
  */
 export function checkDelay(delayMs: number): void {
-  if (typeof delayMs !== 'number' || Number.isNaN(delayMs)) throw new RangeError(`a timer of ${delayMs} ms`);
+  if (typeof delayMs !== 'number' || Number.isNaN(delayMs)) throw new RangeError(`invalid timer delay: ${delayMs} ms`);
 }
 
 /**

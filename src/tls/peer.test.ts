@@ -52,6 +52,6 @@ it('survives an intermediate whose key is the point at infinity', async () => {
   expect(await verify(new FullLists(), newLeaf(), broken)).toBe('untrusted, read in full');
 });
 
-it('a resumed session proves nothing', () => {
+it('a resumed session counts as having no certificate', () => {
   expect(verifyPeer({ isSessionReused: () => true } as TLSSocket, trust, 'clientAuth')).toBeUndefined();
 });

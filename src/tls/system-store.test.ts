@@ -38,7 +38,7 @@ it.each<[Record<string, string>, boolean]>([
   [{ SSL_CERT_FILE: at('file') }, true],
   [{ SSL_CERT_FILE: at('file'), SSL_CERT_DIR: at('one') }, false],
   [{ GRPC_DEFAULT_SSL_ROOTS_FILE_PATH: at('file') }, false],
-])("Node's built-in roots count unless all usual places are replaced (%#)", (env, expected) => {
+])("Node's built-in roots are trusted unless all default locations are replaced (%#)", (env, expected) => {
   const store = loadSystemStore('client', env, usual);
   const builtIn = rootCertificates.flatMap(pemBlocks).map(({ der }) => new Certificate(der as Buffer));
   expect(new Set(builtIn.map((root) => store.has(root)))).toEqual(new Set([expected]));

@@ -40,7 +40,7 @@ it('matches hosts against alternative names only', () => {
   expect([...good, ...bad, '192.0.2.2', '::1'].filter((host) => isForHost(certificate, host))).toEqual(good);
 });
 
-it('name constraints bind wildcards and intermediates, too', () => {
+it('name constraints also apply to wildcards and intermediates', () => {
   const excluded = constraints('excludedSubtrees', { dNSName: 'secret.example' });
   const root = make({ name: 'root', extensions: [basic(true), excluded] });
   const wildcard = make({ name: 'leaf', by: root, extensions: [altNames({ dNSName: '*.example' })] });

@@ -1,4 +1,4 @@
-// What "kvctl certs" makes, in a cluster that asks for it everywhere.
+// Tests the certificates that "kvctl certs" creates, in a cluster that requires certificates on all ports.
 // Needs: etcdctl
 
 import { X509Certificate } from 'node:crypto';
@@ -18,7 +18,7 @@ let folder: string;
 let cluster: Cluster;
 const certs = (...args: string[]): Promise<Outcome> => run('kvctl', ['certs', ...args, '--dir', folder]);
 const file = (name: string): string => join(folder, name);
-/** The flags of kvd that a command prints. */
+/** Extracts the kvd flags that a command prints. */
 const flagsIn = ({ stdout }: Outcome): string[] => {
   const words = /^kvd (.*)$/m.exec(stdout)?.[1]?.split(' ') ?? [];
   return words
@@ -44,7 +44,7 @@ afterAll(async () => {
   removeFolder(folder);
 });
 
-it('lets clients in by their names, until they are revoked', async () => {
+it('identifies clients by their common names until they are revoked', async () => {
   const { stdout } = await certs('client', 'alice');
   const settings = (tool: 'KVCTL' | 'ETCDCTL'): Record<string, string> => {
     const line = stdout.split('\n').find((each) => each.startsWith(`export ${tool}_`)) ?? '';
@@ -62,7 +62,7 @@ it('lets clients in by their names, until they are revoked', async () => {
   ]);
 });
 
-/** The serial number of what a member shows. */
+/** Returns the serial number of the certificate that a member presents. */
 const shownBy = ({ options }: Member): Promise<string> =>
   new Promise((resolve, reject) => {
     const socket = connect({ host: '127.0.0.1', port: options.clientPort, rejectUnauthorized: false }, () => {
@@ -72,7 +72,7 @@ const shownBy = ({ options }: Member): Promise<string> =>
     socket.on('error', reject);
   });
 
-it('a certificate that is made again is taken over under open watches', async () => {
+it('a reissued certificate is reloaded without interrupting open watches', async () => {
   await certs('client', 'bob');
   const read = (name: string): Buffer => readFileSync(file(name));
   const tls = { ca: read('ca.pem'), cert: read('client-bob.pem'), key: read('client-bob-key.pem') };
@@ -93,7 +93,7 @@ it('a certificate that is made again is taken over under open watches', async ()
   for (const each of cluster.members) expect(await shownBy(each)).toBe(now);
   await client.kv.put('watched', '1');
   await expect.poll(() => seen).toEqual(['0', '1']);
-  // A member that comes back is taken by the others, whose certificates are new as well.
+  // A restarted member is accepted by the others, which also have new certificates.
   await member.kill();
   await cluster.startAll();
   await client.kv.put('watched', '2');
@@ -138,7 +138,7 @@ it("without --cacert, kvctl trusts the system's store", async () => {
   expect(await run('kvctl', [endpoint, ...flags, 'put', 'k', 'v'], { env })).toMatchObject({ code: 0, stderr: '' });
 });
 
-it('keeps keys to their owner, and one CA a folder', async () => {
+it('makes keys readable only by their owner, and allows one CA per folder', async () => {
   expect(statSync(file('ca-key.pem')).mode & 0o777).toBe(0o600);
   expect((await certs('ca')).stderr).toMatch(/^Error: .* has a CA already/);
   expect((await certs('client', 'a/b')).stderr).toBe('Error: "a/b" can be no name of a file: choose another\n');

@@ -1,4 +1,4 @@
-// One table of certificate chains, shown to etcd and etcdctl and to every place where Hexkeep verifies one.
+// Presents one table of certificate chains to etcd, to etcdctl and to every Hexkeep component that verifies chains.
 // Needs: etcd, etcdctl
 
 import { spawn } from 'node:child_process';
@@ -51,7 +51,7 @@ describe.each(['etcd', 'hexkeep'] as const)('%s as the server', (kind) => {
   }, 90_000);
   afterAll(() => cluster?.close());
 
-  it('admits the clients that the table says', async () => {
+  it('accepts exactly the clients that the table lists as accepted', async () => {
     const verdicts: boolean[] = [];
     for (const chain of CHAINS) {
       const options = { ...showing(chain), ca: [], rejectUnauthorized: false, agent: false };
@@ -65,8 +65,9 @@ describe.each(['etcd', 'hexkeep'] as const)('%s as the server', (kind) => {
 });
 
 /**
- * Starts a server for each chain and lets `call` connect to them. A chain counts as accepted if the caller sends a single byte
- * after the handshake, and as rejected if it disconnects without one. `call` returns what ends it.
+ * Starts a server for each chain and lets `call` connect to them. A chain counts as accepted if the caller sends any
+ * byte after the handshake, and as rejected if it disconnects without sending. `call` returns a function that stops the
+ * caller.
  */
 async function verdictsOf(call: (endpoints: readonly string[]) => () => unknown): Promise<boolean[]> {
   const servers: Server[] = CHAINS.map((chain) => createServer({ ...showing(chain), ca: [], ALPNProtocols: ['h2'] }));

@@ -1,4 +1,4 @@
-// Certificates on all ports and on both sides, with every program that people use: beside etcd with the same flags.
+// Mutual TLS on all ports, with all common clients, compared with etcd under the same flags.
 // Needs: etcd, etcdctl, curl
 
 import { execFile } from 'node:child_process';
@@ -58,14 +58,14 @@ describe('etcdctl and kvctl', () => {
     [['get', 'k', '--print-value-only']],
     [['endpoint', 'health']],
     [['lock', 'name', 'echo', 'held']],
-  ])('do the same with certificates: %j', async (args) => {
+  ])('behave the same with certificates: %j', async (args) => {
     const all = await outcomes([...identity(), ...args]);
     expect(all).toEqual(all.map(([who]) => [who, all[0]?.[1]]));
     expect(all[0]?.[1]).toMatchObject({ code: 0 });
   });
 });
 
-it('the client library, with watches and locks', async () => {
+it('the client library works, including watches and locks', async () => {
   const { cert, key } = alice;
   using client = new Client({ endpoints: of('hexkeep').endpoints, tls: { ca: authority.ca.cert, cert, key } });
   const { revision } = await client.kv.put('watched', '1');
@@ -108,7 +108,7 @@ it('a member joins, and is removed', { timeout: 60_000 }, async () => {
     added = await run('kvctl', [endpoint, ...identity(), 'member', 'add', 'n4', `--peer-urls=${url}`]);
     return added.code;
   };
-  // etcd's rule: all that vote have been connected for 5 s.
+  // etcd's rule: a member can be added only after all voters have been connected for 5 s.
   await expect.poll(add, { timeout: 20_000, interval: 1_000 }).toBe(0);
   const initialCluster = /ETCD_INITIAL_CLUSTER="(.*)"/.exec(added.stdout)?.[1] ?? '';
   const id = /Member +([0-9a-f]+) added/.exec(added.stdout)?.[1] ?? '';
@@ -128,7 +128,7 @@ it('a member joins, and is removed', { timeout: 60_000 }, async () => {
   }
 });
 
-it('members refuse whoever has no certificate of theirs, and say so', async () => {
+it('members reject a peer without a trusted certificate, and log it', async () => {
   const [member] = of('hexkeep').members as [Member];
   const { peerPort } = member.options;
   await expect(fetch(`http://127.0.0.1:${peerPort}/`)).rejects.toThrow();

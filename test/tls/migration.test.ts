@@ -1,4 +1,4 @@
-// A cluster that runs without certificates gets them for its members, while it serves; and each member encrypts its data.
+// A running cluster migrates to peer TLS and to encryption at rest, while it keeps serving.
 
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -13,7 +13,7 @@ import { until } from '../harness/wait.js';
 const NAME = 'name-of-a-key';
 const VALUE = 'what-a-user-stored';
 
-/** Whether a file below the folder shows what users stored. */
+/** Whether any file under the folder contains user data in plain text. */
 const isPlain = (folder: string): boolean =>
   readdirSync(folder, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
@@ -31,7 +31,7 @@ afterAll(async () => {
   authority.remove();
 });
 
-it('in two rounds of restarts, without a moment in which it does not write', { timeout: 120_000 }, async () => {
+it('migrates in two rolling restarts, and accepts writes throughout', { timeout: 120_000 }, async () => {
   const { certFile, keyFile } = authority.issue('member');
   const secure = await freePorts(cluster.members.length);
   const tls = [
@@ -71,7 +71,7 @@ it('in two rounds of restarts, without a moment in which it does not write', { t
       await client.cluster.update(ID, [url]);
     }
     for (const i of urls.keys()) await restart(i, urls[i]?.[1] as string);
-    expect(running.map(({ log }) => log).join()).not.toMatch(/refused a peer|can not speak with a peer/);
+    expect(running.map(({ log }) => log).join()).not.toMatch(/refused a peer|TLS connection to a peer failed/);
     for (const { log } of running) expect(log).not.toContain('can read and change everything');
     writeKey(2);
     for (const member of running) process.kill(member.pid as number, 'SIGHUP');

@@ -1,4 +1,5 @@
-// What OpenSSL and Node accept and Go does not: host names, and how revocation and allowed names apply to it.
+// Certificates that OpenSSL and Node accept but Go does not: their host names, and how revocation and allowed names
+// apply to them.
 
 import { once } from 'node:events';
 import { type AddressInfo, connect } from 'node:net';

@@ -1,4 +1,5 @@
-// Who is let in, and as whom: etcdctl (Go's client), npm's etcd3 and curl with all kinds of certificates, beside etcd with the same flags.
+// Which clients are accepted, and as which user. Runs etcdctl (Go's client), npm's etcd3 and curl with many kinds of
+// certificates, and compares with etcd under the same flags.
 // Needs: etcd, etcdctl, curl
 
 import { execFile } from 'node:child_process';
@@ -10,7 +11,10 @@ import type { Kind } from '../harness/member.js';
 import { comparable, messages, run } from '../kvctl/run.js';
 
 const KINDS: readonly Kind[] = ['etcd', 'hexkeep'];
-/** Who is refused would try for as long as he may. Who is not may need a while on a busy machine. */
+/**
+ * A rejected client retries until its timeout, so that timeout is short. An accepted client may need longer on a busy
+ * machine.
+ */
 const REFUSED_SECONDS = 1;
 const SECONDS = 15;
 
@@ -37,7 +41,7 @@ beforeAll(async () => {
     `--trusted-ca-file=${authority.caFile}`,
     '--client-cert-auth',
     `--client-crl-file=${authority.revoke([certificates['revoked'] as CertificateFiles])}`,
-    // HTTP/2 wants it: with another one alone etcd stops.
+    // HTTP/2 requires this cipher suite; etcd exits if the list lacks it.
     '--cipher-suites=TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256',
     `--peer-cert-file=${certFile}`,
     `--peer-key-file=${keyFile}`,
@@ -58,7 +62,7 @@ afterAll(async () => {
 });
 
 interface Caller {
-  /** Of his certificate. */
+  /** The name of the caller's certificate. */
   readonly name?: string | undefined;
   readonly seconds?: number;
 }
@@ -107,7 +111,7 @@ const etcd3: Call = async (endpoint, { name, seconds = SECONDS }, username, pass
   }
 };
 
-/** The same of both servers. */
+/** Runs the same request against both servers. */
 const both = (ask: (endpoint: string) => Promise<unknown>): Promise<unknown[]> =>
   Promise.all(KINDS.map((kind) => ask(endpoints.get(kind) as string)));
 
@@ -115,7 +119,7 @@ const root = { name: 'root' };
 const alice = { name: 'alice' };
 const RANGE = ['/v3/kv/range', '-d', '{"key": "YS9i"}'];
 
-describe('lets in', () => {
+describe('accepts or rejects', () => {
   const isIn = async (answer: Promise<string>): Promise<boolean> => (await answer).startsWith('0 ');
   const cells: [string, string | undefined, boolean][] = [
     ['alice', 'alice', true],
@@ -145,7 +149,7 @@ describe('lets in', () => {
   });
 });
 
-it("knows who calls by token, password or certificate, in etcd's order", { timeout: 60_000 }, async () => {
+it("identifies a caller by token, password or certificate, with etcd's precedence", { timeout: 60_000 }, async () => {
   const session = async (at: string): Promise<string[]> => {
     const said: string[] = [];
     for (const command of [
@@ -174,7 +178,7 @@ it("knows who calls by token, password or certificate, in etcd's order", { timeo
         etcd3(at, alice, 'bob', 'b0b'),
       ];
       said.push(...(await Promise.all(calls)));
-      // The gateway knows tokens only, and etcd's refuses certificates that have a name.
+      // The gateway authenticates only by token, and etcd's gateway rejects certificates that have a common name.
       const answer = await curl(at, alice, ...RANGE, '-H', `Authorization: ${token}`);
       expect(answer).toMatch(at === endpoints.get('etcd') ? /^22$/ : /^0 .*"value":"dg=="/);
       expect(await curl(at, root, ...RANGE)).toBe('22');

@@ -1,4 +1,4 @@
-// Flags that servers do not start with, beside etcd; and those with which both make their certificates themselves.
+// TLS flags that prevent startup, and auto TLS, both compared with etcd.
 // Needs: etcd, etcdctl, openssl
 
 import { execFileSync } from 'node:child_process';
@@ -16,7 +16,7 @@ beforeAll(() => {
 });
 afterAll(() => authority.remove());
 
-/** Exit code and last words of a server that ends by itself. */
+/** Returns the exit code and last output of a server that exits by itself. */
 async function end(kind: Kind, flags: readonly string[]): Promise<[code: number | string, said: string]> {
   await using cluster = await Cluster.create({ kind, size: 1, scheme: 'https', flags });
   const [member] = cluster.members;
@@ -62,7 +62,7 @@ describe('a server does not start', () => {
           authority.write('encrypted.pem', execFileSync('openssl', args, { encoding: 'utf8' })),
         );
       },
-      /^kvd: key \S+encrypted\.pem: it is encrypted, and nobody is there to give the password: write it without one \(openssl pkey -in \S+ -out NEW\)$/,
+      /^kvd: key \S+encrypted\.pem: password-protected keys are not supported: remove the password \(openssl pkey -in \S+ -out NEW\)$/,
     ],
     [
       'with a CA that is none',
@@ -74,29 +74,38 @@ describe('a server does not start', () => {
       () => [...pair(good.certFile, good.keyFile), '--cipher-suites=TLS_NONE'],
       /^kvd: --cipher-suites: unexpected TLS cipher suite "TLS_NONE"/,
     ],
-  ])('%s, as etcd does not', { timeout: 40_000 }, async (_, make, said) => {
+  ])('%s, like etcd', { timeout: 40_000 }, async (_, make, said) => {
     const flags = make();
     expect(await end('hexkeep', flags)).toEqual([1, expect.stringMatching(said)]);
     const [code] = await end('etcd', flags);
     expect(code).not.toBe(0);
-    // It has not been ended by the test.
+    // etcd must have exited by itself, not been killed by the test.
     expect(code).not.toBe('SIGKILL');
   });
 });
 
-it.each(['etcd', 'hexkeep'] as const)('%s makes certificates for itself', { timeout: 60_000 }, async (kind) => {
-  const size = kind === 'etcd' ? 1 : 3;
-  await using cluster = await Cluster.start({ kind, size, scheme: 'https', flags: ['--auto-tls', '--peer-auto-tls'] });
-  const endpoint = `--endpoints=https://${cluster.endpoints[0]}`;
-  for (const tool of ['etcdctl', 'kvctl'] as const) {
-    const put = await run(tool, [
-      endpoint,
-      '--insecure-transport=false',
-      '--insecure-skip-tls-verify',
-      'put',
-      'k',
-      'v',
-    ]);
-    expect([put.code, put.stdout]).toEqual([0, 'OK\n']);
-  }
-});
+it.each(['etcd', 'hexkeep'] as const)(
+  '%s generates its own certificates with auto TLS',
+  { timeout: 60_000 },
+  async (kind) => {
+    const size = kind === 'etcd' ? 1 : 3;
+    await using cluster = await Cluster.start({
+      kind,
+      size,
+      scheme: 'https',
+      flags: ['--auto-tls', '--peer-auto-tls'],
+    });
+    const endpoint = `--endpoints=https://${cluster.endpoints[0]}`;
+    for (const tool of ['etcdctl', 'kvctl'] as const) {
+      const put = await run(tool, [
+        endpoint,
+        '--insecure-transport=false',
+        '--insecure-skip-tls-verify',
+        'put',
+        'k',
+        'v',
+      ]);
+      expect([put.code, put.stdout]).toEqual([0, 'OK\n']);
+    }
+  },
+);

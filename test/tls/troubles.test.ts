@@ -1,4 +1,4 @@
-// What the client library and kvctl say when certificates prevent a connection, and how to mend it.
+// The errors and remedies that the client library and kvctl report when certificates prevent a connection.
 // Needs: openssl
 
 import { execFileSync } from 'node:child_process';
@@ -25,7 +25,7 @@ afterAll(() => {
 
 const open = (tls: TlsConfig): Promise<string> => serve([], { listen: ['https://127.0.0.1:0'], tls, logger });
 
-describe('of a server', () => {
+describe('problems with the server are explained', () => {
   it.each<[what: string, make: () => CertificateFiles, trouble: RegExp]>([
     [
       'that has expired',
@@ -61,7 +61,7 @@ describe('of a server', () => {
     expect([code, stderr]).toEqual([1, expect.stringMatching(trouble)]);
   });
 
-  it('that does not encrypt, and one that does', async () => {
+  it('a mismatch between TLS and plain text, in either direction', async () => {
     const plain = await serve([]);
     using client = new Client({ endpoints: [`https://${plain}`], connectTimeoutMs: 500 });
     expect((await rejection(client.kv.get('k'))).message).toMatch(/does not speak TLS: write http:\/\//);
@@ -71,7 +71,7 @@ describe('of a server', () => {
   });
 });
 
-describe('of a client, before anything is sent', () => {
+describe('problems with client settings are reported before anything is sent', () => {
   const encrypted = ({ keyFile }: CertificateFiles): string =>
     execFileSync('openssl', ['pkey', '-in', keyFile, '-aes256', '-passout', 'pass:secret'], { encoding: 'utf8' });
   it.each<[what: string, make: () => TlsOptions, problem: string]>([
@@ -96,7 +96,7 @@ describe('of a client, before anything is sent', () => {
     expect(() => new Client({ endpoints: ['127.0.0.1:1'], tls: make() })).toThrow(problem);
   });
 
-  it('kvctl names its flags, and a file that is missing', async () => {
+  it('kvctl names the flag at fault, and a missing file', async () => {
     const { certFile } = authority.issue('a');
     const said = async (...args: string[]) => {
       const { code, stderr } = await run('kvctl', [...args, 'get', 'k']);

@@ -11,13 +11,13 @@ const head = (revision: number, compactRevision = -1, removedRevision = 0): Snap
   head: { revision, compactRevision, removedRevision },
 });
 
-/** Parts that are lists of blocks; what is thrown stands in them as an error. */
+/** Fake parts, each a list of blocks. An Error in the list is thrown when it is reached. */
 class Parts implements CutSource {
   readonly partitions: readonly number[];
   revision = 9;
-  /** Of every part that was begun: whether it has ended. */
+  /** For each part that was opened: whether it has been closed. */
   readonly ended: boolean[] = [];
-  /** Blocks that were asked for. */
+  /** Number of blocks read. */
   read = 0;
   readonly #blocksOf: (partition: number, revision: number) => readonly (SnapshotBlockInit | Error)[];
 
@@ -55,7 +55,7 @@ const keysOf = (blocks: readonly SnapshotBlock[]): string[] =>
   blocks.flatMap(({ events }) => events).map(({ kv }) => `${kv?.key}@${kv?.modRevision}`);
 
 describe('a cut', () => {
-  it('puts the parts in the order of revisions, and those of one revision in the order of partitions', async () => {
+  it('merges the parts by revision, and by partition within a revision', async () => {
     const parts = new Parts(3, (partition, revision) => [
       head(revision, partition, 10 - partition),
       ...[
@@ -69,14 +69,14 @@ describe('a cut', () => {
       ][partition - 1]!,
     ]);
     const blocks = await all(parts);
-    // Compacted is what is compacted anywhere; removed, what is removed everywhere.
+    // The merged head has the highest compacted revision and the lowest removed revision.
     expect(blocks[0]?.head).toMatchObject({ revision: 9, compactRevision: 3, removedRevision: 7 });
     expect(blocks.flatMap(({ leases }) => leases).map(({ ID }) => ID)).toEqual([1n, 4n, 6n, -5n]);
     expect(keysOf(blocks)).toEqual(['e@1', 'a@2', 'b@7', 'c@7', 'f@7', 'g@7', 'd@8']);
     expect(parts.ended).toEqual([true, true, true]);
   });
 
-  it('begins anew, at a newer revision, where a compaction has overtaken it', async () => {
+  it('retries at a newer revision if a compaction overtakes it', async () => {
     const asked: number[] = [];
     const parts = new Parts(2, (partition, revision) => {
       asked.push(revision);
@@ -90,7 +90,7 @@ describe('a cut', () => {
     await expect(all(new Parts(2, () => [errors.compacted()]))).rejects.toThrow('compacted');
   });
 
-  it('fails with a part that fails, at its beginning or later, and leaves none open', async () => {
+  it('fails if a part fails at its start or later, and closes all parts', async () => {
     const late = new Parts(3, (partition, revision) => [
       head(revision),
       { events: [event('a', 2)] },
@@ -105,7 +105,7 @@ describe('a cut', () => {
     expect(early.ended).toEqual([true, true, true]);
   });
 
-  it('reads no further than it is asked, and lets go of everything when it is not wanted any more', async () => {
+  it('reads only on demand, and closes all parts when the consumer stops', async () => {
     const value = 'x'.repeat(limits.snapshotChunkBytes);
     const many = Array.from({ length: 50 }, (_, i) => ({ events: [event('k', i + 1, value)] }));
     const parts = new Parts(2, (_, revision) => [head(revision), ...many]);

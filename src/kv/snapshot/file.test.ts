@@ -38,7 +38,7 @@ async function fileOf(blocks: readonly SnapshotBlock[]): Promise<Buffer> {
   return Buffer.concat(pieces);
 }
 
-/** In pieces of `size` bytes. */
+/** A reader that receives the file in chunks of `size` bytes. */
 function reader(file: Uint8Array, size = file.length): SnapshotReader {
   const pieces: Uint8Array[] = [];
   for (let at = 0; at < file.length; at += size) pieces.push(file.subarray(at, at + size));
@@ -51,15 +51,15 @@ async function read(file: SnapshotReader): Promise<SnapshotBlock[]> {
   return blocks;
 }
 
-/** With the checksum that belongs to it. */
+/** Appends the correct checksum. */
 const sealed = (body: Buffer): Buffer => Buffer.concat([body, createHash('sha256').update(body).digest()]);
 
-/** Of the head and the first changes, up to the end of blocks. */
+/** The expected bytes of a file with the head and the first block of changes, without the end marker. */
 const GOLDEN =
   '4845584b45455020534e415053484f540200000021000000a045f2f908222f890a1f080910ffffffffffffffffff012005288080808080808080800130033a01762000000042fb0339736af0601a0e120c0a01611002180220012a01781a0e120c0a01621002180220012a0178';
 
-describe('the file of a snapshot', () => {
-  it.each([1, 3, 511, 100_000])('gives back what it was made of, in pieces of %d bytes', async (size) => {
+describe('a snapshot file', () => {
+  it.each([1, 3, 511, 100_000])('round-trips its blocks when read in chunks of %d bytes', async (size) => {
     const file = await fileOf(BLOCKS);
     expect(file.length % 512).toBe(32);
     const found = reader(file, size);
@@ -69,13 +69,13 @@ describe('the file of a snapshot', () => {
     expect(found.digest.equals(file.subarray(-32))).toBe(true);
   });
 
-  it('has the bytes that this format has had since it came: files of earlier versions must stay readable', async () => {
+  it('keeps its exact encoding, so that files of earlier releases stay readable', async () => {
     const file = await fileOf([BLOCKS[0], BLOCKS[2]] as SnapshotBlock[]);
     expect(file.subarray(0, GOLDEN.length / 2).toString('hex')).toBe(GOLDEN);
     expect(file.subarray(GOLDEN.length / 2, 512).every((byte) => byte === 0)).toBe(true);
   });
 
-  it('has a content checksum that does not depend on where it comes from, or on how it is cut into blocks', async () => {
+  it('has a content checksum that does not depend on the source member or on block boundaries', async () => {
     const [, leases, first, second] = BLOCKS as [SnapshotBlock, SnapshotBlock, SnapshotBlock, SnapshotBlock];
     const other = SnapshotBlock.decode(SnapshotBlock.encode({ head: { ...head, memberId: 1n } }));
     const joined = { ...first, events: [...first.events, ...second.events] };
@@ -85,7 +85,7 @@ describe('the file of a snapshot', () => {
     expect(files[0]?.digest.equals(files[1]?.digest as Buffer)).toBe(false);
   });
 
-  it('is refused with any of its bits flipped, cut short anywhere, and with something behind it', async () => {
+  it('is rejected if any byte has a flipped bit, if it is truncated anywhere, or if data follows its end', async () => {
     const file = await fileOf(BLOCKS);
     for (let at = 0; at < file.length; at++) {
       const flipped = Buffer.from(file);
@@ -93,18 +93,20 @@ describe('the file of a snapshot', () => {
       await expect(read(reader(flipped)), `byte ${at}`).rejects.toThrow(/^s\.db /);
       await expect(read(reader(file.subarray(0, at))), `${at} bytes`).rejects.toThrow(/^s\.db /);
     }
-    await expect(read(reader(Buffer.concat([file, file])))).rejects.toThrow('something stands behind its end');
+    await expect(read(reader(Buffer.concat([file, file])))).rejects.toThrow(
+      'unexpected data follows the end of the snapshot',
+    );
   });
 
-  it('does not ask for memory because of a damaged length', async () => {
+  it('does not allocate memory for a corrupt length', async () => {
     const file = await fileOf(BLOCKS);
     file.writeUInt32LE(0xfffffff0, 20);
     await expect(read(reader(file))).rejects.toThrow('s.db at offset 32: it is damaged. Copy the file again');
   });
 
   it.each<[string, () => Buffer | Promise<Buffer>, string]>([
-    ['nothing', () => Buffer.alloc(0), 's.db is no snapshot'],
-    ['something else', () => Buffer.alloc(9_999), 's.db is no snapshot'],
+    ['nothing', () => Buffer.alloc(0), 's.db is not a snapshot'],
+    ['something else', () => Buffer.alloc(9_999), 's.db is not a snapshot'],
     [
       "etcd's",
       () => {
@@ -122,7 +124,7 @@ describe('the file of a snapshot', () => {
     [
       'a later format',
       () => sealed(Buffer.concat([SNAPSHOT_MAGIC, Buffer.from([77, 0, 0, 0]), Buffer.alloc(492)])),
-      'has format 77, this version reads 2 to 4: use the version that has saved it',
+      'has format 77, this version reads 2 to 4: use the version that saved it',
     ],
     ['no head', () => fileOf(BLOCKS.slice(1)), 'a block is out of place'],
     ['two heads', () => fileOf([...BLOCKS, ...BLOCKS]), 'a block is out of place'],

@@ -137,14 +137,14 @@ export class SnapshotReader {
       throw new ConfigError(
         isEtcds
           ? `${this.#path} is a snapshot of etcd: use etcd's own tools for it, and "etcdctl make-mirror" to copy its keys`
-          : `${this.#path} is no snapshot`,
+          : `${this.#path} is not a snapshot`,
       );
     }
     await this.#take(SNAPSHOT_MAGIC.length);
     const format = (await this.#take(4)).readUInt32LE();
     if (format >= SnapshotFormat.plain && format <= SnapshotFormat.withMovedKeys) return;
     const remedy =
-      format < SnapshotFormat.plain ? 'take the snapshot again' : 'use the version that has saved it, or a newer';
+      format < SnapshotFormat.plain ? 'take the snapshot again' : 'use the version that saved it, or a newer one';
     throw new ConfigError(
       `${this.#path} has format ${format}, this version reads ${SnapshotFormat.plain} to ${SnapshotFormat.withMovedKeys}: ${remedy}`,
     );
@@ -167,7 +167,7 @@ export class SnapshotReader {
     try {
       return SnapshotBlock.decode(body);
     } catch (error) {
-      throw this.#damaged(`a block can not be read: ${(error as Error).message}`);
+      throw this.#damaged(`a block cannot be decoded: ${(error as Error).message}`);
     }
   }
 
@@ -175,8 +175,8 @@ export class SnapshotReader {
     await this.#take(paddingAfter(this.#at));
     const digest = this.#sha.copy().digest();
     const stored = await this.#take(SHA256_BYTES);
-    if (!stored.equals(digest)) throw this.#damaged('its checksum does not fit');
-    if ((await this.#peek(1)).length > 0) throw this.#damaged('something stands behind its end');
+    if (!stored.equals(digest)) throw this.#damaged('the SHA-256 checksum does not match');
+    if ((await this.#peek(1)).length > 0) throw this.#damaged('unexpected data follows the end of the snapshot');
     this.#digest = digest;
   }
 
@@ -195,7 +195,7 @@ export class SnapshotReader {
 
   async #take(bytes: number): Promise<Buffer> {
     const out = await this.#peek(bytes);
-    if (out.length < bytes) throw this.#damaged('it is cut short');
+    if (out.length < bytes) throw this.#damaged('the file is truncated');
     const [all = Buffer.alloc(0)] = this.#buffered;
     this.#buffered = [all.subarray(bytes)];
     this.#bufferedBytes -= bytes;

@@ -1,4 +1,4 @@
-// Parts of partitions that a node holds no copy of: whatever becomes of their leaders meanwhile, they are whole.
+// Parts of partitions without a local replica must be complete, whatever happens to their leaders during the transfer.
 
 import { afterAll, beforeEach, describe, expect, it } from 'vitest';
 import { CompactionRequest, PutRequest } from '../../../proto/gen/rpc.js';
@@ -20,7 +20,7 @@ import { SimWorld } from '../../runtime/sim/world.js';
 import type { NodeServices } from '../services.js';
 import { partsOf } from './parts.js';
 
-/** In a block. */
+/** Records per block. */
 const RECORDS = 5;
 const CHANGES = 3 * RECORDS;
 const REVISION = CHANGES;
@@ -30,9 +30,9 @@ const usual = limits.snapshotBlockRecords;
 let world: SimWorld;
 let machine: SimNode;
 let runtime: Runtime;
-/** Replicas, the first of which leads. */
+/** The replicas; the first is the leader. */
 let leaders: { readonly store: MvccStore; readonly handler: LeaderHandler }[];
-/** Run before each call of the asking node. */
+/** Runs before each request of the fetching node. */
 let before: (call: number, isFirst: boolean) => void;
 let calls: number;
 
@@ -57,7 +57,7 @@ async function apply(store: MvccStore, kind: CommandKind, payload: Uint8Array): 
   await store.apply([{ term: 1, index, type: EntryType.normal, data: encodeCommand(kind, 9n, index, payload) }]);
 }
 
-/** As a group of which this node holds no copy. */
+/** A fake group without a local replica. */
 const group = {
   id: 1,
   isHere: false,
@@ -67,7 +67,7 @@ const group = {
     try {
       return await (leaders[0] as (typeof leaders)[number]).handler(body);
     } catch (error) {
-      // As the line to the leader does for calls that are made once.
+      // The real leader client reports this error for requests that must not be retried.
       throw (error as Error).message === errors.leaderChanged().message ? errors.timeoutConnectionLost() : error;
     }
   },
@@ -103,14 +103,14 @@ const keysOf = (blocks: readonly SnapshotBlock[]): string[] =>
 const ALL = Array.from({ length: REVISION - 1 }, (_, i) => `k${i + 1}`);
 
 describe('a part from another node', () => {
-  it('is what its leader holds', async () => {
+  it('has the contents of the leader', async () => {
     const blocks = await wait(read());
     expect(blocks[0]?.head?.revision).toBe(REVISION);
     expect(keysOf(blocks)).toEqual(ALL);
     expect(await runtime.disk.exists(`${config.dataDir}/spool`)).toBe(false);
   });
 
-  it('is taken at once, and waits here for a slow caller, whatever is compacted meanwhile', async () => {
+  it('is fetched immediately and spooled for a slow caller, unaffected by later compactions', async () => {
     const reading = read(limits.requestTimeoutMs * 10);
     await world.advance(limits.requestTimeoutMs);
     const taken = calls;
@@ -120,11 +120,11 @@ describe('a part from another node', () => {
     expect(calls).toBe(taken);
   });
 
-  it('begins anew with the next leader when one is lost on the way', async () => {
+  it('restarts with the next leader if the leader is lost during the transfer', async () => {
     let begun = 0;
     before = (call, isFirst) => {
       if (isFirst) begun++;
-      // The other one knows nothing of this cursor.
+      // The new leader does not know this cursor.
       if (call === 3) leaders.reverse();
       if (call === 6) throw errors.timeoutConnectionLost();
     };
@@ -132,7 +132,7 @@ describe('a part from another node', () => {
     expect(begun).toBe(3);
   });
 
-  it('is not told when it is compacted, or nobody leads for long, and leaves nothing behind', async () => {
+  it('fails and cleans up if the revision is compacted or there is no leader for a long time', async () => {
     before = () => {
       throw errors.timeout();
     };
@@ -147,7 +147,7 @@ describe('a part from another node', () => {
     expect(await runtime.disk.exists(`${config.dataDir}/spool`)).toBe(false);
   });
 
-  it('is closed at the leader when nobody asks for the rest', async () => {
+  it('is closed at the leader if the rest is never requested', async () => {
     const { handler, store } = leaders[0]!;
     let views = 0;
     const frozen = store.frozen.bind(store);
@@ -164,7 +164,7 @@ describe('a part from another node', () => {
     await expect(handler(ReadPart.encode({ revision: REVISION }))).rejects.toThrow('too many requests');
   });
 
-  it('is not served when its disk gives back something else', async () => {
+  it('is not served if the spool returns the wrong data', async () => {
     machine.disk.misdirected = 1;
     await expect(wait(read())).rejects.toThrow('a part of a snapshot is damaged. Take the snapshot again.');
   });

@@ -35,7 +35,7 @@ export function partsOf({ router, runtime, config }: Services): ReadPart {
   const spool = new Spool(runtime.disk, spoolIn(config.dataDir));
   return async function* (partition, revision) {
     const group = router.groups[partition - 1];
-    invariant(group !== undefined, `a snapshot asks for partition ${partition}`);
+    invariant(group !== undefined, `a snapshot requested unknown partition ${partition}`);
     const view = await frozenAt(group, revision);
     if (view !== undefined) yield* stateAt(view, revision);
     else yield* fetched(group, revision, spool);
@@ -54,7 +54,7 @@ async function frozenAt(group: GroupHandle, revision: number): Promise<StateSnap
     // are resolved.
     if (group.closed.revision < revision) await group.readIndex();
     const { closed } = group;
-    invariant(closed.revision >= revision, `partition ${group.id} has not closed ${revision}, which a snapshot is of`);
+    invariant(closed.revision >= revision, `partition ${group.id} has not closed snapshot revision ${revision}`);
   } catch (error) {
     if (errors.replicaGone.is(error)) return undefined;
     throw error;

@@ -23,7 +23,7 @@ const parse = (text: string): Line[] =>
     .split('\n')
     .map((line) => JSON.parse(line));
 
-it('writes text with tabs where a console is to read it', () => {
+it('writes tab-separated text in the console format', () => {
   const file = join(folder, 'log');
   const logger = createLogger('info', file, 'console');
   logger.info({ n: 1 }, 'one');
@@ -31,7 +31,7 @@ it('writes text with tabs where a console is to read it', () => {
   expect(readFileSync(file, 'utf8')).toMatch(/^\S+Z\tinfo\tone\t\{"n":1\}\n\S+Z\twarn\ttwo\n$/);
 });
 
-it('writes one line of JSON after another', () => {
+it('writes one JSON object per line', () => {
   const file = join(folder, 'log');
   const logger = createLogger('info', file);
   logger.info({ n: 1 }, 'one');
@@ -44,13 +44,13 @@ it('writes one line of JSON after another', () => {
   expect(() => createLogger('info', join(folder, 'no', 'log'))).toThrow(ConfigError);
 });
 
-it.runIf(process.platform === 'linux')('a full disk stops nobody', () => {
+it.runIf(process.platform === 'linux')('a full disk does not block or crash the process', () => {
   const logger = createLogger('info', '/dev/full');
   for (let n = 0; n < 10_000; n++) logger.info({ n }, 'there is no room for this');
 });
 
 it.runIf(process.platform !== 'win32')(
-  'what an output does not take waits or is dropped, and the number is told',
+  'lines for a blocked output are queued or dropped, and the dropped count is logged',
   async () => {
     const pipe = join(folder, 'pipe');
     execFileSync('mkfifo', [pipe]);
@@ -74,12 +74,12 @@ it.runIf(process.platform !== 'win32')(
     await expect.poll(isTold, { timeout: 20_000 }).toBe(true);
     const lines = parse(text);
     const told = lines.pop();
-    // In order, each whole, and none that is not accounted for.
+    // Lines arrive complete and in order, and every missing line is counted.
     expect(lines.map((line) => line.n)).toEqual(lines.map((_, i) => i));
     expect(lines.length).toBeGreaterThan(1_000);
     expect(told).toMatchObject({ level: 'warn', dropped: count - lines.length });
     closeSync(reader);
-    // Nobody will ever read again. The other end stays open: lines wait for it.
+    // The pipe has no reader any more. Its write end stays open, and further lines are queued.
     for (let n = 0; n < 10; n++) logger.info({ n }, 'into a broken pipe');
   },
 );

@@ -148,6 +148,6 @@ export class LogOutput implements LogSink {
   #droppedWarning(): Buffer {
     const dropped = this.#dropped;
     this.#dropped = 0;
-    return Buffer.from(warning({ dropped }, 'the log output took no more lines'));
+    return Buffer.from(warning({ dropped }, 'dropped log lines because the output was blocked'));
   }
 }

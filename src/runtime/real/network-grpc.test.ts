@@ -1,4 +1,4 @@
-// Members of earlier releases speak by grpc-js: their side of a stream, as they have it.
+// Compatibility with members of earlier releases, whose side of a peer stream uses grpc-js.
 
 import * as grpc from '@grpc/grpc-js';
 import { afterEach, expect, it, vi } from 'vitest';
@@ -22,7 +22,7 @@ afterEach(async () => {
   for (const end of onEnd.splice(0).reverse()) await end();
 });
 
-/** Both ends of a stream between an earlier member and one of today. */
+/** Returns both ends of a stream between a member of an earlier release and a current one. */
 async function connected(dialling: 'former' | 'today'): Promise<{ former: Former; today: Link; ends: string[] }> {
   const [port] = await freePorts(1);
   const address = `127.0.0.1:${port}`;
@@ -79,7 +79,7 @@ it.each(['former', 'today'] as const)('frames of any size cross a stream that th
   await vi.waitFor(() => expect([there.length, here.length]).toEqual([toFormer.length, toToday.length]), 10_000);
   expect(Buffer.concat(there).equals(Buffer.concat(toFormer))).toBe(true);
   expect(Buffer.concat(here).equals(Buffer.concat(toToday))).toBe(true);
-  // Both ask for signs of life, and get them.
+  // Both sides send keepalive pings and get responses.
   await new Promise((resolve) => setTimeout(resolve, 1_000));
   expect(ends).toEqual([]);
 });

@@ -37,7 +37,7 @@ const identify = (files: CertificateFiles, more: Partial<TlsConfig> = {}): Promi
   TlsIdentity.open({ ...files, trustedCaFile: authority.caFile, clientCertAuth: true, checksOrigin: true, ...more });
 
 let address: string;
-/** Listens, and answers each frame with itself. */
+/** Starts a listener that echoes each frame. */
 async function serve(identity: TlsIdentity): Promise<void> {
   const [port] = await freePorts(1);
   address = `https://127.0.0.1:${port}`;
@@ -47,7 +47,7 @@ async function serve(identity: TlsIdentity): Promise<void> {
   });
 }
 
-/** What comes back of a frame: itself, or the end of the connection. */
+/** Sends a frame. Resolves with its echo, or with 'closed' if the connection closes. */
 function ask(network: GrpcNetwork, at = address): Promise<string> {
   const link = network.dial(at);
   links.push(link);
@@ -61,14 +61,14 @@ const by = (identity: TlsIdentity): GrpcNetwork => new GrpcNetwork({ tls: { iden
 const undated = (text: string): string =>
   text.replace(/(expired on|valid from) .*? GMT/, '$1 DATE').replace(/:\d+"/, '"');
 
-it('members with certificates of one CA speak with each other', async () => {
+it('members with certificates from the same CA can communicate', async () => {
   await serve(await identify(authority.issue('a'), { allowedCommonNames: ['a', 'b'] }));
   expect(await ask(by(await identify(authority.issue('b'))))).toBe('hello');
   expect(log).toEqual([]);
 });
 
 type Case = [what: string, make: () => Promise<TlsIdentity>, there: string | undefined, here: string | undefined];
-const CUT = "it ended the connection: its log tells whether it was for this member's certificate";
+const CUT = "the peer closed the connection: check its log to see whether it rejected this member's certificate";
 
 it.each<Case>([
   [
@@ -114,7 +114,7 @@ it.each<Case>([
   [
     'that belongs elsewhere',
     () => identify(authority.issue('b', { hosts: ['192.0.2.1'] })),
-    'the certificate "b" is for other hosts than 127.0.0.1, from where it comes',
+    'the certificate "b" is not valid for the source address 127.0.0.1',
     CUT,
   ],
   [
@@ -129,7 +129,7 @@ it.each<Case>([
     undefined,
     'the certificate "a" has none of the common names that are allowed here',
   ],
-])('a member %s is refused, and both sides say why', async (_, make, there, here) => {
+])('a member %s is rejected, and both sides log why', async (_, make, there, here) => {
   const crlFile = authority.revoke([]);
   await serve(await identify(authority.issue('a'), { crlFile, allowedCommonNames: ['a', 'b'] }));
   expect(await ask(by(await make()))).toBe('closed');
@@ -137,20 +137,20 @@ it.each<Case>([
   expect(reasons.sort()).toEqual([
     ...(here === undefined
       ? []
-      : [`can not speak with a peer over TLS ${JSON.stringify({ from: 'https://127.0.0.1', reason: here })}`]),
+      : [`TLS connection to a peer failed ${JSON.stringify({ from: 'https://127.0.0.1', reason: here })}`]),
     ...(there === undefined ? [] : [`refused a peer ${JSON.stringify({ from: '127.0.0.1', reason: there })}`]),
   ]);
   expect(links.length).toBe(1);
 });
 
-it('nobody without a certificate is heard', async () => {
+it('a peer without a certificate is rejected', async () => {
   await serve(await identify(authority.issue('a')));
   expect(await ask(new GrpcNetwork(), address.slice('https://'.length))).toBe('closed');
   expect(await ask(new GrpcNetwork())).toBe('closed');
   expect(links.length).toBe(2);
 });
 
-it('a new certificate is shown at the next call, also to a member that refused the one before', async () => {
+it('a new certificate is presented on the next connection, even to a member that rejected the old one', async () => {
   await serve(await identify(authority.issue('a')));
   const own = stranger.issue('b');
   const network = by(await identify(own));
@@ -161,7 +161,7 @@ it('a new certificate is shown at the next call, also to a member that refused t
   expect(await ask(network)).toBe('hello');
 });
 
-it('a CA that is added to the trusted ones while a member runs is trusted', async () => {
+it('a CA that is added to the CA file at run time is trusted', async () => {
   const trustedCaFile = authority.write('trusted.pem', authority.ca.cert);
   await serve(await identify(authority.issue('a'), { trustedCaFile }));
   const network = by(await identify(stranger.issue('b')));
@@ -170,7 +170,7 @@ it('a CA that is added to the trusted ones while a member runs is trusted', asyn
   expect(await ask(network)).toBe('hello');
 });
 
-it('without a CA the server makes a certificate for itself, which encrypts', async () => {
+it('auto TLS generates a self-signed certificate and encrypts without a CA', async () => {
   const certFile = join(authority.folder, 'made', 'cert.pem');
   const keyFile = join(authority.folder, 'made', 'key.pem');
   const identity = await TlsIdentity.open({ certFile, keyFile, selfMade: { hosts: ['127.0.0.1'], years: 1 } });
@@ -179,7 +179,7 @@ it('without a CA the server makes a certificate for itself, which encrypts', asy
   expect(statSync(keyFile).mode & 0o777).toBe(0o600);
 });
 
-it('a connection ends when the certificate at its other end is revoked, whoever has dialled', async () => {
+it('a connection closes when the certificate of the peer is revoked, whichever side dialled', async () => {
   const [b, c] = [authority.issue('b'), authority.issue('c')];
   const crlFile = authority.revoke([], 'later.pem');
   const a = await identify(authority.issue('a'), { crlFile });
@@ -204,6 +204,6 @@ it('a connection ends when the certificate at its other end is revoked, whoever 
   await Promise.all([dialled, dialling]);
   const reasons = log.filter((line) => line.includes('revoked'));
   expect(reasons.join()).toMatch(/refused a peer .*the certificate .{1,2}b.{1,2} is revoked/);
-  expect(reasons.join()).toMatch(/can not speak with a peer .*the certificate .{1,2}c.{1,2} is revoked/);
+  expect(reasons.join()).toMatch(/TLS connection to a peer failed .*the certificate .{1,2}c.{1,2} is revoked/);
   await first?.close();
 });

@@ -1,4 +1,4 @@
-// Links between members over connections as they are elsewhere: far, silent for a while, behind names that move.
+// Links between members under realistic network conditions: high latency, temporary silence and changing DNS records.
 
 import dns from 'node:dns';
 import { type AddressInfo, connect, createServer, Server, type Socket } from 'node:net';
@@ -22,7 +22,9 @@ async function listen(network: GrpcNetwork, address: string): Promise<{ listener
   return { listener, links };
 }
 
-/** Everything between two members takes `delayMs` each way, and nothing crosses while it is silent. */
+/**
+ * A TCP proxy between two members that delays data by `delayMs` each way, and forwards nothing while `isSilent` is set.
+ */
 class Line {
   isSilent = false;
   readonly #sockets = new Set<Socket>();
@@ -69,7 +71,7 @@ async function transfer(from: Link, to: Link, count: number): Promise<number> {
   return performance.now() - start;
 }
 
-it('fills a link of 50 ms, both ways', { timeout: 60_000 }, async () => {
+it('reaches high throughput in both directions at a round-trip time of 50 ms', { timeout: 60_000 }, async () => {
   const network = new GrpcNetwork();
   const [port = 0] = await freePorts(1);
   const { links } = await listen(network, `127.0.0.1:${port}`);
@@ -77,12 +79,12 @@ it('fills a link of 50 ms, both ways', { timeout: 60_000 }, async () => {
   onEnd.push(() => dialled.close());
   dialled.send(Buffer.from('hello'));
   await vi.waitFor(() => expect(links).toHaveLength(1), 10_000);
-  // 16 MiB: with the windows that HTTP/2 begins with it is 256 round trips, 13 s.
+  // With the default HTTP/2 windows, these 16 MiB would take 256 round trips, or 13 s.
   for (const [from, to] of [[dialled, links[0]] as const, [links[0], dialled] as const])
     expect(await transfer(from as Link, to as Link, 64)).toBeLessThan(6_000);
 });
 
-it('keeps a link that is silent for less than the election timeout, and no other', { timeout: 60_000 }, async () => {
+it('closes a silent link only after the election timeout', { timeout: 60_000 }, async () => {
   const [port = 0] = await freePorts(1);
   const { links } = await listen(new GrpcNetwork({ silenceMs: 8_000 }), `127.0.0.1:${port}`);
   const line = new Line(port, 0);
@@ -101,7 +103,7 @@ it('keeps a link that is silent for less than the election timeout, and no other
   expect(lost).toEqual(['short']);
 });
 
-it('finds a member under its name wherever it is by now', { timeout: 60_000 }, async () => {
+it('resolves the host name of a member again on each dial', { timeout: 60_000 }, async () => {
   let host = '127.0.0.2';
   const { lookup } = dns;
   type Found = (error: null, found: object[]) => void;
@@ -121,7 +123,7 @@ it('finds a member under its name wherever it is by now', { timeout: 60_000 }, a
     link.close();
     return isMet;
   };
-  // Nobody is there yet.
+  // Nothing is listening yet.
   expect(await meets()).toBe(false);
   ({ links } = await listen(new GrpcNetwork(), `127.0.0.3:${port}`));
   host = '127.0.0.3';
@@ -130,7 +132,7 @@ it('finds a member under its name wherever it is by now', { timeout: 60_000 }, a
   expect(performance.now() - start).toBeLessThan(10_000);
 });
 
-it('asks no proxy for the way to a member', async () => {
+it('does not use a proxy by default', async () => {
   let asked = 0;
   const proxy = createServer((socket) => {
     asked++;
@@ -151,13 +153,13 @@ it('asks no proxy for the way to a member', async () => {
   expect(asked).toBe(0);
 });
 
-it('goes on when connections can not be accepted', async () => {
+it('keeps listening after an accept fails', async () => {
   const listening = vi.spyOn(Server.prototype, 'listen');
   const [port = 0] = await freePorts(1);
   listening.mockClear();
   const { links } = await listen(new GrpcNetwork(), `127.0.0.1:${port}`);
   const [server] = listening.mock.contexts as Server[];
-  // As Node tells of an accept that failed, for want of files or memory.
+  // This is how Node reports an accept that failed for lack of file descriptors or memory.
   for (let times = 0; times < 3; times++) server?.emit('error', new Error('accept EMFILE'));
   const link = new GrpcNetwork().dial(`127.0.0.1:${port}`);
   onEnd.push(() => link.close());

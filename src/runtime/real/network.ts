@@ -10,7 +10,7 @@ import type { Assembling } from '../http2/messages.js';
 import type { Link, Listener, Logger, Network, Timer } from '../ports.js';
 import { AcceptedLink } from './peers/accepted.js';
 import { CallingLink } from './peers/calling.js';
-import { LOOK_MS, type PeerLink } from './peers/link.js';
+import { LIVENESS_CHECK_MS, type PeerLink } from './peers/link.js';
 import { connectThrough, proxyFor } from './peers/proxy.js';
 import { every } from './timers.js';
 import { secureToPeer } from './tls/dial.js';
@@ -27,7 +27,7 @@ const ATTEMPT_MS = 1_000;
 const CONNECTIONS_MAX = 1_000;
 
 const FLAGS = { ca: '--peer-trusted-ca-file', own: '--peer-cert-file' };
-const UNTRUSTED = "it ended the connection: its log tells whether it was for this member's certificate";
+const UNTRUSTED = "the peer closed the connection: check its log to see whether it rejected this member's certificate";
 
 type Failure = Pick<NodeJS.ErrnoException, 'code' | 'syscall' | 'message'>;
 
@@ -113,14 +113,14 @@ export class GrpcNetwork implements Network {
     this.#silenceMs = Math.max(SILENCE_MS_MIN, silenceMs);
     this.#isProxied = isProxied;
     this.#tls = tls;
-    this.#refused = tls && new RefusalLog(tls.logger, 'can not speak with a peer over TLS');
+    this.#refused = tls && new RefusalLog(tls.logger, 'TLS connection to a peer failed');
   }
 
   /** Adds the link to the periodic liveness check, whose timer runs while any link is open. */
   #watch(link: PeerLink): void {
     this.#links.add(link);
-    this.#livenessTimer ??= every(LOOK_MS, () => {
-      for (const each of this.#links) each.look(this.#silenceMs);
+    this.#livenessTimer ??= every(LIVENESS_CHECK_MS, () => {
+      for (const each of this.#links) each.checkLiveness(this.#silenceMs);
     });
   }
 
@@ -224,7 +224,7 @@ export class GrpcNetwork implements Network {
     let isSecured = false;
     const lost = (error: Failure): void => {
       // A peer that rejects our certificate just closes the connection.
-      if (!link.isClosed && !link.isAnswered) this.#explain(address, isSecured ? undefined : error);
+      if (!link.isClosed && !link.hasReceived) this.#explain(address, isSecured ? undefined : error);
       link.fail(error.message);
     };
     const socket = secureToPeer(raw, {

@@ -30,7 +30,7 @@ beforeEach(() => {
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
 const json = (text: string): string => JSON.stringify({ text });
-/** What stands in the file, without the times. */
+/** Returns the records in the file, without their timestamps. */
 const read = (from = path): unknown[] =>
   readFileSync(from, 'utf8')
     .trimEnd()
@@ -48,7 +48,7 @@ async function until(condition: () => boolean): Promise<void> {
   while (!condition()) await new Promise((resolve) => setTimeout(resolve, 20));
 }
 
-it('writes lines behind those that are there, and only its owner reads them', async () => {
+it('appends to an existing file, and creates files that only the owner can read', async () => {
   writeFileSync(path, 'cut sho');
   const file = open();
   file.write(json('a'));
@@ -66,7 +66,7 @@ it('writes lines behind those that are there, and only its owner reads them', as
   expect(statSync(path).mode & 0o777).toBe(0o600);
 });
 
-it('a record has the time at which it came', async () => {
+it('a record has the time at which it was submitted', async () => {
   const file = open();
   const now = vi.spyOn(Date, 'now');
   const times = [1e12, 1e12, 1e12 + 1];
@@ -80,7 +80,7 @@ it('a record has the time at which it came', async () => {
   expect(lines.map((line) => Date.parse(JSON.parse(line).time))).toEqual(times);
 });
 
-it('begins a new file before one is too long, and keeps so many of the former ones', async () => {
+it('rotates before the file exceeds its size limit, and keeps the configured number of old files', async () => {
   for (const text of ['1', '2', '3', '4', '5']) {
     const file = open({ bytesMax: 250 });
     for (let i = 0; i < 2; i++) file.write(json(text.repeat(50)));
@@ -95,18 +95,18 @@ it('begins a new file before one is too long, and keeps so many of the former on
   expect(read()).toHaveLength(1);
 });
 
-it('does not begin where it can not write, unless that is for lack of room', async () => {
+it('fails to open an unwritable path, unless the disk is only full', async () => {
   const begin = (at: string) =>
     RotatingFile.open({ path: at, bytesMax: MiB, formerMax: 2, waitingBytesMax: MiB, logger });
-  await expect(begin(join(folder, 'nowhere', 'audit.log'))).rejects.toThrow(/audit\.log can not be written: ENOENT/);
-  await expect(begin(folder)).rejects.toThrow(/can not be written: EISDIR/);
+  await expect(begin(join(folder, 'nowhere', 'audit.log'))).rejects.toThrow(/audit\.log cannot be written: ENOENT/);
+  await expect(begin(folder)).rejects.toThrow(/cannot be written: EISDIR/);
   const file = await begin('/dev/full');
   file.write(json('a'));
   await file.close();
   expect([file.written, file.lost]).toEqual([0, 1]);
 });
 
-it('goes on while its folder is missing, and tells how much was lost once it is there', async () => {
+it('continues while its folder is missing, and reports the lost records once the folder exists', async () => {
   path = join(folder, 'later', 'audit.log');
   const file = open({ waitingBytesMax: 500 });
   for (let i = 0; i < 50; i++) file.write(json(`line ${i}`));
@@ -121,7 +121,7 @@ it('goes on while its folder is missing, and tells how much was lost once it is 
   expect(logged).toHaveLength(2);
 });
 
-it('tells also of those that are lost while it writes', async () => {
+it('also reports records that are dropped during a write', async () => {
   const file = open({ waitingBytesMax: 500 });
   for (let count = 0; file.written === 0; count++) {
     file.write(json(`line ${count}`));
@@ -134,7 +134,7 @@ it('tells also of those that are lost while it writes', async () => {
   expect(lost.reduce((sum, count) => sum + count, 0)).toBe(file.lost);
 });
 
-it.runIf(process.platform === 'linux')('a full disk costs nothing but lines', async () => {
+it.runIf(process.platform === 'linux')('a full disk only loses records', async () => {
   const file = open({ path: '/dev/full' });
   for (let i = 0; i < 100_000; i++) file.write(json('there is no room for this'));
   await file.close();

@@ -89,7 +89,7 @@ export class RotatingFile implements RecordFile {
       await (await openFile(options.path)).close();
     } catch (error) {
       const { code = '', message } = error as NodeJS.ErrnoException;
-      if (!FULL.includes(code)) throw new ConfigError(`${options.path} can not be written: ${message}`);
+      if (!FULL.includes(code)) throw new ConfigError(`${options.path} cannot be written: ${message}`);
       file.#failed(message);
     }
     return file;
@@ -147,7 +147,7 @@ export class RotatingFile implements RecordFile {
       this.written += count;
       this.#lostReported = lost;
     }
-    if (this.#isFailing) this.#options.logger.info({ lost: this.lost }, `${this.#options.path} is written again`);
+    if (this.#isFailing) this.#options.logger.info({ lost: this.lost }, `${this.#options.path} is writable again`);
     this.#isFailing = false;
     return true;
   }
@@ -180,7 +180,7 @@ export class RotatingFile implements RecordFile {
     if (this.#isFailing || this.#isClosed) return;
     this.#isFailing = true;
     const { path, logger } = this.#options;
-    logger.warn({ reason }, `${path} can not be written: records wait, and are lost when they are too many`);
+    logger.warn({ reason }, `${path} cannot be written: records are queued, and dropped when the queue is full`);
   }
 
   async close(): Promise<void> {
@@ -199,6 +199,9 @@ export class RotatingFile implements RecordFile {
     });
     this.lost += this.#waiting.length;
     if (this.#waiting.length > 0)
-      this.#options.logger.warn({ lost: this.lost }, `${this.#options.path} was not written to its end`);
+      this.#options.logger.warn(
+        { lost: this.lost },
+        `${this.#options.path} was closed before all records were written`,
+      );
   }
 }

@@ -32,7 +32,7 @@ it('creates the socket as the umask says, and removes it on close', async () => 
   expect(existsSync(path)).toBe(false);
 });
 
-it('replaces a socket on which nobody listens', async () => {
+it('replaces a stale socket', async () => {
   await listen(join(folder, 'former'));
   linkSync(join(folder, 'former'), path);
   await closeAll();

@@ -19,7 +19,7 @@ const RANGE = '/etcdserverpb.KV/Range';
 
 let node: FakeNode;
 let lines: string[];
-/** Without what differs from run to run. */
+/** Returns the records without the fields that vary between runs. */
 const records = (): object[] =>
   lines.splice(0).map((line) => {
     const { ms, address, commonName, ...rest } = JSON.parse(line);
@@ -51,8 +51,8 @@ beforeEach(async () => {
   lines = [];
 });
 
-describe('a record tells', () => {
-  it('who looked at the dashboard', async () => {
+describe('a record contains', () => {
+  it('the caller who opened the dashboard', async () => {
     const file = { write: (line: string) => lines.push(line), written: 0, lost: 0, close: async () => {} };
     const api = createApi(node.services, new Audit(node.services, file, 'verb=read'));
     const pages = createPageRoutes(api, new Map([['/ui', async () => ({ status: 200, headers: {}, body: '' })]]));
@@ -62,7 +62,7 @@ describe('a record tells', () => {
     ]);
   });
 
-  it('who did what to which keys, and what came of it', async () => {
+  it('the caller, the operation, its keys and its outcome', async () => {
     const call = audited();
     await call.unary(PUT, { key, value: b('secret') });
     await call.unary(RANGE, { key });
@@ -87,7 +87,7 @@ describe('a record tells', () => {
     ]);
   });
 
-  it('the user, whose login it was, and who was refused, with any verb', async () => {
+  it('the user, the name of a login, and denied callers regardless of the verb filter', async () => {
     const root = await addUser('root', 'r');
     const anna = await addUser('anna', 'a');
     const call = audited('verb=auth');
@@ -129,7 +129,7 @@ describe('a record tells', () => {
     expect(records()).toMatchObject([{ target: { from: 1, to: 9 } }, { target: { from: 9, into: 1 } }]);
   });
 
-  it('what each message of a stream asks for', async () => {
+  it('the request in each message of a stream', async () => {
     const call = audited('verb=all');
     const watch = call.stream('/etcdserverpb.Watch/Watch');
     watch.write({ createRequest: { key, rangeEnd: b('\0') } });
@@ -148,7 +148,7 @@ describe('a record tells', () => {
     ]);
   });
 
-  it('who called on a stream, also when his token has run out', async () => {
+  it('the user of a stream, even after the token has expired', async () => {
     await addUser('root', 'r');
     const watch = audited('verb=read').stream('/etcdserverpb.Watch/Watch', {}, await addUser('anna', 'a'));
     watch.write({ createRequest: { key: b('a1') } });
@@ -157,7 +157,7 @@ describe('a record tells', () => {
     expect(records()).toMatchObject([{ user: 'anna' }, { user: 'anna', code: 'OK' }]);
   });
 
-  it('keys and names as text, whatever is in them', async () => {
+  it('keys and names as escaped text, whatever bytes they have', async () => {
     const odd = 'a"\\\n\u0007\u001b[2J\u009b31m\u202e\u2028<b>é🐝\u{e0041}';
     const call = audited();
     await call.unary(PUT, { key: b(odd) });
@@ -200,7 +200,7 @@ describe('a record tells', () => {
     expect(count).toBeGreaterThan(40);
   });
 
-  it('never a value, a password or a token', async () => {
+  it('no value, password or token', async () => {
     const secret = 'hunter2';
     const call = audited('verb=all');
     const more = {

@@ -37,7 +37,7 @@ describe('the filter', () => {
     ['prefix!=cells/', '', [of('cells/1'), of('x')], true],
     ['prefix!=cells/', '', [of('cells/', '\0')], true],
     ['prefix!=cells/', '', [], true],
-    // As a list in the configuration file has them.
+    // The form that a list in the configuration file produces.
     ['user=anna,verb=read,prefix=x', 'anna', [of('x')], true],
     ['user=anna,verb=read,prefix=x', 'anna', [of('y')], false],
   ])('%s: user "%s" %j', (text, user, keys, matches) => {
@@ -45,13 +45,13 @@ describe('the filter', () => {
   });
 
   it.each([
-    ['anna', "'anna' belongs to nothing"],
-    ['user=a b', "'b' belongs to nothing"],
+    ['anna', "'anna' is not part of a term"],
+    ['user=a b', "'b' is not part of a term"],
     ['user=', "a value is missing after ''"],
-    ['usr=anna', "there is no 'usr': it has user, verb, prefix"],
-    ['verb=write,put', "there is no verb 'put': it has read, write"],
+    ['usr=anna', "unknown term 'usr' (expected user, verb, prefix"],
+    ['verb=write,put', "there is no verb 'put' (expected read, write"],
     ['user="anna', 'a value is missing'],
-    ['user="\\x"', 'is no quoted text'],
+    ['user="\\x"', 'is not a valid quoted string'],
   ])('%s is refused', (text, reason) => {
     expect(() => new AuditFilter(text)).toThrow(reason);
   });

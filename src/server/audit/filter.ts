@@ -29,7 +29,7 @@ function unquoted(text: string, item: string): string {
   try {
     return String(JSON.parse(item));
   } catch {
-    throw invalidFilter(text, `${item} is no quoted text`);
+    throw invalidFilter(text, `${item} is not a valid quoted string`);
   }
 }
 
@@ -43,10 +43,10 @@ function parse(text: string): { readonly only: Values; readonly but: Values } {
     const [, gap = '', name, sign, item = ''] = ITEM.exec(text) ?? [];
     if (item === '') throw invalidFilter(text, `a value is missing after '${text.slice(0, from)}'`);
     if (name !== undefined) {
-      if (!isTerm(name)) throw invalidFilter(text, `there is no '${name}': it has ${TERMS.join(', ')};`);
+      if (!isTerm(name)) throw invalidFilter(text, `unknown term '${name}' (expected ${TERMS.join(', ')})`);
       values = (sign === '=' ? only : but)[name];
     } else if (values === undefined || !gap.includes(',')) {
-      throw invalidFilter(text, `'${item}' belongs to nothing (what has spaces or commas goes in quotes)`);
+      throw invalidFilter(text, `'${item}' is not part of a term (quote values that contain spaces or commas)`);
     }
     values?.push(unquoted(text, item));
   }
@@ -58,7 +58,7 @@ function verbsOf(text: string, names: readonly string[]): Verb[] {
     if (name === EVERY) return VERBS;
     const verb = VERBS.find((known) => known === name);
     if (verb === undefined)
-      throw invalidFilter(text, `there is no verb '${name}': it has ${VERBS.join(', ')} and ${EVERY};`);
+      throw invalidFilter(text, `there is no verb '${name}' (expected ${VERBS.join(', ')} or ${EVERY})`);
     return verb;
   });
 }

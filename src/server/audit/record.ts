@@ -91,26 +91,26 @@ function targetOf(kind: string, request: Fields): object | undefined {
     fieldsOf.set(kind, fields);
   }
   const [texts = [], numbers = [], ids = []] = fields;
-  const told: Record<string, unknown> = {};
+  const recorded: Record<string, unknown> = {};
   for (const field of texts) {
     const value = request[field];
-    if (typeof value === 'string' && value !== '') told[field] = shortName(value);
+    if (typeof value === 'string' && value !== '') recorded[field] = shortName(value);
   }
   for (const field of numbers) {
     const value = request[field];
-    if (typeof value === 'number' && value !== 0) told[field] = value;
+    if (typeof value === 'number' && value !== 0) recorded[field] = value;
   }
   for (const field of ids) {
     const id = request[field];
-    if (typeof id === 'bigint' && id !== 0n) told[field] = BigInt.asUintN(64, id).toString(16);
+    if (typeof id === 'bigint' && id !== 0n) recorded[field] = BigInt.asUintN(64, id).toString(16);
   }
   const { peerURLs } = request;
   // Strip everything up to `@`, because a URL may contain a password.
   if (Array.isArray(peerURLs))
-    told['peerURLs'] = peerURLs
+    recorded['peerURLs'] = peerURLs
       .slice(0, PEER_URLS_MAX)
       .map((url: string) => shortName(url.slice(url.lastIndexOf('@') + 1)));
-  return Object.keys(told).length === 0 ? undefined : told;
+  return Object.keys(recorded).length === 0 ? undefined : recorded;
 }
 
 const isLimit = (request: unknown): request is { readonly limit: Fields } =>

@@ -41,7 +41,7 @@ export class AcceptedLink extends PeerLink {
     this.attach(socket, Buffer.alloc(0), []);
   }
 
-  protected override headed(stream: number, headers: readonly Header[] | undefined, isLast: boolean): void {
+  protected override onHeaders(stream: number, headers: readonly Header[] | undefined, isLast: boolean): void {
     if (stream === this.stream) {
       // A second HEADERS frame on the stream must be the trailers.
       if (!isLast) throw new ConnectionError(H2Code.protocolError, 'HEADERS');
@@ -64,7 +64,7 @@ export class AcceptedLink extends PeerLink {
     }
   }
 
-  protected override farewell(stream: number): void {
+  protected override endCall(stream: number): void {
     this.sendHeaders(stream, OK, true);
   }
 }

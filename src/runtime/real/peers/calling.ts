@@ -69,12 +69,12 @@ export class CallingLink extends PeerLink {
     this.finish(reason);
   }
 
-  protected override headed(stream: number, headers: readonly Header[] | undefined, isLast: boolean): void {
+  protected override onHeaders(stream: number, headers: readonly Header[] | undefined, isLast: boolean): void {
     if (stream !== STREAM) return;
     const fields = new Map(headers);
     const status = fields.get(':status');
     if (!this.#hasHead && status !== '200') {
-      this.finish(`the other side is no member: it answers with status ${status ?? 'unknown'}`);
+      this.finish(`the other side is not a member: it responded with HTTP status ${status ?? 'unknown'}`);
       return;
     }
     this.#hasHead = true;
@@ -84,7 +84,7 @@ export class CallingLink extends PeerLink {
     this.finish(code === '0' ? 'closed by the other side' : `refused by the other side: ${message} (code ${code})`);
   }
 
-  protected override farewell(stream: number): void {
+  protected override endCall(stream: number): void {
     this.sendReset(stream, H2Code.cancel);
   }
 

@@ -1,4 +1,4 @@
-// What a broken or hostile member sends ends its stream, and nothing else.
+// Invalid data from a broken or hostile member closes its own stream and affects nothing else.
 
 import { expect, it } from 'vitest';
 import { PeerLine } from '../../../../test/fakes/peer-line.js';
@@ -8,7 +8,7 @@ const SIDES = ['caller', 'server'] as const;
 const data = (payload: Uint8Array, flags = 0, stream = 1): Buffer => frame(FrameType.data, flags, stream, payload);
 const message = (text: string): Buffer => Buffer.concat([Buffer.from([0]), uint32(text.length), Buffer.from(text)]);
 
-it.each(SIDES)('a frame comes whole however it was cut, to the %s', (side) => {
+it.each(SIDES)('the %s reassembles a frame however it was split', (side) => {
   const line = new PeerLine(side).begin(side);
   const sent = Buffer.concat(['one', '', 'three'].map(message));
   for (const byte of Buffer.concat([data(sent.subarray(0, 2)), data(sent.subarray(2))])) line.send(Buffer.from([byte]));
@@ -46,7 +46,7 @@ it.each<[what: string, sent: Buffer, answer: string]>([
 const widen = (stream: number, bytes: number): Buffer => frame(FrameType.windowUpdate, 0, stream, uint32(bytes));
 const initialWindow = (bytes: number): Buffer => frame(FrameType.settings, 0, 0, settings([[4, bytes]]));
 
-it.each(SIDES)('as much is sent as both windows allow, by the %s, and who has waited is told', async (side) => {
+it.each(SIDES)('the %s sends only what both windows allow, and signals drain afterwards', async (side) => {
   const line = new PeerLine(side).begin(side);
   let drained = 0;
   line.link.onDrain(() => drained++);
@@ -67,7 +67,7 @@ it.each(SIDES)('as much is sent as both windows allow, by the %s, and who has wa
   line.leave();
 });
 
-it('what the side that was called has sent before it ended the call arrives, however slowly it is taken', async () => {
+it('data that the server side sent before closing is delivered, however slowly the peer reads', async () => {
   const line = new PeerLine('server').begin('server');
   line.link.send(Buffer.alloc(100_000));
   line.link.close();
@@ -77,7 +77,7 @@ it('what the side that was called has sent before it ended the call arrives, how
   line.leave();
 });
 
-it.each(SIDES)('the window is given back to who has sent, padding included, once the %s has read', async (side) => {
+it.each(SIDES)('the %s returns the window, including padding, once the frames are consumed', async (side) => {
   const line = new PeerLine(side, false).begin(side);
   const padded = Buffer.concat([Buffer.from([255]), message('x'), Buffer.alloc(255)]);
   const many = Buffer.concat(Array.from({ length: 5_000 }, () => data(padded, Flag.padded)));
@@ -88,16 +88,16 @@ it.each(SIDES)('the window is given back to who has sent, padding included, once
   line.leave();
 });
 
-it('who asks and asks and never reads is cut off', () => {
+it('a peer that keeps sending pings and never reads is disconnected', () => {
   const line = new PeerLine('server').begin('server');
   line.isStuck = true;
   const pings = Buffer.concat(Array.from({ length: 10_000 }, () => frame(FrameType.ping, 0, 0, Buffer.alloc(8))));
   for (let i = 0; i < 40; i++) line.send(pings);
-  expect(line.closed).toEqual(['broken HTTP/2: it does not read']);
+  expect(line.closed).toEqual(['broken HTTP/2: the peer is not reading']);
   line.leave();
 });
 
-it('a message that comes in part counts until its stream ends', () => {
+it('a partly received message counts against the memory limit until its stream ends', () => {
   const line = new PeerLine('server').begin('server');
   line.send(data(Buffer.concat([Buffer.from([0]), uint32(90_000)])));
   expect(line.assembling.bytes).toBe(90_000);
@@ -106,7 +106,7 @@ it('a message that comes in part counts until its stream ends', () => {
   line.leave();
 });
 
-it('a caller of something else is told that it is not here', async () => {
+it('a call of an unknown method is rejected', async () => {
   const line = new PeerLine('server');
   line.send(frame(FrameType.headers, Flag.endHeaders, 1, Buffer.from([0x83, 0x86, 0x84])));
   expect([await line.last(), line.closed]).toEqual(['rstStream', []]);

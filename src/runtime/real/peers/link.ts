@@ -40,7 +40,7 @@ const WINDOW_STEP_BYTES = 1024 * 1024;
 const LINGER_MS = 2_000;
 
 /** Interval of the liveness check. A connection that has received nothing since the last check is pinged. */
-export const LOOK_MS = 500;
+export const LIVENESS_CHECK_MS = 500;
 /** Tolerance for timer inaccuracy. */
 const SLACK_MS = 50;
 
@@ -48,7 +48,7 @@ export abstract class PeerLink implements Link, FrameHandler {
   /** The HTTP/2 stream ID of the gRPC call; 0 until the call starts. */
   protected stream = 0;
   /** Whether any bytes have been received from the peer. */
-  isAnswered = false;
+  hasReceived = false;
   readonly #side: ReadingSide;
   readonly #reader: FrameReader;
   readonly #hpack = new HpackDecoder(HEADER_BLOCK_BYTES_MAX);
@@ -97,9 +97,9 @@ export abstract class PeerLink implements Link, FrameHandler {
   /**
    * Handles a HEADERS frame: initial headers or trailers. `headers` is undefined if the block was too large to decode.
    */
-  protected abstract headed(stream: number, headers: readonly Header[] | undefined, isLast: boolean): void;
+  protected abstract onHeaders(stream: number, headers: readonly Header[] | undefined, isLast: boolean): void;
   /** Sends the HTTP/2 frame that ends the gRPC call. */
-  protected abstract farewell(stream: number): void;
+  protected abstract endCall(stream: number): void;
 
   // ---- Link ----
 
@@ -220,7 +220,7 @@ export abstract class PeerLink implements Link, FrameHandler {
     this.#isFlushingBeforeClose = false;
     this.#queue = [];
     this.#queuedBytes = 0;
-    if (this.#code === H2Code.noError && this.stream !== 0) this.farewell(this.stream);
+    if (this.#code === H2Code.noError && this.stream !== 0) this.endCall(this.stream);
     // GOAWAY names the last stream that the peer opened. A server opens none, so the client side sends 0.
     const last = this.#side === 'server' ? this.stream : 0;
     this.#output?.write(frame(FrameType.goaway, 0, 0, Buffer.concat([uint32(last), uint32(this.#code)])));
@@ -229,10 +229,10 @@ export abstract class PeerLink implements Link, FrameHandler {
   }
 
   /**
-   * The liveness check; call it every LOOK_MS. Pings a silent peer, and closes the link if there is no response within
+   * The liveness check; call it every LIVENESS_CHECK_MS. Pings a silent peer, and closes the link if there is no response within
    * `silenceMs`.
    */
-  look(silenceMs: number): void {
+  checkLiveness(silenceMs: number): void {
     if (this.#closed !== undefined || this.#output === undefined) return;
     if (this.#sawActivity) {
       this.#sawActivity = false;
@@ -244,8 +244,8 @@ export abstract class PeerLink implements Link, FrameHandler {
       this.#pingedMs = nowMs;
       this.#output.write(frame(FrameType.ping, 0, 0, Buffer.alloc(8)));
       // Count checks as well as time: if this process was paused, it has not yet read what arrived in the meantime.
-    } else if (this.#silentChecks > silenceMs / LOOK_MS && nowMs - this.#pingedMs >= silenceMs - SLACK_MS) {
-      this.finish(`no answer for ${silenceMs} ms`);
+    } else if (this.#silentChecks > silenceMs / LIVENESS_CHECK_MS && nowMs - this.#pingedMs >= silenceMs - SLACK_MS) {
+      this.finish(`no response for ${silenceMs} ms`);
       this.#socket?.destroy();
     }
   }
@@ -312,7 +312,7 @@ export abstract class PeerLink implements Link, FrameHandler {
 
   #receive(chunk: Buffer): void {
     this.#sawActivity = true;
-    this.isAnswered = true;
+    this.hasReceived = true;
     if (this.isClosed) return;
     try {
       this.#reader.read(chunk);
@@ -367,14 +367,14 @@ export abstract class PeerLink implements Link, FrameHandler {
    * buffer without limit.
    */
   #checkReads(): void {
-    if (this.#output?.choked === true) throw new ConnectionError(H2Code.enhanceYourCalm, 'it does not read');
+    if (this.#output?.choked === true) throw new ConnectionError(H2Code.enhanceYourCalm, 'the peer is not reading');
   }
 
   headers(stream: number, block: Buffer, isLast: boolean): void {
     this.#checkReads();
     // Always decode, so that the HPACK table stays in sync with the peer's.
     const headers = this.#hpack.decode(block);
-    if (this.#closed === undefined) this.headed(stream, headers, isLast);
+    if (this.#closed === undefined) this.onHeaders(stream, headers, isLast);
   }
 
   reset(stream: number, code: number): void {

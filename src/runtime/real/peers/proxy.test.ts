@@ -20,7 +20,7 @@ it.each<[host: string, env: Record<string, string>, proxy: string | undefined]>(
   expect(proxyFor(host, env)?.host).toBe(proxy);
 });
 
-it('asks the proxy for the way, with name and password, and takes what comes behind its answer', async () => {
+it('sends CONNECT with credentials, and keeps the bytes that follow the response', async () => {
   const asked: unknown[] = [];
   const proxy = createServer();
   proxy.on('connect', ({ url, headers }, socket: Socket) => {
@@ -43,11 +43,11 @@ it('asks the proxy for the way, with name and password, and takes what comes beh
       connectThrough(url, target, opened, resolve);
     });
   expect(await ask('a:1')).toBe('hello');
-  expect(await ask('b:1')).toBe(`the proxy ${url.host} answers with status 502`);
+  expect(await ask('b:1')).toBe(`the proxy ${url.host} responded with status 502`);
   expect(asked).toEqual(['a:1', 'Basic bWU6cEBzcw==', 'b:1', 'Basic bWU6cEBzcw==']);
 });
 
-it('tells of a proxy that is not there', async () => {
+it('reports an unreachable proxy', async () => {
   const gone = createTcpServer();
   await new Promise<void>((resolve) => gone.listen(0, '127.0.0.1', resolve));
   const { port } = gone.address() as AddressInfo;

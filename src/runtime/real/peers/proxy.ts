@@ -60,11 +60,11 @@ export function connectThrough(
       return;
     }
     socket.destroy();
-    onFailure(`the proxy ${proxy.host} answers with status ${statusCode}`);
+    onFailure(`the proxy ${proxy.host} responded with status ${statusCode}`);
   });
   connectRequest.once('response', ({ statusCode }) => {
     connectRequest.destroy();
-    onFailure(`the proxy ${proxy.host} answers with status ${statusCode}`);
+    onFailure(`the proxy ${proxy.host} responded with status ${statusCode}`);
   });
   connectRequest.on('error', (error) => onFailure(`the proxy ${proxy.host}: ${error.message}`));
   connectRequest.end();

@@ -86,7 +86,7 @@ export async function verifyCaller(socket: TLSSocket, identity: TlsIdentity): Pr
   if (peer === undefined) {
     return {
       refusal:
-        'this server wants a certificate of its callers: give one, and its key (--cert, --key; browsers import them)',
+        'this server requires a client certificate: provide one with its key (--cert and --key, or import them into the browser)',
     };
   }
   if (peer.rejection !== undefined && !peer.isValidInOpenSsl) return { refusal: reasonOf(peer.rejection, peer.leaf) };
@@ -96,5 +96,5 @@ export async function verifyCaller(socket: TLSSocket, identity: TlsIdentity): Pr
   if (socket.localAddress === undefined && !socket.destroyed) return admission;
   const address = plainAddress(socket.remoteAddress ?? '');
   if (await comesFromItsHost(address, peer)) return admission;
-  return { refusal: `${peer.leaf.title} is for other hosts than ${address}, from where it comes` };
+  return { refusal: `${peer.leaf.title} is not valid for the source address ${address}` };
 }

@@ -19,7 +19,7 @@ afterEach(() => {
   syncBuiltinESMExports();
 });
 
-it('a member that hangs up while the name of its address is looked up harms nobody', async () => {
+it('a peer that disconnects during the reverse DNS lookup causes no error', async () => {
   const own = authority.issue('member', { hosts: ['member.example'] });
   const identity = await TlsIdentity.open({
     ...own,
@@ -44,7 +44,7 @@ it('a member that hangs up while the name of its address is looked up harms nobo
       });
     });
   });
-  // For those who have imported it by name.
+  // Apply the mock to modules that use a named import.
   syncBuiltinESMExports();
   const socket = connectPlain((server.address() as AddressInfo).port, '127.0.0.1');
   const { cert, key } = own;
@@ -62,7 +62,7 @@ it('a member that hangs up while the name of its address is looked up harms nobo
   server.close();
 });
 
-it('a certificate whose file can not be looked at any more goes on', async () => {
+it('the loaded certificate stays in use when its file becomes inaccessible', async () => {
   const own = authority.issue('looping');
   const identity = await TlsIdentity.open(own);
   const before = identity.server(logger);
@@ -71,13 +71,13 @@ it('a certificate whose file can not be looked at any more goes on', async () =>
   expect(identity.server(logger)).toBe(before);
 });
 
-it('a certificate that a server has made for itself is made anew when it has expired', async () => {
+it('a generated self-signed certificate is regenerated when it has expired', async () => {
   const { certFile, keyFile } = authority.issue('made', { notBefore: day(-3), notAfter: day(-2) });
   await TlsIdentity.open({ certFile, keyFile, selfMade: { hosts: ['localhost'], years: 1 } });
   expect(Date.parse(new X509Certificate(readFileSync(certFile)).validTo)).toBeGreaterThan(Date.now());
 });
 
-it('no older version of TLS is spoken when the files have changed', async () => {
+it('the minimum TLS version still applies after the files are reloaded', async () => {
   const identity = await TlsIdentity.open({ ...authority.issue('strict'), minVersion: 'TLSv1.3' });
   const door = createDoor({ identity, logger, caller: 'client', protocols: ['h2'], onConnection() {} });
   const server = createServer((socket) => door.accept(socket));
@@ -89,7 +89,7 @@ it('no older version of TLS is spoken when the files have changed', async () => 
   server.close();
 });
 
-it('nobody takes up an earlier session, whose certificate would not be looked at, also after the files have changed', async () => {
+it('sessions are never resumed, which would skip verification, even after the files are reloaded', async () => {
   const own = authority.issue('renewed');
   const identity = await TlsIdentity.open({ ...own, trustedCaFile: authority.caFile, clientCertAuth: true });
   const onConnection = (socket: Socket): void => void socket.end();

@@ -15,15 +15,15 @@ const WARNINGS_KNOWN_MAX = 1_000;
 
 /** Explanations of OpenSSL's handshake error codes. */
 const FAILURES: Readonly<Record<string, string>> = {
-  ERR_TLS_HANDSHAKE_TIMEOUT: 'it said nothing more during the handshake',
-  ERR_SSL_HTTP_REQUEST: 'it does not encrypt: it has to write https:// before the address',
+  ERR_TLS_HANDSHAKE_TIMEOUT: 'the TLS handshake timed out',
+  ERR_SSL_HTTP_REQUEST: 'it sent plain HTTP: it must use an https:// address',
   ERR_SSL_WRONG_VERSION_NUMBER: 'it does not speak TLS',
-  ERR_SSL_UNSUPPORTED_PROTOCOL: 'it speaks none of the versions of TLS that are allowed here',
-  ERR_SSL_NO_SHARED_CIPHER: 'it knows none of the cipher suites that are allowed here',
+  ERR_SSL_UNSUPPORTED_PROTOCOL: 'it supports none of the allowed TLS versions',
+  ERR_SSL_NO_SHARED_CIPHER: 'it supports none of the allowed cipher suites',
   ERR_SSL_TLSV1_ALERT_UNKNOWN_CA: "it does not trust this server's certificate: it needs the CA that has signed it",
   ERR_SSL_SSLV3_ALERT_CERTIFICATE_UNKNOWN: "it does not accept this server's certificate",
   ERR_SSL_SSLV3_ALERT_BAD_CERTIFICATE:
-    "it does not accept this server's certificate: is it for the name that was called?",
+    "it does not accept this server's certificate: does it cover the host name that was dialled?",
   ERR_SSL_SSLV3_ALERT_CERTIFICATE_EXPIRED: "this server's certificate has expired, or a clock is wrong",
 };
 /** The client disconnected during the handshake, as a port check does. This is not logged. */
@@ -75,7 +75,7 @@ export interface Door {
 }
 
 const ANONYMOUS: Admission = { commonName: undefined, revocables: [] };
-const unreadable = (): Admission => ({ refusal: 'its certificate can not be read: get a new one' });
+const unreadable = (): Admission => ({ refusal: 'its certificate cannot be parsed: get a new one' });
 const nameOf = ({ remoteAddress, remotePort = 0 }: Socket): string =>
   // A socket that is already disconnected has no remote address.
   remoteAddress === undefined

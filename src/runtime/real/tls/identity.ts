@@ -41,7 +41,7 @@ function read(path: string, what: string): Buffer {
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
     const missing = `there is no such file${isAbsolute(path) ? '' : ` in ${process.cwd()}`}`;
-    const why = code === 'ENOENT' ? missing : code === 'EACCES' ? 'it may not be read' : message;
+    const why = code === 'ENOENT' ? missing : code === 'EACCES' ? 'permission denied' : message;
     throw new ConfigError(`${what} ${path}: ${why}`);
   }
 }
@@ -65,7 +65,7 @@ function keyIn(path: string): { readonly pem: string; readonly key: KeyObject } 
   const found = privateKeyIn(read(path, 'key'));
   if (found === 'encrypted') {
     throw new ConfigError(
-      `key ${path}: it is encrypted, and nobody is there to give the password: write it without one (openssl pkey -in ${path} -out NEW)`,
+      `key ${path}: password-protected keys are not supported: remove the password (openssl pkey -in ${path} -out NEW)`,
     );
   }
   const pem = found === 'missing' ? '' : found.pem;
@@ -90,7 +90,7 @@ function revocationsIn(path: string): Revocations {
   try {
     return Revocations.parse(file);
   } catch {
-    throw new ConfigError(`revocation list ${path}: it holds none in PEM or DER`);
+    throw new ConfigError(`revocation list ${path}: the file is not a valid revocation list in PEM or DER`);
   }
 }
 
@@ -105,10 +105,12 @@ function pairIn(certFile: string, keyFile: string, warnings: string[]): Pair {
   if (leftMs < EXPIRES_SOON_MS) {
     const { validTo } = certificate;
     const when = leftMs < 0 ? `expired on ${validTo}:` : `expires on ${validTo}: after that`;
-    warnings.push(`certificate ${certFile} ${when} nobody accepts it`);
+    warnings.push(`certificate ${certFile} ${when} clients and peers reject it`);
   }
   if (Date.parse(certificate.validFrom) > Date.now()) {
-    warnings.push(`certificate ${certFile} is valid from ${certificate.validFrom} on: until then nobody accepts it`);
+    warnings.push(
+      `certificate ${certFile} is valid from ${certificate.validFrom} on: until then clients and peers reject it`,
+    );
   }
   return pair;
 }
@@ -122,7 +124,7 @@ function contentsOf(config: TlsConfig): Contents {
     certificate !== undefined && (isForHost(certificate, host) || isForHostInNode(certificate, host, 'counts'));
   for (const host of ownHosts.filter((own) => !isFor(own)))
     warnings.push(
-      `certificate ${certFile} is not for ${host}, where others are told to reach this member: they refuse it`,
+      `certificate ${certFile} is not for ${host}, which this member advertises: clients and peers will reject it`,
     );
   const hasOther = clientCertFile !== undefined && clientKeyFile !== undefined;
   const trust = trustedCaFile === undefined ? undefined : trustIn(trustedCaFile, warnings);
@@ -160,7 +162,7 @@ async function ensureSelfSigned(
     writeFileSync(keyFile, key, { mode: 0o600 });
     writeFileSync(certFile, cert);
   } catch (error) {
-    throw new ConfigError(`certificate ${certFile}: it can not be written: ${(error as Error).message}`);
+    throw new ConfigError(`certificate ${certFile}: it cannot be written: ${(error as Error).message}`);
   }
 }
 
@@ -243,7 +245,7 @@ export class TlsIdentity {
     try {
       createSecureContext(options);
     } catch (error) {
-      throw new ConfigError(`certificate ${this.config.certFile}: it can not be used: ${(error as Error).message}`);
+      throw new ConfigError(`certificate ${this.config.certFile}: it cannot be used: ${(error as Error).message}`);
     }
     return options;
   }
@@ -259,11 +261,14 @@ export class TlsIdentity {
         this.#client = undefined;
         this.#isWarned = false;
         const { subject, validTo } = new X509Certificate(this.#contents.server.cert);
-        logger.info({ files: this.#files, subject, validTo }, 'certificates have changed: new connections go by them');
+        logger.info(
+          { files: this.#files, subject, validTo },
+          'certificates have changed: new connections use the reloaded certificates',
+        );
       } catch (error) {
         this.#contents = before;
         const reason = (error as Error).message;
-        logger.error({ reason }, 'certificates have changed into what can not be used: the former ones stay');
+        logger.error({ reason }, 'failed to reload certificates: the previous ones stay in use');
       }
     }
     if (this.#isWarned) return;

@@ -34,7 +34,7 @@ afterAll(() => rmSync(folder, { recursive: true }));
 describe('certificates', () => {
   const ca: Issued = issue(request('Development CA', { organization: 'Ünï, "q"', usages: ['ca'] }));
 
-  it('say who has signed them, for whom, for how long and for what', () => {
+  it('contain the issuer, subject, validity period and usages', () => {
     const hosts = ['localhost', '*.cells.example', '127.0.0.1', '::1'];
     const server = issue(
       request('node1', { hosts, notAfter: new Date('2060-01-01'), usages: ['server', 'client'] }),
@@ -56,7 +56,7 @@ describe('certificates', () => {
     expect(issue(request('x'), ca).cert).not.toBe(issue(request('x'), ca).cert);
   });
 
-  it('are what OpenSSL takes, and so are lists of revoked ones', () => {
+  it('are accepted by OpenSSL, as are revocation lists', () => {
     const good = issue(request('good'), ca);
     const bad = issue(request('bad'), ca);
     const list = revoke([new X509Certificate(bad.cert).serialNumber], ca, day(-1), day(1));
@@ -89,7 +89,7 @@ describe('certificates', () => {
   });
 });
 
-it('knows a revoked certificate by any serial number, as certificates have it', () => {
+it('a revocation list preserves serial numbers of any length and leading byte', () => {
   const ca = issue({ commonName: 'CA', notBefore: day(-1), notAfter: day(2), usages: ['ca'] });
   const serials = ['01', '0A11', '7F', '80FF', '1000'];
   const list = revoke(serials, ca, day(-1), day(1));

@@ -88,7 +88,7 @@ const SIGNED_AS = new AlgorithmIdentifier({ algorithm: ECDSA_WITH_SHA256 });
 
 function signatureOf(value: TBSCertificate | TBSCertList, key: string): ArrayBuffer {
   const signer = createPrivateKey(key);
-  if (signer.asymmetricKeyType !== 'ec') throw new Error('the key of the CA belongs to no elliptic curve');
+  if (signer.asymmetricKeyType !== 'ec') throw new Error('the key of the CA is not an elliptic-curve key');
   return bytesOf(sign('sha256', toDer(value), signer));
 }
 

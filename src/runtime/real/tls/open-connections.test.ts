@@ -10,7 +10,7 @@ import { issue, revoke } from './issue.js';
 import { OpenConnections } from './open-connections.js';
 import { Revocations, revocableOf } from './revocations.js';
 
-it('a certificate that was revoked while it was let in ends its connection', () => {
+it('a connection is closed if its certificate was revoked while it was being verified', () => {
   const validity = { notBefore: day(-1), notAfter: day(1) };
   const ca = issue({ commonName: 'CA', usages: ['ca'], ...validity });
   const [first, second] = ['number 1', 'number 2'].map(

@@ -35,12 +35,12 @@ it('revoking a CA revokes everything below it, even below another trusted CA', (
   expect(refusedBy(Buffer.from(listOf(root, service)))).toEqual(['lost', 'good', 'deep']);
 });
 
-it('a list counts although it spells its issuer differently, or is in UTF-16', () => {
+it('a list applies even if it spells its issuer differently, or is in UTF-16', () => {
   expect(refusedBy(Buffer.from(listOf(ca('SERVICE '), lost)))).toEqual(['lost']);
   expect(refusedBy(Buffer.from(`\ufeff${listOf(service, lost)}`, 'utf16le'))).toEqual(['lost']);
 });
 
-it('a truncated list or a certificate is not taken for an empty list', () => {
+it('a truncated list or a certificate is not mistaken for an empty list', () => {
   const truncated = listOf(service, lost) + listOf(root, service).slice(0, 100);
   for (const file of [Buffer.from(truncated), certificateOf(lost).der, certificateOf(root).der, Buffer.alloc(0)])
     expect(() => Revocations.parse(file)).toThrow('malformed');
