@@ -14,12 +14,12 @@ const CONF = { voters: IDS, learners: [], votersOutgoing: [], learnersNext: [], 
 const BEATS = 6;
 const NOTHING = Buffer.alloc(0);
 
-/** A replica without Raft: who leads in which term is what the test says. */
+/** A replica without Raft. The test sets the leader and the term. */
 class Replica {
   readonly store = { revision: 1, appliedIndex: 0, appliedTerm: 1, confState: CONF, routing: new RoutingRecord() };
   readonly raft = { term: 1, role: 'follower', leaderReady: false, lastIndex: 0 };
   readonly reads: GroupReads;
-  /** Told when what is asked for is in the log; undefined: nothing is asked for. */
+  /** Listeners for the append of the pending revision request; undefined if no request is pending. */
   asked: ((index: number) => void)[] | undefined;
 
   readonly id: number;
@@ -91,7 +91,7 @@ class Node {
 class World {
   readonly nodes: Node[] = IDS.map((id) => new Node(id, this));
   readonly cut = new Set<NodeId>();
-  /** When all streams began. */
+  /** The time at which all streams were established. */
   sinceMs = 1;
   messages = 0;
   #onTheWay: (() => void)[] = [];
@@ -131,7 +131,7 @@ class World {
     }
   }
 
-  /** A write of a group, applied everywhere. */
+  /** Applies a write to a group on every node. */
   write(group: number, index: number, revision: number): void {
     for (const node of this.nodes) {
       node.group(group).write(index, revision);
@@ -147,8 +147,8 @@ beforeEach(() => {
   for (const group of [1, 2, 3]) world.lead(group, BigInt(group), 1);
 });
 
-describe('notices of what is resolved', () => {
-  it('D4: bring all partitions of all nodes to the newest write, and then cost nothing', () => {
+describe('closed-revision broadcast', () => {
+  it('D4: advances every partition on every node to the newest write, then sends nothing', () => {
     world.write(1, 1, 100);
     world.beats();
     expect(world.nodes.map(({ resolved }) => resolved)).toEqual(Array(3).fill([100, 100, 100]));
@@ -157,7 +157,7 @@ describe('notices of what is resolved', () => {
     expect(world.messages).toBe(messages);
   });
 
-  it('go to no more than a few nodes a beat, and to all in turn', () => {
+  it('notifies only a few nodes per heartbeat, and rotates through all of them', () => {
     const told: NodeId[] = [];
     const peers = [2n, 3n, 4n, 5n, 6n, 7n, 8n].map((id) => ({
       id,
@@ -174,7 +174,7 @@ describe('notices of what is resolved', () => {
     expect(new Set(told).size).toBe(7);
   });
 
-  it('wait for no answer to what was told before, which an idle node gives with its next beat, and repeat nothing', () => {
+  it('does not wait for the delayed response of an idle node, and repeats nothing', () => {
     const answers: (() => void)[] = [];
     const call = (...[, , , , answer]: Parameters<Peer['call']>): void =>
       void answers.push(() => answer(undefined, NOTHING));
@@ -195,13 +195,13 @@ describe('notices of what is resolved', () => {
     expect([tell(300), tell(300)]).toEqual([3, 3]);
   });
 
-  it('tell other nodes of revisions that they have not heard of', () => {
+  it('spreads revisions that other nodes have not seen', () => {
     world.node(2n).seen.learn(100);
     world.beats();
     expect(world.nodes.map(({ resolved }) => resolved)).toEqual(Array(3).fill([100, 100, 100]));
   });
 
-  it('B4.3: claim nothing without a quorum that answers', () => {
+  it('B4.3: closes nothing without responses from a quorum', () => {
     world.cut.add(1n);
     world.node(1n).seen.learn(100);
     world.beats();
@@ -211,7 +211,7 @@ describe('notices of what is resolved', () => {
     expect(world.node(1n).resolved).toEqual([100, 100, 100]);
   });
 
-  it('B4.3: claim nothing in a term that others have left', () => {
+  it('B4.3: closes nothing in a term that the other voters have left', () => {
     world.lead(1, 2n, 2, [2n, 3n]);
     world.cut.add(2n);
     world.node(1n).seen.learn(100);
@@ -220,15 +220,15 @@ describe('notices of what is resolved', () => {
     expect(world.node(3n).resolved[0]).toBe(1);
   });
 
-  it('B4.3: an answer to an earlier question confirms nothing', () => {
+  it('B4.3: ignores the response to an earlier confirmation request', () => {
     const [old, next] = [world.node(1n), world.node(2n)];
     old.seen.learn(100);
     old.notices.beat();
-    world.deliver(); // Asked of both others, who agree; their answers are on the way.
+    world.deliver(); // Both peers confirm; their responses are in flight.
     old.group(1).raft.term = 3; // Deposed, and elected again.
-    old.notices.beat(); // Ends the claim of term 1.
+    old.notices.beat(); // Abandons the attempt of term 1.
     old.seen.learn(200);
-    old.notices.beat(); // Claims 200 in term 3.
+    old.notices.beat(); // Starts closing revision 200 in term 3.
     world.deliver();
     expect(old.resolved[0]).toBe(1);
     next.group(1).raft.term = 3;
@@ -236,7 +236,7 @@ describe('notices of what is resolved', () => {
     expect(old.resolved[0]).toBe(200);
   });
 
-  it('B4.2b: wait for revisions that are on their way to the leader', () => {
+  it('B4.2b: waits for revisions that are in flight to the leader', () => {
     const leader = world.node(1n).group(1);
     leader.asked = [];
     world.node(1n).seen.learn(100);
@@ -247,12 +247,12 @@ describe('notices of what is resolved', () => {
     leader.write(7, 90);
     for (const settled of asked) settled(7);
     world.beats();
-    expect(world.node(3n).resolved[0]).toBe(1); // D1: index 7 is not applied there.
+    expect(world.node(3n).resolved[0]).toBe(1); // D1: node 3 has not applied index 7.
     world.node(3n).group(1).apply(7, 90);
     expect(world.node(3n).resolved[0]).toBe(100);
   });
 
-  it('are told again to a node that was started again', () => {
+  it('resends closed revisions to a restarted node', () => {
     world.lead(3, 2n, 2);
     world.node(1n).seen.learn(100);
     world.beats();
@@ -262,13 +262,13 @@ describe('notices of what is resolved', () => {
     expect(world.node(3n).resolved).toEqual([100, 100, 100]);
   });
 
-  it('are made again by the next leadership, also of the same node: entries of the last one may never come', () => {
+  it('closes again in a new term, even on the same node, because entries of the old term may never commit', () => {
     world.node(1n).group(1).raft.lastIndex = 7;
     world.node(1n).seen.learn(100);
     world.beats();
     expect(world.node(3n).resolved[0]).toBe(1);
     world.lead(1, 2n, 2);
-    world.node(2n).group(1).asked = []; // Claims nothing in its time.
+    world.node(2n).group(1).asked = []; // Node 2 closes nothing during its term.
     world.beats(1);
     world.lead(1, 1n, 3);
     world.node(1n).group(1).raft.lastIndex = 0;
@@ -276,7 +276,7 @@ describe('notices of what is resolved', () => {
     expect(world.node(3n).resolved[0]).toBe(100);
   });
 
-  it('refuse what is none', () => {
+  it('rejects a malformed notice', () => {
     const serve = (body: Uint8Array) => world.node(1n).notices.serve(2n, body, () => {});
     expect(() => serve(Buffer.from([0x12, 0x01, 0x07]))).toThrow('malformed notice');
   });

@@ -1,8 +1,8 @@
-// The leader of a group tells all nodes up to which revision nothing is still to come there (D4 of
-// docs/design/rules.md), so that each can read several partitions at one revision without asking anybody.
+// Each group's leader broadcasts its closed revision to all nodes (D4 of docs/design/rules.md), so that every node can
+// read several partitions at one revision without a round trip.
 //
-// One message a heartbeat interval and node, for all groups together, and none once everything that is known has been
-// told. It wakes no quiet group: the other nodes are asked for the term that they are in, beside Raft, and not moved by it.
+// Each peer gets one message per heartbeat interval for all groups together, and none if there is nothing new. The
+// broadcast wakes no quiescent group: the leader confirms its leadership by asking peers for their term outside Raft.
 
 import { Notice, NoticeAnswer } from '../../proto/gen/peer.js';
 import { Code, RpcError } from '../errors.js';
@@ -30,13 +30,13 @@ export interface BroadcastHost {
 
 type NoticePeer = BroadcastHost['peers'] extends Iterable<infer P> ? P : never;
 
-/** Being made: from the moment that it is about until it holds. */
+/** An attempt to close a revision, from choosing the revision until it is closed. */
 interface Closing {
   readonly group: BroadcastGroup;
   readonly term: number;
-  /** Who was in that term after that moment. */
+  /** Peers that confirmed `term` after the revision was chosen. */
   readonly confirmedBy: Set<NodeId>;
-  /** Undefined once a quorum was. */
+  /** The pending leadership confirmation; undefined once a quorum has confirmed. */
   round: Round | undefined;
 }
 
@@ -44,50 +44,58 @@ interface Closed extends ReadPoint {
   readonly number: number;
 }
 
-/** What a node was told over one stream: another one may lead to another process. */
-interface Told {
+/**
+ * What was sent to a peer on one stream. A new stream may lead to a restarted process, so it starts with a new state.
+ */
+interface PeerProgress {
   readonly sinceMs: number;
-  /** Number of the last closed revision that it has. */
+  /** Sequence number of the last closed revision sent to the peer. */
   upTo: number;
-  /** The highest revision that it knows of, as far as is known here. */
+  /** The highest revision that the peer is known to have seen. */
   known: number;
-  /** Messages without an answer: it may come with the other node's next beat only, and nothing new waits for that. */
+  /**
+   * Messages awaiting a response. A response may be delayed until the peer's next heartbeat, so the next message does
+   * not wait for it.
+   */
   unanswered: number;
 }
 
 const NO_GROUP = 0;
 const CLOSED_NUMBERS = 3;
 const LED_NUMBERS = 2;
-/** In a larger cluster they take turns: else messages would grow with the square of its members. */
-const TOLD_AT_ONCE = 4;
-/** To one node. */
-const UNANSWERED_MAX = 2;
+/**
+ * Peers notified per heartbeat interval. Larger clusters rotate through their peers to avoid a quadratic number of
+ * messages.
+ */
+const PEERS_PER_BEAT = 4;
+/** Maximum number of messages in flight to one peer. */
+const IN_FLIGHT_MAX = 2;
 
 export class ClosedRevisionBroadcast {
   readonly #host: BroadcastHost;
-  /** By group. */
+  /** Keyed by group ID. */
   readonly #closing = new Map<number, Closing>();
   readonly #closed = new Map<number, Closed>();
   #lastClosed = 0;
   #beats = 0;
-  readonly #told = new Map<NodeId, Told>();
+  readonly #progress = new Map<NodeId, PeerProgress>();
 
   constructor(host: BroadcastHost) {
     this.#host = host;
   }
 
-  /** Once a heartbeat interval. */
+  /** Called once per heartbeat interval. */
   beat(): void {
     for (const group of this.#host.groups) if (group.reads.closesRevisions) this.#renew(group);
     const peers = [...this.#host.peers];
-    const turns = Math.ceil(peers.length / TOLD_AT_ONCE);
+    const turns = Math.ceil(peers.length / PEERS_PER_BEAT);
     this.#beats++;
     peers.forEach((peer, i) => {
-      if (i % turns === this.#beats % turns) this.#tell(peer);
+      if (i % turns === this.#beats % turns) this.#notify(peer);
     });
   }
 
-  /** Closes the highest seen revision, unless that is closed already or closing one is under way. */
+  /** Closes the highest seen revision, unless it is already closed or an attempt is in progress. */
   #renew(group: BroadcastGroup): void {
     const { id, leadership, store } = group;
     const { ready, term } = leadership;
@@ -96,7 +104,7 @@ export class ClosedRevisionBroadcast {
       if (!ready || closing.term !== term) closing.round?.dropped();
       return;
     }
-    // Each leader term closes anew: the entries that an earlier term waits for may never come.
+    // Each leader term closes revisions again, because the entries that an earlier term waits for may never commit.
     if (!ready) return void this.#closed.delete(id);
     const held = Math.max(store.revision, this.#closed.get(id)?.revision ?? 0);
     if (held < this.#host.seen.revision) this.#close(group, term);
@@ -124,7 +132,10 @@ export class ClosedRevisionBroadcast {
     else over();
   }
 
-  /** B4.3: only answers to questions that were asked after the revision was taken are counted. */
+  /**
+   * Completes the confirmation once a quorum has responded. B4.3: only requests sent after the revision was chosen
+   * count.
+   */
   #count(closing: Closing): void {
     const { group, confirmedBy, round } = closing;
     const isConfirmed = (id: NodeId): boolean => id === this.#host.self || confirmedBy.has(id);
@@ -133,12 +144,15 @@ export class ClosedRevisionBroadcast {
     round.confirmed(0);
   }
 
-  /** With the frame of the heartbeats: what was closed since the last one, and questions for what is being closed. */
-  #tell(peer: NoticePeer): void {
-    const told = this.#toldTo(peer);
-    if (!peer.up || told.unanswered === UNANSWERED_MAX) return;
+  /**
+   * Sends newly closed revisions, and confirmation requests for those being closed, in the same frame as the
+   * heartbeats.
+   */
+  #notify(peer: NoticePeer): void {
+    const told = this.#progressOf(peer);
+    if (!peer.up || told.unanswered === IN_FLIGHT_MAX) return;
     const news = [...this.#closed].filter(([, { number }]) => number > told.upTo);
-    const asked = [...this.#closing.values()].filter((closing) => isAskedOf(peer.id, closing));
+    const asked = [...this.#closing.values()].filter((closing) => needsConfirmationFrom(peer.id, closing));
     const known = this.#host.seen.revision;
     if (news.length === 0 && asked.length === 0 && known <= told.known) return;
     const before = { upTo: told.upTo, known: told.known };
@@ -157,11 +171,11 @@ export class ClosedRevisionBroadcast {
         told.known = Math.min(told.known, before.known);
         return;
       }
-      this.#answered(peer.id, asked, new Set(NoticeAnswer.decode(answer).confirmed));
+      this.#onResponse(peer.id, asked, new Set(NoticeAnswer.decode(answer).confirmed));
     });
   }
 
-  #answered(from: NodeId, asked: readonly Closing[], confirmed: ReadonlySet<number>): void {
+  #onResponse(from: NodeId, asked: readonly Closing[], confirmed: ReadonlySet<number>): void {
     for (const closing of asked) {
       if (!confirmed.has(closing.group.id)) continue;
       closing.confirmedBy.add(from);
@@ -169,23 +183,23 @@ export class ClosedRevisionBroadcast {
     }
   }
 
-  #toldTo({ id, upSinceMs }: NoticePeer): Told {
-    let told = this.#told.get(id);
+  #progressOf({ id, upSinceMs }: NoticePeer): PeerProgress {
+    let told = this.#progress.get(id);
     if (told?.sinceMs !== upSinceMs) {
       told = { sinceMs: upSinceMs, upTo: 0, known: 0, unanswered: 0 };
-      this.#told.set(id, told);
+      this.#progress.set(id, told);
     }
     return told;
   }
 
-  /** Throws RpcError for a malformed body. */
+  /** Handles a peer's notice. Throws RpcError for a malformed body. */
   serve(from: NodeId, body: Uint8Array, reply: ReplyFn): void {
     const { known, claims, led } = Notice.decode(body);
     if (claims.length % CLOSED_NUMBERS !== 0 || led.length % LED_NUMBERS !== 0) {
       throw new RpcError(Code.internal, 'peer call: malformed notice');
     }
     this.#host.seen.learn(known);
-    const told = this.#told.get(from);
+    const told = this.#progress.get(from);
     if (told !== undefined) told.known = Math.max(told.known, known);
     const groups = new Map([...this.#host.groups].map((group) => [group.id, group.reads]));
     for (let at = 0; at < claims.length; at += CLOSED_NUMBERS) {
@@ -197,12 +211,13 @@ export class ClosedRevisionBroadcast {
       const [group = 0, term = 0] = led.slice(at, at + LED_NUMBERS);
       if (groups.get(group)?.isIn(term) === true) confirmed.push(group);
     }
-    // Only a question that is asked for a revision to be closed waits for its answer.
+    // The response is urgent only if the sender needs it to confirm its leadership. Otherwise it may wait for the next
+    // frame.
     reply(undefined, NoticeAnswer.encode({ confirmed }), led.length === 0);
   }
 }
 
-const isAskedOf = (peer: NodeId, { group, round, confirmedBy }: Closing): boolean => {
+const needsConfirmationFrom = (peer: NodeId, { group, round, confirmedBy }: Closing): boolean => {
   const { voters, votersOutgoing } = group.store.confState;
   return round !== undefined && !confirmedBy.has(peer) && (voters.includes(peer) || votersOutgoing.includes(peer));
 };

@@ -1,4 +1,5 @@
-// All groups of a node: one tick, one turn, one stream a peer.
+// Runs all Raft groups of a node. The groups share one tick timer, one processing pass per event-loop tick and one
+// stream per peer.
 
 import type { MemberAnswerInit, MemberQuery, PeerCall } from '../../proto/gen/peer.js';
 import { SYSTEM_GROUP } from '../../proto/slots.js';
@@ -12,6 +13,7 @@ import { LeaderBalancer, planHandOver } from './leadership/leader-balancer.js';
 import { logLeaders } from './leadership/leader-log.js';
 import type { Liveness } from './quiescence/liveness.js';
 import { Group } from './replica/group.js';
+import type { GroupHost } from './replica/group-host.js';
 import type { GroupParts } from './replica/parts.js';
 import { SeenRevision } from './seen-revision.js';
 import type { Peer } from './transport/peer.js';
@@ -20,48 +22,48 @@ import type { GroupMessage } from './transport/wire.js';
 import { PeerMethod } from './types.js';
 import { WriteRounds } from './write-rounds.js';
 
-const NOBODY: readonly Group[] = [];
+const NO_GROUPS: readonly Group[] = [];
 
 export interface HostOptions {
   readonly self: NodeId;
   readonly clusterId: bigint;
-  /** Of the cluster. */
+  /** The cluster's number of partitions. */
   readonly partitions: number;
   readonly grows: boolean;
   readonly runtime: Runtime;
   readonly config: NodeConfig;
-  /** Called once, when the node can not go on. */
+  /** Called once, on a fatal error. */
   readonly onFailure: (error: Error) => void;
-  /** Answers a node that is nobody's peer yet. */
+  /** Responds to a query from a node that need not be a peer. */
   readonly onQuery: (query: MemberQuery) => MemberAnswerInit;
-  /** A peer says that this member was removed. */
+  /** Called when a peer reports that this member was removed. */
   readonly onRemoved: () => void;
 }
 
-export class MultiRaft {
+export class MultiRaft implements GroupHost<Group> {
   readonly self: NodeId;
   readonly runtime: Runtime;
   readonly transport: Transport;
   readonly seen = new SeenRevision();
   readonly rounds: WriteRounds;
-  /** Election timeout. */
+  /** The election timeout in Raft ticks. */
   readonly electionTicks: number;
   readonly #tickMs: number;
   readonly #options: HostOptions;
   readonly #groups = new Map<number, Group>();
-  /** Groups that get ticks: those that are not quiet. */
+  /** Groups that get ticks, which are those that are not quiescent. */
   readonly #awake = new Set<Group>();
-  /** Groups that have something to do at the end of this turn of the event loop. */
+  /** Groups that have work to do at the end of this event-loop tick. */
   #due = new Set<Group>();
   #scheduled = false;
-  /** Groups are having their turns: what they send goes out right after. */
-  #turning = false;
+  /** True while groups are being processed. Their messages are flushed right afterwards. */
+  #isProcessing = false;
   #timer: Timer | undefined;
   #ticks = 0;
   #tickedAtMs = 0;
-  /** Ticks from one call of the timer to the next. */
+  /** Raft ticks per timer firing. */
   #stride = 1;
-  /** Ticks that the next call may stand for: of a pace that has changed since the last one, too. */
+  /** The most Raft ticks that the next timer firing may run: the largest stride in use since the last firing. */
   #strideMax = 1;
   #onTick: ((lateMs: number) => void) | undefined;
   readonly #balancer: LeaderBalancer;
@@ -103,27 +105,32 @@ export class MultiRaft {
     return this.runtime.random;
   }
 
-  /** The others count the same connection from a moment later: so an election timeout more than etcd's rule asks for. */
+  /**
+   * How long a peer must have been connected to count as healthy. It is an election timeout more than etcd's rule
+   * requires, because other nodes may start counting slightly later.
+   */
   get healthyTicks(): number {
     return Math.ceil(limits.healthyAfterMs / this.#tickMs) + this.electionTicks;
   }
 
-  /** This node is about to stop, or must not lead: the others hand no leadership to it. */
+  /** True if this node is about to stop or must not lead. Other nodes then transfer no leadership to it. */
   get leaving(): boolean {
     return this.#leaving || this.#declinesLeadership;
   }
 
-  /** Ticks of this node so far. */
+  /** Raft ticks since this node started. */
   get ticks(): number {
     return this.#ticks;
   }
 
-  /** Ticks since the moment at which all groups that this node leads sent heartbeats; 0 for one that is alone. */
+  /**
+   * Ticks since all groups that this node leads last sent their heartbeats together; always 0 on a node with one group.
+   */
   get heartbeatPhase(): number {
     return this.hostsMany ? this.#ticks % TICKS_PER_HEARTBEAT : 0;
   }
 
-  /** Heartbeat intervals in an election timeout. */
+  /** Heartbeat intervals per election timeout. */
   get beatsPerElection(): number {
     return Math.ceil(this.electionTicks / TICKS_PER_HEARTBEAT);
   }
@@ -132,17 +139,17 @@ export class MultiRaft {
     return this.#groups.get(SYSTEM_GROUP)?.store.routing.numbersItself === true;
   }
 
-  /** More than one group. */
+  /** Whether this node hosts more than one group. */
   get hostsMany(): boolean {
     return this.#groups.size > 1;
   }
 
-  /** The share of time for which this node has worked lately, from 0 to 1. Undefined: leaders are not to go by it. */
+  /** This node's recent utilization, from 0 to 1; undefined if leader balancing must ignore load. */
   get busy(): number | undefined {
     return this.#options.config.gatherLeaders === false ? undefined : this.runtime.workload.busy;
   }
 
-  /** Groups that this node leads. */
+  /** The number of groups that this node leads. */
   get leading(): number {
     let count = 0;
     for (const group of this.#groups.values()) if (group.leadership.isLeader) count++;
@@ -192,52 +199,57 @@ export class MultiRaft {
   moved(group: number, to: NodeId, error: unknown): void {
     const { logger } = this.runtime;
     const fields = { group, to: to.toString(16) };
-    if (error === undefined) logger.info(fields, 'handed a group over to a node that leads fewer');
-    else logger.info({ ...fields, error: String(error) }, 'a group was not handed over');
+    if (error === undefined) logger.info(fields, 'transferred leadership for balancing');
+    else logger.info({ ...fields, error: String(error) }, 'leadership transfer for balancing failed');
   }
 
-  /** Tells the others that this node wants no more leadership: it is about to stop, or to be removed. */
+  /** Tells peers to transfer no more leadership to this node, because it is about to stop or be removed. */
   leave(): void {
     this.#leaving = true;
     for (const peer of this.peers) peer.beat();
   }
 
-  /** Like `leave`, but it can be taken back. */
+  /** Like `leave`, but reversible. */
   declineLeadership(declines: boolean): void {
     this.#declinesLeadership = declines;
     for (const peer of this.peers) peer.beat();
   }
 
-  /** Before a planned stop: every group that another node could lead is handed over. */
+  /** Before a planned stop, transfers leadership of every group that another node could lead. */
   async handOver(): Promise<void> {
     this.leave();
     const transfers = planHandOver(this).map(async ({ group, to }) => {
       await group.transferLeadership(to).catch((error: unknown) => {
-        this.runtime.logger.warn({ group: group.id, error: String(error) }, 'leadership was not handed over');
+        this.runtime.logger.warn(
+          { group: group.id, error: String(error) },
+          'leadership transfer before shutdown failed',
+        );
       });
     });
     await Promise.all(transfers);
   }
 
-  /** Whether the group is to get ticks. */
+  /** Starts or stops Raft ticks for the group. */
   needsTicks(group: Group, needed: boolean): void {
     if (needed) this.#awake.add(group);
     else this.#awake.delete(group);
     this.#pace();
   }
 
-  /** Whatever happened in this turn of the event loop is handled together at its end; of `group`, too, if it is given. */
+  /**
+   * Schedules a pass at the end of this event-loop tick, which runs `group` (if given) and flushes messages to peers.
+   */
   schedule(group?: Group): void {
     if (group !== undefined) this.#due.add(group);
-    if (this.#scheduled || this.#closed || (this.#turning && group === undefined)) return;
+    if (this.#scheduled || this.#closed || (this.#isProcessing && group === undefined)) return;
     this.#scheduled = true;
     this.runtime.timers.defer(() => {
       this.#scheduled = false;
-      this.#turn();
+      this.#process();
     });
   }
 
-  /** The node must stop: it can not vouch for its state any more. */
+  /** Stops the node after a fatal error, because its state can no longer be trusted. */
   fail(error: unknown): void {
     if (this.#failed) return;
     this.#failed = true;
@@ -249,7 +261,7 @@ export class MultiRaft {
 
   async close(): Promise<void> {
     this.#timer?.cancel();
-    if (!this.#failed) this.#turn();
+    if (!this.#failed) this.#process();
     this.#closed = true;
     this.rounds.close();
     await this.transport.close();
@@ -257,14 +269,14 @@ export class MultiRaft {
     await Promise.all([...this.#groups.values()].map((group) => group.close()));
   }
 
-  /** For the metrics: how late ticks come. */
+  /** Sets the listener that reports to the metrics how late each tick is. */
   onTick(fn: (lateMs: number) => void): void {
     this.#onTick = fn;
   }
 
   /**
-   * While all groups are quiet, the ticks between two beats come together with the beat: else they would be most of what an
-   * idle node does.
+   * While all groups are quiescent, the timer fires only once per heartbeat interval and runs that interval's ticks
+   * together. Otherwise ticks would be most of an idle node's work.
    */
   #pace(): void {
     const stride = this.hostsMany && this.#awake.size === 0 ? TICKS_PER_HEARTBEAT : 1;
@@ -279,7 +291,10 @@ export class MultiRaft {
     this.#timer = this.runtime.timers.every(stride * this.#tickMs, () => this.#advance());
   }
 
-  /** A process that stood still makes up for no ticks: it can not know what it missed. */
+  /**
+   * Runs the ticks that are due. Ticks missed while the process was paused are skipped, since it may also have missed
+   * messages.
+   */
   #advance(): void {
     if (this.#closed) return;
     const tickMs = this.#tickMs;
@@ -289,8 +304,8 @@ export class MultiRaft {
     this.#onTick?.(Math.max(0, passedMs - this.#stride * tickMs));
     const ticks = Math.min(this.#strideMax, Math.max(1, Math.round(passedMs / tickMs)));
     this.#strideMax = this.#stride;
-    // Nobody was awake during the earlier ones.
-    for (let i = 1; i < ticks; i++) this.#tick(NOBODY);
+    // No group was awake during the earlier ticks.
+    for (let i = 1; i < ticks; i++) this.#tick(NO_GROUPS);
     this.#tick(this.#awake);
   }
 
@@ -300,13 +315,14 @@ export class MultiRaft {
     try {
       for (const peer of this.peers) peer.tick();
       const interval = this.#ticks % TICKS_PER_HEARTBEAT === 0;
-      // A group that is alone gains nothing: beats between all nodes would cost more than its heartbeats.
+      // A node with one group sends no node heartbeats: between all nodes they would cost more than the group's own
+      // heartbeats.
       const beats = interval && this.hostsMany;
       if (beats) for (const group of awake) group.beat();
       for (const group of awake) group.tick();
       if (beats) this.#balancer.beat();
       if (beats) this.#broadcast.beat();
-      // While the node is idle the next tick is that of the next beat.
+      // An idle node does not tick again before the next heartbeat, so it cannot defer sending this one.
       const isPatient = this.#awake.size > 0;
       if (beats) for (const peer of this.peers) peer.beat(isPatient);
       if (interval) for (const group of this.#groups.values()) group.expire();
@@ -315,14 +331,14 @@ export class MultiRaft {
     }
   }
 
-  #turn(): void {
+  #process(): void {
     if (this.#closed) return;
     const due = this.#due;
     this.#due = new Set();
     try {
-      this.#turning = true;
+      this.#isProcessing = true;
       for (const group of due) group.turn();
-      this.#turning = false;
+      this.#isProcessing = false;
       for (const peer of this.peers) peer.flush();
     } catch (error) {
       this.fail(error);
@@ -358,7 +374,7 @@ export class MultiRaft {
       if (call.method === PeerMethod.notice) this.#broadcast.serve(from, call.body, reply);
       else group.receiveCall(from, call, reply);
     } catch (error) {
-      // A malformed body is the caller's fault; anything else is a broken invariant here.
+      // An RpcError means that the caller sent a malformed body. Any other error is a broken invariant on this node.
       if (error instanceof RpcError) return reply(error);
       this.fail(error);
     }

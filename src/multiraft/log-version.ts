@@ -1,8 +1,9 @@
-// Members of older releases stop at log entries that they do not know, or misread them.
+// Versions of the log's entry formats. Members of older releases stop at entries that they do not know, or misread
+// them.
 
 /**
- * What a member understands in the log, beyond what the first release did. Such entries are written only when every member
- * understands them; after that, members that do not are refused when they connect.
+ * Kinds of log entries added since the first release. Such entries are written only once every member supports them.
+ * After that, members that do not are refused when they connect.
  */
 export const LogVersion = {
   users: 1,
@@ -13,5 +14,5 @@ export const LogVersion = {
   incarnations: 5,
 } as const;
 
-/** Of this release. */
+/** The log version of this release. */
 export const LOG_VERSION = LogVersion.incarnations;

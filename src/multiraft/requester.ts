@@ -6,21 +6,27 @@ import { errors, type RpcError } from '../errors.js';
 import type { Interval } from '../mvcc/key-range.js';
 import type { GroupHandle } from './types.js';
 
-/** A user with the permissions of all roles. */
+/** A user and the combined permissions of the user's roles. */
 export interface Permissions {
   readonly user: User;
   readonly isRoot: boolean;
-  /** Sorted and disjoint. They do not restrict the root role. */
+  /** The permitted key intervals, sorted and disjoint. They do not restrict the root role. */
   intervals(access: 'read' | 'write'): readonly Interval[];
 }
 
-/** Checks a request against the current user table. Throws an access error. Undefined: no user restricts the request. */
+/**
+ * Checks a request against the current user table, and throws if access is denied. Returns undefined if no user
+ * restricts the request.
+ */
 export type Requester = () => Permissions | undefined;
 
-/** For what a member does by itself. */
+/** The requester for a member's own operations, which are unrestricted. */
 export const SERVER: Requester = () => undefined;
 
-/** Runs `attempt`, and again whenever the fence has rejected it, which has no effect. Rejects if the request is no longer permitted. */
+/**
+ * Runs `attempt`, and retries it whenever the fence rejects it (a rejected attempt has no effect). Rejects if the
+ * request is no longer permitted.
+ */
 export async function authorized<T extends { readonly error: RpcError | undefined }>(
   system: Pick<GroupHandle, 'store' | 'readIndex'>,
   requester: Requester,

@@ -1,6 +1,6 @@
 /**
- * The highest revision that this node knows to have been handed out (PROTOCOL, "known"): learned from an answer
- * of the sequencer, from another node, or from the log, never from a client.
+ * The highest revision that this node knows to be assigned ("known" in the protocol). It is learned from the sequencer,
+ * another node or the log, never from a client.
  */
 export class SeenRevision {
   #revision = 0;
@@ -15,7 +15,7 @@ export class SeenRevision {
 
   #rulesRank = 0;
 
-  /** Of the newest routing rules by which another node has answered this one (H5). */
+  /** The rank of the newest routing rules that another node has used in a response to this one (H5). */
   get rulesRank(): number {
     return this.#rulesRank;
   }

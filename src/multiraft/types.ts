@@ -1,53 +1,62 @@
-// A group as the services of a node see it: replicate, read, ask the leader.
+// The interface of a Raft group for the node's services: proposals, reads and requests to the leader.
 
 import type { MvccStore } from '../mvcc/store.js';
 import type { ApplyResult, CommandKind } from '../mvcc/types.js';
 import type { NodeId, RaftStatus } from '../raft/types.js';
-import type { ReplicaReader } from './remote/replica-reader.js';
+import type { GroupReader } from './remote/group-reader.js';
 import type { ClosedRevision } from './replica/closed-revision.js';
 
-/** Requests that only a group's leader can answer; see multiraft/transport/wire.ts for their bodies. */
+/**
+ * Methods of node-to-node requests, most of which only a group's leader serves. See multiraft/transport/wire.ts for
+ * their bodies.
+ */
 export const PeerMethod = {
   propose: 1,
   readIndex: 2,
   leaseKeepAlive: 3,
   leaseTimeToLive: 4,
   snapshotChunk: 5,
-  /** Of the system group: revisions, or the newest one. */
+  /** To the system group: assign revisions, or return the newest one. */
   sequence: 6,
-  /** Of the system group: a MemberChange, checked and replicated. */
+  /** To the system group: validate and replicate a MemberChange. */
   changeMember: 7,
-  /** Of the system group, about placement: where replicas are, one move, balancing. See proto/hexkeep.proto. */
+  /** To the system group: get the placement, move one replica, or rebalance. See proto/hexkeep.proto. */
   placementRing: 8,
   placementMove: 9,
   placementBalance: 10,
-  /** Of a partition: how its replicas are. */
+  /** To a partition: get the status of its replicas. */
   replicas: 11,
-  /** Of a node, not of a group: Notice (proto/peer.proto). */
+  /** To a node rather than a group: a closed-revision Notice (proto/peer.proto). */
   notice: 12,
-  /** Of a partition: attach keys to leases with another home; cut leases off; attach nothing more to them. */
+  /** To a partition: attach keys to leases whose home is elsewhere; detach leases; stop attaching keys to them. */
   leaseAttach: 20,
   leaseCut: 21,
   leaseSettle: 24,
-  /** Of a lease's home: its holder is gone. */
+  /** To a lease's home partition: the lease's holder has disconnected. */
   leaseAbandon: 25,
-  /** Of a lease's home: register a partition; which incarnation there is. */
+  /** To a lease's home partition: register a partition; get the lease's incarnation. */
   leaseRegister: 22,
   leaseIncarnation: 23,
-  /** Of a lease's home: a partition wants to reopen its stub. */
+  /** To a lease's home partition: another partition wants to reopen its stub. */
   leaseReopen: 26,
-  /** Routing rules: of the system group, a change; of a partition, to follow one. See proto/routing.proto. */
+  /** Change the routing rules (to the system group); apply such a change (to a partition). See proto/routing.proto. */
   routingChange: 30,
   routingFollow: 31,
-  /** Of the system group: may this member serve; does every member know a change of users? See auth/permits.ts. */
+  /**
+   * To the system group: request an authorization lease; check that every member has seen a change of users. See
+   * auth/permits.ts.
+   */
   usersPermit: 32,
   usersSettled: 33,
-  /** Transactions over partitions: at the coordinator, at a participant, about an outcome, for one. */
+  /**
+   * Cross-partition transactions: execute at the coordinator, prepare a participant, deliver an outcome, query an
+   * outcome.
+   */
   txnExecute: 40,
   txnPrepare: 41,
   txnOutcome: 42,
   txnQuery: 43,
-  /** Of a prepared participant: what it holds; the next keys that a change of routing takes from it. */
+  /** To a prepared participant: read its keys; get the next keys that a routing change moves away from it. */
   txnRead: 44,
   txnMove: 45,
   /** For nodes that hold no replica of the partition; see proto/remote.proto. */
@@ -61,11 +70,11 @@ export const PeerMethod = {
   leaseIds: 67,
   standing: 68,
   readPart: 69,
-  /** What lies below a prefix: see server/limits/usage.ts. */
+  /** Get the storage usage under a prefix; see server/limits/usage.ts. */
   usage: 70,
-  /** As `submit`, several; only of a node with PeerFeature.submitMany. */
+  /** A batch of `submit` requests. Requires PeerFeature.submitMany at the receiver. */
   submitMany: 71,
-  /** Of a group: the comparison of its replicas' state hashes. */
+  /** To a group: compare the state hashes of its replicas. */
   stateHash: 72,
 } as const;
 export type PeerMethod = (typeof PeerMethod)[keyof typeof PeerMethod];
@@ -77,46 +86,46 @@ export interface Leadership {
   readonly term: number;
   readonly leader: NodeId;
   readonly isLeader: boolean;
-  /** isLeader, and the no-op of the term is applied. */
+  /** True if `isLeader` and the term's no-op entry is applied. */
   readonly ready: boolean;
 }
 
-/** What closing a revision must wait for beside the group's log and its asks (B4.2c). */
+/** Work that closing a revision must wait for, in addition to the group's log and its revision requests (B4.2c). */
 export interface OpenWork {
   /**
-   * Calls back when everything that is open now has ended: with the index of the last entry that ended it (0: none),
-   * or undefined when that can not be told here any more. False: nothing is open.
+   * Calls `fn` when all currently open work has ended, with the index of the last entry that ended it (0 for none), or
+   * with undefined if this node can no longer tell. Returns false if nothing is open.
    */
   whenFinished(fn: (index: number | undefined) => void): boolean;
 }
 
 export interface EntryOptions {
-  /** What the entry carries, for who has asked for it by himself; such a command waits for no other. */
+  /** The entry's revision, if the caller has already obtained one. The command then does not queue for a revision. */
   readonly revision?: number;
-  /** U6: under which the request was authorized; see requester.ts. */
+  /** U6: the fence of the user table under which the request was authorized; see requester.ts. */
   readonly fence?: number;
-  /** With `onlyInTerm`: called when it is in this leader's log, before anything else gets behind it. */
+  /** With `onlyInTerm`: called when the entry is in this leader's log, before any later entry is appended. */
   readonly onAppended?: () => void;
 }
 
-/** One group on this node, whichever node leads it. */
+/** This node's handle to one group, whichever node leads it. */
 export interface GroupHandle {
   readonly id: number;
-  /** The replica of this node. Unless `isHere` it may be empty, or old: services read by `reader` instead. */
+  /** The local replica's store. Unless `isHere`, it may be empty or stale, and services must use `reader`. */
   readonly store: MvccStore;
-  /** Whether this node holds a replica that takes part. Always, for the system group and with one partition. */
+  /** Whether this node holds an active replica. Always true for the system group, and with one partition. */
   readonly isHere: boolean;
-  /** Reads of the group, wherever its replicas are. */
-  readonly reader: ReplicaReader;
-  /** Called after every change of `isHere`. */
+  /** Reads the group from the local replica or from the leader. */
+  readonly reader: GroupReader;
+  /** Registers a listener for changes of `isHere`. */
   onMoved(fn: () => void): void;
   /**
    * Replicates a command and resolves with its outcome once it is applied **on this node**, if it has a replica.
-   * Forwards to the leader, and repeats by itself where the first attempt is known to be void
-   * (never applied twice). Rejects with RpcError (timeout, noLeader, tooManyRequests, stopped).
+   * Forwards to the leader, and retries when an attempt is known to have had no effect, so a command is never applied
+   * twice. Rejects with RpcError (timeout, noLeader, tooManyRequests, stopped).
    *
-   * With `onlyInTerm` the command is appended only by this node as leader of that term, never forwarded
-   * or repeated in another: it rejects with leaderChanged where it would have to be.
+   * With `onlyInTerm`, only this node appends the command, as leader of that term. It rejects with leaderChanged
+   * instead of forwarding or retrying in another term.
    */
   propose(
     kind: CommandKind,
@@ -126,27 +135,29 @@ export interface GroupHandle {
     entry?: EntryOptions,
   ): Promise<ApplyResult>;
   /**
-   * Resolves when this node's applied state holds everything acknowledged before this call (ReadIndex). Rejects with
-   * replicaGone where there is none, or none any more: `reader` reads elsewhere then.
-   * With a sequencer: to a revision at which, or before which, nothing is still to come in this group, and which is
-   * at least what the node knew when this was called. Else to 0.
+   * Resolves when the local state includes every write acknowledged before this call (ReadIndex). Rejects with
+   * replicaGone if there is no local replica; `reader` then reads from the leader. With a sequencer, the result is a
+   * closed revision at least as high as any that the node had seen at the time of the call. Otherwise it is 0.
    */
   readIndex(timeoutMs?: number): Promise<number>;
-  /** What is known of this node's state without asking anybody. */
+  /** The local replica's closed revision, known without contacting the leader. */
   readonly closed: ClosedRevision;
   /**
-   * Nobody else leads now: this node's lease says so (A3), which is renewed in time while this is asked. Else nothing is known, see
-   * confirmLeadership.
+   * True if this node's leader lease (A3) guarantees that no other node leads. Calling it renews the lease in time. On
+   * false, use confirmLeadership.
    */
   isLeased?(): boolean;
-  /** At the leader only: resolves after a quorum confirmed leadership since this call. */
+  /** Leader only. Resolves once a quorum has confirmed the leadership after this call. */
   confirmLeadership(): Promise<void>;
-  /** The same, and this node's applied state holds everything acknowledged before this call: readIndex without closing a revision. */
+  /**
+   * Like confirmLeadership, and also waits until all writes acknowledged before this call are applied. Unlike
+   * readIndex, it closes no revision.
+   */
   confirmState(): Promise<void>;
   /**
-   * Runs the leader's handler for `method`, here or over the node-to-node stream, again while leaders change.
-   * `once`: never again where it may have begun; the outcome is open then.
-   * `keeper`: who has answered before and keeps the rest, whether or not it still leads. Others are asked when it does not.
+   * Runs the leader's handler for `method`, locally or on a peer, and retries across leader changes.
+   * `once`: do not retry a request that may have started; its outcome is then unknown.
+   * `keeper`: the node that holds the rest of an earlier response. It is tried first, even if it no longer leads.
    */
   callLeader(
     method: PeerMethod,
@@ -155,10 +166,13 @@ export interface GroupHandle {
     once?: boolean,
     keeper?: NodeId,
   ): Promise<Uint8Array>;
-  /** `keeps`: what a body asks for is the rest of an answer that this node gave as leader, and is served whoever leads. */
+  /**
+   * `keeps` returns true if a request is for the rest of a response that this node gave as leader. It is then served
+   * whichever node leads.
+   */
   setLeaderHandler(method: PeerMethod, handler: LeaderHandler, keeps?: (body: Uint8Array) => boolean): void;
   readonly leadership: Leadership;
-  /** Called after every change of `leadership`. */
+  /** Registers a listener for changes of `leadership`. */
   onLeadership(fn: (l: Leadership) => void): void;
   /** Resolves when `to` leads; rejects with notLeader, badLeaderTransferee or timeout. */
   transferLeadership(to: NodeId): Promise<void>;

@@ -1,5 +1,5 @@
-// Members of older releases stop at log entries that they do not know. Nobody writes one before all members are known to
-// understand it; from then on those that do not are refused when they connect.
+// Members of older releases stop at log entries that they do not know. A new kind of entry is therefore written only
+// once all members are known to support it. From then on, members that do not are refused when they connect.
 
 import type { Member } from '../../proto/gen/rpc.js';
 import { errors, RpcError } from '../errors.js';
@@ -7,8 +7,8 @@ import type { NodeId } from '../raft/types.js';
 import type { GroupHandle } from './types.js';
 
 /**
- * Another member that does not understand such entries, or has not said so. A member whose removal has begun does not count:
- * it may be dead, and its removal may depend on such an entry.
+ * Finds another member that does not support the entries, or has not reported that it does. A member that is being
+ * removed does not count: it may be dead, and its removal may depend on such an entry.
  */
 export function unawareMember(
   { store }: GroupHandle,
@@ -19,7 +19,7 @@ export function unawareMember(
   return [...members.values()].find(({ ID }) => ID !== self && !leaving.has(ID) && !understands(ID));
 }
 
-/** Throws RpcError unless all other members understand such entries. `what`: what these are about. */
+/** Throws RpcError unless all other members support the entries. `what` names the feature in the error message. */
 export function refuseUnlessUnderstood(
   system: GroupHandle,
   self: NodeId,
@@ -31,6 +31,6 @@ export function refuseUnlessUnderstood(
   const name = old.name === '' ? old.ID.toString(16) : old.name;
   throw new RpcError(
     errors.unhealthy().code,
-    `hexkeep: member ${name} is not connected, or of a release that knows no ${what}: start it, upgrade it or remove it, then try again`,
+    `hexkeep: member ${name} is not connected, or its release does not support ${what}: start it, upgrade it or remove it, then try again`,
   );
 }

@@ -1,37 +1,49 @@
-// Where a leader has little time to spare, writes of clients go in rounds: those of all partitions of a node together, to their
-// leaders and to the sequencer. A write over several partitions passes up to eight messages, and each member that is quick enough
-// to hand on what comes at once makes them many and small. Waiting here takes the place of waiting for a leader that reads those.
+// Write rounds. When a leader is busy, a node batches the client writes of all its partitions and releases them
+// together, to their leaders and to the sequencer. With several partitions a write takes up to eight messages, and
+// members that forward each write at once send many small ones. Waiting for a round replaces waiting for the leader to
+// read those messages.
 
 import { limits } from '../limits.js';
 import type { Runtime, Timer } from '../runtime/ports.js';
 
-/** Up to the first nothing waits. From the second on rounds are as long as they get. */
+/**
+ * Utilization thresholds. Below BUSY_MIN writes do not wait, and from BUSY_FULL on rounds have their maximum length.
+ */
 const [BUSY_MIN, BUSY_FULL] = [0.5, 0.8];
 /**
- * Rounds save time, and while one leader stands still the others have some: that is no reason to make messages small again. So for a
- * while after the second was reached, everybody counts as so much busier.
+ * Hysteresis: for `forMs` after BUSY_FULL was reached, utilization counts as higher by `by`. Rounds themselves lower
+ * utilization, as does a stall of another leader, and neither should switch batching off.
  */
 const BUSIER = { by: 0.25, forMs: 10_000 };
-/** A round lasts so much of what a write takes, at most: the next one begins before it has ended, so that nobody runs out of work. */
+/**
+ * The longest round as a fraction of write latency. The next round starts before the last one's writes finish, so no
+ * node runs out of work.
+ */
 const ROUND_OF_WRITE = 0.75;
-/** Timers are not more exact. */
+/** The resolution of timers. */
 const ROUND_MS_MIN = 1;
-/** Of each new measurement in the mean. Those of one round are alike, and there are as many as groups. */
+/** Weight of a new sample in the mean latency. It is small because each round yields one similar sample per group. */
 const WEIGHT = 1 / 32;
-/** A leader measures nothing of what its followers hand on: a slow time long ago must not hold those up for good. */
+/**
+ * How long the mean stays valid. A leader takes no samples of forwarded writes, so an old slow period must not delay
+ * them forever.
+ */
 const MEASURED_FOR_MS = 1_000;
 
 export class WriteRounds {
   readonly #runtime: Pick<Runtime, 'clock' | 'timers' | 'workload'>;
-  /** From being sent to the answer, lately. */
+  /** Recent mean latency of a write, from sending to result. */
   #writeMs = 0;
   #measuredMs = Number.NEGATIVE_INFINITY;
   #beganMs = Number.NEGATIVE_INFINITY;
-  /** When somebody last had no time to spare. */
+  /** When utilization last reached BUSY_FULL. */
   #fullMs = Number.NEGATIVE_INFINITY;
-  /** A round has begun in this turn of the event loop. */
+  /** Whether a round has begun in this event-loop tick. */
   #isOpen = false;
-  /** Invariant: while there are any, the timer runs, and for no longer than limits.writeRoundMsMax. */
+  /**
+   * Callbacks that wait for the next round. Invariant: while there are any, the timer is set for at most
+   * limits.writeRoundMsMax.
+   */
   #waiting = new Set<() => void>();
   #timer: Timer | undefined;
 
@@ -39,7 +51,9 @@ export class WriteRounds {
     this.#runtime = runtime;
   }
 
-  /** What a write has taken. One that waited for an election says no more than any slow one. */
+  /**
+   * Records a write's latency. It is capped, so a write that waited for an election counts no more than any slow one.
+   */
   took(ms: number): void {
     const nowMs = this.#runtime.clock.monotonicMs();
     const meanMs = this.#writeMsAt(nowMs);
@@ -52,8 +66,9 @@ export class WriteRounds {
   }
 
   /**
-   * Whether writes may go now. If not, `wake` is called when they may: in that turn of the event loop, and in what it defers.
-   * `leaderBusy`: the share of time for which their leader works, if that is another node.
+   * Whether writes may be sent now. If not, `wake` is called when the next round begins; the round stays open for that
+   * event-loop tick and the work it defers. `leaderBusy` is the utilization of the writes' leader, if that is another
+   * node.
    */
   admits(wake: () => void, leaderBusy = 0): boolean {
     if (this.#isOpen) return true;
@@ -72,7 +87,7 @@ export class WriteRounds {
     return false;
   }
 
-  /** At most 1. */
+  /** The fraction of the maximum round length to use: at most 1, and 0 or less for no rounds. */
   #pressureAt(nowMs: number, busy: number): number {
     if (busy >= BUSY_FULL) this.#fullMs = nowMs;
     const counted = nowMs - this.#fullMs < BUSIER.forMs ? busy + BUSIER.by : busy;
@@ -93,7 +108,7 @@ export class WriteRounds {
     const waiting = this.#waiting;
     this.#waiting = new Set();
     for (const wake of waiting) wake();
-    // Behind what those have deferred.
+    // Close the round after the work that the callbacks have deferred.
     timers.defer(() => {
       this.#isOpen = false;
     });

@@ -1,26 +1,26 @@
-// Watchers of a feed that are behind read history together.
+// Lets the lagging watchers of a feed read history together.
 //
-// Rounds: the watcher that waited longest names the revision to read from; one chunk of history
-// serves every watcher that stands inside it; all that were served go to the end of the queue. One
-// round at a time, each in a turn of its own, so that writers and live watchers go on between them.
+// In each round, the watcher that has waited longest sets the revision to read from. One chunk of history serves every
+// watcher whose position is inside it, and those watchers move to the end of the queue. Rounds run one at a time, each
+// in its own event-loop tick, so that writers and synced watchers proceed between them.
 //
-// Events applied while a chunk is being read are noted, and follow the chunk in the same turn:
-// otherwise a watcher would never catch up with a writer that is faster than one read.
+// Events applied while a chunk is being read are buffered and delivered right after it. Otherwise a watcher would never
+// catch up with a writer that is faster than one read.
 
 import { toName } from '../bytes.js';
 import { Code, RpcError } from '../errors.js';
 import { limits } from '../limits.js';
 import type { RevisionEvents } from '../mvcc/types.js';
 import type { Runtime } from '../runtime/ports.js';
-import type { GroupFeed, Receiver, Watcher, WatcherIndex } from './group-feed.js';
+import type { Feed, Receiver, Watcher, WatcherIndex } from './watcher.js';
 
 const RETRY_MS = 100;
 
-/** What happened to a receiver within one round. */
+/** A receiver's flow-control state within one round. */
 interface Admission {
-  /** The revision that it has room for. */
+  /** The latest revision for which the receiver had buffer space. */
   admitted: number;
-  /** The revision that it had no room for; it gets nothing from there on in this round. */
+  /** The first revision for which the receiver had no buffer space. It gets nothing from there on in this round. */
   stalledAt: number;
 }
 
@@ -33,21 +33,21 @@ interface Chunk {
 }
 
 export class CatchUp {
-  readonly #feed: GroupFeed;
+  readonly #feed: Feed;
   readonly #runtime: Pick<Runtime, 'timers' | 'logger'>;
   readonly #index: WatcherIndex;
-  /** In the order in which they are to be served. */
+  /** Lagging watchers, in the order in which they will be served. */
   readonly #queue = new Set<Watcher>();
   #running = false;
   #closed = false;
-  /** Raised when what is being read has lost its meaning. */
+  /** Incremented to invalidate the read in progress. */
   #epoch = 0;
-  /** Events applied since the read under way began; undefined: none under way, or too many. */
+  /** Events applied since the current read began; undefined if no read is in progress or there were too many. */
   #tail: RevisionEvents[] | undefined;
   #tailEvents = 0;
 
-  /** `index`: an empty one. */
-  constructor(feed: GroupFeed, index: WatcherIndex, runtime: Pick<Runtime, 'timers' | 'logger'>) {
+  /** `index` must be empty. */
+  constructor(feed: Feed, index: WatcherIndex, runtime: Pick<Runtime, 'timers' | 'logger'>) {
     this.#feed = feed;
     this.#index = index;
     this.#runtime = runtime;
@@ -75,7 +75,7 @@ export class CatchUp {
     this.#closed = true;
   }
 
-  /** A live revision, seen also here. */
+  /** Buffers a live revision, to be delivered after the chunk that is being read. */
   note(batch: RevisionEvents): void {
     if (this.#tail === undefined) return;
     this.#tailEvents += batch.events.length;
@@ -83,14 +83,14 @@ export class CatchUp {
     else this.#tail.push(batch);
   }
 
-  /** The store was replaced while a read may be under way. */
+  /** Invalidates any read in progress, because the store was replaced. */
   restart(): void {
     this.#epoch++;
   }
 
-  /** A watch from the compaction's own revision still finds everything: only what is below is gone. */
+  /** Cancels the watchers below `compactRevision`. A watcher at exactly that revision still finds all its events. */
   cancelCompacted(compactRevision: number): void {
-    // The read under way may have missed what was removed under it.
+    // The read in progress may have missed events that the compaction removed.
     this.#epoch++;
     for (const watcher of [...this.#queue]) if (watcher.nextRevision < compactRevision) this.#cancel(watcher);
   }
@@ -137,12 +137,13 @@ export class CatchUp {
     try {
       const batches = from > to ? [] : await source.history(from, to, limits.watchCatchUpEvents, prevKv);
       if (epoch !== this.#epoch) return undefined;
-      // Only an empty answer, or one that reaches `to`, says that nothing else is there.
+      // The chunk is complete up to `to` only if it is empty or reaches `to`. Otherwise it may have been cut short.
       const covered = batches.at(-1)?.revision ?? to;
       if (covered < to || this.#tail === undefined) return { from, covered, batches, prevKv };
       return { from, covered: this.#feed.lastRevision, batches: [...batches, ...this.#tail], prevKv };
     } catch (error) {
-      // Compacted or replaced meanwhile: the error speaks of a position that may be nobody's any more.
+      // The store was compacted or replaced meanwhile, so the error may concern a position that no watcher has any
+      // more.
       if (epoch !== this.#epoch) return undefined;
       throw error;
     } finally {
@@ -177,7 +178,8 @@ export class CatchUp {
     }
     for (const watcher of [...this.#queue]) {
       if (watcher.nextRevision > this.#feed.lastRevision) {
-        // Fell behind and nothing has happened since, or starts in the future: back as soon as it has room.
+        // The watcher has no history to read (nothing happened, or it starts in the future). It is synced once its
+        // receiver has buffer space.
         if (watcher.receiver.hasRoom) this.#requeue(watcher);
         continue;
       }
@@ -200,23 +202,24 @@ export class CatchUp {
     watcher.receiver.caughtUp(watcher);
   }
 
-  /** Milliseconds to wait before the next round. */
+  /** Handles a failed read. Returns the milliseconds to wait before the next round. */
   #readFailed(head: Watcher, error: unknown): number {
     if (error instanceof RpcError && error.code === Code.outOfRange) {
-      // A store may keep the compaction's own revision or not: it knows.
+      // The store decides whether the compaction revision itself is readable. It refused, so cancel watchers at that
+      // revision too.
       const { compactRevision } = this.#feed.source;
       for (const watcher of [...this.#queue]) if (watcher.nextRevision <= compactRevision) this.#cancel(watcher);
       if (head.state !== 'lagging') return 0;
     }
-    this.#runtime.logger.warn(
-      { err: error, group: this.#feed.source.id },
-      'watch: cannot read history, will try again',
-    );
+    this.#runtime.logger.warn({ err: error, group: this.#feed.source.id }, 'watch: cannot read history; retrying');
     return RETRY_MS;
   }
 }
 
-/** Room is asked for once a revision, so that a revision goes to a receiver whole or not at all. */
+/**
+ * Whether the receiver takes `revision`. Buffer space is checked once per revision, so a revision is delivered whole or
+ * not at all.
+ */
 function admit(admissions: Map<Receiver, Admission>, receiver: Receiver, revision: number): boolean {
   let admission = admissions.get(receiver);
   if (admission === undefined) {

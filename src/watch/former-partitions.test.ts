@@ -1,4 +1,4 @@
-// H8: partitions that own no keys any more, and watches over several partitions.
+// H8: how partitions that no longer own keys affect watches over several partitions.
 
 import { beforeEach, expect, it } from 'vitest';
 import { RoutingTable } from '../../proto/gen/routing.js';
@@ -12,12 +12,12 @@ let a: FakePartition;
 let b: FakePartition;
 let c: FakePartition;
 let client: WatchClient;
-/** Who hears of changes. */
+/** Listeners for routing changes. */
 let follow: (() => void)[];
 
 const past = (until: number, partition: number) => ({ until, partitions: [partition] });
 
-/** `a` owns everything; others did up to these revisions. */
+/** Makes `a` own all keys. `former` lists the other partitions and the revisions until which they owned some. */
 function own(...former: readonly ReturnType<typeof past>[]): void {
   const table = { version: 2, slots: [{ first: 0, partition: 1 }], holdersKnown: true, past: former };
   const view = new RoutingView(3, RoutingTable.decode(RoutingTable.encode(table)));
@@ -41,9 +41,9 @@ async function taken(): Promise<string[]> {
 const watchAll = (options: object = {}): void => client.create('a', { end: 'z', ...options });
 
 it.each([
-  ['with replicas here', false],
-  ['without', true],
-])('hold up no new watch when they have lost their majority: %s', async (_, isElsewhere) => {
+  ['with local replicas', false],
+  ['without local replicas', true],
+])('do not block a new watch after losing their quorum: %s', async (_, isElsewhere) => {
   b.put('b');
   c.put('c');
   a.put('a', '4');
@@ -60,7 +60,7 @@ it.each([
   expect(await taken()).toEqual(['1@5 created', '1@5 +a=4 +a=5']);
 });
 
-it('are asked at once how far they were, as nobody may tell later', async () => {
+it('are asked at once to close their last revision, since they may be unavailable later', async () => {
   own(past(90, 3));
   watchAll();
   await taken();
@@ -74,7 +74,7 @@ it('are asked at once how far they were, as nobody may tell later', async () => 
   expect(client.take()).toEqual(['0@6 +a=']);
 });
 
-it('are read by their leader where the replica here is behind', async () => {
+it('are read from their leader if the local replica is behind', async () => {
   own(past(2, 2));
   b.number([{ put: 'b' }]);
   a.put('a', '3');

@@ -1,5 +1,5 @@
-// Whatever the clients' speed, compactions, snapshots and cancels: each watch's stream is the full
-// history of its range from its start on, without a gap or a repeat, up to where it was cancelled.
+// Checks that each watch gets the full history of its range, from its start to its cancellation and without gaps or
+// duplicates, under slow clients, compactions, snapshots and cancels.
 
 import { describe, expect, it } from 'vitest';
 import { FilterType } from '../../proto/gen/rpc.js';
@@ -13,7 +13,7 @@ import { limits } from '../limits.js';
 import { createWatchHub } from './hub.js';
 
 const KEYS = ['a', 'b', 'c', 'd', 'e', 'f'];
-/** Large enough for buffers to overflow. */
+/** Large enough to overflow the stream buffers. */
 const VALUE = Buffer.alloc(90 * 1024, 'v');
 
 class Run {

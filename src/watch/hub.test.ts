@@ -26,8 +26,8 @@ beforeEach(() => {
   client = new WatchClient(hub);
 });
 
-describe('ids', () => {
-  it('are given from 0 up, or chosen by the client', async () => {
+describe('watch IDs', () => {
+  it('are assigned from 0 up, or chosen by the client', async () => {
     client.create('a');
     client.create('a');
     client.create('a', { watchId: 2 });
@@ -36,7 +36,7 @@ describe('ids', () => {
     expect(await taken()).toEqual(['0@1 created', '1@1 created', '2@1 created', '3@1 created', '77@1 created']);
   });
 
-  it('taken twice are refused', async () => {
+  it('are refused if already in use', async () => {
     client.create('a', { watchId: 5 });
     client.create('b', { watchId: 5 });
     expect(await taken()).toEqual([
@@ -48,7 +48,7 @@ describe('ids', () => {
     expect(await taken()).toEqual(['5@3 +a=']);
   });
 
-  it('are free again after a cancel', async () => {
+  it('can be reused after a cancel', async () => {
     client.create('a', { watchId: 5 });
     client.cancel(5);
     client.create('b', { watchId: 5 });
@@ -57,7 +57,7 @@ describe('ids', () => {
     expect(await taken()).toEqual(['5@1 created', '5@1 canceled', '5@1 created', '5@3 +b=']);
   });
 
-  it('of other streams do not matter', async () => {
+  it('are independent of other streams', async () => {
     const other = new WatchClient(hub);
     client.create('a');
     other.create('a');
@@ -74,7 +74,7 @@ describe('refusals and cancels', () => {
     expect(hub.watchers).toBe(0);
   });
 
-  it('is silent about unknown ids, and about everything after close', async () => {
+  it('ignores unknown IDs, and every request after close', async () => {
     client.cancel(3);
     client.create('a');
     client.cancel(0);
@@ -90,7 +90,7 @@ describe('refusals and cancels', () => {
     expect([hub.streams, hub.watchers]).toEqual([0, 0]);
   });
 
-  it('delivers what happened before the cancel, and nothing after it', async () => {
+  it('delivers events from before the cancel, and none after it', async () => {
     client.create('a');
     store.put('a', '1');
     client.cancel(0);
@@ -98,14 +98,14 @@ describe('refusals and cancels', () => {
     expect(await taken()).toEqual(['0@1 created', '0@2 +a=1', '0@2 canceled']);
   });
 
-  it('bounds the watches of a stream', async () => {
+  it('limits the number of watches per stream', async () => {
     for (let i = 0; i < limits.watchesPerStreamMax; i++) client.create('a');
     await taken();
     client.create('a');
     expect(await taken()).toEqual(['-1@1 created canceled (etcdserver: too many requests)']);
   });
 
-  it('ends a stream that asks and does not read', async () => {
+  it('ends a stream whose client sends requests without reading responses', async () => {
     client.room = 1;
     client.create('a');
     await settle();
@@ -120,14 +120,14 @@ describe('start revisions', () => {
     for (const value of ['1', '2', '3']) store.put('a', value);
   });
 
-  it('0 and negative ones: from the next revision', async () => {
+  it('0 or negative: starts at the next revision', async () => {
     client.create('a');
     client.create('a', { startRevision: -4 });
     store.put('a', '4');
     expect(await taken()).toEqual(['0@4 created', '1@4 created', '0@5 +a=4', '1@5 +a=4']);
   });
 
-  it('the past: from history, several revisions in a response', async () => {
+  it('in the past: reads history, with several revisions per response', async () => {
     client.create('a', { startRevision: 1 });
     client.create('a', { startRevision: 3 });
     client.create('a', { startRevision: 4 });
@@ -144,13 +144,13 @@ describe('start revisions', () => {
     expect(hub.slowWatchers).toBe(0);
   });
 
-  it('the future: waits, and withholds what is before', async () => {
+  it('in the future: withholds earlier events', async () => {
     client.create('a', { startRevision: 7 });
     for (const value of ['4', '5', '6', '7']) store.put('a', value);
     expect(await taken()).toEqual(['0@4 created', '0@8 +a=6 +a=7']);
   });
 
-  it('the future, past an overflow of the stream: still withholds', async () => {
+  it('in the future: withholds earlier events even after a buffer overflow', async () => {
     client.create('a', { startRevision: 8 });
     client.create('b');
     client.room = 1;
@@ -173,7 +173,7 @@ describe('start revisions', () => {
     expect(hub.watchers).toBe(1);
   });
 
-  it('at the compaction, where the store does not keep it: created, then canceled', async () => {
+  it('at the compaction revision, if the store does not keep it: created, then canceled', async () => {
     store.compact(4);
     const real = store.history;
     store.history = (from, ...rest) => real.call(store, from - 1, ...rest);
@@ -196,7 +196,7 @@ describe('start revisions', () => {
     expect(await taken()).toEqual(['0@4 created', '1@4 created', '0@0 canceled compacted:4', '1@4 +a=3']);
   });
 
-  it('tries again when history cannot be read', async () => {
+  it('retries if history cannot be read', async () => {
     let failing = true;
     store.historyDelay = () => (failing ? Promise.reject(new Error('I/O')) : Promise.resolve());
     client.create('a', { startRevision: 4 });
@@ -208,7 +208,7 @@ describe('start revisions', () => {
 });
 
 describe('events', () => {
-  it('leave in the turn in which they are applied, together', async () => {
+  it('are sent together, in the event-loop tick in which they are applied', async () => {
     client.create('a');
     await taken();
     store.put('a', '1');
@@ -218,7 +218,7 @@ describe('events', () => {
     expect(client.take()).toEqual(['0@3 +a=1 +a=2']);
   });
 
-  it('of a transaction stay together, in order, in ranges and single keys', async () => {
+  it('of a transaction stay together and in order, for ranges and single keys', async () => {
     client.create('a');
     client.create('a', { end: 'c' });
     client.create('b', { end: '\0' });
@@ -227,7 +227,7 @@ describe('events', () => {
     expect((await taken()).slice(3)).toEqual(['0@2 +a=1', '1@3 +a=1 +b=2 -b', '2@3 +b=2 +c=3 -b']);
   });
 
-  it('carry the version before only if asked, and if it is there', async () => {
+  it('include the previous key-value only if it was requested and exists', async () => {
     client.create('a', { prevKv: true });
     client.create('a');
     store.put('a', '1');
@@ -241,7 +241,7 @@ describe('events', () => {
     expect(await taken(late)).toEqual(['0@4 created', '1@4 created', '0@4 +a=2 -a<2', '1@4 +a=2 -a']);
   });
 
-  it('carry the version before also to a watch that joined a read made without it', async () => {
+  it('include the previous key-value even if the watch joined a history read made without it', async () => {
     store.put('a', '1');
     store.put('a', '2');
     let go: (() => void) | undefined;
@@ -266,7 +266,7 @@ describe('events', () => {
     expect((await taken()).slice(3)).toEqual(['1@2 +a=1', '0@3 -a']);
   });
 
-  it('come in pieces where the client takes fragments, else whole', async () => {
+  it('are fragmented only if the client accepts fragments', async () => {
     const value = Buffer.alloc(500 * 1024);
     client.create('', { end: '\0', fragment: true });
     const whole = new WatchClient(hub);
@@ -283,7 +283,7 @@ describe('events', () => {
     expect(shape(whole)).toEqual([[7, false, 2]]);
   });
 
-  it('of different revisions are split where a response gets large', async () => {
+  it('of different revisions are split when a response gets large', async () => {
     client.create('a');
     const value = Buffer.alloc(1024 * 1024);
     for (let i = 0; i < 3; i++) store.commit([{ put: 'a', value }]);
@@ -297,7 +297,7 @@ describe('events', () => {
 });
 
 describe('progress', () => {
-  it('is told after an idle interval, to those who asked', async () => {
+  it('is sent after an idle interval, to watches that requested it', async () => {
     client.create('a', { progressNotify: true });
     client.create('a');
     store.put('b');
@@ -315,7 +315,7 @@ describe('progress', () => {
     expect(await taken()).toEqual(['0@3']);
   });
 
-  it('is not told of a watch that lags or whose stream is full', async () => {
+  it('is not sent for a lagging watch or a full stream', async () => {
     client.create('a', { progressNotify: true });
     await taken();
     client.room = 1;
@@ -328,7 +328,7 @@ describe('progress', () => {
     expect(await taken()).toEqual(['0@3 +a=2']);
   });
 
-  it('is answered on request, also with no watch', async () => {
+  it('is sent on request, even without a watch', async () => {
     client.progress();
     expect(await taken()).toEqual(['-1@1']);
     client.create('a');
@@ -355,8 +355,8 @@ describe('progress', () => {
     expect(await taken()).toEqual(['0@5 +b=x', '1@4 +a=0 +a=1 +a=2', '-1@5']);
   });
 
-  // Another member has delivered 2 to 4 to this client, and this one is behind.
-  it('says nothing before the replica has come to where each watch begins', async () => {
+  // Another member has delivered revisions 2 to 4 to this client, and this member is behind.
+  it('is not sent before the replica has reached the start of every watch', async () => {
     client.create('a', { startRevision: 5, progressNotify: true });
     client.progress();
     expect(await taken()).toEqual(['0@1 created']);
@@ -371,7 +371,7 @@ describe('progress', () => {
     expect(await taken()).toEqual(['0@5 +a=5']);
   });
 
-  it('behind a full stream tells nothing that events queued later would contradict', async () => {
+  it('on a full stream is consistent with events queued later', async () => {
     client.create('a');
     await taken();
     client.room = 1;
@@ -385,7 +385,7 @@ describe('progress', () => {
     expect(await taken()).toEqual(['0@3 +a=2', '-1@3', '0@4 +a=3']);
   });
 
-  it('is not held up by a lagging watch that is cancelled', async () => {
+  it('is not blocked by a lagging watch that is cancelled', async () => {
     store.put('a', '1');
     store.historyDelay = () => new Promise(() => {});
     client.create('a', { startRevision: 1 });
@@ -397,7 +397,7 @@ describe('progress', () => {
 });
 
 describe('slow streams', () => {
-  it('fall back to history, hold little, and miss nothing', async () => {
+  it('fall back to history, use little memory, and miss nothing', async () => {
     client.create('a');
     await taken();
     client.room = 1;
@@ -417,7 +417,7 @@ describe('slow streams', () => {
     expect(hub.slowWatchers).toBe(0);
   });
 
-  it('take no more of history than they have room for', async () => {
+  it('take only as much history as their buffer holds', async () => {
     for (let i = 0; i < 200; i++) store.commit([{ put: 'a', value: Buffer.alloc(64 * 1024) }]);
     client.room = 1;
     client.create('a', { startRevision: 2 });
@@ -433,7 +433,7 @@ describe('slow streams', () => {
     expect(hub.slowWatchers).toBe(0);
   });
 
-  it('do not hold up others', async () => {
+  it('do not delay other streams', async () => {
     const other = new WatchClient(hub);
     client.create('a');
     other.create('a');
@@ -462,12 +462,12 @@ describe('slow streams', () => {
     expect(hub.watchers).toBe(0);
   });
 
-  it('share one reading of history', async () => {
+  it('share one history read', async () => {
     for (let i = 0; i < 500; i++) store.put('a', String(i));
     const others = Array.from({ length: 50 }, () => new WatchClient(hub));
     for (const [i, c] of others.entries()) c.create('a', { startRevision: 2 + i });
     await settle();
-    // Those that start later than the first chunk's beginning are inside it.
+    // Watches that start later are inside the first chunk too.
     expect(store.historyReads).toBeLessThanOrEqual(3);
     for (const [i, c] of others.entries()) expect(c.received.flatMap((r) => r.events).length).toBe(500 - i);
   });
@@ -484,7 +484,7 @@ describe('slow streams', () => {
     expect(revisions).toEqual(Array.from({ length: store.revision - 1 }, (_, i) => i + 2));
   });
 
-  it('far behind do not starve those a little behind', async () => {
+  it('that are far behind do not starve those slightly behind', async () => {
     for (let i = 0; i < 20_000; i++) store.put('a', '');
     const near = new WatchClient(hub);
     client.create('a', { startRevision: 2 });
@@ -503,8 +503,8 @@ describe('slow streams', () => {
   });
 });
 
-describe('a snapshot of another node', () => {
-  it('is read up from history by every watch, once', async () => {
+describe('a snapshot from another node', () => {
+  it('makes every watch read the skipped events from history, once', async () => {
     store.put('a', '1');
     client.create('a');
     client.create('a', { startRevision: 6 });
@@ -520,7 +520,7 @@ describe('a snapshot of another node', () => {
     expect(got.filter((r) => r.startsWith('2@')).join('')).toBe('2@7 +a=2 +a=3 +a=4 +a=5 +a=6');
   });
 
-  it('that is compacted past a watch cancels it', async () => {
+  it('cancels a watch whose position it has compacted', async () => {
     client.create('a');
     client.create('a', { startRevision: 10 });
     await taken();
@@ -532,7 +532,7 @@ describe('a snapshot of another node', () => {
     expect(hub.watchers).toBe(1);
   });
 
-  it('in the middle of a read makes it void', async () => {
+  it('invalidates a history read in progress', async () => {
     store.put('a', '1');
     let go: (() => void) | undefined;
     store.historyDelay = () =>
@@ -549,7 +549,7 @@ describe('a snapshot of another node', () => {
 });
 
 describe('subscriptions inside the node', () => {
-  it('get events in the turn of the write, until closed', () => {
+  it('get events synchronously with the write, until closed', () => {
     const got: string[] = [];
     const range = { key: Buffer.from('a'), rangeEnd: Buffer.from('c'), startRevision: 0 };
     const subscription = hub.subscribe(range, {
@@ -568,7 +568,7 @@ describe('subscriptions inside the node', () => {
     expect(hub.watchers).toBe(0);
   });
 
-  it('read history, and are told when it is compacted away', async () => {
+  it('read history, and are notified if it is compacted', async () => {
     store.put('a');
     store.put('a');
     const got: string[] = [];

@@ -1,4 +1,4 @@
-// All watches of a node.
+// Manages all watches of a node.
 
 import { errors, invariant } from '../errors.js';
 import { limits } from '../limits.js';
@@ -7,41 +7,45 @@ import { watchSpan } from '../mvcc/key-range.js';
 import type { MvccEvent } from '../mvcc/types.js';
 import type { Router } from '../placement/types.js';
 import type { Runtime, Timer } from '../runtime/ports.js';
-import { GroupFeed, type Receiver, Watcher } from './group-feed.js';
+import type { FeedSource } from './feed-source.js';
+import { GroupFeed } from './group-feed.js';
 import { type HeldUntil, MergedSource } from './merged-source.js';
-import { WatchRerouting } from './rerouting.js';
-import { type FeedSource, GroupSource, PlacedSource } from './source.js';
-import { Stream, type WatchSink } from './stream.js';
+import { type ReroutingHost, WatchRerouting } from './rerouting.js';
+import { GroupSource, PlacedSource } from './source.js';
+import { Stream, type StreamHost, type WatchSink } from './stream.js';
+import { type Receiver, Watcher } from './watcher.js';
 
 export interface WatchHubOptions {
   readonly router: Router;
   readonly runtime: Pick<Runtime, 'clock' | 'timers' | 'random' | 'logger'>;
-  /** With a sequencer: the newest revision that this node knows to have been handed out. */
+  /** With a sequencer: returns the newest revision that this node knows to be assigned. */
   readonly known?: (() => number) | undefined;
-  /** Silence of a watch with progress_notify before it is told its progress; default limits.watchProgressIntervalMs. */
+  /**
+   * Idle time after which a watch with progress_notify gets a notification. Defaults to limits.watchProgressIntervalMs.
+   */
   readonly progressIntervalMs?: number;
 }
 
-/** A range as a watch names it: etcd's meaning of an empty and a `\0` rangeEnd. */
+/** The range of a subscription. An empty or `\0` rangeEnd has the same meaning as in etcd. */
 export interface SubscriptionRange {
   readonly key: Uint8Array;
   readonly rangeEnd: Uint8Array;
-  /** First revision wanted; 0: whatever comes after this call. */
+  /** The first revision wanted; 0 means the next one after this call. */
   readonly startRevision: number;
 }
 
-/** Called in the turn in which the event is applied: must be quick, must not throw. */
+/** Called synchronously when an event is applied. Its methods must be fast and must not throw. */
 export interface SubscriptionListener {
-  /** Each event once, in order of (revision, sub-revision). May close the subscription. */
+  /** Called once per event, in (revision, sub-revision) order. May close the subscription. */
   event(revision: number, event: MvccEvent): void;
-  /** History that was still to come is compacted away; the subscription is closed. */
+  /** Called if undelivered history has been compacted. The subscription is then closed. */
   compacted(compactRevision: number): void;
 }
 
-/** What a client's call has of its watches. */
+/** The interface through which a client's Watch RPC drives its watches. */
 export type WatchStream = Pick<Stream, 'request' | 'refuse' | 'drained' | 'close'>;
 
-/** A watch inside the node. No call of the listener after `close` returns; idempotent. */
+/** A watch inside the node. `close` is idempotent, and the listener is not called after it returns. */
 export type Subscription = Pick<LocalSubscription, 'close'>;
 
 export type WatchHub = Pick<
@@ -49,25 +53,28 @@ export type WatchHub = Pick<
   'open' | 'subscribe' | 'streams' | 'watchers' | 'slowWatchers' | 'countBelow' | 'close'
 >;
 
-/** Create it in the turn in which the groups' stores are opened: it takes every event from then on. */
+/**
+ * Create the hub in the same event-loop tick in which the groups' stores are opened. It receives every event from then
+ * on.
+ */
 export function createWatchHub(options: WatchHubOptions): WatchHub {
   return new Hub(options);
 }
 
-/** Parts of the progress interval at which idle watches are looked for. */
-const PROGRESS_LOOKS = 8;
+/** How many times per progress interval the hub checks for idle watches. */
+const PROGRESS_CHECKS = 8;
 
-export class Hub {
+export class Hub implements StreamHost, ReroutingHost {
   readonly #router: Router;
   readonly #runtime: WatchHubOptions['runtime'];
   readonly #known: (() => number) | undefined;
   readonly #feeds = new Map<number, GroupFeed>();
-  /** Of the watches over several partitions; made for the first of them. */
+  /** The feed for watches over several partitions, created for the first such watch. */
   #mergedFeed: GroupFeed | undefined;
   #merged: MergedSource | undefined;
   readonly #streams = new Set<Stream>();
   readonly #subscriptions = new Set<LocalSubscription>();
-  /** Watches of streams that asked for progress notifications. */
+  /** Client watches that requested progress notifications. */
   readonly #notified = new Set<Watcher>();
   readonly #progressIntervalMs: number;
   readonly #progressTimer: Timer;
@@ -88,7 +95,7 @@ export class Hub {
     options.router.system.store.onCompact((revision) => {
       for (const feed of [...this.#feeds.values(), this.#mergedFeed]) feed?.advancePast(revision);
     });
-    const lookMs = Math.max(1, this.#progressIntervalMs / PROGRESS_LOOKS);
+    const lookMs = Math.max(1, this.#progressIntervalMs / PROGRESS_CHECKS);
     this.#progressTimer = options.runtime.timers.every(lookMs, () => this.#notifyProgress());
   }
 
@@ -102,7 +109,7 @@ export class Hub {
     return count;
   }
 
-  /** Watches of clients whose range has keys with this prefix, by its name (bytes.ts). */
+  /** Counts the client watches whose range includes keys with this prefix, which is given as a name (see bytes.ts). */
   countBelow(prefix: string): number {
     let count = 0;
     for (const stream of this.#streams) {
@@ -125,12 +132,13 @@ export class Hub {
     return stream;
   }
 
-  /** A watch inside the node. Throws RpcError for an empty range. */
+  /** Opens a watch inside the node. Throws RpcError for an empty range. */
   subscribe(range: SubscriptionRange, listener: SubscriptionListener): Subscription {
     const span = watchSpan(range.key, range.rangeEnd);
     if (span === undefined) throw errors.watchRangeEmpty();
     const feed = this.feedFor(range.key, range.rangeEnd, range.startRevision);
-    // From where the feed stands, not from what is known: whoever subscribes may read a replica that has less than that.
+    // Start at the feed's position, not at the newest known revision, because the subscriber may read a replica that is
+    // behind that.
     const startRevision = range.startRevision > 0 ? range.startRevision : feed.lastRevision + 1;
     const subscription = new LocalSubscription(listener, () => this.#subscriptions.delete(subscription));
     this.#subscriptions.add(subscription);
@@ -149,9 +157,9 @@ export class Hub {
     this.#mergedFeed?.close();
   }
 
-  // For its streams, and for rerouting
+  // ---- called by streams and by rerouting ----
 
-  /** The feed of the groups that hold the range, or held it since a revision (0: now). */
+  /** The feed of the groups that hold the range or have held it since `startRevision` (0 means now). */
   feedFor(key: Uint8Array, rangeEnd: Uint8Array, startRevision: number): GroupFeed {
     const groups = this.#router.routes.forRange(key, rangeEnd, startRevision);
     const [group] = groups;
@@ -168,12 +176,12 @@ export class Hub {
     if (watcher.feed === this.#mergedFeed) this.#rerouting.added(watcher);
   }
 
-  /** With a sequencer: what this node knows to have been handed out; else 0, which every feed has reached. */
+  /** The newest revision known to be assigned. Without a sequencer it is 0, which every feed has reached. */
   known(): number {
     return this.#known?.() ?? 0;
   }
 
-  /** Newest revision of any group, for answers about no watch. */
+  /** The newest revision of any group, for responses that belong to no watch. */
   revision(): number {
     let revision = this.known();
     for (const feed of this.#feeds.values()) revision = Math.max(revision, feed.lastRevision);
@@ -207,7 +215,7 @@ export class Hub {
 
   #sourceOf(group: GroupHandle): FeedSource {
     const { timers, random } = this.#runtime;
-    // With one partition every member has all of it.
+    // Without a sequencer there is one partition, and every member has a replica of it.
     return this.#known === undefined
       ? new GroupSource(group, timers, () => 0)
       : new PlacedSource({
@@ -236,7 +244,7 @@ export class Hub {
   }
 }
 
-/** A watch inside the node: events go to a function in the turn in which they are applied. */
+/** A watch inside the node. Its listener gets events synchronously, as they are applied. */
 class LocalSubscription implements Receiver {
   readonly hasRoom = true;
   readonly overflowing = false;

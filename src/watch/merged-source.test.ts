@@ -3,9 +3,9 @@ import { type FakePartition, FakePartitions } from '../../test/fakes/partitions.
 import { WatchClient } from '../../test/fakes/watch-client.js';
 import { limits } from '../limits.js';
 import type { MvccEvent } from '../mvcc/types.js';
+import type { FeedSource, SourceListener } from './feed-source.js';
 import { createWatchHub, type WatchHub } from './hub.js';
 import { MergedSource } from './merged-source.js';
-import type { FeedSource, SourceListener } from './source.js';
 
 const PROGRESS_MS = 1_000;
 
@@ -33,7 +33,7 @@ const claims = (): number => a.claims + b.claims + c.claims;
 const watchAll = (options: object = {}): void => client.create('a', { end: 'z', ...options });
 
 describe('order', () => {
-  it('is that of revisions, whichever partition is faster', async () => {
+  it('follows revisions, whichever partition is faster', async () => {
     watchAll();
     expect(await taken()).toEqual(['0@1 created']);
     a.number([{ put: 'a' }]);
@@ -45,7 +45,7 @@ describe('order', () => {
     expect(await taken()).toEqual(['0@5 +a= +b= +c= +b=']);
   });
 
-  it('lets nothing pass that a slow partition may still come before', async () => {
+  it('holds back events while a slow partition may still produce earlier ones', async () => {
     watchAll();
     b.put('b', '1');
     expect(await taken()).toEqual(['0@1 created', '0@2 +b=1']);
@@ -57,7 +57,7 @@ describe('order', () => {
     expect(await taken()).toEqual(['0@6 +c= +b=2 +b=3 +a=']);
   });
 
-  it('has the events of a revision together, in however many partitions they are', async () => {
+  it('keeps the events of a revision together across partitions', async () => {
     watchAll();
     await taken();
     cluster.transaction([
@@ -70,7 +70,7 @@ describe('order', () => {
     expect(await taken()).toEqual(['0@2 +a1= +a2= +c=']);
   });
 
-  it('has the events of a transaction in the order of its operations, live and from history', async () => {
+  it('within a transaction follows its operations, live and from history', async () => {
     watchAll();
     await taken();
     cluster.transaction([
@@ -106,7 +106,7 @@ describe('order', () => {
     expect(seen).toEqual(['a@2', 'b@3']);
   });
 
-  it('goes on when a partition that could not resolve can again', async () => {
+  it('resumes when a partition can close revisions again', async () => {
     watchAll();
     await taken();
     c.failure = new Error('no leader');
@@ -119,21 +119,21 @@ describe('order', () => {
   });
 });
 
-describe('start', () => {
+describe('start revision', () => {
   beforeEach(() => {
     a.put('a', '1');
     b.put('b', '2');
     a.put('a', '3');
   });
 
-  it('0: behind what the node knows', async () => {
+  it('0: starts after the newest known revision', async () => {
     cluster.known = 9;
     watchAll();
     c.put('c', '10');
     expect(await taken()).toEqual(['0@9 created', '0@10 +c=10']);
   });
 
-  it('0, inside the node: behind what it has applied, since that is what its services have looked at', async () => {
+  it('0, inside the node: starts after the applied revision, which is what its services have read', async () => {
     const newest = new Map<string, number>();
     a.number([{ del: 'a' }]);
     cluster.known = 9;
@@ -146,7 +146,7 @@ describe('start', () => {
     expect([newest.get(''), newest.get('z')]).toEqual([5, 5]);
   });
 
-  it('in the past: everything from there on, of every partition', async () => {
+  it('in the past: delivers all events since then, from every partition', async () => {
     for (const startRevision of [1, 2, 3, 4, 5]) watchAll({ startRevision });
     c.put('c', '5');
     const got = await taken();
@@ -164,7 +164,7 @@ describe('start', () => {
     ]);
   });
 
-  it('behind a list at the revision that the node knows: nothing twice, nothing lost', async () => {
+  it('after a list at the newest known revision: no duplicates and no gaps', async () => {
     c.number([{ put: 'c', value: '5' }]);
     b.put('b', '6');
     watchAll({ startRevision: 6 });
@@ -181,7 +181,7 @@ describe('start', () => {
     expect(await taken()).toEqual(['0@4 created', '1@4 created', '0@0 canceled compacted:3', '1@4 +b=2 +a=3']);
   });
 
-  it('again after the last watch has gone: nothing of what came between', async () => {
+  it('a new watch after the last one was cancelled gets no events from in between', async () => {
     watchAll();
     await taken();
     client.cancel(0);
@@ -196,8 +196,8 @@ describe('start', () => {
   });
 });
 
-describe('what was not announced', () => {
-  it('because of a snapshot comes from history', async () => {
+describe('missed events', () => {
+  it('are read from history after a snapshot', async () => {
     watchAll();
     await taken();
     a.number([{ put: 'a', value: '1' }]);
@@ -209,7 +209,7 @@ describe('what was not announced', () => {
     expect(await taken()).toEqual(['0@5 +a=1 +b=2 +a=3 +b=4']);
   });
 
-  it('and is compacted away by then ends the watch', async () => {
+  it('cancel the watch if they have been compacted', async () => {
     watchAll();
     await taken();
     a.number([{ put: 'a', value: '1' }]);
@@ -219,7 +219,7 @@ describe('what was not announced', () => {
     expect(hub.watchers).toBe(0);
   });
 
-  it('because too much would wait comes from history', async () => {
+  it('are read from history after the merge buffer overflows', async () => {
     watchAll();
     await taken();
     c.number([{ put: 'c', value: 'slow' }]);
@@ -234,7 +234,7 @@ describe('what was not announced', () => {
     expect(lengths).toEqual([4, ...Array.from({ length: 6 }, () => value.length), 4]);
   });
 
-  it('leaves watches alone that a compaction does not concern', async () => {
+  it('do not cancel watches that a compaction does not affect', async () => {
     watchAll();
     a.put('a');
     await taken();
@@ -245,14 +245,14 @@ describe('what was not announced', () => {
 });
 
 describe('progress', () => {
-  it('asked for: everything that was known then, also in an idle cluster', async () => {
+  it('on request reports the newest known revision, even in an idle cluster', async () => {
     watchAll();
     cluster.known = 7;
     client.progress();
     expect(await taken()).toEqual(['0@1 created', '-1@7']);
   });
 
-  it('asked for: waits for a slow partition, and comes behind its events', async () => {
+  it('on request waits for a slow partition, and follows its events', async () => {
     watchAll();
     await taken();
     c.number([{ put: 'c' }]);
@@ -264,7 +264,7 @@ describe('progress', () => {
     expect(await taken()).toEqual(['0@2 +c=', '-1@7']);
   });
 
-  it('asked for in one partition: what was known, too', async () => {
+  it('on request reports the newest known revision for a watch in one partition too', async () => {
     client.create('a');
     client.create('b');
     b.put('b');
@@ -274,7 +274,7 @@ describe('progress', () => {
     expect(c.claims).toBe(0);
   });
 
-  it('asked for in one partition, whose replica has gone behind a write that had nothing to do', async () => {
+  it('on request is sent for a partition whose replica moved away after a write that changed nothing', async () => {
     client.create('a');
     await taken();
     a.number([]);
@@ -284,7 +284,7 @@ describe('progress', () => {
     expect(await taken()).toEqual(['-1@2']);
   });
 
-  it('asked for again and again is told each time', async () => {
+  it('is sent for each of repeated requests', async () => {
     watchAll();
     await taken();
     for (let i = 0; i < 3; i++) {
@@ -303,7 +303,7 @@ describe('progress', () => {
     expect(await taken()).toEqual(['0@33 +c=2', '-1@33']);
   });
 
-  it('asked for before this node knows the revision where the watch begins is told once it does', async () => {
+  it('on request waits until this node knows the start revision of the watch', async () => {
     watchAll({ startRevision: 8 });
     client.progress();
     expect(await taken()).toEqual(['0@1 created']);
@@ -312,7 +312,7 @@ describe('progress', () => {
     expect(await taken()).toEqual(['-1@7']);
   });
 
-  it('notifications tell what is known', async () => {
+  it('notifications report the newest known revision', async () => {
     watchAll({ progressNotify: true });
     await taken();
     cluster.known = 7;
@@ -321,15 +321,15 @@ describe('progress', () => {
   });
 });
 
-describe('claims', () => {
-  it('are made by a node with a watch over several partitions only', async () => {
+describe('requests to close a revision', () => {
+  it('are sent only for watches over several partitions', async () => {
     client.create('a');
     for (const partition of cluster.partitions) partition.put('a');
     await cluster.scheduler.advance(10_000);
     expect(claims()).toBe(0);
   });
 
-  it('are not made while nothing happens', async () => {
+  it('are not sent while idle', async () => {
     watchAll();
     a.put('a');
     await taken();
@@ -338,7 +338,7 @@ describe('claims', () => {
     expect(claims()).toBe(before);
   });
 
-  it('are shared by what happens meanwhile', async () => {
+  it('are shared by the writes that arrive meanwhile', async () => {
     watchAll();
     await taken();
     b.number([{ put: 'b' }]);
@@ -353,7 +353,7 @@ describe('claims', () => {
     expect(b.claims - before).toBe(2);
   });
 
-  it('end with the last watch', async () => {
+  it('stop with the last watch', async () => {
     watchAll();
     await taken();
     c.failure = new Error('no leader');
@@ -366,7 +366,7 @@ describe('claims', () => {
   });
 });
 
-/** A partition of which the test says what it has closed. */
+/** A fake partition whose closed revision the test sets. */
 class Part implements FeedSource {
   readonly id: number;
   revision = 1;
@@ -401,10 +401,10 @@ class Part implements FeedSource {
   }
 }
 
-it('H8: waits for partitions that own keys, and for others until all that they held has come', async () => {
+it('H8: waits for partitions that own keys, and for former owners until their last events have arrived', async () => {
   const parts = [new Part(1), new Part(2)] as const;
   const [first, second] = parts;
-  /** Of each: the last revision at which it may have events. */
+  /** For each partition, the last revision at which it may have events. */
   let until = [Number.POSITIVE_INFINITY, 0];
   const { scheduler, host } = cluster;
   const merged = new MergedSource(
@@ -423,7 +423,7 @@ it('H8: waits for partitions that own keys, and for others until all that they h
   merged.begin();
   expect([await closed(first, 5), parts.map(({ isOpen }) => isOpen)]).toEqual([5, [true, false]]);
 
-  // A snapshot has brought the change, and what the second one has had since.
+  // A snapshot delivered the routing change, together with the later events of the second partition.
   second.revision = 9;
   until = [Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY];
   merged.follow();

@@ -1,35 +1,39 @@
-// The events of all partitions as one sequence of revisions.
+// Merges the events of all partitions into one sequence of revisions.
 //
-// Revision x is released when every partition has closed a revision at or above it: nothing at or below x can
-// come any more, so that all of it is there (D2 of docs/design/rules.md). What waits for that is kept here.
+// Revision x is released once every partition has closed a revision at or above x, because it is then complete (D2 of
+// docs/design/rules.md). Until then its events are buffered here.
 //
-// Only partitions that may bring something are waited for. One that begins to own keys is among them in the turn in which this
-// node hears of that change, before it has any (H8). One that owns none any more is not, as soon as all that it had is in a gap.
+// The merge waits only for partitions that may produce events. A partition that is about to get keys is included as
+// soon as this node learns of the change, before it has any (H8). A partition that has lost all its keys is excluded
+// once its last events are released or in a gap.
 //
-// Where live events have been missed (before the first watcher came, when a snapshot replaced a partition's state,
-// when too much waited) there is a gap: once everything in it is closed, its watchers read it from history.
+// A gap is a range of revisions whose live events were missed: before the first watcher, when a snapshot replaced a
+// partition's state, or when the buffer overflowed. Once all of a gap is closed, watchers read it from history.
 
 import { invariant } from '../errors.js';
 import { limits } from '../limits.js';
 import { weightOfAll } from '../mvcc/history.js';
 import { byPlace, type MvccEvent, type RevisionEvents } from '../mvcc/types.js';
 import type { Timers } from '../runtime/ports.js';
+import type { FeedSource, SourceListener } from './feed-source.js';
 import { mvccEventBytes } from './response.js';
-import type { FeedSource, SourceListener } from './source.js';
 
 interface Part {
   readonly source: FeedSource;
-  /** It is waited for. Else it has no event that is neither announced nor in a gap. */
+  /** Whether the merge waits for this partition. If not, all its events are already announced or in a gap. */
   isIn: boolean;
-  /** The last revision at which it may have events. */
+  /** The last revision at which the partition may have events. */
   until: number;
-  /** What it had up to here when it was last not waited for is history, also where a replica that is behind applies it later. */
+  /**
+   * The value of `until` when the partition was last excluded. Events up to it come from history, even if a lagging
+   * replica applies them later.
+   */
   left: number;
-  /** Events that wait, in revision order. Invariant: all are above `#gapEnd` and above `#revision`. */
+  /** Buffered events in revision order. Invariant: all are above `#gapEnd` and `#revision`. */
   waiting: RevisionEvents[];
 }
 
-/** The last revision at which a partition may have events: infinity where some may still come. */
+/** Returns the last revision at which a partition may have events; infinity if it may still produce some. */
 export type HeldUntil = (partition: FeedSource['id']) => number;
 
 export class MergedSource implements FeedSource {
@@ -38,24 +42,24 @@ export class MergedSource implements FeedSource {
   readonly #timers: Timers;
   readonly #known: () => number;
   readonly #heldUntil: HeldUntil;
-  /** When `#revision` or a gap comes there, a partition has nothing left to bring. */
+  /** When `#revision` or a gap reaches this revision, some partition has no more events and can be excluded. */
   #leaveAt = Number.POSITIVE_INFINITY;
-  /** Whether there are watchers: else nothing is kept and nothing is asked. */
+  /** Whether there are watchers. Without any, nothing is buffered or requested. */
   #open = false;
-  /** Invariant: at most every part's own. */
+  /** The last released revision. Invariant: at most the revision of every included partition. */
   #revision: number;
   /**
-   * What was applied above `#revision` and at or below this is in history only. Invariant: while open, everything
-   * that is applied above both waits in its part.
+   * Events above `#revision` and at or below this revision are only in history. Invariant: while open, every applied
+   * event above both is buffered in its part.
    */
   #gapEnd: number;
   #waitingBytes = 0;
-  /** The highest revision that waits to be closed. */
+  /** The highest revision that needs to be closed. */
   #wanted = 0;
   #scheduled = false;
   #listener: SourceListener | undefined;
 
-  /** `known`: the newest revision that this node knows to have been handed out. */
+  /** `known` returns the newest revision that this node knows to be assigned. */
   constructor(sources: readonly FeedSource[], timers: Timers, known: () => number, heldUntil: HeldUntil) {
     this.#timers = timers;
     this.#known = known;
@@ -93,7 +97,7 @@ export class MergedSource implements FeedSource {
     const answers = await Promise.all(
       asked.map(({ source, until }) => source.history(from, Math.min(to, until), eventsMax, prevKv)),
     );
-    // A part that was cut says nothing of what comes behind: neither does the whole.
+    // If one partition's result was cut off at the limit, the merged result is complete only up to that point.
     let covered = to;
     for (const batches of answers) {
       const last = batches.at(-1);
@@ -109,12 +113,14 @@ export class MergedSource implements FeedSource {
   begin(): void {
     this.follow();
     this.#open = true;
-    for (const { source } of this.#those) source.begin();
-    // What was applied while nobody watched was not kept.
+    for (const { source } of this.#included) source.begin();
+    // Events applied while there were no watchers were not buffered.
     this.#openGap(this.#newest);
   }
 
-  /** H8: to be called in the turn in which this node hears of a change of the rules. */
+  /**
+   * H8: updates the included partitions. Call it in the event-loop tick in which this node learns of a routing change.
+   */
   follow(): void {
     const covered = Math.max(this.#revision, this.#gapEnd);
     this.#leaveAt = Number.POSITIVE_INFINITY;
@@ -125,11 +131,15 @@ export class MergedSource implements FeedSource {
       if (!isIn) part.left = part.until;
       else if (part.until < Number.POSITIVE_INFINITY) {
         this.#leaveAt = Math.min(this.#leaveAt, part.until);
-        // While somebody is there to tell: nobody else needs this partition.
+        // Request its last revision now, while the partition can still respond. Nothing else needs this partition any
+        // more.
         this.demand(part.until);
       }
       if (isIn === part.isIn) continue;
-      invariant(part.waiting.length === 0, `watch: partition ${source.id} has events, and holds nothing any more`);
+      invariant(
+        part.waiting.length === 0,
+        `watch: partition ${source.id} has buffered events but no longer holds keys`,
+      );
       part.isIn = isIn;
       if (!this.#open) continue;
       if (!isIn) {
@@ -137,13 +147,13 @@ export class MergedSource implements FeedSource {
         continue;
       }
       source.begin();
-      // A snapshot may have brought this node the change, and what came behind it.
+      // This node may have learned of the change from a snapshot, which also skipped the events after it.
       this.#openGap(source.revision);
     }
     this.#schedule();
   }
 
-  get #those(): readonly Part[] {
+  get #included(): readonly Part[] {
     return this.#parts.filter(({ isIn }) => isIn);
   }
 
@@ -164,30 +174,30 @@ export class MergedSource implements FeedSource {
   }
 
   get #closed(): number {
-    return Math.min(...this.#those.map(({ source }) => source.revision));
+    return Math.min(...this.#included.map(({ source }) => source.revision));
   }
 
-  /** At or above everything that has been announced. */
+  /** An upper bound on the revisions that the included partitions have announced. */
   get #newest(): number {
-    return Math.max(...this.#those.map(({ source }) => source.revision));
+    return Math.max(...this.#included.map(({ source }) => source.revision));
   }
 
   #applied(part: Part, batch: RevisionEvents): void {
     if (!this.#open) return;
     if (batch.revision <= part.left) return;
-    invariant(part.isIn, `watch: partition ${part.source.id} has events, and owns no keys`);
+    invariant(part.isIn, `watch: partition ${part.source.id} has events but owns no keys`);
     invariant(batch.revision > this.#revision, `watch: revision ${batch.revision} came after ${this.#revision}`);
     if (batch.revision > this.#gapEnd) {
       part.waiting.push(batch);
       for (const event of batch.events) this.#waitingBytes += mvccEventBytes(event);
-      // A part closes nothing for long: let the watchers read it all from history then.
+      // Some partition has closed nothing for too long. Drop the buffer and let the watchers read from history.
       if (this.#waitingBytes > limits.watchMergeBufferBytesMax) this.#openGap(this.#newest);
     }
     this.demand(batch.revision);
     this.#schedule();
   }
 
-  /** A snapshot: what the part had between its old state and this one was not announced. */
+  /** Handles a snapshot in one partition. The events between its old and new state were not announced. */
   #replaced(part: Part): void {
     if (this.#open && part.isIn) this.#openGap(part.source.revision);
     this.#listener?.reset();
@@ -204,7 +214,10 @@ export class MergedSource implements FeedSource {
     this.#schedule();
   }
 
-  /** Once a turn: then this node knows all revisions that were applied in it, and what is closed covers them. */
+  /**
+   * Releases once per event-loop tick. By then this node knows every revision applied in that tick, so one closed
+   * revision covers them all.
+   */
   #schedule(): void {
     if (this.#scheduled || !this.#open) return;
     this.#scheduled = true;
@@ -215,19 +228,20 @@ export class MergedSource implements FeedSource {
   }
 
   #release(): void {
-    this.#letGo();
+    this.#excludeFinished();
     const closed = this.#closed;
     if (this.#gapEnd > this.#revision && closed >= this.#gapEnd) {
       this.#revision = this.#gapEnd;
       this.#listener?.reset();
     }
-    // A gap is in the way of everything behind it. With its history compacted away the last watcher may have gone.
+    // Nothing after a gap can be released before the gap. The reset above may also have cancelled the last watcher as
+    // compacted.
     if (this.#open && closed > this.#revision && this.#gapEnd <= this.#revision) this.#releaseTo(closed);
-    this.#letGo();
-    for (const { source } of this.#those) if (this.#wanted > source.revision) source.demand(this.#wanted);
+    this.#excludeFinished();
+    for (const { source } of this.#included) if (this.#wanted > source.revision) source.demand(this.#wanted);
   }
 
-  #letGo(): void {
+  #excludeFinished(): void {
     if (Math.max(this.#revision, this.#gapEnd) >= this.#leaveAt) this.follow();
   }
 
@@ -247,8 +261,8 @@ export class MergedSource implements FeedSource {
 }
 
 /**
- * In revision order, each revision once: a transaction over partitions has events in several of the lists, and they come
- * in the order of its operations.
+ * Merges lists into one batch per revision, in revision order. A cross-partition transaction has events in several
+ * lists; they are sorted in the order of its operations.
  */
 function merged(lists: readonly (readonly RevisionEvents[])[]): RevisionEvents[] {
   const out: { revision: number; events: readonly MvccEvent[] }[] = [];

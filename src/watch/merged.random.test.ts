@@ -1,5 +1,5 @@
-// Whatever partitions are slow, cannot resolve, move to other nodes and back, get snapshots or are compacted, and
-// however fast clients are: each watch's stream is the full history of its range, in the order of the revisions, each of them whole.
+// Checks that each watch gets the full history of its range, as whole revisions in order. Meanwhile partitions are
+// slow, cannot close revisions, move between nodes, get snapshots or are compacted, and clients read at any speed.
 
 import { describe, expect, it } from 'vitest';
 import type { Random } from '../../src/runtime/ports.js';
@@ -11,7 +11,7 @@ import { WatchClient } from '../../test/fakes/watch-client.js';
 import { createWatchHub } from './hub.js';
 
 const KEYS = ['a', 'b', 'c', 'd', 'e', 'f'];
-/** Large enough for the buffers of clients to overflow. */
+/** Large enough to overflow the stream buffers. */
 const VALUE = Buffer.alloc(90 * 1024, 'v');
 
 class Run {
@@ -50,7 +50,7 @@ class Run {
     return this.pick(this.cluster.partitions);
   }
 
-  /** Keys of one partition, or of several in one transaction. */
+  /** Writes keys in one partition, or in several with one transaction. */
   write(): void {
     const changes: [FakePartition, FakeChange[]][] = [];
     const spread = this.random.below(3) === 0;
@@ -107,7 +107,7 @@ class Run {
     else await this.cluster.scheduler.advance(this.random.below(60));
   }
 
-  /** One of them, or now and then all of them: then nobody watches for a moment. */
+  /** Cancels one watch, or occasionally all of them, so that there are briefly no watchers. */
   cancel(c: Run['clients'][number]): void {
     const all = this.random.below(8) === 0;
     for (const { client, open } of all ? this.clients : [c]) {
@@ -129,7 +129,7 @@ class Run {
     for (const { store } of this.cluster.partitions) store.compact(to);
   }
 
-  /** Everything is applied and resolved, and everybody reads. */
+  /** Applies and closes all revisions, and lets every client read. */
   async finish(): Promise<void> {
     for (const partition of this.cluster.partitions) {
       partition.failure = undefined;
@@ -141,7 +141,7 @@ class Run {
   }
 }
 
-describe('every watch over partitions gets the history of its range', () => {
+describe('every watch over several partitions gets the history of its range', () => {
   for (let block = 0; block < 4; block++) {
     it(`seeds ${block * 15 + 1} to ${block * 15 + 15}`, async () => {
       for (let seed = block * 15 + 1; seed <= block * 15 + 15; seed++) {

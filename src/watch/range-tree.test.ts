@@ -4,7 +4,7 @@ import { NO_END, watchSpan } from '../mvcc/key-range.js';
 import { RangeTree } from './range-tree.js';
 
 describe('RangeTree', () => {
-  it('finds what a scan over all ranges finds', () => {
+  it('finds the same ranges as a linear scan', () => {
     for (let seed = 1; seed <= 40; seed++) {
       const random = seeded(seed);
       const key = (): string => String.fromCharCode(97 + random.below(6), 97 + random.below(6));
@@ -33,7 +33,7 @@ describe('RangeTree', () => {
     }
   });
 
-  it('looks at few of many disjoint ranges', () => {
+  it('stays fast with many disjoint ranges', () => {
     const tree = new RangeTree<number>();
     const name = (i: number): string => `k${String(i).padStart(6, '0')}`;
     for (let i = 0; i < 100_000; i++) tree.add(name(i), name(i + 1), i);
@@ -45,7 +45,7 @@ describe('RangeTree', () => {
       hits += found.length;
     }
     expect(hits).toBe(100_000);
-    // A scan would make ten thousand million comparisons.
+    // A linear scan would make 10^10 comparisons.
     expect(Number(process.hrtime.bigint() - begun) / 1e6).toBeLessThan(15_000);
   });
 });

@@ -1,12 +1,12 @@
-// Which ranges hold a key: a treap ordered by (start, end) in which each node knows the greatest
-// end below it. Insertion, removal and each hit of a query cost O(log n).
+// Finds the ranges that contain a key. It is a treap ordered by (start, end) in which each node stores the greatest end
+// in its subtree. Insertion, removal and each query hit cost O(log n).
 
 interface Node<T> {
   readonly start: string;
   readonly end: string;
   readonly values: Set<T>;
   readonly priority: number;
-  /** Invariant: the greatest `end` of this node and all below it. */
+  /** Invariant: the greatest `end` in this node's subtree. */
   maxEnd: string;
   left: Node<T> | undefined;
   right: Node<T> | undefined;
@@ -14,7 +14,7 @@ interface Node<T> {
 
 export class RangeTree<T> {
   #root: Node<T> | undefined;
-  /** State of a xorshift generator: balance needs spread priorities, not unpredictable ones. */
+  /** State of a xorshift generator. Balance needs well-distributed priorities, not unpredictable ones. */
   #seed = 0x9e3779b9;
 
   add(start: string, end: string, value: T): void {
@@ -94,7 +94,7 @@ function insert<T>(root: Node<T> | undefined, node: Node<T>): Node<T> {
   return root;
 }
 
-/** What is below (start, end), and what is above; the pair itself is in neither. */
+/** Splits a tree into the nodes below (start, end) and those above. The pair itself must not be in the tree. */
 function split<T>(root: Node<T> | undefined, start: string, end: string): [Node<T> | undefined, Node<T> | undefined] {
   if (root === undefined) return [undefined, undefined];
   if (order(root.start, root.end, start, end) < 0) {

@@ -4,7 +4,7 @@ import { Scheduler } from '../../test/fakes/scheduler.js';
 import type { GroupHandle } from '../multiraft/types.js';
 import { RemoteSource } from './remote-source.js';
 
-it('H4: does not come to where a partition stands that has applied rules which this node has not heard of', async () => {
+it('H4: does not advance while the leader has routing rules that this node does not know', async () => {
   const scheduler = new Scheduler();
   const { timers, random } = scheduler.host().runtime;
   let answer: FollowedInit = { history: { covered: 10 }, rulesRank: 1 };

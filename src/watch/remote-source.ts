@@ -1,4 +1,4 @@
-// The events of a partition that this node has no replica of, as its leader tells them (multiraft/remote/follow-server.ts).
+// The events of a partition without a local replica, long-polled from its leader (multiraft/remote/follow-server.ts).
 
 import { Follow, Followed } from '../../proto/gen/remote.js';
 import { errors } from '../errors.js';
@@ -8,34 +8,34 @@ import { type GroupHandle, PeerMethod } from '../multiraft/types.js';
 import type { RevisionEvents } from '../mvcc/types.js';
 import type { Random, Timers } from '../runtime/ports.js';
 import { sleep } from '../runtime/sleep.js';
-import type { FeedSource, SourceListener } from './source.js';
+import type { FeedSource, SourceListener } from './feed-source.js';
 
 export interface RemoteSourceOptions {
   readonly group: GroupHandle;
   readonly timers: Timers;
   readonly random: Random;
-  /** The newest revision that this node knows to have been handed out. */
+  /** Returns the newest revision that this node knows to be assigned. */
   readonly known: () => number;
-  /** Of the newest routing rules that this node knows. */
+  /** Returns the rank of the newest routing rules that this node knows. */
   readonly rulesRank: () => number;
 }
 
-/** The partition is asked again after this when it could not answer. */
+/** The delay before polling again after a failure. */
 const RETRY_MS = 30;
-/** An answer may take as long as the leader waits for something to happen, and some more. */
-const ANSWER_MS = limits.remoteFollowMs + 2_000;
+/** Timeout of a poll: the time that the leader may wait for an event, plus a margin. */
+const POLL_TIMEOUT_MS = limits.remoteFollowMs + 2_000;
 
 export class RemoteSource implements FeedSource {
   readonly #options: RemoteSourceOptions;
-  /** Names this source to the leader, which ends an earlier question of it. */
+  /** Identifies this source to the leader, so that a new poll ends the previous one. */
   readonly #feed: number;
   revision = 0;
   compactRevision = -1;
-  /** The question under way; an answer to any other is dropped. 0: closed. */
-  #question = 0;
-  #questions = 0;
+  /** The number of the current poll, or 0 if the source is closed. Responses to other polls are dropped. */
+  #poll = 0;
+  #polls = 0;
   #wanted = 0;
-  /** What the question under way asks to be closed. */
+  /** The revision that the current poll asks the leader to close; 0 if none. */
   #asked = 0;
   #listener: SourceListener | undefined;
 
@@ -60,51 +60,54 @@ export class RemoteSource implements FeedSource {
     this.#listener = listener;
   }
 
-  /** What happened while nobody watched is to be had from history only. */
+  /** Starts polling at the current revision. Events from before that are available only from history. */
   begin(): void {
     void this.#follow(true);
   }
 
-  /** Goes on behind `revision`, up to which everything has been announced. */
+  /** Resumes polling after `revision`, up to which everything has been announced. */
   resume(revision: number): void {
     this.revision = revision;
     void this.#follow(false);
   }
 
   end(): void {
-    this.#question = 0;
+    this.#poll = 0;
     this.#wanted = 0;
   }
 
   demand(at: number): void {
     if (at > this.#wanted) this.#wanted = at;
-    // A question that asks for a revision is answered soon; the next one asks for what is wanted by then.
-    if (this.#question !== 0 && this.#asked === 0 && this.#wanted > this.revision) void this.#follow(false);
+    // Replace only a poll that asks for no revision. Any other returns soon, and the next poll asks for the revision
+    // wanted by then.
+    if (this.#poll !== 0 && this.#asked === 0 && this.#wanted > this.revision) void this.#follow(false);
   }
 
-  /** Asks until it is closed, or another question takes its place. */
+  /** Polls until the source is closed or a newer poll replaces this one. */
   async #follow(begin: boolean): Promise<void> {
     const { group, timers } = this.#options;
-    const question = ++this.#questions;
-    this.#question = question;
+    const poll = ++this.#polls;
+    this.#poll = poll;
     let begins = begin;
-    while (this.#question === question) {
+    while (this.#poll === poll) {
       this.#asked = begins ? Number.MAX_SAFE_INTEGER : this.#wanted > this.revision ? this.#wanted : 0;
       const want = begins ? 0 : this.#asked;
       const body = Follow.encode({ feed: this.#feed, from: this.revision, want, begin: begins });
       try {
-        const answer = Followed.decode(await group.callLeader(PeerMethod.follow, body, ANSWER_MS));
-        if (this.#question !== question) return;
+        const answer = Followed.decode(await group.callLeader(PeerMethod.follow, body, POLL_TIMEOUT_MS));
+        if (this.#poll !== poll) return;
         if (answer.rulesRank > this.#options.rulesRank()) {
-          // H4: watches whose keys a change moves must have left this partition before they come to where it stands there.
+          // H4: the leader has newer routing rules. Wait for them, so that watches of moved keys leave this partition
+          // before passing the change.
           await sleep(timers, RETRY_MS);
           continue;
         }
         this.#take(answer, begins);
         begins = false;
       } catch (error) {
-        if (this.#question !== question) return;
-        // Compacted while nobody answered: what is left is to be had from history.
+        if (this.#poll !== poll) return;
+        // The next events were compacted before they could be fetched. Restart at the current revision; watchers read
+        // the rest from history.
         if (errors.compacted.is(error)) begins = true;
         else await sleep(timers, RETRY_MS);
       }

@@ -1,4 +1,4 @@
-// Watches whose keys move to another partition: nothing lost, nothing twice.
+// Watches whose keys move to another partition must have no gaps or duplicates.
 
 import { beforeEach, describe, expect, it } from 'vitest';
 import { type FakePartition, FakePartitions } from '../../test/fakes/partitions.js';
@@ -8,14 +8,14 @@ import { limits } from '../limits.js';
 import type { Routes } from '../placement/types.js';
 import { createWatchHub, type WatchHub } from './hub.js';
 
-/** Whatever is watched lies in the partitions that the test says. */
+/** A cluster in which the test decides which partitions hold the watched range. */
 class Moving {
   readonly cluster = new FakePartitions(3);
   readonly hub: WatchHub;
   readonly client: WatchClient;
-  /** By number. */
+  /** IDs of the partitions that hold the range now. */
   #now: readonly number[] = [1];
-  /** Up to that revision it may lie anywhere. */
+  /** Up to this revision the range may be in any partition. */
   #past = 0;
   readonly #listeners: (() => void)[] = [];
 
@@ -53,7 +53,9 @@ class Moving {
       .flatMap((r) => r.events.map((e) => `${Buffer.from(e.kv?.key ?? [])}@${e.kv?.modRevision}`));
   }
 
-  /** All of a change: pending, then decided, which this node hears of after `late` has happened. */
+  /**
+   * Runs a whole routing change, first pending and then decided. This node learns of the decision after `late` has run.
+   */
   async move(to: number, late: () => void = () => {}): Promise<void> {
     const from = this.#now[0] as number;
     this.lie(from === to ? [from] : [from, to].sort());
@@ -71,7 +73,7 @@ beforeEach(() => {
 });
 
 describe('a watch whose keys move', () => {
-  it('gets what is put at the new place, once', async () => {
+  it('gets each write to the new partition once', async () => {
     moving.client.create('a', { end: 'b' });
     moving.partition(1).put('a1');
     expect(await moving.events()).toEqual(['a1@2']);
@@ -81,11 +83,11 @@ describe('a watch whose keys move', () => {
     expect(await moving.events()).toEqual(['a2@3', 'a3@4']);
   });
 
-  it('leaves its partition while the change is pending: its position there may be beyond what comes elsewhere', async () => {
+  it('leaves its partition while the change is pending, since its position there may pass writes elsewhere', async () => {
     moving.client.create('a', { end: 'b' });
     await moving.events();
     moving.lie([1, 2]);
-    // Decided, and this node has not heard of that.
+    // The change is decided, but this node does not know yet.
     moving.partition(2).put('a2');
     moving.partition(1).put('x');
     expect(await moving.events()).toEqual(['a2@2']);
@@ -94,7 +96,7 @@ describe('a watch whose keys move', () => {
     expect(await moving.events()).toEqual(['a3@4']);
   });
 
-  it('goes back to one partition when it has left the past behind', async () => {
+  it('returns to a single partition once it is past the change', async () => {
     moving.client.create('a', { end: 'b' });
     await moving.events();
     await moving.move(2);
@@ -106,7 +108,7 @@ describe('a watch whose keys move', () => {
     expect([first, third].map((p) => p?.claims)).toEqual(claims);
   });
 
-  it('that begins in the past finds it, and then follows its partition', async () => {
+  it('and that starts in the past gets the old events, then follows its partition', async () => {
     moving.partition(1).put('a1');
     moving.partition(1).put('a2');
     await moving.move(3);
@@ -138,7 +140,7 @@ describe('a watch whose keys move', () => {
     expect(client.received).toMatchObject([{ canceled: true, compactRevision: 3 }]);
   });
 
-  it('answers progress requests with nothing that is still to come', async () => {
+  it('never reports progress beyond undelivered events', async () => {
     moving.client.create('a', { end: 'b' });
     await moving.events();
     moving.lie([1, 2]);
@@ -152,7 +154,7 @@ describe('a watch whose keys move', () => {
   });
 });
 
-it('gets every event once and in order, wherever its keys go', async () => {
+it('gets every event once and in order, wherever its keys move', async () => {
   for (let seed = 1; seed <= 60; seed++) {
     const random = seeded(seed);
     moving = new Moving();

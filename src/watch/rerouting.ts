@@ -1,27 +1,31 @@
-// Brings watches to the feed that their keys are on, also when routing rules move those (H4 and H6 of
-// docs/design/rules.md).
+// Keeps each watch on the feed of its keys when routing rules move them (H4 and H6 of docs/design/rules.md).
 //
-// A watch of keys in one partition follows that one. As soon as this node hears of a change that would move any of them,
-// it goes over to the merged events: before its partition has applied the change, so that nothing that is put
-// elsewhere can lie behind its position. When its position has left behind all that happened under former rules, it goes
-// to the partition that its keys are in then.
+// A watch whose keys are in one partition follows that partition. As soon as this node learns of a change that would
+// move any of the keys, the watch switches to the merged feed. That happens before its partition applies the change, so
+// no write to another partition can be below its position. Once its position is past all events under the former rules,
+// it switches to the partition that now holds its keys.
 
 import { limits } from '../limits.js';
 import { rangeOf } from '../mvcc/key-range.js';
 import type { Routes } from '../placement/types.js';
 import type { Timer, Timers } from '../runtime/ports.js';
-import type { Watcher } from './group-feed.js';
-import type { Hub } from './hub.js';
+import type { Feed, Watcher } from './watcher.js';
+
+/** What rerouting needs from the hub. */
+export interface ReroutingHost {
+  allWatchers(): Iterable<Watcher>;
+  feedFor(key: Uint8Array, rangeEnd: Uint8Array, startRevision: number): Feed;
+}
 
 export class WatchRerouting {
-  readonly #host: Hub;
+  readonly #host: ReroutingHost;
   readonly #timers: Pick<Timers, 'after'>;
   #routes: Routes | undefined;
-  /** Those that are on another feed than they will be on. */
+  /** Watchers that are temporarily on a feed other than their final one. */
   #away = new Set<Watcher>();
   #timer: Timer | undefined;
 
-  constructor(host: Hub, timers: Pick<Timers, 'after'>) {
+  constructor(host: ReroutingHost, timers: Pick<Timers, 'after'>) {
     this.#host = host;
     this.#timers = timers;
   }
@@ -30,14 +34,14 @@ export class WatchRerouting {
     this.#timer?.cancel();
   }
 
-  /** In the turn in which this node learns of a step of a change. */
+  /** Call in the event-loop tick in which this node learns of a step of a routing change. */
   follow(routes: Routes): void {
     if (routes === this.#routes) return;
     this.#routes = routes;
-    this.#look(this.#host.allWatchers());
+    this.#reroute(this.#host.allWatchers());
   }
 
-  /** A new watch may begin in the past. */
+  /** Tracks a new watch that starts in the past, under former rules, and must switch feeds later. */
   added(watcher: Watcher): void {
     if (this.#isAway(watcher)) this.#note(watcher);
   }
@@ -53,18 +57,18 @@ export class WatchRerouting {
       this.#timer = undefined;
       const away = this.#away;
       this.#away = new Set();
-      this.#look(away);
+      this.#reroute(away);
     });
   }
 
-  #look(watchers: Iterable<Watcher>): void {
+  #reroute(watchers: Iterable<Watcher>): void {
     for (const watcher of watchers) {
       if (watcher.state === 'closed') continue;
       const { key, rangeEnd } = rangeOf(watcher);
       const feed = this.#host.feedFor(key, rangeEnd, watcher.position);
       if (feed !== watcher.feed) watcher.moveTo(feed);
       if (!this.#isAway(watcher)) continue;
-      // An idle feed does not move on by itself.
+      // An idle feed does not advance by itself.
       feed.source.demand(feed.present);
       this.#note(watcher);
     }

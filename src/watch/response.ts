@@ -1,26 +1,26 @@
-// Watch responses, and how large they are on the wire.
+// Builds watch responses and estimates their encoded size.
 
 import type { KeyValue } from '../../proto/gen/kv.js';
 import { type Event, EventType } from '../../proto/gen/kv.js';
 import type { WatchResponse } from '../../proto/gen/rpc.js';
 import type { MvccEvent } from '../mvcc/types.js';
 
-/** Tags, lengths and numbers of one key-value, at most. */
+/** Upper bound on the tags, lengths and numeric fields of one key-value. */
 const KEY_VALUE_OVERHEAD_BYTES = 64;
-/** Everything of a response but its events, at most. */
+/** Upper bound on the size of a response without its events. */
 export const RESPONSE_OVERHEAD_BYTES = 128;
 
 function keyValueBytes(kv: KeyValue): number {
   return kv.key.length + kv.value.length + KEY_VALUE_OVERHEAD_BYTES;
 }
 
-/** Never less than its size on the wire. */
+/** Returns an upper bound on the event's encoded size. */
 export function eventBytes(event: Event): number {
   const { kv, prevKv } = event;
   return (kv === undefined ? 0 : keyValueBytes(kv)) + (prevKv === undefined ? 0 : keyValueBytes(prevKv));
 }
 
-/** What an event holds in memory, with the version before it. */
+/** Estimates the memory that an event holds, including the previous key-value. */
 export function mvccEventBytes({ kv, prev }: MvccEvent): number {
   return keyValueBytes(kv) + (prev === undefined ? 0 : keyValueBytes(prev));
 }
@@ -33,7 +33,7 @@ export function toWireEvent(event: MvccEvent, prevKv: boolean): Event {
   };
 }
 
-/** An empty response; header fields other than the revision are api's. */
+/** Builds an empty response. The API layer fills in the header fields other than the revision. */
 export function response(watchId: number, revision: number): WatchResponse {
   return {
     header: { clusterId: 0n, memberId: 0n, revision, raftTerm: 0 },
@@ -47,7 +47,10 @@ export function response(watchId: number, revision: number): WatchResponse {
   };
 }
 
-/** Pieces of at most `bytesMax` (a larger event has one for itself), all but the last marked. */
+/**
+ * Splits events into responses of at most `bytesMax`; a larger event gets its own. All but the last have `fragment`
+ * set.
+ */
 export function fragments(watchId: number, revision: number, events: Event[], bytesMax: number): WatchResponse[] {
   const pieces: WatchResponse[] = [];
   let piece = response(watchId, revision);

@@ -1,57 +1,28 @@
-// Where the events of a feed come from: one group's replica here, its leader where there is none (remote-source.ts), or
-// those of all partitions (merged-source.ts).
+// Sources of a feed's events: a group's local replica, its leader if there is no replica (remote-source.ts), or all
+// partitions merged (merged-source.ts).
 
 import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/types.js';
 import type { RevisionEvents } from '../mvcc/types.js';
 import type { Timer, Timers } from '../runtime/ports.js';
+import type { FeedSource, SourceListener } from './feed-source.js';
 import { RemoteSource, type RemoteSourceOptions } from './remote-source.js';
 
-/** Whom a source tells of what happens. */
-export interface SourceListener {
-  events(batch: RevisionEvents): void;
-  /** `revision` moved without an event. */
-  advanced(revision: number): void;
-  compacted(revision: number): void;
-  /** What happened since the last event is to be had from history only, and a read under way is void. */
-  reset(): void;
-}
-
-export interface FeedSource {
-  /** For the log. */
-  readonly id: number | 'all';
-  /**
-   * Nothing at or below it is still to be announced, and all of it is in history. Never goes back; changes only
-   * just before the listener is told of it.
-   */
-  readonly revision: number;
-  /** The newest revision that this node knows of: a watch from now on begins behind it. */
-  readonly present: number;
-  readonly compactRevision: number;
-  /** Of [from, to], which is at or below `revision`. As MvccStore.history. */
-  history(from: number, to: number, eventsMax: number, prevKv: boolean): Promise<RevisionEvents[]>;
-  /** Once, before anything can happen. */
-  listen(listener: SourceListener): void;
-  /** The first watcher is there. */
-  begin(): void;
-  /** The last one is gone. */
-  end(): void;
-  /** Sees to it that `revision` comes to `at`, which this node knows to have been handed out. */
-  demand(at: number): void;
-}
-
-/** One group: its log is in revision order, so that each event is announced when it is applied (D3). */
+/** The events of a local replica. Its log is in revision order, so each event is announced when it is applied (D3). */
 export class GroupSource implements FeedSource {
   readonly #group: GroupHandle;
   readonly #timers: Timers;
   readonly #known: () => number;
   #listener: SourceListener | undefined;
   #wanted = 0;
-  /** One question at a time: one that begins later covers all that was wanted meanwhile. */
+  /**
+   * Whether a ReadIndex request is in flight. One at a time is enough, since the next one covers everything demanded
+   * meanwhile.
+   */
   #asking = false;
   #retry: Timer | undefined;
 
-  /** `known`: the newest revision that this node knows to have been handed out. */
+  /** `known` returns the newest revision that this node knows to be assigned. */
   constructor(group: GroupHandle, timers: Timers, known: () => number) {
     this.#group = group;
     this.#timers = timers;
@@ -89,14 +60,14 @@ export class GroupSource implements FeedSource {
 
   begin(): void {}
 
-  /** What is under way may still end. */
+  /** Stops retrying. A request in flight may still complete. */
   end(): void {
     this.#wanted = 0;
     this.#retry?.cancel();
     this.#retry = undefined;
   }
 
-  /** Asks only for what nobody has told by then: an idle watch costs no messages. */
+  /** Sends a request only if `at` is not already known to be closed, so an idle watch costs no messages. */
   demand(at: number): void {
     if (at > this.#wanted) this.#wanted = at;
     if (this.#retry === undefined) this.#ask();
@@ -104,15 +75,15 @@ export class GroupSource implements FeedSource {
 
   #ask(): void {
     if (this.#asking) return;
-    // A write that changed nothing has moved it without a word.
+    // A write that changed nothing may have advanced the revision without notifying the listener.
     if (this.revision >= this.#wanted) return this.#listener?.advanced(this.revision);
     this.#asking = true;
     const asked = this.#wanted;
     const answered = (): void => {
       this.#asking = false;
-      // More may have been wanted meanwhile.
+      // A higher revision may have been demanded meanwhile.
       if (this.revision >= asked) return this.#ask();
-      // No leader, or one that has not heard yet of what is wanted.
+      // There is no leader, or it has not seen the demanded revision yet.
       this.#retry ??= this.#timers.after(limits.watchClaimRetryMs, () => {
         this.#retry = undefined;
         this.#ask();
@@ -122,14 +93,17 @@ export class GroupSource implements FeedSource {
   }
 }
 
-/** A partition whose replicas come and go: its events are from that of this node while it serves, else from the leader. */
+/**
+ * The events of a partition whose replicas can move. They come from the local replica while there is one, otherwise
+ * from the leader.
+ */
 export class PlacedSource implements FeedSource {
   readonly #group: GroupHandle;
   readonly #timers: Timers;
-  readonly #near: GroupSource;
-  readonly #far: RemoteSource;
-  /** Whose events are announced. Invariant: `revision` never goes back when it changes. */
-  #now: FeedSource;
+  readonly #local: GroupSource;
+  readonly #remote: RemoteSource;
+  /** The source whose events are announced. Invariant: `revision` never decreases when it is switched. */
+  #active: FeedSource;
   #open = false;
   #wanted = 0;
   #listener: SourceListener | undefined;
@@ -138,9 +112,9 @@ export class PlacedSource implements FeedSource {
     const { group, timers } = options;
     this.#group = group;
     this.#timers = timers;
-    this.#near = new GroupSource(group, timers, options.known);
-    this.#far = new RemoteSource(options);
-    this.#now = group.isHere ? this.#near : this.#far;
+    this.#local = new GroupSource(group, timers, options.known);
+    this.#remote = new RemoteSource(options);
+    this.#active = group.isHere ? this.#local : this.#remote;
     group.onMoved(() => this.#moved());
   }
 
@@ -149,80 +123,87 @@ export class PlacedSource implements FeedSource {
   }
 
   get revision(): number {
-    return this.#now.revision;
+    return this.#active.revision;
   }
 
   get present(): number {
-    return this.#now.present;
+    return this.#active.present;
   }
 
   get compactRevision(): number {
-    return this.#now.compactRevision;
+    return this.#active.compactRevision;
   }
 
   history(from: number, to: number, eventsMax: number, prevKv: boolean): Promise<RevisionEvents[]> {
-    // Where the merged events do not wait for this partition any more, the replica here may lack some.
-    const source = this.#now.revision < to ? this.#far : this.#now;
+    // Once the merge no longer waits for this partition, the local replica may be behind `to`. Read from the leader
+    // then.
+    const source = this.#active.revision < to ? this.#remote : this.#active;
     return source.history(from, to, eventsMax, prevKv);
   }
 
   listen(listener: SourceListener): void {
     this.#listener = listener;
-    // Once it is closed it tells nothing.
-    this.#far.listen(listener);
-    const tells = (): boolean => {
-      if (this.#now === this.#near) return true;
-      // It may have caught up with what the far one has announced. Not in the middle of what it tells others.
-      if (this.#group.isHere) this.#timers.defer(() => this.#comeHome());
+    // The remote source needs no filter, because it announces nothing while closed.
+    this.#remote.listen(listener);
+    const isLocalActive = (): boolean => {
+      if (this.#active === this.#local) return true;
+      // The local replica may have caught up with the remote source. Defer the switch until it has notified its other
+      // listeners.
+      if (this.#group.isHere) this.#timers.defer(() => this.#switchToLocal());
       return false;
     };
-    this.#near.listen({
-      events: (batch) => void (tells() && listener.events(batch)),
-      advanced: (revision) => void (tells() && listener.advanced(revision)),
-      compacted: (revision) => void (tells() && listener.compacted(revision)),
-      reset: () => void (tells() && listener.reset()),
+    this.#local.listen({
+      events: (batch) => void (isLocalActive() && listener.events(batch)),
+      advanced: (revision) => void (isLocalActive() && listener.advanced(revision)),
+      compacted: (revision) => void (isLocalActive() && listener.compacted(revision)),
+      reset: () => void (isLocalActive() && listener.reset()),
     });
   }
 
   begin(): void {
     this.#open = true;
-    this.#now.begin();
+    this.#active.begin();
   }
 
   end(): void {
     this.#open = false;
     this.#wanted = 0;
-    this.#now.end();
-    this.#near.end();
+    this.#active.end();
+    this.#local.end();
   }
 
   demand(at: number): void {
     if (at > this.#wanted) this.#wanted = at;
-    this.#now.demand(at);
+    this.#active.demand(at);
   }
 
   #moved(): void {
-    if (this.#group.isHere) return this.#comeHome();
-    if (this.#now === this.#far) return;
-    const { revision } = this.#near;
-    this.#near.end();
-    this.#now = this.#far;
-    this.#far.revision = revision;
-    // A write that changed nothing has moved it without a word, and the far one tells only what comes behind it.
+    if (this.#group.isHere) return this.#switchToLocal();
+    if (this.#active === this.#remote) return;
+    const { revision } = this.#local;
+    this.#local.end();
+    this.#active = this.#remote;
+    this.#remote.revision = revision;
+    // A write that changed nothing may have advanced the revision silently, and the remote source announces only later
+    // ones.
     this.#listener?.advanced(revision);
     if (!this.#open) return;
-    this.#far.resume(revision);
-    this.#far.demand(this.#wanted);
+    this.#remote.resume(revision);
+    this.#remote.demand(this.#wanted);
   }
 
-  /** Not before the near one stands where the far one stood: what it lacks it would announce once more. */
-  #comeHome(): void {
-    if (!this.#group.isHere || this.#now === this.#near) return;
-    if (this.#near.revision < this.#far.revision) return this.#near.demand(this.#far.revision);
-    this.#far.end();
-    this.#now = this.#near;
-    // What it has announced beyond that, nobody has heard.
+  /**
+   * Switches to the local replica, but only once it has caught up with the remote source. Otherwise events would be
+   * announced twice.
+   */
+  #switchToLocal(): void {
+    if (!this.#group.isHere || this.#active === this.#local) return;
+    if (this.#local.revision < this.#remote.revision) return this.#local.demand(this.#remote.revision);
+    this.#remote.end();
+    this.#active = this.#local;
+    // The local replica's events beyond the remote source's revision were not forwarded, so watchers must read them
+    // from history.
     this.#listener?.reset();
-    if (this.#open) this.#near.demand(this.#wanted);
+    if (this.#open) this.#local.demand(this.#wanted);
   }
 }

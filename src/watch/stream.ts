@@ -1,5 +1,5 @@
-// The watches of one client stream (FACTS of etcd's Watch service: ids, order of created, canceled
-// and events, progress).
+// The watches of one client stream. Watch IDs, the order of created, canceled and event responses, and progress follow
+// etcd's Watch service.
 
 import type { Event } from '../../proto/gen/kv.js';
 import { FilterType, type WatchCreateRequest, type WatchRequest, type WatchResponse } from '../../proto/gen/rpc.js';
@@ -8,55 +8,72 @@ import { limits } from '../limits.js';
 import { watchSpan } from '../mvcc/key-range.js';
 import type { MvccEvent } from '../mvcc/types.js';
 import type { MemoryHold } from '../runtime/memory-budget.js';
-import { type GroupFeed, type Receiver, Watcher } from './group-feed.js';
-import type { Hub } from './hub.js';
 import { eventBytes, fragments, response, toWireEvent } from './response.js';
+import { type Feed, type Receiver, Watcher } from './watcher.js';
 
 /** The watch_id of responses that belong to no watch. */
 const NO_WATCH = -1;
 
-/** Where responses go. Implemented by the api adapter over the transport's stream. */
+/** The destination of responses. The API adapter implements it on top of the transport's stream. */
 export interface WatchSink {
-  /** False: the transport's buffer is full; wait for drained(). */
+  /** Returns false if the transport's buffer is full; wait for drained() then. */
   send(response: WatchResponse): boolean;
-  /** The hub gave the stream up (its caller asks without reading answers): end it with this error. */
+  /** Ends the stream with this error. Called when the client keeps sending requests without reading the responses. */
   fail?(error: RpcError): void;
-  /** The stream's watches are charged to it. */
+  /** The memory hold to which the stream's watches are charged. */
   readonly memory?: MemoryHold | undefined;
+}
+
+/** What a stream needs from the hub. */
+export interface StreamHost {
+  feedFor(key: Uint8Array, rangeEnd: Uint8Array, startRevision: number): Feed;
+  known(): number;
+  revision(): number;
+  nowMs(): number;
+  /** Called for every new watch. */
+  added(watcher: Watcher): void;
+  /** Starts progress notifications for a watch. */
+  opened(watcher: Watcher): void;
+  /** Stops progress notifications for a watch. */
+  closed(watcher: Watcher): void;
+  streamClosed(stream: Stream): void;
 }
 
 interface Watch {
   readonly watcher: Watcher;
   readonly fragment: boolean;
   readonly progressNotify: boolean;
-  /** Charged to the sink's memory. */
+  /** Bytes charged to the sink's memory hold. */
   readonly heldBytes: number;
-  /** Monotonic time of the last message of this watch. */
+  /** Monotonic time of this watch's last response. */
   lastSentMs: number;
-  /** A progress notification is due once the feed has come to this revision. */
+  /** A progress notification is due once the feed reaches this revision. */
   progressAt: number | undefined;
 }
 
-/** Header fields other than `revision` are filled in by whoever sends. */
+/** One client's watch stream. The sink fills in the header fields other than `revision`. */
 export class Stream implements Receiver {
-  readonly #host: Hub;
+  readonly #host: StreamHost;
   readonly #sink: WatchSink;
   readonly #outbox: Outbox;
   readonly #byId = new Map<number, Watch>();
   readonly #byWatcher = new Map<Watcher, Watch>();
   #nextId = 0;
   /**
-   * A progress request waits until all watches are synced and have come to this revision; several make one answer.
-   * Undefined: there is none.
+   * The revision that all watches must reach, synced, before the pending progress request gets its response; undefined
+   * if none is pending. Several requests share one response.
    */
   #progressAt: number | undefined;
-  /** Of the newest request that came meanwhile, if it has to be told more: its turn is next, so that none starves. */
+  /**
+   * The higher revision needed by the newest progress request that arrived meanwhile. It is served next, so that no
+   * request starves.
+   */
   #progressNext: number | undefined;
   #closed = false;
   #isScheduled = false;
   lagging = 0;
 
-  constructor(host: Hub, sink: WatchSink) {
+  constructor(host: StreamHost, sink: WatchSink) {
     this.#host = host;
     this.#sink = sink;
     this.#outbox = new Outbox(sink);
@@ -81,20 +98,20 @@ export class Stream implements Receiver {
     else this.#schedule();
   }
 
-  /** Instead of a request for a watch that the caller may not have. */
+  /** Rejects a create request, for a watch that the caller is not permitted to open. */
   refuse(reason: string): void {
     if (this.#closed) return;
     this.#refuse(reason);
     this.#requested();
   }
 
-  /** The transport can take more. */
+  /** Call when the transport can accept more responses. */
   drained(): void {
     this.#outbox.unblock();
     this.#send();
   }
 
-  /** Ends all watches of the stream without a word; safe to repeat. */
+  /** Ends all watches of the stream without sending responses. Idempotent. */
   close(): void {
     if (this.#closed) return;
     this.#closed = true;
@@ -102,7 +119,7 @@ export class Stream implements Receiver {
     this.#host.streamClosed(this);
   }
 
-  // Receiver
+  // ---- Receiver ----
 
   get watchers(): Iterable<Watcher> {
     return this.#byWatcher.keys();
@@ -139,12 +156,12 @@ export class Stream implements Receiver {
     this.#schedule();
   }
 
-  // For the hub
+  // ---- sending ----
 
   #schedule(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
-    // When all that is being applied has told its events, and before anything else has its turn.
+    // A microtask runs after the current apply batch has emitted all its events, and before any other task.
     queueMicrotask(this.#flush);
   }
 
@@ -153,7 +170,7 @@ export class Stream implements Receiver {
     this.#send();
   };
 
-  /** Sends what waits; then lets lagging watches go on if there is room. */
+  /** Sends the queued responses, then resumes lagging watches if there is buffer space. */
   #send(): void {
     if (this.#closed) return;
     this.#answerProgress();
@@ -165,7 +182,7 @@ export class Stream implements Receiver {
     if (this.lagging > 0 && this.hasRoom) this.#resume();
   }
 
-  /** A progress notification to a watch that asked for them, is synced and has been idle for the interval. */
+  /** Sends a progress notification if the watch is synced and has been idle for the interval. */
   notifyProgress(watcher: Watcher, intervalMs: number): void {
     const watch = this.#byWatcher.get(watcher);
     if (watch === undefined || watcher.state !== 'synced' || this.#outbox.blocked || this.#outbox.holds(watcher))
@@ -182,13 +199,13 @@ export class Stream implements Receiver {
   }
 
   /**
-   * Whether the watch's feed has still to come to `at`, or to where the watch begins: another member may have delivered all
-   * before that, and a client that is told less goes back there when it opens the watch again.
+   * Whether the watch's feed has yet to reach `at` or the watch's start. Progress must not be reported below the start:
+   * another member may have delivered everything before it, and the client would resume from the lower revision.
    */
   #waitsFor({ feed, nextRevision }: Watcher, at: number): boolean {
     const begin = nextRevision - 1;
     if (feed.lastRevision >= Math.max(at, begin)) return false;
-    // Nobody can close what has not been handed out.
+    // A revision that is not yet assigned cannot be closed, so demand at most the newest known one.
     feed.whenAt(Math.max(at, Math.min(begin, this.#host.known())), this);
     return true;
   }
@@ -201,12 +218,12 @@ export class Stream implements Receiver {
     }
     if (this.#byId.size >= limits.watchesPerStreamMax) return this.#refuse(errors.tooManyRequests().message);
     const { memory } = this.#sink;
-    // The bounds are kept as bytes and as names.
+    // The range bounds are stored both as bytes and as strings.
     const heldBytes = limits.watchOverheadBytes + 3 * (request.key.length + request.rangeEnd.length);
     if (memory?.take(heldBytes) === false) return this.#refuse(memory.budget.refusal().message);
-    // Copies: the originals would keep their whole message in memory.
+    // Copy the keys, because the originals would keep the whole request in memory.
     const key = request.key.length === 0 ? Buffer.of(0) : Buffer.from(request.key);
-    // A negative start is taken as 0 (etcd 3.4).
+    // A negative start revision is treated as 0, as in etcd 3.4.
     const startRevision = Math.max(0, request.startRevision);
     const feed = this.#host.feedFor(key, Buffer.from(request.rangeEnd), startRevision);
     const watcher = new Watcher(request.watchId === 0 ? this.#assignId() : request.watchId, feed, this, {
@@ -248,7 +265,7 @@ export class Stream implements Receiver {
     this.#outbox.control(message);
   }
 
-  /** Cancelling an unknown id: silence. */
+  /** Cancels a watch. An unknown ID gets no response. */
   #cancel(id: number): void {
     const watch = this.#byId.get(id);
     if (watch === undefined) return;
@@ -278,8 +295,8 @@ export class Stream implements Receiver {
   }
 
   /**
-   * Everything up to the revision told is in front of the answer in the outbox: all watches are
-   * synced, and the live side queues events in the turn in which the revision becomes the last.
+   * Responds to the pending progress request if possible. All events up to the reported revision precede the response
+   * in the outbox, because all watches are synced and a feed queues a revision's events as soon as it advances to it.
    */
   #answerProgress(): void {
     const at = this.#progressAt;
@@ -299,7 +316,7 @@ export class Stream implements Receiver {
   }
 
   #resume(): void {
-    let last: GroupFeed | undefined;
+    let last: Feed | undefined;
     for (const watcher of this.#byWatcher.keys()) {
       if (watcher.state !== 'lagging' || watcher.feed === last) continue;
       last = watcher.feed;
@@ -317,7 +334,7 @@ interface EventsItem {
   readonly watcher: Watcher;
   readonly fragment: boolean;
   readonly events: Event[];
-  /** Newest revision in it; all events of that revision will be in it too. */
+  /** The newest revision in this item. All the watch's events of that revision go into the same item. */
   revision: number;
   bytes: number;
 }
@@ -327,17 +344,17 @@ type Item = EventsItem | WatchResponse;
 const isEvents = (item: Item): item is EventsItem => 'watcher' in item;
 
 /**
- * What waits to be sent on one stream, in order. Events of a watch that come while others wait join the response that is
- * already there, so that a turn makes few messages.
+ * The ordered queue of a stream's unsent responses. New events of a watch join its queued response, which keeps the
+ * number of messages low.
  */
 class Outbox {
   readonly #sink: WatchSink;
   #items: Item[] = [];
-  /** Position in #items of the first that is not sent. */
+  /** Index in #items of the first unsent item. */
   #sent = 0;
-  /** Pieces of the item that is being sent. */
+  /** Unsent fragments of the current item. */
   #pieces: WatchResponse[] = [];
-  /** The item that further events of a watcher join. */
+  /** For each watcher, the queued item that further events join. */
   readonly #open = new Map<Watcher, EventsItem>();
   #bytes = 0;
   #controls = 0;
@@ -351,12 +368,12 @@ class Outbox {
     return this.#blocked;
   }
 
-  /** Bytes of events that wait. */
+  /** Bytes of queued events. */
   get bytes(): number {
     return this.#bytes;
   }
 
-  /** Responses without events that wait. */
+  /** The number of queued responses without events. */
   get controls(): number {
     return this.#controls;
   }
@@ -365,7 +382,7 @@ class Outbox {
     return this.#sent === this.#items.length && this.#pieces.length === 0;
   }
 
-  /** Whether events of the watcher wait. */
+  /** Whether the watcher has a queued response that further events would join. */
   holds(watcher: Watcher): boolean {
     return this.#open.has(watcher);
   }
@@ -396,8 +413,8 @@ class Outbox {
   }
 
   /**
-   * Tells that everything up to the message's revision is delivered. Events that come later may not
-   * join a response before it: a client sets its position to that revision on reading it.
+   * Queues a progress response, which says that everything up to its revision is delivered. Later events must not join
+   * an earlier response, because the client sets its position to that revision when it reads this one.
    */
   progress(message: WatchResponse): void {
     this.#open.clear();
@@ -408,7 +425,10 @@ class Outbox {
     this.#blocked = false;
   }
 
-  /** Sends until nothing is left or the transport is full. `sentEvents` is called for each watcher whose events went. */
+  /**
+   * Sends until the queue is empty or the transport is full. Calls `sentEvents` for each watcher whose events were
+   * sent.
+   */
   flush(sentEvents: (watcher: Watcher) => void): void {
     while (!this.#blocked) {
       const piece = this.#pieces.shift();

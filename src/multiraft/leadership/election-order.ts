@@ -1,8 +1,8 @@
-// Which voter stands for election first: for each of a node's many groups another one.
+// The order in which voters campaign. It differs between groups, so that leaders spread over the nodes.
 
 import type { NodeId } from '../../raft/types.js';
 
-/** Of one replica. */
+/** What one replica needs to know to find its place in the election order. */
 export interface Candidacy {
   readonly group: number;
   readonly self: NodeId;
@@ -10,12 +10,12 @@ export interface Candidacy {
   isUp(peer: NodeId): boolean;
 }
 
-/** Between two voters that stand one after the other: time enough for the first one to ask for votes. */
+/** Ticks between the campaigns of two consecutive voters: enough for the first to request votes. */
 const TURN_TICKS = 2;
 
 /**
- * Ticks until this node stands after the leader's stream broke: one connected voter after the other. Among many groups,
- * some would be split in the first election if chance alone kept voters apart.
+ * Returns the ticks until this node campaigns after the leader's stream broke. Connected voters campaign in sequence,
+ * because with random timeouts alone some of many groups would split the vote.
  */
 export function ticksToStand({ group, self, voters, isUp }: Candidacy): number {
   const first = voters.length === 0 ? 0 : group % voters.length;
@@ -24,8 +24,9 @@ export function ticksToStand({ group, self, voters, isUp }: Candidacy): number {
 }
 
 /**
- * After a start of the whole cluster nobody need wait for an election timeout: one of the voters stands as soon as it is
- * connected to a majority. Where the others have a leader, pre-vote keeps it.
+ * Whether this node should campaign now. After a start of the whole cluster, one designated voter campaigns as soon as
+ * it is connected to a quorum, without waiting for an election timeout. If a leader exists already, pre-vote protects
+ * it.
  */
 export function isFirstToStand({ group, self, voters, isUp }: Candidacy): boolean {
   const connected = voters.filter((id) => id === self || isUp(id));

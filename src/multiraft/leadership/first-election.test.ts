@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { NO_NODE, type NodeId, type Role } from '../../raft/types.js';
 import { FirstElection } from './first-election.js';
 
-/** Those of three connected voters that campaign. */
+/** Returns which of three connected voters campaign. */
 function candidates(role: Role, leader: NodeId): NodeId[] {
   const voters = [1n, 2n, 3n];
   const stood: NodeId[] = [];
@@ -18,7 +18,7 @@ it.each<[string, Role, NodeId, NodeId[]]>([
   ['one voter campaigns at the start', 'follower', NO_NODE, [3n]],
   ['it repeats a pre-vote that the others may have missed', 'preCandidate', NO_NODE, [3n]],
   ['it does not interrupt its own election', 'candidate', NO_NODE, []],
-  ['nobody campaigns against a known leader', 'follower', 1n, []],
+  ['no voter campaigns against a known leader', 'follower', 1n, []],
 ])('the first election of a group: %s', (_, role, leader, expected) => {
   expect(candidates(role, leader)).toEqual(expected);
 });

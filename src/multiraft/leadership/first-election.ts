@@ -1,11 +1,11 @@
-// How a group comes to its first leader, when the cluster starts or the group is created.
+// Starts a group's first election, when the cluster starts or the group is created.
 
 import { type ConfState, NO_NODE, type NodeId, type RaftCore } from '../../raft/types.js';
 import { type Candidacy, isFirstToStand } from './election-order.js';
 
 export interface FirstElectionParts {
   readonly id: number;
-  /** Groups with the same number are first led by the same voter. Default: the group's own. */
+  /** Groups with the same number get the same first leader. Defaults to the group ID. */
   readonly candidacyNumber?: number | undefined;
   readonly preVote: boolean;
   readonly raft: Pick<RaftCore, 'role' | 'leader' | 'campaign'>;
@@ -37,13 +37,16 @@ export class FirstElection {
     return { group, self: this.#host.self, voters: this.#voters, isUp };
   }
 
-  /** To be called whenever more voters may be reachable. A pre-vote that they missed is sent again. */
+  /**
+   * Campaigns if this is the designated voter. Call it whenever more voters may be reachable; it resends a pre-vote
+   * that they missed.
+   */
   stand(): void {
     const { raft, preVote } = this.#parts;
     if (this.hasHadLeader || (raft.role !== 'follower' && raft.role !== 'preCandidate')) return;
-    // Heard of in this very turn of the event loop.
+    // A leader became known earlier in this event-loop tick.
     if (raft.leader !== NO_NODE) return;
-    // Without asking first it would unseat the leader that the others have.
+    // Without pre-vote, campaigning would depose a leader that the other voters already have.
     if (!preVote && this.#voters.length > 1) return;
     if (isFirstToStand(this.candidacy)) raft.campaign();
   }

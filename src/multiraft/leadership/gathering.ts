@@ -1,4 +1,4 @@
-// Where the leaders of groups with the same voters belong: together, while one node can do the work of all (S6 of
+// Leader gathering: groups with the same voters share one leader while that node can handle the load (S6 of
 // docs/design/rules.md).
 
 import { SYSTEM_GROUP } from '../../../proto/slots.js';
@@ -11,19 +11,21 @@ export interface VotingGroup {
 }
 
 export interface Gathering {
-  /** For each group that `self` leads and another node should: that node, which leads most of those with the same voters. */
+  /**
+   * Target node for each group that `self` should give up: the node that leads the most groups with the same voters.
+   */
   readonly places: ReadonlyMap<number, NodeId>;
-  /** Groups of which no other has the same voters. */
+  /** Groups whose set of voters no other group has. */
   readonly alone: ReadonlySet<number>;
 }
 
-/** The same for the same voters. */
+/** Returns a map key that is equal for equal sets of voters. */
 export const votersOf = (voters: readonly NodeId[]): string => [...voters].sort().join();
 
 export function gathering(self: NodeId, groups: Iterable<VotingGroup>): Gathering {
   const byVoters = new Map<string, VotingGroup[]>();
   for (const group of groups) {
-    // The system group has work of its own, and every member asks its leader.
+    // The system group is not gathered: it has its own load, since every member sends requests to its leader.
     if (group.id === SYSTEM_GROUP || !group.voters.includes(self)) continue;
     const voters = votersOf(group.voters);
     const alike = byVoters.get(voters);
@@ -42,7 +44,7 @@ export function gathering(self: NodeId, groups: Iterable<VotingGroup>): Gatherin
   return { places, alone };
 }
 
-/** Of several that lead as many the one with the lowest ID, so that all nodes choose the same. */
+/** Returns the node that leads the most groups. Ties go to the lowest ID, so that all nodes make the same choice. */
 function leaderOfMost(groups: readonly VotingGroup[]): NodeId {
   const led = new Map<NodeId, number>();
   for (const { leader } of groups.map(({ leadership }) => leadership)) {

@@ -5,13 +5,13 @@ import { planHandOver } from './leader-balancer.js';
 
 const spread = (counts: readonly number[]): number => Math.max(...counts) - Math.min(...counts);
 
-describe('the spread of leaders', () => {
+describe('balancing by leader count', () => {
   it.each([
     ['three nodes', [8, 55, 1]],
     ['a node that comes back', [33, 32, 0]],
     ['five nodes', [20, 0, 0, 3, 41]],
     ['three groups', [3, 0, 0]],
-  ])('becomes even: %s', async (_, counts) => {
+  ])('evens out the counts: %s', async (_, counts) => {
     for (let seed = 1; seed <= 8; seed++) {
       const nodes = new Nodes(counts.length, seed);
       nodes.lead(...counts);
@@ -20,24 +20,24 @@ describe('the spread of leaders', () => {
       const { length } = nodes.moves;
       const total = counts.reduce((sum, count) => sum + count, 0);
       const surplus = counts.reduce((sum, count) => sum + Math.max(0, count - Math.floor(total / counts.length)), 0);
-      // Those that decide in the same moment may overshoot by one each.
+      // Nodes that decide at the same moment may overshoot by one transfer each.
       expect(length).toBeLessThanOrEqual(surplus + counts.length);
       await nodes.beats(1_000);
-      expect(nodes.moves.length, 'moves of what is even').toBe(length);
+      expect(nodes.moves.length, 'transfers after the counts are even').toBe(length);
     }
   });
 
   it.each([
     ['one group', [1, 0, 0]],
     ['a difference of one', [3, 2, 2]],
-  ])('leaves %s where it is', async (_, counts) => {
+  ])('transfers nothing for %s', async (_, counts) => {
     const nodes = new Nodes(3);
     nodes.lead(...counts);
     await nodes.beats(500);
     expect(nodes.moves).toEqual([]);
   });
 
-  it('waits for election timeouts before the first move, and pauses between two', async () => {
+  it('waits several election timeouts before the first transfer, and pauses between transfers', async () => {
     const nodes = new Nodes(3);
     nodes.lead(9, 0, 0);
     await nodes.beats(3 * BEATS_PER_ELECTION);
@@ -49,7 +49,7 @@ describe('the spread of leaders', () => {
     expect(nodes.moves.length - before).toBeLessThanOrEqual(2);
   });
 
-  it('moves quiet groups first, and the system group last', async () => {
+  it('transfers quiescent groups first, and the system group last', async () => {
     const nodes = new Nodes(3);
     nodes.lead(5, 0, 0);
     (nodes.groups[4] as TestGroup).isQuiet = false;
@@ -57,7 +57,7 @@ describe('the spread of leaders', () => {
     expect(nodes.moves.map((move) => move[0])).toEqual(['3', '2', '1']);
   });
 
-  it('keeps the system group also where it is the only quiet one', async () => {
+  it('keeps the system group even if it is the only quiescent group', async () => {
     const nodes = new Nodes(3);
     nodes.lead(5, 0, 0);
     for (const group of nodes.groups) group.isQuiet = group.id === 0;
@@ -68,8 +68,8 @@ describe('the spread of leaders', () => {
   it.each([
     ['is about to stop', (nodes: Nodes) => void nodes.leaving.add(3n)],
     ['is not connected', (nodes: Nodes) => void nodes.down.add(3n)],
-    ['lacks something', (nodes: Nodes) => nodes.groups.forEach((group) => void group.behind.add(3n))],
-  ])('gives nothing to a node that %s', async (_, spoil) => {
+    ['lags behind', (nodes: Nodes) => nodes.groups.forEach((group) => void group.behind.add(3n))],
+  ])('transfers nothing to a node that %s', async (_, spoil) => {
     const nodes = new Nodes(3);
     nodes.lead(9, 0, 0);
     spoil(nodes);
@@ -78,14 +78,14 @@ describe('the spread of leaders', () => {
     expect(nodes.counts[1]).toBe(4);
   });
 
-  it('gives groups to their voters only', async () => {
+  it('transfers a group only to its voters', async () => {
     const nodes = new Nodes(4);
     for (let i = 0; i < 8; i++) nodes.add(1n, [1n, 2n, 3n]);
     await nodes.beats(500);
     expect(nodes.counts).toEqual([3, 3, 2, 0]);
   });
 
-  it('S2: gives groups to nobody whose connection has just failed', async () => {
+  it('S2: transfers nothing to a node whose connection has just failed', async () => {
     const nodes = new Nodes(3);
     nodes.lead(6, 0, 0);
     for (const { probed } of nodes.groups) probed.add(2n);
@@ -93,7 +93,7 @@ describe('the spread of leaders', () => {
     expect(nodes.counts).toEqual([3, 0, 3]);
   });
 
-  it('S4: gives the system group to nobody who has not been connected for long enough to decide about members', async () => {
+  it('S4: transfers the system group only to a node connected long enough to change membership', async () => {
     const nodes = new Nodes(2);
     nodes.add(1n, nodes.ids);
     nodes.add(1n, [1n]);
@@ -106,7 +106,7 @@ describe('the spread of leaders', () => {
     expect(nodes.moves).toEqual(['0: 1 -> 2']);
   });
 
-  it('leaves a group alone while its membership changes', async () => {
+  it('does not transfer a group during a membership change', async () => {
     const nodes = new Nodes(3);
     nodes.lead(4, 0, 0);
     for (const group of nodes.groups) group.isJoint = true;
@@ -114,7 +114,7 @@ describe('the spread of leaders', () => {
     expect(nodes.moves).toEqual([]);
   });
 
-  it('moves nothing while leadership of any group is being handed over', async () => {
+  it('starts no transfer while another is in progress', async () => {
     const nodes = new Nodes(3);
     nodes.lead(4, 0, 0);
     (nodes.groups[0] as TestGroup).transferee = 2n;
@@ -122,7 +122,7 @@ describe('the spread of leaders', () => {
     expect(nodes.moves).toEqual([]);
   });
 
-  it('S5: with one partition in use, brings the system group to its leader, and moves nothing else', async () => {
+  it('S5: with one partition in use, moves the system group to the leader of that partition, and nothing else', async () => {
     const nodes = new Nodes(3);
     nodes.isOfOne = true;
     nodes.lead(1, 1, 0);
@@ -133,7 +133,7 @@ describe('the spread of leaders', () => {
     expect(nodes.moves.length).toBe(1);
   });
 
-  it('goes on after a transfer that failed, with a pause', async () => {
+  it('retries after a failed transfer, following a pause', async () => {
     const nodes = new Nodes(3);
     nodes.lead(4, 0, 0);
     nodes.broken = true;
@@ -154,18 +154,18 @@ describe('leaders of groups with the same voters', () => {
     for (const group of nodes.groups) group.isQuiet = isQuiet;
   };
 
-  /** Nothing moves any more. */
+  /** Asserts that no more transfers happen. */
   async function rest(nodes: Nodes): Promise<void> {
     const { length } = nodes.moves;
     await nodes.beats(200);
-    expect(nodes.moves.length, 'moves of what is in its place').toBe(length);
+    expect(nodes.moves.length, 'transfers after the leaders have settled').toBe(length);
   }
 
-  it.each([1, 2, 3])('S6: gather where most of them are, while there is little to do: seed %i', async (seed) => {
+  it.each([1, 2, 3])('S6: gather on the node that leads most of them while load is low: seed %i', async (seed) => {
     const nodes = new Nodes(6, seed);
     nodes.busy = () => 0.15;
     nodes.add(4n, nodes.ids);
-    // Whatever order their voters came in.
+    // The order of the voters must not matter.
     for (const leader of [1n, 2n, 2n, 3n, 1n, 2n]) nodes.add(leader, leader === 3n ? [3n, 1n, 2n] : [1n, 2n, 3n]);
     for (const leader of [6n, 5n, 4n, 4n, 5n]) nodes.add(leader, [4n, 5n, 6n]);
     awake(nodes);
@@ -177,7 +177,7 @@ describe('leaders of groups with the same voters', () => {
 
   it.each([
     ['S8: leave the system group to a node that leads none', 4, [0, 3, 0, 1]],
-    ['S8: keep the system group where every node votes in every partition', 3, [0, 4, 0]],
+    ['S8: keep the system group if every node votes in every partition', 3, [0, 4, 0]],
   ])('%s', async (_, count, counts) => {
     const nodes = new Nodes(count);
     nodes.busy = () => 0.1;
@@ -191,10 +191,10 @@ describe('leaders of groups with the same voters', () => {
   });
 
   it.each([
-    ['one node could not do the work of two', (nodes: Nodes) => Object.assign(nodes, { busy: () => 0.2 })],
+    ['one node could not handle the load of two', (nodes: Nodes) => Object.assign(nodes, { busy: () => 0.2 })],
     ['nothing is written', (nodes: Nodes) => awake(nodes, true)],
-    ['the one that leads most is not heard of', (nodes: Nodes) => void nodes.down.add(1n)],
-    ['the one that leads most is about to stop', (nodes: Nodes) => void nodes.leaving.add(1n)],
+    ['the node that leads most groups is unreachable', (nodes: Nodes) => void nodes.down.add(1n)],
+    ['the node that leads most groups is about to stop', (nodes: Nodes) => void nodes.leaving.add(1n)],
   ])('S6: stay where they are when %s', async (_, given) => {
     const nodes = new Nodes(3);
     nodes.busy = () => 0;
@@ -205,7 +205,7 @@ describe('leaders of groups with the same voters', () => {
     expect(nodes.moves).toEqual([]);
   });
 
-  it('S6: gather also while a node is down that has never told how busy it is', async () => {
+  it('S6: gather even while a node that never reported its load is down', async () => {
     const nodes = new Nodes(3);
     nodes.busy = () => 0.1;
     nodes.lead(3, 3, 0);
@@ -215,7 +215,7 @@ describe('leaders of groups with the same voters', () => {
     expect(nodes.counts).toEqual([1, 5, 0]);
   });
 
-  it('S7: leave a busy node but for the system group, also where it has led that for longest', async () => {
+  it('S7: leave a busy node, except for the system group, even if that was led longest', async () => {
     const nodes = new Nodes(3);
     nodes.lead(1, 0, 0);
     await nodes.beats(20);
@@ -226,7 +226,7 @@ describe('leaders of groups with the same voters', () => {
     expect(led(nodes, 1n)).toEqual([0]);
   });
 
-  it('S6: stay together when a node comes back that is slow to tell how busy it is', async () => {
+  it('S6: stay together when a node returns and is slow to report its load', async () => {
     const nodes = new Nodes(3);
     nodes.busy = () => 0.1;
     nodes.lead(6, 0, 0);
@@ -242,11 +242,11 @@ describe('leaders of groups with the same voters', () => {
     expect(nodes.moves).toEqual([]);
   });
 
-  it.each([1, 2, 3])('S7: leave one by one whoever has far more to do than others: seed %i', async (seed) => {
+  it.each([1, 2, 3])('S7: leave a much busier node one at a time: seed %i', async (seed) => {
     const nodes = new Nodes(3, seed);
     nodes.lead(9, 0, 0);
     awake(nodes);
-    // Readers ask the leaders.
+    // Reads are served by the leaders.
     nodes.busy = (node) => 0.05 + 0.09 * led(nodes, node).length;
     await nodes.beats(300);
     expect(Math.max(...nodes.counts), String(nodes.counts)).toBeLessThanOrEqual(5);
@@ -254,7 +254,7 @@ describe('leaders of groups with the same voters', () => {
     await rest(nodes);
   });
 
-  it('S6: of groups that lie on different nodes are spread over these', async () => {
+  it('S6: are spread out if their groups are on different nodes', async () => {
     const nodes = new Nodes(5);
     nodes.busy = () => 0;
     nodes.add(1n, [1n, 2n, 3n]);
@@ -270,7 +270,7 @@ describe('leaders of groups with the same voters', () => {
     await rest(nodes);
   });
 
-  it('S7: stay with a busy node whose followers only wait now and then', async () => {
+  it('S7: stay on a busy node whose followers are idle only briefly', async () => {
     const nodes = new Nodes(3);
     nodes.lead(6, 0, 0);
     awake(nodes);
@@ -283,7 +283,7 @@ describe('leaders of groups with the same voters', () => {
   it.each([
     ['9, 0 and 0', [9, 0, 0]],
     ['3 each', [3, 3, 3]],
-  ])('S7: are spread where there is much to do, and nothing in between: from %s', async (_, counts) => {
+  ])('S7: spread out under alternating high and zero load: from %s', async (_, counts) => {
     const nodes = new Nodes(3);
     nodes.lead(...counts);
     awake(nodes);
@@ -293,7 +293,7 @@ describe('leaders of groups with the same voters', () => {
     expect(Math.max(...nodes.counts), String(nodes.counts)).toBeLessThanOrEqual(5);
   });
 
-  it('S7: leave a node that has much to do after a long time with little', async () => {
+  it('S7: leave a node that becomes busy after a long period of low load', async () => {
     const nodes = new Nodes(3);
     nodes.lead(6, 0, 0);
     awake(nodes);
@@ -304,7 +304,7 @@ describe('leaders of groups with the same voters', () => {
     expect(nodes.moves).not.toEqual([]);
   });
 
-  it('S8: keep the system group where its other voters all follow in the partitions', async () => {
+  it('S8: keep the system group if its other voters are all followers of the partitions', async () => {
     const nodes = new Nodes(4);
     nodes.busy = () => 0.1;
     for (let n = 0; n < 4; n++) nodes.add(1n, [1n, 2n, 3n]);
@@ -313,7 +313,7 @@ describe('leaders of groups with the same voters', () => {
     expect(nodes.moves).toEqual([]);
   });
 
-  it('S8: keep the system group also where partitions that count are quiet, or have just elected', async () => {
+  it('S8: keep the system group even if the relevant partitions are quiescent or newly elected', async () => {
     const nodes = new Nodes(4);
     nodes.busy = () => 0.1;
     nodes.add(1n, [1n, 2n, 4n]);
@@ -327,7 +327,7 @@ describe('leaders of groups with the same voters', () => {
     expect(nodes.moves).toEqual([]);
   });
 
-  it('S8: keep the system group where its other voters lead partitions, or follow in them', async () => {
+  it('S8: keep the system group if its other voters lead or follow partitions', async () => {
     const nodes = new Nodes(6);
     nodes.busy = () => 0.1;
     nodes.add(1n, [1n, 2n, 4n]);
@@ -340,7 +340,7 @@ describe('leaders of groups with the same voters', () => {
     expect(nodes.moves).toEqual([]);
   });
 
-  it.each([1, 2, 3])('S7: come to rest when one of them makes all the work: seed %i', async (seed) => {
+  it.each([1, 2, 3])('S7: settle when one group causes all the load: seed %i', async (seed) => {
     const nodes = new Nodes(3, seed);
     nodes.lead(3, 3, 3);
     awake(nodes);
@@ -350,17 +350,20 @@ describe('leaders of groups with the same voters', () => {
     await rest(nodes);
   });
 
-  it.each([1, 2, 3])('S6: do not come back from a node that leads more, and has less to do: seed %i', async (seed) => {
-    const nodes = new Nodes(4, seed);
-    const hot = [nodes.add(1n, [2n, 3n, 4n]), nodes.add(1n, [1n, 2n, 3n]), nodes.add(1n, [1n, 2n, 4n])].slice(1);
-    for (let n = 0; n < 18; n++) nodes.add([2n, 3n, 4n][n % 3] as NodeId, [2n, 3n, 4n]);
-    for (const group of hot) group.isQuiet = false;
-    nodes.busy = (node) => 0.05 + 0.2 * hot.filter(({ leader }) => leader === node).length;
-    await nodes.beats(500);
-    await rest(nodes);
-  });
+  it.each([1, 2, 3])(
+    'S6: do not return from a node that leads more groups but has less load: seed %i',
+    async (seed) => {
+      const nodes = new Nodes(4, seed);
+      const hot = [nodes.add(1n, [2n, 3n, 4n]), nodes.add(1n, [1n, 2n, 3n]), nodes.add(1n, [1n, 2n, 4n])].slice(1);
+      for (let n = 0; n < 18; n++) nodes.add([2n, 3n, 4n][n % 3] as NodeId, [2n, 3n, 4n]);
+      for (const group of hot) group.isQuiet = false;
+      nodes.busy = (node) => 0.05 + 0.2 * hot.filter(({ leader }) => leader === node).length;
+      await nodes.beats(500);
+      await rest(nodes);
+    },
+  );
 
-  it.each([1, 2, 3])('S6: do not go to and fro with load that comes and goes: seed %i', async (seed) => {
+  it.each([1, 2, 3])('S6: do not move back and forth under fluctuating load: seed %i', async (seed) => {
     const nodes = new Nodes(3, seed);
     nodes.isSlow = seed === 1;
     nodes.lead(6, 0, 0);
@@ -371,7 +374,7 @@ describe('leaders of groups with the same voters', () => {
     expect(nodes.moves.length, String(nodes.moves)).toBeLessThanOrEqual(12);
   });
 
-  it('S7: stay with a busy node where a single one is awake: its work would only go with it', async () => {
+  it('S7: stay on a busy node with only one awake group, whose load would just move with it', async () => {
     const nodes = new Nodes(3);
     nodes.lead(3, 0, 0);
     (nodes.groups[1] as TestGroup).isQuiet = false;
@@ -381,10 +384,10 @@ describe('leaders of groups with the same voters', () => {
   });
 });
 
-describe('handing over before a stop', () => {
+describe('leadership transfer before a stop', () => {
   const plan = (nodes: Nodes, self: NodeId) => planHandOver(nodes.hostOf(self)).map(({ group, to }) => [group.id, to]);
 
-  it('spreads the groups so that the others lead as many each', async () => {
+  it('evens out the leader counts of the other nodes', async () => {
     const nodes = new Nodes(3);
     nodes.lead(10, 2, 6);
     await nodes.beats(1);
@@ -393,7 +396,7 @@ describe('handing over before a stop', () => {
     expect(given.filter(([, to]) => to === 2n).length).toBe(7);
   });
 
-  it('S6: keeps groups with the same voters together where leaders gather', async () => {
+  it('S6: keeps groups with the same voters together when gathering is enabled', async () => {
     const nodes = new Nodes(4);
     nodes.busy = () => 0.9;
     const [some, others] = [[1n, 2n, 3n] as const, [1n, 3n, 4n] as const];
@@ -408,7 +411,7 @@ describe('handing over before a stop', () => {
     expect(ofVoters(some)).not.toEqual(ofVoters(others));
   });
 
-  it('gives each group to one that lacks nothing, whatever that one leads', async () => {
+  it('transfers each group to an up-to-date voter, however many groups that voter leads', async () => {
     const nodes = new Nodes(3);
     nodes.lead(4, 0, 30);
     for (const group of nodes.groups) group.behind.add(2n);
@@ -416,7 +419,7 @@ describe('handing over before a stop', () => {
     expect(plan(nodes, 1n).map(([, to]) => to)).toEqual([3n, 3n, 3n, 3n]);
   });
 
-  it('S4: gives the system group to one that was not started just now, if there is any', async () => {
+  it('S4: prefers a node that has not just started for the system group', async () => {
     const nodes = new Nodes(3);
     nodes.lead(1, 0, 1);
     await nodes.beats(HEALTHY_BEATS);
@@ -429,7 +432,7 @@ describe('handing over before a stop', () => {
     expect(plan(nodes, 1n)).toEqual([[0, 2n]]);
   });
 
-  it('S5: gives the only partition in use and the system group to the same one', async () => {
+  it('S5: transfers the only partition in use and the system group to the same node', async () => {
     const nodes = new Nodes(3);
     nodes.isOfOne = true;
     nodes.lead(2, 0, 0);
@@ -437,7 +440,7 @@ describe('handing over before a stop', () => {
     expect(new Set(plan(nodes, 1n).map(([, to]) => to)).size).toBe(1);
   });
 
-  it('waits for nobody who could not lead', async () => {
+  it('skips nodes that cannot lead', async () => {
     const nodes = new Nodes(3);
     nodes.lead(4, 0, 0);
     await nodes.beats(1);

@@ -1,5 +1,6 @@
-// Where leaders are: each node hands groups over, one at a time and not in a hurry. Rules S1 to S8 of docs/design/rules.md. No
-// clock but the ticks, and no agreement between nodes: what they lead, and how much they have to do, is in their beats.
+// Leader balancing (rules S1 to S8 of docs/design/rules.md). Each node transfers its own leaderships, one at a time and
+// with pauses. Time is measured only in ticks. Nodes do not coordinate: they read each other's leader counts and load
+// from node heartbeats.
 
 import { FIRST_PARTITION, SYSTEM_GROUP } from '../../../proto/slots.js';
 import { isJoint } from '../../raft/conf-change.js';
@@ -20,39 +21,52 @@ export interface LeaderBalancerHost {
   readonly self: NodeId;
   readonly groups: Iterable<BalancedGroup>;
   readonly leaving: boolean;
-  /** The first partition has all keys, and numbers its writes itself. */
+  /** True while the first partition holds all keys and assigns its own revisions. */
   readonly isOfOne: boolean;
-  /** The share of time for which this node has worked lately, from 0 to 1. Undefined: leaders are not to go by it. */
+  /** This node's recent utilization, from 0 to 1; undefined if balancing must ignore load. */
   readonly busy: number | undefined;
   readonly beatsPerElection: number;
   readonly electionTicks: number;
-  /** S4: a node is given the system group when it has been heard of for so long. */
+  /** S4: a node must have been reachable for this many ticks before it is given the system group. */
   readonly healthyTicks: number;
   readonly random: Random;
-  /** Of the other nodes, connected or not. */
+  /** Liveness of all other nodes, connected or not. */
   readonly livenesses: Iterable<Liveness>;
-  /** Undefined: not connected. */
+  /** Undefined if `node` is not connected. */
   liveness(node: NodeId): Liveness | undefined;
-  /** For the log. */
+  /** Logs the outcome of a leadership transfer. */
   moved(group: number, to: NodeId, error: unknown): void;
 }
 
-/** S1: then the other node does not lead more than this one afterwards. */
+/**
+ * S1: the minimum difference in leader counts for a transfer, so that the target does not end up leading more than this
+ * node.
+ */
 export const LEADS_MORE = 2;
-/** S6: two nodes gather what they lead when both together work for less of the time. S7: one that works for longer may do too much. */
+/**
+ * Utilization threshold. S6: two nodes gather their leaders if their sum is below it. S7: a node above it may be
+ * overloaded.
+ */
 const BUSY_MIN = 0.4;
-/** S7: so many times as long as another one. */
+/** S7: a node sheds a group only to a node whose utilization is lower by this factor. */
 const BUSY_TIMES = 2;
-/** S7: election timeouts over which that is the mean. */
+/** S7: election timeouts over which utilization is averaged. */
 const BUSY_ELECTIONS = 3;
-/** S6: election timeouts for which a group does not go back to who led it before: load that comes and goes would take it to and fro. */
+/**
+ * S6: election timeouts before a group may return to its previous leader. This keeps fluctuating load from moving it
+ * back and forth.
+ */
 const RETURN_ELECTIONS = 300;
-/** S2 and S3: election timeouts for which a node was heard of, and a group led. */
+/**
+ * S2 and S3: election timeouts for which the target must have been reachable, and the group led by this node, before a
+ * transfer.
+ */
 const STEADY_ELECTIONS = 3;
 
 /**
- * S4: whoever leads the system group decides about members, and refuses that until it has been connected to them for some
- * seconds (etcd's rule). A node that was started a moment ago would refuse without any other reason.
+ * S4: whether a node has been connected long enough to lead `group`. The system group's leader refuses membership
+ * changes until it has been connected to the members for some seconds (etcd's rule), so a node that has just started
+ * would refuse them needlessly.
  */
 export const isSeasonedFor = (group: number, heardTicks: number, healthyTicks: number): boolean =>
   group !== SYSTEM_GROUP || heardTicks >= healthyTicks;
@@ -60,14 +74,14 @@ export const isSeasonedFor = (group: number, heardTicks: number, healthyTicks: n
 interface Led {
   readonly term: number;
   readonly sinceBeat: number;
-  /** Who led the group before, as far as is known here. */
+  /** The group's previous leader, if known. */
   readonly from: NodeId;
 }
 
 export interface Move {
   readonly group: BalancedGroup;
   readonly to: NodeId;
-  /** S7: afterwards there is less to do here, and more there. */
+  /** S7: the transfer is meant to move load from this node to the target. */
   readonly isRelief?: boolean;
 }
 
@@ -80,33 +94,35 @@ interface Movable {
 export class LeaderBalancer {
   readonly #host: LeaderBalancerHost;
   readonly #led = new Map<number, Led>();
-  /** Of each group the last other leader. */
-  readonly #others = new Map<number, NodeId>();
+  /** For each group, the last leader other than this node. */
+  readonly #previousLeaders = new Map<number, NodeId>();
   #beats = 0;
-  /** No move before this beat; undefined: nothing was uneven when it was last looked at. */
+  /** The earliest heartbeat at which a transfer may start; undefined if the last check found nothing to transfer. */
   #notBefore: number | undefined;
   #moving = false;
-  /** Since this node last handed a group over because it had too much to do. */
-  readonly #lately: MeanLoad;
+  /** Mean utilization of the nodes since this node last transferred a group to shed load. */
+  readonly #meanLoad: MeanLoad;
 
   constructor(host: LeaderBalancerHost) {
     this.#host = host;
-    this.#lately = new MeanLoad(BUSY_ELECTIONS * host.beatsPerElection);
+    this.#meanLoad = new MeanLoad(BUSY_ELECTIONS * host.beatsPerElection);
   }
 
-  /** Once a heartbeat interval. */
+  /** Called once per heartbeat interval. */
   beat(): void {
     this.#beats++;
     this.#noteLeaderships();
     if (this.#moving || this.#host.leaving) return;
     const move = this.#choose();
     if (move === undefined) this.#notBefore = undefined;
-    // A pause also before the first one: nodes that see the same do not act in the same moment.
+    // Pause before the first transfer too, so that nodes that see the same imbalance do not act at the same moment.
     else if (this.#notBefore === undefined) this.#pause();
     else if (this.#beats >= this.#notBefore) this.#carryOut(move);
   }
 
-  /** S3: long enough that beats tell what came of the last move, and never the same for two nodes. */
+  /**
+   * S3: pauses long enough for heartbeats to reflect the last transfer, with jitter so that nodes do not act together.
+   */
   #pause(): void {
     const half = Math.ceil(this.#host.beatsPerElection / 2);
     this.#notBefore = this.#beats + half + this.#host.random.below(half);
@@ -117,9 +133,9 @@ export class LeaderBalancer {
       const { term, leader, isLeader } = leadership;
       if (!isLeader) {
         this.#led.delete(id);
-        if (leader !== NO_NODE) this.#others.set(id, leader);
+        if (leader !== NO_NODE) this.#previousLeaders.set(id, leader);
       } else if (this.#led.get(id)?.term !== term) {
-        this.#led.set(id, { term, sinceBeat: this.#beats, from: this.#others.get(id) ?? NO_NODE });
+        this.#led.set(id, { term, sinceBeat: this.#beats, from: this.#previousLeaders.get(id) ?? NO_NODE });
       }
     }
   }
@@ -127,14 +143,14 @@ export class LeaderBalancer {
   #choose(): Move | undefined {
     if (this.#host.isOfOne) return this.#reunite();
     const { busy } = this.#host;
-    if (busy === undefined || !this.#doOthersTell) return this.#even();
+    if (busy === undefined || !this.#doPeersReportLoad) return this.#even();
     if (!this.#leadsAwake) {
-      this.#lately.reset();
+      this.#meanLoad.reset();
       return this.#gather();
     }
     this.#noteLoad(busy);
-    const mean = this.#lately.of(this.#host.self);
-    // After a hand-over because of load it has to be seen first what came of it.
+    const mean = this.#meanLoad.of(this.#host.self);
+    // After a transfer to shed load, wait until its effect has been measured.
     if (mean === undefined) return undefined;
     return (mean < BUSY_MIN ? this.#gather() : this.#relieve(mean)) ?? this.#setApart();
   }
@@ -145,16 +161,19 @@ export class LeaderBalancer {
     for (const { id, isQuiet, voters } of groups) {
       if (!isQuiet && this.#led.has(id)) for (const node of voters) nodes.add(node);
     }
-    this.#lately.note(nodes, (node) => (node === self ? busy : this.#busy(node)));
+    this.#meanLoad.note(nodes, (node) => (node === self ? busy : this.#busy(node)));
   }
 
-  /** Members of earlier releases do not tell how much they have to do, nor does who is not to be judged by it. */
-  get #doOthersTell(): boolean {
+  /**
+   * Whether all reachable peers report their load. Earlier releases do not, nor do members that disable load-based
+   * balancing.
+   */
+  get #doPeersReportLoad(): boolean {
     for (const { busy, heardTicks } of this.#host.livenesses) if (heardTicks > 0 && busy === undefined) return false;
     return true;
   }
 
-  /** What this node leads and may hand over now; nothing while it hands one over (S3: one at a time, whoever began it). */
+  /** The groups that this node may transfer now. Empty during any transfer, whatever started it (S3: one at a time). */
   #movable(): Movable[] {
     const movable: Movable[] = [];
     for (const group of this.#host.groups) {
@@ -172,7 +191,7 @@ export class LeaderBalancer {
     return this.#movable().filter(({ group }) => !group.isQuiet);
   }
 
-  /** S1, of those that `mayMove`. */
+  /** S1: picks a transfer that evens out leader counts, among those that `mayMove` allows. */
   #even(mayMove: (movable: Movable, to: NodeId) => boolean = () => true): Move | undefined {
     const mine = this.#led.size;
     if (!this.#isUneven(mine)) return undefined;
@@ -188,7 +207,10 @@ export class LeaderBalancer {
     return best;
   }
 
-  /** S6: those that are quiet cost nothing where they are. */
+  /**
+   * S6: picks a transfer that gathers leaders. Quiescent groups are not gathered, since they cost nothing where they
+   * are.
+   */
   #gather(): Move | undefined {
     if (!this.#leadsAwake && !this.#isUneven(this.#led.size)) return undefined;
     const { places, alone } = gathering(this.#host.self, this.#host.groups);
@@ -207,11 +229,14 @@ export class LeaderBalancer {
   }
 
   #canDoBoth(node: NodeId): boolean {
-    const [mine, its] = [this.#lately.of(this.#host.self), this.#lately.of(node)];
+    const [mine, its] = [this.#meanLoad.of(this.#host.self), this.#meanLoad.of(node)];
     return mine !== undefined && its !== undefined && mine + its < BUSY_MIN;
   }
 
-  /** Else, in an idle cluster, all groups would be compared with each heartbeat. */
+  /**
+   * Whether this node leads a group that is awake. The check saves an idle cluster from comparing all groups at every
+   * heartbeat.
+   */
   get #leadsAwake(): boolean {
     for (const { id, isQuiet } of this.#host.groups) if (!isQuiet && this.#led.has(id)) return true;
     return false;
@@ -222,8 +247,9 @@ export class LeaderBalancer {
   }
 
   /**
-   * S7: with a single group that is awake, all that there is to do would go with it. The one that was led for longest goes first: if
-   * one makes the most work, it comes to rest where the others have gone from, and does not go from node to node.
+   * S7: picks a transfer that sheds load. A node's only awake group stays, since all load would move with it. The group
+   * led longest goes first, so that a hot group settles on a node that the other groups have left instead of moving
+   * from node to node.
    */
   #relieve(busy: number): Move | undefined {
     const awake = this.#awake();
@@ -231,15 +257,15 @@ export class LeaderBalancer {
     const isSystem = ({ group }: Movable): number => (group.id === SYSTEM_GROUP ? 1 : 0);
     awake.sort((a, b) => isSystem(a) - isSystem(b) || a.led.sinceBeat - b.led.sinceBeat || b.group.id - a.group.id);
     for (const { group, status } of awake) {
-      const to = this.#least(group.id, status, (node) => this.#lately.of(node) ?? Number.POSITIVE_INFINITY);
+      const to = this.#least(group.id, status, (node) => this.#meanLoad.of(node) ?? Number.POSITIVE_INFINITY);
       if (to !== undefined && to.has * BUSY_TIMES <= busy) return { group, to: to.node, isRelief: true };
     }
     return undefined;
   }
 
   /**
-   * S8: leaders of partitions on other nodes ask the system group's as well, and all of them wait for it. So it is one that has
-   * nothing to lead, and none of this node's partitions to follow. Where there is none, a leader had better ask itself.
+   * S8: moves the system group, which all partition leaders wait for, to a node that leads nothing and follows none of
+   * this node's partitions. If there is no such node the group stays, so that this node's requests to it remain local.
    */
   #setApart(): Move | undefined {
     if (!this.#led.has(SYSTEM_GROUP) || this.#led.size === 1) return undefined;
@@ -260,8 +286,8 @@ export class LeaderBalancer {
   }
 
   /**
-   * S5: with one partition in use there is nothing to spread. The system group goes to that one's leader, where clients find
-   * both, as with a single group.
+   * S5: with one partition in use there is nothing to spread. The system group moves to that partition's leader, so
+   * that clients find both leaders on one node, as with a single group.
    */
   #reunite(): Move | undefined {
     let [system, to]: [BalancedGroup | undefined, NodeId] = [undefined, NO_NODE];
@@ -276,7 +302,7 @@ export class LeaderBalancer {
     return { group: system, to };
   }
 
-  /** Most of the time nobody leads fewer, and no group need be looked at. */
+  /** Whether some peer leads sufficiently fewer groups. Usually none does, which saves examining the groups. */
   #isUneven(mine: number): boolean {
     for (const { leading, heardTicks } of this.#host.livenesses) {
       if (heardTicks > 0 && leading + LEADS_MORE <= mine) return true;
@@ -284,7 +310,10 @@ export class LeaderBalancer {
     return false;
   }
 
-  /** S2: of the voters that could take over at once, the one that has least. Of several the one that leads least. */
+  /**
+   * S2: among the voters that could take over at once, returns the one with the lowest `having`. Ties go to the one
+   * that leads fewer groups.
+   */
   #least(
     group: number,
     status: RaftStatus,
@@ -311,7 +340,7 @@ export class LeaderBalancer {
 
   #carryOut({ group, to, isRelief = false }: Move): void {
     this.#moving = true;
-    if (isRelief) this.#lately.reset();
+    if (isRelief) this.#meanLoad.reset();
     const ended = (error: unknown): void => {
       this.#moving = false;
       this.#pause();
@@ -322,8 +351,8 @@ export class LeaderBalancer {
 }
 
 /**
- * Quiet ones first: nobody is kept waiting. The system group, number 0, last: everybody asks its leader, and it is the
- * leader that an operator sees, and moves.
+ * Whether `a` should be transferred before `b`. Quiescent groups go first, since no request waits for them. The system
+ * group (ID 0) goes last: every member uses its leader, and it is the leader that operators see and move.
  */
 function isBetter(a: BalancedGroup, b: BalancedGroup): boolean {
   if (a.id === 0 || b.id === 0) return a.id !== 0;
@@ -331,9 +360,9 @@ function isBetter(a: BalancedGroup, b: BalancedGroup): boolean {
 }
 
 /**
- * A planned stop costs the cluster no election: everything that the node leads is handed over first, at once, each group to
- * the voter that leads least by then; S6: where leaders gather, those with the same voters stay together. Groups that nobody
- * else could lead now are left out.
+ * Plans the transfers before a planned stop, so that the stop causes no election. All groups move at once, each to the
+ * voter that then leads the fewest. S6: with leader gathering, groups with the same voters stay together. Groups that
+ * no other node could lead now are omitted.
  */
 export function planHandOver(
   host: Pick<LeaderBalancerHost, 'self' | 'groups' | 'busy' | 'healthyTicks' | 'liveness' | 'isOfOne'>,
@@ -347,17 +376,17 @@ export function planHandOver(
     const { conf, progress } = group.status();
     const reached = (node: NodeId): number => progress.get(node)?.match ?? 0;
     const willing = conf.voters.filter((node) => node !== host.self && canLead(host.liveness(node)));
-    // S4, if anybody fits: nobody would lead it else.
+    // Apply S4 only if some node satisfies it. Otherwise the group would be left without a leader.
     const heardTicks = (node: NodeId): number => host.liveness(node)?.heardTicks ?? 0;
     const seasoned = willing.filter((node) => isSeasonedFor(group.id, heardTicks(node), host.healthyTicks));
     const able = seasoned.length > 0 ? seasoned : willing;
-    // Who lacks something has to be given it first, while the group waits.
+    // Prefer the most up-to-date voters: the group waits while a lagging target catches up.
     const furthest = Math.max(...able.map(reached));
     let to: NodeId = NO_NODE;
     for (const node of able) {
       if (reached(node) === furthest && (to === NO_NODE || leads(node) < leads(to))) to = node;
     }
-    // S5
+    // S5: with one partition in use, all groups go to the same node.
     const [first] = transfers;
     if (host.isOfOne && first !== undefined && able.includes(first.to)) to = first.to;
     if (to === NO_NODE) continue;

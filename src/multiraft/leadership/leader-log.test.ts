@@ -4,7 +4,7 @@ import type { Logger } from '../../runtime/ports.js';
 import type { Leadership } from '../types.js';
 import { logLeaders } from './leader-log.js';
 
-it('tells when a group lost its leader, and who came then, once each', () => {
+it('logs each lost and each elected leader once', () => {
   const lines: unknown[] = [];
   const quiet = (): void => {};
   const logger: Logger = {

@@ -1,10 +1,11 @@
-// What an operator looks for after an outage: since when a group had no leader, and who came then.
+// Logs leader changes, so that after an outage an operator can see when a group lost its leader and which member took
+// over.
 
 import { NO_NODE, type NodeId } from '../../raft/types.js';
 import type { Logger } from '../../runtime/ports.js';
-import type { Group } from '../replica/group.js';
+import type { GroupHandle } from '../types.js';
 
-export function logLeaders(group: Pick<Group, 'id' | 'onLeadership'>, logger: Logger): void {
+export function logLeaders(group: Pick<GroupHandle, 'id' | 'onLeadership'>, logger: Logger): void {
   let known: NodeId = NO_NODE;
   group.onLeadership(({ leader, term }) => {
     if (leader === known) return;

@@ -21,7 +21,7 @@ function setup(first: Partial<Leadership> = {}) {
   };
   const leading = new WhileLeading(group as Pick<GroupHandle, 'leadership' | 'onLeadership' | 'propose'>, (term) => {
     story.push(`begins ${term.number}`);
-    // What it has is told before anything is called over.
+    // `now` must already be cleared when the end listeners run.
     term.onEnd(() => story.push(`ends ${term.number}, now ${leading.now ?? 'none'}`));
     terms.push(term);
     return `work of ${term.number}`;
@@ -33,8 +33,8 @@ function setup(first: Partial<Leadership> = {}) {
   return { group, leading, story, terms, proposed, tell };
 }
 
-describe('what a node does while it leads', () => {
-  it('begins when the no-op of the term is applied, not when it is elected', () => {
+describe('a leader term', () => {
+  it('begins when its no-op entry is applied, not at the election', () => {
     const { leading, story, tell } = setup();
     tell(3, true, false);
     expect([leading.now, story]).toEqual([undefined, []]);
@@ -44,11 +44,11 @@ describe('what a node does while it leads', () => {
     expect([leading.get(), story]).toEqual(['work of 3', ['begins 3']]);
   });
 
-  it('begins at once where the node leads already', () => {
+  it('begins at once if the node is already the leader', () => {
     expect(setup({ term: 4, isLeader: true, ready: true }).leading.get()).toBe('work of 4');
   });
 
-  it('ends before it begins anew, also where no other leader was seen between', () => {
+  it('ends before the next begins, even if no other leader was seen in between', () => {
     const { leading, story, terms, tell } = setup();
     tell(3, true, true);
     tell(5, true, true);
@@ -60,7 +60,7 @@ describe('what a node does while it leads', () => {
     expect([leading.now, story.at(-1)]).toEqual([undefined, 'ends 5, now none']);
   });
 
-  it('does not begin again once the node stops', () => {
+  it('does not begin again after the node stops', () => {
     const { leading, story, tell } = setup();
     tell(3, true, true);
     leading.close();
@@ -69,7 +69,7 @@ describe('what a node does while it leads', () => {
     expect([leading.now, story]).toEqual([undefined, ['begins 3', 'ends 3, now none']]);
   });
 
-  it('logs in its own term only, also when that is over, and throws what refused it', async () => {
+  it('proposes only in its own term, even after that has ended, and throws if the command is refused', async () => {
     const { group, terms, proposed, tell } = setup();
     tell(3, true, true);
     tell(5, true, true);

@@ -1,16 +1,16 @@
-// What a node does for a group while it leads it: it begins with a term of its leadership, and ends with that.
+// Scopes a leader's work for a group to one term of its leadership.
 //
-// Invariant: there is one term at a time. It begins once the no-op of that term is applied here, so that the state has
-// everything that earlier leaders committed, and is over before another one begins. What it logs gets into the log of this
-// term or nowhere. What waits while a term ends goes on by itself afterwards: it looks at `isOver` before it touches
-// anything, and its outcome is open wherever an entry of its own may be in the log.
+// Invariant: at most one term is active. It begins once its no-op entry is applied on this node, so the state includes
+// everything that earlier leaders committed, and it ends before the next begins. Its proposals are appended in this
+// term or not at all. Asynchronous work can outlive the term: it must check `isOver` before changing anything, and its
+// outcome is unknown if one of its entries may be in the log.
 
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { ApplyResult, CommandKind } from '../../mvcc/types.js';
 import type { EntryOptions, GroupHandle, Leadership } from '../types.js';
 
-/** One leadership of this node. */
+/** One term in which this node is the leader. */
 export class LeaderTerm {
   readonly number: number;
   readonly #group: Pick<GroupHandle, 'propose'>;
@@ -26,19 +26,19 @@ export class LeaderTerm {
     return this.#isOver;
   }
 
-  /** After a wait. Throws leaderChanged: whoever asked may ask the next leader. */
+  /** Call after an `await`. Throws leaderChanged if the term is over; the caller may retry at the next leader. */
   check(): void {
     if (this.#isOver) throw errors.leaderChanged();
   }
 
-  /** In the turn in which it ends, and before another one begins. */
+  /** Registers a listener that runs synchronously when the term ends, before the next one begins. */
   onEnd(fn: () => void): void {
     this.#ending.push(fn);
   }
 
   /**
-   * Resolves when the command is applied here. Rejects with what refused it; after a timeout, or when the term is over, it
-   * may come to pass all the same.
+   * Proposes a command in this term and resolves when it is applied on this node. Rejects if the command is refused.
+   * After a timeout or the end of the term, the command may still be applied.
    */
   async log(
     kind: CommandKind,
@@ -51,14 +51,14 @@ export class LeaderTerm {
     return result;
   }
 
-  /** For WhileLeading. */
+  /** Called only by WhileLeading. */
   end(): void {
     this.#isOver = true;
     for (const fn of this.#ending) fn();
   }
 }
 
-/** What belongs to the present term; `begin` makes it anew for each. */
+/** Holds state that belongs to the current leader term. `begin` creates it again for each term. */
 export class WhileLeading<T> {
   readonly #group: Pick<GroupHandle, 'propose'>;
   readonly #begin: (term: LeaderTerm) => T;
@@ -66,7 +66,7 @@ export class WhileLeading<T> {
   #now: T | undefined;
   #isClosed = false;
 
-  /** `begin` is called before this returns where the node leads already. */
+  /** If this node is already the leader, `begin` is called before the constructor returns. */
   constructor(group: Pick<GroupHandle, 'leadership' | 'onLeadership' | 'propose'>, begin: (term: LeaderTerm) => T) {
     this.#group = group;
     this.#begin = begin;
@@ -74,18 +74,20 @@ export class WhileLeading<T> {
     this.#follow(group.leadership);
   }
 
-  /** Undefined while this node does not lead, or has not applied the no-op of its term. */
+  /** The current term's state; undefined while this node does not lead or has not applied the term's no-op entry. */
   get now(): T | undefined {
     return this.#now;
   }
 
-  /** Throws noLeader: nothing has begun, and whoever asked asks again. */
+  /**
+   * Like `now`, but throws noLeader instead of returning undefined. Nothing has started then, so the caller can retry.
+   */
   get(): T {
     if (this.#now === undefined) throw errors.noLeader();
     return this.#now;
   }
 
-  /** The node stops: the term is over, and none follows. */
+  /** Ends the current term at shutdown. No further term begins. */
   close(): void {
     this.#isClosed = true;
     this.#end();

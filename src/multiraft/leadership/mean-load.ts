@@ -1,8 +1,9 @@
-// How busy nodes have been lately. A second in which one waits for another, or collects garbage, says nothing of what it has to do.
+// Averages the utilization of nodes. A single second, spent waiting for a peer or collecting garbage, does not reflect
+// a node's load.
 
 import type { NodeId } from '../../raft/types.js';
 
-/** Means over the last `beats`, of those that were noted with each. */
+/** Moving average over about `beats` samples, for the nodes included in the latest sample. */
 export class MeanLoad {
   readonly #beats: number;
   #means = new Map<NodeId, number>();
@@ -12,7 +13,7 @@ export class MeanLoad {
     this.#beats = beats;
   }
 
-  /** What was noted no longer says what nodes have to do. */
+  /** Discards all samples, because they no longer reflect the load. */
   reset(): void {
     this.#noted = 0;
     this.#means.clear();
@@ -24,13 +25,13 @@ export class MeanLoad {
     for (const node of nodes) {
       const now = busy(node);
       const mean = this.#means.get(node) ?? now;
-      // One that was not heard of for a while begins anew.
+      // A node whose load was unknown for a while starts a new average.
       means.set(node, Number.isFinite(mean) ? mean + (now - mean) / this.#noted : now);
     }
     this.#means = means;
   }
 
-  /** Undefined: not known, or not for long enough. */
+  /** The node's mean utilization; undefined if it is unknown or there are too few samples. */
   of(node: NodeId): number | undefined {
     return this.#noted < this.#beats ? undefined : this.#means.get(node);
   }

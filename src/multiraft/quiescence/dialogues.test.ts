@@ -2,4 +2,4 @@ import { join } from 'node:path';
 import { goldenDialogues } from '../../../test/fakes/golden.js';
 import { play } from '../testing/dialogue.js';
 
-goldenDialogues('dialogues of quiet groups', join(import.meta.dirname, 'dialogues'), 10, play);
+goldenDialogues('quiescence dialogues', join(import.meta.dirname, 'dialogues'), 10, play);

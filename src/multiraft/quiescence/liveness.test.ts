@@ -9,7 +9,7 @@ function group(id: number): Relying & { woken: number[] } {
   return { id, woken, unconfirmed: (silentTicks) => void woken.push(silentTicks) };
 }
 
-/** Both sides of the streams between two nodes. */
+/** The liveness state at both ends of a stream between two nodes. */
 function pair() {
   const [a, b] = [new Liveness(TICKS_MAX), new Liveness(TICKS_MAX)];
   const beat = (from: Liveness, to: Liveness): void => to.heard(Beat.decode(Beat.encode(from.beat(0, false))));
@@ -24,7 +24,7 @@ function pair() {
   return { a, b, beat, tick };
 }
 
-/** `leader` leads a group that is quiet at both. */
+/** Adds a group that `leader` leads and that is quiescent on both nodes. */
 function agreed(leader: Liveness, follower: Liveness, term = 3, id = 1) {
   const [leading, following] = [group(id), group(id)];
   leader.leads.add(leading, term);
@@ -53,7 +53,7 @@ describe('a ledger', () => {
     expect([b.count, b.digest]).toEqual([0, 0]);
   });
 
-  it('tells groups and terms apart', () => {
+  it('has different digests for different groups and terms', () => {
     const digests = new Set<number>();
     for (let id = 0; id < 100; id++) {
       for (let term = 1; term < 100; term++) {
@@ -66,8 +66,8 @@ describe('a ledger', () => {
   });
 });
 
-describe('the liveness of another node', () => {
-  it('keeps groups quiet while beats confirm them', () => {
+describe('peer liveness', () => {
+  it('keeps groups quiescent while heartbeats confirm them', () => {
     const { a, b, tick } = pair();
     const { leading, following } = agreed(a, b);
     tick(50);
@@ -75,7 +75,7 @@ describe('the liveness of another node', () => {
     expect(b.isConfirmed).toBe(true);
   });
 
-  it('wakes both sides after an election timeout without a beat, each once', () => {
+  it('wakes each side once after an election timeout without a heartbeat', () => {
     const { a, b, tick } = pair();
     const { leading, following } = agreed(a, b);
     tick(20);
@@ -86,7 +86,7 @@ describe('the liveness of another node', () => {
     expect([a.heardTicks, b.heardTicks]).toEqual([0, 0]);
   });
 
-  it('wakes the side that hears nothing, and then the other one, which believes what is not so any more', () => {
+  it('wakes the side that receives nothing, then the other side, whose ledger no longer matches', () => {
     const { a, b, tick } = pair();
     const { leading, following } = agreed(a, b);
     tick(TICKS_MAX, { aToB: true });
@@ -97,7 +97,7 @@ describe('the liveness of another node', () => {
 
   it.each([
     ['leads the group in another term', 4],
-    ['leads it no more', undefined],
+    ['no longer leads the group', undefined],
   ])('wakes a follower whose leader %s', (_, term) => {
     const { a, b, tick } = pair();
     const { leading, following } = agreed(a, b);
@@ -107,7 +107,7 @@ describe('the liveness of another node', () => {
     expect(following.woken.length).toBe(1);
   });
 
-  it('wakes all groups that one beat does not confirm', () => {
+  it('wakes all groups of a ledger that does not match', () => {
     const { a, b, tick } = pair();
     const first = agreed(a, b, 3, 1);
     const second = agreed(a, b, 3, 2);
@@ -116,7 +116,7 @@ describe('the liveness of another node', () => {
     expect([first.following.woken.length, second.following.woken.length]).toEqual([1, 1]);
   });
 
-  it('bears a beat that was overtaken', () => {
+  it('tolerates a stale heartbeat', () => {
     const { a, b, tick } = pair();
     const { following } = agreed(a, b);
     const late = Beat.decode(Beat.encode({ ...a.beat(0, false), leadsCount: 0, leadsDigest: 0 }));
@@ -127,7 +127,7 @@ describe('the liveness of another node', () => {
     expect(following.woken).toEqual([]);
   });
 
-  it('wakes everything when the stream ends, and knows nothing of the next process', () => {
+  it('wakes all groups when the stream ends, and resets the peer state for the next stream', () => {
     const { a, b, beat, tick } = pair();
     const { following } = agreed(a, b);
     a.heard(Beat.decode(Beat.encode({ leading: 9, leaving: true })));

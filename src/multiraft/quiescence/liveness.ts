@@ -1,16 +1,16 @@
-// What stands in for the heartbeats of quiet groups between this node and one other: a beat each heartbeat
-// interval, which names no group (rules Q3 to Q5 of docs/design/rules.md).
+// Node heartbeats ("beats") between this node and one peer. One beat per heartbeat interval, which names no group,
+// replaces the heartbeats of all quiescent groups (rules Q3 to Q5 of docs/design/rules.md).
 
 import type { Beat, BeatInit } from '../../../proto/gen/peer.js';
 
-/** A replica here that is quiet, or whose followers are, on the strength of the other node's beats. */
+/** A local replica that relies on the peer's node heartbeats, because it or one of its followers is quiescent. */
 export interface Relying {
   readonly id: number;
-  /** The other node has not confirmed for `silentTicks` what this replica relies on. */
+  /** Called when the peer has not confirmed the quiescence for `silentTicks`, or its stream is lost. */
   unconfirmed(silentTicks: number): void;
 }
 
-/** Groups and the term of each, with a digest that does not depend on their order. */
+/** A set of groups with their terms, and an order-independent digest of it. */
 export class Ledger {
   readonly #terms = new Map<Relying, number>();
   #digest = 0;
@@ -23,7 +23,7 @@ export class Ledger {
     return this.#digest;
   }
 
-  /** Invariant: a group stands here in one term at most. */
+  /** Invariant: the ledger holds at most one term per group. */
   add(group: Relying, term: number): void {
     this.remove(group);
     this.#terms.set(group, term);
@@ -41,7 +41,7 @@ export class Ledger {
     return this.#terms.size === count && this.#digest === digest;
   }
 
-  /** Takes every group out and tells it. */
+  /** Removes every group and notifies it that its quiescence is unconfirmed. */
   end(silentTicks: number): void {
     for (const group of [...this.#terms.keys()]) {
       this.remove(group);
@@ -51,38 +51,40 @@ export class Ledger {
 }
 
 export class Liveness {
-  /** Groups led here that the other node has agreed to be quiet in. */
+  /** Groups that this node leads and in which the peer has agreed to be quiescent. */
   readonly leads = new Ledger();
-  /** Groups that the other node leads and that are quiet here. */
+  /** Groups that the peer leads and that are quiescent on this node. */
   readonly follows = new Ledger();
   readonly #ticksMax: number;
   #leadsSilent = 0;
   #followsSilent = 0;
   #unheard = 0;
   #heardFor = 0;
-  /** Groups that the other node leads, of all its groups; as it said last. */
+  /** The number of groups that the peer leads, quiescent or not, as last reported. */
   leading = 0;
-  /** The other node is about to stop. */
+  /** Whether the peer is about to stop. */
   leaving = false;
-  /** The share of time for which the other node has worked lately, from 0 to 1, as it said last. Undefined: it does not tell. */
+  /** The peer's recent utilization, from 0 to 1, as last reported; undefined if it reports none. */
   busy: number | undefined;
 
-  /** `ticksMax`: the election timeout. */
+  /** `ticksMax` is the election timeout. */
   constructor(ticksMax: number) {
     this.#ticksMax = ticksMax;
   }
 
-  /** Ticks since the other node last confirmed what is quiet here. */
+  /** Ticks since the peer last confirmed the `follows` ledger. */
   get silentTicks(): number {
     return this.#followsSilent;
   }
 
-  /** Beats of the other node confirm what both know of each other: something more can be agreed on. */
+  /**
+   * Whether the peer has confirmed both ledgers within an election timeout. Only then may more groups become quiescent.
+   */
   get isConfirmed(): boolean {
     return Math.max(this.#followsSilent, this.#leadsSilent) < this.#ticksMax;
   }
 
-  /** Ticks for which the other node has been heard of without a break of an election timeout; 0 in such a break. */
+  /** Ticks for which the peer's heartbeats have arrived without a gap of an election timeout; 0 during such a gap. */
   get heardTicks(): number {
     return this.#heardFor;
   }
@@ -92,12 +94,12 @@ export class Liveness {
     this.#followsSilent++;
     this.#unheard++;
     this.#heardFor = this.#unheard < this.#ticksMax ? this.#heardFor + 1 : 0;
-    // Q4: not heard of, or heard of with something else in mind: as good as a leader's silence.
+    // Q4: missing heartbeats, or heartbeats whose ledgers do not match, are treated like a silent leader.
     if (this.#followsSilent >= this.#ticksMax) this.follows.end(this.#followsSilent);
     if (this.#leadsSilent >= this.#ticksMax) this.leads.end(this.#leadsSilent);
   }
 
-  /** `busy`: the share of time for which this node has worked lately. */
+  /** Builds this node's heartbeat. `busy` is its recent utilization. */
   beat(leading: number, leaving: boolean, busy?: number): BeatInit {
     return {
       busy: busy === undefined ? 0 : 1 + Math.round(100 * busy),
@@ -110,18 +112,21 @@ export class Liveness {
     };
   }
 
-  /** Taken in after everything else of its frame: only then can both sides have the same in mind. */
+  /**
+   * Handles the peer's heartbeat. Call it after the rest of its frame, because only then can the ledgers of both sides
+   * match.
+   */
   heard(beat: Beat): void {
     this.#unheard = 0;
     this.leading = beat.leading;
     this.leaving = beat.leaving;
     this.busy = beat.busy === 0 ? undefined : (beat.busy - 1) / 100;
-    // Q3: a beat confirms only what both sides agree on; what was lost between them is found out this way.
+    // Q3: a heartbeat confirms a ledger only if both sides have the same one. This detects lost messages.
     if (this.follows.equals(beat.leadsCount, beat.leadsDigest)) this.#followsSilent = 0;
     if (this.leads.equals(beat.followsCount, beat.followsDigest)) this.#leadsSilent = 0;
   }
 
-  /** Q5: another stream begins, maybe with another process at its end. */
+  /** Q5: resets the state for a new stream, which may lead to a restarted process. */
   connected(): void {
     this.#leadsSilent = 0;
     this.#followsSilent = 0;
@@ -131,7 +136,7 @@ export class Liveness {
     this.leaving = false;
   }
 
-  /** Q5: what was agreed on over a stream ends with it; the process at its other end may be gone. */
+  /** Q5: agreements end with the stream on which they were made, because the peer's process may be gone. */
   lost(): void {
     this.follows.end(this.#followsSilent);
     this.leads.end(this.#leadsSilent);
@@ -140,7 +145,7 @@ export class Liveness {
   }
 }
 
-/** 32 bits of a group and a term (finalizer of MurmurHash3, by Austin Appleby). */
+/** A 32-bit hash of a group and a term (the finalizer of MurmurHash3, by Austin Appleby). */
 function mix(group: number, term: number): number {
   let h = Math.imul(group + 1, 0x9e3779b1) ^ Math.imul((term % 2 ** 32) + 1, 0x85ebca6b);
   h = Math.imul(h ^ (h >>> 16), 0x85ebca6b);

@@ -21,13 +21,13 @@ function explore(name: string, voters: number, learners: number, faults: QuietFa
         throw new Error(`seed ${seed} (${name}): ${(error as Error).message}`, { cause: error });
       }
     }
-    // A group that is never quiet, or never answers, would keep all of this, too.
+    // A group that is never quiescent, or never serves a read, would pass all other checks.
     expect(quiet / SEEDS).toBeGreaterThan(5);
     expect(reads / SEEDS).toBeGreaterThan(1);
   });
 }
 
-describe('random schedules of quiet groups', () => {
+describe('random fault schedules for quiescent groups', () => {
   explore('calm', 3, 0, { lost: 0, late: 0, doubled: 0 });
   explore('loss', 3, 0, { lost: 0.03, late: 0.05, doubled: 0.05 });
   explore('late and doubled', 3, 1, { lost: 0.005, late: 0.15, doubled: 0.15 });

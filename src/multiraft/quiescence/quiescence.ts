@@ -1,6 +1,6 @@
-// When a group has nothing to do, its replicas stop their clocks; the beats of their nodes stand in for its
-// heartbeats. None of Raft's business: to be quiet is to be given no ticks, and whatever arrives wakes the replica
-// before it is taken in. Rules Q1 to Q7 of docs/design/rules.md.
+// An idle group becomes quiescent: its replicas stop ticking, and node heartbeats replace the group's own. The Raft
+// core is unaware of this. It just gets no ticks, and an incoming message wakes the replica before the core sees it.
+// See rules Q1 to Q7 of docs/design/rules.md.
 
 import { invariant } from '../../errors.js';
 import { type Message, MessageType, NO_NODE, type NodeId, type RaftCore, type Ready } from '../../raft/types.js';
@@ -9,23 +9,23 @@ import type { Liveness, Relying } from './liveness.js';
 export interface QuiescenceHost {
   readonly group: number;
   readonly raft: RaftCore;
-  /** Undefined: not connected. */
+  /** Undefined if `node` is not connected. */
   liveness(node: NodeId): Liveness | undefined;
-  /** Work of the group that the core does not know of. */
+  /** Whether the group has pending work that the Raft core does not know about. */
   hasWork(): boolean;
-  /** A follower can not tell what it has while a snapshot is being installed. */
+  /** Whether a snapshot is being installed. Meanwhile a follower cannot tell which entries it has. */
   isInstalling(): boolean;
-  /** Ticks of the node so far. */
+  /** Raft ticks since the node started. */
   ticks(): number;
-  /** The group needs ticks (again), or none until further notice. */
+  /** Starts or stops Raft ticks for the group. */
   needsTicks(needed: boolean): void;
   /** Tells the leader that this replica is awake. */
   answerLeader(leader: NodeId, term: number): void;
-  /** Heartbeat intervals without work before quiet is offered. */
+  /** Idle heartbeat intervals after which the leader offers quiescence. */
   readonly idleBeats: number;
 }
 
-/** What a follower has agreed to. */
+/** The quiescence offer that a follower has accepted. */
 interface Agreement {
   readonly leader: NodeId;
   readonly term: number;
@@ -36,16 +36,23 @@ interface Agreement {
 export class Quiescence implements Relying {
   readonly id: number;
   readonly #host: QuiescenceHost;
-  /** Leader: heartbeat intervals without work. */
+  /** Leader: consecutive idle heartbeat intervals. */
   #idleBeats = 0;
   #worked = false;
-  /** Leader: number of the offer that heartbeats carry; 0: none. An answer to another one is void (Q2). */
+  /**
+   * Leader: the number of the offer that heartbeats carry, or 0 for none. Responses to other offers are ignored (Q2).
+   */
   #offer = 0;
   #offerTerm = 0;
   #offers = 0;
-  /** Leader: followers that have agreed to the offer. Invariant: they are what the ledgers of their nodes hold. */
+  /**
+   * Leader: followers that accepted the offer. Invariant: the group is in the `leads` ledger of exactly these peers.
+   */
   readonly #agreed = new Set<NodeId>();
-  /** Follower: invariant: then, and only then, the group stands in the ledger of the leader's node. */
+  /**
+   * Follower: the accepted offer. Invariant: it is set exactly when the group is in the `follows` ledger for the
+   * leader's node.
+   */
   #agreement: Agreement | undefined;
   #asleep = false;
 
@@ -54,14 +61,14 @@ export class Quiescence implements Relying {
     this.#host = host;
   }
 
-  /** The replica gets no ticks. */
+  /** Whether the replica is quiescent, and so gets no ticks. */
   get isQuiet(): boolean {
     return this.#asleep;
   }
 
   /**
-   * The core is about to take in a message from another node. `number`: what a heartbeat or its answer carries beside Raft's
-   * own fields. Q6: the replica is awake before that.
+   * Call before the core handles a peer's message; wakes the replica if needed (Q6). `number` is the offer number that
+   * a heartbeat or its response carries in addition to Raft's fields.
    */
   stepping(m: Message, number: number): void {
     if (m.type === MessageType.heartbeat && this.#isRepeated(m, number)) return;
@@ -69,22 +76,22 @@ export class Quiescence implements Relying {
     this.wake(m.from);
   }
 
-  /** The core has taken it in. */
+  /** Call after the core has handled the message. */
   stepped(m: Message, number: number): void {
     if (m.type === MessageType.heartbeat) this.#offered(m, number);
     else if (m.type === MessageType.heartbeatResponse) this.#answered(m.from, m.term, number);
   }
 
-  /** The number that a message of this replica carries. */
+  /** The offer number to send with an outgoing message; 0 for none. */
   numberFor(message: Message): number {
     if (message.type === MessageType.heartbeat) return message.context === 0 ? this.#offer : 0;
     if (message.type !== MessageType.heartbeatResponse) return 0;
     return this.#agreement?.leader === message.to ? this.#agreement.offer : 0;
   }
 
-  // ---- the leader ----
+  // ---- leader ----
 
-  /** Once a heartbeat interval, before the tick that brings the heartbeats; not while quiet. */
+  /** Called once per heartbeat interval while the replica is awake, before the tick that sends the heartbeats. */
   beat(): void {
     const { raft, idleBeats } = this.#host;
     if (raft.role !== 'leader') return;
@@ -99,10 +106,10 @@ export class Quiescence implements Relying {
     this.#sleepIfAllAgree();
   }
 
-  /** A follower's answer to a heartbeat. `offer`: what it has agreed to; 0: it is awake. */
+  /** Handles a follower's heartbeat response. `offer` is the offer that it accepted, or 0 if it is awake. */
   #answered(from: NodeId, term: number, offer: number): void {
     const { raft } = this.#host;
-    // Q2: only to this very offer: an older answer may have been overtaken by what woke the follower.
+    // Q2: only the current offer counts. The follower may have woken since it accepted an older one.
     const agrees = offer !== 0 && offer === this.#offer && term === this.#offerTerm && raft.role === 'leader';
     if (agrees) {
       const liveness = this.#host.liveness(from);
@@ -113,7 +120,10 @@ export class Quiescence implements Relying {
     } else if (offer === 0 && this.#agreed.delete(from)) this.#host.liveness(from)?.leads.remove(this);
   }
 
-  /** Q1: nobody lacks anything, everybody knows it, and everybody has agreed. */
+  /**
+   * Q1: the leader becomes quiescent once every follower has the whole log, knows that it is committed, and has
+   * accepted the offer.
+   */
   #sleepIfAllAgree(): void {
     const { raft } = this.#host;
     if (this.#asleep || this.#worked || !raft.settled || this.#host.hasWork()) return;
@@ -122,12 +132,14 @@ export class Quiescence implements Relying {
     this.#host.needsTicks(false);
   }
 
-  /** Q6: called before the host does what the core asks for; anything beyond an idle leader's heartbeats ends the quiet. */
+  /**
+   * Q6: call before the host processes a Ready. Anything other than an idle leader's heartbeats ends the quiescence.
+   */
   handling(rd: Ready): void {
     const { raft } = this.#host;
     if (this.#agreement !== undefined) {
       const onlyAnswers = rd.messages.every((m) => m.type === MessageType.heartbeatResponse);
-      invariant(onlyAnswers && rd.entries.length === 0, `group ${this.id} is quiet and has something to do`);
+      invariant(onlyAnswers && rd.entries.length === 0, `group ${this.id} is quiescent but has pending work`);
       return;
     }
     const over = this.#offer !== 0 && (raft.role !== 'leader' || raft.term !== this.#offerTerm);
@@ -145,11 +157,12 @@ export class Quiescence implements Relying {
     if (this.#agreement === undefined) this.#wakeUp(0);
   }
 
-  // ---- a follower ----
+  // ---- follower ----
 
   /**
-   * A heartbeat, after the core has taken it in. Q1: agrees only with a log that ends where everything is committed, as
-   * the leader's does, and applied: a configuration may let it take over a leadership that it was given before.
+   * Handles the offer in a heartbeat that the core has processed. Q1: the follower accepts only if its log ends at the
+   * leader's commit index and is fully applied, because an unapplied configuration change may let it complete an
+   * earlier leadership transfer.
    */
   #offered({ from, term, commit }: Message, offer: number): void {
     const { raft } = this.#host;
@@ -159,7 +172,7 @@ export class Quiescence implements Relying {
     const same = isAll && !this.#host.isInstalling();
     const liveness = this.#host.liveness(from);
     if (!follows || !same || liveness?.isConfirmed !== true) return this.wake(from);
-    // What this node offered as an earlier leader.
+    // Withdraw any offer that this node made when it was the leader.
     this.#withdraw();
     this.#agreement = { leader: from, term, offer, sinceTick: this.#host.ticks() };
     liveness.follows.add(this, term);
@@ -168,15 +181,21 @@ export class Quiescence implements Relying {
     this.#host.needsTicks(false);
   }
 
-  /** Whether a heartbeat only repeats what this replica has agreed to: it need not wake for that. */
+  /**
+   * Whether a heartbeat only repeats an offer from the leader that this replica has agreed with. The replica then stays
+   * quiescent.
+   */
   #isRepeated({ from, term, context }: Message, offer: number): boolean {
     const agreed = this.#agreement;
     return offer !== 0 && context === 0 && agreed?.leader === from && agreed.term === term;
   }
 
-  // ---- either ----
+  // ---- both roles ----
 
-  /** Q4: the clock goes on from the last moment at which the leader was known to lead. `from`: whose message wakes it. */
+  /**
+   * Wakes the replica. Q4: the election timer resumes from when the leader was last confirmed. `from` is the sender of
+   * the waking message.
+   */
   wake(from: NodeId = NO_NODE): void {
     const agreed = this.#agreement;
     if (agreed === undefined) {
@@ -184,7 +203,7 @@ export class Quiescence implements Relying {
       return;
     }
     this.#leave(agreed, this.#host.liveness(agreed.leader)?.silentTicks ?? Number.POSITIVE_INFINITY);
-    // It would not know, and go without heartbeats.
+    // Notify the leader, which would otherwise not know that this replica needs heartbeats again.
     if (from !== agreed.leader) this.#host.answerLeader(agreed.leader, agreed.term);
   }
 
@@ -198,7 +217,8 @@ export class Quiescence implements Relying {
   #leave(agreed: Agreement, silentTicks: number): void {
     this.#agreement = undefined;
     this.#host.liveness(agreed.leader)?.follows.remove(this);
-    // Offers are heartbeats: the leader goes on with them while somebody else has not agreed.
+    // An offer is a heartbeat too, and the leader repeats it until all have accepted. So the silence began no earlier
+    // than the agreement.
     this.#wakeUp(Math.min(silentTicks, this.#host.ticks() - agreed.sinceTick));
   }
 
@@ -209,7 +229,7 @@ export class Quiescence implements Relying {
     this.#host.needsTicks(true);
   }
 
-  /** The replica is closed: it needs no ticks either. */
+  /** Ends all agreements when the replica closes, without restarting its ticks. */
   close(): void {
     this.#asleep = false;
     this.#withdraw();
@@ -217,7 +237,7 @@ export class Quiescence implements Relying {
   }
 }
 
-/** Anything but plain heartbeats: entries, what is committed, rounds of reads, messages. */
+/** Whether a Ready holds more than plain heartbeats: new or committed entries, ReadIndex rounds or other messages. */
 function isWork(rd: Ready): boolean {
   return (
     rd.entries.length > 0 ||

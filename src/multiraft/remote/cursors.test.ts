@@ -10,18 +10,18 @@ const open = (life: string): Cursors<string> =>
   new Cursors({ timers: machine.runtime().timers, random: world.randomOf(life) });
 
 describe('a cursor', () => {
-  it('is good once, and only where the rest is kept', () => {
+  it('is valid once, and only on the process that issued it', () => {
     const [before, after] = [open('before'), open('after')];
     const rests = ['a', 'b', 'c', 'd'];
     const cursors = rests.map((rest) => before.keep(rest));
     for (const rest of rests) after.keep(`another ${rest}`);
-    // A process that was started again, or another leader, keeps as many.
+    // The restarted process, or other leader, holds the same number of cursors.
     expect(cursors.map((cursor) => after.take(cursor))).toEqual(rests.map(() => undefined));
     expect(cursors.map((cursor) => before.take(cursor))).toEqual(rests);
     expect(cursors.map((cursor) => before.take(cursor))).toEqual(rests.map(() => undefined));
   });
 
-  it('can be asked with: it is a whole number above 0', () => {
+  it('is a positive safe integer', () => {
     const cursors = open('numbers');
     for (let i = 0; i < 100; i++) {
       const cursor = cursors.keep('x');

@@ -1,5 +1,5 @@
-// What a partition's leader tells nodes that hold no replica of it and whose clients watch it. Each asks again and again for
-// what happened behind the revision that it has come to, and is answered as soon as there is something.
+// Serves a partition's events, at its leader, to nodes that watch it without holding a replica. Each node long-polls
+// for the events after its last revision, and gets a response as soon as there are any.
 
 import { Follow, Followed, type FollowedInit, type HistoryInit } from '../../../proto/gen/remote.js';
 import { limits } from '../../limits.js';
@@ -7,25 +7,25 @@ import { rankOf } from '../../mvcc/routing-record.js';
 import type { RevisionEvents } from '../../mvcc/types.js';
 import type { Timers } from '../../runtime/ports.js';
 import { type GroupHandle, PeerMethod } from '../types.js';
-import { historyOf, wireHistory } from './read-server.js';
+import { historyOf, wireHistory } from './history-response.js';
 import { atLeader } from './replica-view.js';
 
 export interface FollowServerOptions {
   readonly group: GroupHandle;
   readonly timers: Timers;
-  /** Resolves to a revision, at least `revision`, at or below which nothing is still to come here. */
+  /** Resolves to a closed revision of this partition that is at least `revision`. */
   readonly closedRevision: (revision: number) => Promise<number>;
 }
 
 export class FollowServer {
   readonly #options: FollowServerOptions;
-  /** By feed: ends its waiting. */
+  /** For each feed ID with a waiting poll, the function that ends the wait. */
   readonly #waiting = new Map<number, () => void>();
-  /** The newest revisions. Invariant: nothing between `#recentFrom` and the newest is missing. */
+  /** Cache of the newest events. Invariant: it holds every revision above `#recentFrom`. */
   #recent: RevisionEvents[] = [];
   #recentFrom: number;
   #recentEvents = 0;
-  /** Nobody has asked since the last look. */
+  /** True if no poll has arrived since startup or since the cache last overflowed. */
   #idle = true;
 
   constructor(options: FollowServerOptions) {
@@ -35,7 +35,7 @@ export class FollowServer {
     group.store.onEvents((batch) => this.#applied(batch));
     group.store.onReset(() => this.#forget());
     group.onLeadership(({ isLeader }) => {
-      // Who waits finds the next leader.
+      // End the waiting polls, so that their senders find the next leader.
       if (!isLeader) this.#wakeAll();
     });
     group.setLeaderHandler(PeerMethod.follow, async (body) =>
@@ -47,33 +47,33 @@ export class FollowServer {
     const { group, closedRevision } = this.#options;
     this.#idle = false;
     this.#waiting.get(feed)?.();
-    if (begin) return this.#answer(await closedRevision(0), []);
+    if (begin) return this.#responseWith(await closedRevision(0), []);
     let closed = group.store.revision;
     if (closed <= from && want > from) closed = await closedRevision(want);
     if (closed <= from) {
-      await this.#change(feed);
+      await this.#waitForChange(feed);
       closed = Math.max(from, group.store.revision);
     }
     if (from >= this.#recentFrom) {
-      return this.#answer(
+      return this.#responseWith(
         closed,
         this.#recent.filter(({ revision }) => revision > from && revision <= closed),
       );
     }
-    return this.#told(await historyOf(group, from + 1, closed, limits.watchCatchUpEvents, true));
+    return this.#response(await historyOf(group, from + 1, closed, limits.watchCatchUpEvents, true));
   }
 
-  #answer(covered: number, batches: readonly RevisionEvents[]): FollowedInit {
-    return this.#told(wireHistory(batches, covered));
+  #responseWith(covered: number, batches: readonly RevisionEvents[]): FollowedInit {
+    return this.#response(wireHistory(batches, covered));
   }
 
-  #told(history: HistoryInit): FollowedInit {
+  #response(history: HistoryInit): FollowedInit {
     const { compactRevision, routing } = this.#options.group.store;
     return { history, compactRevision: Math.max(0, compactRevision), rulesRank: rankOf(routing.table) };
   }
 
-  /** Resolves when something has happened, or for long nothing, or the same feed asks anew. */
-  #change(feed: number): Promise<void> {
+  /** Resolves on a new event, on a loss of leadership, at the poll timeout, or when the same feed polls again. */
+  #waitForChange(feed: number): Promise<void> {
     return new Promise((resolve) => {
       const timer = this.#options.timers.after(limits.remoteFollowMs, () => end());
       const end = (): void => {
@@ -91,7 +91,7 @@ export class FollowServer {
 
   #applied(batch: RevisionEvents): void {
     if (this.#idle && this.#waiting.size === 0) {
-      // Nobody follows.
+      // No node is polling, so nothing is cached.
       this.#forget();
       return;
     }

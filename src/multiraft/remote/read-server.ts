@@ -1,15 +1,13 @@
-// What a partition's leader answers to nodes that hold no replica of it (see replica-reader.ts).
+// Serves reads, at a partition's leader, for nodes that hold no replica of it. The client side is replica-reader.ts.
 
 import type { KeyValue } from '../../../proto/gen/kv.js';
 import {
   History,
-  type HistoryInit,
   LeaseKeys,
   RangePart,
   type RangePartInit,
   ReadHistory,
   ReadRange,
-  type RevisionEventsInit,
 } from '../../../proto/gen/remote.js';
 import { RangeRequest } from '../../../proto/gen/rpc.js';
 import { PartBlock, type PartBlockInit, ReadPart, type SnapshotBlock } from '../../../proto/gen/snapshot.js';
@@ -17,16 +15,15 @@ import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { decodeCheck } from '../../mvcc/authorization.js';
 import { encodeLeaseIds } from '../../mvcc/command.js';
-import { weightOfAll } from '../../mvcc/history.js';
 import { rankOf } from '../../mvcc/routing-record.js';
 import { stateAt } from '../../mvcc/snapshot.js';
-import type { RevisionEvents } from '../../mvcc/types.js';
 import type { NodeId } from '../../raft/types.js';
 import type { Random, Runtime, Timer, Timers } from '../../runtime/ports.js';
 import type { SeenRevision } from '../seen-revision.js';
 import { packNumbers, unpackNumbers } from '../transport/wire.js';
 import { type GroupHandle, type LeaderHandler, PeerMethod } from '../types.js';
 import { FollowServer } from './follow-server.js';
+import { historyOf, sizeOf } from './history-response.js';
 import { attachmentsIn, leaseIdsIn, readNow } from './replica-reader.js';
 import { atLeader, fromOneReplica, ReplicaView } from './replica-view.js';
 import { serveSubmitted } from './submit.js';
@@ -36,23 +33,23 @@ export interface ReadServerOptions {
   readonly self: NodeId;
   readonly seen: SeenRevision;
   readonly runtime: Pick<Runtime, 'timers' | 'random'>;
-  /** Of all groups of this node. */
+  /** All groups of this node. */
   readonly groups: () => Iterable<GroupHandle>;
 }
 
-/** Create it with the group: it answers while this node leads it. */
+/** Create it together with the group. It serves requests while this node is the leader. */
 export class ReadServer {
   readonly #group: GroupHandle;
   readonly #seen: SeenRevision;
   readonly #self: NodeId;
-  /** Of answers that are too large for one message, until they are fetched. */
-  readonly #rests: Cursors<KeyValue[]>;
+  /** The unfetched remainders of responses that are too large for one message. */
+  readonly #remainders: Cursors<KeyValue[]>;
 
   constructor({ group, self, seen, runtime, groups }: ReadServerOptions) {
     this.#group = group;
     this.#seen = seen;
     this.#self = self;
-    this.#rests = new Cursors(runtime);
+    this.#remainders = new Cursors(runtime);
     serveSubmitted(group, groups);
     new FollowServer({ group, timers: runtime.timers, closedRevision: (revision) => this.#closedRevision(revision) });
     new PartServer({ group, self, runtime, reach: (revision) => this.#reach(revision) });
@@ -66,7 +63,7 @@ export class ReadServer {
     group.setLeaderHandler(
       PeerMethod.readRange,
       async (body) => RangePart.encode(await this.#range(body)),
-      (body) => this.#rests.has(ReadRange.decode(body).cursor),
+      (body) => this.#remainders.has(ReadRange.decode(body).cursor),
     );
     serve(PeerMethod.readHistory, async (body) => {
       const { from, to, eventsMax, prevKv } = ReadHistory.decode(body);
@@ -92,14 +89,16 @@ export class ReadServer {
     });
   }
 
-  /** `revision`: what the asking node knows to have been handed out. */
+  /** Resolves to a closed revision. `revision` is the highest that the requesting node knows to be assigned. */
   async #closedRevision(revision: number): Promise<number> {
     this.#seen.learn(revision);
     const closed = await this.#group.readIndex();
     return Math.max(closed, this.#group.store.revision);
   }
 
-  /** Until nothing at or below `revision` is still to come here. The log is in the order of revisions. */
+  /**
+   * Waits until `revision` is closed in this partition. The log is in revision order, so an applied revision is closed.
+   */
   async #reach(revision: number): Promise<void> {
     if (this.#group.store.revision < revision) await this.#closedRevision(revision);
   }
@@ -114,7 +113,7 @@ export class ReadServer {
     return { revision, count, more, rulesRank, ...this.#first(kvs) };
   }
 
-  /** As many as fit into a message. */
+  /** Returns as many key-values as fit in one message, with a cursor for the rest. */
   #first(kvs: KeyValue[]): RangePartInit {
     let bytes = 0;
     const end = kvs.findIndex((kv, i) => {
@@ -122,12 +121,12 @@ export class ReadServer {
       return i > 0 && bytes > limits.remoteAnswerBytesMax;
     });
     if (end < 0) return { kvs, cursor: 0 };
-    this.#rests.refuseWhenFull();
-    return { kvs: kvs.slice(0, end), cursor: this.#rests.keep(kvs.slice(end)), memberId: this.#self };
+    this.#remainders.refuseWhenFull();
+    return { kvs: kvs.slice(0, end), cursor: this.#remainders.keep(kvs.slice(end)), memberId: this.#self };
   }
 
   #rest(cursor: number): RangePartInit {
-    const rest = this.#rests.take(cursor);
+    const rest = this.#remainders.take(cursor);
     if (rest === undefined) throw errors.restGone();
     return this.#first(rest);
   }
@@ -139,63 +138,25 @@ export class ReadServer {
   }
 }
 
-/** Of [from, to]: whole revisions, as many as fit into a message. Throws compacted. */
-export async function historyOf(
-  { store }: GroupHandle,
-  from: number,
-  to: number,
-  eventsMax: number,
-  prevKv: boolean,
-): Promise<HistoryInit> {
-  const all = await store.history(from, to, eventsMax, prevKv);
-  return wireHistory(all, weightOfAll(all) >= eventsMax ? (all.at(-1)?.revision ?? to) : to);
-}
-
-/** `covered`: up to where nothing is missing in `all`. */
-export function wireHistory(all: readonly RevisionEvents[], covered: number): HistoryInit {
-  const revisions: RevisionEventsInit[] = [];
-  let bytes = 0;
-  for (const batch of all) {
-    bytes += bytesOf(batch);
-    if (bytes > limits.remoteAnswerBytesMax && revisions.length > 0) return { revisions, covered: batch.revision - 1 };
-    revisions.push(wireOf(batch));
-  }
-  return { revisions, covered };
-}
-
-function bytesOf({ events }: RevisionEvents): number {
-  return events.reduce((sum, { kv, prev }) => sum + sizeOf(kv) + (prev === undefined ? 0 : sizeOf(prev)), 0);
-}
-
-function wireOf({ revision, events }: RevisionEvents): RevisionEventsInit {
-  return {
-    revision,
-    events: events.map(({ type, kv, prev }) => ({ type: type === 'put' ? 0 : 1, kv, prevKv: prev })),
-    subs: events.map(({ sub }) => sub),
-  };
-}
-
-const sizeOf = ({ key, value }: KeyValue): number => key.length + value.length + 48;
-
 export interface PartServerOptions {
   readonly group: GroupHandle;
   readonly self: NodeId;
   readonly runtime: Pick<Runtime, 'timers' | 'random'>;
-  /** Resolves when nothing at or below `revision` is still to come here. */
+  /** Resolves when `revision` is closed in this partition. */
   readonly reach: (revision: number) => Promise<void>;
 }
 
 type Blocks = AsyncGenerator<SnapshotBlock, void, void>;
 
-/** A partition's part of a snapshot, block by block. */
+/** Serves a partition's part of a cluster snapshot, block by block. */
 export class PartServer {
   readonly #options: PartServerOptions;
-  /** Parts that wait to be read on. Each keeps a view of the disk. */
+  /** Parts that are partly read. Each holds a database snapshot open. */
   readonly #open: Cursors<Blocks>;
 
   constructor(options: PartServerOptions) {
     this.#options = options;
-    // Closes the view, for which nobody waits.
+    // An expired part closes its database snapshot in the background.
     this.#open = new Cursors(options.runtime, (blocks) => void blocks.return().catch(() => {}));
     options.group.setLeaderHandler(
       PeerMethod.readPart,
@@ -225,7 +186,7 @@ export class PartServer {
 
   #resume(cursor: number): Blocks {
     const blocks = this.#open.take(cursor);
-    // The whole part is fetched anew by who asked for it.
+    // The requester then fetches the whole part again.
     if (blocks === undefined) throw errors.leaderChanged();
     return blocks;
   }
@@ -236,32 +197,32 @@ interface Kept<T> {
   readonly timer: Timer;
 }
 
-/** What a leader keeps of an answer that goes to another node in parts, until the next part is asked for. */
+/** Holds the remainder of a multi-part response at the leader until the requester fetches the next part. */
 export class Cursors<T> {
   readonly #timers: Timers;
   readonly #random: Random;
   readonly #expired: (rest: T) => void;
   /**
-   * By cursor. Whoever asks for the rest comes to who leads by then, maybe after others have asked there: so a cursor is drawn,
-   * and no other leader, life of this process or reader has it. Counted ones would fit each other's answers.
+   * Remainders by cursor. A request for the next part may reach a different leader or a restarted process. Cursors are
+   * therefore random: sequential ones could match the remainder of another reader's response.
    */
   readonly #kept = new Map<number, Kept<T>>();
 
-  /** `expired`: nobody asked for the rest in time. */
+  /** `expired` is called with a remainder that was not fetched in time. */
   constructor({ timers, random }: Pick<Runtime, 'timers' | 'random'>, expired: (rest: T) => void = () => {}) {
     this.#timers = timers;
     this.#random = random;
     this.#expired = expired;
   }
 
-  /** Call it before an answer begins that needs to be kept. Throws tooManyRequests. */
+  /** Call it before starting a response that needs a cursor. Throws tooManyRequests if too many are open. */
   refuseWhenFull(): void {
     if (this.#kept.size >= limits.remoteAnswersOpenMax) throw errors.tooManyRequests();
   }
 
-  /** Returns the cursor to ask with, never 0. */
+  /** Stores a remainder and returns its cursor, which is never 0. */
   keep(rest: T): number {
-    // 53 bits: what a number holds.
+    // 53 bits fit in a JavaScript number.
     const cursor = Number(this.#random.uint64() >> 11n) || 1;
     const timer = this.#timers.after(limits.requestTimeoutMs, () => {
       this.#kept.delete(cursor);
@@ -275,7 +236,10 @@ export class Cursors<T> {
     return this.#kept.has(cursor);
   }
 
-  /** A cursor is good once: who has lost the answer begins anew. Undefined: another leader's or life's, or too late. */
+  /**
+   * Removes and returns a remainder, so a requester that loses a response must start over. Undefined if the cursor has
+   * expired or comes from another leader or process.
+   */
   take(cursor: number): T | undefined {
     const kept = this.#kept.get(cursor);
     kept?.timer.cancel();

@@ -5,8 +5,8 @@ import { readNow } from './replica-reader.js';
 
 const ALL = RangeRequest.decode(RangeRequest.encode({ key: Buffer.from('\0'), rangeEnd: Buffer.from('\0') }));
 
-describe('a read of what is newest', () => {
-  it('tells the revision that it shows, not one that was written while it took its time', async () => {
+describe('a read of the current state', () => {
+  it('reports the revision that it read, not one written during the read', async () => {
     const store = {
       revision: 5,
       rangeFast: () => undefined,

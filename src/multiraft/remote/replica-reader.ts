@@ -1,4 +1,4 @@
-// What services read of a partition, wherever its replicas are: from the replica of this node, or from the leader's.
+// Reads a partition for the node's services: from the local replica if there is one, otherwise from the leader.
 
 import { EventType } from '../../../proto/gen/kv.js';
 import {
@@ -17,36 +17,21 @@ import { decodeLeaseIds, encodeLeaseIds } from '../../mvcc/command.js';
 import { weightOfAll } from '../../mvcc/history.js';
 import type { Interval } from '../../mvcc/key-range.js';
 import { versionOf } from '../../mvcc/lease-table.js';
-import { type HashResult, type LeaseOwner, type MvccEvent, ownerOf, type RevisionEvents } from '../../mvcc/types.js';
+import { type HashResult, type MvccEvent, ownerOf, type RevisionEvents } from '../../mvcc/types.js';
 import type { NodeId } from '../../raft/types.js';
 import { SeenRevision } from '../seen-revision.js';
 import { packNumbers, unpackNumbers } from '../transport/wire.js';
 import { type GroupHandle, PeerMethod } from '../types.js';
+import type { GroupReader, LeaseAttachments, ReadAnswer } from './group-reader.js';
 import { localOrRemote, ReplicaView } from './replica-view.js';
 
-export interface ReadAnswer {
-  readonly response: RangeResponse;
-  /** Everything at or below it is shown. */
-  readonly revision: number;
-}
-
-/** A lease at its home, and keys that hang on it in one partition. */
-export interface LeaseAttachments {
-  /** Of the lease, or of its stub; undefined: the partition knows none. */
-  readonly incarnation: number | undefined;
-  /** Of a lease at home: the other partitions that may hold keys with it. */
-  readonly partitions: readonly number[];
-  readonly keys: readonly Uint8Array[];
-  /** Of a lease at home, as well: see versionOf. */
-  readonly version: number;
-  readonly owner: LeaseOwner | undefined;
-}
+export type { LeaseAttachments, ReadAnswer };
 
 const NOTHING = Buffer.alloc(0);
-/** Leaders may change, one after another, while a long answer is on its way. */
+/** Attempts for a multi-part response, since the leader may change several times while it is being fetched. */
 const ATTEMPTS_MAX = 5;
 
-export class ReplicaReader {
+export class ReplicaReader implements GroupReader {
   readonly #group: GroupHandle;
   readonly #seen: SeenRevision;
 
@@ -55,12 +40,11 @@ export class ReplicaReader {
     this.#seen = seen;
   }
 
-  /** Resolves to a revision at or below which nothing is still to come, and which was known when this was called. */
   closedRevision(): Promise<number> {
     return this.#either(
       (closed) => Math.max(closed, this.#group.store.revision),
       async () => {
-        // C1: what the leader closes is at or above what was seen here.
+        // C1: the leader closes a revision at or above the highest that this node has seen.
         const body = await this.#group.callLeader(PeerMethod.closedRevision, packNumbers(this.#seen.revision));
         const [revision = 0, rulesRank = 0] = unpackNumbers(body, 2);
         this.#seen.learn(revision);
@@ -70,48 +54,50 @@ export class ReplicaReader {
     );
   }
 
-  /** Everything acknowledged before this call. Throws RpcError. */
   range(request: RangeRequest): Promise<ReadAnswer> {
     return this.#either(
       (closed) => readNow(this.#group, request, closed),
-      () => this.#ask(request, 0),
+      () => this.#rangeAtLeader(request, 0),
     );
   }
 
-  /** `here` runs when the replica of this node has everything. */
+  /** Runs `here` on the local replica after a ReadIndex round, or `there` if this node has no replica or loses it. */
   #either<T>(here: (closed: number) => T | Promise<T>, there: () => Promise<T>): Promise<T> {
     const group = this.#group;
     if (!group.isHere) return there();
     return localOrRemote(ReplicaView.of(group), async () => here(await group.readIndex()), there);
   }
 
-  /** This node's replica, if it shows `revision`. One that arrived after the leader closed that revision may be behind it. */
-  #showing(revision: number): ReplicaView | undefined {
+  /**
+   * The local replica, if it has reached `revision`. A replica that arrived after the leader closed that revision may
+   * still be behind.
+   */
+  #replicaAt(revision: number): ReplicaView | undefined {
     const group = this.#group;
     return group.isHere && group.closed.revision >= revision ? ReplicaView.of(group) : undefined;
   }
 
-  /** As MvccStore.rangeAt, at a revision that is closed. */
   async rangeAt(request: RangeRequest, revision: number): Promise<RangeResponse> {
     return localOrRemote(
-      this.#showing(revision),
+      this.#replicaAt(revision),
       (store) => store.rangeAt(request, revision),
-      async () => (await this.#ask(request, revision)).response,
+      async () => (await this.#rangeAtLeader(request, revision)).response,
     );
   }
 
-  async #ask(request: RangeRequest, at: number): Promise<ReadAnswer> {
+  async #rangeAtLeader(request: RangeRequest, at: number): Promise<ReadAnswer> {
     for (let attempt = 1; ; attempt++) {
       try {
-        return await this.#askOnce(request, at);
+        return await this.#fetchRange(request, at);
       } catch (error) {
-        // Who kept the rest has restarted, or can not be reached: parts of two answers do not make one.
+        // The node with the remainder restarted or is unreachable. Start over, because parts of different responses
+        // cannot be combined.
         if (!errors.restGone.is(error) || attempt === ATTEMPTS_MAX) throw error;
       }
     }
   }
 
-  async #askOnce(request: RangeRequest, at: number): Promise<ReadAnswer> {
+  async #fetchRange(request: RangeRequest, at: number): Promise<ReadAnswer> {
     const call = async (body: Uint8Array, keeper?: NodeId): Promise<RangePart> =>
       RangePart.decode(await this.#group.callLeader(PeerMethod.readRange, body, undefined, false, keeper));
     const first = await call(ReadRange.encode({ request, at, known: this.#seen.revision }));
@@ -127,10 +113,9 @@ export class ReplicaReader {
     return { revision, response: { header: undefined, kvs, more, count } };
   }
 
-  /** As MvccStore.hashKv, at a revision that is closed. */
   async hashKv(revision: number): Promise<HashResult> {
     return localOrRemote(
-      this.#showing(revision),
+      this.#replicaAt(revision),
       (store) => store.hashKv(revision),
       () => this.#hashAtLeader(revision),
     );
@@ -142,10 +127,6 @@ export class ReplicaReader {
     return { hash, compactRevision, hashRevision };
   }
 
-  /**
-   * Everything acknowledged before this call. With `permitted` the keys are only a sample: it has a key outside these intervals
-   * if the lease has one.
-   */
   lease(id: bigint, permitted?: readonly Interval[]): Promise<LeaseAttachments> {
     return this.#either(
       () => attachmentsIn(this.#group, id, permitted),
@@ -166,7 +147,6 @@ export class ReplicaReader {
     );
   }
 
-  /** Of all leases that are at home here, or only those of `owner`. Leaders of earlier releases ignore `owner`. */
   leaseIds(owner?: string): Promise<bigint[]> {
     return this.#either(
       () => leaseIdsIn(this.#group, owner),
@@ -175,16 +155,16 @@ export class ReplicaReader {
   }
 }
 
-/** `closed`: nothing at or below it is still to come here. */
+/** Reads the current state of the local replica. `closed` is a closed revision of this partition. */
 export async function readNow(group: GroupHandle, request: RangeRequest, closed: number): Promise<ReadAnswer> {
   const { store } = group;
-  // Taken before the read: the answer must show everything at or below it.
+  // Take the revision before reading, so that the response reflects everything at or below it.
   const revision = Math.max(closed, store.revision);
   const response = await store.range(request);
   return { response, revision: Math.max(response.header?.revision ?? 0, revision) };
 }
 
-/** `permitted`: as for ReplicaReader.lease. */
+/** Reads a lease and its keys from the local replica. See GroupReader.lease for `permitted`. */
 export function attachmentsIn({ store }: GroupHandle, id: bigint, permitted?: readonly Interval[]): LeaseAttachments {
   const lease = store.lease(id);
   const outside = permitted && store.leaseKeyOutside(id, permitted);
@@ -204,7 +184,7 @@ export function leaseIdsIn({ store }: GroupHandle, owner: string | undefined): b
   return ids;
 }
 
-/** As MvccStore.history, from the leader. */
+/** Like MvccStore.history, but reads from the leader. */
 export async function historyAtLeader(
   group: GroupHandle,
   from: number,

@@ -13,7 +13,7 @@ async function open() {
   const put = () => replica.run(CommandKind.put, PutRequest.encode({ key: Buffer.from('k') }));
   await put();
   const group = { store, isHere: true, leadership: { term: 1, leader: 2n, isLeader: false, ready: false } };
-  /** With index 0 as when the replica is discarded, else as by a snapshot. */
+  /** Replaces the state: index 0 discards the replica, and any other index installs a snapshot. */
   const replaceState = async (index: number): Promise<void> => {
     await store.suspend();
     await state.replace().finish({ index, term: 1 });
@@ -39,7 +39,7 @@ it('outlives a snapshot, which only moves the state forward', async () => {
   expect(view?.store.appliedIndex).toBe(9);
 });
 
-it('is given only of a replica that serves, and has applied what the caller has seen', async () => {
+it('exists only for an active replica that has applied what the caller has seen', async () => {
   const { group } = await open();
   const wanted = [{ index: 1, revision: 2, routingRank: 1 }, { index: 2 }, { revision: 3 }, { routingRank: 2 }];
   expect(wanted.map((applied) => ReplicaView.of(group, applied) !== undefined)).toEqual([true, false, false, false]);
@@ -49,7 +49,7 @@ it('is given only of a replica that serves, and has applied what the caller has 
   expect(ReplicaView.of(group)?.isGone).toBe(false);
 });
 
-it('a read during which the replica is discarded goes to the leader, or to the next one', async () => {
+it('a read falls back to the leader, or the next leader, if the replica is discarded meanwhile', async () => {
   const { group, put, replaceState } = await open();
   const count = () => replaceState(0).then(() => group.store.keyCount);
   expect(await localOrRemote(ReplicaView.of(group), count, async () => 1)).toBe(1);

@@ -11,18 +11,21 @@ import type { GroupHandle, LeaderHandler } from '../types.js';
 
 type Replica = Pick<GroupHandle, 'store' | 'isHere' | 'leadership'>;
 
-/** What a replica must have applied. One that arrived after a response of the leader can be behind that response. */
+/**
+ * What a replica must have applied. A replica that arrived after a response from the leader can be behind that
+ * response.
+ */
 export interface Applied {
   readonly index?: number;
   readonly revision?: number;
-  /** `rankOf` a routing table. */
+  /** The minimum routing table, as returned by `rankOf`. */
   readonly routingRank?: number;
 }
 
 /** A leader serves its own state until it has transferred leadership, even if its replica is about to move. */
 const isServing = (group: Replica): boolean => group.isHere || group.leadership.isLeader;
 
-/** Invariant: the state that a view shows never goes back. */
+/** Invariant: the state seen through a view never moves backwards. */
 export class ReplicaView {
   readonly #group: Replica;
   readonly #generation: number;
@@ -32,7 +35,7 @@ export class ReplicaView {
     this.#generation = group.store.generation;
   }
 
-  /** Undefined if this node has no replica, or one that has not applied `applied`. */
+  /** Undefined if this node has no replica, or its replica has not reached `applied`. */
   static of(group: Replica, applied?: Applied): ReplicaView | undefined {
     if (!isServing(group)) return undefined;
     if (applied !== undefined && !hasApplied(group.store, applied)) return undefined;
@@ -54,7 +57,10 @@ export class ReplicaView {
     if (this.isGone) throw errors.replicaGone();
   }
 
-  /** Runs a read that waits. Rejects with replicaGone if the replica was gone before it ended, whatever its outcome. */
+  /**
+   * Runs an asynchronous read. Rejects with replicaGone if the replica was removed before the read ended, whatever its
+   * outcome.
+   */
   async read<T>(read: (store: MvccStore) => T | Promise<T>): Promise<T> {
     try {
       return await read(this.store);
@@ -70,7 +76,7 @@ function hasApplied(store: MvccStore, { index, revision, routingRank }: Applied)
   return routingRank === undefined || rankOf(store.routing.table) >= routingRank;
 }
 
-/** Reads the local replica. Reads `remote` instead if there is no view, or if the replica goes during the read. */
+/** Reads the local replica. Uses `remote` instead if there is no view, or if the replica is removed during the read. */
 export async function localOrRemote<T>(
   view: ReplicaView | undefined,
   local: (store: MvccStore) => T | Promise<T>,
@@ -85,11 +91,14 @@ export async function localOrRemote<T>(
   }
 }
 
-/** Runs a read at a leader. Rejects with leaderChanged unless one replica lasts for all of it, so the caller tries the next leader. */
+/**
+ * Runs a read at the leader. Rejects with leaderChanged if the replica is absent or removed meanwhile, so the caller
+ * tries the next leader.
+ */
 export const atLeader = <T>(group: Replica, read: () => T | Promise<T>): Promise<T> =>
   localOrRemote(ReplicaView.of(group), read, () => Promise.reject(errors.leaderChanged()));
 
-/** The same for a whole handler. */
+/** Wraps a whole handler in `atLeader`. */
 export const fromOneReplica =
   (group: Replica, handler: LeaderHandler): LeaderHandler =>
   (body) =>

@@ -16,7 +16,7 @@ const applied = (index: number): ApplyResult => ({
   response: { kind: 'none' },
 });
 
-/** A leader that proposes what it is sent. */
+/** A fake leader that proposes the commands it receives. */
 function leader(
   propose: (payload: string) => Promise<ApplyResult>,
   answers = new AnswerTable(),
@@ -35,8 +35,8 @@ function leader(
 const commandsOf = (payloads: readonly string[]) =>
   payloads.map((payload) => ({ kind: CommandKind.put, payload: Buffer.from(payload), waitMs: 100 }));
 
-describe('commands for a partition without a replica here', () => {
-  it('go as one call, and each hears what came of it', async () => {
+describe('commands for a partition without a local replica', () => {
+  it('are sent in one request, and each gets its own outcome', async () => {
     const call = leader((payload) =>
       payload === 'b' ? Promise.reject(errors.tooManyRequests()) : Promise.resolve(applied(payload.charCodeAt(0))),
     );
@@ -47,14 +47,14 @@ describe('commands for a partition without a replica here', () => {
     expect(errors.tooManyRequests.is(outcomes[1])).toBe(true);
   });
 
-  it('are sent as earlier versions do when there is only one', async () => {
+  it('use the method of earlier releases if there is only one', async () => {
     const call = leader(() => Promise.resolve(applied(7)));
     const request = submitted(commandsOf(['a']));
     expect(request[0]).toBe(PeerMethod.submit);
     expect(outcomesOf((await call(request)) as Uint8Array, 1)).toEqual([applied(7)]);
   });
 
-  it('are refused where they have the name of another user', async () => {
+  it('are rejected if their idempotency key belongs to another user', async () => {
     const answers = new AnswerTable();
     const id = { name: 'a', number: 1, settled: 0, user: 'anna', isolated: false };
     const response = Buffer.alloc(0);
@@ -81,17 +81,17 @@ describe('commands for a partition without a replica here', () => {
   it.each([
     ['a put', true, CommandKind.put, key],
     ['a transaction that puts', true, CommandKind.txn, putting],
-    ['a repeatable put', true, CommandKind.once, once(CommandKind.put)],
-    ['a repeatable transaction that puts', true, CommandKind.once, once(CommandKind.txn, putting)],
+    ['an idempotent put', true, CommandKind.once, once(CommandKind.put)],
+    ['an idempotent transaction that puts', true, CommandKind.once, once(CommandKind.txn, putting)],
     ['a grant', true, CommandKind.leaseGrant, key],
     ['a grant below a second', true, CommandKind.leaseGrantExact, key],
     ['a deletion', false, CommandKind.deleteRange, key],
     ['a transaction that deletes', false, CommandKind.txn, deleting],
-    ['a repeatable deletion', false, CommandKind.once, once(CommandKind.deleteRange)],
-    ['a repeatable transaction that deletes', false, CommandKind.once, once(CommandKind.txn, deleting)],
+    ['an idempotent deletion', false, CommandKind.once, once(CommandKind.deleteRange)],
+    ['an idempotent transaction that deletes', false, CommandKind.once, once(CommandKind.txn, deleting)],
     ['a revocation', false, CommandKind.leaseRevoke, key],
     ['a compaction', false, CommandKind.compact, key],
-  ])('are refused by a leader that is full if they take room: %s, %s', async (_, isRefused, kind, payload) => {
+  ])('are rejected by a full leader if they need space: %s, %s', async (_, isRefused, kind, payload) => {
     const full = { isHere: true, store: { quotaBytes: 1_000, sizeBytes: 1_000 } };
     const call = leader(() => Promise.resolve(applied(7)), new AnswerTable(), [full]);
     for (const count of [1, 2]) {
@@ -101,7 +101,7 @@ describe('commands for a partition without a replica here', () => {
     }
   });
 
-  it('are not taken for done when outcomes are missing', async () => {
+  it('fail if the response lacks outcomes', async () => {
     const call = leader(() => Promise.resolve(applied(7)));
     const answer = (await call(submitted(commandsOf(['a', 'b'])))) as Uint8Array;
     expect(() => outcomesOf(answer, 3)).toThrow(RpcError);

@@ -1,4 +1,4 @@
-// Commands for a partition that this node holds no replica of: the leader proposes them and tells what came of them.
+// Commands from a node that holds no replica of the partition. The leader proposes them and returns their results.
 
 import { OnceWrite } from '../../../proto/gen/answers.js';
 import {
@@ -16,12 +16,13 @@ import { hasPut, roomIn } from '../../mvcc/requests.js';
 import { type ApplyResult, CommandKind } from '../../mvcc/types.js';
 import { type GroupHandle, PeerMethod } from '../types.js';
 
-/** At the leader; the other side is in replica/propose.ts. */
+/** Registers the leader's handlers. The client side is in replica/propose.ts. */
 export function serveSubmitted(group: GroupHandle, all: () => Iterable<GroupHandle>): void {
   const propose = ({ kind, payload, waitMs, fence }: Submit, roomBytes: number): Promise<ApplyResult> => {
     const { store } = group;
     try {
-      // Who serves the client does not know how full those are that hold the partition.
+      // Check the quota here, because the node that serves the client does not know how full the partition's members
+      // are.
       if (payload.length >= roomBytes && grows(kind, payload)) {
         const { appliedIndex: index, appliedTerm: term, revision } = store;
         return Promise.resolve({ index, term, revision, error: errors.noSpace(), response: { kind: 'none' } });
@@ -49,14 +50,14 @@ function outcomeOf(settled: PromiseSettledResult<ApplyResult>): SubmitOutcomeIni
   return { code, error: message };
 }
 
-/** The call about commands that wait together, each with its answer. */
+/** Encodes one request for a batch of commands. The response has an outcome for each. */
 export function submitted(commands: readonly SubmitInit[]): readonly [method: PeerMethod, body: Uint8Array] {
   const [first, ...others] = commands;
   if (first !== undefined && others.length === 0) return [PeerMethod.submit, Submit.encode(first)];
   return [PeerMethod.submitMany, SubmitMany.encode({ commands })];
 }
 
-/** What came of each of `count` commands. */
+/** Decodes the outcome of each of `count` commands. */
 export function outcomesOf(body: Uint8Array, count: number): readonly (ApplyResult | RpcError)[] {
   if (count === 1) return [resultOf(Submitted.decode(body))];
   const { outcomes } = SubmittedMany.decode(body);
@@ -73,7 +74,10 @@ const GROWING: readonly number[] = [
   CommandKind.leaseGrantOwned,
 ];
 
-/** Deletions must work on a full member, also repeatable ones and those in transactions. */
+/**
+ * Whether a command can grow the store. Deletions must work on a full member, including idempotent ones and those in
+ * transactions.
+ */
 function grows(kind: number, payload: Uint8Array): boolean {
   if (kind === CommandKind.txn) return hasPut(TxnRequest.decode(payload));
   if (kind === CommandKind.once) {
@@ -125,7 +129,7 @@ function responseOf(m: Submitted): ApplyResult['response'] {
     return { kind: 'leaseRevoke', revoking: { id: m.ending.lease, incarnation: m.ending.incarnation } };
   }
   if (m.revoked) return { kind: 'leaseRevoke', revoking: undefined };
-  // What is compacted is gone from this node's disk: nothing of the partition is on it.
+  // There is no physical compaction to wait for, since this node stores nothing of the partition.
   if (m.compact) return { kind: 'compact', physical: Promise.resolve() };
   return { kind: 'none' };
 }

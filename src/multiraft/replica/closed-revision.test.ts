@@ -6,15 +6,15 @@ const opened = (revision: number, appliedIndex: number) => {
   return { store, resolved: new ClosedRevisionTracker(store) };
 };
 
-describe('what a replica knows of itself', () => {
-  it('begins with what it has applied', () => {
+describe('the closed revision of a replica', () => {
+  it('starts at the applied revision', () => {
     const { store, resolved } = opened(7, 3);
     expect([resolved.revision, resolved.asOfMs]).toEqual([7, Number.NEGATIVE_INFINITY]);
     store.revision = 9;
     expect(resolved.revision).toBe(9);
   });
 
-  it('D1: counts a claim of the leader once its index is applied', () => {
+  it('D1: accepts a claim of the leader once its index is applied', () => {
     const { store, resolved } = opened(7, 3);
     resolved.told(5, 20);
     resolved.told(3, 12);
@@ -27,7 +27,7 @@ describe('what a replica knows of itself', () => {
     expect(resolved.revision).toBe(20);
   });
 
-  it('never goes back, whatever comes late', () => {
+  it('never decreases when updates arrive late', () => {
     const { resolved } = opened(7, 3);
     resolved.reached(30, 500);
     resolved.reached(20, 400);
@@ -35,7 +35,7 @@ describe('what a replica knows of itself', () => {
     expect([resolved.revision, resolved.asOfMs]).toEqual([30, 500]);
   });
 
-  it('gets on when claims come faster than it applies', () => {
+  it('advances even if claims arrive faster than entries are applied', () => {
     const { store, resolved } = opened(0, 0);
     for (let index = 1; index <= 100; index++) {
       resolved.told(index, index * 10);

@@ -1,21 +1,24 @@
-// What a replica knows of its own state without asking anybody: nothing at or below a revision is still to come, and
-// everything that was acknowledged before a moment is there.
+// Tracks what a replica knows without contacting the leader: its closed revision, and the time up to which it has
+// applied all acknowledged writes.
 
 import type { MvccStore } from '../../mvcc/store.js';
 
-/** "Nothing at or below `revision` is still to come behind `index`": counts once that index is applied here (D1). */
+/**
+ * A leader's claim that no entry after `index` has a revision at or below `revision`. It takes effect once `index` is
+ * applied (D1).
+ */
 interface Closing {
   readonly index: number;
   readonly revision: number;
 }
 
-/** Claims of one group that wait for their index; of more, the newest take each other's place. */
+/** Maximum claims per group that wait for their index. Beyond that, a new claim replaces the newest one. */
 const WAITING_MAX = 4;
 
-/** Of one group on this node, as it is now. */
+/** The current closed revision of one group on this node. */
 export type ClosedRevision = Pick<ClosedRevisionTracker, 'revision' | 'asOfMs' | 'reached' | 'onAdvance'>;
 
-/** Neither `revision` nor `asOfMs` ever goes back while the node runs. */
+/** Neither `revision` nor `asOfMs` decreases while the node runs. */
 export class ClosedRevisionTracker {
   readonly #store: Pick<MvccStore, 'revision' | 'appliedIndex'>;
   #closed = 0;
@@ -27,17 +30,20 @@ export class ClosedRevisionTracker {
     this.#store = store;
   }
 
-  /** Everything of the group at or below it is applied here. The log is in revision order (B3): what is applied is closed by itself. */
+  /**
+   * All of the group's writes at or below this revision are applied locally. The log is in revision order (B3), so an
+   * applied revision is closed.
+   */
   get revision(): number {
     return Math.max(this.#closed, this.#store.revision);
   }
 
-  /** By this node's monotonic clock: all that was acknowledged in the group before is applied here. */
+  /** A time on this node's monotonic clock. Every write that the group acknowledged before it is applied locally. */
   get asOfMs(): number {
     return this.#asOfMs;
   }
 
-  /** Called when `revision` may have moved, and not by a change of the group. */
+  /** Registers a listener for when `revision` may have advanced without a write to the group. */
   onAdvance(fn: () => void): void {
     this.#advanceListeners.push(fn);
   }
@@ -48,14 +54,17 @@ export class ClosedRevisionTracker {
     for (const listener of this.#advanceListeners) listener();
   }
 
-  /** A round that began at `beganMs` is over, and what it was about is applied. `revision` 0: it closed none. */
+  /**
+   * Records that a ReadIndex round begun at `beganMs` is complete and applied. `revision` is the revision it closed, or
+   * 0 for none.
+   */
   reached(revision: number, beganMs: number): void {
-    // From its beginning, not its end: what was acknowledged meanwhile may be missing.
+    // Use the round's start time, because writes acknowledged during the round may be missing.
     this.#asOfMs = Math.max(this.#asOfMs, beganMs);
     this.#close(revision);
   }
 
-  /** The group's leader has closed a revision. */
+  /** Records a revision that the group's leader has closed. */
   told(index: number, revision: number): void {
     if (revision <= this.#closed) return;
     if (this.#waiting.length === WAITING_MAX) this.#waiting.pop();
@@ -63,7 +72,7 @@ export class ClosedRevisionTracker {
     this.applied();
   }
 
-  /** The applied index may have moved on. */
+  /** Call when the applied index may have advanced. */
   applied(): void {
     if (this.#waiting.length === 0) return;
     const { appliedIndex } = this.#store;

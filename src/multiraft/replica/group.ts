@@ -1,5 +1,5 @@
-// One replica of one group: joins the consensus core, its log, its state machine and the peers.
-// All work happens in `turn`, which the host runs once at the end of an event-loop turn.
+// One replica of one group. It connects the Raft core to its log, its state machine and the peers. All work happens in
+// `turn`, which the host runs once at the end of an event-loop tick.
 
 import type { PeerCall } from '../../../proto/gen/peer.js';
 import type { RoutingTable } from '../../../proto/gen/routing.js';
@@ -21,33 +21,35 @@ import {
   type SnapshotMeta,
 } from '../../raft/types.js';
 import { poll } from '../../runtime/poll.js';
-import type { MultiRaft } from '../host.js';
 import { ticksToStand } from '../leadership/election-order.js';
 import { FirstElection } from '../leadership/first-election.js';
+import { transferLeadership } from '../leadership/transfer.js';
 import { Quiescence } from '../quiescence/quiescence.js';
 import { ReadServer } from '../remote/read-server.js';
 import { ReplicaReader } from '../remote/replica-reader.js';
-import { LeaderClient, RETRY_MS } from '../transport/leader-client.js';
+import { LeaderClient } from '../transport/leader-client.js';
 import type { Peer, ReplyFn } from '../transport/peer.js';
 import type { GroupMessage } from '../transport/wire.js';
 import { type GroupHandle, type Leadership, type OpenWork, PeerMethod } from '../types.js';
 import type { ClosedRevision } from './closed-revision.js';
+import type { GroupHost } from './group-host.js';
 import type { GroupParts } from './parts.js';
 import { Proposals, Proposer } from './propose.js';
 import { GroupReads } from './read.js';
 import { Appender, Applier } from './replicate.js';
+import { retryTimer } from './retry-timer.js';
 import { RevisionAssigner } from './revision-assigner.js';
 import { Installer, SnapshotSender } from './snapshot.js';
 
 export class Group implements GroupHandle {
   readonly id: number;
   readonly store: MvccStore;
-  readonly #host: MultiRaft;
+  readonly #host: GroupHost<Group>;
   readonly #raft: RaftCore;
   readonly #parts: GroupParts;
   readonly proposals: Proposals;
   readonly #proposer: Proposer;
-  /** Undefined: the state machine gives writes their revisions. */
+  /** Undefined if the state machine assigns revisions itself. */
   readonly assigner: RevisionAssigner | undefined;
   readonly reads: GroupReads;
   readonly closed: ClosedRevision;
@@ -58,7 +60,7 @@ export class Group implements GroupHandle {
   readonly #quiescence: Quiescence;
   readonly #leader: LeaderClient;
   readonly reader: ReplicaReader;
-  /** The replica takes part, and serves this node's services. */
+  /** Whether the local replica is active and serves this node's services. */
   #here = true;
   #dormant = false;
   #abstains = false;
@@ -68,7 +70,6 @@ export class Group implements GroupHandle {
   #openWork: OpenWork | undefined;
   #leadership: Leadership = { term: 0, leader: NO_NODE, isLeader: false, ready: false };
   #appliedTerm: number;
-  #retryArmed = false;
   #closed = false;
   leaderChanges = 0;
   readonly firstElection: FirstElection;
@@ -78,7 +79,7 @@ export class Group implements GroupHandle {
   readonly confirmState = (): Promise<void> => this.reads.confirmState();
   readonly whenApplied = (index: number): Promise<void> => this.reads.whenApplied(index);
 
-  constructor(parts: GroupParts, host: MultiRaft) {
+  constructor(parts: GroupParts, host: GroupHost<Group>) {
     this.id = parts.id;
     this.store = parts.store;
     this.#host = host;
@@ -100,7 +101,7 @@ export class Group implements GroupHandle {
     const append = (term: number, data: readonly Uint8Array[]): ProposeResult => {
       if (parts.raft.term !== term) return { ok: false, reason: 'notLeader' };
       const outcome = parts.raft.propose(data);
-      // Not after a refusal: what is put back waits for a timer, and a turn of its own would go round in circles.
+      // Not after a refusal: requeued commands wait for a timer, and scheduling now would cause a busy loop.
       if (outcome.ok) host.schedule(this);
       return outcome;
     };
@@ -117,14 +118,14 @@ export class Group implements GroupHandle {
       seen: host.seen,
       now: () => this.#now(),
       schedule: () => host.schedule(this),
-      retryLater: () => this.#retryLater(),
+      retryLater: retryTimer(host.runtime.timers, () => host.schedule(this)),
     };
     this.#proposer = new Proposer({ ...replica, proposals: this.proposals, rounds, append, isHere: () => this.#here });
     this.reads = new GroupReads({ ...replica, openWork: () => this.#openWork });
     this.closed = this.reads.closed;
     this.#applier = new Applier(parts.raft, parts.store, {
       visible: () => this.#applied(),
-      // Its voters must be able to elect each other by it, whatever of the commit index is lost when all of them fail.
+      // Synced, so that the new voters can elect a leader even if all of them crash and lose the commit index.
       configured: () => parts.state.sync(),
       failed: (error) => host.fail(error),
     });
@@ -160,7 +161,7 @@ export class Group implements GroupHandle {
     parts.store.onApplied((command, result) => this.proposals.answered(command.request, result));
   }
 
-  // ---- what services call ----
+  // ---- called by services ----
 
   propose(...asked: Parameters<GroupHandle['propose']>): Promise<ApplyResult> {
     const [kind, payload, timeoutMs = limits.requestTimeoutMs, onlyInTerm, entry] = asked;
@@ -188,28 +189,21 @@ export class Group implements GroupHandle {
     this.#leadershipListeners.push(fn);
   }
 
-  /** Called whenever the applied state may have moved on. */
+  /** Registers a listener for when the applied state may have advanced. */
   onVisible(fn: () => void): void {
     this.#visibleListeners.push(fn);
   }
 
-  /** From now on closing a revision waits for `work`, too. */
+  /** Makes closing a revision also wait for `work`. */
   closingWaitsFor(work: OpenWork): void {
     this.#openWork = work;
   }
 
-  async transferLeadership(to: NodeId): Promise<void> {
-    if (!this.#leadership.isLeader) throw errors.notLeader();
-    const isVoter = this.#raft.status().conf.voters.includes(to);
-    if (!isVoter || to === this.#host.self) throw errors.badLeaderTransferee();
-    if (!this.#raft.transferLeadership(to).ok) throw errors.notLeader();
-    this.#host.schedule(this);
-    const hasEnded = (): boolean => this.#leadership.leader === to || this.#closed;
-    if (!(await poll(this.#host.runtime, hasEnded, 5, this.#parts.electionMs * 2))) throw errors.timeout();
-    if (this.#leadership.leader !== to) throw errors.stopped();
+  transferLeadership(to: NodeId): Promise<void> {
+    return transferLeadership(this, to, this.#parts, this.#host, () => this.#closed);
   }
 
-  /** While true, this replica does not lead and gives none of its state to other members. See RaftCore.abstain. */
+  /** While true, this replica does not lead and sends none of its state to other members. See RaftCore.abstain. */
   abstain(abstains: boolean): void {
     if (this.#abstains === abstains) return;
     this.#abstains = abstains;
@@ -226,14 +220,14 @@ export class Group implements GroupHandle {
     return this.store.confState.voters;
   }
 
-  /** At the leader: appends a change of the configuration, which takes effect when it is applied. */
+  /** At the leader, appends a configuration change, which takes effect when it is applied. */
   changeConf(changes: readonly ConfChange[]): ProposeResult {
     const outcome = changes.length === 0 ? this.#raft.proposeLeaveJoint() : this.#raft.proposeConfChange(changes);
     if (outcome.ok) this.#host.schedule(this);
     return outcome;
   }
 
-  // ---- where the group is ----
+  // ---- replica placement ----
 
   get isHere(): boolean {
     return this.#here;
@@ -243,7 +237,7 @@ export class Group implements GroupHandle {
     this.#movedListeners.push(fn);
   }
 
-  /** Undefined: the replica here takes part and has caught up. Else the members that hold the group, as far as is known. */
+  /** Sets the members known to hold the group. Pass undefined once the local replica is active and has caught up. */
   setElsewhere(members: readonly NodeId[] | undefined): void {
     this.#leader.elsewhere = members;
     if (this.#here === (members === undefined)) return;
@@ -253,20 +247,20 @@ export class Group implements GroupHandle {
     for (const listener of this.#movedListeners) listener();
   }
 
-  /** As readIndex, also while services read elsewhere. */
+  /** Like readIndex, but also works while services still read from the leader. */
   async catchUp(): Promise<void> {
     this.#host.schedule(this);
     await this.reads.add(this.#now() + limits.requestTimeoutMs);
   }
 
   /**
-   * While true the replica takes nothing in: it answers nobody, so that nothing more is counted on it. Resolves when
-   * nothing that it took in before is still to be written or answered.
+   * A dormant replica ignores all messages, so the group cannot count it towards new commits or votes. Resolves when
+   * the writes and responses for earlier messages are done.
    */
   async setDormant(dormant: boolean): Promise<void> {
     this.#dormant = dormant;
     this.#host.needsTicks(this, !this.isQuiet);
-    // A leader that is silent and gets no ticks would believe for ever that it leads: a higher term deposes it.
+    // A leader without messages or ticks would never step down, so depose it with a higher term.
     if (dormant && this.#raft.role === 'leader') {
       this.#step(message(MessageType.heartbeatResponse, this.#host.self, this.#raft.term + 1, { from: NO_NODE }), 0);
       this.turn();
@@ -275,17 +269,19 @@ export class Group implements GroupHandle {
     if (dormant) await poll(this.#host.runtime, isIdle, 1);
   }
 
-  /** M14: turns an empty, dormant replica into one of the first voters of a new group. Resolves when that is on disk. */
+  /**
+   * M14: turns an empty, dormant replica into one of the first voters of a new group. Resolves when that is on disk.
+   */
   found(term: number, voters: readonly NodeId[], routing: RoutingTable | undefined): Promise<void> {
     const isEmpty = this.#raft.lastIndex === 0 && this.#raft.term < term;
-    invariant(this.#dormant && isEmpty, `group ${this.id}: a replica that takes part was to found the group`);
+    invariant(this.#dormant && isEmpty, `group ${this.id}: only an empty, dormant replica can bootstrap the group`);
     return this.#installer.installFirst(term, voters, routing);
   }
 
-  /** Removes this node's replica. The group must not count on it (M10 of docs/design/rules.md). */
+  /** Removes this node's replica. The group must no longer depend on it (M10 of docs/design/rules.md). */
   async discard(): Promise<void> {
     const isIdle = this.#appender.isIdle && this.#installer.isIdle;
-    invariant(this.#dormant && this.#isGone && isIdle, `group ${this.id}: a copy in use was to go`);
+    invariant(this.#dormant && this.#isGone && isIdle, `group ${this.id}: cannot discard a replica in use`);
     this.#installer.busy = true;
     this.#quiescence.wake();
     const { term, vote } = this.#raft.status();
@@ -299,36 +295,39 @@ export class Group implements GroupHandle {
     this.#host.schedule(this);
   }
 
-  /** A leader reads its own state until it has handed over. */
+  /** A leader keeps reading its own state until it has transferred leadership. */
   get #isGone(): boolean {
     return !this.#here && this.#raft.role !== 'leader';
   }
 
-  // ---- what the host calls ----
+  // ---- called by the host ----
 
-  /** Not while the group is quiet. */
+  /** Not called while the group is quiescent. */
   tick(): void {
     if (!this.#dormant) this.#raft.tick();
     this.#scheduleIfDue();
   }
 
-  /** Most ticks, and most answers to heartbeats, leave nothing to do. What waits for a leader that takes it always does. */
+  /**
+   * Schedules a pass only if there is work. Most ticks and heartbeat responses leave none, but waiting commands and
+   * reads count.
+   */
   #scheduleIfDue(): void {
     const core = this.#raft.hasReady() || this.#raft.leaderReady !== this.#leadership.ready;
     if (core || this.proposals.hasUnplaced || this.reads.wantsRound) this.#host.schedule(this);
   }
 
-  /** Once a heartbeat interval, before its tick; not while the group is quiet. */
+  /** Called once per heartbeat interval, before its tick, unless the group is quiescent. */
   beat(): void {
     this.#quiescence.beat();
   }
 
-  /** It gets no ticks: it has agreed to that, or has nothing of the group, or is dormant. */
+  /** Whether the replica gets no ticks, because it is quiescent, empty or dormant. */
   get isQuiet(): boolean {
     return this.#dormant || this.#quiescence.isQuiet || this.store.confState.voters.length === 0;
   }
 
-  /** Gives up on what has waited past its deadline. */
+  /** Fails the requests whose deadline has passed. */
   expire(): void {
     const now = this.#now();
     this.proposals.expire(now, errors.timeout);
@@ -337,7 +336,7 @@ export class Group implements GroupHandle {
     this.#scheduleIfDue();
   }
 
-  /** More voters may be reachable: the node has started, a peer has connected, or the group is new. */
+  /** Called when more voters may be reachable: the node has started, a peer has connected, or the group is new. */
   connected(): void {
     if (this.#dormant) return;
     this.firstElection.stand();
@@ -369,7 +368,7 @@ export class Group implements GroupHandle {
       case PeerMethod.readIndex:
         return this.reads.serve(call, reply);
       case PeerMethod.snapshotChunk:
-        if (this.#dormant) return reply(new RpcError(Code.aborted, 'peer: this replica is going'));
+        if (this.#dormant) return reply(new RpcError(Code.aborted, 'peer: this replica is being removed'));
         return this.#installer.chunkFrom(from, call, reply);
       default:
         if (this.#abstains && this.#raft.role === 'leader' && call.method !== PeerMethod.stateHash)
@@ -378,7 +377,7 @@ export class Group implements GroupHandle {
     }
   }
 
-  /** Everything that this replica has to do now. Synchronous; what takes time comes back by `schedule`. */
+  /** Does all of this replica's pending work synchronously. Asynchronous work calls `schedule` when it completes. */
   turn(): void {
     if (this.#closed || this.#installer.busy) return;
     if (this.proposals.hasUnplaced) this.#proposer.place();
@@ -400,9 +399,9 @@ export class Group implements GroupHandle {
     await this.store.close();
   }
 
-  // ---- the core's output ----
+  // ---- output of the Raft core ----
 
-  /** Append, send, apply: what the core has decided. */
+  /** Sends the messages of a Ready, appends its entries and applies its committed entries. */
   #handle(rd: Ready): void {
     this.#quiescence.handling(rd);
     if (rd.softState !== undefined) this.#updateLeadership();
@@ -437,7 +436,7 @@ export class Group implements GroupHandle {
     );
   }
 
-  /** State first, log second. */
+  /** Installs a snapshot: the state first, then the log. */
   async #install(rd: Ready, meta: SnapshotMeta): Promise<void> {
     await this.#installer.install(meta);
     this.proposals.superseded(errors.timeoutConnectionLost);
@@ -450,7 +449,7 @@ export class Group implements GroupHandle {
     });
   }
 
-  /** The visible state may have moved on. */
+  /** Called when the applied state may have advanced. */
   #applied(): void {
     const { appliedIndex, appliedTerm } = this.store;
     this.#raft.applied(appliedIndex);
@@ -479,7 +478,7 @@ export class Group implements GroupHandle {
     }
     this.#leadership = { term: raft.term, leader: raft.leader, isLeader, ready };
     this.assigner?.lead(isLeader ? raft.term : 0);
-    // E7: what is prepared in the log stays so under the next leader.
+    // E7: a transaction that is prepared in the log stays prepared under the next leader.
     if (ready) this.assigner?.open(raft.term, this.store.revision, this.store.txns.prepared !== undefined);
     for (const listener of this.#leadershipListeners) listener(this.#leadership);
     if (this.#isGone) this.reads.fail(errors.replicaGone);
@@ -487,14 +486,5 @@ export class Group implements GroupHandle {
 
   #now(): number {
     return this.#host.runtime.clock.monotonicMs();
-  }
-
-  #retryLater(): void {
-    if (this.#retryArmed) return;
-    this.#retryArmed = true;
-    this.#host.runtime.timers.after(RETRY_MS, () => {
-      this.#retryArmed = false;
-      this.#host.schedule(this);
-    });
   }
 }

@@ -1,4 +1,4 @@
-// Opens a replica from disk and checks that its parts fit together before it takes part in anything.
+// Opens a replica from disk and checks that its log and state are consistent before it joins its group.
 
 import type { RoutingTable } from '../../../proto/gen/routing.js';
 import type { Member } from '../../../proto/gen/rpc.js';
@@ -20,19 +20,19 @@ import type { AskRevisions } from './revision-assigner.js';
 
 export interface OpenGroupOptions {
   readonly id: number;
-  /** Configuration of a group that starts for the first time; empty: it is learned from the members. */
+  /** The voters of a group that starts for the first time. If empty, the replica learns them from other members. */
   readonly voters: readonly NodeId[];
-  /** Of the system group: the members that the cluster begins with. */
+  /** For the system group: the cluster's initial members. */
   readonly members?: readonly Member[] | undefined;
-  /** The routing table that a new group begins with; undefined: the empty one. */
+  /** The initial routing table of a new group; undefined for the empty table. */
   readonly routing?: RoutingTable | undefined;
   readonly config: NodeConfig;
   readonly log: LogStore;
   readonly state: StateStore;
   readonly host: MultiRaft;
-  /** Revisions are the cluster's, not the group's. */
+  /** Whether revisions are cluster-wide rather than per group. */
   readonly sequenced: boolean;
-  /** Where revisions of the group's writes come from; undefined: from itself, or there are no writes. */
+  /** Requests revisions for the group's writes; undefined if the group assigns its own or has no writes. */
   readonly askRevisions?: AskRevisions | undefined;
   readonly belongingBy?: BelongingBy | undefined;
   readonly candidacyNumber?: number | undefined;
@@ -44,12 +44,12 @@ export async function openGroup(options: OpenGroupOptions): Promise<Group> {
   const log = await options.log.openGroup(id);
   const state = await options.state.openGroup(id);
   await finishGivingUp(log, state);
-  // Below 0 means none, which the store calls 0 (etcd's --quota-backend-bytes).
+  // As in etcd's --quota-backend-bytes, a negative value means no quota. The store uses 0 for that.
   const quotaBytes = config.quotaBytes === 0 ? limits.quotaBytesDefault : Math.max(0, config.quotaBytes);
   const { logger, timers } = host.runtime;
   const { sequenced, belongingBy } = options;
   const store = await openMvcc({ self, state, quotaBytes, sequenced, belongingBy, logger, timers });
-  // A founder that gave its copy up does not found the group anew.
+  // An initial voter that has discarded its replica must not bootstrap the group again.
   if (store.confState.voters.length === 0 && options.voters.length > 0 && !log.isDiscarded) {
     store.setConfState(firstConf(options.voters));
     if (options.members !== undefined) store.seedMembers(options.members);
@@ -76,7 +76,7 @@ export async function openGroup(options: OpenGroupOptions): Promise<Group> {
     committedBytesPerReadyMax: limits.committedBytesPerReadyMax,
     readIndexPendingMax: limits.readIndexPendingMax,
   };
-  // Of the system group, whose leader hands revisions out: there alone it pays.
+  // Only the system group uses a leader lease. It pays off there, because that leader assigns revisions.
   const isLeased = sequenced && options.askRevisions === undefined && hasLeases(config);
   const raft = isLeased ? new LeasedRaft(raftConfig, leasesOf(host)) : createRaft(raftConfig);
   const truncateEveryEntries = config.snapshotCount;

@@ -1,23 +1,23 @@
-// How long a write that comes now will wait for those before it, by how many were answered of late. One that would wait until its caller
-// has given up is refused at once: worked on, it would only delay the others.
+// Estimates from recent throughput how long a new write will queue. A write that would outlast its caller's deadline is
+// rejected at once, because processing it would only delay the others.
 
 import { limits } from '../../limits.js';
 
-/** Answers are counted over the last one to two of these. */
+/** Throughput is measured over the last one to two windows of this length. */
 const COUNTED_MS = 500;
 const TOGETHER_MS = 1;
-/** Where nothing is answered for so long, it may go on at any moment. */
+/** After this long without a completed write the estimate is not used, since the stall may end at any moment. */
 const SILENT_MS = 1_000;
 
 /**
- * Writes are answered many at a time, and the more of them the more wait. So the speed is known only from times in which many did: else
- * it is what callers ask for, and not what there is room for.
+ * Measures throughput only while the queue is long. Writes complete in batches that grow with the queue, so at other
+ * times the rate reflects demand, not capacity.
  */
 export class Pace {
   readonly #now: () => number;
-  /** Since when many wait; undefined: they do not. */
+  /** Start of the period with a long queue that is not yet counted; undefined while the queue is short. */
   #crowdedMs: number | undefined;
-  /** Of such times: how long they were together, and what was answered in them. */
+  /** The current window: total time with a long queue, and the writes completed in that time. */
   #count = { ms: 0, answered: 0 };
   #former = { ms: 0, answered: 0 };
   #lastMs = 0;
@@ -26,12 +26,13 @@ export class Pace {
     this.#now = now;
   }
 
-  /** `waiting`: how many others are left. */
+  /** Records a completed write. `waiting` is the number still pending. */
   answered(waiting: number): void {
     if (this.#crowdedMs === undefined) return;
     const nowMs = this.#now();
     const ms = nowMs - this.#crowdedMs;
-    // Not between answers that come together: the time before the first is that of all.
+    // Do not start a new window in the middle of a batch: the time before its first completion belongs to the whole
+    // batch.
     if (this.#count.ms >= COUNTED_MS && ms >= TOGETHER_MS) {
       this.#former = this.#count;
       this.#count = { ms: 0, answered: 0 };
@@ -42,20 +43,23 @@ export class Pace {
     this.#crowdedMs = waiting < limits.proposalsQueueMin ? undefined : nowMs;
   }
 
-  /** Writes have waited for a leader: how long says nothing. */
+  /** Discards the measurements, for example because writes waited for a leader, which says nothing about throughput. */
   restart(): void {
     this.#crowdedMs = undefined;
     this.#count = { ms: 0, answered: 0 };
     this.#former = this.#count;
   }
 
-  /** How many are answered in a ms while many wait; 0: not known. */
+  /** Writes completed per millisecond while the queue is long; 0 if unknown. */
   get perMs(): number {
     const ms = this.#former.ms + this.#count.ms;
     return ms === 0 ? 0 : (this.#former.answered + this.#count.answered) / ms;
   }
 
-  /** In how many ms to try again, where `waiting` others, which are many, keep a write with this deadline too long; undefined: they do not. */
+  /**
+   * Call only while the queue is long. Returns a retry delay in ms if `waiting` earlier writes would make this one miss
+   * its deadline; undefined admits the write.
+   */
   refuses(waiting: number, deadlineMs: number): number | undefined {
     const nowMs = this.#now();
     const isSilent = nowMs - this.#lastMs > SILENT_MS;

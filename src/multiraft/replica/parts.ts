@@ -1,4 +1,4 @@
-// What a replica is built from.
+// The components and settings from which a replica is built.
 
 import type { MvccStore } from '../../mvcc/store.js';
 import type { RaftCore } from '../../raft/types.js';
@@ -15,6 +15,6 @@ export interface GroupParts extends FirstElectionParts {
   readonly truncateEveryEntries: number;
   readonly catchUpEntries: number;
   readonly sync: boolean;
-  /** Where revisions come from; undefined: the state machine numbers writes itself, densely. */
+  /** Requests revisions from the sequencer; undefined if the state machine assigns consecutive revisions itself. */
   readonly askRevisions?: AskRevisions | undefined;
 }

@@ -45,10 +45,10 @@ describe('proposals', () => {
   });
 
   it.each<[what: string, hear: (proposals: Proposals, batch: readonly Pending[]) => void]>([
-    ['that has refused them', (proposals, batch) => proposals.refused(batch, 2)],
+    ['that refused the writes', (proposals, batch) => proposals.refused(batch, 2)],
     ['of a later term', (proposals) => proposals.termApplied(3)],
   ])(
-    'refuses a write behind too many, but no lease, and not because they have waited for a leader %s',
+    'rejects a write behind a long queue, but not a lease command, and not after waiting for a leader %s',
     async (_, hear) => {
       let nowMs = 0;
       const { proposals, add } = setup(0.5, () => nowMs);
@@ -71,7 +71,7 @@ describe('proposals', () => {
     },
   );
 
-  it('places no more writes than are answered soon, and leases at once', () => {
+  it('limits the writes in flight, but places lease commands at once', () => {
     const { proposals, add } = setup();
     const max = limits.proposalsPlacedMax;
     const kinds = [CommandKind.put, CommandKind.deleteRange, CommandKind.txn, CommandKind.once];
@@ -84,21 +84,21 @@ describe('proposals', () => {
     expect(proposals.hasUnplaced).toBe(false);
     for (const { request } of batch.slice(0, 3)) proposals.answered(request, result);
     expect(proposals.hasUnplaced).toBe(true);
-    // There is room, but others have come before.
+    // A slot is free, but earlier writes go first.
     add();
     const next = proposals.takeUnplaced(0);
     expect(next.map((p) => p.request - batch[0]!.request)).toEqual([max, max + 1]);
     proposals.placed(next, 2);
-    // Those in the log are void, and those behind them wait for their turn.
+    // The placed writes are void and are placed again; the held writes keep waiting.
     proposals.termApplied(3);
     expect(proposals.takeUnplaced(0)).toHaveLength(max - 1 + 1);
   });
 
-  it('places more writes where the other members are far', () => {
+  it('places more writes when the round-trip time is long', () => {
     let nowMs = 0;
     const { proposals, add } = setup(0.5, () => nowMs);
     const sizes = [];
-    // The first one is never answered.
+    // The first write never completes.
     add(1);
     proposals.placed(proposals.takeUnplaced(0), 2);
     proposals.expire(1, errors.timeout);
@@ -114,7 +114,7 @@ describe('proposals', () => {
     expect(sizes[3]).toBeGreaterThan(3 * limits.proposalsPlacedMax);
   });
 
-  it('leaves what was placed again alone when the first attempt is refused late', async () => {
+  it('ignores a late refusal of a command that has been placed again', async () => {
     const { proposals, add } = setup();
     const outcome = add();
     const batch = proposals.takeUnplaced(0);
@@ -131,7 +131,7 @@ describe('proposals', () => {
     expect(proposals.takeUnplaced(0)).toEqual(batch);
   });
 
-  it('does not place again what was applied before the later term began', () => {
+  it('does not retry a command that was applied before the later term began', () => {
     const { proposals, add } = setup();
     add();
     add();
@@ -142,7 +142,7 @@ describe('proposals', () => {
     expect(proposals.takeUnplaced(0)).toEqual([two]);
   });
 
-  it('leaves open what was placed when a snapshot takes the place of the log', async () => {
+  it('fails placed commands with an unknown outcome when a snapshot replaces the log', async () => {
     const { proposals, add } = setup();
     const placed = add();
     proposals.placed(proposals.takeUnplaced(0), 2);
@@ -155,7 +155,7 @@ describe('proposals', () => {
     expect(proposals.takeUnplaced(0)).toHaveLength(1);
   });
 
-  it('does not place twice what waits already', () => {
+  it('does not requeue a command that is already queued', () => {
     const { proposals, add } = setup();
     add();
     const batch = proposals.takeUnplaced(0);
@@ -165,7 +165,7 @@ describe('proposals', () => {
     expect(proposals.takeUnplaced(0)).toHaveLength(1);
   });
 
-  it('ignores the applied command of an earlier life of the process', async () => {
+  it('ignores an applied command from before a restart', async () => {
     const { proposals, add } = setup();
     const outcome = add();
     const [pending] = proposals.takeUnplaced(0);
@@ -175,7 +175,7 @@ describe('proposals', () => {
     expect(proposals.size).toBe(1);
   });
 
-  it('has numbers that no earlier life of the process had', () => {
+  it('uses request IDs that differ from those before a restart', () => {
     const numbers = [0.25, 0.75].flatMap((drawn) => {
       const { proposals, add } = setup(drawn);
       for (let i = 0; i < 100; i++) add();
@@ -184,7 +184,7 @@ describe('proposals', () => {
     expect(new Set(numbers).size).toBe(200);
   });
 
-  it('places what is bound to a term in that term only', async () => {
+  it('places a command that is bound to a term only in that term', async () => {
     const { proposals, add } = setup();
     const bound = add(1_000, 4);
     const free = add();
@@ -196,7 +196,7 @@ describe('proposals', () => {
     expect([bound.error, free.error]).toEqual([undefined, undefined]);
   });
 
-  it('does not forward or repeat what is bound to a term', async () => {
+  it('does not forward or retry a command that is bound to a term', async () => {
     const { proposals, add } = setup();
     const outcome = add(1_000, 4);
     proposals.placed(proposals.takeUnplaced(4), 4);
@@ -206,7 +206,7 @@ describe('proposals', () => {
     expect(outcome.error?.message).toBe('etcdserver: leader changed');
   });
 
-  it('fails what waited past its deadline, and forgets it', async () => {
+  it('fails and removes a command whose deadline has passed', async () => {
     const { proposals, add } = setup();
     const late = add(100);
     const alive = add(500);
@@ -218,7 +218,7 @@ describe('proposals', () => {
     expect(proposals.failures).toBe(1);
   });
 
-  it('does not place what has waited for its turn past its deadline', () => {
+  it('does not place a held write whose deadline has passed', () => {
     const { proposals, add } = setup();
     for (let i = 0; i < limits.proposalsPlacedMax; i++) add();
     const batch = proposals.takeUnplaced(0);
@@ -229,7 +229,7 @@ describe('proposals', () => {
     expect(proposals.takeUnplaced(0)).toEqual([]);
   });
 
-  it('refuses more than its bound at once', async () => {
+  it('rejects commands beyond the pending limit at once', async () => {
     const { proposals, add } = setup();
     for (let i = 0; i < limits.proposalsPendingMax; i++) add();
     const refused = add();
@@ -240,9 +240,9 @@ describe('proposals', () => {
 });
 
 it.each([
-  ['a replica here', true],
+  ['a local replica', true],
   ['none', false],
-])('writes that have waited for their turn go on when those before them fail at the leader: with %s', (_, isHere) => {
+])('held writes proceed when earlier ones fail at the leader: with %s', (_, isHere) => {
   const { proposals, add } = setup();
   for (let i = 0; i < limits.proposalsPlacedMax + 5; i++) add();
   const calls: ((error: Error) => void)[] = [];
@@ -266,10 +266,15 @@ it.each([
 });
 
 it.each([
-  ['writes of clients wait for a round', [CommandKind.put, CommandKind.txn], false, 0],
-  ['not where one partition numbers them', [CommandKind.put], true, 1],
-  ['the end of a lease does not, and takes them along', [CommandKind.put, CommandKind.leaseRevoke], false, 1],
-])('on their way to a busy leader %s', (_, kinds, numbersItself, sentAtOnce) => {
+  ['client writes wait for a round', [CommandKind.put, CommandKind.txn], false, 0],
+  ['writes do not wait if a single partition assigns its own revisions', [CommandKind.put], true, 1],
+  [
+    'a lease revocation does not wait, and takes queued writes along',
+    [CommandKind.put, CommandKind.leaseRevoke],
+    false,
+    1,
+  ],
+])('when sent to a busy leader, %s', (_, kinds, numbersItself, sentAtOnce) => {
   const { proposals, add } = setup();
   for (const kind of kinds) add(1_000, 0, kind);
   let calls = 0;

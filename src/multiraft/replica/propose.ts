@@ -1,13 +1,14 @@
-// A command's way into the group's log, and the outcome's way back to who waits for it.
+// Gets commands into the group's log and returns their results to the callers.
 //
-// A command is *placed* when it was appended by this node as leader of a term, or handed to the
-// leader of that term. The void rule: once this node has applied an entry of a later term, a command
-// placed in an earlier term that was not applied by then never will be: the later leader's log
-// held everything of earlier terms that can ever commit, and nobody but the leader of the placing
-// term accepts it (calls carry the term). Such a command is placed again, so that a change of
-// leader costs the caller time but no error, and no command is applied twice.
-// It holds for a node that applies the log itself: when a snapshot takes the place of entries, the
-// outcome of what was placed stays open.
+// A command is *placed* in a term when this node appends it as that term's leader, or sends it to that term's leader.
+//
+// The void rule: once this node has applied an entry of a later term, a command that was placed in an earlier term and
+// is not yet applied never will be. The later leader's log held every entry of earlier terms that can ever commit, and
+// only the leader of the original term accepts the command (requests carry the term). Such a command is placed again,
+// so a leader change delays the caller but causes no error, and no command is applied twice.
+//
+// The rule requires this node to apply the log itself. If a snapshot replaces entries, the outcome of placed commands
+// is unknown.
 
 import type { PeerCall } from '../../../proto/gen/peer.js';
 import { Code, errors, RpcError } from '../../errors.js';
@@ -32,9 +33,9 @@ export interface Pending {
   readonly request: number;
   readonly data: Uint8Array;
   readonly deadlineMs: number;
-  /** Term it was placed in; 0 while it waits for a leader. */
+  /** The term in which the command was placed; 0 while it waits for a leader. */
   term: number;
-  /** The one term in which it may be placed, by this node as leader; 0: any. */
+  /** If not 0, the command may be placed only in this term, and only by this node as leader. */
   readonly onlyInTerm: number;
   readonly onAppended: (() => void) | undefined;
   readonly resolve: (result: ApplyResult) => void;
@@ -42,22 +43,22 @@ export interface Pending {
 }
 
 /**
- * Stands for the term of what the leader proposes for a node that holds no replica: the void rule, which goes by the log here,
- * says nothing of it.
+ * The placeholder term of commands that the leader proposes for a node without a replica. The void rule depends on the
+ * local log, so it does not apply to them.
  */
 const ELSEWHERE = Number.MAX_SAFE_INTEGER;
 
-/** Forwarded commands of one call. */
+/** Maximum bytes of forwarded commands per request. */
 const FORWARD_BYTES_MAX = 1024 * 1024;
 
 export class Proposals {
   readonly #self: NodeId;
   readonly #pending = new PassingMap<number, Pending>();
   #unplaced: Pending[] = [];
-  /** Writes of clients that wait until others are answered, in order. */
+  /** Client writes, in order, that are held back until earlier ones complete. */
   #held: Pending[] = [];
   #next: number;
-  /** Some command was bound to a term: only then need batches be looked through for one. */
+  /** Whether any command has had `onlyInTerm`. Until then batches need not be searched for such commands. */
   #hasBound = false;
   failures = 0;
 
@@ -65,13 +66,13 @@ export class Proposals {
   readonly #window: PlacementWindow;
   readonly #rounds: Pick<WriteRounds, 'took'> | undefined;
 
-  /** `now`: monotonic ms. `rounds`: told now and then what a command has taken. */
+  /** `now` returns monotonic ms. `rounds` receives samples of command latency. */
   constructor(self: NodeId, random: Random, now: () => number, rounds?: Pick<WriteRounds, 'took'>) {
     this.#self = self;
     this.#rounds = rounds;
     this.#pace = new Pace(now);
     this.#window = new PlacementWindow(now);
-    // Numbers of an earlier life of this process may still be in the log: start far away from them.
+    // Request IDs from before a restart may still be in the log, so start at a random offset.
     this.#next = Math.floor(random.float() * 2 ** 52);
   }
 
@@ -79,7 +80,10 @@ export class Proposals {
     return this.#pending.size;
   }
 
-  /** Rejects with tooManyRequests when limits.proposalsPendingMax wait already, and with overloaded when it would be too late for a write. */
+  /**
+   * Rejects with tooManyRequests if limits.proposalsPendingMax commands are pending, and with overloaded if a write
+   * would miss its deadline.
+   */
   add(
     kind: CommandKind,
     payload: Uint8Array,
@@ -100,35 +104,35 @@ export class Proposals {
       const plain = encodeCommand(kind, this.#self, request, payload, fence);
       const data = revision > 0 ? stamp(plain, revision) : plain;
       const pending: Pending = { request, data, deadlineMs, term: 0, onlyInTerm, onAppended, resolve, reject };
-      const isHeld = mayWait && (this.#held.length > 0 || this.#room <= 0);
+      const isHeld = mayWait && (this.#held.length > 0 || this.#freeSlots <= 0);
       this.#pending.set(request, pending);
       (isHeld ? this.#held : this.#unplaced).push(pending);
     });
   }
 
-  /** That may be placed now. */
+  /** Whether any command can be placed now. */
   get hasUnplaced(): boolean {
-    return this.#unplaced.length > 0 || (this.#held.length > 0 && this.#room > 0);
+    return this.#unplaced.length > 0 || (this.#held.length > 0 && this.#freeSlots > 0);
   }
 
-  /** All that is to be placed are writes of clients. */
+  /** Whether all unplaced commands are client writes, which may wait for a write round. */
   get mayWait(): boolean {
     return this.#unplaced.every(({ data }) => isBulk(data));
   }
 
-  /** How many more of clients' writes may be placed. */
-  get #room(): number {
+  /** How many more client writes may be placed. */
+  get #freeSlots(): number {
     return Math.floor(this.#window.size(this.#pace.perMs)) - (this.size - this.#held.length);
   }
 
   /**
-   * Takes what waits to be placed; the caller places it or gives it back. `leadsTerm`: the term in
-   * which this node leads, 0 when it does not; what may only be placed in another fails.
+   * Takes the commands that are ready to be placed; the caller must place or return them. `leadsTerm` is the term in
+   * which this node leads, or 0. Commands that are bound to another term fail.
    */
   takeUnplaced(leadsTerm: number): Pending[] {
     const taken = this.#unplaced;
     this.#unplaced = [];
-    if (this.#held.length > 0) taken.push(...this.#held.splice(0, Math.max(0, this.#room)));
+    if (this.#held.length > 0) taken.push(...this.#held.splice(0, Math.max(0, this.#freeSlots)));
     if (!this.#hasBound) return taken;
     const late = (p: Pending): boolean => p.onlyInTerm !== 0 && p.onlyInTerm !== leadsTerm;
     this.#fail(taken.filter(late), errors.leaderChanged);
@@ -142,16 +146,15 @@ export class Proposals {
     if (first !== undefined) this.#window.placed(first.request, (request) => !this.#pending.has(request));
   }
 
-  /** `batch` is in the log of this node, which leads in `term`. */
+  /** Records that this node, as leader of `term`, has appended `batch` to its log. */
   appended(batch: readonly Pending[], term: number): void {
     this.placed(batch, term);
     if (this.#hasBound) for (const pending of batch) pending.onAppended?.();
   }
 
   /**
-   * The attempt to place `batch` in `term` (0: it was not even placed) was refused and is certain not to be applied: it
-   * waits for a leader again. A refusal may come late: what is void and was placed again since is left alone, else it
-   * would be applied twice.
+   * Requeues `batch` after the attempt to place it in `term` (0 if it was never placed) was definitely refused. A
+   * refusal can arrive late: commands that have been placed again since are left alone, or they would be applied twice.
    */
   refused(batch: readonly Pending[], term: number): void {
     this.#pace.restart();
@@ -162,7 +165,10 @@ export class Proposals {
     }
   }
 
-  /** The attempt to place `batch` in `term` was refused, and another one would be no better. As for `refused`. */
+  /**
+   * Fails `batch` after a refusal in `term` that a retry would not fix. Like `refused`, it skips commands that were
+   * placed again.
+   */
   failed(batch: readonly Pending[], term: number, error: () => RpcError): void {
     this.#fail(
       batch.filter((pending) => pending.term === term),
@@ -178,11 +184,12 @@ export class Proposals {
     }
   }
 
-  /** The command is applied, here or where the leader has proposed it for this node. */
+  /** Completes a command that was applied locally, or at the leader on behalf of this node. */
   answered(request: number, result: ApplyResult): void {
     const pending = this.#pending.get(request);
     if (pending === undefined) return;
-    // I11: it came behind the entry from which on the sequencer numbers, and has changed nothing.
+    // I11: the command had no revision but followed the entry that enabled the sequencer. It had no effect, so retry
+    // it.
     if (errors.unnumbered.is(result.error)) return this.refused([pending], pending.term);
     this.#pending.delete(request);
     this.#pace.answered(this.size);
@@ -191,7 +198,7 @@ export class Proposals {
     pending.resolve(result);
   }
 
-  /** This node has applied the first entries of `term`: the void rule. */
+  /** Applies the void rule, after this node has applied the first entries of `term`. */
   termApplied(term: number): void {
     this.#pace.restart();
     this.#window.restart();
@@ -203,8 +210,8 @@ export class Proposals {
   }
 
   /**
-   * A snapshot has replaced the state: what was placed may have been applied in it, or may never be.
-   * The void rule can not tell, since this node has not seen the entries. The callers are told so.
+   * Fails all placed commands after a snapshot replaced the state. Their outcome is unknown: this node has not seen the
+   * entries, so the void rule does not apply.
    */
   superseded(error: () => RpcError): void {
     this.#fail(
@@ -240,12 +247,12 @@ export interface ProposerHost {
   readonly raft: RaftCore;
   readonly proposals: Proposals;
   readonly leader: LeaderClient;
-  /** Undefined: the state machine gives writes their revisions, for good. */
+  /** Undefined if the state machine always assigns revisions itself. */
   readonly assigner: RevisionAssigner | undefined;
-  /** It may do so for the time being. */
+  /** Its routing state says whether the state machine currently assigns revisions itself. */
   readonly store: Pick<MvccStore, 'routing'>;
   readonly rounds: Pick<WriteRounds, 'admits'>;
-  /** This node holds a replica that takes part. */
+  /** Whether this node holds an active replica. */
   isHere(): boolean;
   /** Monotonic ms. */
   now(): number;
@@ -254,7 +261,7 @@ export interface ProposerHost {
   retryLater(): void;
 }
 
-/** Places what waits: in the log here, where this node leads, or with the leader. */
+/** Places pending commands: appends them if this node is the leader, and otherwise sends them to the leader. */
 export class Proposer {
   readonly #host: ProposerHost;
 
@@ -272,14 +279,17 @@ export class Proposer {
       return this.#submitAll(batch);
     }
     const { followed: peer } = leader;
-    if (peer === undefined) return; // placed when a leader is known
-    // Apart from each other: the leader takes a call whole, or refuses it.
-    for (const part of this.#sorted(proposals.takeUnplaced(0))) {
+    if (peer === undefined) return; // The commands are placed once a leader is known.
+    // Send writes and other commands separately, because the leader accepts or refuses a request as a whole.
+    for (const part of this.#splitByKind(proposals.takeUnplaced(0))) {
       for (const batch of splitBySize(part)) this.#forward(peer, batch);
     }
   }
 
-  /** Where one partition numbers its writes itself they pass few messages, and come together without that. */
+  /**
+   * Whether writes must wait for the next write round. A single partition that assigns its own revisions batches well
+   * without rounds.
+   */
   #waitsForRound(): boolean {
     const { proposals, rounds, leader, schedule } = this.#host;
     if (this.#assigner === undefined || !proposals.mayWait) return false;
@@ -288,7 +298,7 @@ export class Proposer {
 
   #placeHere(term: number): void {
     const { proposals, append } = this.#host;
-    const [writes, others] = this.#sorted(proposals.takeUnplaced(term));
+    const [writes, others] = this.#splitByKind(proposals.takeUnplaced(term));
     if (writes.length > 0) this.#assign(writes, term);
     if (others.length === 0) return;
     const outcome = append(
@@ -297,20 +307,20 @@ export class Proposer {
     );
     if (outcome.ok) proposals.appended(others, term);
     else if (outcome.reason === 'uncommittedFull') proposals.failed(others, 0, errors.tooManyRequests);
-    else this.#putBack(others, 0);
+    else this.#requeue(others, 0);
   }
 
   get #assigner(): RevisionAssigner | undefined {
     return this.#host.store.routing.numbersItself ? undefined : this.#host.assigner;
   }
 
-  /** What takes a revision from the sequencer, and what does not. */
-  #sorted(batch: Pending[]): readonly [writes: Pending[], others: Pending[]] {
+  /** Splits a batch into commands that need a revision from the sequencer and those that do not. */
+  #splitByKind(batch: Pending[]): readonly [writes: Pending[], others: Pending[]] {
     if (this.#assigner === undefined) return [[], batch];
     return [batch.filter((p) => takesRevision(p.data)), batch.filter((p) => !takesRevision(p.data))];
   }
 
-  /** It can only get into the log of this term, and so counts as placed there from now on. */
+  /** Queues writes for revisions. They can only be appended in this term, so they count as placed from now on. */
   #assign(batch: Pending[], term: number): void {
     const { proposals } = this.#host;
     const assigner = this.#assigner;
@@ -319,7 +329,7 @@ export class Proposer {
     assigner?.lead(term);
     assigner?.add(data, (placement) => {
       if (placement === 'full') proposals.failed(batch, term, errors.tooManyRequests);
-      else if (placement === 'refused') this.#putBack(batch, term);
+      else if (placement === 'refused') this.#requeue(batch, term);
     });
   }
 
@@ -328,27 +338,27 @@ export class Proposer {
     const { term } = raft;
     proposals.placed(batch, term);
     peer.call(group, PeerMethod.propose, term, packMany(batch.map((p) => p.data)), (error) => {
-      // A lost connection leaves the outcome open: the void rule settles it.
+      // After a lost connection the outcome is unknown until the void rule decides it.
       if (error === undefined || errors.connectionLost.is(error)) return;
       if (error.code === Code.resourceExhausted) proposals.failed(batch, term, errors.tooManyRequests);
-      else this.#putBack(batch, term);
-      this.#goOn();
+      else this.#requeue(batch, term);
+      this.#scheduleHeld();
     });
   }
 
-  /** Writes are over that others have waited for, and nothing was applied here that would tell. */
-  #goOn(): void {
+  /** Schedules held writes after earlier ones have ended without a local apply, which would otherwise trigger that. */
+  #scheduleHeld(): void {
     if (this.#host.proposals.hasUnplaced) this.#host.schedule();
   }
 
-  /** There is no replica here: the leader proposes the commands for this node, and tells what came of them. */
+  /** Without a local replica, asks the leader to propose the commands and return their results. */
   #submitAll(all: Pending[]): void {
     const { peer } = this.#host.leader;
     if (all.length === 0) return;
-    if (peer === undefined) return this.#putBack(all, ELSEWHERE);
+    if (peer === undefined) return this.#requeue(all, ELSEWHERE);
     const isTogether = peer.has(PeerFeature.submitMany);
-    // Apart from each other: writes may have to wait for a transaction, and others do not wait with them.
-    for (const part of this.#sorted(all)) {
+    // Send writes and other commands separately: writes may wait for a transaction, and must not delay the others.
+    for (const part of this.#splitByKind(all)) {
       for (const batch of splitBySize(part, isTogether ? FORWARD_BYTES_MAX : 0)) this.#submit(peer, batch);
     }
   }
@@ -361,7 +371,7 @@ export class Proposer {
       return { kind, payload, fence, waitMs: Math.max(1, Math.floor(deadlineMs - nowMs)) };
     });
     const [method, body] = submitted(commands);
-    // Whether it happened can not be found out from here.
+    // Without a local log this node cannot find out whether the command was applied.
     const open = (pending: Pending, error: RpcError): void => {
       const why = (): RpcError => (errors.connectionLost.is(error) ? errors.timeoutConnectionLost() : error);
       proposals.failed([pending], ELSEWHERE, why);
@@ -369,7 +379,7 @@ export class Proposer {
     peer.call(group, method, 0, body, (error, answer) => {
       if (errors.notLeaderOfTerm.is(error)) {
         leader.refused(answer);
-        return this.#putBack(batch, ELSEWHERE);
+        return this.#requeue(batch, ELSEWHERE);
       }
       if (error !== undefined) for (const pending of batch) open(pending, error);
       else {
@@ -379,16 +389,16 @@ export class Proposer {
           else proposals.answered(pending.request, outcome);
         });
       }
-      this.#goOn();
+      this.#scheduleHeld();
     });
   }
 
-  #putBack(batch: readonly Pending[], term: number): void {
+  #requeue(batch: readonly Pending[], term: number): void {
     this.#host.proposals.refused(batch, term);
     this.#host.retryLater();
   }
 
-  /** Commands that another node has forwarded to this one, as the leader of a term. */
+  /** Handles commands that another node forwarded to this one as the leader of a term. */
   serve(call: PeerCall, reply: ReplyFn): void {
     const { raft, append } = this.#host;
     const assigner = this.#assigner;
@@ -400,7 +410,7 @@ export class Proposer {
     };
     const data = unpackMany(call.body);
     if (assigner !== undefined && data.some(takesRevision)) {
-      // Who has sent them has not heard yet that revisions come from the sequencer.
+      // A mixed batch means that the sender does not know yet that revisions come from the sequencer.
       if (!data.every(takesRevision)) return reply(errors.notLeaderOfTerm());
       assigner.lead(term);
       assigner.add(data, answer);
@@ -412,7 +422,7 @@ export class Proposer {
   }
 }
 
-/** Parts of a batch that fit into one call each; 0: every command has its own. */
+/** Splits a batch into parts that each fit in one request. With `bytesMax` 0, every command gets its own. */
 function* splitBySize(batch: Pending[], bytesMax = FORWARD_BYTES_MAX): Iterable<Pending[]> {
   let part: Pending[] = [];
   let bytes = 0;

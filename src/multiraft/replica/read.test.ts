@@ -19,7 +19,7 @@ function track(promise: Promise<unknown>) {
 }
 
 describe('reads', () => {
-  it('answers a read once the index of its round is applied', async () => {
+  it('completes a read once the index of its round is applied', async () => {
     const reads = new Reads();
     const read = track(reads.add(1_000));
     const round = reads.begin(0);
@@ -45,7 +45,7 @@ describe('reads', () => {
     expect(reads.wantsRound).toBe(true);
   });
 
-  it('moves the reads of a lost round into the next, and drops the late answer of the lost one', async () => {
+  it('moves the reads of a lost round to the next, and ignores the late response of the lost round', async () => {
     const reads = new Reads();
     const read = track(reads.add(1_000));
     const lost = reads.begin(0);
@@ -59,7 +59,7 @@ describe('reads', () => {
     expect(read.state).toBe('done');
   });
 
-  it('fails reads past their deadline wherever they wait', async () => {
+  it('fails reads past their deadline at every stage', async () => {
     const reads = new Reads();
     const confirmed = track(reads.add(10));
     reads.confirm(reads.begin(0), { index: 99, term: 1, revision: 0 }, 0, 1);
@@ -76,7 +76,7 @@ describe('reads', () => {
   });
 });
 
-it('a state is confirmed once everything is applied that was committed when a quorum was asked', async () => {
+it('confirmState resolves once the commit index of its quorum round is applied', async () => {
   const asked: number[] = [];
   const store = { appliedIndex: 7, appliedTerm: 1, revision: 0 };
   const raft = { readIndex: (context: number) => ({ ok: asked.push(context) > 0 }) };

@@ -1,7 +1,8 @@
-// Linearizable reads of one group on this node (ReadIndex, thesis 6.4): rounds at the leader, here or on another node.
+// Linearizable reads of one group on this node, using ReadIndex rounds at the local or remote leader (Raft thesis,
+// section 6.4).
 //
-// With a sequencer a round also closes a revision: nothing at or below it is still to come in this group
-// (B4 of docs/design/rules.md). Its steps are marked below; leaving one out loses an acknowledged write.
+// With a sequencer, a round also closes a revision (B4 of docs/design/rules.md). The steps are marked below; omitting
+// any of them loses an acknowledged write.
 
 import type { PeerCall } from '../../../proto/gen/peer.js';
 import { errors, type RpcError } from '../../errors.js';
@@ -22,13 +23,16 @@ interface Waiter {
   readonly reject: (error: Error) => void;
 }
 
-/** What a round has learned. */
+/** The result of a ReadIndex round. */
 export interface ReadPoint {
-  /** Everything up to here must be applied... */
+  /** The read may proceed once this index is applied. */
   readonly index: number;
-  /** ...or an entry of a later term than this: what is missing then never comes. */
+  /**
+   * The read may also proceed once an entry of a later term is applied, because entries still missing then will never
+   * commit.
+   */
   readonly term: number;
-  /** With a sequencer: nothing at or below this revision is still to come in the group; else 0. */
+  /** The revision that the round closed; 0 without a sequencer. */
   readonly revision: number;
 }
 
@@ -41,12 +45,12 @@ interface WaitingRound {
 interface Confirmed extends ReadPoint, Omit<WaitingRound, 'context'> {}
 
 /**
- * All reads that arrive while a round is under way wait for the next one: a round begun before a read arrived may have
- * learned its index too early. One round at a time keeps their number bounded whatever the load.
+ * Batches reads into rounds. A read that arrives during a round waits for the next one, because the current round's
+ * index may be too old for it. Running one round at a time bounds their number under any load.
  */
 export class Reads {
   #arriving: Waiter[] = [];
-  /** Waiters of the round under way; undefined when there is none. */
+  /** The round in flight, if any. */
   #round: WaitingRound | undefined;
   #confirmed: Confirmed[] = [];
   #nextContext = 1;
@@ -65,12 +69,12 @@ export class Reads {
     });
   }
 
-  /** Reads wait for a round to begin. */
+  /** Whether reads are waiting and no round is in flight. */
   get wantsRound(): boolean {
     return this.#round === undefined && this.#arriving.length > 0;
   }
 
-  /** Begins a round for everything that has arrived; its number comes back in `confirm` or `retry`. */
+  /** Begins a round for all waiting reads. Returns its number, to be passed to `confirm` or `retry`. */
   begin(beganMs: number): number {
     const context = this.#nextContext++;
     this.#round = { context, beganMs, waiters: this.#arriving };
@@ -78,7 +82,7 @@ export class Reads {
     return context;
   }
 
-  /** The round learned where to read: its reads are answered once that is applied. */
+  /** Records the round's result. Its reads complete once `point` is applied. */
   confirm(context: number, point: ReadPoint, applied: number, appliedTerm: number): void {
     if (this.#round?.context !== context) return;
     const confirmed = { ...point, beganMs: this.#round.beganMs, waiters: this.#round.waiters };
@@ -87,14 +91,14 @@ export class Reads {
     else this.#confirmed.push(confirmed);
   }
 
-  /** The round came to nothing; its reads join the next one. */
+  /** Moves the reads of a failed round to the next one. */
   retry(context: number): void {
     if (this.#round?.context !== context) return;
     this.#arriving = this.#round.waiters.concat(this.#arriving);
     this.#round = undefined;
   }
 
-  /** Leadership moved: whatever round is under way may never be answered. */
+  /** Retries the round in flight, which may never get a response after a leader change. */
   retryAny(): void {
     if (this.#round !== undefined) this.retry(this.#round.context);
   }
@@ -109,7 +113,7 @@ export class Reads {
     this.#confirmed = waiting;
   }
 
-  /** Everything that a round was about is applied here. */
+  /** Hook that is called when a round's read point has been applied locally. */
   protected reached(_revision: number, _beganMs: number): void {}
 
   #finish({ waiters, revision, beganMs }: Confirmed): void {
@@ -118,7 +122,7 @@ export class Reads {
     for (const waiter of waiters) waiter.resolve(revision);
   }
 
-  /** Gives up on what has waited past its deadline. */
+  /** Fails the reads whose deadline has passed. */
   expire(nowMs: number, error: () => RpcError = errors.timeout): void {
     if (this.#size === 0) return;
     const alive = (waiter: Waiter): boolean => {
@@ -146,7 +150,7 @@ const isReached = (point: ReadPoint, applied: number, appliedTerm: number): bool
 export interface GroupReadsHost {
   readonly group: number;
   readonly raft: RaftCore;
-  /** Undefined: the group gives its writes their revisions itself, and closes none. */
+  /** Undefined if the group assigns its own revisions. It then closes none. */
   readonly assigner: RevisionAssigner | undefined;
   readonly seen: SeenRevision;
   openWork(): OpenWork | undefined;
@@ -158,7 +162,7 @@ export interface GroupReadsHost {
   retryLater(): void;
 }
 
-/** How it ends that a quorum is asked whether this node still leads. Exactly one of them is called, at most once. */
+/** Callbacks for a leadership confirmation by a quorum. At most one of them is called, once. */
 export interface Round {
   readonly confirmed: (index: number) => void;
   readonly dropped: () => void;
@@ -178,12 +182,12 @@ export interface ClosingEnds {
 export class GroupReads extends Reads {
   readonly #host: GroupReadsHost;
   readonly closed: ClosedRevisionTracker;
-  /** Rounds at the core, by the core's context. */
+  /** Rounds pending in the Raft core, by their ReadIndex context. */
   readonly #rounds = new Map<number, Round>();
   #nextRound = 1;
-  /** Confirmed, and not applied here so far. */
+  /** Waiters for an index that is not yet applied locally. */
   #applying: Applying[] = [];
-  /** A round is under way for the lease alone. */
+  /** Whether a round is in flight only to renew the leader lease. */
   #isRenewing = false;
 
   constructor(host: GroupReadsHost) {
@@ -196,12 +200,12 @@ export class GroupReads extends Reads {
     this.closed.reached(revision, beganMs);
   }
 
-  /** With a sequencer, where keys are. */
+  /** True for a partition that uses the sequencer and is not in reserve. */
   get closesRevisions(): boolean {
     return this.#host.assigner !== undefined && !this.#host.store.routing.isInReserve;
   }
 
-  /** This replica is in that term, and has voted for nobody in a later one. */
+  /** Whether this replica is in `term`, and so has not voted in a later one. */
   isIn(term: number): boolean {
     return this.#host.raft.term === term;
   }
@@ -213,7 +217,7 @@ export class GroupReads extends Reads {
     });
   }
 
-  /** See GroupHandle. */
+  /** See GroupHandle.confirmState. */
   confirmState(): Promise<void> {
     return new Promise((resolve, reject) => {
       const confirmed = (index: number): void => this.#afterApplied(index, resolve, reject);
@@ -238,7 +242,7 @@ export class GroupReads extends Reads {
     for (const { reject } of applying) reject(error());
   }
 
-  /** See GroupHandle. */
+  /** See GroupHandle.isLeased. */
   isLeased(): boolean {
     const leftMs = this.#host.raft.leaseLeftMs ?? 0;
     if (leftMs === 0) return false;
@@ -253,7 +257,7 @@ export class GroupReads extends Reads {
     this.#isRenewing = this.#startRound({ confirmed: over, dropped: over });
   }
 
-  /** Begins a round if reads wait for one. */
+  /** Begins a round if reads are waiting. */
   turn(): void {
     if (!this.wantsRound) return;
     if (this.#host.raft.role === 'leader') this.#beginHere();
@@ -283,7 +287,7 @@ export class GroupReads extends Reads {
     });
   }
 
-  /** The same for another node, which asks this one as the leader of a term. */
+  /** Runs a round for another node that addresses this one as the leader of a term. */
   serve(call: PeerCall, reply: ReplyFn): void {
     const refuse = (): void => reply(errors.notLeaderOfTerm());
     const { raft, seen } = this.#host;
@@ -293,16 +297,19 @@ export class GroupReads extends Reads {
     if (!this.closeRevision({ made, failed: refuse })) refuse();
   }
 
-  /** B4. `confirm` begins a round that asks a quorum. False: this node can not close any now. */
+  /**
+   * Closes a revision (B4). `confirm` starts the quorum round. Returns false if this node cannot close a revision now.
+   */
   closeRevision({ made, failed }: ClosingEnds, confirm = (round: Round): boolean => this.#startRound(round)): boolean {
     const { raft, assigner, seen } = this.#host;
     const { term } = raft;
     if (assigner === undefined) {
       return confirm({ confirmed: (index) => made({ index, term, revision: 0 }), dropped: failed });
     }
-    // B4.1: only then does the state tell which transactions are open.
+    // B4.1: the state shows which transactions are open only after the term's barrier is applied.
     if (!raft.leaderReady) return false;
-    // B4.2: in one turn, a revision that was really handed out, the end of the log, what is asked for, what is open.
+    // B4.2: atomically capture an assigned revision, the end of the log, the pending revision request and the open
+    // transactions.
     const revision = seen.revision;
     let reached = raft.lastIndex;
     let waiting = 1;
@@ -316,7 +323,8 @@ export class GroupReads extends Reads {
     };
     if (assigner.whenSettled(finish)) waiting++;
     if (this.#host.openWork()?.whenFinished(finish) === true) waiting++;
-    // B4.3: confirmed by a round that begins after that. B4.4: who gets the point waits until it is applied.
+    // B4.3: confirm leadership with a round that starts after that. B4.4: the receiver of the read point waits until it
+    // is applied.
     const started = confirm({ confirmed: () => finish(0), dropped: () => finish(undefined) });
     if (!started) ended = true;
     return started;
@@ -341,7 +349,7 @@ export class GroupReads extends Reads {
     return true;
   }
 
-  /** What the core says about rounds. */
+  /** Completes the rounds that the Raft core has confirmed or dropped. */
   ended(rd: Ready): void {
     for (const { context, index } of rd.readStates) {
       const round = this.#rounds.get(context);
@@ -365,14 +373,14 @@ export class GroupReads extends Reads {
     this.closed.applied();
   }
 
-  /** Whatever round is under way may never be answered. */
+  /** Retries the round in flight, which may never get a response, and fails the waiters for an applied index. */
   leaderChanged(): void {
     this.retryAny();
     this.#failApplying(errors.leaderChanged);
     this.#host.schedule();
   }
 
-  /** Whatever waits. */
+  /** Fails all pending reads and waiters. */
   fail(error: () => RpcError): void {
     this.expire(Number.POSITIVE_INFINITY, error);
     this.#failApplying(error);

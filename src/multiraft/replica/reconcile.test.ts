@@ -1,4 +1,4 @@
-// A crash at every moment of what writes both stores of a replica, and of the start that follows.
+// Crashes at every step of the operations that write both stores of a replica, and during the following start.
 
 import { describe, expect, it } from 'vitest';
 import { PutRequest } from '../../../proto/gen/rpc.js';
@@ -38,7 +38,7 @@ class Machine {
     this.disk = new SimDisk(this.world);
   }
 
-  /** As a node does. */
+  /** Opens the replica the way a node does. */
   async #open(): Promise<GroupParts> {
     const clock = { monotonicMs: () => this.world.nowMs, wallMs: () => 0 };
     const host = {
@@ -62,7 +62,7 @@ class Machine {
     return this.world.wait(this.#open(), 1_000);
   }
 
-  /** The power fails `steps` after `work` began; true when that was over by then. */
+  /** Cuts the power `steps` after `work` begins. Returns true if the work had finished by then. */
   async cut(work: () => Promise<unknown>, steps: number): Promise<boolean> {
     let over = false;
     let failure: Error | undefined;
@@ -80,7 +80,7 @@ class Machine {
     return over;
   }
 
-  /** Opens, and is cut off in the middle of that, too. */
+  /** Crashes `steps` into opening the replica, then opens it again. */
   async openAfter(steps: number): Promise<GroupParts> {
     await this.cut(() => this.#open(), steps);
     return this.open();
@@ -115,14 +115,14 @@ async function voter(machine: Machine): Promise<GroupParts> {
   return parts;
 }
 
-/** Whether the replica votes for one whose log ends at entry 55. */
+/** Whether the replica votes for a candidate whose log ends at entry 55. */
 function votesFor55({ raft }: GroupParts, term: number): boolean {
   raft.step(message(MessageType.vote, 1n, term, { from: 2n, index: 55, logTerm: 1 }));
   const answer = raft.ready().messagesAfterPersist.find(({ type }) => type === MessageType.voteResponse);
   return answer?.reject === false;
 }
 
-/** Every pair of moments: in `work`, and in the start after it. */
+/** Runs `check` for each combination of a crash during `work` and a crash during the next start. */
 async function everywhere(work: (parts: GroupParts) => Promise<void>, check: (parts: GroupParts) => void) {
   let over = false;
   for (let steps = 0; !over; steps++) {
@@ -139,7 +139,7 @@ async function everywhere(work: (parts: GroupParts) => Promise<void>, check: (pa
 }
 
 describe('after a crash', () => {
-  it('a copy that was being given up is whole or gone, and never votes without what it had acknowledged', async () => {
+  it('a replica that was being discarded is intact or gone, and never votes without the entries it acknowledged', async () => {
     await everywhere(
       ({ log, state }) => giveUp(log, state, { term: 3, vote: 2n, commit: 0 }),
       (parts) => {
@@ -154,7 +154,7 @@ describe('after a crash', () => {
     );
   });
 
-  it('a snapshot that was being installed is there whole or not at all, whatever the log held', async () => {
+  it('a snapshot is installed completely or not at all, whatever the log held', async () => {
     const install = async (parts: GroupParts, index: number): Promise<void> => {
       const { state } = parts;
       await state.replace().finish({ index, term: 2 });
@@ -173,7 +173,7 @@ describe('after a crash', () => {
     }
   });
 
-  it('a copy that came back is not taken for the one that was given up', async () => {
+  it('a newly installed replica is not mistaken for the discarded one', async () => {
     const machine = new Machine();
     const { log, state } = await voter(machine);
     await machine.world.wait(giveUp(log, state, { term: 3, vote: 2n, commit: 0 }), 1_000);
@@ -185,7 +185,7 @@ describe('after a crash', () => {
     expect(again.log.hardState).toMatchObject({ term: 5, vote: 0n });
   });
 
-  it('finishes what a version without the marker began', async () => {
+  it('a discard begun by a release without the generation marker is completed', async () => {
     const confState = { ...NO_CONF, voters: [1n] };
     const given = new Machine();
     const emptied = { snapshot: { index: 0, term: 0, confState, id: 0 }, hardState: { term: 3, vote: 2n, commit: 0 } };
@@ -202,21 +202,21 @@ describe('after a crash', () => {
     expect((await installed.openAfter(4)).log.lastIndex).toBe(70);
   });
 
-  it('a log that a version without the marker has cut, or a restore has begun, is held to its state from the first start on', async () => {
+  it('a log without the marker (older release or restore) is checked against its state from the first start on', async () => {
     const machine = new Machine();
     const parts = await voter(machine);
     const confState = { ...NO_CONF, voters: [1n] };
     await machine.world.wait(write(parts, { snapshot: { index: 50, term: 1, confState, id: 0 } }), 1_000);
     machine.disk.crash();
     const { store, state } = await machine.open();
-    // As if the log had held these, and lost them.
+    // Simulate a log that has lost these applied entries.
     await machine.world.wait(store.apply(puts(51, 55, 1)), 1_000);
     await machine.world.wait(state.sync(), 1_000);
     machine.disk.crash();
     await expect(machine.open()).rejects.toThrow('the log ends at entry 50, but entries up to 55 are applied');
   });
 
-  it('an applied state that the log has lost is damage, not a snapshot', async () => {
+  it('applied entries missing from the log are reported as corruption, not treated as a snapshot', async () => {
     const machine = new Machine();
     const parts = await machine.open();
     await machine.world.wait(write(parts, { entries: puts(1, 5, 1) }), 1_000);

@@ -1,14 +1,15 @@
-// A replica's log and its applied state lie in two stores that are written one after the other. What replaces both of
-// them is decided by one durable write, and finished by the next start if a crash comes before the second write:
+// A replica's log and applied state are in two stores without a common commit. A change to both is decided by one
+// durable write. If the node crashes before the second write, the next start completes it:
 //
-// | what | decides | follows |
+// | change | deciding write | second write |
 // | --- | --- | --- |
-// | a snapshot is installed | the state switches to its next generation | the log begins anew behind it |
-// | the copy is given up | the log is emptied, for the next generation | the state switches to that one, which is empty |
+// | install a snapshot | the state switches to its next generation | the log restarts after the snapshot |
+// | discard the replica | the log is emptied and names the next generation | the state switches to that generation,
+// which is empty |
 //
-// The log names the generation of the state that it goes on from. So whichever of the two is ahead is right, and nothing
-// need be concluded from indexes, by which an old state and a new one can look alike. Term and vote lie in the log's
-// store, outlive both, and are never taken back.
+// The log records the state generation that it continues. The store with the newer generation wins, so nothing is
+// inferred from indexes, which can be the same for an old and a new state. Term and vote are in the log store; they
+// survive both changes and are never rolled back.
 
 import { CorruptionError, DAMAGE_REMEDY } from '../../errors.js';
 import { NO_CONF } from '../../raft/conf-change.js';
@@ -17,7 +18,7 @@ import type { GroupLog, GroupState, LogWrite } from '../../storage/types.js';
 
 const written = (log: GroupLog, write: LogWrite): Promise<void> => new Promise((done) => log.submit(write, true, done));
 
-/** Removes log and state. `hardState`: what stays of it; undefined: all as it is. */
+/** Removes the log and the state. `hardState` is the hard state to keep; undefined leaves it unchanged. */
 export async function giveUp(log: GroupLog, state: GroupState, hardState: HardState | undefined): Promise<void> {
   const snapshot = { index: 0, term: 0, id: 0, confState: NO_CONF, generation: state.generation + 1 };
   await written(log, { entries: [], hardState, snapshot });
@@ -25,16 +26,17 @@ export async function giveUp(log: GroupLog, state: GroupState, hardState: HardSt
 }
 
 /**
- * To be called before the state is used. A replica whose entries are gone must not vote by a state that says whose
- * votes count (M12 of docs/design/rules.md).
+ * Completes an interrupted discard. Call it before the state is used: a replica that has lost its entries must not vote
+ * using the configuration in its old state (M12 of docs/design/rules.md).
  */
 export async function finishGivingUp(log: GroupLog, state: GroupState): Promise<void> {
   if (!log.isDiscarded) return;
   const { generation } = log.snapshot();
-  // It came back since: that snapshot decides.
+  // A snapshot was installed after the discard, and takes precedence.
   if (generation !== undefined && state.generation > generation) return;
   if (state.generation === generation && state.appliedIndex === 0) return;
-  // Versions without the marker leave open which it was. What was about to be installed can be sent again.
+  // Logs of releases without the generation marker are ambiguous. Discarding is safe, because a snapshot can be sent
+  // again.
   await giveUp(log, state, undefined);
 }
 
@@ -42,11 +44,14 @@ export interface ReconcileOptions {
   readonly log: GroupLog;
   readonly state: GroupState;
   readonly confState: ConfState;
-  /** The log is not synced, and may have lost its end in a power failure. */
+  /** True if the log is written without fsync, so a power failure may have truncated it. */
   readonly mayLoseEnd: boolean;
 }
 
-/** The applied state must stand inside the log, unless it was just installed. Rejects with CorruptionError. */
+/**
+ * Checks that the applied position is within the log, and restarts the log after a newly installed snapshot. Rejects
+ * with CorruptionError.
+ */
 export async function reconcile({ log, state, confState, mayLoseEnd }: ReconcileOptions): Promise<void> {
   const { appliedIndex: index, appliedTerm: term, generation } = state;
   if (index < log.firstIndex - 1) {
@@ -56,7 +61,7 @@ export async function reconcile({ log, state, confState, mayLoseEnd }: Reconcile
   const logTerm = log.term(index);
   const known = log.snapshot().generation;
   if (logTerm === term) {
-    // From now on a log that has lost its end can be told from one that a snapshot has overtaken.
+    // Record the generation, so that a truncated log can later be distinguished from one that a snapshot has overtaken.
     if (known === undefined) await log.goOnFrom(generation);
     return;
   }
@@ -68,8 +73,9 @@ export async function reconcile({ log, state, confState, mayLoseEnd }: Reconcile
         : `entry ${index} has term ${logTerm} in the log and ${term} in the applied state`;
     throw new CorruptionError('member/log', -1, what, DAMAGE_REMEDY);
   }
-  // The term came with the snapshot, and this replica has said nothing in it: else it would be on disk.
+  // A newer term came with the snapshot. This replica has not voted or responded in it, or the term would be on disk.
   const hardState = log.hardState.term < term ? { term, vote: NO_NODE, commit: index } : undefined;
-  // Whatever the log holds beyond is of leaders that were deposed: the core takes no snapshot of an entry that it has.
+  // Any later entries are from deposed leaders, because the core does not install a snapshot of an entry that it
+  // already has.
   await written(log, { entries: [], hardState, snapshot: { index, term, confState, id: 0, generation } });
 }

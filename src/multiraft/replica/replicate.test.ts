@@ -7,8 +7,8 @@ import { Applier } from './replicate.js';
 
 const entry = (index: number, type: EntryType): Entry => ({ index, term: 1, type, data: Buffer.alloc(0) });
 
-describe('a change of the configuration', () => {
-  it('is nothing that anybody goes by, nor is what follows it applied, before it is synced', async () => {
+describe('a configuration change', () => {
+  it('is synced before it becomes visible and before later entries are applied', async () => {
     const seen: string[] = [];
     let synced = (): void => {};
     const store = {

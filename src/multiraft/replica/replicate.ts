@@ -1,5 +1,6 @@
-// What Raft has decided, step by step: entries are appended to the log, committed entries applied. What vouches for an entry, or
-// for a vote, is sent once that is on disk. The log is cut behind what the state machine has written.
+// Carries out the Raft core's output: appends entries to the log and applies committed entries. A message that
+// acknowledges an entry or grants a vote is sent only after that is on disk. The log is truncated once the state
+// machine has persisted its effects.
 
 import { limits } from '../../limits.js';
 import type { MvccStore } from '../../mvcc/store.js';
@@ -8,7 +9,7 @@ import type { GroupParts } from './parts.js';
 
 export interface AppenderHost {
   send(message: Message): void;
-  /** The core may have something to do. */
+  /** Called when the Raft core may have new work. */
   stepped(): void;
   fail(error: unknown): void;
 }
@@ -17,7 +18,7 @@ export class Appender {
   readonly #parts: GroupParts;
   readonly #host: AppenderHost;
   #writesInFlight = 0;
-  /** Messages that must follow a write already under way. */
+  /** Messages that must wait for a write in flight. */
   #afterWrites: Message[] = [];
   #cutAt: number;
   #isCutting = false;
@@ -29,7 +30,7 @@ export class Appender {
     this.#cutAt = parts.log.firstIndex - 1;
   }
 
-  /** Nothing is on its way to the disk. */
+  /** Whether no log write is in flight. */
   get isIdle(): boolean {
     return this.#writesInFlight === 0;
   }
@@ -50,7 +51,9 @@ export class Appender {
     this.#parts.log.submit(write, rd.mustSync && this.#parts.sync, this.#onPersisted(messages, rd));
   }
 
-  /** The log begins anew behind a snapshot whose state is in its place already; see reconcile.ts for a crash in between. */
+  /**
+   * Restarts the log after a snapshot whose state is already installed. See reconcile.ts for a crash between the two.
+   */
   restart(rd: Ready, meta: SnapshotMeta, done: () => void): void {
     const { log, raft, state } = this.#parts;
     this.#cutAt = meta.index;
@@ -63,12 +66,14 @@ export class Appender {
     });
   }
 
-  /** The log is empty. */
+  /** Resets the truncation point after the log was emptied. */
   forget(): void {
     this.#cutAt = 0;
   }
 
-  /** Returns what has to follow the write. Whatever waited for those before it may as well wait for this one. */
+  /**
+   * Counts a new write and returns the messages to send after it, including those that were waiting for earlier writes.
+   */
   #writing(rd: Ready): readonly Message[] {
     const messages = this.#afterWrites.concat(rd.messagesAfterPersist);
     this.#afterWrites = [];
@@ -94,17 +99,20 @@ export class Appender {
     };
   }
 
-  /** The applied state has moved on. The log up to some way behind it is not needed once its effect is on disk. */
+  /**
+   * Call when the applied state has advanced. Truncates the log some distance before the applied index, after syncing
+   * the state.
+   */
   cut(): void {
     const { log, raft, state, store, catchUpEntries, truncateEveryEntries } = this.#parts;
-    // What lives for long costs the collector of garbage time, again and again.
+    // Release cached entries early, because long-lived objects add to every garbage collection.
     log.release(Math.min(store.appliedIndex, raft.needs?.deliveredTo ?? Number.POSITIVE_INFINITY));
     const keptMax = catchUpEntries + truncateEveryEntries;
     if (this.#isCutting || store.appliedIndex - this.#cutAt < keptMax) return;
     const { appliedIndex } = state;
     const neededBehind = raft.needs?.neededBehind ?? Number.POSITIVE_INFINITY;
     const needed = Math.max(neededBehind, appliedIndex - limits.logHeldTimes * keptMax);
-    // What the state machine has not written yet is replayed from the log after a crash.
+    // Keep the entries that the state machine has not written yet; they are replayed after a crash.
     const index = Math.min(appliedIndex - catchUpEntries, needed);
     const term = log.term(index);
     if (term === undefined || index <= this.#cutAt) return;
@@ -113,7 +121,7 @@ export class Appender {
     state.sync().then(
       () => {
         this.#isCutting = false;
-        // Meanwhile the log may have begun anew, behind a snapshot or without anything.
+        // During the sync the log may have been restarted after a snapshot, or emptied.
         if (this.#isClosed || log.term(index) !== term) return;
         this.#cutAt = index;
         log.truncatePrefix(point);
@@ -124,14 +132,14 @@ export class Appender {
 }
 
 export interface ApplierEvents {
-  /** The visible state moved on to store.appliedIndex. */
+  /** Called when the visible state has advanced to store.appliedIndex. */
   visible(): void;
-  /** Makes a configuration durable that is written: nobody goes by it before this resolves (M8). */
+  /** Syncs a configuration change that has been written. The change is not acted on before this resolves (M8). */
   configured(): Promise<void>;
   failed(error: unknown): void;
 }
 
-/** Everything that became committed while the last batch was written is the next batch. */
+/** Applies committed entries in batches. Entries that commit while one batch is being written form the next. */
 export class Applier {
   readonly #raft: RaftCore;
   readonly #store: MvccStore;
@@ -155,7 +163,7 @@ export class Applier {
     });
   }
 
-  /** Drops what is queued (a snapshot supersedes it) and waits for the batch under way. */
+  /** Drops the queued entries, which a snapshot supersedes, and waits for the batch in progress. */
   async drain(): Promise<void> {
     this.#queue = [];
     await this.#running;
@@ -187,7 +195,10 @@ export class Applier {
     }
   }
 
-  /** A configuration takes effect exactly at its place in the log, and nothing waits with it until it is synced. */
+  /**
+   * A configuration change is a batch of its own, so it takes effect exactly at its log position and its sync holds up
+   * no earlier entry.
+   */
   #nextBatch(): Entry[] {
     const queue = this.#queue;
     const first = queue[0] as Entry;

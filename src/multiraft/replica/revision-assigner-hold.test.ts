@@ -14,7 +14,7 @@ function setup(highest = 10) {
   const scheduler = new Scheduler();
   const { timers } = scheduler.host().runtime;
   const asks: Asked[] = [];
-  /** What is in the log: the revisions of writes. */
+  /** The revisions of the appended writes. */
   const log: number[] = [];
   const assigner = new RevisionAssigner({
     ask: (count) => new Promise((answer) => asks.push({ count, answer })),
@@ -33,8 +33,8 @@ function setup(highest = 10) {
   return { scheduler, assigner, asks, log, write };
 }
 
-describe('writes of a partition that is held', () => {
-  it('are not asked for, and are asked for together at the end (E4)', async () => {
+describe('writes of a held partition', () => {
+  it('request no revisions during the hold, and request them together afterwards (E4)', async () => {
     const { scheduler, assigner, asks, log, write } = setup();
     let quiet = false;
     assigner.hold(3, () => {
@@ -51,7 +51,7 @@ describe('writes of a partition that is held', () => {
     expect(log).toEqual([51, 52]);
   });
 
-  it('that were asked for before get into the log before it is quiet', async () => {
+  it('are appended before the hold takes effect if their request was already in flight', async () => {
     const { scheduler, assigner, asks, log, write } = setup();
     write();
     const events: string[] = [];
@@ -65,7 +65,7 @@ describe('writes of a partition that is held', () => {
     expect(asks).toHaveLength(2);
   });
 
-  it('lose an ask that nobody answers, and a late answer is dropped (E4, B2)', async () => {
+  it('abandon a request that times out, and ignore its late response (E4, B2)', async () => {
     const { scheduler, assigner, asks, log, write } = setup();
     write();
     let quiet = false;
@@ -83,7 +83,7 @@ describe('writes of a partition that is held', () => {
     expect(log).toEqual([13]);
   });
 
-  it('never go below the entry that the holder left (B3)', async () => {
+  it('never get a revision below that of the entry appended during the hold (B3)', async () => {
     const { scheduler, assigner, asks, log, write } = setup();
     assigner.hold(3, () => {});
     write();
@@ -96,7 +96,7 @@ describe('writes of a partition that is held', () => {
     expect(log).toEqual([51]);
   });
 
-  it('wait under the next leader as long as the log says so (E7), and no longer for a former holder', () => {
+  it('stay held in the next term while a transaction is prepared (E7), but not for the hold of an earlier term', () => {
     const { assigner, asks, write } = setup();
     assigner.hold(3, () => {});
     assigner.lead(4);

@@ -7,7 +7,7 @@ import { type Placement, RevisionAssigner, type RevisionAssignerHost } from './r
 const command = (name: string): Buffer => encodeCommand(CommandKind.put, 1n, 7, Buffer.from(name));
 const settled = () => new Promise<void>((resolve) => setImmediate(resolve));
 
-/** A leader's side of one group, with a sequencer that answers when the test says so. */
+/** The assigner of one group at its leader, with a sequencer whose responses the test controls. */
 function setup(more: Partial<RevisionAssignerHost> = {}) {
   const asks: { count: number; answer: (first: number) => Promise<void>; fail: () => Promise<void> }[] = [];
   const log: string[] = [];
@@ -65,7 +65,7 @@ function leading(more?: Partial<RevisionAssignerHost>) {
 }
 
 describe('assigner', () => {
-  it('asks for what waits, appends it in order, and then asks for what came meanwhile', async () => {
+  it('requests revisions for queued writes, appends them in order, then handles writes that arrived meanwhile', async () => {
     const { asks, log, placements, add } = leading();
     add('a');
     add('b', 'c');
@@ -78,7 +78,7 @@ describe('assigner', () => {
     expect(placements).toEqual(['a placed', 'b,c placed']);
   });
 
-  it('asks for nothing before the no-op of its term is applied', async () => {
+  it('requests nothing before the no-op of its term is applied', async () => {
     const { assigner, asks, log, add } = setup();
     assigner.lead(3);
     add('a');
@@ -88,7 +88,7 @@ describe('assigner', () => {
     expect(log).toEqual(['a@11']);
   });
 
-  it('B2: drops the answer to an ask that it has given up', async () => {
+  it('B2: ignores the response to an abandoned request', async () => {
     const { asks, log, add, passAskTimeout } = leading();
     add('a');
     passAskTimeout();
@@ -99,7 +99,7 @@ describe('assigner', () => {
     expect(log).toEqual(['a@12']);
   });
 
-  it('B3: asks again for what is not above all in the log', async () => {
+  it('B3: requests again if the revisions are not above all in the log', async () => {
     const { asks, log, add } = leading();
     add('a');
     await asks[0]!.answer(10);
@@ -108,7 +108,7 @@ describe('assigner', () => {
     expect(log).toEqual(['a@11']);
   });
 
-  it('without an answer keeps the order of what came, and waits for the ask to time out', async () => {
+  it('waits for the timeout after a failed request, and keeps the order of writes', async () => {
     const { asks, log, add, passAskTimeout } = leading();
     add('a');
     await asks[0]!.fail();
@@ -120,7 +120,7 @@ describe('assigner', () => {
     expect(log).toEqual(['a@15', 'b@16']);
   });
 
-  it('refuses what another leadership has left, and ignores its answers', async () => {
+  it('refuses the writes of an earlier term, and ignores responses to its requests', async () => {
     const { assigner, asks, log, placements, add } = leading();
     add('a');
     add('b');
@@ -137,7 +137,7 @@ describe('assigner', () => {
     expect(placements.at(-1)).toBe('d refused');
   });
 
-  it('says why the log took nothing', async () => {
+  it('reports why an append was refused', async () => {
     const { asks, log, placements, add, refuse } = leading();
     refuse('uncommittedFull');
     add('a');
@@ -149,7 +149,7 @@ describe('assigner', () => {
     expect(placements).toEqual(['a full', 'b refused']);
   });
 
-  it('is full at a bound', () => {
+  it('reports full when the queue exceeds its limit', () => {
     const { assigner, placements } = setup();
     assigner.lead(3);
     const huge = Buffer.alloc(limits.uncommittedBytesMax + 1);
@@ -158,7 +158,7 @@ describe('assigner', () => {
     expect(placements).toEqual(['another full']);
   });
 
-  it('B4.2b: tells when what is asked for is in the log, or void', async () => {
+  it('B4.2b: notifies when the pending request is appended or abandoned', async () => {
     const { assigner, asks, add, passAskTimeout } = leading();
     const told: number[] = [];
     const tell = (index: number): void => void told.push(index);
@@ -177,7 +177,7 @@ describe('assigner', () => {
   });
 });
 
-describe('in rounds', () => {
+describe('with write rounds', () => {
   function busy() {
     const waiting = new Set<() => void>();
     let isOpen = false;
@@ -195,7 +195,7 @@ describe('in rounds', () => {
     return { ...s, round, counts: () => s.asks.map(({ count }) => count) };
   }
 
-  it('writes of clients are asked for together, and so are those that came meanwhile', async () => {
+  it('client writes share one request per round, including those that arrive during a request', async () => {
     const { asks, log, add, round, counts } = busy();
     add('a');
     add('b');
@@ -209,7 +209,7 @@ describe('in rounds', () => {
     expect(log).toEqual(['a@11', 'b@12', 'c@20']);
   });
 
-  it('the end of a lease waits for none, and takes along what does', async () => {
+  it('a lease expiry does not wait for a round, and takes the queued writes along', async () => {
     const { assigner, asks, add, counts } = busy();
     const expire = () => assigner.add([encodeCommand(CommandKind.leaseExpire, 1n, 8, Buffer.alloc(8))], () => {});
     add('a');
@@ -222,7 +222,7 @@ describe('in rounds', () => {
     expect(counts()).toEqual([2, 2]);
   });
 
-  it('writes go between two transactions, whenever rounds begin', () => {
+  it('writes proceed between two transactions, regardless of rounds', () => {
     const { assigner, add, round, counts } = busy();
     add('a');
     assigner.hold(3, () => {});
@@ -232,7 +232,7 @@ describe('in rounds', () => {
     expect(counts()).toEqual([1]);
   });
 
-  it('what has had no answer is asked for again at once', () => {
+  it('a request that timed out is retried without waiting for a round', () => {
     const { add, round, counts, passAskTimeout } = busy();
     add('a');
     round();

@@ -1,5 +1,5 @@
-// The writes of one group, at its leader, between their arrival and the log: each takes a revision from the
-// sequencer, and they are appended in the order of their revisions (rules B1 to B3 of docs/design/rules.md).
+// Assigns revisions to a group's writes at its leader. Each write gets a revision from the sequencer, and writes are
+// appended in revision order (rules B1 to B3 of docs/design/rules.md).
 
 import { limits } from '../../limits.js';
 import { isBulk, stamp } from '../../mvcc/command.js';
@@ -7,20 +7,20 @@ import type { ProposeResult } from '../../raft/types.js';
 import type { Timer } from '../../runtime/ports.js';
 import type { WriteRounds } from '../write-rounds.js';
 
-/** Resolves to the first of `count` consecutive revisions, which nobody else gets. May reject, or never settle. */
+/** Reserves `count` consecutive revisions and resolves to the first. May reject, or never settle. */
 export type AskRevisions = (count: number) => Promise<number>;
 
-/** `refused`: certain not to be in any log. `full`: the same, and trying again at once would not help. */
+/** `refused`: the commands are definitely in no log. `full`: the same, and an immediate retry would not help. */
 export type Placement = 'placed' | 'refused' | 'full';
 
 export interface RevisionAssignerHost {
   readonly ask: AskRevisions;
-  /** Appends at the leader of `term`; refuses in any other. */
+  /** Appends as the leader of `term`, and refuses in any other term. */
   append(term: number, data: readonly Uint8Array[]): ProposeResult;
   after(ms: number, fn: () => void): Timer;
-  /** The revision of the newest write that is applied here: until lately the group may have numbered them itself. */
+  /** The newest revision applied locally. It matters if the group assigned its own revisions until recently. */
   applied?(): number;
-  /** Undefined: what comes is asked for at once. */
+  /** If undefined, revisions are requested without waiting for a write round. */
   readonly rounds?: Pick<WriteRounds, 'admits'>;
 }
 
@@ -29,30 +29,36 @@ interface Item {
   readonly done: (placement: Placement) => void;
 }
 
-/** What was asked for. Its identity is the name of the ask: an answer to any other is dropped (B2). */
+/**
+ * A request for revisions, identified by the object itself. A response to any request but the current one is dropped
+ * (B2).
+ */
 interface Ask {
   readonly items: readonly Item[];
   readonly timer: Timer;
-  /** Told the index of its last entry once that is appended; 0 when the ask is void. */
+  /** Listeners that get the index of the request's last entry once it is appended, or 0 if the request is abandoned. */
   readonly settled: ((index: number) => void)[];
 }
 
 export class RevisionAssigner {
   readonly #host: RevisionAssignerHost;
   #term = 0;
-  /** The no-op of the term is applied: the revision below is the highest in the log, its tail included. */
+  /** True once the term's no-op entry is applied. From then on `#highest` covers the whole log, including its tail. */
   #open = false;
-  /** Invariant while open: no entry of this log has a higher revision (B3). */
+  /** Invariant while open: no entry in this log has a higher revision (B3). */
   #highest = 0;
   #queue: Item[] = [];
   #queuedBytes = 0;
-  /** The queue waits for no round: not all in it are writes of clients, or some have had theirs. */
+  /**
+   * Whether the queue skips the write round, because it holds commands other than client writes or writes that have
+   * already waited.
+   */
   #isUrgent = false;
   #ask: Ask | undefined;
-  /** While true nothing is asked for, and what comes is queued (E2, E4). */
+  /** While true, no revisions are requested and new writes are queued (E2, E4). */
   #held = false;
-  /** Who holds, while an ask from before is outstanding. */
-  #quiet: (() => void) | undefined;
+  /** The callback of `hold`, while it waits for a request that is still in flight. */
+  #onHeld: (() => void) | undefined;
 
   constructor(host: RevisionAssignerHost) {
     this.#host = host;
@@ -62,18 +68,18 @@ export class RevisionAssigner {
     return this.#queue.length;
   }
 
-  /** Writes have asked for their revisions, and are about to be appended. */
+  /** Whether a request for revisions is in flight, so writes are about to be appended. */
   get isAsking(): boolean {
     return this.#ask !== undefined;
   }
 
-  /** This node leads in `term`, or (0) does not lead: what another leadership left is void. */
+  /** Sets the term in which this node leads, or 0 if it does not. Writes left from another term are refused. */
   lead(term: number): void {
     if (term === this.#term) return;
     this.#term = term;
     this.#open = false;
     this.#held = false;
-    this.#quiet = undefined;
+    this.#onHeld = undefined;
     const asked = this.#voidAsk();
     const left = [...asked, ...this.#queue];
     this.#queue = [];
@@ -82,8 +88,8 @@ export class RevisionAssigner {
   }
 
   /**
-   * The barrier of the term is applied, and with it every revision up to `highest` of this log. `held`: as after
-   * `hold`, since the log says so.
+   * Starts assigning once the term's barrier is applied. `highest` is the highest revision in the log. With `held`,
+   * starts as after `hold`, because the log contains a prepared transaction.
    */
   open(term: number, highest: number, held = false): void {
     if (this.#open || term !== this.#term) return;
@@ -94,17 +100,17 @@ export class RevisionAssigner {
   }
 
   /**
-   * From now on writes of this leadership wait. Calls back when nothing is asked for any more: what was, is in the
-   * log, or waits too. Never calls back if the leadership ends before.
+   * Pauses this term's writes. Calls `fn` once no request is in flight, when earlier writes are either appended or
+   * queued. Never calls it if the leadership ends first.
    */
   hold(term: number, fn: () => void): void {
     if (term !== this.#term) return;
     this.#held = true;
     if (this.#ask === undefined) fn();
-    else this.#quiet = fn;
+    else this.#onHeld = fn;
   }
 
-  /** Ends `hold`. `revision`: of the entry that went into the log meanwhile; 0: none did. */
+  /** Ends `hold`. `revision` is that of the entry appended during the hold, or 0 if there was none. */
   release(term: number, revision: number): void {
     if (term !== this.#term) return;
     this.#held = false;
@@ -113,13 +119,13 @@ export class RevisionAssigner {
   }
 
   #pumpOrPause(): void {
-    const quiet = this.#quiet;
-    this.#quiet = undefined;
+    const quiet = this.#onHeld;
+    this.#onHeld = undefined;
     if (quiet !== undefined) quiet();
     else this.#pumpInRound();
   }
 
-  /** All of `commands` go into the log of this leadership together, or none of them. */
+  /** Queues `commands`. Either all of them are appended together in this term, or none is. */
   add(commands: readonly Uint8Array[], done: (placement: Placement) => void): void {
     if (this.#term === 0) return done('refused');
     if (this.#queuedBytes > limits.uncommittedBytesMax) return done('full');
@@ -130,8 +136,8 @@ export class RevisionAssigner {
   }
 
   /**
-   * B4.2b: calls back when what is asked for now is in the log (with the index of its last entry) or void (0).
-   * False: nothing is asked for.
+   * B4.2b: calls `fn` when the request in flight is appended (with the index of its last entry) or abandoned (with 0).
+   * Returns false if no request is in flight.
    */
   whenSettled(fn: (index: number) => void): boolean {
     if (this.#ask === undefined) return false;
@@ -139,12 +145,15 @@ export class RevisionAssigner {
     return true;
   }
 
-  /** B1: only for writes that wait already. B2: one ask at a time. */
+  /** B1: revisions are requested only for writes that are already queued. B2: one request at a time. */
   get #mayAsk(): boolean {
     return this.#open && !this.#held && this.#ask === undefined && this.#queue.length > 0;
   }
 
-  /** Not after a transaction: the next one would take the partition first, and so would each one after it. */
+  /**
+   * Requests revisions in the next write round. Not used after a transaction, or later transactions could keep taking
+   * the partition first.
+   */
   readonly #pumpInRound = (): void => {
     if (this.#mayAsk && (this.#isUrgent || this.#host.rounds?.admits(this.#pumpInRound) !== false)) this.#pump();
   };
@@ -161,19 +170,19 @@ export class RevisionAssigner {
     const count = items.reduce((sum, item) => sum + item.commands.length, 0);
     this.#host.ask(count).then(
       (first) => this.#answered(ask, first),
-      () => {}, // The timer sees to it: without a sequencer there is no hurry.
+      () => {}, // The timer retries; without a sequencer there is no hurry.
     );
   }
 
-  /** B5: so that reads, which wait for what is asked for, go on without a sequencer. */
+  /** B5: abandons the request and requeues its writes, so that reads waiting for it can proceed without a sequencer. */
   #askAgain(ask: Ask): void {
     if (this.#ask !== ask) return;
-    this.#putBack(this.#voidAsk());
+    this.#requeue(this.#voidAsk());
     this.#isUrgent = true;
     this.#pumpOrPause();
   }
 
-  #putBack(items: readonly Item[]): void {
+  #requeue(items: readonly Item[]): void {
     this.#queue = [...items, ...this.#queue];
     for (const item of items) for (const command of item.commands) this.#queuedBytes += command.length;
   }
@@ -189,7 +198,7 @@ export class RevisionAssigner {
 
   #answered(ask: Ask, first: number): void {
     if (this.#ask !== ask) return;
-    // B3: an entry of this log has a higher one already; those are lost, and others are asked for.
+    // B3: the log already has a revision this high. Discard these revisions and request new ones.
     if (first <= Math.max(this.#highest, this.#host.applied?.() ?? 0)) return this.#askAgain(ask);
     this.#ask = undefined;
     ask.timer.cancel();

@@ -13,7 +13,7 @@ const confOf = (...voters: bigint[]) => ({
   autoLeave: false,
 });
 
-it('a snapshot carries the configuration of its state, though a later one is applied by now', async () => {
+it('a snapshot carries the configuration of its state, even if a later one has been applied', async () => {
   const store = {
     confState: confOf(1n, 2n, 3n),
     exportSnapshot: async () => ({

@@ -1,5 +1,5 @@
-// Whole states of a group: sent to a follower whose log is too far behind, and put in the place of the state here; and the
-// state given up, when the group does not count on this node any more.
+// Raft snapshots: sends a group's state to a follower whose log is too far behind, and installs a received one. Also
+// discards the state when the group no longer needs this node's replica.
 
 import { crc32 } from 'node:zlib';
 import { type PeerCall, SnapshotChunk } from '../../../proto/gen/peer.js';
@@ -28,16 +28,19 @@ import { PeerMethod } from '../types.js';
 import type { GroupParts } from './parts.js';
 import { giveUp } from './reconcile.js';
 
-/** So many that two lives of a process hardly ever begin near each other. */
+/** The range of the random first snapshot ID, large enough that IDs from before and after a restart rarely collide. */
 const IDS = 2 ** 32;
 
-/** Chunk by chunk, as calls: each is answered when the receiver has stored it, which bounds what is in flight. */
+/**
+ * Sends a snapshot as one request per chunk. The receiver responds after storing a chunk, which bounds the data in
+ * flight.
+ */
 export class SnapshotSender {
   readonly #group: number;
   readonly #store: MvccStore;
   readonly #runtime: Pick<Runtime, 'logger' | 'random' | 'timers'>;
   readonly #sending = new Set<NodeId>();
-  /** Those of an earlier life of this process may still be under way: the first one is drawn. */
+  /** The first ID is random, because snapshots sent before a restart may still be in flight. */
   #nextId = 0;
 
   constructor(group: number, store: MvccStore, runtime: Pick<Runtime, 'logger' | 'random' | 'timers'>) {
@@ -46,7 +49,7 @@ export class SnapshotSender {
     this.#runtime = runtime;
   }
 
-  /** Resolves to whether `peer` has installed the state; never in the turn of the call. */
+  /** Resolves to whether `peer` has installed the snapshot. Never completes synchronously. */
   async send(peer: Peer | undefined, term: number): Promise<boolean> {
     if (peer?.up !== true || peer.snapshotsSending >= limits.snapshotsPerPeerMax) {
       await sleep(this.#runtime.timers, RETRY_MS);
@@ -60,7 +63,7 @@ export class SnapshotSender {
     }
   }
 
-  /** One transfer to a peer at a time. */
+  /** Allows one transfer per peer at a time. */
   async #send(peer: Peer, term: number): Promise<boolean> {
     if (this.#sending.has(peer.id)) return false;
     this.#sending.add(peer.id);
@@ -80,10 +83,10 @@ export class SnapshotSender {
       }
       await flight.add(this.#chunk(peer, term, meta, seq, held ?? Buffer.alloc(0), true));
       await flight.all();
-      log.info({ chunks: seq + 1 }, 'the snapshot is installed');
+      log.info({ chunks: seq + 1 }, 'the peer installed the snapshot');
       return true;
     } catch (error) {
-      log.warn({ error: String(error) }, 'sending a snapshot failed; it will be sent again');
+      log.warn({ error: String(error) }, 'sending a snapshot failed; retrying');
       return false;
     } finally {
       this.#sending.delete(peer.id);
@@ -108,12 +111,12 @@ export class SnapshotSender {
   }
 }
 
-/** At most limits.snapshotChunksInFlightMax promises under way. */
+/** Limits the chunks in flight to limits.snapshotChunksInFlightMax. */
 class Flight {
   #open: Promise<void>[] = [];
 
   async add(chunk: Promise<void>): Promise<void> {
-    // A chunk that fails while an earlier one is awaited must not count as unhandled.
+    // A chunk that fails while an earlier one is awaited must not cause an unhandled rejection.
     chunk.catch(() => {});
     this.#open.push(chunk);
     if (this.#open.length >= limits.snapshotChunksInFlightMax) await this.#open.shift();
@@ -133,16 +136,16 @@ interface ReceivedSnapshot {
 }
 
 /**
- * Takes chunks into a staging copy of the group's state. The state in service changes only when Raft accepts the snapshot,
- * atomically.
+ * Writes chunks to a staging copy of the group's state. The live state is replaced atomically, and only when Raft
+ * accepts the snapshot.
  */
 class SnapshotReceiver {
   readonly #state: GroupState;
   readonly #store: MvccStore;
   #incoming: ReceivedSnapshot | undefined;
   /**
-   * Chunks are stored one after another, in the order of their arrival; after the last one the whole is used before the
-   * next transfer begins, which would clear the place where it lies.
+   * Serializes chunks in arrival order. A complete snapshot is used before the next transfer starts, which would clear
+   * the staging area.
    */
   #tail: Promise<unknown> = Promise.resolve();
   #busy = 0;
@@ -152,12 +155,15 @@ class SnapshotReceiver {
     this.#store = store;
   }
 
-  /** Nothing that has arrived is still to be stored or used. */
+  /** Whether all received chunks have been stored and used. */
   get isIdle(): boolean {
     return this.#busy === 0;
   }
 
-  /** Gives `use` the whole when the last chunk is stored. Rejects when a chunk does not fit. */
+  /**
+   * Stores a chunk, and calls `use` with the snapshot after the last one. Rejects if the chunk is damaged or out of
+   * order.
+   */
   receive(from: NodeId, body: Uint8Array, use: (whole: ReceivedSnapshot) => Promise<void>): Promise<void> {
     const chunk = SnapshotChunk.decode(body);
     this.#busy++;
@@ -171,7 +177,7 @@ class SnapshotReceiver {
     return work;
   }
 
-  /** Drops what has arrived of a transfer that will not come to its end. */
+  /** Drops the chunks of an unfinished transfer. */
   async abandon(): Promise<void> {
     const incoming = this.#incoming;
     this.#incoming = undefined;
@@ -208,9 +214,9 @@ class SnapshotReceiver {
 export interface InstallerHost {
   readonly self: NodeId;
   readonly timers: Timers;
-  /** Gives the core a message, and does what it asks for. */
+  /** Passes a message to the Raft core and processes its output. */
   take(message: Message): void;
-  /** Nothing is applied from here on. */
+  /** Drops the entries queued for apply and waits for the batch in progress. */
   drain(): Promise<void>;
 }
 
@@ -219,7 +225,7 @@ export class Installer {
   readonly #host: InstallerHost;
   readonly #receiver: SnapshotReceiver;
   #arrived: ReceivedSnapshot | undefined;
-  /** The state is being replaced: the core is left alone meanwhile. */
+  /** True while the state is being replaced. The Raft core's output is not processed meanwhile. */
   busy = false;
   #closed = false;
 
@@ -229,7 +235,7 @@ export class Installer {
     this.#receiver = new SnapshotReceiver(parts.state, parts.store);
   }
 
-  /** Nothing replaces the state, and nothing that would is being taken in. */
+  /** Whether no snapshot is being received or installed. */
   get isIdle(): boolean {
     return !this.busy && this.#receiver.isIdle;
   }
@@ -246,7 +252,7 @@ export class Installer {
     await this.#offer({ from: NO_NODE, term, meta, replacement, nextSeq: 0 });
   }
 
-  /** Hands a whole snapshot to the core; resolves when it is installed or found to be old. */
+  /** Passes a complete snapshot to the core. Resolves when it is installed or found to be obsolete. */
   async #offer(complete: ReceivedSnapshot): Promise<void> {
     const { self, take } = this.#host;
     await this.#untilReplaced();
@@ -262,7 +268,10 @@ export class Installer {
     await this.#untilReplaced();
   }
 
-  /** Rejects when the replica is closed: what is under way may never end, and the next start finishes it. */
+  /**
+   * Waits for the replacement in progress. Rejects once the replica is closed, since it may never end then; the next
+   * start completes it.
+   */
   async #untilReplaced(): Promise<void> {
     while (this.busy) {
       if (this.#closed) throw errors.stopped();
@@ -274,10 +283,10 @@ export class Installer {
     this.#closed = true;
   }
 
-  /** Puts the state that has arrived in the place of the old one. The log has to follow, then `installed`. */
+  /** Replaces the state with the received snapshot. The caller must then restart the log and call `installed`. */
   async install(meta: SnapshotMeta): Promise<void> {
     const arrived = this.#arrived;
-    if (arrived?.meta.index !== meta.index) throw new Error('a snapshot was accepted whose state is not here');
+    if (arrived?.meta.index !== meta.index) throw new Error('Raft accepted a snapshot whose data was not received');
     const { store } = this.#parts;
     await this.#host.drain();
     await store.suspend();
@@ -290,7 +299,7 @@ export class Installer {
     this.#arrived = undefined;
   }
 
-  /** Removes log and state. Nothing of a snapshot may be on its way in. */
+  /** Removes the log and the state. No snapshot chunk may be in progress. */
   async discard(hardState: HardState): Promise<void> {
     const { log, state, store } = this.#parts;
     await this.#host.drain();

@@ -1,26 +1,29 @@
-// How many writes of clients this node lets wait for consensus at a time. The others wait here, where nobody stands behind them: a log
-// full of them would delay what is to go before, renewals of leases and reads.
+// Limits how many client writes this node has in consensus at a time. The rest queue locally, because a log full of
+// client writes would delay more urgent work: lease renewals and reads.
 
 import { limits } from '../../limits.js';
 
 export class PlacementWindow {
   readonly #now: () => number;
-  /** The shortest time from the log to the answer. It is the distance to the others, where that is what takes time. */
+  /**
+   * The lowest measured latency from placing a write to its result. On a slow network this approximates the round-trip
+   * time.
+   */
   #leastMs = 0;
   #measured: { readonly request: number; readonly sinceMs: number } | undefined;
 
-  /** `now`: monotonic ms. */
+  /** `now` returns monotonic ms. */
   constructor(now: () => number) {
     this.#now = now;
   }
 
-  /** `isLost`: whether a write will not be answered. */
+  /** Starts timing this write unless another is being timed. `isLost` says whether a write will never complete. */
   placed(request: number, isLost: (request: number) => boolean): void {
     if (this.#measured === undefined || isLost(this.#measured.request))
       this.#measured = { request, sinceMs: this.#now() };
   }
 
-  /** How long it has taken, if it is the one that is measured. */
+  /** Returns the write's latency in ms if it is the one being timed. */
   answered(request: number): number | undefined {
     if (this.#measured?.request !== request) return undefined;
     const ms = this.#now() - this.#measured.sinceMs;
@@ -29,13 +32,16 @@ export class PlacementWindow {
     return ms;
   }
 
-  /** Another leader has another distance. */
+  /** Discards the measurements, because a new leader has a different round-trip time. */
   restart(): void {
     this.#leastMs = 0;
     this.#measured = undefined;
   }
 
-  /** `perMs`: how many are answered. Twice what is under way over the distance, so that it finds out whether more would be. */
+  /**
+   * The window size for a throughput of `perMs` writes per ms: twice the bandwidth-delay product, so that throughput
+   * can still grow.
+   */
   size(perMs: number): number {
     return Math.max(limits.proposalsPlacedMax, 2 * perMs * this.#leastMs);
   }

@@ -1,9 +1,10 @@
-// Golden dialogues of quiet groups: lines that begin with `> ` are commands, what follows is what they bring about.
+// Golden-file dialogues for quiescence. Lines that begin with `> ` are commands, and the lines after each are its
+// output.
 
 import type { NodeId } from '../../raft/types.js';
 import { TestNodes } from './nodes.js';
 
-/** A script with what it brings about now. */
+/** Runs a script and returns it with the actual output. */
 export function play(script: string): string {
   let said: string[] = [];
   const random: number[] = [];
@@ -60,7 +61,7 @@ function run(nodes: TestNodes, name: string, args: string[], say: (line: string)
       nodes.node(id(first)).core.proposeConfChange([{ type: 'addVoter', node: id(second) }]);
       return nodes.settle();
     case 'apply':
-      // `apply 3 later`, until `apply 3`
+      // `apply 3 later` delays applying on node 3 until `apply 3`.
       if (second === 'later') nodes.node(id(first)).unapplied = [];
       else nodes.node(id(first)).applyWaiting();
       return nodes.settle();

@@ -1,6 +1,5 @@
-// Nodes that host one group each: the consensus core on a log in memory, what makes it quiet, and the liveness between
-// each two nodes. Streams keep frames in order and lose them only where a test says so. Time passes in heartbeat
-// intervals of one tick.
+// Test nodes that host one group each: a Raft core with an in-memory log, its quiescence logic, and liveness for each
+// pair of nodes. Streams keep frames in order and lose them only when a test says so. A heartbeat interval is one tick.
 
 import type { BeatInit } from '../../../proto/gen/peer.js';
 import { Beat } from '../../../proto/gen/peer.js';
@@ -32,7 +31,7 @@ export class TestNode {
   up = true;
   ticks = 0;
   applied = 0;
-  /** While defined, what is committed waits here to be applied. */
+  /** While defined, committed entries queue here instead of being applied. */
   unapplied: Entry[] | undefined;
   conf: ConfState;
   readonly liveness = new Map<NodeId, Liveness>();
@@ -88,7 +87,7 @@ export class TestNode {
     this.quiet = this.#newQuiet();
   }
 
-  /** One heartbeat interval. */
+  /** Advances one heartbeat interval. */
   tick(): void {
     this.ticks++;
     for (const liveness of this.liveness.values()) liveness.tick();
@@ -132,7 +131,7 @@ export class TestNode {
     for (const context of rd.readsDropped) this.#nodes.said(`${this.id} drops read ${context}`);
   }
 
-  /** Applies what has waited, and from now on everything at once. */
+  /** Applies the queued entries and stops delaying later ones. */
   applyWaiting(): void {
     const { unapplied = [] } = this;
     this.unapplied = undefined;
@@ -160,18 +159,21 @@ interface UnderWay {
   readonly from: NodeId;
   readonly to: NodeId;
   readonly what: Sent;
-  /** The heartbeat interval in which it arrives. */
+  /** The heartbeat interval in which the message arrives. */
   readonly at: number;
 }
 
 export class TestNodes {
   readonly nodes = new Map<NodeId, TestNode>();
   #network: UnderWay[] = [];
-  /** `from->to` of what is lost. */
+  /** Directions in which all messages are lost, as `from->to`. */
   readonly lost = new Set<string>();
   readonly said: (line: string) => void;
   readonly random: (bound: number) => number;
-  /** In which of the coming heartbeat intervals a message arrives (0: in this one), each entry once. */
+  /**
+   * Returns the delay, in heartbeat intervals, of each delivery of a message. An empty list loses it; several entries
+   * duplicate it.
+   */
   fate: (() => readonly number[]) | undefined;
   #interval = 0;
 
@@ -203,7 +205,7 @@ export class TestNodes {
     }
   }
 
-  /** The stream between two nodes breaks. `heard`: those of them that notice. */
+  /** Breaks the stream between two nodes. `heard` lists the nodes that notice. */
   disconnect(a: NodeId, b: NodeId, heard: readonly NodeId[] = [a, b]): void {
     this.#network = this.#network.filter(({ from, to }) => !(from === a && to === b) && !(from === b && to === a));
     for (const here of heard) {
@@ -222,7 +224,7 @@ export class TestNodes {
     for (const later of this.fate?.() ?? [0]) this.#network.push({ from, to, what, at: this.#interval + later });
   }
 
-  /** So many heartbeat intervals; everything that is sent arrives in the interval. */
+  /** Advances `count` heartbeat intervals, delivering the messages that are due in each. */
   beats(count: number): void {
     for (let i = 0; i < count; i++) {
       this.#interval++;
@@ -234,7 +236,7 @@ export class TestNodes {
   settle(): void {
     for (const node of this.nodes.values()) if (node.up) node.pump();
     for (let i = 0; this.#network.some((m) => m.at <= this.#interval); i++) {
-      if (i > 100) throw new Error('it never settles');
+      if (i > 100) throw new Error('the network does not settle');
       const due = this.#network.filter((m) => m.at <= this.#interval);
       this.#network = this.#network.filter((m) => m.at > this.#interval);
       for (const { to, from, what } of due) this.#deliver(from, to, what);

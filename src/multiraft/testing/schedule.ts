@@ -1,12 +1,12 @@
-// Random schedules of one group that goes quiet and wakes: messages and beats that are lost, late and doubled, streams
-// that break, nodes that crash. Raft's own promises are asserted in the core; here: reads miss nothing, a leader that is
-// quiet has left nobody behind, and when all faults have ended the group is quiet everywhere, and a leader that falls
-// silent then is replaced.
+// Random fault schedules for one group that becomes quiescent and wakes: lost, delayed and duplicated messages and node
+// heartbeats, broken streams, and crashes. The core asserts Raft's own invariants. This file checks that reads are
+// never stale, that a quiescent leader has no lagging follower, that all replicas become quiescent after the faults
+// end, and that a leader that then goes silent is replaced.
 
 import { seeded } from '../../raft/testing/cluster.js';
 import { ELECTION_TICKS, IDLE_BEATS, type TestNode, TestNodes } from './nodes.js';
 
-/** Heartbeat intervals in which a healed group must be quiet: an election or two, and a while without work. */
+/** Heartbeat intervals within which a healed group must be quiescent: one or two elections plus some idle time. */
 const SETTLE_BEATS = 8 * ELECTION_TICKS + 2 * IDLE_BEATS;
 
 export interface QuietFaults {
@@ -103,7 +103,7 @@ export class QuietSchedule {
     if (a !== b) this.#nodes.lost.add(`${a.id}->${b.id}`);
   }
 
-  /** At most one leader a term; and a leader that is quiet has left nobody behind (Q1). */
+  /** Checks that each term has at most one leader, and that a quiescent leader has no lagging follower (Q1). */
   #agree(): void {
     const leaders = new Map<number, TestNode>();
     for (const node of this.#all) {
@@ -114,7 +114,7 @@ export class QuietSchedule {
     const newest = leaders.get(Math.max(...leaders.keys()));
     if (newest?.quiet.isQuiet !== true) return;
     const behind = this.#all.filter(({ log }) => log.lastIndex < newest.core.lastIndex);
-    if (behind.length > 0) throw new Error(`the leader is quiet, and ${behind.map((n) => n.id)} lacks something`);
+    if (behind.length > 0) throw new Error(`the leader is quiescent, but ${behind.map((n) => n.id)} lags behind`);
   }
 
   settle(): void {
@@ -123,10 +123,10 @@ export class QuietSchedule {
     this.#nodes.beats(SETTLE_BEATS);
     const states = this.#all.map((n) => `${n.id} ${n.core.role} ${n.quiet.isQuiet ? 'quiet' : 'awake'} ${n.applied}`);
     const asleep = this.#all.every((n) => n.quiet.isQuiet) && new Set(this.#all.map((n) => n.applied)).size === 1;
-    if (!asleep) throw new Error(`not quiet in the end: ${states.join(', ')}`);
+    if (!asleep) throw new Error(`not quiescent after the faults ended: ${states.join(', ')}`);
   }
 
-  /** What a group that is quiet everywhere must bear. */
+  /** Runs the final checks on a fully quiescent group: a needless campaign, then the loss of the leader. */
   finish(): void {
     this.#nobodyHelpsToDepose();
     this.#nodes.beats(SETTLE_BEATS);
@@ -139,7 +139,9 @@ export class QuietSchedule {
     return this.#all.find((n) => n.core.role === 'leader') as TestNode;
   }
 
-  /** One follower stands for election for no reason: the others hear the leader, quiet as it is. */
+  /**
+   * One follower campaigns needlessly. The others must reject it, because they still hear from the quiescent leader.
+   */
   #nobodyHelpsToDepose(): void {
     const { id, core } = this.#leader;
     const { term } = core;
@@ -149,17 +151,17 @@ export class QuietSchedule {
     rebel.core.campaign();
     this.#nodes.settle();
     this.#nodes.beats(IDLE_BEATS);
-    if (this.#leader.id !== id || core.term !== term) throw new Error('a leader that is heard of was deposed');
+    if (this.#leader.id !== id || core.term !== term) throw new Error('a reachable leader was deposed');
   }
 
-  /** Its streams end: nobody goes on to count on it. */
+  /** Crashes the leader. The loss of its streams must wake every follower. */
   #crashLeader(): void {
     this.#nodes.crash(this.#leader.id);
     const asleep = this.#all.filter((n) => n.up && n.quiet.isQuiet);
     if (asleep.length > 0) throw new Error(`the leader's process is gone, and ${asleep.map((n) => n.id)} is quiet`);
   }
 
-  /** The leader's node is heard of no more, though its streams stand; `deaf`: it hears nothing either. */
+  /** Drops all messages from the leader while its streams stay open. With `deaf`, also drops the messages to it. */
   #silenceLeader(deaf: boolean): void {
     const leader = this.#leader;
     for (const { id } of this.#all) {
@@ -167,10 +169,10 @@ export class QuietSchedule {
       this.#nodes.lost.add(`${leader.id}->${id}`);
       if (deaf) this.#nodes.lost.add(`${id}->${leader.id}`);
     }
-    // With ten moments to choose from, one election in ten is split: two in a row, and more, come up in so many seeds.
+    // With ten possible timeouts, one election in ten is split, and over many seeds several splits in a row occur.
     this.#nodes.beats(15 * ELECTION_TICKS);
     const successor = this.#all.find((n) => n.core.role === 'leader' && n !== leader);
-    if (successor === undefined) throw new Error('nobody replaces a leader that has fallen silent');
+    if (successor === undefined) throw new Error('a silent leader was not replaced');
     if (leader.core.role === 'leader') throw new Error('a leader that is cut off does not step down');
   }
 }

@@ -11,14 +11,14 @@ import { Transport } from './transport.js';
 
 const CLUSTER = 7n;
 
-/** What a member has on disk. In `directories`, 'self' stands for the member and 'peer' for the other one. */
+/** The data that a member has on disk. In `directories`, 'self' stands for the member and 'peer' for the other one. */
 interface Data {
   readonly incarnation?: bigint;
   readonly legacy?: boolean;
   readonly directories?: Readonly<Record<string, bigint>>;
   readonly isDowngraded?: boolean;
   readonly blank?: boolean;
-  /** The peer is named in its member table. */
+  /** Whether the member table has the published name of the peer. */
   readonly knowsPeerName?: boolean;
   readonly isEarlierRelease?: boolean;
 }
@@ -28,7 +28,7 @@ class TestMember {
   readonly admission: Admission | undefined;
   received = 0;
   stopped: string | undefined;
-  /** Writes of the lineage wait for it. */
+  /** Writes of the lineage wait for this promise. */
   disk: Promise<void> = Promise.resolve();
   readonly #peer: NodeId;
 

@@ -18,11 +18,11 @@ import type { Standing } from './member-query.js';
 
 /** What admission needs to know about the member's replicas. */
 export interface Replicas {
-  /** No group has a log entry. */
+  /** Whether all of the member's logs are empty. */
   isBlank(): boolean;
-  /** Some group is counting votes. */
+  /** Whether any local replica is a candidate in an election. */
   isCandidate(): boolean;
-  /** The member table names no other member. */
+  /** Whether this is the only member in the member table. */
   isAlone(): boolean;
   hasPublished(member: NodeId): boolean;
 }
@@ -30,7 +30,7 @@ export interface Replicas {
 export interface AdmissionOptions {
   readonly self: NodeId;
   readonly dataDir: string;
-  /** Undefined: none was recorded yet. */
+  /** The lineage on disk; undefined if none was recorded yet. */
   readonly recorded: Lineage | undefined;
   readonly replicas: Replicas;
   readonly runtime: Pick<Runtime, 'clock' | 'logger' | 'random'>;
@@ -38,9 +38,9 @@ export interface AdmissionOptions {
   readonly ask: () => Promise<readonly Standing[]>;
   /** Resolves when the lineage is durable. */
   readonly save: (lineage: Lineage) => Promise<void>;
-  /** Resolves when later starts with this data are refused. */
+  /** Durably marks the data directory, so that later starts with it are refused. */
   readonly markRefused: () => Promise<void>;
-  /** The member must stop. */
+  /** Stops the member with a fatal error. */
   readonly fail: (error: unknown) => void;
 }
 
@@ -59,9 +59,10 @@ const incarnationName = ({ incarnation, legacy }: Lineage): string => {
 const incarnationMismatch = (a: NodeId, ofA: Lineage, b: NodeId, ofB: Lineage): string =>
   `cluster incarnation mismatch: the data of member ${hex(a)} belongs to ${incarnationName(ofA)}, that of member ${hex(b)} to ${incarnationName(ofB)}. The cluster was bootstrapped twice, usually because members restarted with empty data directories. Do not delete either data directory: it may hold the only copy of acknowledged writes. If the original volumes exist, restart those members with them. Otherwise back up both directories, decide which data to keep, and replace the members that have the other with "kvctl member remove" and "kvctl member add"`;
 
-/** Whether the sender has seen `member` take part with other data than the directory `directoryId` holds. */
-function hasSeenEarlierLife(sender: PeerLineage, member: NodeId, directoryId: bigint): boolean {
-  // A sender with neither entries nor an incarnation has only met the member, which binds neither of them.
+/** Whether the sender has seen `member` run with a data directory other than `directoryId`. */
+function hasSeenOtherDirectory(sender: PeerLineage, member: NodeId, directoryId: bigint): boolean {
+  // A sender with neither entries nor an incarnation has only connected to the member before, which commits neither of
+  // them to a history.
   if (sender.blank && sender.incarnationId === 0n) return false;
   const known = lineageOf(sender).directories.get(member);
   return known === undefined ? sender.published && sender.toMemberId === member : known !== directoryId;
@@ -78,14 +79,14 @@ export function refuseRestartWithoutData(
 ): void {
   if (standings.some(({ removed }) => removed)) throw new RemovedError(hex(memberId), dataDir);
   const hasRun = ({ lineage, publishedEarlier }: Standing): boolean =>
-    lineage === undefined ? publishedEarlier : hasSeenEarlierLife(lineage, memberId, directoryId);
+    lineage === undefined ? publishedEarlier : hasSeenOtherDirectory(lineage, memberId, directoryId);
   if (standings.some(hasRun)) throw new ConfigError(alreadyBootstrapped(memberId));
 }
 
 export class Admission {
   readonly #options: AdmissionOptions;
   #lineage: Lineage;
-  /** What is on disk. */
+  /** The lineage on disk. */
   #saved: Lineage | undefined;
   #saving: Promise<boolean> | undefined;
   #saveError: unknown;
@@ -117,17 +118,17 @@ export class Admission {
     return this.#lineage.directories.get(this.#options.self) ?? 0n;
   }
 
-  /** Undefined: the lineage is durable. Else it resolves to true once it is, and to false if the write fails. */
+  /** Undefined if the lineage is durable. Otherwise resolves to true once it is, or to false if the write fails. */
   get saving(): Promise<boolean> | undefined {
     return this.#saving;
   }
 
-  /** Called after every change of the lineage, before it is durable. */
+  /** Registers a listener that runs after every change of the lineage, before it is durable. */
   onChange(fn: () => void): void {
     this.#listeners.push(fn);
   }
 
-  /** Before the member talks to any peer. Rejects with ConfigError or RemovedError when it must not start. */
+  /** Call before the member connects to any peer. Rejects with ConfigError or RemovedError if it must not start. */
   async prepare(): Promise<void> {
     if (this.#isUndecided) await this.#askPeers();
     if (this.#saved !== this.#lineage) this.#saving ??= this.#save();
@@ -154,32 +155,35 @@ export class Admission {
     };
   }
 
-  /** Whether Raft messages may be exchanged with a peer; `peer` is undefined for one of an earlier release. Changes nothing. */
+  /**
+   * Whether Raft messages may be exchanged with a peer. `peer` is undefined if it runs an earlier release. Has no side
+   * effects.
+   */
   fits(peer: PeerLineage | undefined): boolean {
     return this.#conflictWith(peer) === undefined;
   }
 
   /**
-   * Why no Raft messages may be exchanged with a peer; undefined: they may, after `merge`. On a conflict, a member that
-   * belongs to no history yet gives way if it can, and one that has lost its data stops.
+   * Returns the reason to refuse a peer, or undefined if Raft messages may be exchanged after `merge`. On a conflict, a
+   * member without a history adopts the peer's lineage if it can, and a member that has lost its data stops.
    */
   examine(peer: PeerLineage | undefined): string | undefined {
     if (this.fits(peer)) return undefined;
     if (peer === undefined) this.#askEarlierRelease();
     else if (this.#mustStop(peer)) this.#stop(peer);
-    else if (this.#mayGiveWay) this.#giveWay(lineageOf(peer));
+    else if (this.#mayAdoptLineage) this.#adoptLineage(lineageOf(peer));
     const conflict = this.#conflictWith(peer);
     if (conflict !== undefined && !this.#isUndecided && peer?.blank !== true) this.#logConflict(conflict);
     return conflict;
   }
 
-  /** Learns what an admitted peer knows. Its messages must wait for `saving`. */
+  /** Merges an admitted peer's lineage into this member's. The peer's messages must wait for `saving`. */
   merge(peer: PeerLineage | undefined): void {
-    invariant(this.fits(peer), 'the lineage of another history was to be merged');
+    invariant(this.fits(peer), 'cannot merge the lineage of a different cluster history');
     if (peer !== undefined) this.#change(merged(this.#lineage, lineageOf(peer)));
   }
 
-  /** The system group has applied its incarnation. */
+  /** Records the incarnation that the system group has applied. */
   applied(incarnation: bigint): void {
     const known = this.#lineage.incarnation;
     if (known === incarnation) return;
@@ -198,7 +202,7 @@ export class Admission {
     const theirs = lineageOf(peer);
     const isEmptied = peer.blank && !own.directories.has(memberId) && replicas.hasPublished(memberId);
     if (isEmptied) return alreadyBootstrapped(memberId);
-    if (replicas.isBlank() && hasSeenEarlierLife(peer, self, this.#directoryId)) return alreadyBootstrapped(self);
+    if (replicas.isBlank() && hasSeenOtherDirectory(peer, self, this.#directoryId)) return alreadyBootstrapped(self);
     const isReplaced = knowsOtherDirectory(own, memberId, theirs.directories.get(memberId));
     if (isReplaced && peer.blank) return alreadyBootstrapped(memberId);
     if (areDifferentHistories(own, theirs)) return incarnationMismatch(self, own, memberId, theirs);
@@ -206,23 +210,27 @@ export class Admission {
     return knowsOtherDirectory(theirs, self, this.#directoryId) ? alreadyBootstrapped(self) : undefined;
   }
 
-  /** The member belongs to no history yet. */
+  /** Whether the member belongs to no history yet. */
   get #isUndecided(): boolean {
     return this.#lineage.incarnation === 0n && this.#options.replicas.isBlank();
   }
 
-  /** A candidate must remember the directories of its voters. */
-  get #mayGiveWay(): boolean {
+  /**
+   * Whether the member may adopt a peer's lineage. A candidate may not, since it must remember the data directories of
+   * its voters.
+   */
+  get #mayAdoptLineage(): boolean {
     return this.#isUndecided && (this.#lineage.directories.size === 1 || !this.#options.replicas.isCandidate());
   }
 
   /**
-   * No peer can stop a member that has entries and other members, so a stray member never takes a cluster down. A cluster of
-   * one stops only for a member of a cluster that still counts on it.
+   * Whether this member has lost its data and must stop. No peer can stop a member that has entries and other members,
+   * so a stray member never takes a cluster down. A single-member cluster stops only if the peer's cluster still counts
+   * it as a member.
    */
   #mustStop(peer: PeerLineage): boolean {
     const { self, replicas } = this.#options;
-    if (!hasSeenEarlierLife(peer, self, this.#directoryId)) return false;
+    if (!hasSeenOtherDirectory(peer, self, this.#directoryId)) return false;
     if (replicas.isBlank()) return true;
     const wasAlwaysAlone = replicas.isAlone() && this.#lineage.directories.size === 1 && !this.#lineage.legacy;
     return wasAlwaysAlone && peer.toMemberId === self;
@@ -234,18 +242,22 @@ export class Admission {
     if (this.#isStopping) return;
     this.#isStopping = true;
     const mismatch = new ConfigError(incarnationMismatch(self, this.#lineage, peer.memberId, lineageOf(peer)));
-    // A supervisor restarts it, and each time it would accept writes until the leader contacts it again.
+    // Mark the directory first. Otherwise, after each restart by a supervisor, the member would accept writes until the
+    // leader contacts it.
     markRefused().then(() => fail(mismatch), fail);
   }
 
-  #giveWay(other: Lineage): void {
+  #adoptLineage(other: Lineage): void {
     const own = this.#lineage;
     const directories = new Map([...own.directories, ...other.directories]).set(this.#options.self, this.#directoryId);
     const isSame = [...directories].every(([member, directory]) => own.directories.get(member) === directory);
     if (!isSame || own.legacy !== other.legacy) this.#change({ ...own, legacy: other.legacy, directories });
   }
 
-  /** The Hello of an earlier release does not say whether this member has run before. The peer is refused until that is known. */
+  /**
+   * The Hello of an earlier release does not say whether this member has run before, so query the peers. The peer is
+   * refused meanwhile.
+   */
   #askEarlierRelease(): void {
     if (!this.#isUndecided || this.#isAsking) return;
     this.#isAsking = true;
@@ -261,7 +273,8 @@ export class Admission {
     const standings = await ask();
     if (!this.#isUndecided) return;
     refuseRestartWithoutData(standings, { memberId: self, directoryId: this.#directoryId, dataDir });
-    if (this.#mayGiveWay && standings.some(({ lineage }) => lineage === undefined)) this.#giveWay(EARLIER_RELEASE);
+    if (this.#mayAdoptLineage && standings.some(({ lineage }) => lineage === undefined))
+      this.#adoptLineage(EARLIER_RELEASE);
   }
 
   #change(lineage: Lineage): void {
@@ -271,7 +284,7 @@ export class Admission {
     for (const listener of this.#listeners) listener();
   }
 
-  /** After a failure `saving` keeps its result, so that no peer's messages are processed any more. */
+  /** Writes the lineage to disk. After a failure `saving` stays false, so that no more peer messages are processed. */
   async #save(): Promise<boolean> {
     try {
       do {

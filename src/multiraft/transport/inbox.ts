@@ -1,11 +1,11 @@
-// The frames that arrive on one stream, in order. They wait while the sender's lineage is being written to disk.
+// Delivers the frames of one stream in order, and buffers them while the sender's lineage is being written to disk.
 
 import type { Frame } from '../../../proto/gen/peer.js';
 import { limits } from '../../limits.js';
 
 export interface InboxEvents {
   take(frame: Frame, bytes: number): void;
-  /** Too much is waiting. Frames are dropped from now on, so the stream must be closed. */
+  /** Called when the buffer limit is exceeded. Frames are dropped from then on, so the stream must be closed. */
   overflowed(): void;
 }
 
@@ -26,7 +26,10 @@ export class Inbox {
     else this.#held.push({ frame, bytes });
   }
 
-  /** Not while frames are held already. `saved` resolves to false when the write has failed: the frames are never taken then. */
+  /**
+   * Buffers frames until `saved` resolves to true; on false they are never delivered. Must not be called while already
+   * buffering.
+   */
   holdUntil(saved: Promise<boolean> | undefined): void {
     if (saved === undefined) return;
     const held: { readonly frame: Frame; readonly bytes: number }[] = [];

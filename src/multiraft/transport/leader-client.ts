@@ -1,19 +1,24 @@
-// The way from any node to a group's leader: calls there, and their handlers where this node leads.
+// Sends requests from any node to a group's leader, and runs their handlers when this node is the leader.
 //
-// A replica that takes part knows who leads. A node without one asks somebody, who leads or says who does.
+// An active replica knows the leader. A node without one tries a peer, which either is the leader or returns a leader
+// hint.
 
 import type { PeerCall } from '../../../proto/gen/peer.js';
 import { Code, type ErrorKind, errors, RpcError } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { NO_NODE, type NodeId, type RaftCore } from '../../raft/types.js';
-import type { Timer } from '../../runtime/ports.js';
+import type { Runtime, Timer } from '../../runtime/ports.js';
 import { sleep } from '../../runtime/sleep.js';
-import type { MultiRaft } from '../host.js';
 import type { GroupHandle, LeaderHandler, PeerMethod } from '../types.js';
 import type { Peer, ReplyFn } from './peer.js';
 import { packNode, unpackNode } from './wire.js';
 
-type Host = Pick<MultiRaft, 'self' | 'runtime' | 'peers' | 'peer'>;
+export interface LeaderClientHost {
+  readonly self: NodeId;
+  readonly runtime: Runtime;
+  readonly peers: Iterable<Peer>;
+  peer(id: NodeId): Peer | undefined;
+}
 
 interface Handler {
   readonly run: LeaderHandler;
@@ -21,41 +26,41 @@ interface Handler {
   readonly keeps: ((body: Uint8Array) => boolean) | undefined;
 }
 
-/** A call without an answer, which may as well be asked of somebody else. */
-interface Asked {
+/** A request in flight that can safely be retried at another node. */
+interface InFlight {
   readonly peer: Peer;
   readonly lost: () => void;
 }
 
 const isAny = (error: unknown, kinds: readonly ErrorKind[]): boolean => kinds.some((kind) => kind.is(error));
-/** Another leader may do it: nothing has begun. */
-const UNTOUCHED = [errors.notLeaderOfTerm, errors.noLeader, errors.notLeader];
-/** Another leader may do it: whether anything has begun is open. */
+/** Errors after which the request can be retried at another leader, because it was not started. */
+const NOT_STARTED = [errors.notLeaderOfTerm, errors.noLeader, errors.notLeader];
+/** Errors after which another leader may serve the request, but it is unknown whether it was started. */
 const UNCERTAIN = [errors.connectionLost, errors.leaderChanged];
 
-/** Pause before something refused for want of a leader is tried again without news of one. */
+/** The delay before retrying a request that was refused for lack of a leader. */
 export const RETRY_MS = 20;
 
 export class LeaderClient {
   readonly #group: number;
   readonly #raft: Pick<RaftCore, 'role' | 'leader' | 'term'>;
-  readonly #host: Host;
+  readonly #host: LeaderClientHost;
   readonly #handlers = new Map<PeerMethod, Handler>();
-  /** Undefined: the replica here takes part. Else the members that have one that does, as far as is known. */
+  /** The members known to hold active replicas; undefined if the local replica is active. */
   #elsewhere: readonly NodeId[] | undefined;
-  /** Who leads, or knows: as somebody said, or the next to be asked. */
+  /** The peer to try next: the latest leader hint, or the next peer in rotation. */
   #guess: NodeId = NO_NODE;
-  #turn = 0;
-  readonly #asked = new Set<Asked>();
+  #rotation = 0;
+  readonly #inFlight = new Set<InFlight>();
   #closed = false;
 
-  constructor(group: number, raft: Pick<RaftCore, 'role' | 'leader' | 'term'>, host: Host) {
+  constructor(group: number, raft: Pick<RaftCore, 'role' | 'leader' | 'term'>, host: LeaderClientHost) {
     this.#group = group;
     this.#raft = raft;
     this.#host = host;
   }
 
-  /** Where the group is, if not here. */
+  /** Sets the members that hold the group; undefined if the local replica is active. */
   set elsewhere(members: readonly NodeId[] | undefined) {
     if (this.#elsewhere === undefined) this.#guess = this.#raft.leader;
     this.#elsewhere = members;
@@ -69,7 +74,9 @@ export class LeaderClient {
     this.#closed = true;
   }
 
-  /** The leader that the replica here follows. Undefined while this node leads, or the leader can not be reached. */
+  /**
+   * The leader that the local replica follows; undefined if this node leads, or the leader is unknown or unreachable.
+   */
   get followed(): Peer | undefined {
     const { leader } = this.#raft;
     if (leader === NO_NODE || leader === this.#host.self) return undefined;
@@ -77,34 +84,34 @@ export class LeaderClient {
     return peer?.up === true ? peer : undefined;
   }
 
-  /** The leader, or, where the replica here takes no part, who may know it. Undefined: nobody can be asked. */
+  /** The leader or, without an active local replica, a peer that may know it. Undefined if there is no peer to try. */
   get peer(): Peer | undefined {
     if (this.#elsewhere === undefined || this.#raft.role === 'leader') return this.followed;
-    return this.#knowing(this.#elsewhere);
+    return this.#pickPeer(this.#elsewhere);
   }
 
-  #knowing(members: readonly NodeId[]): Peer | undefined {
+  #pickPeer(members: readonly NodeId[]): Peer | undefined {
     const guessed = this.#host.peer(this.#guess);
     if (guessed !== undefined && isHeard(guessed)) return guessed;
     const heard = [...this.#host.peers].filter(isHeard);
     const able = heard.filter(({ id }) => members.includes(id));
     const choice = able.length > 0 ? able : heard;
-    const next = choice[this.#turn++ % choice.length];
+    const next = choice[this.#rotation++ % choice.length];
     this.#guess = next?.id ?? NO_NODE;
     return next;
   }
 
-  /** Somebody does not lead, and says who does. */
+  /** Takes the leader hint from the refusal of a node that is not the leader. */
   refused(body: Uint8Array): void {
     if (this.#elsewhere === undefined || body.length === 0) return;
     const leader = unpackNode(body);
     this.#guess = leader === this.#host.self ? NO_NODE : leader;
   }
 
-  /** To be called now and then: what was asked of a node that is not heard of any more is asked of others. */
+  /** Call periodically. Requests in flight to a peer that has gone silent are retried at other peers. */
   look(): void {
     if (this.#elsewhere === undefined) return;
-    for (const { peer, lost } of [...this.#asked]) if (!isHeard(peer)) lost();
+    for (const { peer, lost } of [...this.#inFlight]) if (!isHeard(peer)) lost();
   }
 
   /** See GroupHandle.callLeader. */
@@ -124,13 +131,13 @@ export class LeaderClient {
         return await this.#callOnce(method, body, deadline, once, first);
       } catch (error) {
         const isUncertain = isAny(error, UNCERTAIN);
-        if (!isUncertain && !isAny(error, UNTOUCHED)) throw error;
+        if (!isUncertain && !isAny(error, NOT_STARTED)) throw error;
         if (once && isUncertain) throw errors.timeoutConnectionLost();
       }
       if (clock.monotonicMs() + RETRY_MS >= deadline) throw errors.timeout();
-      // Somebody has just said whom to ask.
-      const told = this.#elsewhere !== undefined && this.#guess !== guess && this.#guess !== NO_NODE;
-      await sleep(timers, told ? 1 : RETRY_MS);
+      // Retry almost at once if there is a new peer to try.
+      const hasHint = this.#elsewhere !== undefined && this.#guess !== guess && this.#guess !== NO_NODE;
+      await sleep(timers, hasHint ? 1 : RETRY_MS);
     }
   };
 
@@ -149,17 +156,17 @@ export class LeaderClient {
     const { clock, timers } = this.#host.runtime;
     return new Promise((resolve, reject) => {
       let timer: Timer | undefined;
-      const asked: Asked = {
+      const asked: InFlight = {
         peer,
         lost: () => end(() => reject(errors.connectionLost())),
       };
       const end = (settle: () => void): void => {
         timer?.cancel();
-        this.#asked.delete(asked);
+        this.#inFlight.delete(asked);
         settle();
       };
       timer = timers.after(Math.max(0, deadlineMs - clock.monotonicMs()), () => end(() => reject(errors.timeout())));
-      if (!once) this.#asked.add(asked);
+      if (!once) this.#inFlight.add(asked);
       peer.call(this.#group, method, this.#raft.term, body, (error, answer) => {
         if (error === undefined) return end(() => resolve(answer));
         if (errors.notLeaderOfTerm.is(error)) this.refused(answer);
@@ -168,7 +175,7 @@ export class LeaderClient {
     });
   }
 
-  /** A call from another node. */
+  /** Handles a request from another node. */
   serve(call: PeerCall, reply: ReplyFn): void {
     this.#run(call.method as PeerMethod, call.body).then(
       (body) => reply(undefined, body),

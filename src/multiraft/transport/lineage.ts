@@ -1,23 +1,26 @@
-// Which history of a cluster a member's data belongs to, and whether two members have the same (docs/design/incarnations.md).
+// A lineage identifies the cluster history that a member's data belongs to. See docs/design/incarnations.md.
 
 import type { PeerLineage } from '../../../proto/gen/peer.js';
 import type { NodeId } from '../../raft/types.js';
 
 export interface Lineage {
-  /** 0: not known yet. Invariant: any other value was committed by the system group. */
+  /** 0 if not known yet. Invariant: any other value was committed by the system group. */
   readonly incarnation: bigint;
-  /** The incarnation that the data had before it was converted for an earlier release; 0: none. */
+  /** The incarnation that the data had before a downgrade to an earlier release; 0 if none. */
   readonly formerIncarnation: bigint;
-  /** The history began under a release without incarnations. */
+  /** Whether the history began under a release without incarnations. */
   readonly legacy: boolean;
-  /** The data directory with which each member takes part in this history, as far as it is known. Includes this member's. */
+  /** The known data directory ID of each member in this history, including this member. */
   readonly directories: ReadonlyMap<NodeId, bigint>;
 }
 
-/** The ID of every data directory that an earlier release has filled. It is constant because such a release may drop it. */
+/**
+ * The ID of every data directory written by an earlier release. It is a constant because such a release may drop a
+ * stored ID.
+ */
 export const LEGACY_DIRECTORY = 1n;
 
-/** What is assumed of a member that runs an earlier release. */
+/** The lineage assumed for a member that runs an earlier release. */
 export const EARLIER_RELEASE: Lineage = {
   incarnation: 0n,
   formerIncarnation: 0n,
@@ -39,7 +42,7 @@ export const downgraded = (lineage: Lineage): Lineage => ({
   legacy: true,
 });
 
-/** Whether `witness` knows `member` with another data directory than the one that it has. */
+/** Whether `witness` has recorded a data directory other than `directory` for `member`. */
 export function knowsOtherDirectory(witness: Lineage, member: NodeId, directory: bigint | undefined): boolean {
   const known = witness.directories.get(member);
   if (known === undefined || directory === undefined) return false;
@@ -52,11 +55,12 @@ export function areDifferentHistories(a: Lineage, b: Lineage): boolean {
   const known = a.incarnation || b.incarnation;
   if (known !== 0n && (a.formerIncarnation === known || b.formerIncarnation === known)) return false;
   if (a.legacy || b.legacy) return a.legacy !== b.legacy;
-  // Each history was begun by a quorum of the founders. Two quorums share a member, which had a different directory in each.
+  // Each history was started by a quorum of the initial members. Two quorums share a member, which had a different
+  // directory in each.
   return [...a.directories].some(([member, directory]) => knowsOtherDirectory(b, member, directory));
 }
 
-/** `own` with what a member of the same history knows; `own` itself when that adds nothing. */
+/** Merges the lineage of another member of the same history into `own`. Returns `own` itself if that adds nothing. */
 export function merged(own: Lineage, other: Lineage): Lineage {
   const directories = new Map([...other.directories, ...own.directories]);
   const learns = own.incarnation === 0n && other.incarnation !== 0n;

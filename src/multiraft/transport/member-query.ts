@@ -43,11 +43,11 @@ export interface Asker {
 }
 
 export interface Standing extends MemberAnswer {
-  /** The responder runs an earlier release, and the asking member has published its name there. */
+  /** True if the responder runs an earlier release and the querying member has already published its name there. */
   readonly publishedEarlier: boolean;
 }
 
-/** What the running members of the asker's cluster know about it. They need no quorum to respond. */
+/** Asks the running members of the asker's cluster what they know about it. They need no quorum to respond. */
 export async function askStanding(
   runtime: Pick<Runtime, 'network' | 'timers'>,
   addresses: readonly string[],
@@ -57,7 +57,8 @@ export async function askStanding(
     const answer = await askMember(runtime, address, { clusterId, memberId });
     if (answer?.clusterId !== clusterId) return [];
     if (answer.lineage !== undefined) return [{ ...answer, publishedEarlier: false }];
-    // Earlier releases reveal it only by refusing a request to join. No other refusal of this request names the cluster.
+    // Earlier releases reveal a published member only by refusing its join request. No other refusal of that request
+    // has the cluster ID.
     const join = await askMember(runtime, address, { clusterId, peerUrls: [...peerUrls] });
     if (join === undefined) return [];
     return [{ ...answer, publishedEarlier: join.refused !== '' && join.clusterId === clusterId }];

@@ -35,8 +35,8 @@ const body = Buffer.from('x');
 const frameWith = (call: { id: number }): Frame =>
   Frame.decode(Frame.encode({ calls: [{ ...call, group: 1, method: 1, term: 1, body }] }));
 
-describe('calls between two nodes', () => {
-  it('are answered on the stream that they came by', () => {
+describe('requests between two nodes', () => {
+  it('get their response on the stream on which they arrived', () => {
     const { peer, calls } = setup();
     const link = new FakeLink();
     peer.attach(link);
@@ -46,7 +46,7 @@ describe('calls between two nodes', () => {
     expect(link.sent[0]?.replies).toMatchObject([{ id: 5, code: 0 }]);
   });
 
-  it('are not answered on another one: the peer may have started anew, and have a call of that number', () => {
+  it('get no response on a later stream, where a restarted peer may reuse the request ID', () => {
     const { peer } = setup();
     peer.attach(new FakeLink());
     peer.receive(frameWith({ id: 5 }), 1);
@@ -59,7 +59,7 @@ describe('calls between two nodes', () => {
     expect(next.sent).toEqual([]);
   });
 
-  it('end as lost with their stream', () => {
+  it('fail with connectionLost when their stream ends', () => {
     const { peer } = setup();
     peer.attach(new FakeLink());
     const answers: unknown[] = [];
@@ -70,7 +70,7 @@ describe('calls between two nodes', () => {
 });
 
 describe('heartbeats between two nodes', () => {
-  it('go in one frame for all groups, with a beat that tells what holds behind them', () => {
+  it('share one frame for all groups, with a node heartbeat that reflects the state after them', () => {
     const { peer, beats } = setup();
     const link = new FakeLink();
     peer.attach(link);
@@ -100,7 +100,7 @@ describe('heartbeats between two nodes', () => {
     expect(beats[3]?.message).toMatchObject({ type: MessageType.heartbeatResponse, term: 6, context: 8 });
   });
 
-  it('wait a moment for another frame, where nobody waits for them', () => {
+  it('wait briefly for another frame if they are not urgent', () => {
     const { peer } = setup();
     const link = new FakeLink();
     peer.attach(link);
@@ -124,7 +124,7 @@ describe('heartbeats between two nodes', () => {
   it.each([
     ['heartbeats', { heartbeats: [1, 2, 3, 4] }],
     ['acknowledgements', { heartbeatAcks: [1, 2, 3, 4, 5] }],
-  ])('are refused when they are cut short: %s', (_, frame) => {
+  ])('are rejected if truncated: %s', (_, frame) => {
     expect(() => decodeFrame(Frame.encode(frame))).toThrow(RangeError);
   });
 });

@@ -1,5 +1,5 @@
-// Everything between this node and one other: the stream, what waits to go out at the end of the
-// turn, and the calls without an answer.
+// The connection to one peer: its stream, the messages queued until the end of the event-loop tick, and the requests in
+// flight.
 
 import {
   type BeatInit,
@@ -26,24 +26,24 @@ import {
   toWire,
 } from './wire.js';
 
-/** What came of a call. Called exactly once. */
+/** Receives the response to a request, or its error. Called exactly once. */
 export type AnswerFn = (error: RpcError | undefined, body: Uint8Array) => void;
-/** Answers another node's call. `isPatient`: nobody waits for that. */
+/** Responds to a peer's request. With `isPatient` the response is not urgent and may wait for the next frame. */
 export type ReplyFn = (error: unknown, body?: Uint8Array, isPatient?: boolean) => void;
 
 const NOTHING = Buffer.alloc(0);
 const OK = { code: 0, message: '' };
-/** Wire overhead counted for each queued message beside its payload. */
+/** Wire overhead counted for each queued message in addition to its payload. */
 const MESSAGE_OVERHEAD_BYTES = 48;
-/** What is patient goes with the next frame, and after so many ticks in one of its own. */
-const PATIENCE_TICKS = 2;
+/** Non-urgent messages go out with the next frame, or in a frame of their own after this many ticks. */
+const DEFER_TICKS_MAX = 2;
 
 export interface PeerEvents {
   raft(received: GroupMessage): void;
   call(from: NodeId, call: PeerCall): void;
-  /** What this node's beats tell of it. */
+  /** The state that this node reports in its node heartbeats. */
   selfBeat(): { readonly leading: number; readonly leaving: boolean; readonly busy: number | undefined };
-  /** Something is queued: flush at the end of the turn. */
+  /** Requests a flush of the queued messages at the end of the event-loop tick. */
   wantsFlush(): void;
 }
 
@@ -61,29 +61,29 @@ export class Peer {
   #calls: PeerCallInit[] = [];
   #replies: PeerReplyInit[] = [];
   #queuedBytes = 0;
-  /** Among what is queued is something that others wait for. */
+  /** Whether an urgent message is queued. */
   #isUrgent = false;
-  /** For which something patient has been queued. */
-  #patientTicks = 0;
+  /** Ticks for which non-urgent messages have been queued. */
+  #deferredTicks = 0;
   #pending = new PassingMap<number, AnswerFn>();
   #nextCall = 1;
-  /** When the present stream began, by the monotonic clock; means something while `up`. */
+  /** Monotonic time at which the current stream was established. Valid only while `up`. */
   upSinceMs = 0;
-  /** When the process at the other end began, by its own clock; 0: it does not tell. */
+  /** Start time of the peer's process by its own clock; 0 if it does not report one. */
   startedMs = 0;
-  /** What it understood in the log when it was last connected: a LogVersion. */
+  /** The peer's LogVersion when it last connected. */
   logVersion = 0;
-  /** What it last said about the history of its data; undefined: it runs an earlier release. */
+  /** The lineage that the peer last reported; undefined if it runs an earlier release. */
   lineage: PeerLineage | undefined;
-  /** PeerFeature of the process at the other end. */
+  /** The peer's PeerFeature bits. */
   features = 0;
-  /** Of all groups together. Invariant: at most limits.snapshotsPerPeerMax. */
+  /** Snapshots being sent to this peer, over all groups. Invariant: at most limits.snapshotsPerPeerMax. */
   snapshotsSending = 0;
   sentFrames = 0;
   sentBytes = 0;
   receivedBytes = 0;
 
-  /** `silentTicksMax`: after so many ticks without a beat that confirms it, quiet groups wake. */
+  /** Quiescent groups wake after `silentTicksMax` ticks without a node heartbeat that confirms them. */
   constructor(id: NodeId, self: NodeId, silentTicksMax: number, events: PeerEvents) {
     this.id = id;
     this.liveness = new Liveness(silentTicksMax);
@@ -103,7 +103,7 @@ export class Peer {
     return this.#pending.size;
   }
 
-  /** Takes over a link whose greetings are done. */
+  /** Takes over a link whose handshake is complete. */
   attach(link: Link): void {
     this.#link = link;
     this.#congested = false;
@@ -115,7 +115,7 @@ export class Peer {
     });
   }
 
-  /** The link is gone: what was queued is dropped, and calls without an answer end as lost. */
+  /** Handles the loss of the link: drops queued messages and fails requests in flight with connectionLost. */
   detach(): void {
     this.#link = undefined;
     this.#raft = [];
@@ -126,7 +126,7 @@ export class Peer {
     this.#replies = [];
     this.#queuedBytes = 0;
     this.#isUrgent = false;
-    this.#patientTicks = 0;
+    this.#deferredTicks = 0;
     this.liveness.lost();
     const lost = this.#pending;
     this.#pending = new PassingMap();
@@ -137,7 +137,10 @@ export class Peer {
     this.#link?.close();
   }
 
-  /** False when the message was dropped: no link, or too much is queued already. `quiet`: of a heartbeat. */
+  /**
+   * Returns false if the message was dropped because there is no link or the queue is full. `quiet` is a heartbeat's
+   * quiescence offer number.
+   */
   sendRaft(group: number, m: Message, quiet: number): boolean {
     if (this.#link === undefined || this.#queuedBytes > limits.peerQueueBytesMax) return false;
     if (m.type === MessageType.heartbeat) this.#heartbeats.push(group, m.term, m.commit, m.context, quiet);
@@ -147,24 +150,27 @@ export class Peer {
     return true;
   }
 
-  /** A beat goes with the next frame, which is sent even if nothing else is due: at once, unless it is patient. */
+  /**
+   * Adds a node heartbeat to the next frame. The frame is sent even if otherwise empty, and without delay unless
+   * `isPatient`.
+   */
   beat(isPatient = false): void {
     if (this.#link === undefined) return;
     this.#beatDue = true;
-    if (!isPatient) this.#hurry();
+    if (!isPatient) this.#markUrgent();
   }
 
   tick(): void {
     this.liveness.tick();
     if (this.#isUrgent || !this.#isFlushDue) return;
-    if (++this.#patientTicks >= PATIENCE_TICKS) this.#hurry();
+    if (++this.#deferredTicks >= DEFER_TICKS_MAX) this.#markUrgent();
   }
 
   get #isFlushDue(): boolean {
     return this.#queuedBytes > 0 || this.#beatDue;
   }
 
-  #hurry(): void {
+  #markUrgent(): void {
     this.#isUrgent = true;
     this.#events.wantsFlush();
   }
@@ -181,8 +187,8 @@ export class Peer {
   }
 
   /**
-   * Answers a call that came just now, on the stream that it came by and on no other: behind a later one there may be
-   * another life of the peer, whose own calls have the same numbers, and one of them would take the answer for its own.
+   * Returns the function that responds to a request that has just arrived. It responds only on the same stream: a later
+   * stream may lead to a restarted peer that reuses request IDs and would match the response to the wrong request.
    */
   replier(id: number): ReplyFn {
     const link = this.#link;
@@ -196,10 +202,10 @@ export class Peer {
 
   #queued(bytes: number, isPatient = false): void {
     this.#queuedBytes += bytes + MESSAGE_OVERHEAD_BYTES;
-    if (!isPatient) this.#hurry();
+    if (!isPatient) this.#markUrgent();
   }
 
-  /** Sends what is queued, unless all of it is patient. */
+  /** Sends the queued messages, unless none of them is urgent. */
   flush(): void {
     if (this.#link === undefined || this.#congested || !this.#isUrgent) return;
     const bytes = Frame.encode({
@@ -217,13 +223,13 @@ export class Peer {
     this.#replies = [];
     this.#queuedBytes = 0;
     this.#isUrgent = false;
-    this.#patientTicks = 0;
+    this.#deferredTicks = 0;
     this.sentFrames++;
     this.sentBytes += bytes.length;
     if (!this.#link.send(bytes)) this.#congested = true;
   }
 
-  /** Made when the frame is: it tells what holds behind the messages of the frame. */
+  /** The heartbeat is built together with the frame, so that it describes the state after the frame's messages. */
   #takeBeat(): BeatInit | undefined {
     if (!this.#beatDue) return undefined;
     this.#beatDue = false;
@@ -234,7 +240,7 @@ export class Peer {
   receive(frame: Frame, bytes: number): void {
     this.receivedBytes += bytes;
     for (const wire of frame.raft) {
-      // Snapshots come as calls, chunk by chunk.
+      // Snapshots arrive as requests, chunk by chunk.
       if (wire.type === MessageType.snapshot) continue;
       this.#events.raft({ group: wire.group, message: fromWire(this.id, this.#self, wire), quiet: 0 });
     }

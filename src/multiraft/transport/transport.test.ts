@@ -8,15 +8,15 @@ import { Transport } from './transport.js';
 
 const QUIET: Logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {}, child: () => QUIET };
 
-/** A cluster of the members 1 and 2. */
+/** A cluster of members 1 and 2. */
 class Pair {
   readonly world = new SimWorld(1);
   readonly #network = new SimNetwork(this.world);
   readonly machines = new Map<string, SimNode>();
-  /** Why member 2 refused member 1, as it logged it. */
+  /** The reasons that member 2 logged for refusing member 1. */
   readonly refusals: string[] = [];
 
-  /** A process of a member; `up` is told when it can talk to the other one. */
+  /** Starts a process of a member. `up` is called when it is connected to the other member. */
   start(
     self: NodeId,
     {
@@ -64,7 +64,7 @@ interface ProcessOptions {
 }
 
 describe('two members', () => {
-  it('talk when they have the same number of partitions', async () => {
+  it('connect if they have the same number of partitions', async () => {
     const pair = new Pair();
     const up = vi.fn();
     pair.start(1n, { up });
@@ -74,7 +74,7 @@ describe('two members', () => {
     expect(pair.refusals).toEqual([]);
   });
 
-  it('do not when they differ: the groups of one would be taken for others', async () => {
+  it('do not connect if their numbers of partitions differ', async () => {
     const pair = new Pair();
     const up = vi.fn();
     pair.start(1n, { partitions: 1, up });
@@ -87,15 +87,19 @@ describe('two members', () => {
   });
 });
 
-describe('a member that was started by other flags than its cluster', () => {
+describe('a member started with flags that do not match its cluster', () => {
   it.each<[flags: string, options: ProcessOptions, reason: RegExp]>([
     [
       'a cluster of its own',
       { clusterId: 9n },
-      /^cluster ID mismatch: member 1 belongs to cluster 9, member 2 to 7: .*begin it again/,
+      /^cluster ID mismatch: member 1 belongs to cluster 9, member 2 to 7: .*delete its data directory/,
     ],
-    ['--partitions auto', { grows: true }, /^protocol version 4 is not 3: .* --partitions auto, .* has to begin again/],
-  ])('is told how it can join: %s', async (_, options, reason) => {
+    [
+      '--partitions auto',
+      { grows: true },
+      /^protocol version 4 is not 3: .* --partitions auto, .* restart it without --partitions/,
+    ],
+  ])('is told how to join: %s', async (_, options, reason) => {
     const pair = new Pair();
     pair.start(1n, options);
     pair.start(2n);
@@ -108,7 +112,7 @@ describe('a member that was removed', () => {
   it.each<[by: string, self: NodeId]>([
     ['dialled it', 1n],
     ['it dialled', 2n],
-  ])('hears it from the one that %s', async (_, self) => {
+  ])('is notified by the peer that %s', async (_, self) => {
     const pair = new Pair();
     const removed = vi.fn();
     const other = 3n - self;
@@ -116,14 +120,14 @@ describe('a member that was removed', () => {
     const transport = pair.start(self);
     await pair.world.advance(1_000);
     transport.update([], new Set([other]));
-    // Nobody dials it any more, and it might not ask for long.
+    // The removed member is no longer dialed and may not dial for a long time, so it must be notified at once.
     await pair.world.advance(10);
     expect(removed).toHaveBeenCalledOnce();
   });
 });
 
-describe('two processes of one member, on copies of its data', () => {
-  it('do not both vote: the second is kept out until the first is gone', async () => {
+describe('two processes of one member, running on copies of its data', () => {
+  it('do not both vote: the second is refused until the first is gone', async () => {
     const pair = new Pair();
     pair.start(2n);
     await pair.world.advance(1_000);
@@ -133,13 +137,13 @@ describe('two processes of one member, on copies of its data', () => {
     pair.start(1n, { machine: 'copy', up });
     await pair.world.advance(10_000);
     expect(up).not.toHaveBeenCalled();
-    expect(pair.refusals).toEqual([expect.stringMatching(/^member 1 is connected already, as another process: /)]);
+    expect(pair.refusals).toEqual([expect.stringMatching(/^member 1 is already connected from another process: /)]);
     await original.close();
     await pair.world.advance(1_000);
     expect(up).toHaveBeenCalledOnce();
   });
 
-  it('change places when the first is silent', async () => {
+  it('swap when the first stops responding', async () => {
     const pair = new Pair();
     pair.start(2n);
     await pair.world.advance(1_000);

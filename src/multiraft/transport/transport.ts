@@ -1,6 +1,6 @@
-// One stream a pair of nodes. The node with the smaller ID dials; both greet with a Hello, and a
-// stream whose Hello does not fit (other cluster, other incarnation, other member, other protocol) is
-// refused with the reason before anything else crosses it.
+// Maintains one stream per pair of nodes. The node with the smaller ID dials, and both sides send a Hello. If the
+// cluster, incarnation, member or protocol version does not match, the stream is refused with the reason before any
+// other traffic.
 
 import {
   Frame,
@@ -20,9 +20,11 @@ import { Inbox } from './inbox.js';
 import { Peer, type PeerEvents } from './peer.js';
 import { decodeFrame, PeerFeature } from './wire.js';
 
-/** Raised when frames change their meaning. */
+/** Incremented when the meaning of frames changes. */
 const PROTOCOL_VERSION = 3;
-/** In clusters that grow, where versions that do not know them would look for keys in the wrong place. */
+/**
+ * Used by clusters that add partitions on demand. It excludes releases without that feature, which would misroute keys.
+ */
 const GROWING_PROTOCOL_VERSION = 4;
 
 export { askMember } from './member-query.js';
@@ -32,8 +34,8 @@ const REDIAL_MIN_MS = 20;
 const REDIAL_MAX_MS = 500;
 const GREETING_TIMEOUT_MS = 5_000;
 const PROBE_TIMEOUT_MS = 2_000;
-/** A member that is refused ends the stream itself; after this it ends all the same. */
-const FAREWELL_MS = 1_000;
+/** A refused member should close the stream itself. After this delay it is closed anyway. */
+const REFUSAL_LINGER_MS = 1_000;
 const NO_GROUP = 2 ** 32 - 1;
 const NOTHING = Buffer.alloc(0);
 const REPEATED_WARNING_MS = 60_000;
@@ -49,7 +51,7 @@ export interface TransportOptions {
   readonly self: NodeId;
   readonly clusterId: bigint;
   readonly partitions: number;
-  /** See Identity. Default false. */
+  /** Whether the cluster adds partitions on demand (see Identity). Defaults to false. */
   readonly grows?: boolean;
   readonly runtime: Runtime;
   /** See Peer. */
@@ -61,9 +63,9 @@ export interface TransportOptions {
 export interface TransportEvents extends PeerEvents {
   up(peer: NodeId): void;
   down(peer: NodeId): void;
-  /** Of a node that is nobody's peer yet, see askMember. */
+  /** Responds to a query from a node that need not be a peer; see askMember. */
   query(query: MemberQuery): MemberAnswerInit;
-  /** A peer says that this member was removed from the cluster. */
+  /** Called when a peer reports that this member was removed from the cluster. */
   removed(): void;
 }
 
@@ -83,14 +85,14 @@ export class Transport {
   readonly #events: TransportEvents;
   readonly peers = new Map<NodeId, Peer>();
   readonly #dialers = new Map<NodeId, Dialer>();
-  /** Members that were removed: refused with the reason. Invariant: none of them is in peers. */
+  /** Removed members, which are refused with that reason. Invariant: none of them is in `peers`. */
   #removed: ReadonlySet<NodeId> = new Set();
   readonly #links = new Map<NodeId, Link>();
   readonly #startedMs: number;
   readonly #features: number;
-  /** Streams to members that are told that they were removed, and what ends them. */
-  readonly #farewells = new Map<Link, Timer>();
-  /** Links that have a probe under way. */
+  /** Streams on which a refusal or removal notice was sent, with the timers that close them. */
+  readonly #lingering = new Map<Link, Timer>();
+  /** Links with a probe in flight. */
   readonly #probed = new Set<Link>();
   /** When each refusal was last logged. */
   readonly #warnedMs = new Map<string, number>();
@@ -113,7 +115,7 @@ export class Transport {
     this.#startedMs = Math.trunc(runtime.clock.wallMs());
   }
 
-  /** Members that understand less are refused. It only rises: assigning a lower value has no effect. */
+  /** Members with a lower LogVersion are refused. The minimum only rises: assigning a lower value has no effect. */
   get logVersionMin(): number {
     return this.#logVersionMin;
   }
@@ -130,11 +132,12 @@ export class Transport {
     return this.#admission;
   }
 
-  /** Before `listen`. Without it, peers are not asked which history their data belongs to. */
+  /** Call before `listen`. Without an Admission, the lineage of peers is not checked. */
   admitBy(admission: Admission): void {
     this.#admission = admission;
     admission.onChange(() => {
-      // Open streams were admitted with what this member knew then, and their peers must learn the news before any log entry.
+      // Recheck open streams, which were admitted under the old lineage. Their peers must get the new one before any
+      // log entry.
       for (const peer of [...this.peers.values()]) {
         const link = this.#links.get(peer.id);
         if (link === undefined) continue;
@@ -144,7 +147,7 @@ export class Transport {
     });
   }
 
-  /** The peer is told the reason when it connects again. */
+  /** Closes the peer's stream. The peer is told the reason when it reconnects. */
   #disconnect({ id }: Peer, reason: string): void {
     const link = this.#links.get(id);
     if (link === undefined) return;
@@ -152,7 +155,7 @@ export class Transport {
     link.close();
   }
 
-  /** Called after a peer has connected or disconnected. */
+  /** Registers a listener that runs after a peer has connected or disconnected. */
   onPeerChange(fn: () => void): void {
     this.#peerListeners.push(fn);
   }
@@ -163,7 +166,7 @@ export class Transport {
     }
   }
 
-  /** Starts talking to a member. The other side does the same; the smaller ID dials. */
+  /** Adds a member as a peer. The other side does the same, and the node with the smaller ID dials. */
   add(target: PeerAddress): void {
     if (target.id === this.#self || this.peers.has(target.id)) return;
     this.peers.set(target.id, new Peer(target.id, this.#self, this.#silentTicksMax, this.#events));
@@ -174,14 +177,14 @@ export class Transport {
     }
   }
 
-  /** The members as they are now: new ones are talked to, those that are gone no more. */
+  /** Updates the peers to the current membership: connects to new members and disconnects from former ones. */
   update(targets: readonly PeerAddress[], removed: ReadonlySet<NodeId>): void {
     this.#removed = removed;
     const ids = new Set(targets.map(({ id }) => id));
     for (const id of [...this.peers.keys()]) if (!ids.has(id)) this.#drop(id);
     for (const target of targets) {
       const dialer = this.#dialers.get(target.id);
-      // A stream that stands is left alone: where it goes next is told by its end.
+      // An open stream is left alone. The new address is used when it is next redialed.
       if (dialer !== undefined) dialer.target = target;
       else this.add(target);
     }
@@ -196,21 +199,21 @@ export class Transport {
     this.peers.delete(id);
     this.#links.delete(id);
     if (link !== undefined) {
-      if (this.#removed.has(id)) this.#bidFarewell(link, REMOVED, this.#admission?.describe(id));
+      if (this.#removed.has(id)) this.#refuseAndLinger(link, REMOVED, this.#admission?.describe(id));
       else link.close();
       this.#events.down(id);
     }
     peer?.detach();
   }
 
-  /** The side that dialled a stream drops what is still under way when it closes it. */
-  #bidFarewell(link: Link, refused: string, lineage?: PeerLineageInit): void {
+  /** Sends a refusal and delays the close, because the dialing side drops data in flight when it closes a stream. */
+  #refuseAndLinger(link: Link, refused: string, lineage?: PeerLineageInit): void {
     link.send(Frame.encode({ refused, lineage }));
     const end = (): void => {
-      this.#farewells.delete(link);
+      this.#lingering.delete(link);
       link.close();
     };
-    this.#farewells.set(link, this.#runtime.timers.after(FAREWELL_MS, end));
+    this.#lingering.set(link, this.#runtime.timers.after(REFUSAL_LINGER_MS, end));
   }
 
   async close(): Promise<void> {
@@ -221,7 +224,7 @@ export class Transport {
       peer.close();
     }
     for (const link of this.#links.values()) link.close();
-    for (const [link, timer] of this.#farewells) {
+    for (const [link, timer] of this.#lingering) {
       timer.cancel();
       link.close();
     }
@@ -282,12 +285,12 @@ export class Transport {
     link.send(Frame.encode({ hello, lineage: this.#admission?.describe(to) }));
   }
 
-  /** Waits for the other side's Hello, then hands the link to its peer. */
+  /** Waits for the other side's Hello, then attaches the link to its Peer. */
   #greet(link: Link, expected: NodeId | undefined, accepted: (from: NodeId) => boolean): Timer {
     let inbox: Inbox | undefined;
     const timer = this.#runtime.timers.after(GREETING_TIMEOUT_MS, () => link.close());
     link.onFrame((bytes) => {
-      if (this.#farewells.has(link)) return;
+      if (this.#lingering.has(link)) return;
       let frame: Frame;
       try {
         frame = decodeFrame(bytes);
@@ -314,7 +317,7 @@ export class Transport {
     this.#warn(refused, 'a peer refused this node');
     link.close();
     if (lineage !== undefined) this.#admission?.examine(lineage);
-    // Another history may have removed a member with this ID.
+    // Ignore a removal notice from another history, which may have removed a different member with this ID.
     if (refused === REMOVED && this.#admission?.fits(lineage) !== false) this.#events.removed();
   }
 
@@ -325,12 +328,12 @@ export class Transport {
     if (lineage !== undefined && query.clusterId === this.#clusterId) this.#admission?.examine(lineage);
   }
 
-  /** The peer that the first frame of a stream comes from; undefined: it was refused. */
+  /** Checks the first frame of a stream. Returns the peer that sent it, or undefined if it was refused. */
   #admit(link: Link, { hello, lineage }: Frame, expected: NodeId | undefined): Peer | undefined {
-    if (hello === undefined) return this.#refuse(link, 'no greeting');
+    if (hello === undefined) return this.#refuse(link, 'the first frame has no Hello');
     const mismatch = this.#checkCluster(hello, expected);
     if (mismatch !== undefined) return this.#refuse(link, mismatch);
-    // The history comes first: what one history says about its members means nothing to another.
+    // Check the lineage first, because membership is meaningless across different histories.
     const refusal = this.#admission?.examine(lineage) ?? this.#checkMember(hello);
     if (refusal !== undefined) return this.#refuse(link, refusal, this.#admission?.describe(hello.memberId));
     const peer = this.peers.get(hello.memberId) as Peer;
@@ -344,7 +347,7 @@ export class Transport {
 
   #refuse(link: Link, reason: string, lineage?: PeerLineageInit): undefined {
     this.#warn(reason, 'refused a peer');
-    this.#bidFarewell(link, reason, lineage);
+    this.#refuseAndLinger(link, reason, lineage);
   }
 
   #inboxOf(peer: Peer, link: Link): Inbox {
@@ -364,7 +367,7 @@ export class Transport {
     return inbox;
   }
 
-  /** A refusal is repeated at every attempt, and logged once a minute. */
+  /** Logs a refusal at most once a minute, since it recurs at every connection attempt. */
   #warn(reason: string, message: string): void {
     const nowMs = this.#runtime.clock.monotonicMs();
     const key = `${message}: ${reason}`;
@@ -378,7 +381,8 @@ export class Transport {
     const old = this.#links.get(peer.id);
     this.#links.set(peer.id, link);
     if (old !== undefined) {
-      // A half-open stream that this side has not noticed yet: what was on it is lost, maybe with the process there.
+      // The old stream was half-open without this side noticing. Its messages are lost, and the peer may have
+      // restarted.
       peer.detach();
       old.close();
       this.#events.down(peer.id);
@@ -402,21 +406,21 @@ export class Transport {
     const [them, us] = [hello.memberId.toString(16), this.#self.toString(16)];
     if (hello.clusterId !== this.#clusterId) {
       const [theirs, ours] = [hello.clusterId.toString(16), this.#clusterId.toString(16)];
-      return `cluster ID mismatch: member ${them} belongs to cluster ${theirs}, member ${us} to ${ours}: correct the addresses, or, if one is new and was to join the other, begin it again without its data directory, with what "kvctl member add" prints`;
+      return `cluster ID mismatch: member ${them} belongs to cluster ${theirs}, member ${us} to ${ours}: check the peer addresses. If one of them is a new member that should join the other, delete its data directory and restart it with the settings that "kvctl member add" prints`;
     }
     if (hello.protocolVersion !== this.#protocolVersion) {
       const isOther = [PROTOCOL_VERSION, GROWING_PROTOCOL_VERSION].includes(hello.protocolVersion);
       const why = isOther
-        ? `: of the members ${them} and ${us} only one was first started with --partitions auto, or knows that: the one that is new has to begin again, without its data directory and without --partitions`
+        ? `: only one of members ${them} and ${us} is set up for --partitions auto, which is fixed at the first start: delete the data directory of the new member and restart it without --partitions`
         : '';
       return `protocol version ${hello.protocolVersion} is not ${this.#protocolVersion}${why}`;
     }
-    // Groups of the same number would be groups of other keys.
+    // With different partition counts, the same group ID would cover different keys.
     if (hello.partitions !== 0 && hello.partitions !== this.#partitions) {
-      return `member ${them} was first started with --partitions ${hello.partitions}, member ${us} with ${this.#partitions}: the one that is new has to begin again, without its data directory and without --partitions`;
+      return `member ${them} was first started with --partitions ${hello.partitions}, member ${us} with ${this.#partitions}: delete the data directory of the new member and restart it without --partitions`;
     }
     if (hello.logVersion < this.logVersionMin) {
-      return `the upgrade is complete, or the cluster has users, limits or keys that have moved, which the release of member ${them} does not know: start it with a newer one`;
+      return `the release of member ${them} is too old: the cluster has completed an upgrade, or uses features that this release lacks (users, limits or key moves); upgrade the member`;
     }
     if (hello.toMemberId !== this.#self) return `this is member ${us}`;
     if (expected !== undefined && hello.memberId !== expected) return `expected member ${expected.toString(16)}`;
@@ -430,21 +434,21 @@ export class Transport {
     if (peer === undefined) return `member ${them} is not part of the cluster`;
     if (peer.up && hello.startedMs !== 0 && peer.startedMs !== 0 && hello.startedMs !== peer.startedMs) {
       this.#probe(peer);
-      return `member ${them} is connected already, as another process: if this goes on, one of them runs on a copy of the other's data directory; stop that`;
+      return `member ${them} is already connected from another process: if this persists, one process is running on a copy of the other's data directory; stop that process`;
     }
     return undefined;
   }
 
   /**
-   * Two processes with the data of one member would vote twice, so the second one stays out while the first one answers.
-   * A stream whose other end is gone without a word ends here.
+   * Checks whether the connected process is still alive, and closes a dead stream. Two processes with one member's data
+   * could vote twice, so the second is refused while the first responds.
    */
   #probe(peer: Peer): void {
     const link = this.#links.get(peer.id);
     if (link === undefined || this.#probed.has(link)) return;
     this.#probed.add(link);
     const timer = this.#runtime.timers.after(PROBE_TIMEOUT_MS, () => link.close());
-    // Whatever is said about a group that nobody has is an answer; so is the end of the stream.
+    // Any outcome ends the probe: the error for this nonexistent group, or the end of the stream.
     peer.call(NO_GROUP, 0, 0, NOTHING, () => {
       timer.cancel();
       this.#probed.delete(link);

@@ -1,5 +1,5 @@
-// What crosses the stream between two nodes: Raft messages, whose sender and receiver are the stream's; heartbeats of all
-// groups, and their acknowledgements, as one list of numbers each; bodies of calls.
+// Encodes what two nodes exchange: Raft messages, whose sender and receiver are implied by the stream; the heartbeats
+// of all groups and their acknowledgements, as one list of numbers each; and request bodies.
 
 import {
   Frame,
@@ -19,21 +19,23 @@ import {
   type SnapshotMeta,
 } from '../../raft/types.js';
 
-/** What a node understands or does beyond its protocol version; each is a bit. Its Hello tells, and earlier versions have none. */
+/**
+ * Feature bits that a node announces in its Hello, in addition to its protocol version. Earlier releases announce none.
+ */
 export const PeerFeature = {
-  /** PeerMethod.submitMany. */
+  /** The node supports PeerMethod.submitMany. */
   submitMany: 1,
-  /** As a voter it keeps the promises on which leases rely (A3). */
+  /** As a voter, the node keeps the promises on which leader leases rely (A3). */
   keepsPromises: 2,
 } as const;
 export type PeerFeature = (typeof PeerFeature)[keyof typeof PeerFeature];
 
-/** Numbers of one heartbeat: group, term, commit, round, quiet. */
+/** Numbers per heartbeat: group, term, commit index, ReadIndex context, quiescence offer. */
 export const HEARTBEAT_NUMBERS = 5;
-/** Numbers of one acknowledgement: group, term, round, quiet. */
+/** Numbers per acknowledgement: group, term, ReadIndex context, quiescence offer. */
 export const HEARTBEAT_ACK_NUMBERS = 4;
 
-/** `quiet`: what multiraft/quiescence/quiescence.ts adds to a heartbeat or its acknowledgement. */
+/** `quiet` is the offer number that multiraft/quiescence/quiescence.ts adds to a heartbeat or its acknowledgement. */
 export interface GroupMessage {
   readonly group: number;
   readonly message: Message;
@@ -91,7 +93,7 @@ export function payloadBytes(m: Message): number {
   return bytes;
 }
 
-/** Entry data is copied: the log keeps it long after the frame that it came in. */
+/** Copies the entry data, because the log keeps it much longer than the frame that carried it. */
 export function fromWire(from: NodeId, to: NodeId, m: RaftMessage): Message {
   return {
     type: m.type as MessageType,
@@ -145,9 +147,9 @@ export function metaFromWire(meta: WireMeta): SnapshotMeta {
   };
 }
 
-// ---- bodies of calls ----
+// ---- request bodies ----
 
-/** Several byte strings as one body: [length u32 LE][bytes] each. */
+/** Packs several byte strings into one body, each as [length u32 LE][bytes]. */
 export function packMany(parts: readonly Uint8Array[]): Buffer {
   let size = 0;
   for (const part of parts) size += 4 + part.length;
@@ -177,7 +179,7 @@ export function unpackMany(body: Uint8Array): Buffer[] {
   return parts;
 }
 
-/** Numbers (of at most 53 bits) as a body. */
+/** Packs numbers of at most 53 bits into a body. */
 export function packNumbers(...numbers: readonly number[]): Buffer {
   const out = Buffer.allocUnsafe(8 * numbers.length);
   numbers.forEach((number, i) => {

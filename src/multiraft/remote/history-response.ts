@@ -1,0 +1,47 @@
+// Encodes a partition's events for nodes without a replica, within the size limit of one message.
+
+import type { KeyValue } from '../../../proto/gen/kv.js';
+import type { HistoryInit, RevisionEventsInit } from '../../../proto/gen/remote.js';
+import { limits } from '../../limits.js';
+import { weightOfAll } from '../../mvcc/history.js';
+import type { RevisionEvents } from '../../mvcc/types.js';
+import type { GroupHandle } from '../types.js';
+
+/** Reads the events of [from, to], in as many whole revisions as fit in one message. Throws compacted. */
+export async function historyOf(
+  { store }: GroupHandle,
+  from: number,
+  to: number,
+  eventsMax: number,
+  prevKv: boolean,
+): Promise<HistoryInit> {
+  const all = await store.history(from, to, eventsMax, prevKv);
+  return wireHistory(all, weightOfAll(all) >= eventsMax ? (all.at(-1)?.revision ?? to) : to);
+}
+
+/** Encodes as much of `all` as fits in one message. `all` is complete up to revision `covered`. */
+export function wireHistory(all: readonly RevisionEvents[], covered: number): HistoryInit {
+  const revisions: RevisionEventsInit[] = [];
+  let bytes = 0;
+  for (const batch of all) {
+    bytes += bytesOf(batch);
+    if (bytes > limits.remoteAnswerBytesMax && revisions.length > 0) return { revisions, covered: batch.revision - 1 };
+    revisions.push(wireOf(batch));
+  }
+  return { revisions, covered };
+}
+
+function bytesOf({ events }: RevisionEvents): number {
+  return events.reduce((sum, { kv, prev }) => sum + sizeOf(kv) + (prev === undefined ? 0 : sizeOf(prev)), 0);
+}
+
+function wireOf({ revision, events }: RevisionEvents): RevisionEventsInit {
+  return {
+    revision,
+    events: events.map(({ type, kv, prev }) => ({ type: type === 'put' ? 0 : 1, kv, prevKv: prev })),
+    subs: events.map(({ sub }) => sub),
+  };
+}
+
+/** Estimates the encoded size of a key-value. */
+export const sizeOf = ({ key, value }: KeyValue): number => key.length + value.length + 48;

@@ -1,0 +1,19 @@
+// What a replica needs from the node that runs it. MultiRaft (host.ts) implements it.
+
+import type { SeenRevision } from '../seen-revision.js';
+import type { LeaderClientHost } from '../transport/leader-client.js';
+import type { GroupHandle } from '../types.js';
+import type { WriteRounds } from '../write-rounds.js';
+
+/** `G` is the type of the host's groups. MultiRaft documents the members. */
+export interface GroupHost<G extends GroupHandle> extends LeaderClientHost {
+  readonly seen: SeenRevision;
+  readonly rounds: WriteRounds;
+  readonly groups: Iterable<G>;
+  readonly ticks: number;
+  readonly beatsPerElection: number;
+  readonly hostsMany: boolean;
+  schedule(group: G): void;
+  needsTicks(group: G, needed: boolean): void;
+  fail(error: unknown): void;
+}

@@ -1,0 +1,39 @@
+// The interface between a feed and the source of its events. See source.ts for the implementations.
+
+import type { RevisionEvents } from '../mvcc/types.js';
+
+/** Receives a source's notifications. */
+export interface SourceListener {
+  events(batch: RevisionEvents): void;
+  /** Called when the source's revision advanced without an event. */
+  advanced(revision: number): void;
+  compacted(revision: number): void;
+  /**
+   * Called when the changes since the last event are available only from history. Any history read in progress is
+   * invalid.
+   */
+  reset(): void;
+}
+
+export interface FeedSource {
+  /** Identifies the source in log messages. */
+  readonly id: number | 'all';
+  /**
+   * Every event at or below this revision has been announced and is in history. It never decreases, and changes only
+   * just before the listener is notified.
+   */
+  readonly revision: number;
+  /** The newest revision that this node knows of. A watch without a start revision begins after it. */
+  readonly present: number;
+  readonly compactRevision: number;
+  /** Like MvccStore.history. `to` must be at or below `revision`. */
+  history(from: number, to: number, eventsMax: number, prevKv: boolean): Promise<RevisionEvents[]>;
+  /** Sets the listener. Call it once, before any event can occur. */
+  listen(listener: SourceListener): void;
+  /** Called when the first watcher is added. */
+  begin(): void;
+  /** Called when the last watcher is removed. */
+  end(): void;
+  /** Asks the source to advance `revision` to `at`, which this node must know to be assigned. */
+  demand(at: number): void;
+}

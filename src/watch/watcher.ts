@@ -1,0 +1,165 @@
+// A watcher, the feed and receiver that it connects, and an index of watchers by key.
+
+import { invariant } from '../errors.js';
+import type { KeySpan } from '../mvcc/key-range.js';
+import type { MvccEvent } from '../mvcc/types.js';
+import type { FeedSource } from './feed-source.js';
+import { RangeTree } from './range-tree.js';
+
+/** Delivers events to watchers. GroupFeed (group-feed.ts) implements it and documents the members. */
+export interface Feed {
+  readonly source: FeedSource;
+  readonly lastRevision: number;
+  readonly present: number;
+  add(watcher: Watcher): void;
+  remove(watcher: Watcher): void;
+  join(watcher: Watcher): void;
+  resume(): void;
+  whenAt(at: number, receiver: Receiver): void;
+}
+
+/**
+ * - `synced`: gets events as they are applied.
+ * - `lagging`: reads events from history, and becomes `synced` when it has caught up.
+ * - `closed`: gets no more events.
+ */
+export type WatcherState = 'synced' | 'lagging' | 'closed';
+
+/** The consumer of the events of a set of watchers: a client's stream, or a subscription inside the node. */
+export interface Receiver {
+  event(watcher: Watcher, revision: number, event: MvccEvent): void;
+  /** Whether there is buffer space for events from history. Checked only between revisions. */
+  readonly hasRoom: boolean;
+  /**
+   * Whether the buffer is over its limit, so that the watchers must fall back to history. Checked after a live event.
+   */
+  readonly overflowing: boolean;
+  /** Called after the watcher was closed because its history is compacted. */
+  compacted(watcher: Watcher, compactRevision: number): void;
+  /** Called when the watcher goes from lagging to synced. */
+  caughtUp(watcher: Watcher): void;
+  /** Called when a feed that the receiver waits for has advanced. */
+  advanced(): void;
+  readonly watchers: Iterable<Watcher>;
+  /** The number of lagging watchers. Maintained by CatchUp. */
+  lagging: number;
+}
+
+export interface WatcherOptions {
+  readonly span: KeySpan;
+  readonly startRevision: number;
+  readonly prevKv: boolean;
+  readonly noPut: boolean;
+  readonly noDelete: boolean;
+}
+
+/** One watch: its key range and filters, its position, and its receiver. */
+export class Watcher {
+  readonly id: number;
+  /** May change when the routing rules change. */
+  feed: Feed;
+  readonly receiver: Receiver;
+  readonly key: string;
+  readonly end: string | undefined;
+  readonly prevKv: boolean;
+  readonly #noPut: boolean;
+  readonly #noDelete: boolean;
+  state: WatcherState = 'lagging';
+  /**
+   * Invariant: events below this revision are delivered or unwanted, and none at or above it had been delivered when
+   * the watcher was last lagging. A synced watcher's actual position is the feed's last revision + 1, or this value if
+   * greater (a future start).
+   */
+  nextRevision: number;
+  /** Revision of the newest event delivered. */
+  #deliveredRevision = 0;
+
+  constructor(id: number, feed: Feed, receiver: Receiver, options: WatcherOptions) {
+    this.id = id;
+    this.feed = feed;
+    this.receiver = receiver;
+    this.key = options.span.key;
+    this.end = options.span.end;
+    this.prevKv = options.prevKv;
+    this.#noPut = options.noPut;
+    this.#noDelete = options.noDelete;
+    this.nextRevision = options.startRevision;
+  }
+
+  /** The lowest revision that the watcher can still receive. */
+  get position(): number {
+    return this.state === 'synced' ? Math.max(this.nextRevision, this.feed.lastRevision + 1) : this.nextRevision;
+  }
+
+  /** Moves the watcher to another feed and keeps its position. */
+  moveTo(feed: Feed): void {
+    const { position } = this;
+    this.feed.remove(this);
+    this.feed = feed;
+    this.advance(position);
+    feed.add(this);
+    // If the receiver was waiting for the old feed to advance, it must now wait for the new one.
+    this.receiver.advanced();
+  }
+
+  /** Passes an event in the watcher's range to the receiver, unless a filter drops it. */
+  deliver(revision: number, event: MvccEvent): void {
+    invariant(
+      revision >= this.nextRevision && revision >= this.#deliveredRevision,
+      `watch: revision ${revision} is repeated or out of order, after ${this.#deliveredRevision} (next ${this.nextRevision})`,
+    );
+    if (event.type === 'put' ? this.#noPut : this.#noDelete) return;
+    this.#deliveredRevision = revision;
+    this.receiver.event(this, revision, event);
+  }
+
+  /** Marks everything below `revision` as delivered. */
+  advance(revision: number): void {
+    if (revision > this.nextRevision) this.nextRevision = revision;
+    invariant(this.nextRevision > this.#deliveredRevision, 'watch: the position is not past the last delivered event');
+  }
+}
+
+/** Indexes watchers by key: single keys in a hash map, ranges in a tree. */
+export class WatcherIndex {
+  readonly #byKey = new Map<string, Set<Watcher>>();
+  readonly #ranges = new RangeTree<Watcher>();
+  readonly #all = new Set<Watcher>();
+
+  get size(): number {
+    return this.#all.size;
+  }
+
+  add(watcher: Watcher): void {
+    this.#all.add(watcher);
+    if (watcher.end !== undefined) {
+      this.#ranges.add(watcher.key, watcher.end, watcher);
+      return;
+    }
+    const set = this.#byKey.get(watcher.key);
+    if (set === undefined) this.#byKey.set(watcher.key, new Set([watcher]));
+    else set.add(watcher);
+  }
+
+  remove(watcher: Watcher): void {
+    this.#all.delete(watcher);
+    if (watcher.end !== undefined) {
+      this.#ranges.remove(watcher.key, watcher.end, watcher);
+      return;
+    }
+    const set = this.#byKey.get(watcher.key);
+    if (set?.delete(watcher) && set.size === 0) this.#byKey.delete(watcher.key);
+  }
+
+  /** Returns a copy, so the caller may add and remove watchers while iterating. */
+  all(): Watcher[] {
+    return [...this.#all];
+  }
+
+  /** Appends every watcher of `key` to `out`. */
+  match(key: string, out: Watcher[]): void {
+    const set = this.#byKey.get(key);
+    if (set !== undefined) for (const watcher of set) out.push(watcher);
+    this.#ranges.match(key, out);
+  }
+}
