@@ -4,8 +4,7 @@
 // | change | deciding write | second write |
 // | --- | --- | --- |
 // | install a snapshot | the state switches to its next generation | the log restarts after the snapshot |
-// | discard the replica | the log is emptied and names the next generation | the state switches to that generation,
-// which is empty |
+// | discard the replica | the log is emptied and names the next generation | the state switches to that empty one |
 //
 // The log records the state generation that it continues. The store with the newer generation wins, so nothing is
 // inferred from indexes, which can be the same for an old and a new state. Term and vote are in the log store; they
