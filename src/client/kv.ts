@@ -14,10 +14,9 @@ import {
   writeOptions,
 } from './connection/options.js';
 import { putExpiring } from './lease/expiring.js';
+import { PAGE_KEYS_DEFAULT, readPages } from './pages.js';
 import { type GetOptions, keySelection, type RangeOptions, rangeRequest, rangeSelection } from './range-options.js';
 import { Txn } from './txn.js';
-
-const SCAN_PAGE_KEYS = 1_000;
 
 export type { GetOptions, RangeOptions };
 
@@ -116,25 +115,15 @@ export class Kv {
 
   /**
    * Iterates in key order over all keys that start with `prefix`. It reads them in pages, all at the same revision:
-   * `options.revision`, or else the revision that is current when the scan starts.
+   * `options.revision`, or else the revision that is current when the scan starts. Pages that exceed the member's memory
+   * budget are retried with fewer keys.
    */
   async *scan(prefix: Bytes, options: GetOptions & { readonly pageKeys?: number } = {}): AsyncGenerator<KeyValue> {
     checkOptions(options, scanOptions);
     const { rangeEnd, key } = prefixRange(prefix);
-    const page: RangeOptions = { ...options, limit: options.pageKeys ?? SCAN_PAGE_KEYS };
-    let revision = options.revision;
-    for (let from = key; ; ) {
-      const response = await this.#range(
-        { key: from, rangeEnd },
-        { ...page, ...(revision !== undefined && { revision }) },
-      );
-      yield* response.kvs;
-      const last = response.kvs.at(-1);
-      if (!response.more || last === undefined) return;
-      // Revisions of 0 and below mean the latest one.
-      if (revision === undefined || revision <= 0) revision = response.header?.revision ?? 0;
-      from = Buffer.concat([last.key, FROM_KEY]);
-    }
+    const first = { key, limit: options.pageKeys ?? PAGE_KEYS_DEFAULT, revision: options.revision ?? 0 };
+    const pages = readPages(first, ({ key, ...page }) => this.#range({ key, rangeEnd }, { ...options, ...page }));
+    for await (const { kvs } of pages) yield* kvs;
   }
 
   async #range(range: RangeRequestInit, options: RangeOptions): Promise<RangeResponse> {

@@ -11,12 +11,13 @@ import {
   refuseOptions,
   wholeNumber,
 } from '../arguments.js';
-import { type Bytes, nameOf, toBytes } from '../bytes.js';
+import { type Bytes, nameOf, prefixRange, toBytes } from '../bytes.js';
 import { withCallerStack } from '../caller-stack.js';
 import type { Connection } from '../connection/connection.js';
 import { type CallOptions, callOptions } from '../connection/options.js';
 import { pause, whenAborted } from '../connection/timing.js';
 import type { Kv } from '../kv.js';
+import { readPages } from '../pages.js';
 import type { Watches } from './watch.js';
 import { WatchCompactedError, type Watcher } from './watcher.js';
 
@@ -49,8 +50,18 @@ export async function snapshotThenWatch(
 ): Promise<Followed> {
   checkOption('options.signal', signal, abortSignal);
   const options = signal === undefined ? {} : { signal };
-  const { kvs, header } = await kv.prefix(prefix, timeoutMs === undefined ? options : { ...options, timeoutMs });
-  const revision = header?.revision ?? 0;
+  const readOptions = timeoutMs === undefined ? options : { ...options, timeoutMs };
+  const { key, rangeEnd } = prefixRange(prefix);
+  // One request reads all keys, unless the member refuses a response of that size.
+  const pages = readPages({ key, limit: 0, revision: 0 }, ({ key, ...page }) =>
+    kv.range(key, rangeEnd, { ...readOptions, ...page }),
+  );
+  const kvs: KeyValue[] = [];
+  let revision = 0;
+  for await (const page of pages) {
+    revision ||= page.header?.revision ?? 0;
+    for (const one of page.kvs) kvs.push(one);
+  }
   return { kvs, revision, watch: watches.prefix(prefix, { ...options, startRevision: revision + 1 }) };
 }
 
