@@ -124,6 +124,15 @@ describe('with authentication', () => {
     expect(watch.stdout).toBe('PUT\ntoken\n1\n');
   });
 
+  test.each([
+    ['--dest-user=root:wrong', 'authentication failed'],
+    ['--dest-user=', 'user name is empty'],
+  ])('make-mirror %s fails at once, even with no key to copy', async (flag, message) => {
+    const { code, stderr } = await kvctl(`--user=root:pw make-mirror {endpoint} --prefix=none/ ${flag}`);
+    expect(stderr).toMatch(new RegExp(`^Error: destination: .*${message}`));
+    expect(code).not.toBe(0);
+  });
+
   /** Arguments with which each command gets as far as its request. */
   const ARGUMENTS: readonly (readonly [RegExp, string])[] = [
     [/^(put|elect|user (grant|revoke)-role|role revoke-permission)$/, ' a b'],
@@ -140,7 +149,7 @@ describe('with authentication', () => {
     [/^partition move$/, ' 1 --from=n1 --to=n1'],
     [/^partition merge$/, ' 1 --into=2'],
     [/^snapshot save$/, ' {folder}/denied.db'],
-    [/^make-mirror$/, ' {endpoint}'],
+    [/^make-mirror$/, ' {endpoint} --dest-user=anna:pw'],
     [/^top$/, ' --prefixes --interval=100ms'],
   ];
   const STDIN: Readonly<Record<string, string>> = { txn: '\nget a\n\n\n', 'user passwd': 'secret\n' };

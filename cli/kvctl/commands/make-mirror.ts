@@ -2,6 +2,7 @@
 
 import { type Event, EventType } from '../../../proto/gen/kv.js';
 import { KVService, type RequestOpInit } from '../../../proto/gen/rpc.js';
+import { isBeyondMemoryBudget, PAGE_KEYS_DEFAULT, readPages } from '../../../src/client/pages.js';
 import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
 import { Exit, ExitError, onlyArgument, refuse } from '../exit.js';
@@ -22,7 +23,6 @@ interface MirrorOptions {
   readonly rev: number;
 }
 
-const PAGE_KEYS = 1_000;
 const REPORT_INTERVAL_MS = 30_000;
 
 /** Splits events into transactions: one per revision, and more where a revision has over `opsMax` events. */
@@ -56,22 +56,35 @@ class Mirror {
     return Buffer.concat([toBytes(destPrefix), key.subarray(prefix.length)]);
   }
 
+  /** Fails if the destination is unreachable or refuses the login. Otherwise that would go unnoticed until the first change. */
+  async checkDestination(): Promise<void> {
+    try {
+      // An empty transaction changes nothing, and needs a login but no permission.
+      await this.#destination.ask(KVService.txn, {}, 'read');
+    } catch (error) {
+      if (!(error instanceof ExitError)) throw error;
+      throw new ExitError(error.exit, AT_DESTINATION.text(error.message), { cause: error });
+    }
+  }
+
   /** Copies the keys as they are at one revision, and returns that revision. */
   async copyKeys(): Promise<number> {
-    let { key, rangeEnd } = keyRange(this.#options.prefix, undefined, { prefix: true, fromKey: false });
+    const { key, rangeEnd } = keyRange(this.#options.prefix, undefined, { prefix: true, fromKey: false });
+    const pages = readPages({ key, limit: PAGE_KEYS_DEFAULT, revision: 0 }, (page) =>
+      this.#source.ask(KVService.range, { ...page, rangeEnd }, 'read').catch((error: Error) => {
+        throw isBeyondMemoryBudget(error.cause) ? error.cause : error;
+      }),
+    );
     let revision = 0;
-    for (;;) {
-      const page = await this.#source.ask(KVService.range, { key, rangeEnd, revision, limit: PAGE_KEYS }, 'read');
-      revision ||= page.header?.revision ?? 0;
-      for (const kv of page.kvs) {
+    for await (const { header, kvs } of pages) {
+      revision ||= header?.revision ?? 0;
+      for (const kv of kvs) {
         const request = { key: this.#destinationKey(kv.key), value: kv.value };
         await this.#destination.ask(KVService.put, request, 'write', AT_DESTINATION);
         this.changes++;
       }
-      const last = page.kvs.at(-1);
-      if (!page.more || last === undefined) return revision;
-      key = Buffer.concat([last.key, Buffer.of(0)]);
     }
+    return revision;
   }
 
   /** Returns only if the source ends the watch. */
@@ -115,6 +128,7 @@ export const makeMirror: Run = async (context, args) => {
   const mirror = new Mirror(context, destination, options);
   const report = setInterval(() => write(`${mirror.changes}\n`), REPORT_INTERVAL_MS);
   try {
+    await mirror.checkDestination();
     // Revision 1 is the empty store, so --rev=1 asks for everything, which a copy provides even after a compaction.
     const startRevision = options.rev > 1 ? options.rev : (await mirror.copyKeys()) + 1;
     await context.whileWatching(mirror.follow(startRevision));
