@@ -91,7 +91,7 @@ describe.skipIf(!hasRelease(OLDEST))(`a cluster of release ${OLDEST}`, () => {
     }
     using client = new Client({ endpoints: cluster.members.slice(1).map(({ endpoint }) => endpoint) });
     await expect(client.users.add('root', 'r00t')).rejects.toThrow(
-      `member ${last.name} is not connected, or of a release that knows no users`,
+      `member ${last.name} is not connected, or its release does not support users`,
     );
     await last.stop();
     const { dataDir } = last.options;

@@ -147,8 +147,8 @@ export const stateMutants: readonly Mutant[] = [
     patches: [
       {
         file: 'src/watch/merged-source.ts',
-        find: 'return Math.min(...this.#those.map(({ source }) => source.revision));',
-        replace: 'return Math.max(0, ...this.#those.map(({ source }) => source.revision));',
+        find: 'return Math.min(...this.#included.map(({ source }) => source.revision));',
+        replace: 'return Math.max(0, ...this.#included.map(({ source }) => source.revision));',
       },
     ],
     hint: { workloads: ['watch'], partitions: 4 },
@@ -160,7 +160,7 @@ export const stateMutants: readonly Mutant[] = [
     patches: [
       {
         file: 'src/watch/merged-source.ts',
-        find: '    // What was applied while nobody watched was not kept.\n    this.#openGap(this.#newest);\n',
+        find: '    // Events applied while there were no watchers were not buffered.\n    this.#openGap(this.#newest);\n',
         replace: '    this.demand(this.#newest);\n',
       },
     ],
