@@ -217,7 +217,7 @@ describe('an invalid restore is refused', () => {
       'a truncated file',
       () => [damaged('short', (b) => b.subarray(0, 600))],
       1,
-      /short at offset \d+: it is cut short\. Copy the file again/,
+      /short at offset \d+: the file is truncated\. Copy the file again/,
     ],
     [
       'a damaged file',
@@ -225,7 +225,7 @@ describe('an invalid restore is refused', () => {
       1,
       /flip at offset \d+: it is damaged\. Copy the file again/,
     ],
-    ['something else', () => [damaged('else', (b) => b.fill(0))], 1, /else is no snapshot\n$/],
+    ['something else', () => [damaged('else', (b) => b.fill(0))], 1, /else is not a snapshot\n$/],
     [
       'other names',
       () => [file('bank-1'), '--name=x', '--initial-cluster=y=http://127.0.0.1:1'],

@@ -140,8 +140,8 @@ describe('snapshots', () => {
     const flipped = Buffer.from(bytes);
     flipped[60] = (flipped[60] ?? 0) ^ 1;
     expect(await damage('flipped', flipped)).toMatch(/flipped at offset \d+: it is damaged\. Copy the file again/);
-    expect(await damage('short', bytes.subarray(0, 200))).toMatch(/short at offset \d+: it is cut short/);
-    expect(await damage('none', Buffer.from('something else'))).toBe('Error: /none is no snapshot\n');
+    expect(await damage('short', bytes.subarray(0, 200))).toMatch(/short at offset \d+: the file is truncated/);
+    expect(await damage('none', Buffer.from('something else'))).toBe('Error: /none is not a snapshot\n');
     expect((await kvctl(`snapshot status ${folder}/missing`)).stderr).toContain('no such file or directory');
   });
 });

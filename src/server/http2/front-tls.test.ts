@@ -93,7 +93,7 @@ describe('an encrypted port', () => {
     [
       'none',
       () => undefined,
-      'this server wants a certificate of its callers: give one, and its key (--cert, --key; browsers import them)',
+      'this server requires a client certificate: provide one with its key (--cert and --key, or import them into the browser)',
     ],
     [
       'expired',
@@ -229,7 +229,9 @@ describe('an encrypted port', () => {
     const second = authority.issue('second');
     copyFileSync(second.certFile, files.certFile);
     expect(await shown()).toBe('first');
-    expect(log.join()).toMatch(/the former ones stay: .*server-key.pem: it does not belong to the certificate in/);
+    expect(log.join()).toMatch(
+      /the previous ones stay in use: .*server-key.pem: it does not belong to the certificate in/,
+    );
     copyFileSync(second.keyFile, files.keyFile);
     expect(await shown()).toBe('second');
     writeFileSync(files.certFile, 'nonsense');
