@@ -36,11 +36,16 @@ function trustOf({ ca }: TlsOptions): TrustStore | undefined {
   return trust;
 }
 
+type Environment = Readonly<Record<string, string | undefined>>;
+
+/** The cipher suites that gRPC's environment variable selects. Undefined selects Node's defaults. */
+const grpcCiphers = (env: Environment = process.env): string | undefined => env['GRPC_SSL_CIPHER_SUITES'];
+
 function contextOf(tls: TlsOptions, trust: TrustStore | undefined): SecureContext {
   const pair = ownPair(tls);
   try {
     const ca = trust?.forOpenSsl() ?? systemCasForOpenSsl('client');
-    return createSecureContext({ ...pair, ca, ciphers: process.env['GRPC_SSL_CIPHER_SUITES'] });
+    return createSecureContext({ ...pair, ca, ciphers: grpcCiphers() });
   } catch (error) {
     const { message } = error as Error;
     throw new TypeError(
