@@ -44,6 +44,8 @@ export class Account {
   readonly arriving = new Set<Waiter>();
   /** Whether a waiter was served, or a large message was moving, since the stall timer was set. */
   hasProgressed = false;
+  /** Large requests that have their memory and are being received. */
+  receiving = 0;
   /** Granted to its calls in progress in this tick of the event loop. */
   tickBytes = 0;
   /** Large values that were read for it in this tick, before memory was granted for them. */
@@ -282,6 +284,8 @@ export class MemoryHold {
 
   /** As `take`, for what arrives of a request while it waits for memory. It leaves room for the caller's keep-alives. */
   takeWhileWaiting(bytes: number): boolean {
+    // These bytes share the link with the requests that have their memory, and delay them.
+    if (this.account.receiving > 0) this.account.hasProgressed = true;
     return this.#take(bytes, Share.waiting);
   }
 

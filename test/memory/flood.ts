@@ -6,7 +6,7 @@ export interface Outcome {
   /** A gRPC status; -1: the stream ended without one. */
   readonly code: number;
   readonly message: string;
-  /** Since the previous outcome of the flood, or its start. */
+  /** For how long the flood had made no progress. */
   readonly afterSilenceMs: number;
 }
 
@@ -21,10 +21,13 @@ export interface FloodOptions {
   readonly reads: boolean;
 }
 
+/** More than the statuses of all calls take. */
+const PROGRESS_BYTES = 1024 * 1024;
+
 export class Flood {
   readonly outcomes: Outcome[] = [];
-  /** When the last outcome came, or the flood began. */
-  lastMs = performance.now();
+  #lastMs = performance.now();
+  #transferredBytes = 0;
   readonly #session: ClientHttp2Session;
   #isClosed = false;
 
@@ -41,9 +44,8 @@ export class Flood {
       const settle = (code: number, message: string): void => {
         if (hasOutcome || this.#isClosed) return;
         hasOutcome = true;
-        const nowMs = performance.now();
-        this.outcomes.push({ code, message, afterSilenceMs: nowMs - this.lastMs });
-        this.lastMs = nowMs;
+        this.outcomes.push({ code, message, afterSilenceMs: this.silenceMs() });
+        this.#lastMs = performance.now();
       };
       const onStatus = ({ 'grpc-status': code, 'grpc-message': message = '' }: IncomingHttpHeaders): void => {
         if (code !== undefined) settle(Number(code), decodeURIComponent(String(message)));
@@ -54,6 +56,16 @@ export class Flood {
       if (isStream) stream.write(body);
       else stream.end(body);
     }
+  }
+
+  /** The time since the last outcome, or since requests or responses were last seen moving. */
+  silenceMs(): number {
+    const { bytesRead = 0, bytesWritten = 0 } = this.#session.destroyed ? {} : this.#session.socket;
+    if (bytesRead + bytesWritten >= this.#transferredBytes + PROGRESS_BYTES) {
+      this.#transferredBytes = bytesRead + bytesWritten;
+      this.#lastMs = performance.now();
+    }
+    return performance.now() - this.#lastMs;
   }
 
   close(): void {

@@ -72,7 +72,9 @@ export async function runRow(row: Row, floodMs: number): Promise<string> {
   const token = tokens[row.caller];
   const flood = new Flood(member.endpoint, { ...row, request: row.request(token ?? ''), token, count: CALLS });
   const { outcomes } = flood;
-  const endMs = performance.now() + floodMs;
+  const startMs = performance.now();
+  // Large messages share the connection and finish together. A slow machine needs longer to get to the first of them.
+  const isTimeUp = (): boolean => performance.now() - startMs > floodMs * (outcomes.length === 0 ? 3 : 1);
   let slowestMs = 0;
   try {
     do {
@@ -80,7 +82,7 @@ export async function runRow(row: Row, floodMs: number): Promise<string> {
       await work(other);
       slowestMs = Math.max(slowestMs, performance.now() - beganMs);
       await sleep(50);
-    } while (outcomes.length < CALLS && performance.now() < Math.min(endMs, flood.lastMs + REFUSAL_MS_MAX));
+    } while (outcomes.length < CALLS && !isTimeUp() && flood.silenceMs() < REFUSAL_MS_MAX);
     flood.close();
     await work(other);
   } catch (error) {
@@ -104,7 +106,9 @@ export async function runRow(row: Row, floodMs: number): Promise<string> {
   expect(peak).toBeLessThan(MEMORY_BYTES);
   const served = outcomes.filter(({ code }) => code === Code.ok).length;
   const failed = outcomes.length - served - refusals.length;
-  return `${served} served, ${failed} failed, ${refusals.length} refused, peak ${peak >> 20} MiB, other user ${Math.round(slowestMs)} ms`;
+  const failure = outcomes.find((outcome) => outcome.code !== Code.ok && !refusals.includes(outcome));
+  const reason = failure === undefined ? '' : ` (${failure.message.slice(0, 60)})`;
+  return `${served} served, ${failed} failed${reason}, ${refusals.length} refused, peak ${peak >> 20} MiB, other user ${Math.round(slowestMs)} ms`;
 }
 
 /** Sends 1,000 large puts to the leader of three members, and cancels the rest when `awaited` have their response. */

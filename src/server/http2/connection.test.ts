@@ -314,6 +314,24 @@ it('the window for a large request opens only when the budget has memory for it,
   expect(caller.heldBytes).toBe(0);
 });
 
+it('requests keep waiting while their own first bytes delay those that have memory', async () => {
+  let periodEnds = (): void => {};
+  const after = (_ms: number, fn: () => void) => {
+    periodEnds = fn;
+    return { cancel() {} };
+  };
+  const budget = new MemoryBudget(5_000_000, { after, defer: setImmediate });
+  const caller = new H2Caller(METHODS, 2_000_000, budget).begin();
+  const header = Buffer.concat([Buffer.from([0]), uint32(2_000_000)]);
+  for (const stream of [1, 3, 5]) caller.send(begin(stream), say(stream, header, 0));
+  caller.send(say(5, Buffer.alloc(1_000), 0));
+  periodEnds();
+  expect(await caller.heard()).toEqual([]);
+  periodEnds();
+  expect(await caller.heard()).toContain('headers 5');
+  caller.leave();
+});
+
 it('large requests that wait for memory leave room for the small ones of their caller', async () => {
   const caller = new H2Caller(METHODS, 2_000_000, new MemoryBudget(5_000_000, realTimers)).begin();
   const header = Buffer.concat([Buffer.from([0]), uint32(2_000_000)]);

@@ -8,6 +8,8 @@ import type { MemoryHold } from '../../runtime/memory-budget.js';
 /** What a message or a frame that is kept costs beyond its bytes. */
 export const BUFFER_OVERHEAD_BYTES = 128;
 
+const isLarge = (message: Buffer | undefined): boolean => message !== undefined && message.length > WINDOW_DEFAULT;
+
 export interface RequestSink {
   readonly memory: MemoryHold;
   /** Throws RpcError if a message with this header is refused. */
@@ -47,7 +49,7 @@ export class RequestReader {
   /** Nothing more is delivered. */
   stop(): void {
     this.#isOver = true;
-    this.#message = undefined;
+    this.#setMessage(undefined);
     this.#early = undefined;
   }
 
@@ -110,8 +112,14 @@ export class RequestReader {
   }
 
   #allocate(length: number): void {
-    this.#message = Buffer.allocUnsafeSlow(length);
+    this.#setMessage(Buffer.allocUnsafeSlow(length));
     this.#messageSize = 0;
+  }
+
+  #setMessage(message: Buffer | undefined): void {
+    if (isLarge(this.#message)) this.#sink.memory.account.receiving--;
+    if (isLarge(message)) this.#sink.memory.account.receiving++;
+    this.#message = message;
   }
 
   #resume(length: number): void {
@@ -129,9 +137,9 @@ export class RequestReader {
     const size = Math.min(message.length - this.#messageSize, payload.length - at);
     payload.copy(message, this.#messageSize, at, at + size);
     this.#messageSize += size;
-    if (message.length > WINDOW_DEFAULT) this.#sink.memory.progressed();
+    if (isLarge(message)) this.#sink.memory.progressed();
     if (this.#messageSize === message.length) {
-      this.#message = undefined;
+      this.#setMessage(undefined);
       this.#sink.received(message);
     }
     return at + size;
