@@ -118,3 +118,16 @@ describe('the memory budget', () => {
     expect([budget.bytes, hold.take(1)]).toEqual([0, false]);
   });
 });
+
+it('requests wait for as long as a large write of their caller is being committed', async () => {
+  const { budget, tick } = setUp();
+  const [first, second, waiting] = [budget.forUser('a'), budget.forUser('a'), budget.forUser('a')];
+  for (const hold of [first, second]) expect(hold.reserve(100 * MiB)).toBeUndefined();
+  const granted = waiting.reserve(100 * MiB);
+  first.account.writing++;
+  for (let i = 0; i < 3; i++) tick();
+  expect(budget.refused).toBe(0);
+  first.account.writing--;
+  tick();
+  await expect(granted).rejects.toMatchObject({ code: Code.resourceExhausted });
+});

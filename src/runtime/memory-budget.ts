@@ -46,6 +46,8 @@ export class Account {
   hasProgressed = false;
   /** Large requests that have their memory and are being received. */
   receiving = 0;
+  /** Large writes that are being committed. However slow the disk is, they end and free their memory. */
+  writing = 0;
   /** Granted to its calls in progress in this tick of the event loop. */
   tickBytes = 0;
   /** Large values that were read for it in this tick, before memory was granted for them. */
@@ -238,7 +240,7 @@ export class MemoryBudget {
   #watch(account: Account): void {
     account.hasProgressed = false;
     account.stallTimer = this.#timers.after(limits.memoryStallMs, () => {
-      if (account.hasProgressed) return this.#watch(account);
+      if (account.hasProgressed || account.writing > 0) return this.#watch(account);
       for (const waiter of [...account.growing, ...account.arriving]) {
         this.#remove(waiter);
         waiter.reject(this.refusal());

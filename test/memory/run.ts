@@ -128,6 +128,6 @@ export async function runBurst(awaited: number): Promise<void> {
   } finally {
     flood.close();
   }
-  expect(new Set(flood.outcomes.map(({ code }) => code))).toEqual(new Set([Code.ok]));
+  expect(flood.outcomes.filter(({ code }) => code !== Code.ok).slice(0, 3)).toEqual([]);
   for (const member of cluster.members) expect((await cluster.status(member, 5_000)).raftTerm).toBe(raftTerm);
 }

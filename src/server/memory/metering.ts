@@ -74,9 +74,11 @@ export class Metering {
       const isStalled = (): boolean => info.isBulk === true && this.#lacksLeader(path, request);
       return this.#largeWrites.runOrDivert(memory.account, raw.length, context, isStalled, async (leave) => {
         const timer = info.waits ? timers.after(limits.largeWriteWaitingMs, leave) : undefined;
+        if (info.isBulk) memory.account.writing++;
         try {
           return await handler(request, context);
         } finally {
+          if (info.isBulk) memory.account.writing--;
           timer?.cancel();
         }
       });
