@@ -1,6 +1,6 @@
 // Typed command-line flags, and the global flags.
 
-import { parseBool, parseDuration, parseInt64, SyntaxProblem } from './go-format.js';
+import { durationMs, parseBool, parseInt64, SyntaxProblem } from './go-format.js';
 
 export type FlagKind = 'string' | 'bool' | 'count' | 'int' | 'int or auto' | 'duration' | 'list';
 
@@ -16,7 +16,7 @@ const PARSERS: Readonly<Record<FlagKind, (text: string) => unknown>> = {
   count: parseCount,
   int: (text) => Number(parseInt64(text, 0)),
   'int or auto': (text) => (text.toLowerCase() === 'auto' ? 'auto' : Number(parseInt64(text, 0))),
-  duration: parseDuration,
+  duration: durationMs,
   list: (text) => (text === '' ? [] : text.split(',')),
 };
 

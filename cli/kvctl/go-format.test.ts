@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import {
+  durationMs,
   formatBytes,
   formatDuration,
   hex16,
   parseBool,
-  parseDuration,
   parseInt64,
   parseUint64,
   quote,
@@ -70,7 +70,7 @@ describe('durations', () => {
     ['-2s', -2_000],
     [fromUtf8('5µs'), 0.005],
   ])('%s', (text, ms) => {
-    expect(parseDuration(text)).toBeCloseTo(ms, 9);
+    expect(durationMs(text)).toBeCloseTo(ms, 9);
   });
 
   test.each([
@@ -80,7 +80,7 @@ describe('durations', () => {
     ['5x', 'time: unknown unit "x" in duration "5x"'],
     ['5s5', 'time: missing unit in duration "5s5"'],
   ])('%s is refused', (text, message) => {
-    expect(() => parseDuration(text)).toThrow(message);
+    expect(() => durationMs(text)).toThrow(message);
   });
 
   test.each([

@@ -1,12 +1,13 @@
-// Values as etcdctl, a Go program, reads and writes them. Text is byte strings (text.ts).
+// Parses and formats values as etcdctl, a Go program, does. All text is in byte strings (text.ts).
 
+import { boolOf, parseDuration } from '../go-values.js';
 import { toBytes } from './text.js';
 
 const INT64_MIN = -(2n ** 63n);
 const INT64_MAX = 2n ** 63n - 1n;
 const UINT64_MAX = 2n ** 64n - 1n;
 
-/** Thrown by the parsers; its message is Go's. */
+/** Thrown by the parsers, with the message that Go would give. */
 export class SyntaxProblem extends Error {
   override readonly name = 'SyntaxProblem';
 }
@@ -44,45 +45,24 @@ export function parseUint64(text: string, base: 10 | 16): bigint {
 
 /** strconv.ParseBool. Throws SyntaxProblem. */
 export function parseBool(text: string): boolean {
-  if (['1', 't', 'T', 'TRUE', 'true', 'True'].includes(text)) return true;
-  if (['0', 'f', 'F', 'FALSE', 'false', 'False'].includes(text)) return false;
+  const value = boolOf(text);
+  if (value !== undefined) return value;
   throw new SyntaxProblem(`strconv.ParseBool: parsing ${quote(text)}: invalid syntax`);
 }
 
-const UNIT_MS: Readonly<Record<string, number>> = {
-  ns: 1e-6,
-  us: 1e-3,
-  // Both characters that look like it, as byte strings.
-  '\u00c2\u00b5s': 1e-3,
-  '\u00ce\u00bcs': 1e-3,
-  ms: 1,
-  s: 1_000,
-  m: 60_000,
-  h: 3_600_000,
-};
-
-/** time.ParseDuration, in milliseconds. Throws SyntaxProblem. */
-export function parseDuration(text: string): number {
-  const invalid = new SyntaxProblem(`time: invalid duration ${quote(text)}`);
-  const [, sign, rest = ''] = /^([+-]?)(.*)$/s.exec(text) ?? [];
-  if (rest === '0') return 0;
-  if (rest === '') throw invalid;
-  let ms = 0;
-  for (let at = 0; at < rest.length; ) {
-    const [all = '', number, unit] = /^([0-9]+\.?[0-9]*|\.[0-9]+)([^0-9.]*)/.exec(rest.slice(at)) ?? [];
-    if (number === undefined) throw invalid;
-    if (unit === undefined || unit === '') throw new SyntaxProblem(`time: missing unit in duration ${quote(text)}`);
-    const factor = Object.hasOwn(UNIT_MS, unit) ? UNIT_MS[unit] : undefined;
-    if (factor === undefined) throw new SyntaxProblem(`time: unknown unit ${quote(unit)} in duration ${quote(text)}`);
-    ms += Number(number) * factor;
-    at += all.length;
-  }
-  return sign === '-' ? -ms : ms;
+/** Returns a duration in milliseconds. Throws SyntaxProblem with the message of Go's time.ParseDuration. */
+export function durationMs(text: string): number {
+  const parsed = parseDuration(text);
+  if (typeof parsed === 'number') return parsed;
+  const { unit } = parsed;
+  if (unit === undefined) throw new SyntaxProblem(`time: invalid duration ${quote(text)}`);
+  const problem = unit === '' ? 'missing unit' : `unknown unit ${quote(unit)}`;
+  throw new SyntaxProblem(`time: ${problem} in duration ${quote(text)}`);
 }
 
 const trimZeros = (text: string): string => text.replace(/\.?0+$/, '');
 
-/** time.Duration as text: `1.5s`, `2m3s`, `840µs` (a byte string). */
+/** Formats milliseconds like Go's time.Duration: `1.5s`, `2m3s`, `840µs`. Returns a byte string. */
 export function formatDuration(ms: number): string {
   if (ms === 0) return '0s';
   if (ms < 1) return `${trimZeros((ms * 1_000).toFixed(3))}\u00c2\u00b5s`;
@@ -157,7 +137,7 @@ const SIMPLE: Readonly<Record<string, string>> = {
 };
 const ESCAPE = /\\(?:([abfnrtv\\"])|x([0-9a-fA-F]{2})|([0-7]{3})|u([0-9a-fA-F]{4})|U([0-9a-fA-F]{8}))/y;
 
-/** The reverse of `quote` for what stands between the quotes. Undefined when it is malformed. */
+/** The inverse of `quote`, for the text between the quotes. Returns undefined if the text is malformed. */
 export function unquote(inner: string): string | undefined {
   let text = '';
   for (let at = 0; at < inner.length; ) {
@@ -185,13 +165,13 @@ export function unquote(inner: string): string | undefined {
   return text;
 }
 
-/** As Go rounds for `%.0f`. */
+/** Rounds halves to the even integer, as Go's `%.0f` does. */
 function roundHalfEven(value: number): number {
   const down = Math.floor(value);
   return value - down === 0.5 && down % 2 === 0 ? down : Math.round(value);
 }
 
-/** `20 kB`: decimal units with one digit after the point below 10. */
+/** Formats a size in decimal units, such as `20 kB`. Values below 10 get one decimal place. */
 export function formatBytes(bytes: number): string {
   if (bytes < 10) return `${bytes} B`;
   const units = ['B', 'kB', 'MB', 'GB', 'TB', 'PB', 'EB'];

@@ -1,4 +1,4 @@
-// How users are known by a token: --auth-token and --auth-token-ttl.
+// Parses --auth-token and --auth-token-ttl, which configure the tokens of logged-in users.
 
 import {
   constants,
@@ -14,11 +14,11 @@ import { readFileSync } from 'node:fs';
 import type { JwtSigner, NodeConfig } from '../../src/config.js';
 import { ConfigError } from '../../src/errors.js';
 import { decodeTextFile, hasBomOrUtf16 } from '../../src/text-file.js';
-import { parseDuration } from './duration.js';
+import { durationFlagMs } from './duration.js';
 
 const JWT_TTL = '5m';
 
-/** RFC 7518: the kind of key, and Node's name of the hash. */
+/** A JWT signing algorithm (RFC 7518): its key type, and Node's name for its hash. */
 interface Algorithm {
   readonly key: 'secret' | 'rsa' | 'ec' | 'ed25519';
   readonly hash: string | null;
@@ -33,9 +33,9 @@ const ALGORITHMS: ReadonlyMap<string, Algorithm> = new Map([
   ]),
   ['EdDSA', { key: 'ed25519', hash: null }],
 ]);
-/** RFC 7518, 3.3 and 3.5. */
+/** Minimum RSA key size (RFC 7518, 3.3 and 3.5). */
 const RSA_BITS_MIN = 2_048;
-/** RFC 7518, 3.4: the curve of each method, as the RFC and as OpenSSL name it. */
+/** The curve of each ECDSA algorithm, under its RFC name and its OpenSSL name (RFC 7518, 3.4). */
 const CURVES: ReadonlyMap<string, readonly [name: string, openssl: string]> = new Map([
   ['ES256', ['P-256', 'prime256v1']],
   ['ES384', ['P-384', 'secp384r1']],
@@ -50,8 +50,8 @@ const fail = (what: string): never => {
 };
 
 /**
- * `simple`, or `jwt` and its options. Throws ConfigError, also for a key of the wrong kind. `warn` receives weak keys and ignored
- * options, with which etcd or an earlier release starts.
+ * Parses `simple`, or `jwt` with its options. Throws ConfigError, also for a key of the wrong type. Weak keys and
+ * ignored options only cause a warning, because etcd or an earlier release starts with them.
  */
 export function authToken(
   text: string,
@@ -70,11 +70,12 @@ export function authToken(
     const [, name = '', value = ''] =
       /^([^=]*)=(.*)$/s.exec(option) ?? fail(`"${option}" is not of the form name=value`);
     if (!OPTIONS.includes(name)) note(`the unknown option "${name}" is ignored; jwt has ${OPTIONS.join(', ')}`);
-    // As in etcd, an empty option is absent. An unset variable must not turn a check off, though.
+    // As in etcd, an empty option counts as absent. An empty aud or iss is an error, so that an unset shell variable
+    // cannot disable a check.
     else if (value !== '') options.set(name, value);
     else if (name === 'aud' || name === 'iss') fail(`${name} is empty`);
   }
-  const ttlMs = parseDuration('auth-token', options.get('ttl') ?? JWT_TTL);
+  const ttlMs = durationFlagMs('auth-token', options.get('ttl') ?? JWT_TTL);
   if (ttlMs <= 0) fail('ttl must be positive');
   const jwt = { ...signerOf(options, note), audience: options.get('aud'), issuer: options.get('iss') };
   return { ttlSeconds: ttlMs / 1_000, jwt };
@@ -93,15 +94,16 @@ function signerOf(options: ReadonlyMap<string, string>, warn: Warn): JwtSigner {
       return fail(`${option}: ${(error as Error).message}`);
     }
   };
-  const [secret, open] = [read('priv-key'), read('pub-key')];
+  const [secret, publicPem] = [read('priv-key'), read('pub-key')];
   if (algorithm.key === 'secret') return hmacSigner(name, algorithm, secret ?? fail(`${name} needs a priv-key`), warn);
   const pem = (bytes: Buffer | undefined): Buffer | undefined => bytes && Buffer.from(decodeTextFile(bytes));
-  return keySigner(name, algorithm, warn, pem(secret), pem(open));
+  return keySigner(name, algorithm, warn, pem(secret), pem(publicPem));
 }
 
 function hmacSigner(algorithm: string, { hash }: Algorithm, secret: Buffer, warn: Warn): JwtSigner {
   if (secret.length === 0) fail('priv-key: the file is empty');
-  // As in etcd, the secret is the file's bytes. Random bytes may begin like a byte-order mark, hence the test for text.
+  // As in etcd, the secret is the file's raw bytes. Random bytes may start like a byte-order mark, so warn only if the
+  // content is text.
   if (hasBomOrUtf16(secret) && /^[\s!-~]+$/.test(decodeTextFile(secret))) {
     warn(
       'priv-key has a byte-order mark or is UTF-16; all its bytes are the secret, so a program that has only its text signs differently',
@@ -111,7 +113,7 @@ function hmacSigner(algorithm: string, { hash }: Algorithm, secret: Buffer, warn
     createHmac(hash as string, secret)
       .update(text)
       .digest();
-  // RFC 7518, 3.2: at least as long as the hash.
+  // The secret must be at least as long as the hash (RFC 7518, 3.2).
   const bytesMin = mac('').length;
   if (secret.length < bytesMin) {
     warn(
@@ -139,7 +141,7 @@ function checkStrength(name: string, key: KeyObject, warn: Warn): void {
     warn(`wrong curve: ${name} needs ${curve}, but the key uses ${namedCurve}, so other programs refuse its tokens`);
 }
 
-function keySigner(name: string, { key, hash }: Algorithm, warn: Warn, secret?: Buffer, open?: Buffer): JwtSigner {
+function keySigner(name: string, { key, hash }: Algorithm, warn: Warn, secret?: Buffer, publicPem?: Buffer): JwtSigner {
   const load = (option: string, make: () => KeyObject): KeyObject => {
     let made: KeyObject;
     try {
@@ -151,13 +153,13 @@ function keySigner(name: string, { key, hash }: Algorithm, warn: Warn, secret?: 
   };
   const privateKey = secret && load('priv-key', () => createPrivateKey(secret));
   const publicKey =
-    open === undefined
+    publicPem === undefined
       ? createPublicKey(privateKey ?? fail(`${name} needs a priv-key, or a pub-key where others make the tokens`))
-      : load('pub-key', () => createPublicKey(open));
+      : load('pub-key', () => createPublicKey(publicPem));
   checkStrength(name, publicKey, warn);
   if (privateKey !== undefined && !createPublicKey(privateKey).equals(publicKey))
     warn('pub-key does not belong to priv-key, so this member refuses the tokens that it issues');
-  // JWTs have both numbers of an ECDSA signature as they are, without ASN.1.
+  // JWT encodes an ECDSA signature as two raw integers, without ASN.1.
   const form = {
     ...(key === 'ec' && { dsaEncoding: 'ieee-p1363' as const }),
     ...(name.startsWith('PS') && {

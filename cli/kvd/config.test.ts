@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { ConfigError, CorruptionError, RemovedError } from '../../src/errors.js';
 import { toAuditSettings, toLogSettings, toNodeConfig } from './config.js';
-import { parseDuration } from './duration.js';
+import { durationFlagMs } from './duration.js';
 import { fatalLine } from './fatal.js';
 import { nearest } from './nearest.js';
 import { parseArguments } from './settings.js';
@@ -211,7 +211,7 @@ describe('toAuditSettings', () => {
   });
 });
 
-describe('parseDuration', () => {
+describe('durationFlagMs', () => {
   it.each([
     ['0', 0],
     ['10m', 600_000],
@@ -219,9 +219,9 @@ describe('parseDuration', () => {
     ['1.5s', 1_500],
     ['500ms', 500],
     ['2us', 0.002],
-  ])('%s', (text, ms) => expect(parseDuration('f', text)).toBeCloseTo(ms));
+  ])('%s', (text, ms) => expect(durationFlagMs('f', text)).toBeCloseTo(ms));
   it.each(['', '5', 'm', '5x', '1h 2m', '-1s'])('refuses %j', (text) => {
-    expect(() => parseDuration('f', text)).toThrow(`--f: "${text}" is not a duration`);
+    expect(() => durationFlagMs('f', text)).toThrow(`--f: "${text}" is not a duration`);
   });
 });
 

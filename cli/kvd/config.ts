@@ -1,4 +1,4 @@
-// From settings to what a node is started with.
+// Validates the settings and converts them to the configuration of a node.
 
 import { relative } from 'node:path';
 import { type AutoCompaction, type InitialMember, isSecure, type NodeConfig, socketPathOf } from '../../src/config.js';
@@ -11,7 +11,7 @@ import type { RotatingFileOptions } from '../../src/runtime/real/record-file.js'
 import { AuditFilter } from '../../src/server/audit/filter.js';
 import { authToken } from './auth-token.js';
 import { corruptionCheckOf } from './corruption-check.js';
-import { parseDuration } from './duration.js';
+import { durationFlagMs } from './duration.js';
 import { encryptionOf, encryptionWarnings } from './encryption-key.js';
 import { flagByName } from './flags.js';
 import { parseLogOutputs, parseLogRotation } from './log-settings.js';
@@ -25,7 +25,7 @@ const PROGRESS_INTERVAL_MS_MIN = 100;
 const HOUR_MS = 3_600_000;
 const MIB = 1024 * 1024;
 const UINT32_MAX = 2 ** 32 - 1;
-/** The oldest release whose API this server has, 3.MINOR. */
+/** Minor version of the oldest etcd release (3.x) whose API this server implements. */
 const MINOR_MIN = 4;
 const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'panic', 'fatal'] as const;
 const LOG_LEVEL_ALIASES: ReadonlyMap<string, string> = new Map([
@@ -83,10 +83,16 @@ class Reader {
   }
 }
 
-/** Folders of the data directory whose files the server creates and removes by names that a WAL directory uses too. */
+/**
+ * Subdirectories of the data directory that cannot be --wal-dir: the server creates and deletes files there whose names
+ * the WAL uses too.
+ */
 const RESERVED = /^(?:member[/\\](?:state|lock|log\.encrypted)|spool)(?:\.encrypted)?(?:[/\\]|$)/;
 
-/** An empty value means the default, as in etcd, unless an earlier release has put data where that value leads. */
+/**
+ * An empty --data-dir selects the default, as in etcd, unless an earlier release has already stored data in the working
+ * directory.
+ */
 const dataDirOf = (given: string | undefined, name: string, hasData: (dataDir: string) => boolean): string =>
   given === undefined || (given === '' && !hasData('')) ? `${name}.etcd` : given;
 
@@ -100,8 +106,8 @@ function walDirOf(read: Reader, dataDir: string): string | undefined {
 }
 
 /**
- * Throws ConfigError, one line, for whatever does not fit together. `hasData`: whether a member has its data in a folder
- * already; as with etcd, what the cluster began with is no matter then.
+ * Throws a one-line ConfigError for invalid or conflicting settings. `hasData` returns whether a directory already
+ * holds a member's data; if so, errors in --initial-cluster are ignored, as in etcd.
  */
 export function toNodeConfig(
   settings: Settings,
@@ -116,14 +122,14 @@ export function toNodeConfig(
   if (read.has('listen-client-urls') && !read.has('advertise-client-urls')) {
     throw new ConfigError('--advertise-client-urls is required when --listen-client-urls is set explicitly');
   }
-  const advertisePeerUrls = some(read, 'initial-advertise-peer-urls');
+  const advertisePeerUrls = requiredUrls(read, 'initial-advertise-peer-urls');
   const dataDir = dataDirOf(settings.get('data-dir'), name, hasData);
   const initialCluster = hasData(dataDir)
-    ? formerMembers(read, name, advertisePeerUrls)
+    ? membersOnRestart(read, name, advertisePeerUrls)
     : members(read, name, advertisePeerUrls);
-  const advertiseClientUrls = some(read, 'advertise-client-urls');
-  const listenClientHttpUrls = moreUrls(read, 'listen-client-http-urls');
-  const listenMetricsUrls = moreUrls(read, 'listen-metrics-urls');
+  const advertiseClientUrls = requiredUrls(read, 'advertise-client-urls');
+  const listenClientHttpUrls = optionalBindUrls(read, 'listen-client-http-urls');
+  const listenMetricsUrls = optionalBindUrls(read, 'listen-metrics-urls');
   const clientUrls = [...listenClientUrls, ...listenClientHttpUrls, ...listenMetricsUrls];
   return {
     name,
@@ -157,7 +163,7 @@ export function toNodeConfig(
     ...replicationFactor(read, initialCluster.length),
     zone: read.text('zone'),
     autoSplit: read.bool('auto-split'),
-    replaceAfterMs: parseDuration('replace-after', read.text('replace-after')),
+    replaceAfterMs: durationFlagMs('replace-after', read.text('replace-after')),
     strictReconfigCheck: read.bool('strict-reconfig-check'),
     exposeTenantNames: read.bool('expose-tenant-names'),
     learnersMax: read.atLeast('max-learners', 1),
@@ -178,17 +184,17 @@ export function toNodeConfig(
 function replicationFactor(read: Reader, members: number): Pick<NodeConfig, 'replicationFactor'> {
   if (!read.has('replication-factor')) return {};
   const factor = read.atLeast('replication-factor', 1);
-  const founds = read.text('initial-cluster-state') === 'new';
-  if (founds && factor > members) {
+  const isBootstrap = read.text('initial-cluster-state') === 'new';
+  if (isBootstrap && factor > members) {
     throw new ConfigError(`--replication-factor: ${factor} needs as many members: --initial-cluster has ${members}`);
   }
   return { replicationFactor: factor };
 }
 
-/** 0 means the default, as in etcd. */
+/** Reads a non-negative integer flag; 0 selects the default, as in etcd. */
 const positive = (read: Reader, name: string): number => read.atLeast(name, 0) || Number(read.textOrDefault(name));
 
-/** In lower case. Undefined allows everything. */
+/** Reads a comma-separated allow list, in lower case. Undefined allows everything. */
 function allowList(read: Reader, name: string, normalize: (item: string) => string): string[] | undefined {
   const items = read
     .text(name)
@@ -212,35 +218,35 @@ function whitelisted(read: Reader, host: string): string {
   return host.replace(/^\[(.*)\]$/, '$1');
 }
 
-function some(read: Reader, name: string): string[] {
+function requiredUrls(read: Reader, name: string): string[] {
   const urls = read.urls(name);
   if (urls.length === 0) throw new ConfigError(`--${name} needs at least one URL`);
   return urls;
 }
 
-/** Every TCP listener on port 0 gets a port of its own, so those are not repeats. */
+/** Removes duplicate URLs. TCP URLs with port 0 are kept, because each gets its own port. */
 const withoutRepeats = (urls: readonly string[]): string[] =>
   urls.filter((url, i) => urls.indexOf(url) === i || /^http.*:0$/.test(url));
 
 function bindUrls(read: Reader, name: string): string[] {
-  const urls = some(read, name);
+  const urls = requiredUrls(read, name);
   checkBindUrls(name, urls);
   return withoutRepeats(urls);
 }
 
-function moreUrls(read: Reader, name: string): string[] {
+function optionalBindUrls(read: Reader, name: string): string[] {
   const urls = read.urls(name);
   checkBindUrls(name, urls);
   return withoutRepeats(urls);
 }
 
-/** 0 selects the default. */
+/** Returns the memory budget in bytes, or undefined (the default) if the flag is 0. */
 function memoryBudget(read: Reader): number | undefined {
   const flag = 'memory-budget-bytes';
   return read.atLeast(flag, 0) === 0 ? undefined : read.atLeast(flag, limits.memoryBudgetBytesMin);
 }
 
-/** 0 and the largest number that etcd takes mean as many as there are. */
+/** Returns the limit of concurrent streams, or undefined (unlimited) for 0 and for etcd's maximum value. */
 function callsMax(read: Reader): number | undefined {
   const max = read.atLeast('max-concurrent-streams', 0);
   return max === 0 || max >= UINT32_MAX ? undefined : max;
@@ -268,7 +274,7 @@ function timing(read: Reader): { heartbeatMs: number; electionMs: number } {
   return { heartbeatMs, electionMs };
 }
 
-/** Not given, it is what the cluster has, which decides on the default when it begins. */
+/** Without --partitions the result is 0: an existing cluster keeps its setting, and a new one uses the default. */
 function partitions(read: Reader): Pick<NodeConfig, 'partitions' | 'grows'> {
   if (!read.has('partitions')) return { partitions: 0 };
   if (read.text('partitions').toLowerCase() === 'auto') return { partitions: 0, grows: true };
@@ -282,15 +288,18 @@ function clusterState(text: string): 'new' | 'existing' {
 
 function progressInterval(read: Reader): number {
   const name = 'watch-progress-notify-interval';
-  const ms = parseDuration(name, read.text(name));
-  if (ms === 0) return parseDuration(name, flagByName.get(name)?.default ?? '');
+  const ms = durationFlagMs(name, read.text(name));
+  if (ms === 0) return durationFlagMs(name, flagByName.get(name)?.default ?? '');
   if (ms < PROGRESS_INTERVAL_MS_MIN)
     read.warn(`--${name} is raised to the shortest interval, ${PROGRESS_INTERVAL_MS_MIN}ms`);
   return Math.max(ms, PROGRESS_INTERVAL_MS_MIN);
 }
 
-/** Of a member with data: only the flags that it began with tell whom else, and any others are no mistake. */
-function formerMembers(read: Reader, name: string, advertisePeerUrls: readonly string[]): InitialMember[] {
+/**
+ * The initial members of a member that already has data. Its bootstrap flags may be outdated, so invalid ones yield
+ * this member alone instead of an error.
+ */
+function membersOnRestart(read: Reader, name: string, advertisePeerUrls: readonly string[]): InitialMember[] {
   try {
     return members(read, name, advertisePeerUrls);
   } catch {
@@ -298,9 +307,10 @@ function formerMembers(read: Reader, name: string, advertisePeerUrls: readonly s
   }
 }
 
-/** `name=URL,name=URL`: a name that comes twice has two URLs. */
+/** Parses --initial-cluster (`name=URL,name=URL`). A repeated name gives that member several URLs. */
 function members(read: Reader, name: string, advertisePeerUrls: readonly string[]): InitialMember[] {
-  // By default the cluster is this member alone. As in etcd, that includes the default value under another --name.
+  // By default the cluster consists of this member alone. As in etcd, the same holds if the flag has its default value
+  // but --name differs.
   const isLeftover = name !== 'default' && read.text('initial-cluster') === flagByName.get('initial-cluster')?.default;
   if (!read.has('initial-cluster') || isLeftover) return [{ name, peerUrls: advertisePeerUrls }];
   const byName = new Map<string, string[]>();
@@ -343,9 +353,9 @@ function autoCompaction(read: Reader): AutoCompaction {
     if (count === 0) return { mode: 'off' };
     return mode === 'revision' ? { mode, retention: count } : { mode, retentionMs: count * HOUR_MS };
   }
-  const retentionMs = parseDuration('auto-compaction-retention', retention);
+  const retentionMs = durationFlagMs('auto-compaction-retention', retention);
   if (mode === 'revision') {
-    // etcd takes the nanoseconds for revisions, and so never compacts.
+    // etcd reads the duration's nanoseconds as a number of revisions, and so never compacts.
     read.warn(
       `--auto-compaction-retention: "${retention}" is not a number of revisions, so history is never compacted: write a number, or --auto-compaction-mode=periodic`,
     );
@@ -361,7 +371,7 @@ function auditFilter(read: Reader): string {
   return text;
 }
 
-/** Undefined: there is no audit log. */
+/** Returns the settings of the audit log, or undefined if it is disabled. */
 export function toAuditSettings(
   settings: Settings,
 ): Pick<RotatingFileOptions, 'path' | 'bytesMax' | 'formerMax'> | undefined {
@@ -372,7 +382,7 @@ export function toAuditSettings(
   return { path, bytesMax, formerMax: read.atLeast('audit-log-max-files', 0) };
 }
 
-/** What is given of TLS and has no effect, and what that means. */
+/** Returns warnings about TLS and encryption settings that have no effect or leave the member exposed. */
 export function securityWarnings(settings: Settings, config: NodeConfig): string[] {
   const read = new Reader(settings);
   const { dataDir, listenPeerUrls, listenClientUrls } = config;
@@ -381,7 +391,7 @@ export function securityWarnings(settings: Settings, config: NodeConfig): string
     { prefix: 'peer-', urls: listenPeerUrls },
   ] as const;
   const open = listenPeerUrls.filter(
-    (url) => socketPathOf(url) === undefined && (!isSecure(url) || !asksPeers(config)),
+    (url) => socketPathOf(url) === undefined && (!isSecure(url) || !requiresPeerCertificates(config)),
   );
   const danger = `whoever reaches ${open.join(', ')} can read and change everything: give members certificates (--peer-cert-file, --peer-trusted-ca-file), or let only members reach it`;
   const unserved = listenClientUrls.every(isSecure)
@@ -408,10 +418,10 @@ export function securityWarnings(settings: Settings, config: NodeConfig): string
   ];
 }
 
-const asksPeers = ({ peerTls }: NodeConfig): boolean =>
+const requiresPeerCertificates = ({ peerTls }: NodeConfig): boolean =>
   peerTls?.clientCertAuth === true || peerTls?.trustedCaFile !== undefined;
 
-/** How to log. Throws ConfigError. */
+/** Returns the logging settings. Throws ConfigError. */
 export function toLogSettings(settings: Settings, warn = noWarnings): LogSettings {
   const read = new Reader(settings);
   const given = read.textOrDefault('log-level').toLowerCase();

@@ -2,7 +2,7 @@
 
 import type { NodeConfig } from '../../src/config.js';
 import { ConfigError } from '../../src/errors.js';
-import { parseDuration } from './duration.js';
+import { durationFlagMs } from './duration.js';
 import type { Settings } from './settings.js';
 
 type CheckConfig = Pick<NodeConfig, 'initialCorruptCheck' | 'corruptCheckMs' | 'compactHashCheckMs'>;
@@ -31,7 +31,7 @@ function flagOrGate(settings: Settings, flag: string, gate: string): boolean | u
 export function corruptionCheckOf(settings: Settings): CheckConfig {
   const duration = (flag: string): number | undefined => {
     const text = settings.get(flag);
-    return text === undefined ? undefined : parseDuration(flag, text);
+    return text === undefined ? undefined : durationFlagMs(flag, text);
   };
   // As in etcd, an interval of 0 selects the default; only the switch disables this check.
   const compactMs = duration('compact-hash-check-time') || undefined;

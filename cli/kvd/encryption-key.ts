@@ -1,4 +1,4 @@
-// The key for data on disk: --encryption-key-file, --encryption-key-command and --encryption-off.
+// Loads the keys for encryption at rest: --encryption-key-file, --encryption-key-command and --encryption-off.
 
 import { exec } from 'node:child_process';
 import { statSync, watchFile } from 'node:fs';
@@ -11,21 +11,21 @@ import { decodeTextFile } from '../../src/text-file.js';
 import type { Reader } from './tls.js';
 
 const KEY_BYTES = 32;
-/** How often the file is looked at. */
+/** Interval at which the key file is polled for changes. */
 const WATCH_MS = 5_000;
 const COMMAND_TIMEOUT_MS = 30_000;
 const OUTPUT_BYTES_MAX = 64 * 1024;
 
-const HOW = 'write 32 random bytes, such as "openssl rand -base64 32" prints';
+const KEY_HINT = 'write 32 random bytes, such as "openssl rand -base64 32" prints';
 
-/** One key as text; undefined when it is none. */
+/** Decodes a key written in hex or base64. Returns undefined if the text is not a key. */
 function decoded(text: string): Buffer | undefined {
   if (/^[0-9a-f]{64}$/i.test(text)) return Buffer.from(text, 'hex');
   return /^[A-Za-z0-9+/_-]{43}=?$/.test(text) ? Buffer.from(text, 'base64') : undefined;
 }
 
-/** What is wrong with a line that is no key. */
-function troubleIn(text: string): string {
+/** Explains why a line is not a valid key. */
+function whyInvalid(text: string): string {
   if (text === '') return 'it is empty';
   if (/^-----BEGIN /.test(text)) return 'it holds a key or certificate in PEM';
   if (/^[0-9a-f]+$/i.test(text)) return `it holds ${text.length} hex digits, and a key has ${2 * KEY_BYTES}`;
@@ -37,8 +37,8 @@ function troubleIn(text: string): string {
 }
 
 /**
- * The keys in a file or an output, the one that counts first, former ones in further lines. Throws ConfigError, which does not
- * show what it holds.
+ * Parses the keys in a file or in a command's output: the current key first, then previous keys, one per line. Throws a
+ * ConfigError that never quotes the content.
  */
 export function keysIn(content: Buffer, from: string): readonly Buffer[] {
   const bytes = content.toString('latin1');
@@ -50,16 +50,16 @@ export function keysIn(content: Buffer, from: string): readonly Buffer[] {
   const keys = lines.filter((line) => line !== '').map(decoded);
   if (keys.length > 0 && keys.every((key) => key !== undefined)) return keys;
   const raw = bytes.length === KEY_BYTES ? bytes : bytes.replace(/\r?\n$/, '');
-  // Half a key in hex is as long as a whole one.
+  // 32 hex digits have the length of a raw key, but are only half of a hex key, so they are rejected.
   if (raw.length === KEY_BYTES && !/^[0-9a-f]+$/i.test(raw)) return [Buffer.from(raw, 'latin1')];
   if (/[^\t\n\r -~]/.test(text))
-    throw new ConfigError(`${from}: it holds ${content.length} bytes, and a key has ${KEY_BYTES}: ${HOW}`);
+    throw new ConfigError(`${from}: it holds ${content.length} bytes, and a key has ${KEY_BYTES}: ${KEY_HINT}`);
   const at = lines.findIndex((line) => line !== '' && decoded(line) === undefined);
   const line = lines.length > 1 ? `, line ${at + 1}` : '';
-  throw new ConfigError(`${from}${line}: ${troubleIn(lines[at] ?? '')}: ${HOW}`);
+  throw new ConfigError(`${from}${line}: ${whyInvalid(lines[at] ?? '')}: ${KEY_HINT}`);
 }
 
-/** The first one counts. Rejects with ConfigError. */
+/** Reads the keys in a file, the current key first. Rejects with ConfigError. */
 export async function keysInFile(path: string): Promise<readonly Buffer[]> {
   let content: Buffer;
   try {
@@ -74,14 +74,14 @@ async function fromCommand(command: string): Promise<readonly Buffer[]> {
   const options = { encoding: 'buffer', timeout: COMMAND_TIMEOUT_MS, maxBuffer: OUTPUT_BYTES_MAX } as const;
   const run = promisify(exec)(command, options).catch((error) => {
     const { code, killed, stderr } = error as { code?: unknown; killed?: boolean; stderr?: Buffer };
-    const [said = ''] = (stderr?.toString() ?? '').trim().split('\n').slice(-1);
+    const [lastErrorLine = ''] = (stderr?.toString() ?? '').trim().split('\n').slice(-1);
     const why = killed === true ? `gave no answer in ${COMMAND_TIMEOUT_MS / 1_000} s` : `failed (exit code ${code})`;
-    throw new ConfigError(`--encryption-key-command ${why}${said === '' ? '' : `: ${said}`}`);
+    throw new ConfigError(`--encryption-key-command ${why}${lastErrorLine === '' ? '' : `: ${lastErrorLine}`}`);
   });
   return keysIn((await run).stdout, 'output of --encryption-key-command');
 }
 
-/** Undefined: data is not encrypted. Throws ConfigError. */
+/** Returns the encryption settings, or undefined if no key is configured. Throws ConfigError. */
 export function encryptionOf(read: Pick<Reader, 'text' | 'bool'>): EncryptionConfig | undefined {
   const [file, command] = [read.text('encryption-key-file'), read.text('encryption-key-command')];
   const isOff = read.bool('encryption-off');
@@ -99,20 +99,20 @@ export function encryptionOf(read: Pick<Reader, 'text' | 'bool'>): EncryptionCon
     keys: () => (file === '' ? fromCommand(command) : keysInFile(file)),
     onChange(fn) {
       process.on('SIGHUP', () => fn(true));
-      // Follows links, which is how Kubernetes replaces files.
+      // watchFile follows symbolic links, which Kubernetes uses to replace mounted files.
       if (file !== '') watchFile(file, { interval: WATCH_MS, persistent: false }, () => fn(false));
     },
   };
 }
 
-/** A key that protects less than it seems to. */
+/** Returns warnings about an empty key flag or a poorly protected key file. */
 export function encryptionWarnings(
   read: Pick<Reader, 'text'> & { has(name: string): boolean },
   dataDir: string,
 ): string[] {
   const file = read.text('encryption-key-file');
   if (file === '') {
-    // Typically a variable that was not set when the command line or the file was made.
+    // An empty value usually comes from a variable that was unset when the command line or file was generated.
     const empty = ['encryption-key-file', 'encryption-key-command'].find((name) => read.has(name));
     if (empty === undefined || read.text('encryption-key-command') !== '') return [];
     return [`--${empty} is empty, so data on disk is NOT encrypted: give it a value, or remove the setting`];
@@ -122,8 +122,8 @@ export function encryptionWarnings(
     warnings.push(`--encryption-key-file: ${file} lies beside the data: who gets hold of that has the key, too`);
   }
   const found = statSync(file, { throwIfNoEntry: false });
-  // Whoever named a folder by mistake is not told to lock it.
-  const others = found?.isDirectory() === false && (found.mode & 0o077) !== 0;
-  if (others) warnings.push(`--encryption-key-file: ${file} is not for its owner alone: chmod 400 ${file}`);
+  // Do not suggest chmod 400 if the path is a directory, which was given by mistake.
+  const isOpenToOthers = found?.isDirectory() === false && (found.mode & 0o077) !== 0;
+  if (isOpenToOthers) warnings.push(`--encryption-key-file: ${file} is not for its owner alone: chmod 400 ${file}`);
   return warnings;
 }

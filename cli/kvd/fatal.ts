@@ -1,4 +1,4 @@
-// Why the program ends, in one line: what happened, and what to do.
+// Formats a fatal error as one line with its cause and remedy.
 
 import { ConfigError, CorruptionError, RemovedError } from '../../src/errors.js';
 import { systemCodeOf } from '../../src/runtime/real/store-errors.js';
@@ -16,7 +16,10 @@ const REMEDIES: Readonly<Record<string, string>> = {
 
 const oneLine = (text: string): string => escapeControlCharacters(text.replace(/\s*\n\s*/g, ' ').trim());
 
-/** Ends in a newline; more than one line only when `debug` asks for the stack. `hints` are possible causes of a ConfigError. */
+/**
+ * Returns one line with its newline, followed by the stack trace if `debug` is set. `hints` are possible causes of a
+ * ConfigError.
+ */
 export function fatalLine(error: unknown, debug: boolean, hints: readonly string[] = []): string {
   const message = oneLine(error instanceof Error ? error.message : String(error));
   const trace = debug && error instanceof Error ? error.stack : undefined;

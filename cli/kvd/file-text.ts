@@ -1,17 +1,17 @@
-// The text of a configuration file, whatever program wrote it.
+// Decodes a configuration file, whichever editor or shell wrote it.
 
 import { ConfigError } from '../../src/errors.js';
 import { detectEncoding } from '../../src/text-file.js';
 
 const BOM = '\uFEFF';
 
-/** UTF-8 or UTF-16, with the line ends of any system. Throws ConfigError for what is no text. */
+/** Decodes UTF-8 or UTF-16 and normalises line endings. Throws ConfigError if the file is not text. */
 export function textOf(path: string, bytes: Uint8Array): string {
   let text: string;
   try {
     text = new TextDecoder(detectEncoding(bytes), { fatal: true, ignoreBOM: true }).decode(bytes);
   } catch {
-    // The same error as for zeros.
+    // An invalid encoding gets the same error as NUL bytes, below.
     text = '\0';
   }
   if (text.includes('\0')) {

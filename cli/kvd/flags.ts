@@ -1,25 +1,25 @@
-// Every flag of kvd: etcd's, and our own. The name is also the key in the configuration file, and
-// with ETCD_ before it, in capitals and underscores, the environment variable.
+// All flags of kvd: etcd's and Hexkeep's own. A flag's name is also its key in the configuration file. Its environment
+// variable is ETCD_ followed by the name in upper case, with underscores.
 
 import { ETCD_VERSION } from '../../src/version.js';
 
-/** `int or auto`: a whole number, or the server decides. */
+/** `int or auto`: an integer, or `auto` to let the server decide. */
 export type FlagKind = 'string' | 'bool' | 'int' | 'int or auto' | 'duration';
 
 export interface Flag {
   readonly name: string;
   readonly kind: FlagKind;
-  /** As it is written; what `--help` shows. */
+  /** The default, written as on a command line and shown by `--help`. */
   readonly default: string;
   readonly group: string;
   readonly help: string;
   /**
-   * used: changes what the server does. accepted: has no effect here and needs none, so that a
-   * command line for etcd works. ignored: asks for a feature that a member can run without, so any value but the
-   * default logs a warning. refused: any value but the default stops the start.
+   * used: changes the server's behaviour. accepted: has no effect, and exists so that etcd command lines work. ignored:
+   * requests an unsupported but optional feature, so a non-default value logs a warning. refused: a non-default value
+   * prevents startup.
    */
   readonly effect: 'used' | 'accepted' | 'ignored' | 'refused';
-  /** For ignored and refused: why, and what to do. */
+  /** Why an ignored or refused flag is unsupported, and what to use instead. */
   readonly reason?: string;
 }
 
@@ -408,8 +408,8 @@ export const FLAGS: readonly Flag[] = [
   ]),
 ];
 
-/** Flags that had another name while they were experimental. */
-const GROWN_UP = [
+/** Flags that are also accepted with the prefix `experimental-`, which they had in older etcd releases. */
+const FORMERLY_EXPERIMENTAL = [
   'watch-progress-notify-interval',
   'max-learners',
   'snapshot-catchup-entries',
@@ -432,15 +432,15 @@ const GROWN_UP = [
   'enable-v2v3',
 ];
 
-/** Other names of flags: etcd's of other releases. */
+/** Maps the names that other etcd releases use to the current flag names. */
 export const ALIASES: Readonly<Record<string, string>> = {
-  ...Object.fromEntries(GROWN_UP.map((name) => [`experimental-${name}`, name])),
+  ...Object.fromEntries(FORMERLY_EXPERIMENTAL.map((name) => [`experimental-${name}`, name])),
   'log-output': 'log-outputs',
   'snapshot-catch-up-entries': 'snapshot-catchup-entries',
   'experimental-snapshot-catch-up-entries': 'snapshot-catchup-entries',
 };
 
-/** Flags of the first releases, which etcd takes and ignores. */
+/** Flags of early etcd releases, which etcd still accepts and ignores. */
 export const OBSOLETE: ReadonlySet<string> = new Set([
   'cluster-active-size',
   'cluster-remove-delay',
@@ -461,12 +461,12 @@ export const OBSOLETE: ReadonlySet<string> = new Set([
 
 export const flagByName: ReadonlyMap<string, Flag> = new Map(FLAGS.map((flag) => [flag.name, flag]));
 
-/** The flag of this name or alias. */
+/** Looks up a flag by its name or alias. */
 export function findFlag(name: string): Flag | undefined {
   return flagByName.get(ALIASES[name] ?? name);
 }
 
-/** `ETCD_` and the name in capitals and underscores. */
+/** Returns a flag's environment variable: `ETCD_DATA_DIR` for `data-dir`. */
 export function envName(flag: string): string {
   return `ETCD_${flag.toUpperCase().replaceAll('-', '_')}`;
 }

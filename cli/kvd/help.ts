@@ -20,7 +20,7 @@ function row(flag: Flag): string {
   return `  --${flag.name} ${value}\n    ${flag.help}\n`;
 }
 
-/** The whole text, ending in a newline. */
+/** Returns the text of `--help`, ending in a newline. */
 export function helpText(): string {
   const sections = GROUPS.map((group) => {
     const flags = FLAGS.filter((flag) => flag.group === group);
@@ -30,7 +30,10 @@ export function helpText(): string {
   return `${[INTRO, ...sections].join('\n')}`;
 }
 
-/** In etcd's form, so that scripts that look for `etcd Version:` find the API's. */
+/**
+ * Returns the text of `--version`. It includes etcd's `etcd Version:` line, with the API version, for scripts that look
+ * for it.
+ */
 export function versionText(): string {
   return [
     `kvd Version: ${VERSION}`,

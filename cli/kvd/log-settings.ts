@@ -28,7 +28,7 @@ function pathOf(output: string): string {
   }
 }
 
-/** At least one, and none twice. Throws ConfigError. */
+/** Returns at least one destination, without duplicates. Throws ConfigError. */
 export function parseLogOutputs(text: string): LogDestination[] {
   const given = text.split(',').map((output) => output.trim());
   const outputs = new Set(
@@ -38,7 +38,7 @@ export function parseLogOutputs(text: string): LogDestination[] {
   return [...outputs].map((output) => (output === 'stdout' || output === 'stderr' ? output : { file: output }));
 }
 
-/** Keys match in any case, as in Go. Throws ConfigError. */
+/** Parses --log-rotation-config-json. Its keys are case-insensitive, as in Go. Throws ConfigError. */
 export function parseLogRotation(text: string, warn: (message: string) => void): LogRotation {
   const fail = (what: string): never => {
     throw new ConfigError(`--log-rotation-config-json: ${what}`);
@@ -47,7 +47,7 @@ export function parseLogRotation(text: string, warn: (message: string) => void):
   try {
     json = JSON.parse(text === '' ? '{}' : text);
   } catch {
-    // Reported below.
+    // The check below reports invalid JSON.
   }
   if (typeof json !== 'object' || Array.isArray(json)) {
     return fail('it is not a JSON object: write for example {"maxsize": 100, "maxbackups": 5}');

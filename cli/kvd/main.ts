@@ -1,4 +1,4 @@
-// The server program: settings, a node on the real runtime, signals, exit codes.
+// The kvd program: reads the settings, starts a node on the real runtime, and handles signals and exit codes.
 
 import { existsSync, readFileSync } from 'node:fs';
 import { isSecure, type NodeConfig } from '../../src/config.js';
@@ -21,7 +21,7 @@ import { expandPath, expandPaths } from './paths.js';
 import { parseArguments, parseConfigFile, parseEnvironment, type Settings, type Warn } from './settings.js';
 import { notifyReady } from './systemd.js';
 
-/** Exit codes: 0 after a clean stop, 1 for a wrong configuration and for everything that stopped the node. */
+/** Exit codes: 0 after a clean shutdown, 1 for an invalid configuration or any failure of the node. */
 const OK = 0;
 const FAILED = 1;
 
@@ -35,8 +35,8 @@ function readConfigFile(path: string, warn: Warn): Settings {
   return parseConfigFile(path, textOf(path, bytes), warn);
 }
 
-/** The command line wins over the environment; a configuration file stands alone. */
-function gather(flags: Settings, env: NodeJS.ProcessEnv, warn: Warn): Settings {
+/** Merges the sources of settings. Flags override environment variables; a configuration file replaces both. */
+function mergeSettings(flags: Settings, env: NodeJS.ProcessEnv, warn: Warn): Settings {
   const path = flags.get('config-file') || env['ETCD_CONFIG_FILE'];
   if (path !== undefined && path !== '') {
     if (flags.size > 1) warn(`all flags but --config-file are ignored: ${path} is the configuration`);
@@ -45,7 +45,7 @@ function gather(flags: Settings, env: NodeJS.ProcessEnv, warn: Warn): Settings {
   return new Map([...parseEnvironment(env, warn), ...flags]);
 }
 
-/** Resolves with the first SIGTERM or SIGINT; the second ends the process at once. */
+/** Resolves on the first SIGTERM or SIGINT. A second signal exits immediately. */
 function untilSignal(): Promise<NodeJS.Signals> {
   return new Promise((resolve) => {
     let seen = false;
@@ -59,7 +59,10 @@ function untilSignal(): Promise<NodeJS.Signals> {
   });
 }
 
-/** Before anything is written: whoever has named a wrong file may want to begin with other settings, too. */
+/**
+ * Validates the TLS files for clients before any data is written, so that the operator can still change the bootstrap
+ * settings.
+ */
 async function checkClientTls({ clientTls, ...config }: NodeConfig): Promise<void> {
   const urls = [
     ...config.listenClientUrls,
@@ -72,7 +75,7 @@ async function checkClientTls({ clientTls, ...config }: NodeConfig): Promise<voi
 
 const hasData = (dataDir: string): boolean => existsSync(identityFileIn(dataDir));
 
-/** `warnings` is emptied once the log has them. */
+/** Runs the node until it stops. `warnings` is emptied once its entries are logged. */
 async function serve(settings: Settings, env: NodeJS.ProcessEnv, warnings: string[]): Promise<void> {
   const warn: Warn = (message) => warnings.push(message);
   const config = toNodeConfig(settings, hasData, warn);
@@ -110,7 +113,7 @@ async function serve(settings: Settings, env: NodeJS.ProcessEnv, warnings: strin
   );
   const reason = await Promise.race([
     node.stopped,
-    // A node that could not join is stopped by itself: `stopped` tells why.
+    // A node that fails to join the cluster stops itself, and `stopped` reports why.
     stoppedEarly.then(() => undefined),
   ]);
   await auditFile?.close();
@@ -133,7 +136,7 @@ export async function main(args: readonly string[], env: NodeJS.ProcessEnv): Pro
       process.stdout.write(versionText());
       return OK;
     }
-    const settings = expandPaths(gather(flags, env, warn), env['HOME'], warn);
+    const settings = expandPaths(mergeSettings(flags, env, warn), env['HOME'], warn);
     debug = settings.get('log-level') === 'debug';
     const crash = (error: unknown): void => {
       process.stderr.write(fatalLine(error, debug));

@@ -1,8 +1,8 @@
-// Guesses what a misspelt name was meant to be.
+// Suggests the intended name for a misspelt one.
 
 import { editDistance } from '../../src/client/arguments.js';
 
-/** The candidate that is nearest to `name`, unless all are far from it. */
+/** Returns the candidate with the smallest edit distance to `name`, or undefined if none is close. */
 export function nearest(name: string, candidates: Iterable<string>): string | undefined {
   let best: string | undefined;
   let least = Math.max(2, Math.floor(name.length / 3)) + 1;

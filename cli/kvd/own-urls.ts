@@ -7,7 +7,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { hostOf, type NodeConfig, socketPathOf } from '../../src/config.js';
 import { ConfigError } from '../../src/errors.js';
 
-/** etcd's figures. A pod's DNS record may appear only after the pod has started. */
+/**
+ * Timeout and retry interval of name resolution, as in etcd. A pod's DNS record may appear only after the pod has
+ * started.
+ */
 const RESOLVE_TIMEOUT_MS = 30_000;
 const RESOLVE_RETRY_MS = 1_000;
 
@@ -17,11 +20,11 @@ type HostsMatch = (a: string, b: string) => boolean;
 const hostIn = (url: string): string => hostOf(url.slice(url.indexOf('//') + 2));
 const schemeAndPort = (url: string): string => url.replace(/\/\/.*:/, '');
 
-/** IPv6 addresses have several spellings. */
+/** Normalises an IPv6 address, which has several spellings. */
 const canonical = (address: string): string =>
   isIP(address) === 6 && URL.canParse(`http://[${address}]`) ? new URL(`http://[${address}]`).hostname : address;
 
-/** The first URL that only one of the two flags has, as an error message. */
+/** Returns an error message for the first URL that only one of the two flags has, or undefined if they match. */
 function mismatch({ name, initialCluster, advertisePeerUrls }: Peers, hostsMatch: HostsMatch): string | undefined {
   const own = initialCluster.find((member) => member.name === name)?.peerUrls ?? [];
   const isAmong = (urls: readonly string[], url: string): boolean =>

@@ -1,4 +1,4 @@
-// The dashboard's files, as the build has put them beside the program.
+// Serves the dashboard's static files from the build output.
 
 import { readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
@@ -15,7 +15,7 @@ const TYPES: Readonly<Record<string, string>> = {
   '.js': 'text/javascript; charset=utf-8',
 };
 
-/** Nothing from elsewhere, and nothing of it elsewhere. */
+/** Content security policy: the page loads nothing from other origins, sends nothing to them, and cannot be framed. */
 const POLICY =
   "default-src 'none'; script-src 'self'; style-src 'self' 'unsafe-inline'; connect-src 'self'; img-src 'self' data:; " +
   "base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
@@ -25,27 +25,27 @@ const headersOf = (file: string): Record<string, string> => ({
   'content-security-policy': POLICY,
   'x-content-type-options': 'nosniff',
   'referrer-policy': 'no-referrer',
-  // They are small, and belong to the version of the server.
+  // The files are small and must match the server's version, so browsers do not cache them.
   'cache-control': 'no-cache',
 });
 
 const served = (file: string) =>
   getOnly(async () => ({ status: 200, headers: headersOf(file), body: await readFile(file) }));
 
-/** What `/` answers to programs, as to every path that there is not. */
+/** The response to `/` for clients other than browsers; the same as for any unknown path. */
 const NOT_FOUND: HttpResponse = {
   status: 404,
   headers: { 'content-type': 'text/plain; charset=utf-8', 'x-content-type-options': 'nosniff' },
   body: '404 page not found\n',
 };
 
-/** Leads browsers to the dashboard: they ask for HTML by name, programs for anything. */
+/** Redirects browsers to the dashboard. Only browsers list text/html explicitly in their Accept header. */
 const root = async ({ method, headers }: HttpRequest): Promise<HttpResponse> => {
   const isBrowser = method === 'GET' && headers['accept']?.includes('text/html') === true;
   return isBrowser ? { status: 302, headers: { location: '/ui', vary: 'accept' }, body: '' } : NOT_FOUND;
 };
 
-/** Empty where the build has none: from sources alone there is no page. */
+/** Returns the dashboard's routes, or none if it has not been built. */
 export function pages(): HttpRoutes {
   let files: string[];
   try {

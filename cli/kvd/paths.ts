@@ -1,4 +1,4 @@
-// Paths that were written for a shell, in places that no shell reads: a configuration file, a unit, `--flag=~/x`.
+// Handles shell syntax in paths that no shell expands: in a configuration file, a systemd unit or `--flag=~/x`.
 
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -7,8 +7,8 @@ import type { Settings, Warn } from './settings.js';
 const isPathFlag = (name: string): boolean => /-(?:dir|file)$|^audit-log$/.test(name);
 
 /**
- * Replaces a leading `~` with `home`. etcd and earlier releases take it literally and create a directory named `~`.
- * Where that path exists it stays in use, so that no member loses sight of its data.
+ * Replaces a leading `~` with `home`. etcd and earlier releases take it literally and create a directory named `~`. If
+ * that literal path exists, it is still used, so that the member finds its data.
  */
 export function expandPath(flag: string, path: string, home: string | undefined, warn: Warn): string {
   if (!/^(?:~|\$[{A-Za-z])/.test(path)) return path;

@@ -1,12 +1,13 @@
-// Where the values of the flags come from: the command line, else the environment, else the default;
-// or a configuration file alone (etcd's rule).
+// Reads flag values. The command line overrides the environment, which overrides the defaults. As in etcd, a
+// configuration file replaces both command line and environment.
 
 import { ConfigError } from '../../src/errors.js';
+import { boolOf } from '../go-values.js';
 import { envName, FLAGS, type Flag, findFlag, OBSOLETE } from './flags.js';
 import { nearest } from './nearest.js';
 import { parseYaml, type Yaml } from './yaml.js';
 
-/** What the user gave, by flag name. What is absent has its default. */
+/** The values that the user set, by flag name. Absent flags have their defaults. */
 export type Settings = ReadonlyMap<string, string>;
 
 /** Receives a warning about a setting. The log does not exist yet when settings are read. */
@@ -16,15 +17,12 @@ export const noWarnings: Warn = () => {};
 
 /** Larger numbers, such as the largest int64 for "no limit", are reduced to this one, which is exact as a double. */
 const INT_MAX = 999_999_999_999_999n;
-/** Go's integers: with a sign, a prefix for the base, and underscores. */
+/** Go's integer syntax: an optional sign, a base prefix, and underscores. */
 const INT = /^([+-]?)(\d[\d_]*|0x[\da-f][\da-f_]*|0o[0-7][0-7_]*|0b[01][01_]*)$/i;
-/** For these flags an empty value is kept, because it deserves a warning. Otherwise it means that the flag is not set. */
+/** An empty value of these flags is kept, so that it can cause a warning. For other flags, empty means not set. */
 const KEPT_IF_EMPTY = new Set(['encryption-key-file', 'encryption-key-command']);
 
-const TRUE = new Set(['1', 't', 'T', 'true', 'TRUE', 'True']);
-const FALSE = new Set(['0', 'f', 'F', 'false', 'FALSE', 'False']);
-
-/** Asks for `--help` or `--version` instead of a start. */
+/** What the command line asks for: the help, the version, or starting the server. */
 export type Request = { readonly kind: 'help' } | { readonly kind: 'version' } | { readonly kind: 'start' };
 
 export interface CommandLine {
@@ -49,18 +47,19 @@ function wholeNumber(value: string, where: string): string {
   return `${sign === '-' ? '-' : ''}${magnitude > INT_MAX ? INT_MAX : magnitude}`;
 }
 
-/** Checks the form of a value, so that the error names the place where it was written. */
+/** Validates and normalises a value. `where` names its source in the error message. */
 function checked(flag: Flag, value: string, where: string): string {
   if (flag.kind === 'int') return wholeNumber(value, where);
   if (flag.kind === 'int or auto' && !/^(auto|\d{1,15})$/i.test(value)) {
     throw new ConfigError(`${where}: "${value}" is neither a whole number nor auto`);
   }
   if (flag.kind !== 'bool') return value;
-  if (TRUE.has(value) || FALSE.has(value)) return String(TRUE.has(value));
+  const bool = boolOf(value);
+  if (bool !== undefined) return String(bool);
   throw new ConfigError(`${where}: "${value}" is not a boolean: write true or false`);
 }
 
-/** `written`: the value as the user wrote it. */
+/** Validates a value and stores it in `settings`. `written` is the value as the user typed it. */
 function put(
   settings: Map<string, string>,
   flag: Flag,
@@ -70,7 +69,8 @@ function put(
   written = value,
 ): void {
   const clean = checked(flag, value, where);
-  // Earlier releases read it as decimal, and their settings must keep their meaning.
+  // A number with a leading zero stays decimal, because earlier releases read it so and existing settings must keep
+  // their meaning.
   if (flag.kind === 'int' && /^0+[1-7][0-7]+$/.test(written)) {
     warn(`${where}: ${written} is read as ${clean}, while etcd reads it as octal: remove the leading zero`);
   }
@@ -82,7 +82,10 @@ function put(
   else if (clean === 'true') settings.set('log-level', 'debug');
 }
 
-/** Reads `--flag=value`, `--flag value`, the same with one dash, and `--flag` for booleans (Go's forms). */
+/**
+ * Parses the syntax of Go's flag package: `--flag=value`, `--flag value`, and `--flag` for booleans, each also with one
+ * dash. kvctl's parser cannot be used, because there one dash starts a group of short flags.
+ */
 export function parseArguments(args: readonly string[], warn = noWarnings): CommandLine {
   const settings = new Map<string, string>();
   for (let i = 0; i < args.length; i++) {
@@ -110,7 +113,7 @@ export function parseArguments(args: readonly string[], warn = noWarnings): Comm
   return { request: { kind: 'start' }, settings };
 }
 
-/** ETCD_* variables; `warn` hears of those that no flag has (etcd ignores them too). */
+/** Reads the ETCD_* variables. Unknown ones cause a warning and are ignored, as in etcd. */
 export function parseEnvironment(env: NodeJS.ProcessEnv, warn: Warn): Settings {
   const settings = new Map<string, string>();
   const known = new Map(FLAGS.map((flag) => [envName(flag.name), flag]));
@@ -124,7 +127,7 @@ export function parseEnvironment(env: NodeJS.ProcessEnv, warn: Warn): Settings {
   return settings;
 }
 
-/** Sections of etcd's file whose keys are flags under another name. */
+/** Sections of etcd's configuration file, each with the flag names that its keys stand for. */
 const SECTIONS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'client-transport-security': {
     'cert-file': 'cert-file',
@@ -156,10 +159,16 @@ const SECTIONS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
 /** The booleans that YAML 1.1 has beyond true and false. */
 const YES = /^(?:y|yes|on)$/i;
 const NO = /^(?:n|no|off)$/i;
-/** A duration below this, written without a unit, was hardly meant as nanoseconds. */
+/**
+ * A duration without a unit is read as nanoseconds. A value below this limit is probably a mistake and causes a
+ * warning.
+ */
 const PLAUSIBLE_NS_MIN = 1_000_000;
 
-/** A list becomes its items, separated by commas. A list within a list is refused: it may hold itself. */
+/**
+ * Converts a YAML value to flag text; list items are joined with commas. Nested lists are rejected, because YAML
+ * aliases can make them circular.
+ */
 function scalar(key: string, value: unknown, isItem = false): string {
   if (value === null || value === undefined) return '';
   if (typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean') return String(value);
@@ -184,7 +193,7 @@ class FileReader {
     this.#warn = warn;
   }
 
-  /** Keys match in any case, as in etcd. */
+  /** Reads one top-level entry. Keys are case-insensitive, as in etcd. */
   read(key: string, value: Yaml): void {
     const name = key.toLowerCase();
     const section = Object.hasOwn(SECTIONS, name) ? SECTIONS[name] : undefined;
@@ -225,20 +234,21 @@ class FileReader {
     const text = scalar(key, written);
     if (flag.kind === 'bool' && (YES.test(given) || NO.test(given))) given = String(YES.test(given));
     else if (flag.kind === 'duration' && typeof value === 'number') {
-      // etcd's files have durations as Go keeps them.
+      // In etcd's configuration file, a duration without a unit is in nanoseconds.
       given = `${value}ns`;
       if (value > 0 && value < PLAUSIBLE_NS_MIN)
         this.#warn(`${where}: ${text} is read as nanoseconds: add a unit, as in ${text}s`);
     } else if (flag.name === 'zone') given = text;
     else if (flag.kind === 'string' && given !== text) {
-      // Names, tokens and paths identify existing data, so they keep the reading of etcd and of earlier releases.
+      // Names, tokens and paths identify existing data, so they keep the value that etcd and earlier releases read;
+      // only a warning is given.
       this.#warn(`${where}: ${text} is read as "${given}": put the value that you mean in quotes`);
     }
     if (given !== '' || KEPT_IF_EMPTY.has(flag.name)) put(this.settings, flag, given, where, this.#warn, text);
   }
 }
 
-/** The settings of a YAML file. Throws ConfigError with the key that is wrong. */
+/** Parses a YAML configuration file. Throws a ConfigError that names the invalid key. */
 export function parseConfigFile(path: string, text: string, warn = noWarnings): Settings {
   const where = `configuration file ${path}`;
   let yaml: Yaml;

@@ -1,4 +1,5 @@
-// The flags of TLS, as etcd has them: those of clients, and the same for other members with `peer-` before them.
+// Parses etcd's TLS flags: one set for client listeners, and the same set with the prefix `peer-` for connections
+// between members.
 
 import { join } from 'node:path';
 import { getCiphers } from 'node:tls';
@@ -22,9 +23,11 @@ function version(read: Reader, flag: string): TlsVersion | undefined {
   return found;
 }
 
-/** `TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256` is `ECDHE-RSA-AES128-GCM-SHA256` for OpenSSL. */
+/**
+ * Converts a cipher suite name to OpenSSL's: `TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256` to `ECDHE-RSA-AES128-GCM-SHA256`.
+ */
 function openSslName(name: string): string {
-  // Those of TLS 1.3 have one name everywhere.
+  // TLS 1.3 suites have the same name in OpenSSL.
   if (!name.includes('_WITH_')) return name;
   return name
     .replace(/^TLS_/, '')
@@ -65,12 +68,12 @@ function hostOf(url: string): string {
   return path === undefined ? new URL(url).hostname.replace(/^\[(.*)\]$/, '$1') : socketHostOf(path);
 }
 
-/** What listens with one certificate. */
+/** The listeners that share one certificate: those for clients, or those for peers. */
 export interface Port {
-  /** Before the names of its flags. */
+  /** Prefix of the listeners' TLS flags. */
   readonly prefix: '' | 'peer-';
   readonly urls: readonly string[];
-  /** Under which others are told to reach it. */
+  /** The URLs advertised to clients or peers. */
   readonly advertised: readonly string[];
   readonly dataDir: string;
 }
@@ -83,7 +86,7 @@ function pair(read: Reader, cert: string, key: string): readonly [string, string
   return [certFile, keyFile];
 }
 
-/** Undefined: there is no certificate, and none is to be made. Throws ConfigError for what does not fit together. */
+/** Returns undefined if no certificate is configured and auto-TLS is off. Throws ConfigError for conflicting flags. */
 export function tlsOf(read: Reader, { prefix, urls, advertised, dataDir }: Port): TlsConfig | undefined {
   const files = pair(read, `${prefix}cert-file`, `${prefix}key-file`);
   const own = prefix === '' ? undefined : pair(read, 'peer-client-cert-file', 'peer-client-key-file');
@@ -142,7 +145,7 @@ export function tlsOf(read: Reader, { prefix, urls, advertised, dataDir }: Port)
   };
 }
 
-/** What is given and does not protect, for the log. */
+/** Returns warnings about TLS flags that are set but give no protection. */
 export function tlsWarnings(read: Reader, { prefix, urls }: Pick<Port, 'prefix' | 'urls'>): string[] {
   const plain = urls.filter((url) => url.startsWith('http:'));
   const hasFiles = read.text(`${prefix}cert-file`) !== '';
@@ -154,13 +157,13 @@ export function tlsWarnings(read: Reader, { prefix, urls }: Pick<Port, 'prefix' 
       `--${prefix}client-cert-auth without --${prefix}trusted-ca-file lets in whoever has a certificate of any public CA: name yours`,
     );
   }
-  const asks = read.bool(`${prefix}client-cert-auth`) || read.text(`${prefix}trusted-ca-file`) !== '';
+  const requiresCertificates = read.bool(`${prefix}client-cert-auth`) || read.text(`${prefix}trusted-ca-file`) !== '';
   const allowed =
     prefix === ''
       ? ['client-cert-allowed-cn', 'client-cert-allowed-hostname']
       : ['peer-cert-allowed-cn', 'peer-cert-allowed-hostname'];
   for (const flag of allowed) {
-    if (hasFiles && !asks && read.text(flag) !== '')
+    if (hasFiles && !requiresCertificates && read.text(flag) !== '')
       warnings.push(
         `--${flag} keeps nobody out: callers are asked for certificates only with --${prefix}trusted-ca-file`,
       );

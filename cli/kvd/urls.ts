@@ -4,7 +4,7 @@ import { isIP } from 'node:net';
 import { socketPathOf } from '../../src/config.js';
 import { ConfigError } from '../../src/errors.js';
 
-/** Splits at commas and checks each. An empty text gives none. */
+/** Splits a comma-separated list and validates each URL. Empty text gives an empty list. */
 export function parseUrls(flag: string, text: string): string[] {
   const urls = text
     .split(',')
@@ -41,7 +41,10 @@ function hostOf(address: string): string {
   return address.slice(0, address.lastIndexOf(':')).replace(/^\[(.*)\]$/, '$1');
 }
 
-/** A name may mean several addresses, or another machine: only IP addresses and `localhost` can be bound. */
+/**
+ * Throws ConfigError unless each host is an IP address or `localhost`. Other names may resolve to several addresses or
+ * to another machine.
+ */
 export function checkBindUrls(flag: string, urls: readonly string[]): void {
   for (const url of urls) {
     if (socketPathOf(url) !== undefined) continue;

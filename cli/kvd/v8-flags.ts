@@ -1,44 +1,44 @@
-// How V8 runs a server, where its own figures suit pages of the web.
+// Tunes V8 for a server; its defaults suit web pages.
 
 import { setFlagsFromString } from 'node:v8';
 import { processorShare } from '../../src/runtime/real/processor-share.js';
 
 /**
- * V8 compiles a function well once it has run often. For a server that has just started that takes thousands of writes, each of
- * which costs up to four times as much until then. A quarter of V8's own figures; with less, functions are compiled before it is
- * known what they are called with. V8 12 counts calls of a function, and not how much of it has run.
+ * Fraction of V8's default threshold for optimising a function. With the default, a new server needs thousands of
+ * writes to warm up, each up to four times as expensive. With a lower fraction, functions are optimised before their
+ * argument types are known. V8 12 counts a function's calls instead of its executed bytecode.
  */
-const EARLY = 1 / 4;
+const THRESHOLD_FRACTION = 1 / 4;
 
 /**
- * Members run the same code equally often, so all would compile a function in the same moment, and a write would wait for each of
- * them. Their figures lie up to this share apart, by chance.
+ * Width of the random variation of that threshold between members. Members run the same code equally often, so
+ * otherwise all would optimise a function at the same moment and delay the same write.
  */
-const APART = 1 / 3;
+const THRESHOLD_JITTER = 1 / 3;
 
-/** `part`: of V8's own figures. */
+/** Returns the V8 flag that sets the optimisation threshold to `part` times its default. */
 export const compilation = (v8: string, part = 1): string =>
   Number.parseInt(v8, 10) < 12
     ? `--interrupt-budget=${Math.round(67_584 * part)}`
     : `--invocation-count-for-turbofan=${Math.round(3_000 * part)}`;
 
 /**
- * Processor time after which what runs often is compiled. The rest would follow for many minutes, and where the processor is limited,
- * take a tenth of what the event loop is to have.
+ * CPU time after which hot code is optimised and a CPU-limited process returns to the default threshold. Otherwise
+ * colder code would be compiled for many more minutes, using a tenth of the event loop's CPU quota.
  */
 const WARM_AFTER_US = 8_000_000;
-const WARM_LOOK_MS = 5_000;
+const WARM_POLL_MS = 5_000;
 
 /**
- * How much the heap grows until all of it is collected. Where the processor is limited, V8 lets it grow by a tenth only; each time
- * takes up to 0.3 s of processor time, which is seconds at an eighth of a core, and others elect new leaders meanwhile.
+ * Heap growth that triggers a full garbage collection. Under a CPU limit V8 would allow only 10%. Each collection takes
+ * up to 0.3 s of CPU time, which is seconds at an eighth of a core and long enough to cause elections.
  */
 const HEAP_GROWTH = '--heap-growing-percent=150';
 
 /**
- * Threads that help to collect garbage shorten its pauses on cores that are idle. Where the processor is limited they use up what
- * the event loop is to have, and more of it than that would need by itself. Marking stays beside it: V8 does not allow for a change
- * of that once it runs.
+ * Disables helper threads for garbage collection. They shorten pauses when cores are idle, but under a CPU limit they
+ * use more of the quota than collecting on the main thread does. Concurrent marking stays on, because V8 cannot change
+ * it after startup.
  */
 const NO_HELPERS = [
   '--no-parallel-scavenge',
@@ -48,21 +48,24 @@ const NO_HELPERS = [
   '--no-concurrent-array-buffer-sweeping',
 ];
 
-/** `share`: of a processor, for the whole process. `chance`: from 0 to 1. */
+/**
+ * Returns the V8 flags. `share` is the process's CPU quota as a fraction of one core; `chance` is a random number from
+ * 0 to 1.
+ */
 export const flagsFor = (v8: string, share: number, chance = 0.5): readonly string[] => [
-  compilation(v8, EARLY * (1 + APART * (chance - 0.5))),
+  compilation(v8, THRESHOLD_FRACTION * (1 + THRESHOLD_JITTER * (chance - 0.5))),
   HEAP_GROWTH,
   ...(share < 1 ? NO_HELPERS : []),
 ];
 
-/** Of this process. */
+/** Applies the flags to this process. */
 export function setV8Flags(): void {
   const share = processorShare();
   for (const flag of flagsFor(process.versions.v8, share, Math.random())) setFlagsFromString(flag);
   if (share === 1) return;
-  const look = setInterval(() => {
+  const timer = setInterval(() => {
     if (process.cpuUsage().user < WARM_AFTER_US) return;
-    clearInterval(look);
+    clearInterval(timer);
     setFlagsFromString(compilation(process.versions.v8));
-  }, WARM_LOOK_MS).unref();
+  }, WARM_POLL_MS).unref();
 }

@@ -2,11 +2,11 @@
 
 import { isScalar, parseAllDocuments, visit } from 'yaml';
 
-/** Merge keys (`<<`) belong to YAML 1.1, which etcd reads. Of a repeated key the last value counts. */
+/** Merge keys (`<<`) belong to YAML 1.1, which etcd reads. If a key is repeated, its last value is used. */
 const OPTIONS = { uniqueKeys: false, merge: true, logLevel: 'error' } as const;
 
 export interface Yaml {
-  /** With numbers, booleans and nulls as YAML 1.2 resolves them. */
+  /** The document, with numbers, booleans and nulls resolved as in YAML 1.2. */
   readonly values: unknown;
   /** The same structure, with every scalar as its text. */
   readonly written: unknown;

@@ -1,6 +1,6 @@
 // Users and roles, see steps.ts. At the end there are none.
 
-import type { Step } from './steps.js';
+import type { Step } from './step.js';
 
 const step = (line: string, stdin?: string): Step => ({
   args: line.split(' '),

@@ -6,7 +6,8 @@ import { Cluster } from '../harness/cluster.js';
 import { requireProgram } from '../harness/programs.js';
 import { type Refusing, refusing } from '../harness/refusing.js';
 import { comparable, messages, type Outcome, ResidentKvctl, requireKvctl, run, type Tool } from './run.js';
-import { SAME_BYTES, STEPS, type Step, UNREACHABLE } from './steps.js';
+import type { Step } from './step.js';
+import { SAME_BYTES, STEPS, UNREACHABLE } from './steps.js';
 
 /** An etcd for each, so that both see the same history. */
 const clusters: Partial<Record<Tool, Cluster>> = {};

@@ -2,16 +2,7 @@
 // one story: later steps see what earlier ones have written.
 
 import { accessSteps } from './access-steps.js';
-import type { RunOptions } from './run.js';
-
-export interface Step extends RunOptions {
-  /** `{name}` is what an earlier step has captured. */
-  readonly args: readonly string[];
-  /** What kvctl ends with, where that is not etcdctl's code. */
-  readonly code?: number;
-  /** From the standard output: the first group of the pattern becomes `{name}`. */
-  readonly capture?: Readonly<Record<string, RegExp>>;
-}
+import type { Step } from './step.js';
 
 const words = (line: string): string[] => (line === '' ? [] : line.split(' '));
 
