@@ -6,7 +6,7 @@ import type { MultiRaft } from './multiraft/host.js';
 import { LogVersion } from './multiraft/log-version.js';
 import type { Group } from './multiraft/replica/group.js';
 import { Admission, type Replicas } from './multiraft/transport/admission.js';
-import { askStanding } from './multiraft/transport/member-query.js';
+import { queryStanding } from './multiraft/transport/member-query.js';
 import { IncarnationProposer } from './placement/incarnation-proposer.js';
 import { MembershipWatcher } from './placement/membership-watcher.js';
 import type { Runtime } from './runtime/ports.js';
@@ -54,7 +54,7 @@ export function watchMembership(options: ClusterMembershipOptions): MembershipWa
     recorded: identity.lineage,
     replicas: replicasOf(options),
     runtime,
-    ask: () => askStanding(runtime, addresses(), asker),
+    ask: () => queryStanding(runtime, addresses(), asker),
     save: (lineage) => record({ lineage }),
     markRefused: () => markRefused(config.dataDir, runtime),
     fail,

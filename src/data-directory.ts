@@ -26,7 +26,7 @@ export interface DataDirectory {
 /** Rejects with ConfigError or CorruptionError if the directory is in use, is corrupt or belongs to another member. */
 export async function openDataDirectory(config: NodeConfig, given: Runtime): Promise<DataDirectory> {
   const { dataDir } = config;
-  if (await isOfEtcd(config, given.disk)) {
+  if (await isEtcdDataDir(config, given.disk)) {
     throw new ConfigError(
       `data directory ${dataDir} belongs to etcd, whose files this server cannot read: choose another --data-dir, and copy the keys from the running etcd with "etcdctl make-mirror"`,
     );
@@ -91,7 +91,7 @@ async function closeStores({ log, state }: Stores, onError: (error: unknown) => 
  * Whether the data directory was written by etcd. Takes no lock and changes nothing, so etcd's directory is left
  * untouched.
  */
-export async function isOfEtcd({ dataDir, walDir }: Places, disk: Disk): Promise<boolean> {
+export async function isEtcdDataDir({ dataDir, walDir }: Places, disk: Disk): Promise<boolean> {
   if (await disk.exists(identityFileIn(dataDir))) return false;
   // Configurations that were written for etcd often name member/wal as the WAL directory.
   return (

@@ -7,7 +7,7 @@ import { addressOf, type InitialMember, type NodeConfig } from './config.js';
 import { ConfigError, CorruptionError, DAMAGE_REMEDY } from './errors.js';
 import { limits } from './limits.js';
 import { downgraded, type Lineage } from './multiraft/transport/lineage.js';
-import { askToJoin, partitionsThere } from './placement/join.js';
+import { requestJoin, fetchClusterPartitions } from './placement/join.js';
 import { formatRule, parseRules } from './placement/rules.js';
 import type { Runtime } from './runtime/ports.js';
 
@@ -117,7 +117,7 @@ export function foundingIdentity(config: Founding, origin: string): Identity {
 async function newFounder(config: NodeConfig, runtime: Runtime): Promise<Identity> {
   const identity = foundingIdentity(config, '');
   const asker = { ...identity, peerUrls: ownEntry(config).peerUrls, dataDir: config.dataDir };
-  const existing = await partitionsThere({ ...asker, addresses: othersIn(config), runtime });
+  const existing = await fetchClusterPartitions({ ...asker, addresses: othersIn(config), runtime });
   return existing === undefined || config.partitions !== 0 ? identity : { ...identity, ...existing };
 }
 
@@ -142,7 +142,7 @@ async function joiningIdentity(config: NodeConfig, runtime: Runtime): Promise<Id
   const { peerUrls } = ownEntry(config);
   const { partitions } = config;
   const routingRules = config.routingRules && parseRules(config.routingRules.join()).map(formatRule);
-  const response = await askToJoin({ addresses: othersIn(config), peerUrls, partitions, routingRules, runtime });
+  const response = await requestJoin({ addresses: othersIn(config), peerUrls, partitions, routingRules, runtime });
   const { clusterId, memberId, members } = response;
   const joined = { joined: true, changed: true, foundsRules: false, origin: '' };
   return { clusterId, memberId, partitions: response.partitions, grows: response.grows, members, ...joined };

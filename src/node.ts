@@ -19,13 +19,13 @@ import { MultiRaft } from './multiraft/host.js';
 import { LogVersion } from './multiraft/log-version.js';
 import type { Group } from './multiraft/replica/group.js';
 import { openGroup } from './multiraft/replica/open.js';
-import { unawareMember } from './multiraft/understood.js';
+import { findUnsupportingMember } from './multiraft/understood.js';
 import { firstTable } from './mvcc/routing-record.js';
 import { createMetrics } from './observability/metrics.js';
 import { failuresTolerated } from './placement/failure-tolerance.js';
 import { Growth } from './placement/growth.js';
 import { publishSelf } from './placement/join.js';
-import { hasCaughtUp, untilVoting, votesWhereNeeded } from './placement/joining.js';
+import { hasCaughtUp, waitUntilVoting, votesWhereNeeded } from './placement/joining.js';
 import { Membership } from './placement/membership.js';
 import type { MembershipWatcher } from './placement/membership-watcher.js';
 import { Placement } from './placement/placement.js';
@@ -242,11 +242,11 @@ class RunningNode implements Node {
     system.store.limits.onChange(requireVersion);
     requireVersion();
     const allKnow = (version: number): boolean =>
-      unawareMember(system, self, (id) => understands(id, version)) === undefined;
+      findUnsupportingMember(system, self, (id) => understands(id, version)) === undefined;
     const isPossible = (): boolean => allKnow(LogVersion.movingKeys);
     // H8: a member that was added a moment ago has no known version yet. A table without holders would name groups that do not exist.
-    const tellsHolders = (): boolean => system.store.memberTable.incarnation !== 0n || allKnow(LogVersion.holders);
-    const mover = transactions && createKeyMover({ transactions, lessor, isPossible, tellsHolders });
+    const supportsHolders = (): boolean => system.store.memberTable.incarnation !== 0n || allKnow(LogVersion.holders);
+    const mover = transactions && createKeyMover({ transactions, lessor, isPossible, supportsHolders });
     const isConnected = (id: bigint): boolean => host.peer(id)?.up === true;
     const { grows } = this.#identity;
     const placement = part(
@@ -359,7 +359,7 @@ class RunningNode implements Node {
     const runtime = this.#runtime;
     const isNewCluster = (): boolean => this.#host.transport.admission?.lineage.legacy === false;
     await publishSelf(system, memberId, this.#config, runtime, isNewCluster);
-    await untilVoting(services.router, memberId, runtime, () => this.#stopping !== undefined);
+    await waitUntilVoting(services.router, memberId, runtime, () => this.#stopping !== undefined);
     if (routingRules !== undefined)
       await agreeOnRules({ system, given: parseRules(routingRules.join()), founds, runtime });
     // A partition that no leader can be found for is no reason not to serve the others: one attempt.

@@ -8,7 +8,7 @@ import type { RoutingTable } from '../proto/gen/routing.js';
 import type { SnapshotBlock, SnapshotHead, SnapshotLease } from '../proto/gen/snapshot.js';
 import { FIRST_PARTITION, homeOfLease, SlotMap, SYSTEM_GROUP } from '../proto/slots.js';
 import type { EncryptionConfig } from './config.js';
-import { isOfEtcd } from './data-directory.js';
+import { isEtcdDataDir } from './data-directory.js';
 import { ConfigError, invariant } from './errors.js';
 import { dataIn, type Founding, foundingIdentity, type Identity, identityFileIn, writeIdentity } from './identity.js';
 import type { SnapshotReader } from './kv/snapshot/file.js';
@@ -79,7 +79,7 @@ const notEmpty = (flag: string, path: string): ConfigError =>
 export async function restore(file: SnapshotReader, given: RestoreOptions, on: Runtime): Promise<Restored> {
   const { disk } = on;
   const { dataDir, walDir } = given;
-  const hasMember = async (): Promise<boolean> => (await disk.exists(identityFileIn(dataDir))) || isOfEtcd(given, disk);
+  const hasMember = async (): Promise<boolean> => (await disk.exists(identityFileIn(dataDir))) || isEtcdDataDir(given, disk);
   // Check before locking too, so that no lock folder is created in a directory that is then rejected.
   if (await hasMember()) throw notEmpty('data-dir', dataDir);
   const created: string[] = [];

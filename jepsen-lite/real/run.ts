@@ -14,7 +14,7 @@ import { Nemesis } from './nemesis.js';
 import type { NetworkKind } from './network/types.js';
 import { differences, Observer } from './observer.js';
 import { schedule } from './schedule.js';
-import { comesToPass } from './standstill.js';
+import { waitWhileProgressing } from './standstill.js';
 import { possibleFaults, type Target } from './target.js';
 import { becomes, sleep, within } from './wait.js';
 import { Clients, realWorld } from './world.js';
@@ -276,7 +276,7 @@ class RealRun {
 
   /** Records a failure if the condition does not become true after healing. Changes of `state` count as progress. */
   async #waitUntil(holds: () => boolean | Promise<boolean>, lacks: () => string, state?: () => string): Promise<void> {
-    const why = await comesToPass({ holds, pids: () => this.#pids, ...(state && { state }) });
+    const why = await waitWhileProgressing({ holds, pids: () => this.#pids, ...(state && { state }) });
     if (why !== undefined) this.#fail(`after healing ${lacks()}; ${why}`);
   }
 
@@ -317,7 +317,7 @@ class RealRun {
       .finally(() => {
         isOver = true;
       });
-    const why = await comesToPass({
+    const why = await waitWhileProgressing({
       holds: () => isOver,
       state: () => `${this.#operations}`,
       pids: () => this.#pids,

@@ -3,7 +3,7 @@
 import type { ConnectionOptions } from '../../src/client/index.js';
 import type { NodeDisk } from './disk/types.js';
 import { type Need, REAL_FAULT_KINDS, REAL_FAULTS, type RealFaultKind } from './faults.js';
-import type { ClientDoors } from './network/doors.js';
+import type { ClientProxies } from './network/doors.js';
 import type { NetworkFaults } from './network/faults.js';
 import type { Observed } from './observer.js';
 
@@ -45,7 +45,7 @@ export interface Target extends Observed {
   /** IDs of the nodes' local processes. */
   readonly pids?: readonly number[];
   readonly network?: NetworkFaults;
-  readonly doors?: ClientDoors;
+  readonly doors?: ClientProxies;
   readonly disks?: Disks;
   readonly machines?: Machines;
   /** Why some faults are unavailable, e.g. `no disk faults: there is no C compiler`. */

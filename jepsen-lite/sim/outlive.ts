@@ -18,7 +18,7 @@ const SERVE_MS = 20_000;
 const KEYS = 8;
 
 /** Checks that the cluster survives the loss of one node. Throws if it does not recover in time. */
-export async function outliveOne(cluster: SimCluster): Promise<void> {
+export async function surviveOneFailure(cluster: SimCluster): Promise<void> {
   const { world, names } = cluster;
   const isQuiet = (name: string): boolean => groupsOf(cluster, name).every((group) => (group as Group).isQuiet);
   // A cluster with a single group never becomes quiescent.
@@ -39,7 +39,7 @@ export async function outliveOne(cluster: SimCluster): Promise<void> {
 /**
  * Checks that, with default settings, the cluster survives the loss of any minority, as etcd does. Throws otherwise.
  */
-export async function outliveMinority(cluster: SimCluster): Promise<void> {
+export async function surviveMinorityFailure(cluster: SimCluster): Promise<void> {
   const names = shuffled(cluster.names, cluster.world.randomOf('outlive'));
   const victims = names.splice(0, Math.floor((names.length - 1) / 2));
   for (const victim of victims) cluster.crash(victim);

@@ -26,13 +26,13 @@ interface SeedsOptions {
   readonly onSeed: (summary: SeedSummary) => void;
 }
 
-/** A request to a worker; `SeedAnswer` is its response. */
+/** A request to a worker; `SeedResponse` is its response. */
 export interface SeedRequest {
   readonly seed: number;
   readonly world: WorldKind;
   readonly plan: PlanOptions;
 }
-export type SeedAnswer = { readonly summary: SeedSummary } | { readonly error: string };
+export type SeedResponse = { readonly summary: SeedSummary } | { readonly error: string };
 
 /** Enlarges the young generation, because simulation produces much short-lived garbage. */
 const YOUNG = '--max-semi-space-size=64';
@@ -100,7 +100,7 @@ interface Stuck {
 }
 
 /** Runs one seed in `worker`. Rejects if the worker exits. */
-function runInWorker(worker: ChildProcess, request: SeedRequest): Promise<SeedAnswer | Stuck> {
+function runInWorker(worker: ChildProcess, request: SeedRequest): Promise<SeedResponse | Stuck> {
   return new Promise((resolve, reject) => {
     const settle = (how: () => void): void => {
       clearInterval(timer);
@@ -117,7 +117,7 @@ function runInWorker(worker: ChildProcess, request: SeedRequest): Promise<SeedAn
       if (why !== undefined) settle(() => resolve({ stuck: why, elapsedMs }));
     };
     const timer = setInterval(checkStuck, CHECK_EVERY_MS);
-    worker.on('message', (response: SeedAnswer) => settle(() => resolve(response)));
+    worker.on('message', (response: SeedResponse) => settle(() => resolve(response)));
     worker.on('error', (error) => settle(() => reject(error)));
     worker.on('exit', (code, signal) =>
       settle(() => reject(new Error(`seed ${request.seed}: the worker exited (${signal ?? code})`))),

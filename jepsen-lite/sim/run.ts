@@ -12,7 +12,7 @@ import { Driver } from '../workloads/driver.js';
 import { workloadNamed } from '../workloads/index.js';
 import { settled } from '../workloads/operate.js';
 import { SimCluster } from './cluster.js';
-import { outliveMinority, outliveOne } from './outlive.js';
+import { surviveMinorityFailure, surviveOneFailure } from './outlive.js';
 import type { Plan } from './plan.js';
 import { withLimits } from './tight-limits.js';
 import { Trace, type TraceLine } from './trace.js';
@@ -158,7 +158,7 @@ class SimRun {
 
   async #lastFault(nemesis: SimNemesis): Promise<void> {
     if (await nemesis.finish()) return;
-    await (this.#plan.defaults === true ? outliveMinority : outliveOne)(this.#cluster);
+    await (this.#plan.defaults === true ? surviveMinorityFailure : surviveOneFailure)(this.#cluster);
   }
 
   async #prepare(): Promise<Driver[]> {

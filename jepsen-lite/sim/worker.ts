@@ -1,7 +1,7 @@
 // A process that runs one seed after another for its parent.
 
 import { makePlan } from './plan.js';
-import type { SeedAnswer, SeedRequest } from './pool.js';
+import type { SeedResponse, SeedRequest } from './pool.js';
 import { runPlan } from './run.js';
 import { SMALL_WORLDS } from './small-worlds.js';
 import { type SeedSummary, summarize } from './summary.js';
@@ -10,7 +10,7 @@ import { type SeedSummary, summarize } from './summary.js';
 Error.stackTraceLimit = 4;
 
 process.on('message', ({ seed, plan, world }: SeedRequest) => {
-  const respond = (value: SeedAnswer): void => {
+  const respond = (value: SeedResponse): void => {
     process.send?.(value);
   };
   const run = async (): Promise<SeedSummary> =>

@@ -1,7 +1,7 @@
 import type { Client } from '../../src/client/index.js';
 import { checkElection } from '../checkers/election.js';
 import { observed, operate } from './operate.js';
-import { allAreFree, isToldOfLosses, Place, takeTurn } from './turns.js';
+import { assertAllFree, learnsOfLossesInTime, Place, takeTurn } from './turns.js';
 import type { Worker, Workload } from './types.js';
 
 const WORKERS = 5;
@@ -72,14 +72,14 @@ export const election: Workload = {
       },
       async finish() {
         end.abort();
-        await allAreFree(world, ELECTIONS, async (client, name, session, timeoutMs) => {
+        await assertAllFree(world, ELECTIONS, async (client, name, session, timeoutMs) => {
           const leadership = await client.election.campaign(name, 'late', session, { timeoutMs });
           return () => leadership.resign();
         });
         for (const place of places) place.abandon();
       },
       check(history) {
-        const exclusions = isToldOfLosses(world) ? [false, true] : [false];
+        const exclusions = learnsOfLossesInTime(world) ? [false, true] : [false];
         return exclusions.map((exclusion) => checkElection({ exclusion })(history));
       },
     };

@@ -2,7 +2,7 @@ import { type Client, op, type Session } from '../../src/client/index.js';
 import { checkCapacity, checkLock, type LockCheck } from '../checkers/lock.js';
 import { NoEffect, operate } from './operate.js';
 import { byKind, byService } from './service-lock.js';
-import { allAreFree, type Holding, isToldOfLosses, type OpenSession, Place, takeTurn } from './turns.js';
+import { assertAllFree, type Holding, learnsOfLossesInTime, type OpenSession, Place, takeTurn } from './turns.js';
 import type { Random, Worker, Workload, World } from './types.js';
 
 export const lock = exclusive({
@@ -52,7 +52,7 @@ const places = (world: World, workers: number, open?: OpenSession): Place[] =>
 
 /** Checks that each lock can be acquired after all holders have released it. */
 async function finish(world: World, all: readonly Place[], names: readonly string[]): Promise<void> {
-  await allAreFree(world, names, async ({ lock: locks }, name, session, timeoutMs) => {
+  await assertAllFree(world, names, async ({ lock: locks }, name, session, timeoutMs) => {
     const held = await locks.acquire(name, session, { timeoutMs });
     return () => held.release();
   });
@@ -137,7 +137,7 @@ function exclusive({ name, what, fenced = true, acquire, session }: Style): Work
       check(history) {
         const checks: LockCheck[] = ['tokens'];
         if (!fenced) checks.push('unfenced');
-        if (isToldOfLosses(world)) checks.push('exclusion');
+        if (learnsOfLossesInTime(world)) checks.push('exclusion');
         return checks.map((kind) => checkLock(kind)(history));
       },
     };
@@ -197,7 +197,7 @@ function shared(name: string, what: string, acquire: Acquire): Workload {
         });
       },
       finish: () => finish(world, all, ['permits', 'readers']),
-      check: (history) => (isToldOfLosses(world) ? [checkCapacity(history)] : []),
+      check: (history) => (learnsOfLossesInTime(world) ? [checkCapacity(history)] : []),
     };
   };
   return { name, what, create };

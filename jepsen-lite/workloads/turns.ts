@@ -98,13 +98,13 @@ const patience = ({ random }: World): number =>
   random.float() < SHORT_PATIENCE ? 50 + random.below(800) : LONG_PATIENCE_MS;
 
 /** Whether holders learn of a loss in time. A frozen process, or one with extreme clock drift, cannot. */
-export const isToldOfLosses = ({ faults }: World): boolean => !faults.has('freezeClient') && !faults.has('wildDrift');
+export const learnsOfLossesInTime = ({ faults }: World): boolean => !faults.has('freezeClient') && !faults.has('wildDrift');
 
 /**
  * Checks that a new client can soon acquire each name, once all holders have released it but their sessions are still
  * alive. `take` resolves to the release function.
  */
-export async function allAreFree(
+export async function assertAllFree(
   world: World,
   names: readonly string[],
   take: (client: Client, name: string, session: Session, timeoutMs: number) => Promise<() => Promise<unknown>>,

@@ -7,7 +7,7 @@ import type { NodeConfig } from '../config.js';
 import { errors } from '../errors.js';
 import { type Requester, SERVER } from '../multiraft/requester.js';
 import type { GroupHandle } from '../multiraft/types.js';
-import { refuseUnlessUnderstood } from '../multiraft/understood.js';
+import { requireSupportByAllMembers } from '../multiraft/understood.js';
 import { withCaller } from '../mvcc/authorization.js';
 import { CommandKind } from '../mvcc/types.js';
 import { encodeUserChange, UserAction, type UserTableView } from '../mvcc/user-table.js';
@@ -230,7 +230,7 @@ export class Auth {
     requester = SERVER,
   ): Promise<void> {
     const { system } = this.#options;
-    this.#refuseUnlessUnderstood();
+    this.#requireSupportByAllMembers();
     const wasEnabled = this.enabled;
     const fenceBefore = this.#table.fence;
     const payload = withCaller(encodeUserChange(action, change), callerOf(requester));
@@ -246,10 +246,10 @@ export class Auth {
    * Members of releases that know no users stop at the first entry about them. Once there is one, they are refused when they
    * connect.
    */
-  #refuseUnlessUnderstood(): void {
+  #requireSupportByAllMembers(): void {
     const { system, self, understands } = this.#options;
     if (system.store.users.revision > 1) return;
-    refuseUnlessUnderstood(system, self, 'users', understands);
+    requireSupportByAllMembers(system, self, 'users', understands);
   }
 
   close(): void {

@@ -15,7 +15,7 @@ import type { ReadAnswer } from '../multiraft/remote/replica-reader.js';
 import { ReplicaView } from '../multiraft/remote/replica-view.js';
 import type { GroupHandle } from '../multiraft/types.js';
 import { checkRange, checkTxn } from '../mvcc/requests.js';
-import { closesHere, groupsOf } from '../placement/router.js';
+import { areClosedRevisionsUsable, groupsOf } from '../placement/router.js';
 import type { Routes } from '../placement/types.js';
 import type { CallContext } from '../runtime/rpc.js';
 import { revisionNamed } from '../txn/evaluation.js';
@@ -230,7 +230,7 @@ export class Reads {
   ): ReadSnapshot | Promise<ReadSnapshot> {
     // H5: a second attempt comes later, and this node may have applied a change since.
     if (routes !== this.#services.router.routes) throw errors.misrouted();
-    const isTold = ageMsMax !== LINEARIZABLE && closesHere(routes, groups);
+    const isTold = ageMsMax !== LINEARIZABLE && areClosedRevisionsUsable(routes, groups);
     let snapshot = this.#snapshots.of(groups, isTold ? ageMsMax : LINEARIZABLE, named);
     if (!(snapshot instanceof Promise) && this.#shown.goesBack(routes, groups, snapshot.revision, groupsBy)) {
       snapshot = this.#snapshots.of(groups, LINEARIZABLE, named);

@@ -25,7 +25,7 @@ it.each([
       },
     },
     isPossible: () => true,
-    tellsHolders: () => true,
+    supportsHolders: () => true,
   });
   await mover.movePage({ stamp: RoutingStamp.empty(), keysMax: 0 });
   expect(done).toEqual(['3: 9', 'page']);

@@ -5,16 +5,16 @@ import type { KeyMover } from '../placement/rule-changes.js';
 import type { Transactions } from '../txn/coordinator.js';
 import type { Lessor } from './lessor.js';
 
-export interface KeyMoverParts extends Pick<KeyMover, 'isPossible' | 'tellsHolders'> {
+export interface KeyMoverParts extends Pick<KeyMover, 'isPossible' | 'supportsHolders'> {
   readonly transactions: Pick<Transactions, 'leasesToMove' | 'movePage'>;
   readonly lessor: Pick<Lessor, 'attempt'>;
 }
 
 const done = async () => ({ error: undefined });
 
-export const createKeyMover = ({ transactions, lessor, isPossible, tellsHolders }: KeyMoverParts): KeyMover => ({
+export const createKeyMover = ({ transactions, lessor, isPossible, supportsHolders }: KeyMoverParts): KeyMover => ({
   isPossible,
-  tellsHolders,
+  supportsHolders,
   movePage: async (plan) => {
     const ahead = await transactions.leasesToMove(plan);
     // Of a lease that is ending nobody can tell: its keys go soon, and the page ends before them.

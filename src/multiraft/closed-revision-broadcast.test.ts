@@ -6,7 +6,7 @@ import { ClosedRevisionBroadcast } from './closed-revision-broadcast.js';
 import { GroupReads } from './replica/read.js';
 import type { RevisionAssigner } from './replica/revision-assigner.js';
 import { SeenRevision } from './seen-revision.js';
-import type { AnswerFn, Peer } from './transport/peer.js';
+import type { PeerResponseFn, Peer } from './transport/peer.js';
 import type { Leadership } from './types.js';
 
 const IDS: readonly NodeId[] = [1n, 2n, 3n];
@@ -73,7 +73,7 @@ class Node {
       get upSinceMs() {
         return world.sinceMs;
       },
-      call: (_group: number, _method: number, _term: number, body: Uint8Array, answer: AnswerFn) =>
+      call: (_group: number, _method: number, _term: number, body: Uint8Array, answer: PeerResponseFn) =>
         world.send(self, id, body, answer),
     }));
     this.notices = new ClosedRevisionBroadcast({ self, seen: this.seen, groups: this.groups, peers });
@@ -102,7 +102,7 @@ class World {
 
   isCut = (a: NodeId, b: NodeId): boolean => this.cut.has(a) || this.cut.has(b);
 
-  send(from: NodeId, to: NodeId, body: Uint8Array, answer: AnswerFn): void {
+  send(from: NodeId, to: NodeId, body: Uint8Array, answer: PeerResponseFn): void {
     this.messages++;
     this.#onTheWay.push(() => {
       if (this.isCut(from, to)) return answer(errors.connectionLost(), NOTHING);

@@ -135,7 +135,7 @@ export class MultiRaft implements GroupHost<Group> {
     return Math.ceil(this.electionTicks / TICKS_PER_HEARTBEAT);
   }
 
-  get isOfOne(): boolean {
+  get isSinglePartition(): boolean {
     return this.#groups.get(SYSTEM_GROUP)?.store.routing.numbersItself === true;
   }
 

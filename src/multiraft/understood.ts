@@ -10,7 +10,7 @@ import type { GroupHandle } from './types.js';
  * Finds another member that does not support the entries, or has not reported that it does. A member that is being
  * removed does not count: it may be dead, and its removal may depend on such an entry.
  */
-export function unawareMember(
+export function findUnsupportingMember(
   { store }: GroupHandle,
   self: NodeId,
   understands: (member: NodeId) => boolean,
@@ -20,13 +20,13 @@ export function unawareMember(
 }
 
 /** Throws RpcError unless all other members support the entries. `what` names the feature in the error message. */
-export function refuseUnlessUnderstood(
+export function requireSupportByAllMembers(
   system: GroupHandle,
   self: NodeId,
   what: string,
   understands: (member: NodeId) => boolean,
 ): void {
-  const old = unawareMember(system, self, understands);
+  const old = findUnsupportingMember(system, self, understands);
   if (old === undefined) return;
   const name = old.name === '' ? old.ID.toString(16) : old.name;
   throw new RpcError(

@@ -3,7 +3,7 @@
 import type { KeyMove } from '../../proto/gen/hexkeep.js';
 import { FIRST_PARTITION } from '../../proto/slots.js';
 import type { GroupHandle } from '../multiraft/types.js';
-import { moveUnderWay } from '../placement/key-move.js';
+import { currentKeyMove } from '../placement/key-move.js';
 import type { Router } from '../placement/types.js';
 import type { Sources } from './sources.js';
 
@@ -35,7 +35,7 @@ function addGroups(sources: Sources, router: Router): void {
 const kindOf = ({ from, all }: KeyMove): 'split' | 'merge' | 'rule' => (from === 0 ? 'rule' : all ? 'merge' : 'split');
 
 function addKeyMoves(sources: Sources, router: Router): void {
-  const current = (): KeyMove | undefined => moveUnderWay(router.routes.view);
+  const current = (): KeyMove | undefined => currentKeyMove(router.routes.view);
   const seen = { split: 0, merge: 0, rule: 0 };
   let countedVersion = 0;
   const count = (): void => {

@@ -10,7 +10,7 @@ import type { Runtime } from '../runtime/ports.js';
 import type { GroupCreator } from './group-creator.js';
 import { type ClusterLoad, type GrowthStep, nextGrowth, type PartitionLoad } from './growth-planner.js';
 import { isDivisible } from './key-spread.js';
-import { askStanding } from './standings.js';
+import { queryStanding } from './standings.js';
 import type { Router } from './types.js';
 
 export interface GrowthOptions {
@@ -96,7 +96,7 @@ export class Growth {
     const about = { number: group.id, slots, voters };
     // Do not query empty partitions: that would wake their quiescent groups.
     if (slots === 0) return { ...about, leader: 0n, writes: 0, sizeBytes: 0 };
-    const standing = await askStanding(group, limits.standingAskMs, { unconfirmed: true }).catch(() => undefined);
+    const standing = await queryStanding(group, limits.standingAskMs, { unconfirmed: true }).catch(() => undefined);
     if (standing === undefined) return undefined;
     const { leaderMemberId: leader, appliedIndex: index, sizeBytes } = standing;
     busy.set(leader, standing.busy / 1_000);

@@ -3,7 +3,7 @@ import { MemberChange } from '../../proto/gen/placement.js';
 import { Member } from '../../proto/gen/rpc.js';
 import { LogVersion } from '../multiraft/log-version.js';
 import type { GroupHandle } from '../multiraft/types.js';
-import { unawareMember } from '../multiraft/understood.js';
+import { findUnsupportingMember } from '../multiraft/understood.js';
 import { MemberTable } from '../mvcc/member-table.js';
 import { NO_CONF } from '../raft/conf-change.js';
 import { IncarnationProposer } from './incarnation-proposer.js';
@@ -63,6 +63,6 @@ describe('an incarnation', () => {
 });
 
 it('a member that is being removed does not block new kinds of log entries', () => {
-  const unaware = (isLeaving: boolean) => unawareMember(scene({ isLeaving }).system, 1n, (id) => id !== 3n)?.ID;
+  const unaware = (isLeaving: boolean) => findUnsupportingMember(scene({ isLeaving }).system, 1n, (id) => id !== 3n)?.ID;
   expect([unaware(false), unaware(true)]).toEqual([3n, undefined]);
 });

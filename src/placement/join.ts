@@ -7,7 +7,7 @@ import { ConfigError, errors, RpcError } from '../errors.js';
 import { limits } from '../limits.js';
 import type { Group } from '../multiraft/replica/group.js';
 import { refuseRestartWithoutData } from '../multiraft/transport/admission.js';
-import { askMember, askStanding } from '../multiraft/transport/member-query.js';
+import { askMember, queryStanding } from '../multiraft/transport/member-query.js';
 import { encodeMemberChange, MemberAction } from '../mvcc/member-table.js';
 import { CommandKind } from '../mvcc/types.js';
 import type { NodeId } from '../raft/types.js';
@@ -30,11 +30,11 @@ export interface FounderOptions {
  * For a founding member without data: returns the cluster's partition settings, or undefined if no other member is
  * running. Rejects with ConfigError or RemovedError if this member has already been part of that cluster.
  */
-export async function partitionsThere(
+export async function fetchClusterPartitions(
   options: FounderOptions,
 ): Promise<Pick<MemberAnswer, 'partitions' | 'grows'> | undefined> {
   const { addresses, clusterId, memberId, peerUrls = [], dataDir = 'its data directory', runtime } = options;
-  const responses = await askStanding(runtime, addresses, { clusterId, memberId, peerUrls });
+  const responses = await queryStanding(runtime, addresses, { clusterId, memberId, peerUrls });
   refuseRestartWithoutData(responses, { memberId, directoryId: 0n, dataDir });
   const [there] = responses;
   return there && { partitions: there.partitions, grows: there.grows };
@@ -55,7 +55,7 @@ export interface JoinOptions {
  * Resolves to the response of the first member that accepts the join. Retries all members until the timeout, because
  * some may not have applied the `member add` yet. Rejects with a ConfigError that contains the last refusal.
  */
-export async function askToJoin(options: JoinOptions): Promise<MemberAnswer> {
+export async function requestJoin(options: JoinOptions): Promise<MemberAnswer> {
   const { addresses, peerUrls, partitions, routingRules, runtime } = options;
   if (addresses.length === 0) {
     throw new ConfigError(

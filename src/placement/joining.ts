@@ -40,7 +40,7 @@ export function votesWhereNeeded({ inUse, system }: Pick<Router, 'inUse' | 'syst
  * Resolves when this member votes or, for a learner, has the keys. Resolves immediately if it is stopping or being
  * removed.
  */
-export async function untilVoting(
+export async function waitUntilVoting(
   router: Pick<Router, 'inUse' | 'system'>,
   self: NodeId,
   runtime: Pick<Runtime, 'clock' | 'timers'>,

@@ -58,7 +58,7 @@ export function partitionsOfMove({ rules, next }: Pending, now: SlotMap, then: S
 }
 
 /** The partitions that may lose keys in the move. */
-export const givers = ({ rules, next }: Pending, now: SlotMap, then: SlotMap): readonly number[] =>
+export const sourcePartitions = ({ rules, next }: Pending, now: SlotMap, then: SlotMap): readonly number[] =>
   sameRules(rules, next) ? ownersOf(movedRuns(now, then), now) : now.owners;
 
 /** The distinct owners of the slot runs. */
@@ -77,7 +77,7 @@ function movedRuns(now: SlotMap, then: SlotMap): { first: number; last: number }
 }
 
 /** Describes the current key move for status output. Undefined if no keys are moving. */
-export function moveUnderWay(view: Pick<RoutingView, 'table' | 'slots' | 'next'>): KeyMove | undefined {
+export function currentKeyMove(view: Pick<RoutingView, 'table' | 'slots' | 'next'>): KeyMove | undefined {
   const { table, slots: now, next: then } = view;
   if (!table.moving) return undefined;
   const { keysMoved } = table;
@@ -114,7 +114,7 @@ export function movedSlots(now: SlotMap, { from, to, all }: SlotMove): SlotRun[]
 }
 
 /** The pending table after another page: all keys before `moved` are in their new partitions. */
-export const movedOn = (table: RoutingTable, moved: Uint8Array, keys: number): RoutingTable => ({
+export const tableAfterPage = (table: RoutingTable, moved: Uint8Array, keys: number): RoutingTable => ({
   ...table,
   step: table.step + 1,
   moved,
@@ -122,7 +122,7 @@ export const movedOn = (table: RoutingTable, moved: Uint8Array, keys: number): R
 });
 
 /** The table after the pending change has taken effect. `past` records where older history is stored. */
-export const inForce = (pending: RoutingTable, past: readonly RoutingPast[]): RoutingTable => ({
+export const tableAfterChange = (pending: RoutingTable, past: readonly RoutingPast[]): RoutingTable => ({
   ...pending,
   pending: false,
   rules: pending.next,

@@ -5,7 +5,7 @@ import { Scheduler } from '../../test/fakes/scheduler.js';
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/types.js';
-import { countKeysInTheWay, keysInTheWay } from './keys-in-the-way.js';
+import { countConflictingKeys, findConflictingKeys } from './keys-in-the-way.js';
 import { parseRule } from './rules.js';
 
 const { timers } = new Scheduler().host().runtime;
@@ -40,7 +40,7 @@ function groupsOf(answered: (read: number) => void): readonly GroupHandle[] {
     const callLeader = async (_: unknown, body: Uint8Array): Promise<Uint8Array> => {
       const { table, page } = RoutingFollow.decode(body);
       read = 0;
-      const found = await keysInTheWay({ id, store }, P, table as RoutingTable, page);
+      const found = await findConflictingKeys({ id, store }, P, table as RoutingTable, page);
       answered(read);
       return RoutingFollowed.encode(found);
     };
@@ -51,7 +51,7 @@ function groupsOf(answered: (read: number) => void): readonly GroupHandle[] {
 it('counts all keys that a rule would move, in pages of bounded size', async () => {
   const pages: number[] = [];
   const groups = groupsOf((read) => pages.push(read));
-  expect(await countKeysInTheWay(groups, TABLE, () => 1_000, timers)).toEqual({
+  expect(await countConflictingKeys(groups, TABLE, () => 1_000, timers)).toEqual({
     keys: MOVED.length,
     example: MOVED[0],
     isPart: false,
@@ -74,7 +74,7 @@ it.each([
     leftMs -= 400;
     if (leftMs <= 0) fail();
   });
-  const { keys, isPart } = await countKeysInTheWay(groups, TABLE, () => leftMs, timers);
+  const { keys, isPart } = await countConflictingKeys(groups, TABLE, () => leftMs, timers);
   expect(isPart).toBe(true);
   expect(keys).toBeGreaterThan(0);
   expect(keys).toBeLessThan(MOVED.length);
@@ -84,7 +84,7 @@ it('rejects if a partition does not respond while the caller still has time', as
   const groups = groupsOf(() => {
     throw errors.timeout();
   });
-  await expect(countKeysInTheWay(groups, TABLE, () => 60_000, timers)).rejects.toThrow(
+  await expect(countConflictingKeys(groups, TABLE, () => 60_000, timers)).rejects.toThrow(
     errors.rulesUnanswered().message,
   );
 });
@@ -94,7 +94,7 @@ it('rejects if a partition returns no page at all, even when the caller has a sh
   const groups = groupsOf((read) => {
     if (read > 0 && ++asked === 1) throw errors.timeout();
   });
-  await expect(countKeysInTheWay(groups, TABLE, () => 1_000, timers)).rejects.toThrow(errors.rulesUnanswered().message);
+  await expect(countConflictingKeys(groups, TABLE, () => 1_000, timers)).rejects.toThrow(errors.rulesUnanswered().message);
 });
 
 it('does not keep retrying a page that times out just before the deadline of the caller', async () => {
@@ -102,7 +102,7 @@ it('does not keep retrying a page that times out just before the deadline of the
   const groups = groupsOf((read) => {
     if (read > 0 && ++asked > 1 && asked < 100) throw errors.timeout();
   });
-  const { isPart } = await countKeysInTheWay(groups, TABLE, () => 15, timers);
+  const { isPart } = await countConflictingKeys(groups, TABLE, () => 15, timers);
   expect([isPart, asked]).toEqual([true, 2]);
 });
 
@@ -113,7 +113,7 @@ it('H2: a partition stops scanning once the count reaches its limit', async () =
       read += count;
     });
   const store = { keys } as unknown as GroupHandle['store'];
-  const found = await keysInTheWay({ id: OWNER, store }, P, TABLE, false);
+  const found = await findConflictingKeys({ id: OWNER, store }, P, TABLE, false);
   expect(found.keys).toBeGreaterThanOrEqual(limits.routingKeysCountedMax);
   expect(read).toBeLessThan(KEYS);
 });

@@ -20,7 +20,7 @@ import { RoutingView } from './routing-view.js';
  * can be written, so a count taken then stays valid across leader changes. With `page`, scans only the next page of
  * keys.
  */
-export async function keysInTheWay(
+export async function findConflictingKeys(
   { id, store }: Pick<GroupHandle, 'id' | 'store'>,
   partitions: number,
   table: RoutingTable,
@@ -63,7 +63,7 @@ export interface KeysCounted {
  * Counts in all partitions page by page, so that scanning stops soon after the caller gives up. `leftMs` returns the
  * caller's remaining time. Rejects with rulesUnanswered if a partition does not respond.
  */
-export async function countKeysInTheWay(
+export async function countConflictingKeys(
   groups: readonly GroupHandle[],
   table: RoutingTable,
   leftMs: () => number,

@@ -12,7 +12,7 @@ import { type DriverOptions, PlacementDriver } from './driver.js';
 import { GroupCreator } from './group-creator.js';
 import { PlacementOperations } from './operations.js';
 import { PartitionGroups } from './partition-groups.js';
-import { type PlacedGroup, Reconfigurer, wantedOf } from './reconfigurer.js';
+import { type PlacedGroup, Reconfigurer, desiredConfiguration } from './reconfigurer.js';
 import { type MovableGroup, ReplicaLifecycle } from './replica-lifecycle.js';
 import { Departures, Standings, serveStanding } from './standings.js';
 
@@ -150,7 +150,7 @@ export class Placement {
     const { self, isConnected } = this.#options;
     // For a partition, the planner takes absent members into account.
     const isAbsent = (id: NodeId): boolean => isSystem && id !== self && !isConnected(id);
-    const wanted = wantedOf({ conf, table: memberTable, placed, keep, lingers, isAbsent });
+    const wanted = desiredConfiguration({ conf, table: memberTable, placed, keep, lingers, isAbsent });
     driven.done = driven.reconfigurer.step(wanted) && !lingering ? now : undefined;
     if (driven.done !== undefined) this.#forgetSurplus(group.id);
   }

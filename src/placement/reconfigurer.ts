@@ -125,7 +125,7 @@ export interface WantedOptions {
 }
 
 /** Derives a group's desired configuration from the tables. */
-export function wantedOf({ conf, table, placed, keep, lingers, isAbsent = () => false }: WantedOptions): Wanted {
+export function desiredConfiguration({ conf, table, placed, keep, lingers, isAbsent = () => false }: WantedOptions): Wanted {
   const voters = new Set<NodeId>();
   const learners = new Set<NodeId>();
   const present = membersOf(conf);

@@ -13,7 +13,7 @@ import { NO_NODE, type NodeId } from '../raft/types.js';
 import type { Runtime } from '../runtime/ports.js';
 import { sleep } from '../runtime/sleep.js';
 import { CREATION_TERM, type PartitionGroups } from './partition-groups.js';
-import { askStanding, confOf } from './standings.js';
+import { queryStanding, confOf } from './standings.js';
 
 /** A partition's group, which may or may not have a replica on this node. */
 export interface MovableGroup extends GroupHandle {
@@ -191,7 +191,7 @@ export class ReplicaLifecycle {
 
   /** Whether the group's configuration includes this replica. Assumes so if the leader does not respond. */
   async #isInConfiguration(group: MovableGroup): Promise<boolean> {
-    const standing = await askStanding(group, limits.standingAskMs).catch(() => undefined);
+    const standing = await queryStanding(group, limits.standingAskMs).catch(() => undefined);
     return standing === undefined || membersOf(confOf(standing)).has(this.#options.self);
   }
 }

@@ -5,7 +5,7 @@ import { ClosedRevisionTracker } from '../multiraft/replica/closed-revision.js';
 import { SeenRevision } from '../multiraft/seen-revision.js';
 import type { GroupHandle } from '../multiraft/types.js';
 import { Numbering } from '../mvcc/routing-record.js';
-import { closesHere, createRouter, overHolders } from './router.js';
+import { areClosedRevisionsUsable, createRouter, withGroupsInUse } from './router.js';
 import { RoutingView } from './routing-view.js';
 import type { Routes } from './types.js';
 
@@ -15,7 +15,7 @@ const past = [{ until: 20, partitions: [2] }];
 const viewOf = (table: RoutingTableInit) => new RoutingView(P, RoutingTable.decode(RoutingTable.encode(table)));
 
 /**
- * Runs `closesHere` on the given closed revisions and returns the new ones, or false. `knows` is the table that all
+ * Runs `areClosedRevisionsUsable` on the given closed revisions and returns the new ones, or false. `knows` is the table that all
  * partitions have applied.
  */
 function closed(table: RoutingTableInit, knows: RoutingTableInit, ...revisions: readonly number[]) {
@@ -24,7 +24,7 @@ function closed(table: RoutingTableInit, knows: RoutingTableInit, ...revisions: 
     const store = { revision, appliedIndex: 1, routing: { ownsKeys } };
     return { id: i + 1, isHere: true, store, closed: new ClosedRevisionTracker(store) } as unknown as GroupHandle;
   });
-  const isTold = closesHere({ view: viewOf(table), ownsSince: new Map() } as unknown as Routes, groups);
+  const isTold = areClosedRevisionsUsable({ view: viewOf(table), ownsSince: new Map() } as unknown as Routes, groups);
   return isTold && groups.map((group) => group.closed.revision);
 }
 
@@ -107,7 +107,7 @@ it('H8: a new owner is usable once it has closed what the others had closed when
   const [, heir, giver] = router.groups as [GroupHandle, GroupHandle, GroupHandle];
   const isToldAt = (revision: number): boolean => {
     Object.assign(heir.closed, { revision });
-    return closesHere(router.routes, [heir]);
+    return areClosedRevisionsUsable(router.routes, [heir]);
   };
   Object.assign(giver.closed, { revision: 50 });
   follow(2, 2);
@@ -126,7 +126,7 @@ it('H8: a new owner must reach the highest closed revision of the previous owner
   follow(3, 1, 3, 2);
   const isToldAt = (revision: number): boolean => {
     Object.assign(heir.closed, { revision });
-    return closesHere(router.routes, [heir, ahead]);
+    return areClosedRevisionsUsable(router.routes, [heir, ahead]);
   };
   expect([10, 49, 50].map(isToldAt)).toEqual([false, false, true]);
 });
@@ -135,8 +135,8 @@ it('H8: work on all partitions in use is accepted only if an owner knows of no n
   const { router, follow, asked } = setup();
   const rerouting = { run: <T>(attempt: (leftMs: number) => Promise<T>) => attempt(1) };
   const work = async (groups: readonly GroupHandle[]) => idsOf(groups);
-  expect(await overHolders({ router, rerouting }, work)).toEqual([1, 3]);
+  expect(await withGroupsInUse({ router, rerouting }, work)).toEqual([1, 3]);
   expect(asked).toEqual([3]);
-  const overtaken = overHolders({ router, rerouting }, async () => follow(2, 2));
+  const overtaken = withGroupsInUse({ router, rerouting }, async () => follow(2, 2));
   await expect(overtaken).rejects.toThrow(errors.misrouted().message);
 });

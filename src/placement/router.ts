@@ -164,7 +164,7 @@ export function groupsOf(routes: Routes, request: TxnRequest, writes: boolean): 
  * A partition that has lost all its keys closes no more revisions. This function advances it to the lowest closed
  * revision of the owners, which is safe because no key can return to it before they know.
  */
-export function closesHere({ view, ownsSince }: Routes, groups: readonly GroupHandle[]): boolean {
+export function areClosedRevisionsUsable({ view, ownsSince }: Routes, groups: readonly GroupHandle[]): boolean {
   const owners = groups.filter(({ id }) => view.heldUntil(id) === Number.POSITIVE_INFINITY);
   const isStale = ({ id, isHere, store, closed }: GroupHandle): boolean =>
     isHere && view.owners.includes(id) && (!store.routing.ownsKeys || closed.revision < (ownsSince.get(id) ?? 0));
@@ -183,7 +183,7 @@ export function closesHere({ view, ownsSince }: Routes, groups: readonly GroupHa
  * H8: runs `work` on the groups in use, and runs it again if the routes changed before it finished. Rejects with the
  * errors of `work`, or with rulesPending.
  */
-export const overHolders = <T>(
+export const withGroupsInUse = <T>(
   { router, rerouting }: { readonly router: Router; readonly rerouting: Pick<Rerouting, 'run'> },
   work: (groups: readonly GroupHandle[]) => Promise<T>,
 ): Promise<T> =>

@@ -3,7 +3,7 @@ import { RoutingTable, type RoutingTableInit, type SlotMove } from '../../proto/
 import { SLOTS, SlotMap } from '../../proto/slots.js';
 import { seeded } from '../../test/fakes/scheduler.js';
 import { rangeContains } from '../mvcc/key-range.js';
-import { givers, inForce, movedSlots, pastOf } from './key-move.js';
+import { sourcePartitions, tableAfterChange, movedSlots, pastOf } from './key-move.js';
 import { RoutingView } from './routing-view.js';
 import { parseRules } from './rules.js';
 
@@ -88,7 +88,7 @@ describe('H8: in a cluster that began with one partition', () => {
     const next = { next: table.rules, nextSlots: table.slots, ...pending };
     const change = { ...table, ...next, version: table.version + 1, pending: true, moving: true };
     const { slots, next: then } = new RoutingView(P, change);
-    return inForce(change, pastOf(change, slots, then, revision));
+    return tableAfterChange(change, pastOf(change, slots, then, revision));
   };
   const split = (table: RoutingTable, move: SlotMove, revision: number): RoutingTable =>
     moved(table, { nextSlots: movedSlots(new SlotMap(P, table.rules, table.slots), move) }, revision);
@@ -147,7 +147,7 @@ it('lists a partition once even if it loses several slot runs', () => {
     [1, 3, 2, 3].map((partition, i) => ({ first: 100 * i, partition })),
   );
   const then = new SlotMap(P, [], movedSlots(now, { from: 3, to: 1, all: true }));
-  expect(givers(RoutingTable.empty(), now, then)).toEqual([3]);
+  expect(sourcePartitions(RoutingTable.empty(), now, then)).toEqual([3]);
 });
 
 it('rules have no effect with one partition', () => {

@@ -79,7 +79,7 @@ class World {
     this.scheduler = scheduler;
     this.system = system;
     this.groups = groups;
-    const mover = { isPossible: () => true, tellsHolders: () => true, movePage: async () => 'stuck' as const };
+    const mover = { isPossible: () => true, supportsHolders: () => true, movePage: async () => 'stuck' as const };
     this.changes = new RuleChanges({ groups, system, runtime, mover: moves ? mover : undefined });
   }
 

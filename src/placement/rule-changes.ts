@@ -41,8 +41,8 @@ import type { Runtime } from '../runtime/ports.js';
 import { sleep } from '../runtime/sleep.js';
 import { within } from '../runtime/within.js';
 import type { GroupCreator } from './group-creator.js';
-import { inForce, movedSlots, type PageOutcome, type PagePlan, pastOf } from './key-move.js';
-import { keysInTheWay } from './keys-in-the-way.js';
+import { tableAfterChange, movedSlots, type PageOutcome, type PagePlan, pastOf } from './key-move.js';
+import { findConflictingKeys } from './keys-in-the-way.js';
 import { MovePace } from './move-pace.js';
 import { RoutingView } from './routing-view.js';
 import { editedRules, formatRules, sameRules } from './rules.js';
@@ -62,7 +62,7 @@ export interface KeyMover {
   /** Whether all members support key moves. */
   isPossible(): boolean;
   /** H8: whether all members support a table that records which partitions may hold keys. */
-  tellsHolders(): boolean;
+  supportsHolders(): boolean;
   /**
    * Moves the next page of keys; the last page puts the change into effect. Rejects if the page has to be retried, and
    * with stalePlan if the table or the term has changed since the plan.
@@ -174,7 +174,7 @@ export class RuleChanges {
       await this.#write(table, pending, term, caller);
       return this.#decide(pending, term);
     }
-    const holdersKnown = table.holdersKnown || mover?.tellsHolders() === true;
+    const holdersKnown = table.holdersKnown || mover?.supportsHolders() === true;
     const begun = { ...pending, past, holdersKnown, step: 0, moved: EMPTY, keysMoved: 0, hasMoved: true };
     await this.#write(table, begun, term, caller);
     const what = slots && { from: slots.from, to: slots.to, slots: slots.all ? 'all' : 'half' };
@@ -417,9 +417,9 @@ const dropped = (pending: RoutingTable): RoutingTable => ({
 function changed(pending: RoutingTable, report: PartitionsReport, partitions: number): RoutingTable {
   const past = retainedPast(pending, report);
   // H6: if one partition has always owned all keys, no history is stored elsewhere.
-  if (pending.numbering !== Numbering.settled) return inForce(pending, past);
+  if (pending.numbering !== Numbering.settled) return tableAfterChange(pending, past);
   const { slots, next } = new RoutingView(partitions, pending);
-  return inForce(pending, pastOf({ ...pending, past }, slots, next, report.revision));
+  return tableAfterChange(pending, pastOf({ ...pending, past }, slots, next, report.revision));
 }
 
 /**
@@ -449,7 +449,7 @@ export function followRules(group: GroupHandle, partitions: number): void {
     // leader.
     const replica = ReplicaView.of(group, { routingRank: countsOnly ? 0 : rankOf(table) });
     if (replica === undefined) throw errors.leaderChanged();
-    const found = table.moving ? undefined : await keysInTheWay(group, partitions, table, page);
+    const found = table.moving ? undefined : await findConflictingKeys(group, partitions, table, page);
     const stamp = stampOf(replica.store.routing.table, group.leadership.term);
     return RoutingFollowed.encode({ ...found, ...revisionsOf(replica), stamp });
   };

@@ -19,7 +19,7 @@ export function parseRule(text: string, encoding: 'utf8' | 'latin1' = 'utf8'): R
   const match = RULE.exec(text.trim());
   if (match === null) throw new ConfigError(`"${text}" is not a routing rule: write PREFIX/ +N, as in "cells/ +1"`);
   const rule = { prefix: Buffer.from(match[1] as string, encoding), segments: Number(match[2]) };
-  const wrong = flawOf(rule);
+  const wrong = ruleProblem(rule);
   if (wrong !== undefined) throw new ConfigError(`routing rule "${text}": ${wrong}`);
   return rule;
 }
@@ -41,7 +41,7 @@ export function parseRules(text: string): RoutingRule[] {
 }
 
 /** Why the rule is invalid, or undefined if it is valid. */
-export function flawOf({ prefix, segments }: RoutingRule): string | undefined {
+export function ruleProblem({ prefix, segments }: RoutingRule): string | undefined {
   if (prefix.at(-1) !== 0x2f) return 'its prefix must end with a "/", as in "cells/ +1"';
   if (prefix.length > limits.routingPrefixBytesMax) {
     return `its prefix has ${prefix.length} bytes: the maximum is ${limits.routingPrefixBytesMax}`;
@@ -100,7 +100,7 @@ export const isUndecided = ({ rules, past, first }: RoutingTable): boolean =>
   rules.length + past.length + first.length === 0;
 
 function added(rules: readonly RoutingRule[], rule: RoutingRule): RoutingRule[] | undefined {
-  const flaw = flawOf(rule);
+  const flaw = ruleProblem(rule);
   if (flaw !== undefined) refuse(Code.invalidArgument, `routing rule "${formatRule(rule)}": ${flaw}`);
   const known = rules.find((other) => samePrefix(other, rule));
   if (known?.segments === rule.segments) return undefined;

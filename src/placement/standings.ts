@@ -38,7 +38,7 @@ export function serveStanding(group: GroupHandle, self: NodeId, system: GroupHan
  * Requests the status from the partition's leader. With a `tablesIndex`, that leader, and so every later one, must have
  * applied the system group's log up to that index. Rejects with RpcError.
  */
-export async function askStanding(
+export async function queryStanding(
   group: GroupHandle,
   timeoutMs: number,
   query: StandingQueryInit = {},
@@ -87,7 +87,7 @@ export class Standings {
 
   #query(group: GroupHandle, cached: CachedStanding): void {
     cached.asking = true;
-    askStanding(group, limits.standingAskMs)
+    queryStanding(group, limits.standingAskMs)
       .then((standing) => {
         const conf = confOf(standing);
         // Keep the same object while nothing has changed, because callers detect changes by identity.
@@ -164,7 +164,7 @@ export class Departures {
   async #query(group: GroupHandle, id: NodeId, { index, open, asked }: Departure): Promise<void> {
     asked.add(group);
     // This fails if the partition has no leader or its leader's tables are too old. The next `look` retries.
-    const standing = await askStanding(group, limits.standingAskMs, { tablesIndex: index }).catch(() => undefined);
+    const standing = await queryStanding(group, limits.standingAskMs, { tablesIndex: index }).catch(() => undefined);
     if (standing !== undefined && !votesIn(confOf(standing), id)) open.delete(group);
     asked.delete(group);
   }

@@ -129,7 +129,7 @@ export class Raft implements RaftCore {
   resume(silentTicks: number): void {
     this.#heartbeatElapsed = this.#config.heartbeatPhase?.() ?? 0;
     this.#electionElapsed = this.#role === 'leader' ? 0 : silentTicks;
-    this.#replication?.forgetHeard();
+    this.#replication?.resetActivity();
   }
 
   tick(): void {
@@ -445,7 +445,7 @@ export class Raft implements RaftCore {
   #beginReads(): void {
     if (!this.#reads.asked) return;
     const round = this.#reads.begin(this.id, this.#commit);
-    this.#replication?.askQuorum(this.#conf, this.#commit, round);
+    this.#replication?.startReadRound(this.#conf, this.#commit, round);
     this.#out.confirmed(this.#reads.confirmed(this.#conf));
   }
 

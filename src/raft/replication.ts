@@ -71,7 +71,7 @@ export class Replication {
    * Active followers and snapshot recipients still need the entries after this index. Truncating the log beyond it
    * forces another snapshot, and if that happens during every transfer, the follower never catches up.
    */
-  get neededBehind(): number {
+  get neededAfter(): number {
     let needed = Number.POSITIVE_INFINITY;
     for (const { state, heardAtTick, deliveredAtTick, pendingSnapshot, next, match } of this.followers.values()) {
       if (state === 'snapshot') needed = Math.min(needed, pendingSnapshot);
@@ -131,7 +131,7 @@ export class Replication {
   }
 
   /** Marks all followers as inactive until they respond again. */
-  forgetHeard(): void {
+  resetActivity(): void {
     for (const follower of this.followers.values()) {
       follower.heardAtTick = Number.NEGATIVE_INFINITY;
       follower.awaitedSinceTick = Number.NEGATIVE_INFINITY;
@@ -225,7 +225,7 @@ export class Replication {
    * Starts a ReadIndex round with enough followers for a quorum, plus one. If they do not respond, the next heartbeats
    * go to all.
    */
-  askQuorum(conf: ConfState, commit: number, round: number): void {
+  startReadRound(conf: ConfState, commit: number, round: number): void {
     const enough = (conf.voters.length >> 1) + 1;
     const responsive: FollowerProgress[] = [];
     for (const to of this.followers.values()) {

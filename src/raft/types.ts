@@ -215,7 +215,7 @@ export interface FollowerNeeds {
   /** Highest index that every member is known to have on disk. */
   readonly deliveredTo: number;
   /** Some active follower still needs the entries after this index. Infinity if no follower is active. */
-  readonly neededBehind: number;
+  readonly neededAfter: number;
 }
 
 /**

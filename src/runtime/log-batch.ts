@@ -23,7 +23,7 @@ const HEAD_BEGINS = 8;
 const SECTOR_WORDS = SECTOR_BYTES / 4;
 const DATA_WORDS = SECTOR_WORDS - 1;
 
-export interface BatchHead {
+export interface BatchHeader {
   readonly number: number;
   /** The last batch that was on stable storage when this one was written. */
   readonly durable: number;
@@ -34,7 +34,7 @@ export interface BatchHead {
   readonly life: number;
 }
 
-export interface Batch extends BatchHead {
+export interface Batch extends BatchHeader {
   readonly checksum: number;
   readonly data: Buffer;
   /** Bytes that the batch occupies in the segment. */
@@ -58,7 +58,7 @@ const wordsAt = (buffer: Buffer, at: number, bytes: number): Uint32Array =>
   new Uint32Array(buffer.buffer, buffer.byteOffset + at, bytes >>> 2);
 
 /** Writes the batch to the start of `out`, which must be large enough, and returns its checksum. */
-export function encodeBatch(out: Buffer, head: BatchHead, data: Uint8Array): number {
+export function encodeBatch(out: Buffer, head: BatchHeader, data: Uint8Array): number {
   const end = HEAD_BYTES + data.length;
   out.writeDoubleLE(head.number, 8);
   out.writeDoubleLE(head.durable, 16);
@@ -106,7 +106,7 @@ function hasAllStamps(words: Uint32Array, value: number): boolean {
 }
 
 /** The batch header at offset `at`, or undefined if there is no valid one. */
-export function headAt(segment: Buffer, at: number): BatchHead | undefined {
+export function headAt(segment: Buffer, at: number): BatchHeader | undefined {
   if (at + SECTOR_BYTES > segment.length) return undefined;
   if (segment.readUInt32LE(at + 4) !== crc32(segment.subarray(at + HEAD_BEGINS, at + HEAD_BYTES))) return undefined;
   const head = {
@@ -144,7 +144,7 @@ export function batchAt(segment: Buffer, at: number): Batch | Unreadable {
 }
 
 /** Whether offset `at` holds a damaged header of batch `number`, whose predecessor has the checksum `previous`. */
-export function isDamagedHead(segment: Buffer, at: number, number: number, previous: number): boolean {
+export function isDamagedHeader(segment: Buffer, at: number, number: number, previous: number): boolean {
   if (at + SECTOR_BYTES > segment.length || headAt(segment, at) !== undefined) return false;
   const life = segment.readUInt32LE(at + 36);
   const signs = [

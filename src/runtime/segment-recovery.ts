@@ -5,7 +5,7 @@
 // Neither was acknowledged. Any evidence that a further batch had been durable means corruption.
 
 import { CorruptionError, DAMAGE_REMEDY } from '../errors.js';
-import { type Batch, batchAt, headAt, isDamagedHead, SECTOR_BYTES } from './log-batch.js';
+import { type Batch, batchAt, headAt, isDamagedHeader, SECTOR_BYTES } from './log-batch.js';
 import type { Segment, SegmentFile } from './segments.js';
 
 export interface Found {
@@ -78,7 +78,7 @@ export function findBatches(
       const next = before ?? { ...EMPTY, number: end.needed - 1 };
       const beginsWith = (other: SegmentFile): boolean =>
         first(other) === next.number + 1 ||
-        isDamagedHead(other.read(0, SECTOR_BYTES), 0, next.number + 1, next.checksum);
+        isDamagedHeader(other.read(0, SECTOR_BYTES), 0, next.number + 1, next.checksum);
       const damaged = files.find(beginsWith);
       const last = segments.at(-1);
       throw damaged === undefined && last !== undefined
@@ -135,7 +135,7 @@ function checkEnd(file: SegmentFile, from: number, end: End): void {
   const segment = file.read(0, file.length);
   const head = headAt(segment, from);
   const isNext = head?.number === next && head.previous === end.checksum;
-  if (isNext ? batchAt(segment, from) === 'damaged' : isDamagedHead(segment, from, next, end.checksum)) {
+  if (isNext ? batchAt(segment, from) === 'damaged' : isDamagedHeader(segment, from, next, end.checksum)) {
     throw damage(file.path, from, end);
   }
   for (let at = from; at < segment.length; at += SECTOR_BYTES) {

@@ -248,7 +248,7 @@ export class Revisions {
   }
 
   /** Whether a single partition holds all data and so knows the newest revision itself. */
-  get isOfOne(): boolean {
+  get isSinglePartition(): boolean {
     return this.#soleNumberer !== undefined;
   }
 

@@ -4,7 +4,7 @@ import { CorruptionError, DAMAGE_REMEDY, invariant } from '../errors.js';
 import type { Entry, HardState } from '../raft/types.js';
 import { NO_NODE } from '../raft/types.js';
 import { type EntryCache, GroupEntries } from './entry-cache.js';
-import type { LogPlaces } from './log-places.js';
+import type { LogLocations } from './log-places.js';
 import { entriesIn, RecordKind, type RecordWriter } from './log-records.js';
 import type { Terms } from './terms.js';
 import type { GroupLog, LogPoint, LogWrite } from './types.js';
@@ -25,7 +25,7 @@ const BATCHES_READ_MAX = 64;
 
 /** The result of replaying a group's records. */
 export interface StoredGroup {
-  readonly places: LogPlaces;
+  readonly places: LogLocations;
   readonly terms: Terms;
   hardState: HardState | undefined;
   point: LogPoint | undefined;
@@ -49,7 +49,7 @@ export function checkStored(path: string, group: number, { places, hardState, po
   const begin = point?.index ?? 0;
   // A discarded group has no entries. Drop any that an earlier release left behind.
   if (point?.index === 0) places.truncateFrom(0);
-  const gap = places.gapBehind(begin);
+  const gap = places.firstGapAfter(begin);
   if (gap !== undefined) damaged(`log entry ${gap[0]} is missing: the next one stored is ${gap[1]}`);
   const last = Math.max(begin, places.lastIndex);
   const commit = hardState?.commit ?? 0;
@@ -65,7 +65,7 @@ export class StoredGroupLog implements GroupLog {
   /**
    * Locations of the records that are already in a batch. The other fields also reflect writes that are still queued.
    */
-  readonly #places: LogPlaces;
+  readonly #places: LogLocations;
   readonly #recent: GroupEntries;
   readonly #terms: Terms;
   #hardState: HardState;
@@ -236,7 +236,7 @@ export class StoredGroupLog implements GroupLog {
     this.#putPoint(meta, () => {});
   }
 
-  goOnFrom(generation: number): Promise<void> {
+  continueFromGeneration(generation: number): Promise<void> {
     invariant(this.#snapshot.index > 0, 'a log without a snapshot point cannot change its state generation');
     return new Promise((done) => this.#putPoint({ ...this.#snapshot, generation }, done));
   }

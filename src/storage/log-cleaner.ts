@@ -2,7 +2,7 @@
 // log. So the log occupies about twice its live data, however few groups write.
 
 import type { DiskLog } from '../runtime/ports.js';
-import type { LiveBytes, LogPlaces } from './log-places.js';
+import type { LiveBytes, LogLocations } from './log-places.js';
 import { entriesIn, RecordKind, type RecordWriter, recordsOf } from './log-records.js';
 
 /** Maximum batches read in one step, however small they are, because each read is a system call. */
@@ -20,7 +20,7 @@ interface Needed {
 
 export class LogCleaner {
   readonly #log: DiskLog;
-  readonly #groups: ReadonlyMap<number, LogPlaces>;
+  readonly #groups: ReadonlyMap<number, LogLocations>;
   readonly #live: LiveBytes;
   /** The batches of the oldest segment that still hold live records. */
   #work: (readonly [batch: number, needed: Needed[]])[] = [];
@@ -28,7 +28,7 @@ export class LogCleaner {
   /** Batches below this number are rewritten even if they hold little garbage. 0 if no rewrite is forced. */
   #forcedEnd = 0;
 
-  constructor(log: DiskLog, groups: ReadonlyMap<number, LogPlaces>, live: LiveBytes) {
+  constructor(log: DiskLog, groups: ReadonlyMap<number, LogLocations>, live: LiveBytes) {
     this.#log = log;
     this.#groups = groups;
     this.#live = live;
@@ -101,7 +101,7 @@ export class LogCleaner {
   /** Runs one step: rewrites the live records of the next old batches, until about `bytes` have been read. */
   fill(writer: RecordWriter, batch: number, bytes: number): void {
     /** The lowest and highest moved entry index of each group. */
-    const moved = new Map<LogPlaces, readonly [number, number]>();
+    const moved = new Map<LogLocations, readonly [number, number]>();
     for (let batches = 0, read = 0; batches < STEP_BATCHES && read < bytes; ) {
       const [old, all] = this.#work.pop() ?? [0, []];
       if (old === 0) break;
@@ -110,7 +110,7 @@ export class LogCleaner {
       batches++;
       read += data.length;
       for (const { group, first } of all) {
-        const places = this.#groups.get(group) as LogPlaces;
+        const places = this.#groups.get(group) as LogLocations;
         if (first === undefined) moveHead(data, { group, places, old, writer, batch });
         else {
           const last = moveEntries(data, first, { group, places, old, writer, batch });
@@ -124,7 +124,7 @@ export class LogCleaner {
 
   /** Whether the record is still live. It may have been truncated or replaced since the plan was made. */
   #isStillIn(batch: number, { group, first }: Needed): boolean {
-    const places = this.#groups.get(group) as LogPlaces;
+    const places = this.#groups.get(group) as LogLocations;
     if (first !== undefined) return places.runAt(first)?.batch === batch;
     return places.hardState === batch || places.point === batch;
   }
@@ -132,7 +132,7 @@ export class LogCleaner {
 
 interface Move {
   readonly group: number;
-  readonly places: LogPlaces;
+  readonly places: LogLocations;
   readonly old: number;
   readonly writer: RecordWriter;
   readonly batch: number;

@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
 import { SimRandom } from '../runtime/sim/random.js';
-import { LogPlaces } from './log-places.js';
+import { LogLocations } from './log-places.js';
 
 const BYTES = 10;
 
 /** Formats each run as `first-last@batch`. */
-function runsOf(places: LogPlaces): string {
+function runsOf(places: LogLocations): string {
   const runs: string[] = [];
   for (let run = places.runAt(0); run !== undefined; run = places.runAt(run.last + 1)) {
     runs.push(`${run.first}-${run.last}@${run.batch}`);
@@ -14,14 +14,14 @@ function runsOf(places: LogPlaces): string {
 }
 
 it('a merge coalesces adjacent runs of one batch, only within the given range', () => {
-  const places = new LogPlaces({ bytes: 0 });
+  const places = new LogLocations({ bytes: 0 });
   for (const [i, batch] of [1, 1, 2, 2, 2, 3, 3, 3].entries()) places.append(i + 1, i + 1, batch, BYTES);
   places.merge(3, 7);
   expect(runsOf(places)).toBe('1-1@1 2-2@1 3-5@2 6-7@3 8-8@3');
 });
 
 it('moved entries that are replayed before all other entries form one run per batch, unless there is a gap', () => {
-  const places = new LogPlaces({ bytes: 0 });
+  const places = new LogLocations({ bytes: 0 });
   places.append(9, 9, 1, BYTES);
   for (const index of [1, 2, 3, 5]) places.move(index, index, 2, BYTES);
   for (const index of [6, 7]) places.move(index, index, 3, BYTES);
@@ -32,7 +32,7 @@ it('after any moves, merges and truncations, each entry is found in its batch an
   for (let seed = 1; seed <= 100; seed++) {
     const random = new SimRandom(seed);
     const live = { bytes: 0 };
-    const places = new LogPlaces(live);
+    const places = new LogLocations(live);
     const batches = new Map<number, number>();
     const last = 40;
     for (let index = 1; index <= last; index++) {

@@ -12,7 +12,7 @@ const [FIRST, LAST, BATCH, BYTES] = [0, 1, 2, 3] as const;
 /** Number of dropped array slots at the front above which the array is compacted. */
 const DROPPED_MAX = 1_024 * RUN;
 
-export class LogPlaces {
+export class LogLocations {
   readonly #live: LiveBytes;
   /** The runs in entry order, flattened into numbers to save memory: there may be one run per entry. */
   #runs: number[] = [];
@@ -185,7 +185,7 @@ export class LogPlaces {
    * Finds the first gap after `index`. Returns the first missing index and the next stored one, or undefined if there
    * is no gap.
    */
-  gapBehind(index: number): readonly [missing: number, next: number] | undefined {
+  firstGapAfter(index: number): readonly [missing: number, next: number] | undefined {
     let last = index;
     for (let at = this.#begin; at < this.#runs.length; at += RUN) {
       if (this.#at(at, FIRST) !== last + 1) return [last + 1, this.#at(at, FIRST)];

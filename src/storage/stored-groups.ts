@@ -2,7 +2,7 @@
 
 import type { StoredGroup } from './group-log.js';
 import type { LiveBytes } from './log-places.js';
-import { LogPlaces } from './log-places.js';
+import { LogLocations } from './log-places.js';
 import {
   hardStateOf,
   type LogRecord,
@@ -18,7 +18,7 @@ import { Terms } from './terms.js';
 
 export class StoredGroups {
   readonly live: LiveBytes = { bytes: 0 };
-  readonly places = new Map<number, LogPlaces>();
+  readonly places = new Map<number, LogLocations>();
   readonly #groups = new Map<number, StoredGroup>();
   #owner: Owner | undefined;
 
@@ -42,7 +42,7 @@ export class StoredGroups {
   #group(group: number): StoredGroup {
     let found = this.#groups.get(group);
     if (found === undefined) {
-      const places = this.places.get(group) ?? new LogPlaces(this.live);
+      const places = this.places.get(group) ?? new LogLocations(this.live);
       this.places.set(group, places);
       found = { places, terms: new Terms(), hardState: undefined, point: undefined };
       this.#groups.set(group, found);

@@ -41,7 +41,7 @@ export interface GroupLog extends LogReader {
    * Records that the log continues from this generation of the applied state, at the same snapshot point. Resolves when
    * that is durable.
    */
-  goOnFrom(generation: number): Promise<void>;
+  continueFromGeneration(generation: number): Promise<void>;
 }
 
 /** A batch of changes to one group's applied state. */

@@ -19,9 +19,9 @@ import { limits } from '../limits.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/types.js';
 import { checkStamp, isSameTable, stampForLog } from '../mvcc/routing-stamp.js';
 import {
-  givers,
-  inForce,
-  movedOn,
+  sourcePartitions,
+  tableAfterChange,
+  tableAfterPage,
   type PageOutcome,
   type PagePlan,
   partitionsOfMove,
@@ -145,7 +145,7 @@ export class KeyMoves {
     const { table, slots, next } = this.#viewOf(plan);
     const found = new Map<number, Set<bigint>>();
     const look = { plannedOn: plan.stamp, keysMax: this.#keysMaxOf(plan) };
-    const answers = await Promise.all(givers(table, slots, next).map((id) => this.#ask(id, look)));
+    const answers = await Promise.all(sourcePartitions(table, slots, next).map((id) => this.#ask(id, look)));
     for (const { kv, to } of answers.flatMap(({ keys }) => keys)) {
       if (kv !== undefined) found.set(to, (found.get(to) ?? new Set()).add(kv.lease));
     }
@@ -184,8 +184,8 @@ export class KeyMoves {
     const throttled = backlog.needsThrottle;
     const route =
       page.end === undefined
-        ? inForce(table, pastOf(table, slots, next, revision))
-        : { ...movedOn(table, page.end, page.keys.length), throttled };
+        ? tableAfterChange(table, pastOf(table, slots, next, revision))
+        : { ...tableAfterPage(table, page.end, page.keys.length), throttled };
     const copied = [...own.answers, ...answers.flatMap((answer) => answer.answers)];
     const isStill = page.end !== undefined && Buffer.compare(page.end, table.moved) <= 0 && page.keys.length === 0;
     if (isStill && copied.length === 0 && throttled === table.throttled) {
@@ -205,7 +205,7 @@ export class KeyMoves {
     const keysMax = this.#keysMaxOf(plan);
     const rampBytes = backlog.isBehind ? limits.movePageBytes : BYTES_AT_FIRST * (this.#pages + 1);
     // All together stay below what one page may be.
-    const share = Math.min(limits.movePageBytes, rampBytes) / givers(view.table, view.slots, view.next).length;
+    const share = Math.min(limits.movePageBytes, rampBytes) / sourcePartitions(view.table, view.slots, view.next).length;
     const ask = (id: number, bytesMax: number): Promise<TxnMoving> => {
       const { term: answersTerm = 0, answersIndex: answersAfter = 0 } = positions.get(id) ?? {};
       return this.#ask(id, { name, plannedOn: stamp, answersAfter, answersTerm, bytesMax, keysMax });

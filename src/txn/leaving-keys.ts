@@ -15,7 +15,7 @@ import { spansOf } from '../mvcc/requests.js';
 import { stampOf } from '../mvcc/routing-stamp.js';
 import { nameIn } from '../mvcc/txn-table.js';
 import { CommandKind, type MvccEvent, type RevisionEvents } from '../mvcc/types.js';
-import { givers, type KeyRange, rangesToMove } from '../placement/key-move.js';
+import { sourcePartitions, type KeyRange, rangesToMove } from '../placement/key-move.js';
 import { RoutingView } from '../placement/routing-view.js';
 import type { Timers } from '../runtime/ports.js';
 import { weightOf } from './move-backlog.js';
@@ -88,7 +88,7 @@ export class LeavingKeys {
     this.#move = undefined;
     if (table.moving) {
       const view = new RoutingView(this.#partitions, table);
-      this.#move = { view, ranges: givers(table, view.slots, view.next).includes(id) ? rangesToMove(table) : [] };
+      this.#move = { view, ranges: sourcePartitions(table, view.slots, view.next).includes(id) ? rangesToMove(table) : [] };
     } else [this.#scanExtra, this.#grownBytes] = [0, 0];
     for (const wake of [...this.#waiting]) wake();
   }
@@ -188,7 +188,7 @@ export class LeavingKeys {
   #records({ view, ranges }: Move, asked: TxnMove, term: number): AnswersSince {
     if (ranges.length === 0) return NO_RECORDS;
     const { table, slots, next } = view;
-    const bytesMax = limits.movePageAnswersBytes / givers(table, slots, next).length;
+    const bytesMax = limits.movePageAnswersBytes / sourcePartitions(table, slots, next).length;
     const byCaller = asked.plannedOn === undefined;
     const after = byCaller || asked.answersTerm === term ? asked.answersAfter : 0;
     return this.#group.store.answers.since(after, table.version, bytesMax, byCaller);

@@ -12,7 +12,7 @@ import type { Revisions } from '../sequencer/sequencer.js';
 
 /** Where snapshots get their revision from. */
 export type CurrentRevision = Pick<Revisions, 'current' | 'hasSequencer' | 'known' | 'learn'> &
-  Partial<Pick<Revisions, 'isStill' | 'isOfOne'>>;
+  Partial<Pick<Revisions, 'isStill' | 'isSinglePartition'>>;
 
 /** Some partitions at one revision, of which this node has applied everything. */
 export interface ReadSnapshot {
@@ -85,10 +85,10 @@ async function readNewest<T>(
   read: () => Promise<T>,
   revisionOf: (found: T) => number,
 ): Promise<T> {
-  if (revisions.isOfOne === true) {
+  if (revisions.isSinglePartition === true) {
     const found = await read();
     // I11: else the sequencer has taken over meanwhile.
-    if (revisions.isOfOne) return found;
+    if (revisions.isSinglePartition) return found;
   }
   if (revisions.isStill === true) {
     const [found, told] = await Promise.all([read(), askSequencer(revisions)]);

@@ -6,7 +6,7 @@ import { cpSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Client } from '../../src/client/index.js';
-import { expectKept } from '../faults/checks.js';
+import { expectWritesDurable } from '../faults/checks.js';
 import { Load } from '../faults/load.js';
 import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
 import { Cluster } from '../harness/cluster.js';
@@ -70,7 +70,7 @@ describe.skipIf(!hasRelease(OLDEST))(`a cluster of release ${OLDEST}`, () => {
       await restart(cluster.members, oldest);
       await load.stop();
 
-      await expectKept(cluster, load);
+      await expectWritesDurable(cluster, load);
     } catch (error) {
       throw new Error(`${(error as Error).message}\n${cluster.logs()}`, { cause: error });
     } finally {

@@ -22,7 +22,7 @@ export function block(fields: readonly (readonly [name: string, value: string])[
   return Buffer.concat(fields.flatMap(([name, value]) => [Buffer.from([0]), text(name), text(value)]));
 }
 
-export interface HeardFrame {
+export interface ReceivedFrame {
   readonly type: number;
   readonly flags: number;
   readonly stream: number;
@@ -31,7 +31,7 @@ export interface HeardFrame {
 
 export class H2Caller {
   /** Frames that the server has sent. */
-  readonly frames: HeardFrame[] = [];
+  readonly frames: ReceivedFrame[] = [];
   isClosed = false;
   /** Number of calls that the server has started and not finished. */
   open = 0;

@@ -43,7 +43,7 @@ export class Nodes {
   /** While true, elections take longer than a heartbeat, and the group has no leader meanwhile. */
   isSlow = false;
   readonly #elected: (() => void)[] = [];
-  isOfOne = false;
+  isSinglePartition = false;
 
   constructor(count: number, seed = 1) {
     const random = seeded(seed);
@@ -66,8 +66,8 @@ export class Nodes {
       get leaving() {
         return nodes.leaving.has(self);
       },
-      get isOfOne() {
-        return nodes.isOfOne;
+      get isSinglePartition() {
+        return nodes.isSinglePartition;
       },
       get busy() {
         return nodes.busy?.(self);

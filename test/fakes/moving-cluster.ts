@@ -62,7 +62,7 @@ export class MovingCluster {
     this.transactions = new Transactions({ groups, system, router: this.router, revisions, runtime });
     const mover = {
       isPossible: () => this.canMove,
-      tellsHolders: () => true,
+      supportsHolders: () => true,
       movePage: async (plan: PagePlan) => {
         await this.transactions.leasesToMove(plan);
         return this.transactions.movePage(plan);

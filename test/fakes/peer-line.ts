@@ -8,7 +8,7 @@ import type { Link } from '../../src/runtime/ports.js';
 import { AcceptedLink } from '../../src/runtime/real/peers/accepted.js';
 import { CallingLink } from '../../src/runtime/real/peers/calling.js';
 import { EXCHANGE } from '../../src/runtime/real/peers/link.js';
-import { block, type HeardFrame } from './h2-caller.js';
+import { block, type ReceivedFrame } from './h2-caller.js';
 
 export class PeerLine {
   readonly assembling: Assembling = { bytesMax: 100_000, bytes: 0 };
@@ -66,9 +66,9 @@ export class PeerLine {
   }
 
   /** The HTTP/2 frames that the link has sent so far. */
-  async heard(): Promise<HeardFrame[]> {
+  async heard(): Promise<ReceivedFrame[]> {
     await new Promise(setImmediate);
-    const found: HeardFrame[] = [];
+    const found: ReceivedFrame[] = [];
     const start = this.#heard.indexOf(PREFACE) === 0 ? PREFACE.length : 0;
     for (let at = start; at < this.#heard.length; ) {
       const end = at + FRAME_HEADER_BYTES + this.#heard.readUIntBE(at, 3);
@@ -96,7 +96,7 @@ export class PeerLine {
 
   /** The last frame, with its code if it has one. */
   async last(): Promise<string> {
-    const { type, payload } = (await this.heard()).at(-1) as HeardFrame;
+    const { type, payload } = (await this.heard()).at(-1) as ReceivedFrame;
     const name = Object.entries(FrameType).find(([, value]) => value === type)?.[0] ?? '';
     if (type !== FrameType.goaway) return name;
     const code = payload.readUInt32BE(4);

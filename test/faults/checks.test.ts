@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import type { KeyValue } from '../../proto/gen/kv.js';
-import { brokenPromises } from './checks.js';
+import { violatedGuarantees } from './checks.js';
 import type { Ack } from './load.js';
 
 const ack = (key: string, revision: number): Ack => ({ key, value: `value of ${key}`, revision });
@@ -25,7 +25,7 @@ describe('violated guarantees', () => {
   const [a, b] = [ack('a', 2), ack('b', 3)];
 
   it('are not reported when all acknowledged writes and some others exist', () => {
-    expect(brokenPromises([a, b], stored(a, b, ack('c', 4)))).toEqual([]);
+    expect(violatedGuarantees([a, b], stored(a, b, ack('c', 4)))).toEqual([]);
   });
 
   it.each([
@@ -33,12 +33,12 @@ describe('violated guarantees', () => {
     ['another revision', [a], stored(ack('a', 9)), 'a: promised 2, stored at 9'],
     ['another value', [{ ...a, value: 'x' }], stored(a), 'a has another value'],
   ] as const)('are detected: %s', (_, acks, state, text) => {
-    expect(brokenPromises(acks, state)).toEqual([text]);
+    expect(violatedGuarantees(acks, state)).toEqual([text]);
   });
 
   it('are detected: one revision for two writes', () => {
     const twice = ack('b', 2);
-    expect(brokenPromises([a, twice], stored(a, twice))).toEqual([
+    expect(violatedGuarantees([a, twice], stored(a, twice))).toEqual([
       'revision 2 was given to a and b',
       'revision 2 wrote a and b',
     ]);

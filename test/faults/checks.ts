@@ -37,7 +37,7 @@ export async function stateOf(cluster: Cluster, member: Member): Promise<Map<str
 }
 
 /** Returns one message for each violated guarantee of an acknowledged write. */
-export function brokenPromises(acks: readonly Ack[], state: ReadonlyMap<string, KeyValue>): string[] {
+export function violatedGuarantees(acks: readonly Ack[], state: ReadonlyMap<string, KeyValue>): string[] {
   const broken: string[] = [];
   const owners = new Map<number, string>();
   for (const { key, value, revision } of acks) {
@@ -92,12 +92,12 @@ export async function hashes(cluster: Cluster, revision: number): Promise<number
 }
 
 /** Asserts that all members agree, and have every acknowledged write exactly once in their state and history. */
-export async function expectKept(cluster: Cluster, { acks }: Load): Promise<void> {
+export async function expectWritesDurable(cluster: Cluster, { acks }: Load): Promise<void> {
   const revision = await settledRevision(cluster);
   expect(new Set(await hashes(cluster, revision)).size, 'different hashes').toBe(1);
   for (const member of cluster.members) {
     const state = await stateOf(cluster, member);
-    expect(brokenPromises(acks, state), `violated guarantees at ${member.name}`).toEqual([]);
+    expect(violatedGuarantees(acks, state), `violated guarantees at ${member.name}`).toEqual([]);
     const stored = new Map([...state].map(([key, kv]) => [kv.modRevision, key]));
     expect(await historyOf(cluster, member, revision), `history at ${member.name}`).toEqual(stored);
   }

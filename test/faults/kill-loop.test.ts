@@ -4,7 +4,7 @@
 import { describe, expect, it } from 'vitest';
 import { Cluster } from '../harness/cluster.js';
 import { sleep, until } from '../harness/wait.js';
-import { expectKept } from './checks.js';
+import { expectWritesDurable } from './checks.js';
 import { Load } from './load.js';
 
 const ROUNDS = Number(process.env['HEXKEEP_KILL_ROUNDS'] ?? 6);
@@ -50,7 +50,7 @@ describe('kill -9 under load', () => {
         await progress(load, 'after the last round');
         await load.stop();
 
-        await expectKept(cluster, load);
+        await expectWritesDurable(cluster, load);
         expect(load.acks.length).toBeGreaterThan(ROUNDS * PROGRESS);
       } catch (error) {
         throw new Error(`${(error as Error).message}\n${cluster.logs()}`, { cause: error });

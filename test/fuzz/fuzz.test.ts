@@ -10,14 +10,14 @@ import { seeded } from '../fakes/scheduler.js';
 import { converse } from './frames.js';
 import { readBlocks } from './header-blocks.js';
 import { callGateway, cutJson, mapJson } from './json.js';
-import { converseAsMember } from './member-frames.js';
+import { fuzzPeerConnection } from './member-frames.js';
 import { readBodies, readFrames, unpackCalls } from './peer-messages.js';
 import { readConfigFile, readEnvironment, readFlags } from './settings.js';
 import { readComparisons, readOperations } from './txn-script.js';
 
 const TARGETS: readonly (readonly [what: string, seeds: number, run: (random: Random) => void | Promise<void>])[] = [
   ['HTTP/2 frames', 1_000, converse],
-  ['HTTP/2 frames between members', 300, converseAsMember],
+  ['HTTP/2 frames between members', 300, fuzzPeerConnection],
   ['header blocks', 5_000, readBlocks],
   ['JSON for messages', 5_000, mapJson],
   ['JSON in pieces', 2_000, cutJson],

@@ -31,7 +31,7 @@ function anyFrame(random: Random): Buffer {
 }
 
 /** Checks that the link closes with a reason, and that its resources are released. */
-export async function converseAsMember(random: Random): Promise<void> {
+export async function fuzzPeerConnection(random: Random): Promise<void> {
   const side = random.below(2) === 0 ? 'caller' : 'server';
   const line = new PeerLine(side);
   if (random.below(5) > 0) line.begin(side);

@@ -15,7 +15,7 @@ interface ProxyOptions {
   readonly source?: string;
 }
 
-export class ClientDoors implements Lines {
+export class ClientProxies implements Lines {
   readonly #options: ProxyOptions;
   readonly #servers = new Map<string, { readonly server: Server; readonly path: string }>();
   readonly #sockets = new Set<Socket>();

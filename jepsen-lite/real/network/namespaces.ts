@@ -4,7 +4,7 @@
 
 import { end, isAlive, onExit } from '../leftovers.js';
 import { attempt, output } from './command.js';
-import { ClientDoors } from './doors.js';
+import { ClientProxies } from './doors.js';
 import type { NetworkFaults } from './faults.js';
 import { CLIENTS, type Lines, OverlappingFaults } from './lines.js';
 import type { Availability, Network } from './types.js';
@@ -28,7 +28,7 @@ const subnet = (index: number): string => `198.${18 + (index >> 8)}.${index & 25
 export class NamespaceNetwork implements Network, Lines {
   readonly kind = 'namespaces';
   readonly faults: NetworkFaults;
-  readonly doors: ClientDoors;
+  readonly doors: ClientProxies;
   readonly #nodes: string[] = [];
   readonly #id = `${PREFIX}${process.pid}x${++made}`;
   readonly #subnet: string;
@@ -38,7 +38,7 @@ export class NamespaceNetwork implements Network, Lines {
     this.#subnet = net;
     this.faults = new OverlappingFaults(this);
     const source = `${net}.${CLIENTS_HOST}`;
-    this.doors = new ClientDoors({ folder, source, addressOf: (node) => this.clientAddress(node) });
+    this.doors = new ClientProxies({ folder, source, addressOf: (node) => this.clientAddress(node) });
     this.#forget = onExit(() => remove(this.#id));
   }
 

@@ -3,7 +3,7 @@
 
 import { freePorts } from '../../../src/runtime/real/free-ports.js';
 import { ConnectProxies } from './connect-proxies.js';
-import { ClientDoors } from './doors.js';
+import { ClientProxies } from './doors.js';
 import type { NetworkFaults } from './faults.js';
 import { CLIENTS, type Lines, OverlappingFaults } from './lines.js';
 import type { Network } from './types.js';
@@ -11,7 +11,7 @@ import type { Network } from './types.js';
 export class ProxyNetwork implements Network, Lines {
   readonly kind = 'proxies';
   readonly faults: NetworkFaults;
-  readonly doors: ClientDoors;
+  readonly doors: ClientProxies;
   readonly #ports = new Map<string, { readonly client: number; readonly peer: number }>();
   readonly #proxies = new ConnectProxies((address) =>
     [...this.#ports.keys()].find((node) => this.peerAddress(node) === address),
@@ -19,7 +19,7 @@ export class ProxyNetwork implements Network, Lines {
 
   private constructor(folder: string) {
     this.faults = new OverlappingFaults(this);
-    this.doors = new ClientDoors({ folder, addressOf: (node) => this.clientAddress(node) });
+    this.doors = new ClientProxies({ folder, addressOf: (node) => this.clientAddress(node) });
   }
 
   /** `folder` is the directory for the clients' Unix sockets. */

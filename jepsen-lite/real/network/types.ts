@@ -1,6 +1,6 @@
 // The network between the nodes of a real cluster.
 
-import type { ClientDoors } from './doors.js';
+import type { ClientProxies } from './doors.js';
 import type { NetworkFaults } from './faults.js';
 
 export type NetworkKind = 'namespaces' | 'proxies';
@@ -15,7 +15,7 @@ export interface Network {
   /** Adds a node to the network, with no faults applied to it. */
   addNode(node: string): Promise<void>;
   /** The proxies through which clients reach nodes. */
-  readonly doors: ClientDoors;
+  readonly doors: ClientProxies;
   /** Wraps `command` so that it runs on the node's network. */
   place(node: string, command: readonly string[]): readonly string[];
   /** Environment variables that the node's process needs. */

@@ -6,7 +6,7 @@ import { errors, invariant } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { GroupHandle } from '../../multiraft/types.js';
 import { usersToKeep } from '../../mvcc/user-table.js';
-import { closesHere, overHolders } from '../../placement/router.js';
+import { areClosedRevisionsUsable, withGroupsInUse } from '../../placement/router.js';
 import { closedIn, newestRevision } from '../../txn/read-snapshots.js';
 import { reportedBy, VERSION } from '../../version.js';
 import type { NodeServices } from '../services.js';
@@ -114,13 +114,13 @@ export class SnapshotService {
       partitions: groups.map(({ id }) => id),
     });
     const newest = () =>
-      overHolders(this.#services, async (groups) => of(groups, await newestRevision(groups, revisions)));
+      withGroupsInUse(this.#services, async (groups) => of(groups, await newestRevision(groups, revisions)));
     try {
       return { ...(await this.#cut(newest)), unconfirmed: false };
     } catch (error) {
       const groups = router.inUse;
       if (!isLeaderless(error) || !groups.every(({ isHere }) => isHere)) throw error;
-      if (!closesHere(router.routes, groups)) throw error;
+      if (!areClosedRevisionsUsable(router.routes, groups)) throw error;
       return { ...(await this.#cut(async () => of(groups, closedIn(groups)))), unconfirmed: true };
     }
   }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { isFirstToStand, ticksToStand } from './election-order.js';
+import { isFirstToCampaign, ticksUntilCampaign } from './election-order.js';
 
 const voters = [10n, 20n, 30n];
 const candidacy = (group: number, self: bigint, down: readonly bigint[] = []) => ({
@@ -16,14 +16,14 @@ describe('the first voter to campaign', () => {
     [2, 30n],
     [3, 10n],
   ])('for group %i is member %i only', (group, first) => {
-    expect(voters.filter((self) => isFirstToStand(candidacy(group, self)))).toEqual([first]);
+    expect(voters.filter((self) => isFirstToCampaign(candidacy(group, self)))).toEqual([first]);
   });
 
   it('must be a voter that is connected to a quorum', () => {
-    expect(isFirstToStand(candidacy(0, 10n, [20n, 30n]))).toBe(false);
-    expect(isFirstToStand(candidacy(0, 10n, [30n]))).toBe(true);
-    expect(isFirstToStand(candidacy(0, 40n))).toBe(false);
-    expect(isFirstToStand({ ...candidacy(0, 10n), voters: [] })).toBe(false);
+    expect(isFirstToCampaign(candidacy(0, 10n, [20n, 30n]))).toBe(false);
+    expect(isFirstToCampaign(candidacy(0, 10n, [30n]))).toBe(true);
+    expect(isFirstToCampaign(candidacy(0, 40n))).toBe(false);
+    expect(isFirstToCampaign({ ...candidacy(0, 10n), voters: [] })).toBe(false);
   });
 });
 
@@ -35,13 +35,13 @@ describe('when the stream to the leader breaks', () => {
     [2, 30n, { 10: 1, 20: 3 }],
   ])('in group %i, led by %i, the other voters campaign in sequence', (group, leader, ticks) => {
     for (const [self, expected] of Object.entries(ticks)) {
-      expect(ticksToStand(candidacy(group, BigInt(self), [leader]))).toBe(expected);
+      expect(ticksUntilCampaign(candidacy(group, BigInt(self), [leader]))).toBe(expected);
     }
   });
 
   it('disconnected voters are skipped, and a non-voter has no delay', () => {
-    expect(ticksToStand(candidacy(0, 30n, [10n, 20n]))).toBe(1);
-    expect(ticksToStand(candidacy(0, 40n, [10n]))).toBe(1);
-    expect(ticksToStand({ ...candidacy(0, 10n), voters: [] })).toBe(1);
+    expect(ticksUntilCampaign(candidacy(0, 30n, [10n, 20n]))).toBe(1);
+    expect(ticksUntilCampaign(candidacy(0, 40n, [10n]))).toBe(1);
+    expect(ticksUntilCampaign({ ...candidacy(0, 10n), voters: [] })).toBe(1);
   });
 });

@@ -17,7 +17,7 @@ const TURN_TICKS = 2;
  * Returns the ticks until this node campaigns after the leader's stream broke. Connected voters campaign in sequence,
  * because with random timeouts alone some of many groups would split the vote.
  */
-export function ticksToStand({ group, self, voters, isUp }: Candidacy): number {
+export function ticksUntilCampaign({ group, self, voters, isUp }: Candidacy): number {
   const first = voters.length === 0 ? 0 : group % voters.length;
   const inTurn = [...voters.slice(first), ...voters.slice(0, first)].filter((id) => id === self || isUp(id));
   return 1 + TURN_TICKS * Math.max(0, inTurn.indexOf(self));
@@ -28,7 +28,7 @@ export function ticksToStand({ group, self, voters, isUp }: Candidacy): number {
  * it is connected to a quorum, without waiting for an election timeout. If a leader exists already, pre-vote protects
  * it.
  */
-export function isFirstToStand({ group, self, voters, isUp }: Candidacy): boolean {
+export function isFirstToCampaign({ group, self, voters, isUp }: Candidacy): boolean {
   const connected = voters.filter((id) => id === self || isUp(id));
   return voters[group % voters.length] === self && connected.length * 2 > voters.length;
 }

@@ -1,7 +1,7 @@
 // Starts a group's first election, when the cluster starts or the group is created.
 
 import { type ConfState, NO_NODE, type NodeId, type RaftCore } from '../../raft/types.js';
-import { type Candidacy, isFirstToStand } from './election-order.js';
+import { type Candidacy, isFirstToCampaign } from './election-order.js';
 
 export interface FirstElectionParts {
   readonly id: number;
@@ -48,6 +48,6 @@ export class FirstElection {
     if (raft.leader !== NO_NODE) return;
     // Without pre-vote, campaigning would depose a leader that the other voters already have.
     if (!preVote && this.#voters.length > 1) return;
-    if (isFirstToStand(this.candidacy)) raft.campaign();
+    if (isFirstToCampaign(this.candidacy)) raft.campaign();
   }
 }

@@ -124,7 +124,7 @@ describe('balancing by leader count', () => {
 
   it('S5: with one partition in use, moves the system group to the leader of that partition, and nothing else', async () => {
     const nodes = new Nodes(3);
-    nodes.isOfOne = true;
+    nodes.isSinglePartition = true;
     nodes.lead(1, 1, 0);
     await nodes.beats(HEALTHY_BEATS - 1);
     expect(nodes.moves).toEqual([]);
@@ -434,7 +434,7 @@ describe('leadership transfer before a stop', () => {
 
   it('S5: transfers the only partition in use and the system group to the same node', async () => {
     const nodes = new Nodes(3);
-    nodes.isOfOne = true;
+    nodes.isSinglePartition = true;
     nodes.lead(2, 0, 0);
     await nodes.beats(HEALTHY_BEATS);
     expect(new Set(plan(nodes, 1n).map(([, to]) => to)).size).toBe(1);

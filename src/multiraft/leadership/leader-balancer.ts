@@ -22,7 +22,7 @@ export interface LeaderBalancerHost {
   readonly groups: Iterable<BalancedGroup>;
   readonly leaving: boolean;
   /** True while the first partition holds all keys and assigns its own revisions. */
-  readonly isOfOne: boolean;
+  readonly isSinglePartition: boolean;
   /** This node's recent utilization, from 0 to 1; undefined if balancing must ignore load. */
   readonly busy: number | undefined;
   readonly beatsPerElection: number;
@@ -68,7 +68,7 @@ const STEADY_ELECTIONS = 3;
  * changes until it has been connected to the members for some seconds (etcd's rule), so a node that has just started
  * would refuse them needlessly.
  */
-export const isSeasonedFor = (group: number, heardTicks: number, healthyTicks: number): boolean =>
+export const isConnectedLongEnough = (group: number, heardTicks: number, healthyTicks: number): boolean =>
   group !== SYSTEM_GROUP || heardTicks >= healthyTicks;
 
 interface Led {
@@ -141,7 +141,7 @@ export class LeaderBalancer {
   }
 
   #choose(): Move | undefined {
-    if (this.#host.isOfOne) return this.#reunite();
+    if (this.#host.isSinglePartition) return this.#reunite();
     const { busy } = this.#host;
     if (busy === undefined || !this.#doPeersReportLoad) return this.#even();
     if (!this.#leadsAwake) {
@@ -335,7 +335,7 @@ export class LeaderBalancer {
     const liveness = this.#host.liveness(node);
     if (liveness === undefined || liveness.leaving) return false;
     if (liveness.heardTicks < STEADY_ELECTIONS * this.#host.electionTicks) return false;
-    return isSeasonedFor(group, liveness.heardTicks, this.#host.healthyTicks);
+    return isConnectedLongEnough(group, liveness.heardTicks, this.#host.healthyTicks);
   }
 
   #carryOut({ group, to, isRelief = false }: Move): void {
@@ -365,7 +365,7 @@ function isBetter(a: BalancedGroup, b: BalancedGroup): boolean {
  * no other node could lead now are omitted.
  */
 export function planHandOver(
-  host: Pick<LeaderBalancerHost, 'self' | 'groups' | 'busy' | 'healthyTicks' | 'liveness' | 'isOfOne'>,
+  host: Pick<LeaderBalancerHost, 'self' | 'groups' | 'busy' | 'healthyTicks' | 'liveness' | 'isSinglePartition'>,
 ): Move[] {
   const leading = new Map<NodeId, number>();
   const together = new Map<string, NodeId>();
@@ -378,7 +378,7 @@ export function planHandOver(
     const willing = conf.voters.filter((node) => node !== host.self && canLead(host.liveness(node)));
     // Apply S4 only if some node satisfies it. Otherwise the group would be left without a leader.
     const heardTicks = (node: NodeId): number => host.liveness(node)?.heardTicks ?? 0;
-    const seasoned = willing.filter((node) => isSeasonedFor(group.id, heardTicks(node), host.healthyTicks));
+    const seasoned = willing.filter((node) => isConnectedLongEnough(group.id, heardTicks(node), host.healthyTicks));
     const able = seasoned.length > 0 ? seasoned : willing;
     // Prefer the most up-to-date voters: the group waits while a lagging target catches up.
     const furthest = Math.max(...able.map(reached));
@@ -388,7 +388,7 @@ export function planHandOver(
     }
     // S5: with one partition in use, all groups go to the same node.
     const [first] = transfers;
-    if (host.isOfOne && first !== undefined && able.includes(first.to)) to = first.to;
+    if (host.isSinglePartition && first !== undefined && able.includes(first.to)) to = first.to;
     if (to === NO_NODE) continue;
     if (host.busy !== undefined && group.id !== SYSTEM_GROUP) {
       const voters = votersOf(conf.voters);

@@ -21,7 +21,7 @@ import {
   type SnapshotMeta,
 } from '../../raft/types.js';
 import { poll } from '../../runtime/poll.js';
-import { ticksToStand } from '../leadership/election-order.js';
+import { ticksUntilCampaign } from '../leadership/election-order.js';
 import { FirstElection } from '../leadership/first-election.js';
 import { transferLeadership } from '../leadership/transfer.js';
 import { Quiescence } from '../quiescence/quiescence.js';
@@ -344,7 +344,7 @@ export class Group implements GroupHandle {
   }
 
   peerDown(id: NodeId): void {
-    this.#raft.peerLost(id, this.#host.hostsMany ? ticksToStand(this.firstElection.candidacy) : 0);
+    this.#raft.peerLost(id, this.#host.hostsMany ? ticksUntilCampaign(this.firstElection.candidacy) : 0);
     this.#raft.reportUnreachable(id);
     this.#host.schedule(this);
   }

@@ -15,7 +15,7 @@ import type { StateStore } from '../../storage/state.js';
 import type { MultiRaft } from '../host.js';
 import { PeerFeature } from '../transport/wire.js';
 import type { Group } from './group.js';
-import { finishGivingUp, reconcile } from './reconcile.js';
+import { finishDiscard, reconcile } from './reconcile.js';
 import type { AskRevisions } from './revision-assigner.js';
 
 export interface OpenGroupOptions {
@@ -43,7 +43,7 @@ export async function openGroup(options: OpenGroupOptions): Promise<Group> {
   const { self } = host;
   const log = await options.log.openGroup(id);
   const state = await options.state.openGroup(id);
-  await finishGivingUp(log, state);
+  await finishDiscard(log, state);
   // As in etcd's --quota-backend-bytes, a negative value means no quota. The store uses 0 for that.
   const quotaBytes = config.quotaBytes === 0 ? limits.quotaBytesDefault : Math.max(0, config.quotaBytes);
   const { logger, timers } = host.runtime;

@@ -174,7 +174,7 @@ interface Applying {
   readonly reject: (error: Error) => void;
 }
 
-export interface ClosingEnds {
+export interface CloseRevisionCallbacks {
   readonly made: (point: ReadPoint) => void;
   readonly failed: () => void;
 }
@@ -300,7 +300,7 @@ export class GroupReads extends Reads {
   /**
    * Closes a revision (B4). `confirm` starts the quorum round. Returns false if this node cannot close a revision now.
    */
-  closeRevision({ made, failed }: ClosingEnds, confirm = (round: Round): boolean => this.#startRound(round)): boolean {
+  closeRevision({ made, failed }: CloseRevisionCallbacks, confirm = (round: Round): boolean => this.#startRound(round)): boolean {
     const { raft, assigner, seen } = this.#host;
     const { term } = raft;
     if (assigner === undefined) {

@@ -28,7 +28,7 @@ export async function giveUp(log: GroupLog, state: GroupState, hardState: HardSt
  * Completes an interrupted discard. Call it before the state is used: a replica that has lost its entries must not vote
  * using the configuration in its old state (M12 of docs/design/rules.md).
  */
-export async function finishGivingUp(log: GroupLog, state: GroupState): Promise<void> {
+export async function finishDiscard(log: GroupLog, state: GroupState): Promise<void> {
   if (!log.isDiscarded) return;
   const { generation } = log.snapshot();
   // A snapshot was installed after the discard, and takes precedence.
@@ -61,7 +61,7 @@ export async function reconcile({ log, state, confState, mayLoseEnd }: Reconcile
   const known = log.snapshot().generation;
   if (logTerm === term) {
     // Record the generation, so that a truncated log can later be distinguished from one that a snapshot has overtaken.
-    if (known === undefined) await log.goOnFrom(generation);
+    if (known === undefined) await log.continueFromGeneration(generation);
     return;
   }
   const isInstalled = known === undefined || generation > known;

@@ -110,8 +110,8 @@ export class Appender {
     const keptMax = catchUpEntries + truncateEveryEntries;
     if (this.#isCutting || store.appliedIndex - this.#cutAt < keptMax) return;
     const { appliedIndex } = state;
-    const neededBehind = raft.needs?.neededBehind ?? Number.POSITIVE_INFINITY;
-    const needed = Math.max(neededBehind, appliedIndex - limits.logHeldTimes * keptMax);
+    const neededAfter = raft.needs?.neededAfter ?? Number.POSITIVE_INFINITY;
+    const needed = Math.max(neededAfter, appliedIndex - limits.logHeldTimes * keptMax);
     // Keep the entries that the state machine has not written yet; they are replayed after a crash.
     const index = Math.min(appliedIndex - catchUpEntries, needed);
     const term = log.term(index);

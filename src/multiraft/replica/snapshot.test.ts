@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { SnapshotChunk } from '../../../proto/gen/peer.js';
 import type { MvccStore } from '../../mvcc/store.js';
 import type { Runtime } from '../../runtime/ports.js';
-import type { AnswerFn, Peer } from '../transport/peer.js';
+import type { PeerResponseFn, Peer } from '../transport/peer.js';
 import { SnapshotSender } from './snapshot.js';
 
 const confOf = (...voters: bigint[]) => ({
@@ -32,7 +32,7 @@ it('a snapshot carries the configuration of its state, even if a later one has b
     id: 2n,
     up: true,
     snapshotsSending: 0,
-    call(_group: number, _method: number, _term: number, body: Uint8Array, answer: AnswerFn) {
+    call(_group: number, _method: number, _term: number, body: Uint8Array, answer: PeerResponseFn) {
       told.push(SnapshotChunk.decode(body).meta?.confState?.voters ?? []);
       answer(undefined, Buffer.alloc(0));
     },

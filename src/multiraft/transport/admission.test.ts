@@ -6,7 +6,7 @@ import { SimNode } from '../../runtime/sim/node.js';
 import { SimWorld } from '../../runtime/sim/world.js';
 import { Admission } from './admission.js';
 import { downgraded, LEGACY_DIRECTORY, type Lineage } from './lineage.js';
-import { askStanding } from './member-query.js';
+import { queryStanding } from './member-query.js';
 import { Transport } from './transport.js';
 
 const CLUSTER = 7n;
@@ -65,7 +65,7 @@ class TestMember {
           hasPublished: () => data.knowsPeerName === true,
         },
         runtime,
-        ask: () => askStanding(runtime, addresses, { clusterId: CLUSTER, memberId: self, peerUrls: [] }),
+        ask: () => queryStanding(runtime, addresses, { clusterId: CLUSTER, memberId: self, peerUrls: [] }),
         save: () => this.disk,
         markRefused: async () => {},
         fail: (error) => {

@@ -48,7 +48,7 @@ export interface Standing extends MemberAnswer {
 }
 
 /** Asks the running members of the asker's cluster what they know about it. They need no quorum to respond. */
-export async function askStanding(
+export async function queryStanding(
   runtime: Pick<Runtime, 'network' | 'timers'>,
   addresses: readonly string[],
   { clusterId, memberId, peerUrls }: Asker,

@@ -27,7 +27,7 @@ import {
 } from './wire.js';
 
 /** Receives the response to a request, or its error. Called exactly once. */
-export type AnswerFn = (error: RpcError | undefined, body: Uint8Array) => void;
+export type PeerResponseFn = (error: RpcError | undefined, body: Uint8Array) => void;
 /** Responds to a peer's request. With `isPatient` the response is not urgent and may wait for the next frame. */
 export type ReplyFn = (error: unknown, body?: Uint8Array, isPatient?: boolean) => void;
 
@@ -65,7 +65,7 @@ export class Peer {
   #isUrgent = false;
   /** Ticks for which non-urgent messages have been queued. */
   #deferredTicks = 0;
-  #pending = new PassingMap<number, AnswerFn>();
+  #pending = new PassingMap<number, PeerResponseFn>();
   #nextCall = 1;
   /** Monotonic time at which the current stream was established. Valid only while `up`. */
   upSinceMs = 0;
@@ -175,7 +175,7 @@ export class Peer {
     this.#events.wantsFlush();
   }
 
-  call(group: number, method: number, term: number, body: Uint8Array, answer: AnswerFn): void {
+  call(group: number, method: number, term: number, body: Uint8Array, answer: PeerResponseFn): void {
     if (this.#link === undefined) return answer(errors.connectionLost(), NOTHING);
     if (this.#pending.size >= limits.peerCallsPendingMax || this.#queuedBytes > limits.peerQueueBytesMax) {
       return answer(errors.tooManyRequests(), NOTHING);

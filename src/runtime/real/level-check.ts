@@ -9,7 +9,7 @@
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { readableLogs } from '../store-logs.js';
-import { type BatchLogEnd, hasWholeBehind, isReadOn, readBatches, readRecords, wasSynced } from './level-log.js';
+import { type BatchLogEnd, hasIntactRecordAfter, hasReadableDataAfter, readBatches, readRecords, wasSynced } from './level-log.js';
 import { type Manifest, readManifest } from './level-manifest.js';
 import { DAMAGE_MARKER } from './level-scrub.js';
 import { damaged, readable, verifyTable } from './level-table.js';
@@ -42,7 +42,7 @@ export async function checkLevel(folder: string): Promise<Cut[]> {
   const file = join(folder, name);
   const data = await readable(file, readFile(file));
   const { end, fault, at } = readRecords(data);
-  if (fault === 'damage' || hasWholeBehind(data, end)) {
+  if (fault === 'damage' || hasIntactRecordAfter(data, end)) {
     throw damaged(file, at, 'a record is damaged (checksum does not match)');
   }
   // LevelDB syncs every manifest except the very first, which refers to no files yet.
@@ -111,7 +111,7 @@ async function checkLogs(folder: string, names: readonly string[], oldest: numbe
   for (const [i, { file, data, log }] of read.entries()) {
     if (i >= whole) cuts.push({ file, length: undefined });
     // Keep the file even if it becomes empty: the manifest refers to it until LevelDB has opened the database.
-    else if (isReadOn(data, log.end)) cuts.push({ file, length: log.end });
+    else if (hasReadableDataAfter(data, log.end)) cuts.push({ file, length: log.end });
   }
   return cuts.reverse();
 }

@@ -4,7 +4,7 @@ import { basename, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { removeFolder, temporaryFolder } from '../../../test/harness/cleanup.js';
 import { LevelFiles } from './level-files.js';
-import { patientWrites } from './pool.js';
+import { backgroundWrites } from './pool.js';
 import { openLevel } from './store.js';
 
 const KiB = 1024;
@@ -106,9 +106,9 @@ describe('the newest log', () => {
       const stuck = new Promise<string>((resolve) => setImmediate(resolve, 'stuck'));
       return Promise.race([one.checkSyncs().then(() => 'done'), stuck]);
     };
-    const writes = [patientWrites.run(write), patientWrites.run(write)];
-    const run = patientWrites.run.bind(patientWrites);
-    vi.spyOn(patientWrites, 'run').mockImplementationOnce((work) => {
+    const writes = [backgroundWrites.run(write), backgroundWrites.run(write)];
+    const run = backgroundWrites.run.bind(backgroundWrites);
+    vi.spyOn(backgroundWrites, 'run').mockImplementationOnce((work) => {
       goOn();
       return run(work);
     });

@@ -10,7 +10,7 @@
 import { type FileHandle, open, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { startTimer } from '../../timer.js';
-import { patientWrites } from './pool.js';
+import { backgroundWrites } from './pool.js';
 
 const POLL_MS = 1_000;
 /** After this many polls without a write, all files are closed and polling stops. */
@@ -95,7 +95,7 @@ export class LevelFiles {
     for (const [name, file] of this.#open) {
       if (names.includes(name)) continue;
       this.#open.delete(name);
-      await patientWrites.run(() => file.close()).catch(() => {});
+      await backgroundWrites.run(() => file.close()).catch(() => {});
     }
     for (const name of names) {
       if (this.#open.has(name)) continue;
@@ -118,7 +118,7 @@ export class LevelFiles {
     this.#log.synced = size;
     // `#syncing` is extended only once the sync has a slot in the lane. A write that awaits `checkSyncs` holds a slot
     // itself, and could deadlock if it waited for a sync that still needs one.
-    await patientWrites.run(() => {
+    await backgroundWrites.run(() => {
       this.#syncing = this.#syncing.then(() => file.datasync());
       return this.#syncing;
     });

@@ -99,7 +99,7 @@ export function readBatches(data: Buffer): BatchLogEnd {
 }
 
 /** Whether LevelDB would read anything after `end`: an intact record there, or any data from the next block on. */
-export function isReadOn(data: Buffer, end: number): boolean {
+export function hasReadableDataAfter(data: Buffer, end: number): boolean {
   return isIntact(data, end) || data.subarray(blockAfter(end)).some((byte) => byte !== 0);
 }
 
@@ -171,7 +171,7 @@ function intactAfter(data: Buffer, at: number, to: number): number | undefined {
 }
 
 /** Whether an intact record starts anywhere after `end`. */
-export function hasWholeBehind(data: Buffer, end: number): boolean {
+export function hasIntactRecordAfter(data: Buffer, end: number): boolean {
   for (let at = end + 1; at + HEADER_BYTES <= data.length; at++) {
     if ((data[at + 6] as number) <= FIRST && isIntact(data, at)) return true;
   }

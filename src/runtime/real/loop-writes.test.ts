@@ -10,7 +10,7 @@ function writer(): { write(ms: number, bytes?: number): 'loop' | 'thread'; reado
     const wait = (): void => {
       nowMs += ms;
     };
-    if (writes.isTimeFor(bytes)) {
+    if (writes.shouldWriteOnLoop(bytes)) {
       writes.run(wait);
       return 'loop';
     }

@@ -34,7 +34,7 @@ export class LoopWrites {
     this.#now = now;
   }
 
-  isTimeFor(bytes: number): boolean {
+  shouldWriteOnLoop(bytes: number): boolean {
     return this.#fastWritesNeeded === 0 && bytes <= BYTES_MAX && this.#workload.busy <= BUSY_MAX;
   }
 

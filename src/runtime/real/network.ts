@@ -14,7 +14,7 @@ import { LIVENESS_CHECK_MS, type PeerLink } from './peers/link.js';
 import { connectThrough, proxyFor } from './peers/proxy.js';
 import { every } from './timers.js';
 import { secureToPeer } from './tls/dial.js';
-import { createDoor, type Door, RefusalLog } from './tls/door.js';
+import { createTlsAcceptor, type TlsAcceptor, RefusalLog } from './tls/door.js';
 import type { TlsIdentity } from './tls/identity.js';
 import { listenOnUnixSocket, pipeName } from './unix-socket.js';
 
@@ -162,13 +162,13 @@ export class GrpcNetwork implements Network {
   }
 
   /** Creates a TLS acceptor that passes each verified connection to `serve`. */
-  #tlsAcceptor(address: string, serve: (socket: Socket) => void): Door {
+  #tlsAcceptor(address: string, serve: (socket: Socket) => void): TlsAcceptor {
     if (this.#tls === undefined) {
       throw new ConfigError(
         `cannot listen on ${address} for peers: there is no certificate: give --peer-cert-file and --peer-key-file`,
       );
     }
-    return createDoor({
+    return createTlsAcceptor({
       ...this.#tls,
       caller: 'peer',
       protocols: ['h2'],

@@ -44,4 +44,4 @@ export const longWork = new Lane(1);
  * The lane for writes that no response waits for, of all stores. Together with `longWork` it leaves one of four threads
  * free.
  */
-export const patientWrites = new Lane(2);
+export const backgroundWrites = new Lane(2);

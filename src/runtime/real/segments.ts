@@ -206,7 +206,7 @@ class RealSegment implements SegmentFile {
    */
   #writeThrough(file: number, at: number, data: Uint8Array, done: Done): void {
     const loop = this.#loop;
-    if (loop.isTimeFor(data.length)) setImmediate(() => done(loop.run(() => writeAllNow(file, at, data))));
+    if (loop.shouldWriteOnLoop(data.length)) setImmediate(() => done(loop.run(() => writeAllNow(file, at, data))));
     else writeAll(file, at, data, loop.watch(done));
   }
 

@@ -13,7 +13,7 @@ import { SYNC_MARK } from './level-log.js';
 import { LevelScrub } from './level-scrub.js';
 import { cutsOf, type LevelTable, tablesIn, unusedKeyIn } from './level-slices.js';
 import { openFilesMax } from './open-files.js';
-import { longWork, patientWrites } from './pool.js';
+import { longWork, backgroundWrites } from './pool.js';
 import { explainFull, explainOpenFailure, explainRead, inUse, isFull } from './store-errors.js';
 import { flushDriveCache, syncFolder, syncOlderLogs } from './sync.js';
 
@@ -107,7 +107,7 @@ const ZERO = Buffer.alloc(1);
 type Pace = (write: () => Promise<void>) => Promise<void>;
 
 const IMMEDIATELY: Pace = (write) => write();
-const PATIENTLY: Pace = (write) => patientWrites.run(write);
+const PATIENTLY: Pace = (write) => backgroundWrites.run(write);
 
 class LevelStore implements OrderedStore {
   readonly path: string;

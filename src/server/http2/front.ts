@@ -8,7 +8,7 @@ import { defaultBudgetBytes, MemoryBudget } from '../../runtime/memory-budget.js
 import type { Timer } from '../../runtime/ports.js';
 import { processMemory } from '../../runtime/real/process-memory.js';
 import { realTimers } from '../../runtime/real/runtime.js';
-import { createDoor, type Door } from '../../runtime/real/tls/door.js';
+import { createTlsAcceptor, type TlsAcceptor } from '../../runtime/real/tls/door.js';
 import { TlsIdentity } from '../../runtime/real/tls/identity.js';
 import { listenOnUnixSocket } from '../../runtime/real/unix-socket.js';
 import type { Front, FrontOptions } from '../../runtime/rpc.js';
@@ -122,14 +122,14 @@ function listenError(address: string, error: NodeJS.ErrnoException): string {
 async function openDoor(
   { listen, tls, logger }: FrontOptions,
   onConnection: (socket: Socket, caller: Caller) => void,
-): Promise<Door | undefined> {
+): Promise<TlsAcceptor | undefined> {
   const address = listen.find(isSecure);
   if (address === undefined) return undefined;
   if (tls === undefined || logger === undefined) {
     throw new ConfigError(`cannot listen on ${address}: there is no certificate: give --cert-file and --key-file`);
   }
   const options = { identity: await TlsIdentity.open(tls), logger, caller: 'client' as const, protocols: PROTOCOLS };
-  return createDoor({ ...options, onConnection });
+  return createTlsAcceptor({ ...options, onConnection });
 }
 
 /**

@@ -4,7 +4,7 @@ import { Limit, LimitEach, LimitsService } from '../../../proto/gen/hexkeep.js';
 import { LimitChange, type LimitChangeInit } from '../../../proto/gen/limits.js';
 import { plainAddress } from '../../config.js';
 import { Code, errors, RpcError } from '../../errors.js';
-import { refuseUnlessUnderstood } from '../../multiraft/understood.js';
+import { requireSupportByAllMembers } from '../../multiraft/understood.js';
 import { withCaller } from '../../mvcc/authorization.js';
 import { CommandKind } from '../../mvcc/types.js';
 import type { CallContext, RpcMethod } from '../../runtime/rpc.js';
@@ -66,7 +66,7 @@ export function createLimitMethods({ interceptor, answers, services }: Api): Rpc
   const { system } = services.router;
   const change = async (init: LimitChangeInit, context: CallContext) => {
     if (system.store.limits.revision === 0)
-      refuseUnlessUnderstood(system, services.memberId, 'limits', (member) => services.understands(member));
+      requireSupportByAllMembers(system, services.memberId, 'limits', (member) => services.understands(member));
     const payload = withCaller(LimitChange.encode(init), services.auth.callerOf(context));
     const { error } = await system.propose(CommandKind.changeLimits, payload);
     if (error !== undefined) throw error;

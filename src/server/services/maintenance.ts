@@ -16,7 +16,7 @@ import { SnapshotService } from '../../kv/snapshot/serve.js';
 import type { GroupHandle } from '../../multiraft/types.js';
 import { withCaller } from '../../mvcc/authorization.js';
 import { CommandKind, type HashResult } from '../../mvcc/types.js';
-import { overHolders } from '../../placement/router.js';
+import { withGroupsInUse } from '../../placement/router.js';
 import type { CallContext, RpcMethod } from '../../runtime/rpc.js';
 import { coalesced } from '../../runtime/serial.js';
 import { clusterVersionOf, reportedBy } from '../../version.js';
@@ -33,7 +33,7 @@ async function hashKv(services: NodeServices, asked: number): Promise<HashResult
   const now = await revisions.current();
   if (asked > now) throw errors.futureRevision();
   const hashRevision = asked > 0 ? asked : now;
-  const parts = await overHolders(services, async (groups) => {
+  const parts = await withGroupsInUse(services, async (groups) => {
     await Promise.all(groups.map((group) => group.reader.closedRevision()));
     return Promise.all(groups.map(async ({ id, reader }) => ({ id, ...(await reader.hashKv(hashRevision)) })));
   });

@@ -5,8 +5,8 @@ import type { SlotMoveInit } from '../../../proto/gen/routing.js';
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { GroupHandle } from '../../multiraft/types.js';
-import { moveUnderWay } from '../../placement/key-move.js';
-import { askStanding, confOf } from '../../placement/standings.js';
+import { currentKeyMove } from '../../placement/key-move.js';
+import { queryStanding, confOf } from '../../placement/standings.js';
 import type { CallContext, RpcMethod } from '../../runtime/rpc.js';
 import type { Api } from '../api.js';
 import { mayLocate } from '../limits/visibility.js';
@@ -36,7 +36,7 @@ export function createPartitionMethods(api: Api): RpcMethod[] {
   };
   /** Of a partition that this member holds no copy of: what its leader says, else who should hold it. */
   const heard = async (group: GroupHandle): Promise<PartitionInit> => {
-    const standing = await askStanding(group, limits.standingAskMs).catch(() => undefined);
+    const standing = await queryStanding(group, limits.standingAskMs).catch(() => undefined);
     if (standing === undefined) return { voters: [...(system.store.placement.voters.get(group.id) ?? [])] };
     const { voters, learners } = confOf(standing);
     return { ...standing, voters: [...voters], learners: [...learners] };
@@ -61,7 +61,7 @@ export function createPartitionMethods(api: Api): RpcMethod[] {
       const ring = await placement.ring();
       const { view } = router.routes;
       const partitions = (ring.partitions ?? []).map((one) => ({ ...one, slots: view.slots.slotsOf(one.number ?? 0) }));
-      return { ...ring, partitions, keyMove: moveUnderWay(view), header: answers.headerNow() };
+      return { ...ring, partitions, keyMove: currentKeyMove(view), header: answers.headerNow() };
     }),
     interceptor.unary(PartitionsService.move, async (request, context) => ({
       ...(await placement.move(request, services.auth.callerOf(context))),
@@ -73,7 +73,7 @@ export function createPartitionMethods(api: Api): RpcMethod[] {
     })),
     interceptor.unary(PartitionsService.list, async () => {
       const all = router.groups.includes(system) ? router.groups : [system, ...router.groups];
-      const keyMove = moveUnderWay(router.routes.view);
+      const keyMove = currentKeyMove(router.routes.view);
       return { header: answers.headerNow(), partitions: await Promise.all(all.map(describe)), keyMove };
     }),
     interceptor.unary(PartitionsService.locate, async ({ key }, context) => {

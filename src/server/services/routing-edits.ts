@@ -7,7 +7,7 @@ import type { NodeServices } from '../../kv/services.js';
 import { limits } from '../../limits.js';
 import { PeerMethod } from '../../multiraft/types.js';
 import { withCaller } from '../../mvcc/authorization.js';
-import { countKeysInTheWay, type KeysCounted } from '../../placement/keys-in-the-way.js';
+import { countConflictingKeys, type KeysCounted } from '../../placement/keys-in-the-way.js';
 import { sameRules } from '../../placement/rules.js';
 import type { CallContext } from '../../runtime/rpc.js';
 import { sleep } from '../../runtime/sleep.js';
@@ -71,7 +71,7 @@ export class RoutingEdits {
     // An earlier release has counted itself.
     if (table?.pending !== true) return { ...planned, isPart: false };
     const { router, runtime } = this.#services;
-    const counted = await countKeysInTheWay(router.groups, table, this.#patience(context), runtime.timers);
+    const counted = await countConflictingKeys(router.groups, table, this.#patience(context), runtime.timers);
     return { ...planned, ...counted };
   }
 

@@ -40,7 +40,7 @@ const isFor = ({ leaf, isValidInOpenSsl }: Peer, host: string): boolean =>
  * etcd's rule: the certificate must match the source address or its reverse DNS name, or list a name that resolves to
  * that address. A certificate without hosts always passes.
  */
-async function comesFromItsHost(address: string, peer: Peer): Promise<boolean> {
+async function matchesSourceAddress(address: string, peer: Peer): Promise<boolean> {
   const { leaf: certificate } = peer;
   if (hostsOf(certificate).length === 0 || isFor(peer, address)) return true;
   const own = await reverse(address).catch(() => []);
@@ -95,6 +95,6 @@ export async function verifyCaller(socket: TLSSocket, identity: TlsIdentity): Pr
   // A Unix socket has no address at either end. A TCP socket keeps its local one even after a reset.
   if (socket.localAddress === undefined && !socket.destroyed) return admission;
   const address = plainAddress(socket.remoteAddress ?? '');
-  if (await comesFromItsHost(address, peer)) return admission;
+  if (await matchesSourceAddress(address, peer)) return admission;
   return { refusal: `${peer.leaf.title} is not valid for the source address ${address}` };
 }

@@ -8,7 +8,7 @@ import { connect } from 'node:tls';
 import { afterAll, afterEach, expect, it, vi } from 'vitest';
 import { day, TestAuthority } from '../../../../test/fakes/certificates.js';
 import type { Logger } from '../../ports.js';
-import { createDoor } from './door.js';
+import { createTlsAcceptor } from './door.js';
 import { TlsIdentity } from './identity.js';
 
 const logger: Logger = { debug() {}, info() {}, warn() {}, error() {}, child: () => logger };
@@ -28,7 +28,7 @@ it('a peer that disconnects during the reverse DNS lookup causes no error', asyn
     checksOrigin: true,
   });
   const onConnection = vi.fn();
-  const door = createDoor({ identity, logger, caller: 'peer', protocols: ['h2'], onConnection });
+  const door = createTlsAcceptor({ identity, logger, caller: 'peer', protocols: ['h2'], onConnection });
   const accepted: Socket[] = [];
   const server = createServer((socket) => {
     accepted.push(socket);
@@ -79,7 +79,7 @@ it('a generated self-signed certificate is regenerated when it has expired', asy
 
 it('the minimum TLS version still applies after the files are reloaded', async () => {
   const identity = await TlsIdentity.open({ ...authority.issue('strict'), minVersion: 'TLSv1.3' });
-  const door = createDoor({ identity, logger, caller: 'client', protocols: ['h2'], onConnection() {} });
+  const door = createTlsAcceptor({ identity, logger, caller: 'client', protocols: ['h2'], onConnection() {} });
   const server = createServer((socket) => door.accept(socket));
   await once(server.listen(0, '127.0.0.1'), 'listening');
   authority.issue('strict');
@@ -93,7 +93,7 @@ it('sessions are never resumed, which would skip verification, even after the fi
   const own = authority.issue('renewed');
   const identity = await TlsIdentity.open({ ...own, trustedCaFile: authority.caFile, clientCertAuth: true });
   const onConnection = (socket: Socket): void => void socket.end();
-  const door = createDoor({ identity, logger, caller: 'client', protocols: ['h2'], onConnection });
+  const door = createTlsAcceptor({ identity, logger, caller: 'client', protocols: ['h2'], onConnection });
   const server = createServer((socket) => door.accept(socket));
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const { cert, key } = own;

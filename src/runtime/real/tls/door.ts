@@ -57,7 +57,7 @@ export interface VerifiedCaller {
   readonly refusal: string | undefined;
 }
 
-export interface DoorOptions {
+export interface TlsAcceptorOptions {
   readonly identity: TlsIdentity;
   readonly logger: Logger;
   /** The kind of caller, for log messages. */
@@ -67,7 +67,7 @@ export interface DoorOptions {
   onConnection(socket: TLSSocket, caller: VerifiedCaller): void;
 }
 
-export interface Door {
+export interface TlsAcceptor {
   /** Starts the handshake. Any bytes that were already read from the socket must have been put back. */
   accept(socket: Socket): void;
   /** Closes the connections whose handshake is still in progress. */
@@ -82,7 +82,7 @@ const nameOf = ({ remoteAddress, remotePort = 0 }: Socket): string =>
     ? 'unknown'
     : `${remoteAddress.includes(':') ? `[${remoteAddress}]` : remoteAddress}:${remotePort}`;
 
-export function createDoor({ identity, logger, caller, protocols, onConnection }: DoorOptions): Door {
+export function createTlsAcceptor({ identity, logger, caller, protocols, onConnection }: TlsAcceptorOptions): TlsAcceptor {
   const refused = new RefusalLog(logger, `refused a ${caller}`);
   const failed = new RefusalLog(logger, `a ${caller} could not connect over TLS`);
   const { trustedCaFile, clientCertAuth = false, selfMade } = identity.config;
