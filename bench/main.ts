@@ -3,11 +3,11 @@
 import { writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { removeFolder, temporaryFolder } from '../test/harness/cleanup.js';
+import { type Server, serversFor } from './clusters/servers.js';
+import { removeCertificates, type Subject, start } from './clusters/subject.js';
+import { summarizeProfiles } from './measure/profile.js';
+import { formatTable, type Measurement, type RowResult } from './measure/result-table.js';
 import { parseOptions } from './options.js';
-import { summarizeProfiles } from './profile.js';
-import { type Server, serversFor } from './servers.js';
-import { removeCertificates, type Subject, start } from './subject.js';
-import { formatTable, type Measurement, type RowResult } from './table.js';
 
 const note = (text: string): void => void process.stderr.write(`${text}\n`);
 

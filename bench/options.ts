@@ -3,8 +3,8 @@
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { Command, InvalidArgumentError } from 'commander';
-import type { Row } from './row.js';
-import { rows, rowsNamed } from './rows.js';
+import { rows, rowsNamed } from './rows/all-rows.js';
+import type { Row } from './rows/row.js';
 
 export interface BenchOptions {
   /** The rows to measure; all by default. */

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { parseRule } from '../src/placement/rules.js';
+import { parseRule } from '../src/placement/routing/routing-rules.js';
 import { SLOTS, SlotMap } from './slots.js';
 
 const P = 8;

@@ -17,7 +17,7 @@ import { rolldown } from 'rolldown';
 
 const { bin, exports } = JSON.parse(readFileSync('package.json', 'utf8'));
 // Node 20 loads ES modules on libuv's thread pool, which fixes the pool's size, so a CommonJS entry point sets the size
-// first. See src/runtime/real/pool.ts.
+// first. See src/disk/os/thread-pool.ts.
 const first = `#!/usr/bin/env node\nprocess.env.UV_THREADPOOL_SIZE ??= '16';\nimport('./kvd.js');\n`;
 writeFileSync(join('dist', 'cli', 'kvd.cjs'), first);
 for (const file of [...Object.values(bin), join('dist', 'cli', 'kvd.js')]) if (existsSync(file)) chmodSync(file, 0o755);

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
+import { SimRandom } from '../jepsen-lite/runtime/random.js';
 import { PassingMap } from './passing-map.js';
-import { SimRandom } from './runtime/sim/random.js';
 
 it.each([3, 40, 1_000])('has the same entries as a Map, in the same order: %i keys', (keys) => {
   const random = new SimRandom(keys);

@@ -72,10 +72,13 @@ describe('the rules', () => {
     ['src/watch/hub.ts', "import { takeTurn } from '../queue/turn.js';", 'no layer imports "queue"'],
     ['src/errors.ts', "import { x } from './raft/raft.js';", 'common files only'],
     ['src/lease/a.ts', "import { startTimer } from '../timer.js';", 'take the port'],
-    ['src/runtime/real/a.ts', 'setTimeout(f, 1);', 'only src/timer.ts'],
+    ['src/disk/a.ts', 'setTimeout(f, 1);', 'only src/timer.ts'],
     ['src/client/a.ts', 'setInterval(f, 1);', 'only src/timer.ts'],
-    ['src/server/kv.ts', "import { x } from '../node.js';", 'no layer imports "node"'],
+    ['src/server/kv.ts', "import { x } from '../node/node.js';", 'node/ stands above server/'],
     ['src/server/kv.ts', "import { x } from '../../cli/kvd.js';", 'never the reverse'],
+    ['src/runtime/a.ts', "import { x } from '../disk/real-disk.js';", 'disk/ stands above runtime/'],
+    ['src/rpc/a.ts', "import { connect } from 'node:net';", 'only runtime/'],
+    ['src/raft/a.ts', "import { x } from '../../jepsen-lite/runtime/clock.js';", 'never the reverse'],
     ['src/helpers/a.ts', "import { x } from '../raft/raft.js';", 'no layer of the design'],
     ['proto/wire.ts', "import { x } from '../src/errors.js';", 'imports nothing of ours'],
     ['src/storage/a.ts', "import { open } from 'node:fs/promises';", 'only runtime/'],
@@ -111,13 +114,13 @@ describe('the rules', () => {
     ['src/raft/log.ts', 'const pattern = /Date.now\\(\\)[/]setTimeout/;'],
     ['src/lease/a.ts', 'this.#timers.setTimeout(f, 1); clock.performance; interface A { setTimeout: F }'],
     ['src/server/a.ts', "import { createHash } from 'node:crypto';\nimport { Raft } from '../raft/raft.js';"],
-    ['src/runtime/real/a.ts', "import { open } from 'node:fs/promises'; const now = Date.now();"],
+    ['src/disk/a.ts', "import { open } from 'node:fs/promises'; const now = Date.now();"],
     ['src/timer.ts', 'setTimeout(f, 1);'],
     [
       'src/client/a.ts',
       "import { startTimer } from '../timer.js'; import { status } from '@grpc/grpc-js'; setImmediate(f);",
     ],
-    ['src/node.ts', "import { Hub } from './watch/hub.js';"],
+    ['src/node/node.ts', "import { Hub } from '../watch/hub.js';"],
   ])('let pass in %s: %s', (path, text) => {
     expect(check(path, text)).toEqual([]);
   });

@@ -4,10 +4,10 @@
 import { X509Certificate } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import type { CertificateRequest, Issued } from '../../src/runtime/real/tls/issue.js';
-import { Revocations, revocableOf } from '../../src/runtime/real/tls/revocations.js';
-import { Certificate } from '../../src/tls/certificate.js';
-import { chainIn, privateKeyIn } from '../../src/tls/pem.js';
+import type { CertificateRequest, Issued } from '../../src/net/tls/issue.js';
+import { Revocations, revocableOf } from '../../src/net/tls/revocations.js';
+import { Certificate } from '../../src/x509/certificate.js';
+import { chainIn, privateKeyIn } from '../../src/x509/pem.js';
 import type { Run } from './command-spec.js';
 import type { Context } from './context.js';
 import { noArguments, onlyArgument, refuse } from './exit.js';
@@ -134,7 +134,7 @@ async function make(
 ): Promise<{ readonly cert: string; readonly key: string }> {
   const [commonName = ''] = names;
   if (!/^[^/\\\s]+$/.test(commonName)) throw new Error(`"${commonName}" can be no name of a file: choose another`);
-  const { issue } = await import('../../src/runtime/real/tls/issue.js');
+  const { issue } = await import('../../src/net/tls/issue.js');
   const hosts = kind === 'client' ? [] : names;
   const usages = ({ server: ['server'], peer: ['server', 'client'], client: ['client'] } as const)[kind];
   const request = { commonName, hosts, usages, ...validity(days) };
@@ -151,7 +151,7 @@ async function make(
 export const ca: Run = async (context, args) => {
   noArguments(args, 'certs ca');
   const { dir, days } = optionsOf(context);
-  const { issue } = await import('../../src/runtime/real/tls/issue.js');
+  const { issue } = await import('../../src/net/tls/issue.js');
   if (existsSync(join(dir, 'ca.pem'))) {
     throw new Error(`${dir} has a CA already: what it has signed would count no more; name another folder with --dir`);
   }
@@ -193,7 +193,7 @@ export const client: Run = async (context, args) => {
 export const revokeFiles: Run = async (context, args) => {
   const files = someArguments(args, 'certs revoke needs at least one certificate file');
   const { dir, days } = optionsOf(context);
-  const { revoke } = await import('../../src/runtime/real/tls/issue.js');
+  const { revoke } = await import('../../src/net/tls/issue.js');
   const done = new Map<string, readonly [Authority, Certificate]>();
   for (const file of files) {
     const certificate = certificateAt(file);

@@ -3,7 +3,7 @@
 import * as http from 'node:http';
 import { connect } from 'node:net';
 import { parseEndpoint } from '../../src/client/connection/endpoints.js';
-import { createSecurer } from '../../src/client/connection/secure.js';
+import { createSecurer } from '../../src/client/connection/tls.js';
 import type { TlsOptions } from '../../src/client/index.js';
 import { socketHostOf } from '../../src/config.js';
 import { tlsTrouble } from '../../src/errors.js';

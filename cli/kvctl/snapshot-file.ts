@@ -1,10 +1,10 @@
 // Reading a file that `snapshot save` has written.
 
 import { createReadStream } from 'node:fs';
+import { SnapshotReader } from '../../src/backup/snapshot-file.js';
+import { openFile } from '../../src/disk/encryption/sealed-file.js';
 import { ConfigError, CorruptionError } from '../../src/errors.js';
-import { SnapshotReader } from '../../src/kv/snapshot/file.js';
-import { openFile } from '../../src/runtime/encryption/sealed-file.js';
-import { realRandom } from '../../src/runtime/real/runtime.js';
+import { realRandom } from '../../src/runtime/real.js';
 import { keysInFile } from '../kvd/encryption-key.js';
 import { Exit, ExitError } from './exit.js';
 import { fromUtf8, toUtf8, writeError } from './text.js';

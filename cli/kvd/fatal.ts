@@ -1,7 +1,7 @@
 // Formats a fatal error as one line with its cause and remedy.
 
 import { ConfigError, CorruptionError, RemovedError } from '../../src/errors.js';
-import { systemCodeOf } from '../../src/runtime/real/store-errors.js';
+import { systemCodeOf } from '../../src/runtime/io-errors.js';
 import { escapeControlCharacters } from '../../src/terminal-text.js';
 
 const REMEDIES: Readonly<Record<string, string>> = {

@@ -2,8 +2,8 @@
 
 import { fileURLToPath } from 'node:url';
 import { ConfigError } from '../../src/errors.js';
-import type { LogDestination } from '../../src/runtime/real/log-output.js';
-import type { LogRotation } from '../../src/runtime/real/log-rotation.js';
+import type { LogDestination } from '../../src/runtime/logging/log-output.js';
+import type { LogRotation } from '../../src/runtime/logging/log-rotation.js';
 
 const MIB = 1024 * 1024;
 const DAY_MS = 86_400_000;

@@ -2,15 +2,15 @@
 
 import { existsSync, readFileSync } from 'node:fs';
 import { isSecure, type NodeConfig } from '../../src/config.js';
+import { identityFileIn } from '../../src/data-directory/member-identity.js';
+import { lowerMergingThread } from '../../src/disk/leveldb/compaction-thread.js';
 import { ConfigError } from '../../src/errors.js';
-import { identityFileIn } from '../../src/identity.js';
 import { limits } from '../../src/limits.js';
-import { type Node, startNode } from '../../src/node.js';
-import { lowerMergingThread } from '../../src/runtime/real/merging-thread.js';
-import { RotatingFile } from '../../src/runtime/real/record-file.js';
-import { createRealRuntime } from '../../src/runtime/real/runtime.js';
-import { TlsIdentity } from '../../src/runtime/real/tls/identity.js';
-import { createFront } from '../../src/server/http2/front.js';
+import { createFront } from '../../src/net/listener/listener.js';
+import { TlsIdentity } from '../../src/net/tls/credentials.js';
+import { type Node, startNode } from '../../src/node/node.js';
+import { createRealRuntime } from '../../src/node/real-runtime.js';
+import { RotatingFile } from '../../src/runtime/logging/rotating-file.js';
 import { securityWarnings, toAuditSettings, toLogSettings, toNodeConfig } from './config.js';
 import { fatalLine } from './fatal.js';
 import { textOf } from './file-text.js';

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { extname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import type { HttpRequest, HttpResponse, HttpRoutes } from '../../src/runtime/rpc.js';
+import type { HttpRequest, HttpResponse, HttpRoutes } from '../../src/rpc/handlers.js';
 import { getOnly } from '../../src/server/http.js';
 
 const FOLDER = fileURLToPath(new URL('../../ui', import.meta.url));

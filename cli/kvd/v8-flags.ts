@@ -1,7 +1,7 @@
 // Tunes V8 for a server; its defaults suit web pages.
 
 import { setFlagsFromString } from 'node:v8';
-import { processorShare } from '../../src/runtime/real/processor-share.js';
+import { processorShare } from '../../src/runtime/cpu-quota.js';
 
 /**
  * Fraction of V8's default threshold for optimising a function. With the default, a new server needs thousands of

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { SimRandom } from '../../src/runtime/sim/random.js';
 import type { HistoryEvent, Json } from '../history/types.js';
+import { SimRandom } from '../runtime/random.js';
 import { checkAppend } from './append.js';
 import { asked, generate, micros } from './testing/append.js';
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { SimRandom } from '../../src/runtime/sim/random.js';
 import { pair } from '../history/pair.js';
 import type { History, Operation } from '../history/types.js';
+import { SimRandom } from '../runtime/random.js';
 import { checkAppend } from './append.js';
 import { done, failed, type Micros, unknown } from './testing/append.js';
 import { played, type Step } from './testing/script.js';

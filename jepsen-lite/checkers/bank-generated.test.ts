@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { SimRandom } from '../../src/runtime/sim/random.js';
 import { Recorder } from '../history/recorder.js';
 import type { History, Json } from '../history/types.js';
+import { SimRandom } from '../runtime/random.js';
 import { checkBank } from './bank.js';
 
 const SEEDS = Array.from({ length: 100 }, (_, i) => i + 1);

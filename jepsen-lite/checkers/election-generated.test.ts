@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { SimRandom } from '../../src/runtime/sim/random.js';
+import { SimRandom } from '../runtime/random.js';
 import { checkElection } from './election.js';
 import { info, judge, ok, type Step, seen } from './testing/script.js';
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { SimRandom } from '../../src/runtime/sim/random.js';
+import { SimRandom } from '../runtime/random.js';
 import { checkLease } from './lease.js';
 import { fail, info, judge, ok, type Step } from './testing/script.js';
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { SimRandom } from '../../src/runtime/sim/random.js';
 import { pair } from '../history/pair.js';
 import type { History, Operation } from '../history/types.js';
+import { SimRandom } from '../runtime/random.js';
 import { type Model, search } from './linearizable.js';
 import { registerModel, type Value, withoutIdle } from './register.js';
 import { history } from './testing/history.js';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { SimRandom } from '../../src/runtime/sim/random.js';
 import { pair } from '../history/pair.js';
 import type { History, HistoryEvent, Json, Operation } from '../history/types.js';
+import { SimRandom } from '../runtime/random.js';
 import { search } from './linearizable.js';
 import { checkRegister, keyOf, registerChecker, registerModel, seenBy, withoutIdle, writtenBy } from './register.js';
 import { hasOrder, registerRun } from './testing/register-runs.js';

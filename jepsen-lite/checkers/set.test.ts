@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { SimRandom } from '../../src/runtime/sim/random.js';
 import { pair } from '../history/pair.js';
 import type { History, Json, Operation } from '../history/types.js';
+import { SimRandom } from '../runtime/random.js';
 import { checkSet } from './set.js';
 import { concurrent } from './testing/concurrent.js';
 import { type Found, history, judge } from './testing/history.js';

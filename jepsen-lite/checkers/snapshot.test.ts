@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { SimRandom } from '../../src/runtime/sim/random.js';
 import type { History, Json } from '../history/types.js';
+import { SimRandom } from '../runtime/random.js';
 import { checkSnapshots, type SnapshotOptions } from './snapshot.js';
 import { concurrent } from './testing/concurrent.js';
 import { type Found, history, judge } from './testing/history.js';

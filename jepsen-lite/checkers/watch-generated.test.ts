@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { SimRandom } from '../../src/runtime/sim/random.js';
 import type { Json } from '../history/types.js';
+import { SimRandom } from '../runtime/random.js';
 import { info, judge, ok, type Step, seen } from './testing/script.js';
 import { checkWatch } from './watch.js';
 

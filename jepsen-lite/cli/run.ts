@@ -1,11 +1,11 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { SimRandom } from '../../src/runtime/sim/random.js';
 import { REAL_FAULT_KINDS, type RealFaultKind } from '../real/faults.js';
 import type { NetworkKind } from '../real/network/types.js';
 import { type Phase, type RealRunOptions, runReal } from '../real/run.js';
 import { count, counted, duration } from '../report/format.js';
 import { Progress } from '../report/progress.js';
 import type { RunResult } from '../report/types.js';
+import { SimRandom } from '../runtime/random.js';
 import { addTo, newTotals, operationsOf, summarize } from '../sim/summary.js';
 import { WORKLOADS, workloadNamed } from '../workloads/index.js';
 import { register } from '../workloads/register.js';

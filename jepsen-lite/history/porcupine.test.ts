@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { SimRandom } from '../../src/runtime/sim/random.js';
 import { checkRegister } from '../checkers/register.js';
+import { SimRandom } from '../runtime/random.js';
 import { porcupineLogs } from './porcupine.js';
 import { Recorder } from './recorder.js';
 import type { Json } from './types.js';

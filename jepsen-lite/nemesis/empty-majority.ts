@@ -2,8 +2,8 @@
 // finds no peer, but the two histories must never mix, and the data of the other members must stay intact.
 
 import type { Client } from '../../src/client/index.js';
-import type { SimRandom } from '../../src/runtime/sim/random.js';
 import { sleep } from '../../src/runtime/sleep.js';
+import type { SimRandom } from '../runtime/random.js';
 import type { SimCluster } from '../sim/cluster.js';
 import { settled, textOf } from '../workloads/operate.js';
 import { shuffled } from './partitions.js';

@@ -1,6 +1,6 @@
 // Generates fault schedules from a seed.
 
-import { SimRandom } from '../../src/runtime/sim/random.js';
+import { SimRandom } from '../runtime/random.js';
 import {
   FAULTS,
   type Fault,

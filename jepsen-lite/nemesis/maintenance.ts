@@ -2,7 +2,7 @@
 // faults. What they must not do is change data, which the workloads and the comparison of the members detect.
 
 import type { Client } from '../../src/client/index.js';
-import type { SimRandom } from '../../src/runtime/sim/random.js';
+import type { SimRandom } from '../runtime/random.js';
 
 /** Number of revisions that a compaction retains. */
 const KEPT_REVISIONS = 40;

@@ -5,7 +5,7 @@
 import { Frame, type FrameInit, type PeerCall } from '../../proto/gen/peer.js';
 import { HEARTBEAT_ACK_NUMBERS, HEARTBEAT_NUMBERS } from '../../src/multiraft/transport/wire.js';
 import { PeerMethod } from '../../src/multiraft/types.js';
-import type { MangledFrame, Mangler } from '../../src/runtime/sim/network.js';
+import type { MangledFrame, Mangler } from '../runtime/sim-network.js';
 import type { Random } from '../workloads/types.js';
 
 export interface Mangling {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { Client } from '../../src/client/index.js';
-import { SimRandom } from '../../src/runtime/sim/random.js';
+import { SimRandom } from '../runtime/random.js';
 import { MemberChanges } from './members.js';
 
 it('queued membership changes do not start after the cluster has shut down', async () => {

@@ -3,7 +3,7 @@
 
 import type { Client } from '../../src/client/index.js';
 import type { RpcError } from '../../src/errors.js';
-import type { SimRandom } from '../../src/runtime/sim/random.js';
+import type { SimRandom } from '../runtime/random.js';
 
 const PAUSE_MS = 200;
 const NODES_MIN = 3;

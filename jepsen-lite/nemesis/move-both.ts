@@ -1,8 +1,8 @@
 // Moves replicas of the partitions that take part in a key move, and reports each time the two moves overlap.
 
 import type { RoutingTable } from '../../proto/gen/routing.js';
-import type { SimRandom } from '../../src/runtime/sim/random.js';
 import { sleep } from '../../src/runtime/sleep.js';
+import type { SimRandom } from '../runtime/random.js';
 import type { SimCluster } from '../sim/cluster.js';
 import { shuffled } from './partitions.js';
 import { moveSlots } from './rules.js';

@@ -1,4 +1,4 @@
-import type { SimRandom } from '../../src/runtime/sim/random.js';
+import type { SimRandom } from '../runtime/random.js';
 
 export function shuffled<T>(items: readonly T[], random: SimRandom): T[] {
   const all = [...items];

@@ -2,8 +2,8 @@
 
 import { RoutingEdit, RoutingEdited, type RoutingEditInit } from '../../proto/gen/routing.js';
 import { type GroupHandle, PeerMethod } from '../../src/multiraft/types.js';
-import type { SimRandom } from '../../src/runtime/sim/random.js';
 import { sleep } from '../../src/runtime/sleep.js';
+import type { SimRandom } from '../runtime/random.js';
 import type { SimCluster } from '../sim/cluster.js';
 
 /** Prefixes that each cover a single key of the `cells` or `register` workload. */

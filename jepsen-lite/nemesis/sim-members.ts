@@ -1,7 +1,7 @@
 // Membership and placement changes in a simulated cluster.
 
-import type { SimRandom } from '../../src/runtime/sim/random.js';
 import { sleep } from '../../src/runtime/sleep.js';
+import type { SimRandom } from '../runtime/random.js';
 import { peerUrlOf, type SimCluster } from '../sim/cluster.js';
 import { isDispensable } from '../sim/outlive.js';
 import { MemberChanges, type Operated } from './members.js';

@@ -1,9 +1,9 @@
 // Injects a schedule of faults into a simulated cluster, and ends each of them.
 
 import type { GroupHandle } from '../../src/multiraft/types.js';
-import { SimRandom } from '../../src/runtime/sim/random.js';
 import { sleep } from '../../src/runtime/sleep.js';
 import type { FaultBand } from '../report/types.js';
+import { SimRandom } from '../runtime/random.js';
 import type { SimCluster } from '../sim/cluster.js';
 import { emptyMajority } from './empty-majority.js';
 import { maintain } from './maintenance.js';

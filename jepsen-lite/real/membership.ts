@@ -2,9 +2,9 @@
 
 import { PartitionsService } from '../../proto/gen/hexkeep.js';
 import { Client } from '../../src/client/index.js';
-import type { SimRandom } from '../../src/runtime/sim/random.js';
 import { MemberChanges } from '../nemesis/members.js';
 import { shuffled } from '../nemesis/partitions.js';
+import type { SimRandom } from '../runtime/random.js';
 import type { RealFaultKind } from './faults.js';
 import { moveBoth } from './move-both.js';
 import type { Observer } from './observer.js';

@@ -2,9 +2,9 @@
 
 import { type PartitionRingResponse, PartitionsService } from '../../proto/gen/hexkeep.js';
 import type { Client } from '../../src/client/index.js';
-import type { SimRandom } from '../../src/runtime/sim/random.js';
 import { shuffled } from '../nemesis/partitions.js';
 import { counted } from '../report/format.js';
+import type { SimRandom } from '../runtime/random.js';
 import type { Going } from './rules.js';
 import { sleep } from './wait.js';
 

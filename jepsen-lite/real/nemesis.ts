@@ -1,10 +1,10 @@
 // Injects a schedule of faults into a real cluster, and ends each fault.
 
 import { Client } from '../../src/client/index.js';
-import { SimRandom } from '../../src/runtime/sim/random.js';
 import { maintain } from '../nemesis/maintenance.js';
 import { type Pair, partition, shuffled } from '../nemesis/partitions.js';
 import type { FaultBand } from '../report/types.js';
+import { SimRandom } from '../runtime/random.js';
 import type { NodeDisk } from './disk/types.js';
 import type { PlannedFault, RealFaultKind } from './faults.js';
 import { isMembershipFault, type Membership, type MembershipFault } from './membership.js';

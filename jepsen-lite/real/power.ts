@@ -2,7 +2,7 @@
 // discarded. Half of the failures happen just after LevelDB switches to a new log.
 
 import { Client } from '../../src/client/index.js';
-import { SimRandom } from '../../src/runtime/sim/random.js';
+import { SimRandom } from '../runtime/random.js';
 import { RealCluster } from './cluster.js';
 import { diskShim, ShimDisk } from './disk/shim.js';
 import { differences, Observer } from './observer.js';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { PartitionsService, type RoutingRule, RoutingService } from '../../proto/gen/hexkeep.js';
 import type { Client } from '../../src/client/index.js';
-import { SimRandom } from '../../src/runtime/sim/random.js';
+import { SimRandom } from '../runtime/random.js';
 import { RuleChanges } from './rules.js';
 import { becomes } from './wait.js';
 

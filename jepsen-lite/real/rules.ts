@@ -3,10 +3,10 @@
 
 import { PartitionsService, RoutingService } from '../../proto/gen/hexkeep.js';
 import type { Client } from '../../src/client/index.js';
-import type { SimRandom } from '../../src/runtime/sim/random.js';
 import { shuffled } from '../nemesis/partitions.js';
 import { drawPrefixes } from '../nemesis/rules.js';
 import { counted } from '../report/format.js';
+import type { SimRandom } from '../runtime/random.js';
 import { sleep } from './wait.js';
 
 const MERGED_SHARE = 0.4;

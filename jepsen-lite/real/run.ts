@@ -1,9 +1,9 @@
 // One run against real processes: a fault phase, after which the cluster is healed and must work again.
 
 import { AlarmType } from '../../proto/gen/rpc.js';
-import { SimRandom } from '../../src/runtime/sim/random.js';
 import type { FaultKind } from '../nemesis/types.js';
 import type { RunResult, WorkloadResult } from '../report/types.js';
+import { SimRandom } from '../runtime/random.js';
 import { Driver } from '../workloads/driver.js';
 import type { Workload } from '../workloads/types.js';
 import { type ComposeOptions, runningTarget } from './compose.js';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { SimRandom } from '../../src/runtime/sim/random.js';
 import { partition } from '../nemesis/partitions.js';
+import { SimRandom } from '../runtime/random.js';
 import { REAL_FAULT_KINDS } from './faults.js';
 import { schedule } from './schedule.js';
 

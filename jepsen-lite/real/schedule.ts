@@ -1,7 +1,7 @@
 // Fault schedules for real clusters. The seed determines the schedule, but real processes react differently in each
 // run.
 
-import { SimRandom } from '../../src/runtime/sim/random.js';
+import { SimRandom } from '../runtime/random.js';
 import { type PlannedFault, REAL_FAULTS, type RealFaultKind } from './faults.js';
 
 /** Delay before the first fault, so that the cluster does some work first. */

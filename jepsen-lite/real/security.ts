@@ -5,7 +5,7 @@ import { randomBytes } from 'node:crypto';
 import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Client, ConnectionOptions } from '../../src/client/index.js';
-import { type CertificateRequest, type Issued, issue } from '../../src/runtime/real/tls/issue.js';
+import { type CertificateRequest, type Issued, issue } from '../../src/net/tls/issue.js';
 
 const DAY_MS = 86_400_000;
 /** The TLS server name of every member, whatever its address. */

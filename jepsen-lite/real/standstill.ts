@@ -72,7 +72,12 @@ interface Awaited {
 }
 
 /** Waits for a condition. Resolves to undefined once it holds, or to the reason for giving up. */
-export async function waitWhileProgressing({ holds, state = () => '', pids, limitMs }: Awaited): Promise<string | undefined> {
+export async function waitWhileProgressing({
+  holds,
+  state = () => '',
+  pids,
+  limitMs,
+}: Awaited): Promise<string | undefined> {
   const standstill = new Standstill(performance.now(), limitMs);
   for (;;) {
     const isSo = await Promise.resolve()

@@ -1,10 +1,10 @@
 // The `World` implementation for runs against real processes.
 
 import { Client, type ConnectionOptions } from '../../src/client/index.js';
-import type { SimRandom } from '../../src/runtime/sim/random.js';
 import { Recorder } from '../history/recorder.js';
 import type { HistoryEvent } from '../history/types.js';
 import type { FaultKind } from '../nemesis/types.js';
+import type { SimRandom } from '../runtime/random.js';
 import type { World } from '../workloads/types.js';
 import type { Target } from './target.js';
 import { sleep } from './wait.js';

@@ -1,7 +1,7 @@
 // The audit log names the keys that leases, locks and elections delete, with one partition and with several.
 
 import { describe, expect, it } from 'vitest';
-import type { NodeServices } from '../../src/kv/services.js';
+import type { NodeServices } from '../../src/kv/node-services.js';
 import { createApi } from '../../src/server/api.js';
 import { Audit } from '../../src/server/audit/audit.js';
 import { createMethods } from '../../src/server/methods.js';

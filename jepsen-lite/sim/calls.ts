@@ -4,10 +4,10 @@
 import type { PeerCall } from '../../proto/gen/peer.js';
 import { Transport } from '../../src/multiraft/transport/transport.js';
 import type { NodeId } from '../../src/raft/types.js';
-import { SimNetwork } from '../../src/runtime/sim/network.js';
-import { SimNode } from '../../src/runtime/sim/node.js';
-import type { SimRandom } from '../../src/runtime/sim/random.js';
-import { SimWorld } from '../../src/runtime/sim/world.js';
+import type { SimRandom } from '../runtime/random.js';
+import { SimNetwork } from '../runtime/sim-network.js';
+import { SimNode } from '../runtime/sim-node.js';
+import { SimWorld } from '../runtime/sim-world.js';
 import { type SeedSummary, summaryOf } from './summary.js';
 
 const LENGTH_MS = 20_000;

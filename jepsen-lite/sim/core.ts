@@ -1,9 +1,9 @@
 // Runs only the Raft core, on random schedules with membership changes, at thousands of steps a second. Every safety
 // property of the Raft thesis (figure 3.2) is checked after each step.
 
-import { TestCluster } from '../../src/raft/testing/cluster.js';
-import type { Faults } from '../../src/raft/testing/faults.js';
-import { SimRandom } from '../../src/runtime/sim/random.js';
+import { TestCluster } from '../raft/cluster.js';
+import type { Faults } from '../raft/faults.js';
+import { SimRandom } from '../runtime/random.js';
 import { type SeedSummary, summaryOf } from './summary.js';
 
 const STEPS_PER_NODE = 1_500;

@@ -7,12 +7,12 @@ import { Placement } from '../../proto/gen/placement.js';
 import { ClusterService, Member } from '../../proto/gen/rpc.js';
 import type { NodeConfig } from '../../src/config.js';
 import { errors } from '../../src/errors.js';
-import type { NodeServices } from '../../src/kv/services.js';
+import type { NodeServices } from '../../src/kv/node-services.js';
 import { limits } from '../../src/limits.js';
 import type { Group } from '../../src/multiraft/replica/group.js';
-import { firstTable, Numbering } from '../../src/mvcc/routing-record.js';
+import { firstTable, Numbering } from '../../src/mvcc/tables/routing-record.js';
 import { CommandKind } from '../../src/mvcc/types.js';
-import { CREATION_TERM } from '../../src/placement/partition-groups.js';
+import { CREATION_TERM } from '../../src/placement/replicas/partition-groups.js';
 import { peerUrlOf, SimCluster } from './cluster.js';
 
 const WAIT_MS = 30_000;

@@ -3,8 +3,8 @@
 import { describe, expect, it } from 'vitest';
 import { AlarmType } from '../../proto/gen/rpc.js';
 import type { NodeConfig } from '../../src/config.js';
-import type { NodeServices } from '../../src/kv/services.js';
-import { currentKey, decodeCurrent, encodeCurrent } from '../../src/mvcc/records.js';
+import type { NodeServices } from '../../src/kv/node-services.js';
+import { currentKey, decodeCurrent, encodeCurrent } from '../../src/mvcc/format/state-records.js';
 import { Health } from '../../src/server/health.js';
 import type { GroupState } from '../../src/storage/types.js';
 import { SimCluster } from './cluster.js';

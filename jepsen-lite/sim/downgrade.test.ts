@@ -2,9 +2,9 @@
 
 import { expect, it } from 'vitest';
 import { SYSTEM_GROUP } from '../../proto/slots.js';
-import { writeEarlierFormat } from '../../src/earlier-format.js';
-import { identityFileIn } from '../../src/identity.js';
-import { MemberTable } from '../../src/mvcc/member-table.js';
+import { writeEarlierFormat } from '../../src/data-directory/downgrade-data.js';
+import { identityFileIn } from '../../src/data-directory/member-identity.js';
+import { MemberTable } from '../../src/mvcc/tables/member-table.js';
 import { openStores } from '../../src/storage/stores.js';
 import { SimCluster } from './cluster.js';
 

@@ -1,7 +1,6 @@
 // The client listener of a simulated node: serves its RPC methods over simulated streams.
 
 import { Code, RpcError } from '../../src/errors.js';
-import type { Link, Listener, Runtime, Timer } from '../../src/runtime/ports.js';
 import {
   type CallContext,
   type ClientStream,
@@ -10,7 +9,8 @@ import {
   type FrontOptions,
   type RpcMethod,
   type ServerStream,
-} from '../../src/runtime/rpc.js';
+} from '../../src/rpc/handlers.js';
+import type { Link, Listener, Runtime, Timer } from '../../src/runtime/ports.js';
 import { sleep } from '../../src/runtime/sleep.js';
 import { decodeFrame, encodeFrame, Kind, type RpcFrame, splitMetadata } from './rpc-frames.js';
 

@@ -3,8 +3,8 @@
 
 import { expect, it } from 'vitest';
 import { RoutingEdit, type RoutingEditInit } from '../../proto/gen/routing.js';
+import { SNAPSHOT_MAGIC, SnapshotFormat, SnapshotReader } from '../../src/backup/snapshot-file.js';
 import { errors } from '../../src/errors.js';
-import { SNAPSHOT_MAGIC, SnapshotFormat, SnapshotReader } from '../../src/kv/snapshot/file.js';
 import { PeerMethod } from '../../src/multiraft/types.js';
 import { sleep } from '../../src/runtime/sleep.js';
 import { SimCluster } from './cluster.js';

@@ -1,9 +1,9 @@
 // Two histories of a cluster never mix, whichever members lose their data (docs/design/incarnations.md).
 
 import { describe, expect, it } from 'vitest';
+import { restore } from '../../src/backup/restore.js';
+import { SnapshotReader } from '../../src/backup/snapshot-file.js';
 import type { NodeConfig } from '../../src/config.js';
-import { SnapshotReader } from '../../src/kv/snapshot/file.js';
-import { restore } from '../../src/restore.js';
 import { peerUrlOf, SimCluster } from './cluster.js';
 
 const WAIT_MS = 20_000;

@@ -2,9 +2,9 @@
 
 import { expect, it } from 'vitest';
 import { LeaseService } from '../../proto/gen/rpc.js';
-import type { NodeServices } from '../../src/kv/services.js';
-import { SnapshotReader } from '../../src/kv/snapshot/file.js';
-import { restore } from '../../src/restore.js';
+import { restore } from '../../src/backup/restore.js';
+import { SnapshotReader } from '../../src/backup/snapshot-file.js';
+import type { NodeServices } from '../../src/kv/node-services.js';
 import { createApi } from '../../src/server/api.js';
 import { createMethods } from '../../src/server/methods.js';
 import { FakeCaller } from '../../test/fakes/call.js';

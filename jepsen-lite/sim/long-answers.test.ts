@@ -4,8 +4,8 @@
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { ReadRange } from '../../proto/gen/remote.js';
 import { ReadPart } from '../../proto/gen/snapshot.js';
+import { SnapshotReader } from '../../src/backup/snapshot-file.js';
 import { type Client, op } from '../../src/client/index.js';
-import { SnapshotReader } from '../../src/kv/snapshot/file.js';
 import { limits } from '../../src/limits.js';
 import { type GroupHandle, PeerMethod } from '../../src/multiraft/types.js';
 import { SimCluster } from './cluster.js';

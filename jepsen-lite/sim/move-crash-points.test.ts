@@ -7,7 +7,7 @@ import type { RoutingTable } from '../../proto/gen/routing.js';
 import { SlotMap, SYSTEM_GROUP } from '../../proto/slots.js';
 import type { Client } from '../../src/client/index.js';
 import { errors } from '../../src/errors.js';
-import { Numbering } from '../../src/mvcc/routing-record.js';
+import { Numbering } from '../../src/mvcc/tables/routing-record.js';
 import { sleep } from '../../src/runtime/sleep.js';
 import { CrashBench, type CrashPoint } from './crash-points.js';
 import { withLimits } from './tight-limits.js';

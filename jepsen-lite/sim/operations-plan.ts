@@ -1,9 +1,9 @@
 // The `operations` profile: each plan centres on one operator action or accident, and adds a few general faults.
 
-import { SimRandom } from '../../src/runtime/sim/random.js';
 import { generateFaults, USUAL_KINDS } from '../nemesis/generate.js';
 import { shuffled } from '../nemesis/partitions.js';
 import type { Fault, FaultKind } from '../nemesis/types.js';
+import { SimRandom } from '../runtime/random.js';
 import type { Plan, PlanOptions } from './plan-types.js';
 import { smallPages, tightParts } from './tight-limits.js';
 

@@ -6,15 +6,15 @@ import { ReplicaReader } from '../../src/multiraft/remote/replica-reader.js';
 import { ClosedRevisionTracker } from '../../src/multiraft/replica/closed-revision.js';
 import { SeenRevision } from '../../src/multiraft/seen-revision.js';
 import type { GroupHandle, LeaderHandler, Leadership, PeerMethod } from '../../src/multiraft/types.js';
-import { encodeCommand, stamp, takesRevision } from '../../src/mvcc/command.js';
-import type { BelongingBy } from '../../src/mvcc/routing-record.js';
-import { type MvccStore, openMvcc } from '../../src/mvcc/store.js';
+import { encodeCommand, stamp, takesRevision } from '../../src/mvcc/format/command.js';
+import { type MvccStore, openMvcc } from '../../src/mvcc/state-machine.js';
+import type { BelongingBy } from '../../src/mvcc/tables/routing-record.js';
 import type { ApplyResult, CommandKind } from '../../src/mvcc/types.js';
 import { type Entry, EntryType, type RaftStatus } from '../../src/raft/types.js';
 import type { Runtime } from '../../src/runtime/ports.js';
-import type { SimRandom } from '../../src/runtime/sim/random.js';
 import { sleep } from '../../src/runtime/sleep.js';
-import type { StateStore } from '../../src/storage/state.js';
+import type { StateStore } from '../../src/storage/shared-state.js';
+import type { SimRandom } from '../runtime/random.js';
 
 /** State shared by all groups of a small world. */
 export interface PlainWorld {

@@ -1,6 +1,5 @@
 // Everything that a seed determines before a run starts, as data: it can be printed, stored, shrunk and run again.
 
-import { SimRandom } from '../../src/runtime/sim/random.js';
 import { FAULT_KINDS, generateFaults, USUAL_KINDS } from '../nemesis/generate.js';
 import {
   type Fault,
@@ -10,6 +9,7 @@ import {
   ROUTING_FAULTS,
   WRITE_FAULTS,
 } from '../nemesis/types.js';
+import { SimRandom } from '../runtime/random.js';
 import { LATER_WORKLOADS, USUAL_WORKLOADS, workloadNamed } from '../workloads/index.js';
 import { withOperations } from './operations-plan.js';
 import type { Plan, PlanOptions } from './plan-types.js';

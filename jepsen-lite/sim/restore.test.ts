@@ -2,10 +2,10 @@
 
 import { describe, expect, it } from 'vitest';
 import { SnapshotBlock, type SnapshotHead } from '../../proto/gen/snapshot.js';
+import { type Restored, type RestoreOptions, restore } from '../../src/backup/restore.js';
+import { encodeSnapshot, SnapshotReader } from '../../src/backup/snapshot-file.js';
 import { type Client, type Event, type KeyValue, op } from '../../src/client/index.js';
-import type { NodeServices } from '../../src/kv/services.js';
-import { encodeSnapshot, SnapshotReader } from '../../src/kv/snapshot/file.js';
-import { type Restored, type RestoreOptions, restore } from '../../src/restore.js';
+import type { NodeServices } from '../../src/kv/node-services.js';
 import { peerUrlOf, SimCluster } from './cluster.js';
 
 const CALL_MS = 20_000;

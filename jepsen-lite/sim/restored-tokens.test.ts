@@ -3,10 +3,10 @@
 import { createHmac } from 'node:crypto';
 import { expect, it } from 'vitest';
 import type { Auth } from '../../src/auth/auth.js';
+import { restore } from '../../src/backup/restore.js';
+import { SnapshotReader } from '../../src/backup/snapshot-file.js';
 import type { JwtSigner } from '../../src/config.js';
-import { SnapshotReader } from '../../src/kv/snapshot/file.js';
-import { UserAction } from '../../src/mvcc/user-table.js';
-import { restore } from '../../src/restore.js';
+import { UserAction } from '../../src/mvcc/tables/user-table.js';
 import { peerUrlOf, SimCluster } from './cluster.js';
 
 const CALL_MS = 20_000;

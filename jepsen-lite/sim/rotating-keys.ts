@@ -1,7 +1,7 @@
 // The encryption keys of one simulated node, which an operator rotates while it runs.
 
 import type { EncryptionConfig } from '../../src/config.js';
-import { KEY_BYTES } from '../../src/runtime/encryption/sealer.js';
+import { KEY_BYTES } from '../../src/disk/encryption/sealer.js';
 
 export class RotatingKeys {
   readonly #initial: EncryptionConfig;

@@ -1,7 +1,7 @@
 // The worlds that simulate a single part of the system, by name.
 
-import { type QuietFaults, QuietSchedule } from '../../src/multiraft/testing/schedule.js';
-import { SimRandom } from '../../src/runtime/sim/random.js';
+import { type QuietFaults, QuietSchedule } from '../multiraft/schedule.js';
+import { SimRandom } from '../runtime/random.js';
 import { runCalls } from './calls.js';
 import { runCore, runLeases } from './core.js';
 import { runPlacement } from './placement.js';

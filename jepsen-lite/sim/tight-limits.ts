@@ -2,7 +2,7 @@
 // tighten them (FoundationDB's simulation calls such settings knobs).
 
 import { limits } from '../../src/limits.js';
-import type { SimRandom } from '../../src/runtime/sim/random.js';
+import type { SimRandom } from '../runtime/random.js';
 
 type LimitName = keyof typeof limits;
 export type TightLimits = Partial<Record<LimitName, number>>;

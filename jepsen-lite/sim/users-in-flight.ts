@@ -2,8 +2,8 @@
 // without permission at its place in the log (rules U5 to U7 of docs/design/rules.md).
 
 import { type Client, op } from '../../src/client/index.js';
-import type { MvccStore } from '../../src/mvcc/store.js';
-import type { SimRandom } from '../../src/runtime/sim/random.js';
+import type { MvccStore } from '../../src/mvcc/state-machine.js';
+import type { SimRandom } from '../runtime/random.js';
 import { SimCluster } from './cluster.js';
 
 export const IN_FLIGHT_MS = 8_000;

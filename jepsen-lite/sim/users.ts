@@ -2,7 +2,7 @@
 // acknowledged, nobody gets an answer, an event or a lock by the rights before it.
 
 import { type Client, RpcError } from '../../src/client/index.js';
-import type { SimRandom } from '../../src/runtime/sim/random.js';
+import type { SimRandom } from '../runtime/random.js';
 import { SimCluster } from './cluster.js';
 import { type SeedSummary, summaryOf } from './summary.js';
 import { IN_FLIGHT_MS, InFlightWorld } from './users-in-flight.js';

@@ -6,8 +6,8 @@ import type { KeyValue } from '../../proto/gen/kv.js';
 import { Frame } from '../../proto/gen/peer.js';
 import { op, when } from '../../src/client/index.js';
 import { HEARTBEAT_ACK_NUMBERS, HEARTBEAT_NUMBERS } from '../../src/multiraft/transport/wire.js';
-import type { Mangler } from '../../src/runtime/sim/network.js';
 import { sleep } from '../../src/runtime/sleep.js';
+import type { Mangler } from '../runtime/sim-network.js';
 import { SimCluster } from './cluster.js';
 
 const SYSTEM_GROUP = 0;

@@ -1,7 +1,7 @@
 // A process that runs one seed after another for its parent.
 
 import { makePlan } from './plan.js';
-import type { SeedResponse, SeedRequest } from './pool.js';
+import type { SeedRequest, SeedResponse } from './pool.js';
 import { runPlan } from './run.js';
 import { SMALL_WORLDS } from './small-worlds.js';
 import { type SeedSummary, summarize } from './summary.js';

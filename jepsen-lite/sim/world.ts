@@ -1,9 +1,9 @@
 import type { ConnectionOptions } from '../../src/client/index.js';
-import type { SimRandom } from '../../src/runtime/sim/random.js';
 import { sleep } from '../../src/runtime/sleep.js';
 import { Recorder } from '../history/recorder.js';
 import type { HistoryEvent } from '../history/types.js';
 import type { FaultKind } from '../nemesis/types.js';
+import type { SimRandom } from '../runtime/random.js';
 import type { World } from '../workloads/types.js';
 import type { SimCluster } from './cluster.js';
 

@@ -1,7 +1,7 @@
 // Takes cluster snapshots during cross-partition bank transfers.
 
+import { SnapshotReader } from '../../src/backup/snapshot-file.js';
 import { type Client, EventType, type KeyValue } from '../../src/client/index.js';
-import { SnapshotReader } from '../../src/kv/snapshot/file.js';
 import { checkBackup } from '../checkers/backup.js';
 import { checkBank } from '../checkers/bank.js';
 import type { Json } from '../history/types.js';

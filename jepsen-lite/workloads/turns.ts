@@ -98,7 +98,8 @@ const patience = ({ random }: World): number =>
   random.float() < SHORT_PATIENCE ? 50 + random.below(800) : LONG_PATIENCE_MS;
 
 /** Whether holders learn of a loss in time. A frozen process, or one with extreme clock drift, cannot. */
-export const learnsOfLossesInTime = ({ faults }: World): boolean => !faults.has('freezeClient') && !faults.has('wildDrift');
+export const learnsOfLossesInTime = ({ faults }: World): boolean =>
+  !faults.has('freezeClient') && !faults.has('wildDrift');
 
 /**
  * Checks that a new client can soon acquire each name, once all holders have released it but their sessions are still

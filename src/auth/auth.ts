@@ -5,20 +5,20 @@ import type { Caller, UserChangeInit } from '../../proto/gen/users.js';
 import { EMPTY } from '../../proto/wire.js';
 import type { NodeConfig } from '../config.js';
 import { errors } from '../errors.js';
+import { requireSupportByAllMembers } from '../multiraft/log-version-check.js';
 import { type Requester, SERVER } from '../multiraft/requester.js';
 import type { GroupHandle } from '../multiraft/types.js';
-import { requireSupportByAllMembers } from '../multiraft/understood.js';
-import { withCaller } from '../mvcc/authorization.js';
+import { withCaller } from '../mvcc/apply/authorization.js';
+import { encodeUserChange, UserAction, type UserTableView } from '../mvcc/tables/user-table.js';
 import { CommandKind } from '../mvcc/types.js';
-import { encodeUserChange, UserAction, type UserTableView } from '../mvcc/user-table.js';
 import type { NodeId } from '../raft/types.js';
+import type { CallContext } from '../rpc/handlers.js';
 import type { Runtime } from '../runtime/ports.js';
-import type { CallContext } from '../runtime/rpc.js';
 import { Fences, type Partitions } from './fences.js';
 import { JwtTokens } from './jwt.js';
 import { Passwords, randomBytes } from './passwords.js';
+import { Principal } from './permissions.js';
 import { Permits } from './permits.js';
-import { Principal } from './rights.js';
 import { KnownTokens, SimpleTokens } from './tokens.js';
 
 /** etcd's --auth-token-ttl. */

@@ -6,7 +6,7 @@ import { createHmac } from 'node:crypto';
 import type { User } from '../../proto/gen/users.js';
 import type { JwtSigner } from '../config.js';
 import { Code, errors, RpcError } from '../errors.js';
-import type { UserTableView } from '../mvcc/user-table.js';
+import type { UserTableView } from '../mvcc/tables/user-table.js';
 import type { Logger } from '../runtime/ports.js';
 import type { TokenClaims, Tokens } from './tokens.js';
 

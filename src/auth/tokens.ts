@@ -6,7 +6,7 @@ import { createHmac, timingSafeEqual } from 'node:crypto';
 import type { User } from '../../proto/gen/users.js';
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
-import type { UserTableView } from '../mvcc/user-table.js';
+import type { UserTableView } from '../mvcc/tables/user-table.js';
 
 export interface Tokens {
   issue(user: User): string;

@@ -26,7 +26,7 @@ import { LockService } from '../../proto/gen/v3lock.js';
 import type { MethodDescriptor } from '../../proto/wire.js';
 import { checkMessage } from './arguments.js';
 import type { TlsOptions } from './connection/environment.js';
-import { createCredentials } from './connection/secure.js';
+import { createCredentials } from './connection/tls.js';
 import { resolveGuards } from './guard.js';
 import { messageWithToJson } from './json.js';
 

@@ -1,7 +1,7 @@
 // `atomically` has a second way to commit, for when it cannot compare leases. The guard must hold there too.
 
 import { expect, it, onTestFinished } from 'vitest';
-import { startCluster } from '../embedded.js';
+import { startCluster } from '../node/embedded.js';
 import { Client, Code } from './index.js';
 
 it('a lost guard stops a commit that has no room to compare leases', async () => {

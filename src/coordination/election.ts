@@ -10,8 +10,8 @@ import { type ObservedStore, observe, type Sighting } from '../queue/observe.js'
 import { createdAt, leave, write } from '../queue/place.js';
 import type { Subscription, SubscriptionRange } from '../watch/hub.js';
 import { Queue, sessionLease } from './queue.js';
+import { commit, firstCreated, newestUnder } from './queue-store.js';
 import { asEtcdFails, type CallerSignal, type CoordinationServices } from './services.js';
-import { commit, firstCreated, newestUnder } from './store.js';
 
 /** Takes a leader's key-value and the revision it belongs to; the next one waits for the promise. */
 export type ObserverSink = (kv: KeyValue, revision: number) => Promise<void> | void;

@@ -7,8 +7,8 @@ import { CommandKind } from '../mvcc/types.js';
 import { type Admission, candidateKey, candidatePrefix, exclusive } from '../queue/candidate.js';
 import { createdAt, leave } from '../queue/place.js';
 import { Queue } from './queue.js';
+import { commit, newestUnder } from './queue-store.js';
 import { asEtcdFails, type CallerSignal, type CoordinationServices } from './services.js';
-import { commit, newestUnder } from './store.js';
 
 export interface LockWish {
   readonly name: Uint8Array;

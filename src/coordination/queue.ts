@@ -8,8 +8,8 @@ import { type Admission, candidateKey, candidatePrefix, exclusive, shared } from
 import { createdAt, enter, leave, write, writtenAt } from '../queue/place.js';
 import { type Change, type QueueStore, takeTurn, type View } from '../queue/turn.js';
 import { ForeignKeyLog } from './foreign-keys.js';
+import { candidatesNow, commit, commitIn, newestUnder, onlyCandidate } from './queue-store.js';
 import { type CallerSignal, type CoordinationServices, canceled } from './services.js';
-import { candidatesNow, commit, commitIn, newestUnder, onlyCandidate } from './store.js';
 
 /** TTL of the lease that a call without one gets (etcd's session default). Seconds. */
 const SESSION_TTL_SECONDS = 60;

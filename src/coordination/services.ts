@@ -3,7 +3,7 @@
 import type { NodeConfig } from '../config.js';
 import { Code, errors, RpcError } from '../errors.js';
 import type { Lessor } from '../lease/lessor.js';
-import type { Rerouting } from '../placement/router.js';
+import type { Rerouting } from '../placement/routing/router.js';
 import type { Router } from '../placement/types.js';
 import type { Runtime } from '../runtime/ports.js';
 import type { CurrentRevision } from '../txn/read-snapshots.js';

@@ -11,7 +11,7 @@ import {
 } from '../../proto/gen/rpc.js';
 import { FakeNode } from '../../test/fakes/node.js';
 import { short, WatchClient } from '../../test/fakes/watch-client.js';
-import { encodeLives } from '../mvcc/command.js';
+import { encodeLives } from '../mvcc/format/command.js';
 import { CommandKind, type LeaseLife } from '../mvcc/types.js';
 import { createElectionService } from './election.js';
 import { createLockService, Locks } from './lock.js';

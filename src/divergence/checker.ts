@@ -6,7 +6,7 @@ import type { AlarmMember } from '../../proto/gen/rpc.js';
 import type { NodeConfig } from '../config.js';
 import { limits } from '../limits.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/types.js';
-import { WHOLE_CLUSTER } from '../mvcc/corrupt-alarm.js';
+import { WHOLE_CLUSTER } from '../mvcc/apply/corrupt-alarm.js';
 import type { Router } from '../placement/types.js';
 import type { Timer } from '../runtime/ports.js';
 import { sleep } from '../runtime/sleep.js';

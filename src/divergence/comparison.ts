@@ -7,7 +7,7 @@ import type { MultiRaft } from '../multiraft/host.js';
 import { LogVersion } from '../multiraft/log-version.js';
 import type { Peer } from '../multiraft/transport/peer.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/types.js';
-import { hasCorruptAlarm, WHOLE_CLUSTER } from '../mvcc/corrupt-alarm.js';
+import { hasCorruptAlarm, WHOLE_CLUSTER } from '../mvcc/apply/corrupt-alarm.js';
 import { CommandKind } from '../mvcc/types.js';
 import { isJoint, membersOf } from '../raft/conf-change.js';
 import type { NodeId } from '../raft/types.js';

@@ -6,7 +6,7 @@
 
 import type { MultiRaft } from '../multiraft/host.js';
 import type { Group } from '../multiraft/replica/group.js';
-import { hasCorruptAlarm } from '../mvcc/corrupt-alarm.js';
+import { hasCorruptAlarm } from '../mvcc/apply/corrupt-alarm.js';
 
 /**
  * Watches the alarms of `system` for the life of the node. Calls `onQuarantined` each time this member gets the alarm.

@@ -1,16 +1,16 @@
 import { afterEach, describe, expect, it } from 'vitest';
+import { SimRandom } from '../../jepsen-lite/runtime/random.js';
 import type { StateHashRequest, StateHashResponse } from '../../proto/gen/divergence.js';
 import { LeaseGrantRequest, PutRequest } from '../../proto/gen/rpc.js';
 import { MemoryState } from '../../test/fakes/memory-state.js';
 import { RandomCommands } from '../../test/fakes/random-commands.js';
 import { Scheduler } from '../../test/fakes/scheduler.js';
 import { limits } from '../limits.js';
-import { encodeCommand, stamp, takesRevision } from '../mvcc/command.js';
-import { changeKey, currentKey, leaseKey } from '../mvcc/records.js';
-import { type MvccStore, openMvcc } from '../mvcc/store.js';
+import { encodeCommand, stamp, takesRevision } from '../mvcc/format/command.js';
+import { changeKey, currentKey, leaseKey } from '../mvcc/format/state-records.js';
+import { type MvccStore, openMvcc } from '../mvcc/state-machine.js';
 import { CommandKind } from '../mvcc/types.js';
 import { type Entry, EntryType } from '../raft/types.js';
-import { SimRandom } from '../runtime/sim/random.js';
 import { Hasher } from './hasher.js';
 import { HASH_FORMAT, hashReplica, type Pace } from './state-hash.js';
 

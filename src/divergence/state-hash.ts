@@ -9,8 +9,8 @@ import type { KeyValue } from '../../proto/gen/kv.js';
 import { UserTable } from '../../proto/gen/users.js';
 import { EMPTY } from '../../proto/wire.js';
 import { limits } from '../limits.js';
-import { scanChanges } from '../mvcc/blocks.js';
-import { batches } from '../mvcc/feed.js';
+import { batches } from '../mvcc/format/feed.js';
+import { scanAt, scanCurrent } from '../mvcc/format/scan.js';
 import {
   decodeChange,
   decodeLease,
@@ -19,9 +19,9 @@ import {
   leaseRange,
   metaKey,
   revisionOfChange,
-} from '../mvcc/records.js';
-import { scanAt, scanCurrent } from '../mvcc/scan.js';
-import type { MvccStore } from '../mvcc/store.js';
+} from '../mvcc/format/state-records.js';
+import { scanChanges } from '../mvcc/format/version-blocks.js';
+import type { MvccStore } from '../mvcc/state-machine.js';
 import type { StateSnapshot } from '../storage/types.js';
 
 /** Must be incremented whenever the same state would produce different hashes. */

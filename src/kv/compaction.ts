@@ -4,9 +4,9 @@ import { CompactionRequest } from '../../proto/gen/rpc.js';
 import { errors } from '../errors.js';
 import type { GroupHandle } from '../multiraft/types.js';
 import { CommandKind } from '../mvcc/types.js';
-import { withGroupsInUse } from '../placement/router.js';
+import { withGroupsInUse } from '../placement/routing/router.js';
 import type { Timer } from '../runtime/ports.js';
-import type { NodeServices } from './services.js';
+import type { NodeServices } from './node-services.js';
 
 type Services = Pick<NodeServices, 'router' | 'revisions' | 'rerouting'>;
 
@@ -32,7 +32,9 @@ export async function compact(services: Services, revision: number, raw?: Uint8A
   }
   const decided = await propose(router.system, payload);
   if (revisions === undefined) return decided;
-  const followed = await withGroupsInUse(services, (groups) => Promise.all(groups.map((group) => follow(group, payload))));
+  const followed = await withGroupsInUse(services, (groups) =>
+    Promise.all(groups.map((group) => follow(group, payload))),
+  );
   return { physical: () => Promise.all([decided, ...followed].map((c) => c.physical())) };
 }
 

@@ -9,7 +9,7 @@ import {
   type TxnResponse,
 } from '../../proto/gen/rpc.js';
 import { errors, InvariantViolation } from '../errors.js';
-import { evaluateTxn, finish, type TxnSource } from '../mvcc/evaluate.js';
+import { evaluateTxn, finish, type TxnSource } from '../mvcc/eval/evaluate.js';
 import type { ReadSnapshot } from '../txn/read-snapshots.js';
 
 /** No put and no delete in any branch. */

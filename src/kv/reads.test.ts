@@ -4,10 +4,10 @@ import { MAX_STALENESS_MS } from '../../proto/metadata.js';
 import { fakeRouter } from '../../test/fakes/router.js';
 import { errors } from '../errors.js';
 import type { GroupHandle } from '../multiraft/types.js';
-import type { CallContext } from '../runtime/rpc.js';
-import type { Answers } from './answers.js';
+import type { CallContext } from '../rpc/handlers.js';
+import type { NodeServices } from './node-services.js';
 import { Reads } from './reads.js';
-import type { NodeServices } from './services.js';
+import type { Answers } from './responses.js';
 
 /** What leaders tell. */
 const NEWEST = 300;

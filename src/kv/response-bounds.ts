@@ -2,10 +2,10 @@
 
 import type { GroupHandle } from '../multiraft/types.js';
 import { NO_NODE } from '../raft/types.js';
-import type { MemoryBudget, MemoryHold } from '../runtime/memory-budget.js';
-import type { CallContext } from '../runtime/rpc.js';
-import { Turnstile } from '../runtime/turnstile.js';
-import type { NodeServices } from './services.js';
+import { Turnstile } from '../rpc/fair-queue.js';
+import type { CallContext } from '../rpc/handlers.js';
+import type { MemoryBudget, MemoryHold } from '../rpc/memory-budget.js';
+import type { NodeServices } from './node-services.js';
 
 /** However large the data, one caller may have this many in progress. */
 const CONCURRENT_MIN = 3;

@@ -7,10 +7,10 @@ import { toName } from '../bytes.js';
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/types.js';
-import { isSingle } from '../mvcc/key-range.js';
-import { type Span, spansOf } from '../mvcc/requests.js';
+import { type Span, spansOf } from '../mvcc/eval/request-checks.js';
+import { isSingle } from '../mvcc/format/key-range.js';
 import type { Router } from '../placement/types.js';
-import type { MemoryHold } from '../runtime/memory-budget.js';
+import type { MemoryHold } from '../rpc/memory-budget.js';
 import type { ReadSnapshot } from '../txn/read-snapshots.js';
 
 /** Ranges and keys of which nobody asks how long they are: programs have fewer, and the answer would take time. */

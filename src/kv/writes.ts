@@ -16,7 +16,7 @@ import { IDEMPOTENCY_KEY, IDEMPOTENCY_SETTLED } from '../../proto/metadata.js';
 import { errors, invariant, type RpcError } from '../errors.js';
 import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/types.js';
-import { corruptionStopsWrites } from '../mvcc/corrupt-alarm.js';
+import { corruptionStopsWrites } from '../mvcc/apply/corrupt-alarm.js';
 import {
   checkDelete,
   checkPut,
@@ -27,17 +27,17 @@ import {
   NO_LEASES,
   putsOf,
   spansOf,
-} from '../mvcc/requests.js';
+} from '../mvcc/eval/request-checks.js';
 import { type ApplyResult, CommandKind } from '../mvcc/types.js';
-import { groupsOf } from '../placement/router.js';
+import { groupsOf } from '../placement/routing/router.js';
 import type { Router, Routes } from '../placement/types.js';
-import type { CallContext } from '../runtime/rpc.js';
+import type { CallContext } from '../rpc/handlers.js';
 import { revisionNamed } from '../txn/evaluation.js';
 import { type Touched, throttleWrite } from '../txn/move-throttle.js';
-import type { Answers, Encoded } from './answers.js';
+import type { NodeServices } from './node-services.js';
 import { isReadOnly } from './read-txn.js';
 import type { Reads } from './reads.js';
-import type { NodeServices } from './services.js';
+import type { Answers, Encoded } from './responses.js';
 import { checkReads } from './txn-reads.js';
 
 /** What a lease is reckoned to take (etcd's figure). */

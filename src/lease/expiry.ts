@@ -5,7 +5,7 @@
 
 import type { LeaderTerm } from '../multiraft/leadership/leader-term.js';
 import type { GroupHandle } from '../multiraft/types.js';
-import { encodeLives } from '../mvcc/command.js';
+import { encodeLives } from '../mvcc/format/command.js';
 import { CommandKind } from '../mvcc/types.js';
 import type { Clock, Runtime, Timer } from '../runtime/ports.js';
 import type { Deadlines, LeaseDeadline } from './deadlines.js';

@@ -1,7 +1,7 @@
 // Moves the keys of a change of routing, with what they need first: partitions accept a key only if they know its lease (F1).
 
 import { limits } from '../limits.js';
-import type { KeyMover } from '../placement/rule-changes.js';
+import type { KeyMover } from '../placement/migration/rule-changes.js';
 import type { Transactions } from '../txn/coordinator.js';
 import type { Lessor } from './lessor.js';
 

@@ -3,7 +3,7 @@ import { FakeCluster, type FakeMember } from '../../test/fakes/group.js';
 import { limits } from '../limits.js';
 import { unpackNumbers } from '../multiraft/transport/wire.js';
 import { PeerMethod } from '../multiraft/types.js';
-import { encodeLeaseIds } from '../mvcc/command.js';
+import { encodeLeaseIds } from '../mvcc/format/command.js';
 import { sleep } from '../runtime/sleep.js';
 import { createLessor, type Lessor } from './lessor.js';
 import { KEEP_ALIVE_FIGURES, UNDECIDED } from './wire.js';

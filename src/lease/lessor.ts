@@ -7,7 +7,7 @@ import { limits } from '../limits.js';
 import { ReplicaView } from '../multiraft/remote/replica-view.js';
 import { authorized, type Requester, SERVER } from '../multiraft/requester.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/types.js';
-import { encodeGrant, encodeOwnedGrant } from '../mvcc/command.js';
+import { encodeGrant, encodeOwnedGrant } from '../mvcc/format/command.js';
 import { CommandKind, type LeaseLife, type LeaseOwner } from '../mvcc/types.js';
 import type { Router } from '../placement/types.js';
 import type { Runtime, Timers } from '../runtime/ports.js';

@@ -9,7 +9,7 @@ import { errors } from '../errors.js';
 import { limits } from '../limits.js';
 import { unpackNumbers } from '../multiraft/transport/wire.js';
 import { PeerMethod } from '../multiraft/types.js';
-import { encodeLeaseIds, encodeLives } from '../mvcc/command.js';
+import { encodeLeaseIds, encodeLives } from '../mvcc/format/command.js';
 import { CommandKind } from '../mvcc/types.js';
 import type { Transactions } from '../txn/coordinator.js';
 import { createLessor, type Lessor } from './lessor.js';

@@ -8,7 +8,7 @@
 import { limits } from '../limits.js';
 import type { LeaderTerm } from '../multiraft/leadership/leader-term.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/types.js';
-import { encodeLives } from '../mvcc/command.js';
+import { encodeLives } from '../mvcc/format/command.js';
 import { CommandKind, type LeaseLife, type LeaseRecord } from '../mvcc/types.js';
 import type { Runtime } from '../runtime/ports.js';
 import { sleep } from '../runtime/sleep.js';

@@ -2,7 +2,7 @@
 
 import { asBuffer } from '../bytes.js';
 import { Code, RpcError } from '../errors.js';
-import { decodeLeaseIds, encodeLeaseIds } from '../mvcc/command.js';
+import { decodeLeaseIds, encodeLeaseIds } from '../mvcc/format/command.js';
 
 /** Figures per ID in the answer to a keep-alive: seconds granted, or one of the two below; and which renewal this is. */
 export const KEEP_ALIVE_FIGURES = 2;

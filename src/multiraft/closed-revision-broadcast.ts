@@ -6,7 +6,7 @@
 
 import { Notice, NoticeAnswer } from '../../proto/gen/peer.js';
 import { Code, RpcError } from '../errors.js';
-import type { MvccStore } from '../mvcc/store.js';
+import type { MvccStore } from '../mvcc/state-machine.js';
 import { isQuorum } from '../raft/quorum.js';
 import type { NodeId } from '../raft/types.js';
 import type { GroupReads, ReadPoint, Round } from './replica/read.js';

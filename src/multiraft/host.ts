@@ -14,7 +14,7 @@ import { logLeaders } from './leadership/leader-log.js';
 import type { Liveness } from './quiescence/liveness.js';
 import { Group } from './replica/group.js';
 import type { GroupHost } from './replica/group-host.js';
-import type { GroupParts } from './replica/parts.js';
+import type { GroupParts } from './replica/replica-context.js';
 import { SeenRevision } from './seen-revision.js';
 import type { Peer } from './transport/peer.js';
 import { type PeerAddress, Transport } from './transport/transport.js';

@@ -3,7 +3,7 @@
 
 import type { User } from '../../proto/gen/users.js';
 import { errors, type RpcError } from '../errors.js';
-import type { Interval } from '../mvcc/key-range.js';
+import type { Interval } from '../mvcc/format/key-range.js';
 import type { GroupHandle } from './types.js';
 
 /** A user and the combined permissions of the user's roles. */

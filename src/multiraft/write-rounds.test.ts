@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
+import { SimNetwork } from '../../jepsen-lite/runtime/sim-network.js';
+import { SimNode } from '../../jepsen-lite/runtime/sim-node.js';
+import { SimWorld } from '../../jepsen-lite/runtime/sim-world.js';
 import { limits } from '../limits.js';
-import { SimNetwork } from '../runtime/sim/network.js';
-import { SimNode } from '../runtime/sim/node.js';
-import { SimWorld } from '../runtime/sim/world.js';
 import { WriteRounds } from './write-rounds.js';
 
 /** The write rounds of a node whose writes have been taking `writeMs`. */

@@ -6,8 +6,8 @@ import { SlowState } from '../../test/fakes/memory-state.js';
 import { Replica } from '../../test/fakes/replica.js';
 import { limits } from '../limits.js';
 import { EntryType } from '../raft/types.js';
-import { encodeCommand } from './command.js';
-import { KeyIndex } from './key-index.js';
+import { encodeCommand } from './format/command.js';
+import { KeyIndex } from './state/key-index.js';
 import { CommandKind } from './types.js';
 
 (limits as { mvccCacheBytesMax: number }).mvccCacheBytesMax = 64 * 1024;

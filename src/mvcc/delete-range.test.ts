@@ -4,12 +4,12 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { expect, it } from 'vitest';
 import { DeleteRangeRequest, TxnRequest } from '../../proto/gen/rpc.js';
+import { removeFolder, temporaryFolder } from '../disk/os/temporary-folder.js';
+import { RealDisk } from '../disk/real-disk.js';
 import { EntryType } from '../raft/types.js';
-import { RealDisk } from '../runtime/real/disk.js';
-import { removeFolder, temporaryFolder } from '../runtime/real/temporary.js';
-import { openStateStore } from '../storage/state.js';
-import { encodeCommand } from './command.js';
-import { type MvccStore, openMvcc } from './store.js';
+import { openStateStore } from '../storage/shared-state.js';
+import { encodeCommand } from './format/command.js';
+import { type MvccStore, openMvcc } from './state-machine.js';
 import { CommandKind } from './types.js';
 
 setFlagsFromString('--expose-gc');

@@ -10,9 +10,9 @@ import {
 } from '../../proto/gen/rpc.js';
 import { EMPTY } from '../../proto/wire.js';
 import { Replica } from '../../test/fakes/replica.js';
-import { encodeCheck } from './authorization.js';
-import { encodeGrant, encodeLives, encodeOwnedGrant } from './command.js';
-import { NO_END } from './key-range.js';
+import { encodeCheck } from './apply/authorization.js';
+import { encodeGrant, encodeLives, encodeOwnedGrant } from './format/command.js';
+import { NO_END } from './format/key-range.js';
 import { CommandKind } from './types.js';
 
 const FENCE = 9;

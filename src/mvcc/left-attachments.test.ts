@@ -6,9 +6,9 @@ import { LeaseGrantRequest, LeaseRevokeRequest, PutRequest } from '../../proto/g
 import { TxnName, TxnOutcome } from '../../proto/gen/txn.js';
 import { MemoryState } from '../../test/fakes/memory-state.js';
 import { Replica } from '../../test/fakes/replica.js';
-import { encodeLives } from './command.js';
-import { ATTACHED } from './lease-table.js';
-import { attachmentKey } from './records.js';
+import { encodeLives } from './format/command.js';
+import { attachmentKey } from './format/state-records.js';
+import { ATTACHED } from './tables/lease-table.js';
 import { CommandKind } from './types.js';
 
 const KEY = Buffer.from('k');

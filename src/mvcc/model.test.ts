@@ -1,6 +1,7 @@
 // Random commands against a naive model of etcd's data: lists of versions, looked through from the start.
 
 import { describe, expect, it } from 'vitest';
+import { SimRandom } from '../../jepsen-lite/runtime/random.js';
 import type { KeyValue } from '../../proto/gen/kv.js';
 import {
   CompactionRequest,
@@ -16,9 +17,8 @@ import type { RpcError } from '../errors.js';
 import { limits } from '../limits.js';
 import { EntryType } from '../raft/types.js';
 import type { Timers } from '../runtime/ports.js';
-import { SimRandom } from '../runtime/sim/random.js';
-import { encodeCommand } from './command.js';
-import { type MvccStore, openMvcc } from './store.js';
+import { encodeCommand } from './format/command.js';
+import { type MvccStore, openMvcc } from './state-machine.js';
 import { type ApplyResult, CommandKind, type RevisionEvents } from './types.js';
 
 const SELF = 1n;

@@ -2,6 +2,7 @@
 // every revision each key is in one partition, and each event in the history of one.
 
 import { describe, expect, it } from 'vitest';
+import { SimRandom } from '../../jepsen-lite/runtime/random.js';
 import type { KeyValue } from '../../proto/gen/kv.js';
 import { CompactionRequest, DeleteRangeRequest, PutRequest, RangeRequest } from '../../proto/gen/rpc.js';
 import type { SnapshotBlock } from '../../proto/gen/snapshot.js';
@@ -10,12 +11,11 @@ import { MemoryState } from '../../test/fakes/memory-state.js';
 import { limits } from '../limits.js';
 import { EntryType } from '../raft/types.js';
 import type { KeyRange, StoreIterator, Timers } from '../runtime/ports.js';
-import { SimRandom } from '../runtime/sim/random.js';
 import type { StateSnapshot } from '../storage/types.js';
-import { encodeCommand, stamp } from './command.js';
-import { ALL_HISTORY, changeRange, historyKey } from './records.js';
-import { HistoryWriter, stateAt } from './snapshot.js';
-import { type MvccStore, openMvcc } from './store.js';
+import { encodeCommand, stamp } from './format/command.js';
+import { ALL_HISTORY, changeRange, historyKey } from './format/state-records.js';
+import { type MvccStore, openMvcc } from './state-machine.js';
+import { HistoryWriter, stateAt } from './state-transfer.js';
 import { CommandKind, type RevisionEvents } from './types.js';
 
 const SELF = 1n;

@@ -2,15 +2,15 @@
 // behind and is sent snapshots. Nothing stops any of them, and in the end all hold the same.
 
 import { describe, expect, it } from 'vitest';
+import { SimRandom } from '../../jepsen-lite/runtime/random.js';
 import { MemoryState, SlowState } from '../../test/fakes/memory-state.js';
 import { FAR_LEASES, HOME_LEASES, KEYS, RandomCommands } from '../../test/fakes/random-commands.js';
 import { limits } from '../limits.js';
 import { type Entry, EntryType } from '../raft/types.js';
 import type { Timers } from '../runtime/ports.js';
-import { SimRandom } from '../runtime/sim/random.js';
-import { encodeCommand, stamp, takesRevision } from './command.js';
-import { type MvccStore, openMvcc } from './store.js';
-import { nameIn, txnId } from './txn-table.js';
+import { encodeCommand, stamp, takesRevision } from './format/command.js';
+import { type MvccStore, openMvcc } from './state-machine.js';
+import { nameIn, txnId } from './tables/txn-table.js';
 
 const SEEDS = Number(process.env['HEXKEEP_MVCC_SEEDS'] ?? 12);
 const COMMANDS = 150;

@@ -13,7 +13,7 @@ import { MemoryState, SlowState } from '../../test/fakes/memory-state.js';
 import { Replica } from '../../test/fakes/replica.js';
 import { limits } from '../limits.js';
 import { EntryType } from '../raft/types.js';
-import { encodeCommand } from './command.js';
+import { encodeCommand } from './format/command.js';
 import { CommandKind, type RevisionEvents } from './types.js';
 
 // No range is known without its keys on disk.

@@ -1,6 +1,7 @@
 // What a group held at a revision, and an empty group that is filled with it: the same for every reader.
 
 import { describe, expect, it } from 'vitest';
+import { SimRandom } from '../../jepsen-lite/runtime/random.js';
 import {
   CompactionRequest,
   DeleteRangeRequest,
@@ -12,10 +13,9 @@ import {
 import type { SnapshotBlock, SnapshotHead } from '../../proto/gen/snapshot.js';
 import { MemoryState } from '../../test/fakes/memory-state.js';
 import { EntryType } from '../raft/types.js';
-import { SimRandom } from '../runtime/sim/random.js';
-import { encodeCommand } from './command.js';
-import { HistoryWriter, stateAt } from './snapshot.js';
-import { type MvccStore, openMvcc } from './store.js';
+import { encodeCommand } from './format/command.js';
+import { type MvccStore, openMvcc } from './state-machine.js';
+import { HistoryWriter, stateAt } from './state-transfer.js';
 import { CommandKind } from './types.js';
 
 const KEYS = ['a', 'a/1', 'b', 'b\0', 'c', '\xff'];

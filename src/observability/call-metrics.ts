@@ -2,8 +2,8 @@
 
 import { Counter } from 'prom-client';
 import { CODE_NAMES } from '../errors.js';
-import type { MemoryBudget } from '../runtime/memory-budget.js';
-import type { CallObserver, ConnectionCounts, RpcMethod } from '../runtime/rpc.js';
+import type { CallObserver, ConnectionCounts, RpcMethod } from '../rpc/handlers.js';
+import type { MemoryBudget } from '../rpc/memory-budget.js';
 import { HIDDEN_NAME } from '../server/limits/visibility.js';
 import type { Sources } from './sources.js';
 

@@ -2,12 +2,12 @@
 // are always available are read at scrape time, so they cost nothing on the request path.
 
 import { Histogram, Registry } from 'prom-client';
+import type { KeysInUse } from '../disk/encryption/open-disk.js';
 import type { CheckCounters } from '../divergence/checker.js';
-import type { NodeServices } from '../kv/services.js';
-import { isSettled } from '../placement/planner.js';
-import type { KeysInUse } from '../runtime/encryption/open.js';
+import type { NodeServices } from '../kv/node-services.js';
+import { isSettled } from '../placement/replicas/planner.js';
+import type { CallObserver } from '../rpc/handlers.js';
 import type { RecordFile } from '../runtime/ports.js';
-import type { CallObserver } from '../runtime/rpc.js';
 import { Health } from '../server/health.js';
 import { hidesTenantNames } from '../server/limits/visibility.js';
 import { minorOf, reportedBy, VERSION } from '../version.js';

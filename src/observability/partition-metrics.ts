@@ -3,7 +3,7 @@
 import type { KeyMove } from '../../proto/gen/hexkeep.js';
 import { FIRST_PARTITION } from '../../proto/slots.js';
 import type { GroupHandle } from '../multiraft/types.js';
-import { currentKeyMove } from '../placement/key-move.js';
+import { currentKeyMove } from '../placement/migration/key-move.js';
 import type { Router } from '../placement/types.js';
 import type { Sources } from './sources.js';
 

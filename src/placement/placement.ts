@@ -3,18 +3,18 @@
 // groups' configurations.
 
 import { limits } from '../limits.js';
-import { encodeMemberChange, MemberAction } from '../mvcc/member-table.js';
+import { encodeMemberChange, MemberAction } from '../mvcc/tables/member-table.js';
 import { CommandKind } from '../mvcc/types.js';
 import { membersOf } from '../raft/conf-change.js';
 import type { ConfState, NodeId } from '../raft/types.js';
 import type { Runtime, Timer } from '../runtime/ports.js';
-import { type DriverOptions, PlacementDriver } from './driver.js';
-import { GroupCreator } from './group-creator.js';
-import { PlacementOperations } from './operations.js';
-import { PartitionGroups } from './partition-groups.js';
-import { type PlacedGroup, Reconfigurer, desiredConfiguration } from './reconfigurer.js';
-import { type MovableGroup, ReplicaLifecycle } from './replica-lifecycle.js';
-import { Departures, Standings, serveStanding } from './standings.js';
+import { PlacementOperations } from './operator-requests.js';
+import { GroupCreator } from './replicas/group-creator.js';
+import { PartitionGroups } from './replicas/partition-groups.js';
+import { Departures, Standings, serveStanding } from './replicas/partition-status.js';
+import { type DriverOptions, PlacementDriver } from './replicas/placement-driver.js';
+import { desiredConfiguration, type PlacedGroup, Reconfigurer } from './replicas/reconfigurer.js';
+import { type MovableGroup, ReplicaLifecycle } from './replicas/replica-lifecycle.js';
 
 export interface PlacementOptions
   extends Omit<DriverOptions, 'groups' | 'system' | 'runtime' | 'standings' | 'existing'> {

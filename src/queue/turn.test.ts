@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { KeyValue } from '../../proto/gen/kv.js';
-import { rangeContains } from '../mvcc/key-range.js';
+import { rangeContains } from '../mvcc/format/key-range.js';
 import { candidateKey, candidatePrefix, permits } from './candidate.js';
 import { type Change, type QueueStore, takeTurn, type View } from './turn.js';
 

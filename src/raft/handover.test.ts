@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
+import { firstOfThree } from '../../test/support/three-raft-members.js';
 import { encodeConfChange } from './conf-change.js';
 import { message } from './message.js';
 import { Raft } from './raft.js';
-import { firstOfThree } from './testing/three.js';
 import { type Entry, EntryType, type Message, MessageType } from './types.js';
 
 /** A follower of node 2 in term 1 that has a committed configuration change which it has not applied yet. */

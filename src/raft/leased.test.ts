@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
+import { firstOfThree } from '../../test/support/three-raft-members.js';
 import { LeasedRaft } from './leased.js';
 import { message } from './message.js';
-import { firstOfThree } from './testing/three.js';
 import { EntryType, type Message, MessageType } from './types.js';
 
 const HELD_MS = 100;

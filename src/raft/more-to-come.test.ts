@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
+import { firstOfThree } from '../../test/support/three-raft-members.js';
 import { message } from './message.js';
 import { Raft } from './raft.js';
-import { firstOfThree } from './testing/three.js';
 import { type Entry, EntryType, type Message, MessageType } from './types.js';
 
 /** The leader of three voters in term 1. It always passes `moreToCome` to `ready`. */

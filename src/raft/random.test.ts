@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { TestCluster } from './testing/cluster.js';
+import { TestCluster } from '../../jepsen-lite/raft/cluster.js';
 
 const SEEDS = Number(process.env['HEXKEEP_RAFT_SEEDS'] ?? 150);
 const FIRST = Number(process.env['HEXKEEP_RAFT_FIRST'] ?? 1);

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
+import { MemoryLog } from '../../jepsen-lite/raft/memory-log.js';
+import { THREE } from '../../test/support/three-raft-members.js';
 import { RaftLog } from './log.js';
 import { message } from './message.js';
 import { Replication } from './replication.js';
-import { MemoryLog } from './testing/memory-log.js';
-import { THREE } from './testing/three.js';
 import { EntryType, type Message, MessageType, type RaftConfig } from './types.js';
 
 const CONFIG = { id: 1n, electionTicks: 10, inflightAppendsMax: 1, inflightAppendBytesMax: 1_000, appendBytesMax: 1 };

@@ -4,8 +4,8 @@ import { limits } from '../limits.js';
 import { SeenRevision } from '../multiraft/seen-revision.js';
 import { packNumbers, unpackNumbers } from '../multiraft/transport/wire.js';
 import { type GroupHandle, type LeaderHandler, type Leadership, PeerMethod } from '../multiraft/types.js';
-import { Numbering } from '../mvcc/routing-record.js';
-import { realTimers } from '../runtime/real/runtime.js';
+import { Numbering } from '../mvcc/tables/routing-record.js';
+import { realTimers } from '../runtime/real.js';
 import { Revisions, Sequencer } from './sequencer.js';
 
 const settled = () => new Promise<void>((resolve) => setImmediate(resolve));

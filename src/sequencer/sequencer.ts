@@ -8,7 +8,7 @@ import { type LeaderTerm, WhileLeading } from '../multiraft/leadership/leader-te
 import type { SeenRevision } from '../multiraft/seen-revision.js';
 import { packNumbers, unpackNumbers } from '../multiraft/transport/wire.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/types.js';
-import { Numbering } from '../mvcc/routing-record.js';
+import { Numbering } from '../mvcc/tables/routing-record.js';
 import { CommandKind } from '../mvcc/types.js';
 import { NO_NODE } from '../raft/types.js';
 import type { Timers } from '../runtime/ports.js';

@@ -2,13 +2,13 @@
 // their rights change (rule U3 of docs/design/rules.md).
 
 import type { OpenCalls, Reauthorizable } from '../auth/auth.js';
-import type { Principal } from '../auth/rights.js';
+import type { Principal } from '../auth/permissions.js';
 import { Code, type ErrorKind, errors, toldOf } from '../errors.js';
-import type { NodeServices } from '../kv/services.js';
+import type { NodeServices } from '../kv/node-services.js';
 import { type Inspection, isUnrestrictedOwner } from '../lease/lease-permissions.js';
 import { limits } from '../limits.js';
 import type { LeaseOwner } from '../mvcc/types.js';
-import { type Answer, type CallContext, LongMessage, type UnaryHandler, type UnaryResult } from '../runtime/rpc.js';
+import { type Answer, type CallContext, LongMessage, type UnaryHandler, type UnaryResult } from '../rpc/handlers.js';
 import type { Caller, InterceptedStream } from './interceptor.js';
 import type { LeaseUse, MethodInfo } from './method-info.js';
 import { PassedContext } from './passed-context.js';

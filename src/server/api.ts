@@ -1,8 +1,8 @@
 // What the service files share.
 
-import { Answers } from '../kv/answers.js';
+import type { NodeServices } from '../kv/node-services.js';
 import { Reads } from '../kv/reads.js';
-import type { NodeServices } from '../kv/services.js';
+import { Answers } from '../kv/responses.js';
 import { Writes } from '../kv/writes.js';
 import type { Audit } from './audit/audit.js';
 import { Health } from './health.js';

@@ -2,10 +2,10 @@
 // partition in use have a quorum. /health, /readyz, gRPC health and the metrics all report this.
 
 import { errors } from '../errors.js';
-import type { NodeServices } from '../kv/services.js';
+import type { NodeServices } from '../kv/node-services.js';
 import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/types.js';
-import { corruptionStopsWrites, hasCorruptAlarm } from '../mvcc/corrupt-alarm.js';
+import { corruptionStopsWrites, hasCorruptAlarm } from '../mvcc/apply/corrupt-alarm.js';
 import { NO_NODE } from '../raft/types.js';
 import { within } from '../runtime/within.js';
 

@@ -5,7 +5,7 @@ import { FakeNode, MEMBER } from '../../test/fakes/node.js';
 import { errors } from '../errors.js';
 import { CommandKind } from '../mvcc/types.js';
 import { createMetrics, type Metrics } from '../observability/metrics.js';
-import type { HttpRoutes } from '../runtime/rpc.js';
+import type { HttpRoutes } from '../rpc/handlers.js';
 import { createApi } from './api.js';
 import { createHttpRoutes } from './http.js';
 import { createMethods } from './methods.js';

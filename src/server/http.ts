@@ -2,12 +2,12 @@
 
 import { AlarmType } from '../../proto/gen/rpc.js';
 import { errors } from '../errors.js';
-import type { HttpRequest, HttpResponse, HttpRoutes } from '../runtime/rpc.js';
+import { plain } from '../net/listener/exchange.js';
+import type { HttpRequest, HttpResponse, HttpRoutes } from '../rpc/handlers.js';
 import { clusterVersionOf, reportedBy } from '../version.js';
 import type { Api } from './api.js';
 import { CORS } from './gateway/over-http.js';
 import { namePartitions, STARTING } from './health.js';
-import { plain } from './http2/exchange.js';
 import { isLearnerHere } from './interceptor.js';
 
 /** The part of observability/ that is served here. */

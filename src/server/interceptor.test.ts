@@ -6,7 +6,7 @@ import { FakeNode } from '../../test/fakes/node.js';
 import { REQUESTS } from '../../test/fakes/requests.js';
 import { errors } from '../errors.js';
 import { createMetrics } from '../observability/metrics.js';
-import type { HttpRequest, RpcMethod } from '../runtime/rpc.js';
+import type { HttpRequest, RpcMethod } from '../rpc/handlers.js';
 import { type Api, createApi } from './api.js';
 import { createGatewayRoutes } from './gateway/routes.js';
 import { createHttpRoutes } from './http.js';

@@ -1,9 +1,9 @@
 // The one place that every request passes before it is handled, however it came.
 
 import type { MethodDescriptor } from '../../proto/wire.js';
-import type { Principal } from '../auth/rights.js';
+import type { Principal } from '../auth/permissions.js';
 import { Code, errors, toldOf } from '../errors.js';
-import type { NodeServices } from '../kv/services.js';
+import type { NodeServices } from '../kv/node-services.js';
 import { limits } from '../limits.js';
 import type {
   BidiHandler,
@@ -15,7 +15,7 @@ import type {
   ServerStream,
   ServerStreamHandler,
   UnaryHandler,
-} from '../runtime/rpc.js';
+} from '../rpc/handlers.js';
 import { Access, isAccessError } from './access.js';
 import type { Audit } from './audit/audit.js';
 import { metadataOf, refusal } from './gateway/over-http.js';

@@ -4,7 +4,7 @@
 // then. A watch cache of Kubernetes opens its streams anew when a member is lost, and drops all its clients when it can not.)
 
 import { errors } from '../errors.js';
-import type { NodeServices } from '../kv/services.js';
+import type { NodeServices } from '../kv/node-services.js';
 import type { Timer } from '../runtime/ports.js';
 
 /** Election timeouts without a leader after which streams that asked for one are cut (etcd's figure). */

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { KVService, TxnRequest, type TxnRequestInit } from '../../proto/gen/rpc.js';
-import { putsOf, spansOf } from '../mvcc/requests.js';
+import { putsOf, spansOf } from '../mvcc/eval/request-checks.js';
 import { methodInfo } from './method-info.js';
 
 it('tells in a moment what a transaction touches, also before it is refused for how deep it is nested', () => {

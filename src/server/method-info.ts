@@ -27,9 +27,9 @@ import { ElectionService, type LeaderKey } from '../../proto/gen/v3election.js';
 import { LockService } from '../../proto/gen/v3lock.js';
 import { prefixEnd } from '../../proto/slots.js';
 import { EMPTY, type MethodDescriptor } from '../../proto/wire.js';
-import type { Access } from '../auth/rights.js';
+import type { Access } from '../auth/permissions.js';
 import { invariant } from '../errors.js';
-import { putsOf } from '../mvcc/requests.js';
+import { putsOf } from '../mvcc/eval/request-checks.js';
 import { candidatePrefix } from '../queue/candidate.js';
 
 /** `rangeEnd` as in a RangeRequest: empty for the key alone, `\0` for all keys from it on. */

@@ -1,7 +1,7 @@
 // The method table of the client port.
 
-import type { MemoryBudget } from '../runtime/memory-budget.js';
-import type { CallObserver, RpcMethod } from '../runtime/rpc.js';
+import type { CallObserver, RpcMethod } from '../rpc/handlers.js';
+import type { MemoryBudget } from '../rpc/memory-budget.js';
 import type { Api } from './api.js';
 import { createPipelineGate } from './memory/gate.js';
 import { Metering } from './memory/metering.js';

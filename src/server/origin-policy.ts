@@ -1,8 +1,8 @@
 // What web pages may do with the HTTP endpoints: etcd's --cors and --host-whitelist.
 
 import type { NodeConfig } from '../config.js';
-import type { HttpRequest, HttpResponse, HttpRoutes } from '../runtime/rpc.js';
-import { plain } from './http2/exchange.js';
+import { plain } from '../net/listener/exchange.js';
+import type { HttpRequest, HttpResponse, HttpRoutes } from '../rpc/handlers.js';
 
 const MISDIRECTED = 421;
 const UNKNOWN_HOST =

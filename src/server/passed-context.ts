@@ -1,6 +1,6 @@
 // What a handler is told of its call when something stands between the two.
 
-import type { CallContext } from '../runtime/rpc.js';
+import type { CallContext } from '../rpc/handlers.js';
 
 /** Everything but how the call ends, which is for whoever stands between. */
 export class PassedContext implements Omit<CallContext, 'onCancel'> {

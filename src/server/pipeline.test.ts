@@ -4,7 +4,7 @@ import { eventually, FakeCaller, type FakeStream } from '../../test/fakes/call.j
 import { FakeNode } from '../../test/fakes/node.js';
 import { Code } from '../errors.js';
 import { limits } from '../limits.js';
-import { type CallContext, type CallObserver, LongMessage, type RpcMethod } from '../runtime/rpc.js';
+import { type CallContext, type CallObserver, LongMessage, type RpcMethod } from '../rpc/handlers.js';
 import { createApi } from './api.js';
 import { createMethods } from './methods.js';
 import { createPipelineMethod } from './pipeline.js';

@@ -11,8 +11,6 @@ import {
 import { Writer } from '../../proto/wire.js';
 import { Code, errors, toldOf, truncated } from '../errors.js';
 import { limits } from '../limits.js';
-import type { MemoryHold } from '../runtime/memory-budget.js';
-import type { Runtime, Timer } from '../runtime/ports.js';
 import {
   type CallContext,
   type CallObserver,
@@ -22,7 +20,9 @@ import {
   LongMessage,
   type RpcMethod,
   type ServerStream,
-} from '../runtime/rpc.js';
+} from '../rpc/handlers.js';
+import type { MemoryHold } from '../rpc/memory-budget.js';
+import type { Runtime, Timer } from '../runtime/ports.js';
 
 type UnaryMethod = Extract<RpcMethod, { kind: 'unary' }>;
 

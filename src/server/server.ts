@@ -1,11 +1,11 @@
 // The doors of a node: gRPC, the JSON gateway and plain HTTP, on the addresses that its configuration gives.
 
 import { addressOf } from '../config.js';
-import type { NodeServices } from '../kv/services.js';
+import type { NodeServices } from '../kv/node-services.js';
 import { limits } from '../limits.js';
-import { defaultBudgetBytes, MemoryBudget } from '../runtime/memory-budget.js';
+import type { CallObserver, Front, FrontOptions, HttpRoutes } from '../rpc/handlers.js';
+import { defaultBudgetBytes, MemoryBudget } from '../rpc/memory-budget.js';
 import type { RecordFile } from '../runtime/ports.js';
-import type { CallObserver, Front, FrontOptions, HttpRoutes } from '../runtime/rpc.js';
 import { createApi } from './api.js';
 import { Audit } from './audit/audit.js';
 import { boundedRoutes } from './gateway/bounded-routes.js';

@@ -7,7 +7,7 @@ import { FakeNode, MEMBER } from '../../test/fakes/node.js';
 import { turn } from '../../test/fakes/scheduler.js';
 import { limits } from '../limits.js';
 import { createMetrics } from '../observability/metrics.js';
-import type { FrontOptions, HttpResponse } from '../runtime/rpc.js';
+import type { FrontOptions, HttpResponse } from '../rpc/handlers.js';
 import { Health } from './health.js';
 import { startServer } from './server.js';
 

@@ -3,7 +3,7 @@
 import type { CallerSignal } from '../coordination/services.js';
 import { Code, RpcError } from '../errors.js';
 import { limits } from '../limits.js';
-import type { CallContext, ClientStream, ServerStream } from '../runtime/rpc.js';
+import type { CallContext, ClientStream, ServerStream } from '../rpc/handlers.js';
 
 /** Aborted when the caller has gone. */
 export const callSignal = (context: CallContext): CallerSignal => new CallSignal(context);

@@ -1,5 +1,5 @@
 import { expect, it, vi } from 'vitest';
-import { SimWorld } from '../runtime/sim/world.js';
+import { SimWorld } from '../../jepsen-lite/runtime/sim-world.js';
 import { CleaningPace } from './cleaning-pace.js';
 
 const KiB = 1024;

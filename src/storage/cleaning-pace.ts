@@ -4,7 +4,7 @@
 // Invariant: a pause ends early once groups have written a quarter of a step's bytes, so cleaning keeps up with the
 // load.
 
-import { SECTOR_BYTES } from '../runtime/log-batch.js';
+import { SECTOR_BYTES } from '../disk/wal/batch.js';
 import type { Timer, Timers } from '../runtime/ports.js';
 
 /** Bytes of old batches that one step reads, unless the load requires more. */

@@ -4,7 +4,7 @@ import { CorruptionError, DAMAGE_REMEDY, invariant } from '../errors.js';
 import type { Entry, HardState } from '../raft/types.js';
 import { NO_NODE } from '../raft/types.js';
 import { type EntryCache, GroupEntries } from './entry-cache.js';
-import type { LogLocations } from './log-places.js';
+import type { LogLocations } from './log-index.js';
 import { entriesIn, RecordKind, type RecordWriter } from './log-records.js';
 import type { Terms } from './terms.js';
 import type { GroupLog, LogPoint, LogWrite } from './types.js';

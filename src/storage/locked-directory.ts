@@ -1,10 +1,10 @@
 // The folders of a member, locked against every other process. Every program that opens a data directory takes this lock
 // before it changes anything.
 
+import { encryptedPath } from '../disk/encryption/encrypted-disk.js';
+import { relocatedDisk } from '../disk/relocated-disk.js';
 import { ConfigError } from '../errors.js';
-import { encryptedPath } from '../runtime/encryption/disk.js';
 import type { Disk, DiskLock } from '../runtime/ports.js';
-import { relocatedDisk } from '../runtime/relocated-disk.js';
 
 export interface Places {
   readonly dataDir: string;

@@ -1,15 +1,15 @@
 // Tests segment reuse in a log that is shared by many groups, most of them idle.
 
 import { describe, expect, it, vi } from 'vitest';
+import { SimDisk } from '../../jepsen-lite/runtime/sim-disk.js';
+import { SimSegmentFolder } from '../../jepsen-lite/runtime/sim-segments.js';
+import { SimWorld } from '../../jepsen-lite/runtime/sim-world.js';
+import { EncryptedDisk } from '../disk/encryption/encrypted-disk.js';
+import { type DataKeys, Sealer } from '../disk/encryption/sealer.js';
+import type { SegmentFile } from '../disk/wal/segments.js';
 import type { Entry, HardState } from '../raft/types.js';
-import { EncryptedDisk } from '../runtime/encryption/disk.js';
-import { type DataKeys, Sealer } from '../runtime/encryption/sealer.js';
 import type { DiskLog, Timers } from '../runtime/ports.js';
-import type { SegmentFile } from '../runtime/segments.js';
-import { SimDisk } from '../runtime/sim/disk.js';
-import { SimSegmentFolder } from '../runtime/sim/segments.js';
-import { SimWorld } from '../runtime/sim/world.js';
-import { type LogStore, openLogStore } from './log.js';
+import { type LogStore, openLogStore } from './shared-log.js';
 import type { GroupLog } from './types.js';
 
 const GROUPS = 12;

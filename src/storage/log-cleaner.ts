@@ -2,7 +2,7 @@
 // log. So the log occupies about twice its live data, however few groups write.
 
 import type { DiskLog } from '../runtime/ports.js';
-import type { LiveBytes, LogLocations } from './log-places.js';
+import type { LiveBytes, LogLocations } from './log-index.js';
 import { entriesIn, RecordKind, type RecordWriter, recordsOf } from './log-records.js';
 
 /** Maximum batches read in one step, however small they are, because each read is a system call. */

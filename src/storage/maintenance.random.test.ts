@@ -5,18 +5,18 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { SimDisk } from '../../jepsen-lite/runtime/sim-disk.js';
+import { SimWorld } from '../../jepsen-lite/runtime/sim-world.js';
+import { KeyRing } from '../disk/encryption/data-keys.js';
+import { EncryptedStore } from '../disk/encryption/encrypted-store.js';
+import { Sealer } from '../disk/encryption/sealer.js';
+import { removeFolder, temporaryFolder } from '../disk/os/temporary-folder.js';
+import { RealDisk } from '../disk/real-disk.js';
 import { errors } from '../errors.js';
-import { KeyRing } from '../runtime/encryption/keys.js';
-import { Sealer } from '../runtime/encryption/sealer.js';
-import { EncryptedStore } from '../runtime/encryption/store.js';
 import type { Disk, Random } from '../runtime/ports.js';
-import { RealDisk } from '../runtime/real/disk.js';
-import { removeFolder, temporaryFolder } from '../runtime/real/temporary.js';
 import { SerialQueue } from '../runtime/serial.js';
-import { SimDisk } from '../runtime/sim/disk.js';
-import { SimWorld } from '../runtime/sim/world.js';
 import { pause } from '../timer.js';
-import { StateStore } from './state.js';
+import { StateStore } from './shared-state.js';
 import type { GroupState, StateReplacement } from './types.js';
 
 const SEEDS = Number(process.env['HEXKEEP_MAINTENANCE_SEEDS'] ?? 8);

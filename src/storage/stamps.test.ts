@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
+import { SimNetwork } from '../../jepsen-lite/runtime/sim-network.js';
+import { SimNode } from '../../jepsen-lite/runtime/sim-node.js';
+import { SimWorld } from '../../jepsen-lite/runtime/sim-world.js';
 import { config } from '../../test/fakes/node.js';
-import { type DataDirectory, openDataDirectory } from '../data-directory.js';
+import { type DataDirectory, openDataDirectory } from '../data-directory/data-directory.js';
 import { STAMP_FILE } from '../runtime/ports.js';
-import { SimNetwork } from '../runtime/sim/network.js';
-import { SimNode } from '../runtime/sim/node.js';
-import { SimWorld } from '../runtime/sim/world.js';
 
 it.each(['log', 'state'])(
   'a clean stop does not stamp an old copy that replaced the %s during the run',

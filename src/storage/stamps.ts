@@ -11,11 +11,11 @@
 // data without stamps are the ordinary step from 0 to 1.
 
 import { FIRST_PARTITION, SYSTEM_GROUP } from '../../proto/slots.js';
+import { encryptedPath } from '../disk/encryption/encrypted-disk.js';
 import { ConfigError, CorruptionError, DAMAGE_REMEDY } from '../errors.js';
-import { encryptedPath } from '../runtime/encryption/disk.js';
 import { type Disk, type Random, STAMP_FILE } from '../runtime/ports.js';
 import { formsOf, type LockedDirectory } from './locked-directory.js';
-import { openStateStore } from './state.js';
+import { openStateStore } from './shared-state.js';
 
 export interface StampOwner {
   readonly clusterId: bigint;

@@ -1,9 +1,9 @@
 // Tests the state store on a disk that is briefly full.
 
 import { expect, it } from 'vitest';
-import { SimDisk } from '../runtime/sim/disk.js';
-import { SimWorld } from '../runtime/sim/world.js';
-import { openStateStore } from './state.js';
+import { SimDisk } from '../../jepsen-lite/runtime/sim-disk.js';
+import { SimWorld } from '../../jepsen-lite/runtime/sim-world.js';
+import { openStateStore } from './shared-state.js';
 import type { GroupState } from './types.js';
 
 const KEY = Buffer.from('a');

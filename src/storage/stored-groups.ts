@@ -1,8 +1,8 @@
 // Rebuilds the state of each group's log by replaying the log's records in order.
 
 import type { StoredGroup } from './group-log.js';
-import type { LiveBytes } from './log-places.js';
-import { LogLocations } from './log-places.js';
+import type { LiveBytes } from './log-index.js';
+import { LogLocations } from './log-index.js';
 import {
   hardStateOf,
   type LogRecord,

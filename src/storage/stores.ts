@@ -1,8 +1,8 @@
 // Both stores of a member, in one folder.
 
 import type { Runtime } from '../runtime/ports.js';
-import { type LogStore, openLogStore } from './log.js';
-import { openStateStore, type StateStore } from './state.js';
+import { type LogStore, openLogStore } from './shared-log.js';
+import { openStateStore, type StateStore } from './shared-state.js';
 
 export interface Stores {
   readonly log: LogStore;

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { TxnExecute } from '../../proto/gen/txn.js';
-import { AnswerTable } from '../mvcc/answers.js';
+import { AnswerTable } from '../mvcc/tables/idempotency-table.js';
 import { CommandKind } from '../mvcc/types.js';
 import { Attempts } from './waiting-txns.js';
 

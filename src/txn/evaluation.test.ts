@@ -1,16 +1,16 @@
 // Random transactions on several states and on one that holds all keys: the same answers, the same changes.
 
 import { describe, expect, it } from 'vitest';
+import { SimRandom } from '../../jepsen-lite/runtime/random.js';
 import { CompareResult, CompareTarget, TxnRequest, type TxnRequestInit } from '../../proto/gen/rpc.js';
 import { TxnName, TxnOutcome, TxnState } from '../../proto/gen/txn.js';
 import { MemoryState } from '../../test/fakes/memory-state.js';
 import { RpcError } from '../errors.js';
-import { encodeCommand, stamp } from '../mvcc/command.js';
-import { checkTxn } from '../mvcc/requests.js';
-import { type MvccStore, openMvcc } from '../mvcc/store.js';
+import { checkTxn } from '../mvcc/eval/request-checks.js';
+import { encodeCommand, stamp } from '../mvcc/format/command.js';
+import { type MvccStore, openMvcc } from '../mvcc/state-machine.js';
 import { type ApplyResult, CommandKind, type MvccEvent } from '../mvcc/types.js';
 import { EntryType } from '../raft/types.js';
-import { SimRandom } from '../runtime/sim/random.js';
 import { type Evaluated, Evaluation, type PartitionState, type Partitions } from './evaluation.js';
 
 const SELF = 1n;

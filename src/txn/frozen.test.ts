@@ -4,8 +4,8 @@ import { LeaseGrantRequest, PutRequest, TxnRequest } from '../../proto/gen/rpc.j
 import { TxnFrozen, TxnName } from '../../proto/gen/txn.js';
 import { MemoryState } from '../../test/fakes/memory-state.js';
 import type { PeerMethod } from '../multiraft/types.js';
-import { encodeCommand, stamp } from '../mvcc/command.js';
-import { openMvcc } from '../mvcc/store.js';
+import { encodeCommand, stamp } from '../mvcc/format/command.js';
+import { openMvcc } from '../mvcc/state-machine.js';
 import { CommandKind } from '../mvcc/types.js';
 import { EntryType } from '../raft/types.js';
 import { Evaluation, freezeStates, type Partitions, readFrozen } from './evaluation.js';

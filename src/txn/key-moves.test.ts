@@ -16,9 +16,9 @@ import { track } from '../../test/fakes/txn-cluster.js';
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
 import { PeerMethod } from '../multiraft/types.js';
-import { encodeLives } from '../mvcc/command.js';
+import { encodeLives } from '../mvcc/format/command.js';
 import { CommandKind } from '../mvcc/types.js';
-import { parseRule } from '../placement/rules.js';
+import { parseRule } from '../placement/routing/routing-rules.js';
 
 const bytes = (text: string): Buffer => Buffer.from(text);
 const even = new SlotMap(PARTITIONS);

@@ -17,17 +17,17 @@ import { SYSTEM_GROUP } from '../../proto/slots.js';
 import { errors, invariant } from '../errors.js';
 import { limits } from '../limits.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/types.js';
-import { checkStamp, isSameTable, stampForLog } from '../mvcc/routing-stamp.js';
+import { checkStamp, isSameTable, stampForLog } from '../mvcc/tables/routing-stamp.js';
 import {
-  sourcePartitions,
-  tableAfterChange,
-  tableAfterPage,
   type PageOutcome,
   type PagePlan,
   partitionsOfMove,
   pastOf,
-} from '../placement/key-move.js';
-import { RoutingView } from '../placement/routing-view.js';
+  sourcePartitions,
+  tableAfterChange,
+  tableAfterPage,
+} from '../placement/migration/key-move.js';
+import { RoutingView } from '../placement/routing/routing-view.js';
 import { MoveBacklog, weightOf } from './move-backlog.js';
 import type { Decided, Work } from './waiting-txns.js';
 
@@ -205,7 +205,8 @@ export class KeyMoves {
     const keysMax = this.#keysMaxOf(plan);
     const rampBytes = backlog.isBehind ? limits.movePageBytes : BYTES_AT_FIRST * (this.#pages + 1);
     // All together stay below what one page may be.
-    const share = Math.min(limits.movePageBytes, rampBytes) / sourcePartitions(view.table, view.slots, view.next).length;
+    const share =
+      Math.min(limits.movePageBytes, rampBytes) / sourcePartitions(view.table, view.slots, view.next).length;
     const ask = (id: number, bytesMax: number): Promise<TxnMoving> => {
       const { term: answersTerm = 0, answersIndex: answersAfter = 0 } = positions.get(id) ?? {};
       return this.#ask(id, { name, plannedOn: stamp, answersAfter, answersTerm, bytesMax, keysMax });

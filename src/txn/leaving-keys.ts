@@ -9,14 +9,14 @@ import { fromName, toName } from '../bytes.js';
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/types.js';
-import type { AnswersSince } from '../mvcc/answers.js';
-import { rangeContains } from '../mvcc/key-range.js';
-import { spansOf } from '../mvcc/requests.js';
-import { stampOf } from '../mvcc/routing-stamp.js';
-import { nameIn } from '../mvcc/txn-table.js';
+import { spansOf } from '../mvcc/eval/request-checks.js';
+import { rangeContains } from '../mvcc/format/key-range.js';
+import type { AnswersSince } from '../mvcc/tables/idempotency-table.js';
+import { stampOf } from '../mvcc/tables/routing-stamp.js';
+import { nameIn } from '../mvcc/tables/txn-table.js';
 import { CommandKind, type MvccEvent, type RevisionEvents } from '../mvcc/types.js';
-import { sourcePartitions, type KeyRange, rangesToMove } from '../placement/key-move.js';
-import { RoutingView } from '../placement/routing-view.js';
+import { type KeyRange, rangesToMove, sourcePartitions } from '../placement/migration/key-move.js';
+import { RoutingView } from '../placement/routing/routing-view.js';
 import type { Timers } from '../runtime/ports.js';
 import { weightOf } from './move-backlog.js';
 import { dependsOnMove, type Touched } from './move-throttle.js';
@@ -88,7 +88,10 @@ export class LeavingKeys {
     this.#move = undefined;
     if (table.moving) {
       const view = new RoutingView(this.#partitions, table);
-      this.#move = { view, ranges: sourcePartitions(table, view.slots, view.next).includes(id) ? rangesToMove(table) : [] };
+      this.#move = {
+        view,
+        ranges: sourcePartitions(table, view.slots, view.next).includes(id) ? rangesToMove(table) : [],
+      };
     } else [this.#scanExtra, this.#grownBytes] = [0, 0];
     for (const wake of [...this.#waiting]) wake();
   }

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { RoutingTable } from '../../proto/gen/routing.js';
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
-import { RoutingView } from '../placement/routing-view.js';
+import { RoutingView } from '../placement/routing/routing-view.js';
 import { MoveBacklog, type PageReport } from './move-backlog.js';
 import { throttleWrite } from './move-throttle.js';
 

@@ -16,7 +16,7 @@ import { type LeaderTerm, WhileLeading } from '../multiraft/leadership/leader-te
 import { atLeader } from '../multiraft/remote/replica-view.js';
 import type { RevisionAssigner } from '../multiraft/replica/revision-assigner.js';
 import { type GroupHandle, type OpenWork, PeerMethod } from '../multiraft/types.js';
-import { nameIn, txnId } from '../mvcc/txn-table.js';
+import { nameIn, txnId } from '../mvcc/tables/txn-table.js';
 import { CommandKind } from '../mvcc/types.js';
 import type { Runtime, Timer, Timers } from '../runtime/ports.js';
 import { readFrozen } from './evaluation.js';

@@ -8,8 +8,8 @@ import { errors } from '../errors.js';
 import { ClosedRevisionTracker } from '../multiraft/replica/closed-revision.js';
 import { packNumbers } from '../multiraft/transport/wire.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/types.js';
-import { encodeCommand, stamp } from '../mvcc/command.js';
-import { type MvccStore, openMvcc } from '../mvcc/store.js';
+import { encodeCommand, stamp } from '../mvcc/format/command.js';
+import { type MvccStore, openMvcc } from '../mvcc/state-machine.js';
 import { CommandKind } from '../mvcc/types.js';
 import { EntryType } from '../raft/types.js';
 import {

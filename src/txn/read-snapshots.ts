@@ -6,7 +6,7 @@ import { RangeRequest, type RangeResponse, SortOrder, SortTarget } from '../../p
 import { Code, errors, invariant, RpcError } from '../errors.js';
 import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/types.js';
-import { fetchesAll, shapeRange } from '../mvcc/range-response.js';
+import { fetchesAll, shapeRange } from '../mvcc/eval/range-response.js';
 import type { Clock } from '../runtime/ports.js';
 import type { Revisions } from '../sequencer/sequencer.js';
 

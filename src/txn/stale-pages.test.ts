@@ -7,7 +7,7 @@ import { MovingCluster } from '../../test/fakes/moving-cluster.js';
 import { track } from '../../test/fakes/txn-cluster.js';
 import { errors } from '../errors.js';
 import { PeerMethod } from '../multiraft/types.js';
-import { encodeIncarnation } from '../mvcc/member-table.js';
+import { encodeIncarnation } from '../mvcc/tables/member-table.js';
 import { CommandKind } from '../mvcc/types.js';
 
 const STALE = errors.stalePlan().message;

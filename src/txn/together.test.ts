@@ -5,7 +5,7 @@ import { CompareResult, CompareTarget } from '../../proto/gen/rpc.js';
 import { TxnDecision } from '../../proto/gen/txn.js';
 import { TxnCluster } from '../../test/fakes/txn-cluster.js';
 import { limits } from '../limits.js';
-import { decodeCommand, decodeLives, encodeLives } from '../mvcc/command.js';
+import { decodeCommand, decodeLives, encodeLives } from '../mvcc/format/command.js';
 import { CommandKind } from '../mvcc/types.js';
 
 let cluster: TxnCluster;

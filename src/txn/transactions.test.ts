@@ -13,7 +13,7 @@ import { PLENTY_MS, TxnCluster, track } from '../../test/fakes/txn-cluster.js';
 import type { FakeTxnGroup } from '../../test/fakes/txn-group.js';
 import { limits } from '../limits.js';
 import { PeerMethod } from '../multiraft/types.js';
-import { encodeLives } from '../mvcc/command.js';
+import { encodeLives } from '../mvcc/format/command.js';
 import { CommandKind, SUB_BY_KEY } from '../mvcc/types.js';
 
 let cluster: TxnCluster;

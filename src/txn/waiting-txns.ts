@@ -6,7 +6,7 @@ import { TxnRequest } from '../../proto/gen/rpc.js';
 import type { TxnAnswer, TxnChange, TxnExecute, TxnName } from '../../proto/gen/txn.js';
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
-import { type AnswersOfGroup, belongsToOther, fingerprintOf } from '../mvcc/answers.js';
+import { type AnswersOfGroup, belongsToOther, fingerprintOf } from '../mvcc/tables/idempotency-table.js';
 import { CommandKind } from '../mvcc/types.js';
 import type { Clock } from '../runtime/ports.js';
 import { revisionNamed } from './evaluation.js';

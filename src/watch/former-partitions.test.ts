@@ -4,7 +4,7 @@ import { beforeEach, expect, it } from 'vitest';
 import { RoutingTable } from '../../proto/gen/routing.js';
 import { type FakePartition, FakePartitions } from '../../test/fakes/partitions.js';
 import { WatchClient } from '../../test/fakes/watch-client.js';
-import { RoutingView } from '../placement/routing-view.js';
+import { RoutingView } from '../placement/routing/routing-view.js';
 import { createWatchHub } from './hub.js';
 
 let cluster: FakePartitions;

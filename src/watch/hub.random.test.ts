@@ -3,13 +3,13 @@
 
 import { describe, expect, it } from 'vitest';
 import { FilterType } from '../../proto/gen/rpc.js';
-import type { Random } from '../../src/runtime/ports.js';
 import { FakeCluster } from '../../test/fakes/group.js';
 import { seeded, turn } from '../../test/fakes/scheduler.js';
 import type { FakeStore } from '../../test/fakes/store.js';
 import { checkProgress, checkWatch, type ExpectedWatch } from '../../test/fakes/watch-check.js';
 import { WatchClient } from '../../test/fakes/watch-client.js';
 import { limits } from '../limits.js';
+import type { Random } from '../runtime/ports.js';
 import { createWatchHub } from './hub.js';
 
 const KEYS = ['a', 'b', 'c', 'd', 'e', 'f'];

@@ -3,7 +3,7 @@
 import { errors, invariant } from '../errors.js';
 import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/types.js';
-import { watchSpan } from '../mvcc/key-range.js';
+import { watchSpan } from '../mvcc/format/key-range.js';
 import type { MvccEvent } from '../mvcc/types.js';
 import type { Router } from '../placement/types.js';
 import type { Runtime, Timer } from '../runtime/ports.js';
@@ -12,7 +12,7 @@ import { GroupFeed } from './group-feed.js';
 import { type HeldUntil, MergedSource } from './merged-source.js';
 import { type ReroutingHost, WatchRerouting } from './rerouting.js';
 import { GroupSource, PlacedSource } from './source.js';
-import { Stream, type StreamHost, type WatchSink } from './stream.js';
+import { Stream, type StreamHost, type WatchSink } from './watch-stream.js';
 import { type Receiver, Watcher } from './watcher.js';
 
 export interface WatchHubOptions {

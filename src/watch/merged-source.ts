@@ -12,7 +12,7 @@
 
 import { invariant } from '../errors.js';
 import { limits } from '../limits.js';
-import { weightOfAll } from '../mvcc/history.js';
+import { weightOfAll } from '../mvcc/read/history.js';
 import { byPlace, type MvccEvent, type RevisionEvents } from '../mvcc/types.js';
 import type { Timers } from '../runtime/ports.js';
 import type { FeedSource, SourceListener } from './feed-source.js';

@@ -6,7 +6,7 @@
 // it switches to the partition that now holds its keys.
 
 import { limits } from '../limits.js';
-import { rangeOf } from '../mvcc/key-range.js';
+import { rangeOf } from '../mvcc/format/key-range.js';
 import type { Routes } from '../placement/types.js';
 import type { Timer, Timers } from '../runtime/ports.js';
 import type { Feed, Watcher } from './watcher.js';

@@ -1,7 +1,7 @@
 // A watcher, the feed and receiver that it connects, and an index of watchers by key.
 
 import { invariant } from '../errors.js';
-import type { KeySpan } from '../mvcc/key-range.js';
+import type { KeySpan } from '../mvcc/format/key-range.js';
 import type { MvccEvent } from '../mvcc/types.js';
 import type { FeedSource } from './feed-source.js';
 import { RangeTree } from './range-tree.js';

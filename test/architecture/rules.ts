@@ -6,7 +6,9 @@ import { scan } from './scan.js';
 /** Layers of src/, from the bottom. A layer imports itself and what stands before it. */
 export const LAYERS = [
   'runtime',
-  'server/http2',
+  'rpc',
+  'disk',
+  'net',
   'raft',
   'storage',
   'mvcc',
@@ -20,29 +22,30 @@ export const LAYERS = [
   'coordination',
   'auth',
   'kv',
+  'data-directory',
+  'backup',
   'server',
   'observability',
+  'node',
 ] as const;
 
 /** Files beside the layers that every layer may import. They import only each other. */
-export const COMMON = ['errors', 'limits', 'bytes', 'passing-map', 'version', 'config', 'terminal-text'] as const;
-
-/** The wiring: imports any layer, imported by none. */
-const WIRING = [
-  'node',
-  'data-directory',
-  'cluster-membership',
-  'identity',
-  'restore',
-  'earlier-format',
-  'embedded',
+export const COMMON = [
+  'errors',
+  'limits',
+  'bytes',
+  'passing-map',
+  'version',
+  'config',
+  'terminal-text',
+  'text-file',
 ] as const;
 
 /** Beside the layers: the server's locks and elections queue by it, and the client library's. */
 const QUEUE = 'queue';
 
-/** Beside the layers: PEM files and certificate verification, shared by runtime/ and the client library. */
-const TLS = 'tls';
+/** Beside the layers: PEM files and certificate verification, shared by net/ and the client library. */
+const X509 = 'x509';
 
 /** The client library is a program's edge like cli/, but is to stand alone: it knows nothing of the server. */
 const CLIENT_MAY_IMPORT = ['proto', 'errors', QUEUE];
@@ -56,7 +59,7 @@ const PURE_NAMES: Readonly<Record<string, ReadonlySet<string>>> = {
 const LAYER_MODULES: Readonly<Record<string, ReadonlySet<string>>> = {
   proto: new Set(['long', 'protobufjs/minimal.js']),
   client: new Set(['@grpc/grpc-js', 'node:events', 'node:net', 'node:tls']),
-  [TLS]: new Set(['node:crypto', 'node:fs', 'node:net', 'node:path', 'node:tls']),
+  [X509]: new Set(['node:crypto', 'node:fs', 'node:net', 'node:path', 'node:tls']),
   server: new Set(['protobufjs', 'protobufjs/ext/descriptor.js']),
   observability: new Set(['prom-client']),
 };
@@ -64,8 +67,11 @@ const LAYER_MODULES: Readonly<Record<string, ReadonlySet<string>>> = {
 /** Makes the timers of the two units that may have them; nobody else imports it. */
 const TIMER = 'timer';
 
+/** The layers that implement the ports. They may import any module. */
+const PLATFORM = ['runtime', 'disk', 'net'];
+
 /** Layers that may read clocks, set timers, draw random numbers, open sockets and files. */
-const WITH_EFFECTS = new Set(['runtime', 'server/http2', 'client', TLS]);
+const WITH_EFFECTS = new Set([...PLATFORM, 'client', X509]);
 
 const EFFECTS: readonly (readonly [name: string, pattern: RegExp])[] = [
   ['the clock (Date)', /(?<![.\w$])(?:new\s+Date\b|Date\s*[.(])/g],
@@ -86,17 +92,13 @@ const EFFECTS_OF_TIMER: typeof EFFECTS = [['a timer of Node', /(?<![.\w$#])set(?
 function effectsFor(unit: string): readonly [effects: typeof EFFECTS, instead: string] {
   if (unit === TIMER) return [[], ''];
   if (WITH_EFFECTS.has(unit)) return [EFFECTS_OF_TIMER, 'only src/timer.ts may, use it instead'];
-  return [EFFECTS, 'only runtime/ may, take the port instead'];
+  return [EFFECTS, 'only runtime/, disk/ and net/ may, take the port instead'];
 }
 
 const EXTENSION = /\.[cm]?[jt]s$/;
 
-/** A folder in a layer that is a unit of its own. */
-const FRONT = 'server/http2';
-
 /** `src/raft/log.ts` → `raft`; `src/errors.ts` → `errors`; `proto/wire.ts` → `proto`; `cli/…` → `outside`. */
 export function unitOf(path: string): string {
-  if (path.startsWith(`src/${FRONT}/`)) return FRONT;
   const [top = '', second = ''] = path.split('/');
   if (top === 'proto') return 'proto';
   if (top !== 'src') return 'outside';
@@ -109,9 +111,10 @@ const isOneOf = (list: readonly string[], name: string): boolean => list.include
 export function forbidden(from: string, to: string): string | undefined {
   if (to === 'outside') return 'programs and tests import the sources, never the reverse';
   if (from === to) return undefined;
-  if (from === TLS) return 'tls/ imports nothing of ours';
-  if (to === TLS) return WITH_EFFECTS.has(from) ? undefined : 'only runtime/ and client/ verify certificates';
-  if (to === TIMER) return WITH_EFFECTS.has(from) ? undefined : 'only runtime/ and client/ make timers: take the port';
+  if (from === X509) return 'x509/ imports nothing of ours';
+  if (to === X509) return from === 'net' || from === 'client' ? undefined : 'only net/ and client/ verify certificates';
+  if (to === TIMER)
+    return WITH_EFFECTS.has(from) ? undefined : 'only runtime/, disk/, net/ and client/ make timers: take the port';
   if (to === 'client') return 'the client library is for users, not for the server';
   if (from === 'proto') return 'proto/ imports nothing of ours';
   if (from === 'client')
@@ -119,7 +122,6 @@ export function forbidden(from: string, to: string): string | undefined {
   if (from === QUEUE) return isOneOf(['proto', 'errors'], to) ? undefined : 'queue/ imports proto and errors only';
   if (isOneOf(COMMON, from)) return isOneOf(COMMON, to) ? undefined : 'a common file imports common files only';
   if (to === 'proto' || isOneOf(COMMON, to)) return undefined;
-  if (isOneOf(WIRING, from)) return undefined;
   if (to === QUEUE && LAYERS.indexOf(from as never) >= LAYERS.indexOf('coordination')) return undefined;
   const [below, above] = [isOneOf(LAYERS, from), isOneOf(LAYERS, to)];
   if (!below) return `"${from}" is no layer of the design: add it to docs/design/README.md and to the rules`;
@@ -129,11 +131,11 @@ export function forbidden(from: string, to: string): string | undefined {
 }
 
 function checkModule(unit: string, specifier: string, names: readonly string[]): string | undefined {
-  if (unit === 'runtime' || unit === FRONT) return undefined;
+  if (PLATFORM.includes(unit)) return undefined;
   if (PURE_MODULES.has(specifier) || LAYER_MODULES[unit]?.has(specifier) === true) return undefined;
   const pure = PURE_NAMES[specifier];
   if (pure !== undefined && names.length > 0 && names.every((name) => pure.has(name))) return undefined;
-  return 'only runtime/ imports what has effects';
+  return 'only runtime/, disk/ and net/ import what has effects';
 }
 
 /** Every breach of the rules in one file, `path:line: what`. Path from the root, with `/`. */

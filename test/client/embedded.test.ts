@@ -3,7 +3,7 @@ import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { afterEach, describe, expect, it } from 'vitest';
 import { Client } from '../../src/client/index.js';
-import { type EmbeddedCluster, startCluster } from '../../src/embedded.js';
+import { type EmbeddedCluster, startCluster } from '../../src/node/embedded.js';
 import { sleep } from '../harness/wait.js';
 
 const folders = (): string[] => readdirSync(tmpdir()).filter((name) => /^hexkeep-\w{6}$/.test(name));

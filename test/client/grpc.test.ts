@@ -7,7 +7,7 @@ import type { ServiceClientConstructor } from '@grpc/grpc-js';
 import { loadSync } from '@grpc/proto-loader';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import * as api from '../../src/client/grpc.js';
-import { type EmbeddedCluster, startCluster } from '../../src/embedded.js';
+import { type EmbeddedCluster, startCluster } from '../../src/node/embedded.js';
 import { ROOT } from '../harness/paths.js';
 
 const { grpc, KV, Watch, Maintenance, Partitions } = api;

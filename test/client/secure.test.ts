@@ -6,7 +6,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Client, Code, type Credentials } from '../../src/client/index.js';
-import { freePorts } from '../../src/runtime/real/free-ports.js';
+import { freePorts } from '../../src/net/free-ports.js';
 import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
 import { Cluster } from '../harness/cluster.js';
 import type { Kind } from '../harness/member.js';

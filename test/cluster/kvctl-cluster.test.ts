@@ -6,7 +6,7 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { Client } from '../../src/client/index.js';
-import { freePorts } from '../../src/runtime/real/free-ports.js';
+import { freePorts } from '../../src/net/free-ports.js';
 import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
 import { ROOT } from '../harness/paths.js';
 

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { LimitEach, LimitsService } from '../../proto/gen/hexkeep.js';
 import { KVService } from '../../proto/gen/rpc.js';
 import { Client } from '../../src/client/index.js';
-import { type EmbeddedCluster, startCluster } from '../../src/embedded.js';
+import { type EmbeddedCluster, startCluster } from '../../src/node/embedded.js';
 import { Caller } from '../harness/rpc.js';
 
 let cluster: EmbeddedCluster;

@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type PartitionRingResponse, PartitionsService } from '../../proto/gen/hexkeep.js';
-import { freePorts } from '../../src/runtime/real/free-ports.js';
+import { freePorts } from '../../src/net/free-ports.js';
 import { Cluster } from '../harness/cluster.js';
 import { Member } from '../harness/member.js';
 import { sleep, until } from '../harness/wait.js';

@@ -4,7 +4,7 @@
 
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { freePorts } from '../../src/runtime/real/free-ports.js';
+import { freePorts } from '../../src/net/free-ports.js';
 import { Cluster } from '../harness/cluster.js';
 import { type Kind, Member } from '../harness/member.js';
 import { sleep, until } from '../harness/wait.js';

@@ -9,7 +9,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { toNodeConfig } from '../../cli/kvd/config.js';
 import { parseArguments, parseConfigFile } from '../../cli/kvd/settings.js';
-import { freePorts } from '../../src/runtime/real/free-ports.js';
+import { freePorts } from '../../src/net/free-ports.js';
 import { scan } from '../architecture/scan.js';
 import { removeFolder, temporaryFolder, track } from '../harness/cleanup.js';
 import { KVD, ROOT } from '../harness/paths.js';

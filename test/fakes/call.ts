@@ -7,7 +7,7 @@ import {
   encodeAnswer,
   type RpcMethod,
   type ServerStream,
-} from '../../src/runtime/rpc.js';
+} from '../../src/rpc/handlers.js';
 import { turn } from './scheduler.js';
 
 type Metadata = Readonly<Record<string, string>>;

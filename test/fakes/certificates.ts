@@ -4,7 +4,7 @@ import { X509Certificate } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type CertificateRequest, type Issued, issue, revoke } from '../../src/runtime/real/tls/issue.js';
+import { type CertificateRequest, type Issued, issue, revoke } from '../../src/net/tls/issue.js';
 
 const DAY_MS = 86_400_000;
 /** The date `n` days from now. */

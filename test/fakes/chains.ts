@@ -3,8 +3,8 @@
 import { createPublicKey, generateKeyPairSync, type KeyObject, sign, X509Certificate } from 'node:crypto';
 import { AsnConvert, OctetString } from '@peculiar/asn1-schema';
 import * as asn from '@peculiar/asn1-x509';
-import { Certificate } from '../../src/tls/certificate.js';
-import { toPem } from '../../src/tls/pem.js';
+import { Certificate } from '../../src/x509/certificate.js';
+import { toPem } from '../../src/x509/pem.js';
 import { day } from './certificates.js';
 
 export interface Made {

@@ -5,7 +5,7 @@ import { createLockService, type LockService, Locks } from '../../src/coordinati
 import type { Code } from '../../src/errors.js';
 import { createLessor } from '../../src/lease/lessor.js';
 import { limits } from '../../src/limits.js';
-import { Rerouting } from '../../src/placement/router.js';
+import { Rerouting } from '../../src/placement/routing/router.js';
 import { createWatchHub } from '../../src/watch/hub.js';
 import { FakeCluster } from './group.js';
 import type { FakeStore } from './store.js';

@@ -4,7 +4,7 @@
 import { errors } from '../../src/errors.js';
 import { ClosedRevisionTracker } from '../../src/multiraft/replica/closed-revision.js';
 import type { GroupHandle, LeaderHandler, Leadership, PeerMethod } from '../../src/multiraft/types.js';
-import type { MvccStore } from '../../src/mvcc/store.js';
+import type { MvccStore } from '../../src/mvcc/state-machine.js';
 import type { ApplyResult, CommandKind } from '../../src/mvcc/types.js';
 import type { Router } from '../../src/placement/types.js';
 import type { RaftStatus } from '../../src/raft/types.js';

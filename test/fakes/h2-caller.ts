@@ -3,15 +3,15 @@
 
 import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
-import { FRAME_HEADER_BYTES, FrameType, frame, H2Code, PREFACE } from '../../src/runtime/http2/frames.js';
-import { MemoryBudget } from '../../src/runtime/memory-budget.js';
-import { realTimers } from '../../src/runtime/real/runtime.js';
-import type { RpcMethod } from '../../src/runtime/rpc.js';
-import { ReadingTurns } from '../../src/server/http2/backlog.js';
-import { Connection } from '../../src/server/http2/connection.js';
-import { answeringBy } from '../../src/server/http2/exchange.js';
-import type { ServerShared } from '../../src/server/http2/shared.js';
-import { Turns } from '../../src/server/http2/stream.js';
+import { FRAME_HEADER_BYTES, FrameType, frame, H2Code, PREFACE } from '../../src/net/http2/frames.js';
+import { ReadingTurns } from '../../src/net/listener/backlog.js';
+import { answeringBy } from '../../src/net/listener/exchange.js';
+import { Connection } from '../../src/net/listener/http2-connection.js';
+import { Turns } from '../../src/net/listener/http2-stream.js';
+import type { ServerShared } from '../../src/net/listener/listener-context.js';
+import type { RpcMethod } from '../../src/rpc/handlers.js';
+import { MemoryBudget } from '../../src/rpc/memory-budget.js';
+import { realTimers } from '../../src/runtime/real.js';
 
 const nameOf = (names: Readonly<Record<string, number>>, value: number): string =>
   Object.keys(names).find((name) => names[name] === value) ?? String(value);

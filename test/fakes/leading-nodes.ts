@@ -1,10 +1,10 @@
 // Models group leadership without Raft or messages: only which node leads which group, and the node heartbeats that
 // report it.
 
+import { seeded } from '../../jepsen-lite/raft/cluster.js';
 import { Beat } from '../../proto/gen/peer.js';
 import { type BalancedGroup, LeaderBalancer } from '../../src/multiraft/leadership/leader-balancer.js';
 import { Liveness } from '../../src/multiraft/quiescence/liveness.js';
-import { seeded } from '../../src/raft/testing/cluster.js';
 import { NO_NODE, type NodeId, type Progress, type RaftStatus } from '../../src/raft/types.js';
 
 export const BEATS_PER_ELECTION = 10;

@@ -5,12 +5,12 @@ import { RoutingEdit, RoutingEdited, type RoutingEditInit } from '../../proto/ge
 import { PutRequest } from '../../proto/gen/rpc.js';
 import { SlotMap } from '../../proto/slots.js';
 import { PeerMethod } from '../../src/multiraft/types.js';
-import { stampOf } from '../../src/mvcc/routing-stamp.js';
+import { stampOf } from '../../src/mvcc/tables/routing-stamp.js';
 import { CommandKind } from '../../src/mvcc/types.js';
-import type { PagePlan } from '../../src/placement/key-move.js';
-import { createRouter } from '../../src/placement/router.js';
-import { RoutingView } from '../../src/placement/routing-view.js';
-import { followRules, RuleChanges } from '../../src/placement/rule-changes.js';
+import type { PagePlan } from '../../src/placement/migration/key-move.js';
+import { followRules, RuleChanges } from '../../src/placement/migration/rule-changes.js';
+import { createRouter } from '../../src/placement/routing/router.js';
+import { RoutingView } from '../../src/placement/routing/routing-view.js';
 import type { Router } from '../../src/placement/types.js';
 import { Transactions } from '../../src/txn/coordinator.js';
 import { Scheduler } from './scheduler.js';

@@ -1,24 +1,24 @@
 // One node's services, over a real in-memory state machine and a group without Raft.
 
+import { simScrypt } from '../../jepsen-lite/runtime/sim-node.js';
 import type { Member } from '../../proto/gen/rpc.js';
 import { Auth } from '../../src/auth/auth.js';
 import type { NodeConfig } from '../../src/config.js';
 import { errors } from '../../src/errors.js';
-import type { NodeServices } from '../../src/kv/services.js';
+import type { NodeServices } from '../../src/kv/node-services.js';
 import type { Lessor } from '../../src/lease/lessor.js';
 import { ClosedRevisionTracker } from '../../src/multiraft/replica/closed-revision.js';
 import type { GroupHandle, LeaderHandler, Leadership, PeerMethod } from '../../src/multiraft/types.js';
-import { encodeCommand } from '../../src/mvcc/command.js';
-import { type Interval, isKeyWithin } from '../../src/mvcc/key-range.js';
-import { type MvccStore, openMvcc } from '../../src/mvcc/store.js';
+import { encodeCommand } from '../../src/mvcc/format/command.js';
+import { type Interval, isKeyWithin } from '../../src/mvcc/format/key-range.js';
+import { type MvccStore, openMvcc } from '../../src/mvcc/state-machine.js';
 import type { ApplyResult, CommandKind } from '../../src/mvcc/types.js';
-import { PlacementOperations } from '../../src/placement/operations.js';
-import { PartitionGroups } from '../../src/placement/partition-groups.js';
-import { createRouter, Rerouting } from '../../src/placement/router.js';
-import { Standings } from '../../src/placement/standings.js';
+import { PlacementOperations } from '../../src/placement/operator-requests.js';
+import { PartitionGroups } from '../../src/placement/replicas/partition-groups.js';
+import { Standings } from '../../src/placement/replicas/partition-status.js';
+import { createRouter, Rerouting } from '../../src/placement/routing/router.js';
 import { EntryType, type RaftStatus } from '../../src/raft/types.js';
 import type { Runtime } from '../../src/runtime/ports.js';
-import { simScrypt } from '../../src/runtime/sim/node.js';
 import { createWatchHub } from '../../src/watch/hub.js';
 import { here } from './here.js';
 import { MemoryState } from './memory-state.js';

@@ -7,7 +7,7 @@ import { ReplicaReader } from '../../src/multiraft/remote/replica-reader.js';
 import { ClosedRevisionTracker } from '../../src/multiraft/replica/closed-revision.js';
 import { SeenRevision } from '../../src/multiraft/seen-revision.js';
 import type { GroupHandle, LeaderHandler, PeerMethod } from '../../src/multiraft/types.js';
-import type { MvccStore } from '../../src/mvcc/store.js';
+import type { MvccStore } from '../../src/mvcc/state-machine.js';
 import type { Router } from '../../src/placement/types.js';
 import { here } from './here.js';
 import { fakeRouter } from './router.js';

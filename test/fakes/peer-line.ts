@@ -2,12 +2,12 @@
 
 import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
-import { FRAME_HEADER_BYTES, FrameType, frame, H2Code, PREFACE } from '../../src/runtime/http2/frames.js';
-import type { Assembling } from '../../src/runtime/http2/messages.js';
+import { FRAME_HEADER_BYTES, FrameType, frame, H2Code, PREFACE } from '../../src/net/http2/frames.js';
+import type { Assembling } from '../../src/net/http2/messages.js';
+import { AcceptedLink } from '../../src/net/peer/inbound.js';
+import { EXCHANGE } from '../../src/net/peer/link.js';
+import { CallingLink } from '../../src/net/peer/outbound.js';
 import type { Link } from '../../src/runtime/ports.js';
-import { AcceptedLink } from '../../src/runtime/real/peers/accepted.js';
-import { CallingLink } from '../../src/runtime/real/peers/calling.js';
-import { EXCHANGE } from '../../src/runtime/real/peers/link.js';
 import { block, type ReceivedFrame } from './h2-caller.js';
 
 export class PeerLine {

@@ -1,6 +1,7 @@
 // Random commands that clients and other partitions could send to a state machine. Unusual ones are included, but not
 // those that a server rejects before proposing them.
 
+import type { SimRandom } from '../../jepsen-lite/runtime/random.js';
 import { OnceWrite } from '../../proto/gen/answers.js';
 import {
   CompactionRequest,
@@ -18,11 +19,10 @@ import {
 } from '../../proto/gen/rpc.js';
 import { TxnDecision, TxnName, TxnOutcome, TxnState } from '../../proto/gen/txn.js';
 import { RpcError } from '../../src/errors.js';
-import { encodeLives, encodeRegistration } from '../../src/mvcc/command.js';
-import { checkDelete, checkPut, checkTxn } from '../../src/mvcc/requests.js';
-import type { MvccStore } from '../../src/mvcc/store.js';
+import { checkDelete, checkPut, checkTxn } from '../../src/mvcc/eval/request-checks.js';
+import { encodeLives, encodeRegistration } from '../../src/mvcc/format/command.js';
+import type { MvccStore } from '../../src/mvcc/state-machine.js';
 import { CommandKind, type LeaseLife } from '../../src/mvcc/types.js';
-import type { SimRandom } from '../../src/runtime/sim/random.js';
 
 export interface RandomCommand {
   readonly kind: CommandKind;

@@ -1,7 +1,7 @@
 // One group's state machine on an in-memory disk. Commands are applied one at a time, as if from its log.
 
-import { encodeCommand, stamp } from '../../src/mvcc/command.js';
-import { type MvccStore, openMvcc } from '../../src/mvcc/store.js';
+import { encodeCommand, stamp } from '../../src/mvcc/format/command.js';
+import { type MvccStore, openMvcc } from '../../src/mvcc/state-machine.js';
 import type { ApplyResult, CommandKind } from '../../src/mvcc/types.js';
 import { EntryType } from '../../src/raft/types.js';
 import { MemoryState } from './memory-state.js';

@@ -2,7 +2,7 @@
 
 import { RoutingTable } from '../../proto/gen/routing.js';
 import type { GroupHandle } from '../../src/multiraft/types.js';
-import { RoutingView } from '../../src/placement/routing-view.js';
+import { RoutingView } from '../../src/placement/routing/routing-view.js';
 import type { Router, Routes } from '../../src/placement/types.js';
 
 type RoutingFunctions = Pick<Router, 'forKey' | 'forLease'> & Pick<Routes, 'forRange'>;

@@ -18,13 +18,13 @@ import {
   TxnResponse,
 } from '../../proto/gen/rpc.js';
 import { errors, RpcError } from '../../src/errors.js';
-import { decodeGrant } from '../../src/mvcc/command.js';
-import { type Interval, isKeyWithin } from '../../src/mvcc/key-range.js';
-import { type LeaseState, runLeaseCommand } from '../../src/mvcc/lease-commands.js';
-import { LeaseTable } from '../../src/mvcc/lease-table.js';
-import { RoutingRecord } from '../../src/mvcc/routing-record.js';
-import type { MvccStore } from '../../src/mvcc/store.js';
-import type { Prepared } from '../../src/mvcc/txn-table.js';
+import { type LeaseState, runLeaseCommand } from '../../src/mvcc/apply/lease-commands.js';
+import { decodeGrant } from '../../src/mvcc/format/command.js';
+import { type Interval, isKeyWithin } from '../../src/mvcc/format/key-range.js';
+import type { MvccStore } from '../../src/mvcc/state-machine.js';
+import { LeaseTable } from '../../src/mvcc/tables/lease-table.js';
+import { RoutingRecord } from '../../src/mvcc/tables/routing-record.js';
+import type { Prepared } from '../../src/mvcc/tables/txn-table.js';
 import {
   type ApplyResult,
   CommandKind,

@@ -1,7 +1,7 @@
 // The partitions and system group of a small cluster without Raft, with cross-partition transactions on one node.
 
 import { PutRequest, TxnRequest, type TxnRequestInit } from '../../proto/gen/rpc.js';
-import { decodeCommand } from '../../src/mvcc/command.js';
+import { decodeCommand } from '../../src/mvcc/format/command.js';
 import { CommandKind } from '../../src/mvcc/types.js';
 import { Transactions } from '../../src/txn/coordinator.js';
 import { fakeRouter } from './router.js';

@@ -4,7 +4,7 @@ import { EventType } from '../../proto/gen/kv.js';
 import { WatchRequest, type WatchRequestInit, type WatchResponse } from '../../proto/gen/rpc.js';
 import type { RpcError } from '../../src/errors.js';
 import type { WatchHub, WatchStream } from '../../src/watch/hub.js';
-import type { WatchSink } from '../../src/watch/stream.js';
+import type { WatchSink } from '../../src/watch/watch-stream.js';
 
 export class WatchClient implements WatchSink {
   readonly received: WatchResponse[] = [];

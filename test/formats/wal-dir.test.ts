@@ -5,7 +5,7 @@ import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { Client } from '../../src/client/index.js';
-import { freePorts } from '../../src/runtime/real/free-ports.js';
+import { freePorts } from '../../src/net/free-ports.js';
 import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
 import { Member } from '../harness/member.js';
 import { ROOT } from '../harness/paths.js';

@@ -1,10 +1,10 @@
 // Random HPACK header blocks, many of them almost valid.
 
 import { expect } from 'vitest';
-import { HEADER_BLOCK_BYTES_MAX } from '../../src/runtime/http2/frames.js';
-import { HpackDecoder, HpackError } from '../../src/runtime/http2/hpack.js';
+import { HEADER_BLOCK_BYTES_MAX } from '../../src/net/http2/frames.js';
+import { HpackDecoder, HpackError } from '../../src/net/http2/hpack.js';
+import { HeadReader, type RequestHead, readHead } from '../../src/net/listener/request-headers.js';
 import type { Random } from '../../src/runtime/ports.js';
-import { HeadReader, type RequestHead, readHead } from '../../src/server/http2/head.js';
 
 const NAMES = [':method', ':path', ':scheme', 'te', 'content-type', 'a', 'grpc-timeout', 'content-length', ''];
 const VALUES = ['POST', '/t.S/Echo', 'http', 'trailers', 'application/grpc', '5', '1S', 'é', ''];

@@ -2,9 +2,9 @@
 
 import { expect } from 'vitest';
 import { RpcError } from '../../src/errors.js';
+import type { HttpRequest, HttpResponse, RpcMethod } from '../../src/rpc/handlers.js';
 import type { Random } from '../../src/runtime/ports.js';
-import { realClock, realTimers } from '../../src/runtime/real/runtime.js';
-import type { HttpRequest, HttpResponse, RpcMethod } from '../../src/runtime/rpc.js';
+import { realClock, realTimers } from '../../src/runtime/real.js';
 import { createApi } from '../../src/server/api.js';
 import { readJson } from '../../src/server/gateway/json.js';
 import { JsonPieces } from '../../src/server/gateway/json-pieces.js';

@@ -1,7 +1,7 @@
 // Sends random HTTP/2 frames to either end of a peer connection.
 
 import { expect } from 'vitest';
-import { Flag, FrameType, frame, settings, uint32 } from '../../src/runtime/http2/frames.js';
+import { Flag, FrameType, frame, settings, uint32 } from '../../src/net/http2/frames.js';
 import type { Random } from '../../src/runtime/ports.js';
 import { block } from '../fakes/h2-caller.js';
 import { PeerLine } from '../fakes/peer-line.js';

@@ -2,7 +2,7 @@
 
 import { join } from 'node:path';
 import { MaintenanceService, type StatusResponse } from '../../proto/gen/rpc.js';
-import { freePorts } from '../../src/runtime/real/free-ports.js';
+import { freePorts } from '../../src/net/free-ports.js';
 import { removeFolder, temporaryFolder } from './cleanup.js';
 import { type Kind, Member } from './member.js';
 import { Caller } from './rpc.js';

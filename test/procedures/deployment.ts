@@ -4,7 +4,7 @@
 import { existsSync, mkdirSync, renameSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { ClusterService, type Member as Listed, MaintenanceService } from '../../proto/gen/rpc.js';
-import { freePorts } from '../../src/runtime/real/free-ports.js';
+import { freePorts } from '../../src/net/free-ports.js';
 import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
 import { type Kind, Member, type MemberOptions } from '../harness/member.js';
 import { KVD } from '../harness/paths.js';

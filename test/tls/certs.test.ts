@@ -8,7 +8,7 @@ import { connect } from 'node:tls';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { KV, tlsCredentials } from '../../src/client/grpc.js';
 import { Client } from '../../src/client/index.js';
-import { Revocations } from '../../src/runtime/real/tls/revocations.js';
+import { Revocations } from '../../src/net/tls/revocations.js';
 import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
 import { Cluster } from '../harness/cluster.js';
 import type { Member } from '../harness/member.js';

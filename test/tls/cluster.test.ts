@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Client } from '../../src/client/index.js';
-import { freePorts } from '../../src/runtime/real/free-ports.js';
+import { freePorts } from '../../src/net/free-ports.js';
 import { type CertificateFiles, TestAuthority } from '../fakes/certificates.js';
 import { Cluster } from '../harness/cluster.js';
 import { type Kind, Member } from '../harness/member.js';

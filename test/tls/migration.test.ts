@@ -4,7 +4,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { Client } from '../../src/client/index.js';
-import { freePorts } from '../../src/runtime/real/free-ports.js';
+import { freePorts } from '../../src/net/free-ports.js';
 import { TestAuthority } from '../fakes/certificates.js';
 import { Cluster } from '../harness/cluster.js';
 import { Member } from '../harness/member.js';

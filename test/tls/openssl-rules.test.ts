@@ -5,12 +5,12 @@ import { once } from 'node:events';
 import { type AddressInfo, connect } from 'node:net';
 import { connect as connectSecurely, createServer } from 'node:tls';
 import { afterAll, expect, it } from 'vitest';
-import { createSecurer } from '../../src/client/connection/secure.js';
+import { createSecurer } from '../../src/client/connection/tls.js';
 import type { TlsConfig } from '../../src/config.js';
+import { verifyCaller } from '../../src/net/tls/client-certificates.js';
+import { TlsIdentity } from '../../src/net/tls/credentials.js';
+import { revoke } from '../../src/net/tls/issue.js';
 import type { Logger } from '../../src/runtime/ports.js';
-import { verifyCaller } from '../../src/runtime/real/tls/callers.js';
-import { TlsIdentity } from '../../src/runtime/real/tls/identity.js';
-import { revoke } from '../../src/runtime/real/tls/issue.js';
 import { day, TestAuthority } from '../fakes/certificates.js';
 import { altNames, basic, bundle, constraints, keyPem, type Made, make } from '../fakes/chains.js';
 

@@ -6,10 +6,10 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Client, type TlsOptions } from '../../src/client/index.js';
 import type { TlsConfig } from '../../src/config.js';
 import type { Logger } from '../../src/runtime/ports.js';
-import { serve } from '../../src/server/http2/testing/front.js';
 import { rejection } from '../client/locks.js';
 import { type CertificateFiles, day, TestAuthority } from '../fakes/certificates.js';
 import { run } from '../kvctl/run.js';
+import { serve } from '../support/listener.js';
 
 const logger: Logger = { debug() {}, info() {}, warn() {}, error() {}, child: () => logger };
 let authority: TestAuthority;

@@ -7,7 +7,7 @@ import { get } from 'node:http';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { ConfigError, REMOVED } from '../../../src/errors.js';
-import { freePorts, isFree } from '../../../src/runtime/real/free-ports.js';
+import { freePorts, isFree } from '../../../src/net/free-ports.js';
 import { pause } from '../../../src/timer.js';
 import { nodeOptionsFor } from './node-options.js';
 

@@ -1,7 +1,7 @@
 // `downgrade-data`: makes a data directory one that an earlier release reads.
 
-import { writeEarlierFormat } from '../../../src/earlier-format.js';
-import { createRealRuntime } from '../../../src/runtime/real/runtime.js';
+import { writeEarlierFormat } from '../../../src/data-directory/downgrade-data.js';
+import { createRealRuntime } from '../../../src/node/real-runtime.js';
 import type { Run } from '../command-spec.js';
 import { refuse } from '../exit.js';
 import { asExit } from '../snapshot-file.js';

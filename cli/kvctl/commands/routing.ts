@@ -6,7 +6,7 @@ import {
   type RoutingRule,
   RoutingService,
 } from '../../../proto/gen/hexkeep.js';
-import { isRule, parseRule } from '../../../src/placement/rules.js';
+import { isRule, parseRule } from '../../../src/placement/routing/routing-rules.js';
 import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
 import { Exit, refuse, SilentExit } from '../exit.js';

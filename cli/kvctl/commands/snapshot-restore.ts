@@ -1,8 +1,8 @@
 // `snapshot restore`: makes the data directory of a member of a new cluster.
 
+import { restore as restoreInto } from '../../../src/backup/restore.js';
 import { ConfigError } from '../../../src/errors.js';
-import { restore as restoreInto } from '../../../src/restore.js';
-import { createRealRuntime } from '../../../src/runtime/real/runtime.js';
+import { createRealRuntime } from '../../../src/node/real-runtime.js';
 import { toNodeConfig } from '../../kvd/config.js';
 import { flagByName } from '../../kvd/flags.js';
 import type { Run } from '../command-spec.js';

@@ -1,5 +1,5 @@
 // Writes and reads, through nodes that may route by any table that there has been
-// (src/mvcc/routing-record.ts, src/placement/routing-view.ts, src/kv/reads.ts).
+// (src/mvcc/tables/routing-record.ts, src/placement/routing/routing-view.ts, src/kv/reads.ts).
 #pragma once
 #include <algorithm>
 

@@ -1,5 +1,5 @@
 // The system group's leader, which drives the change and coordinates transactions, and how partitions follow it
-// (src/placement/rule-changes.ts, src/txn/key-moves.ts, leaving-keys.ts, coordinator.ts, evaluation.ts).
+// (src/placement/migration/rule-changes.ts, src/txn/key-moves.ts, leaving-keys.ts, coordinator.ts, evaluation.ts).
 #pragma once
 #include "clients.h"
 

@@ -1,4 +1,4 @@
-// One lease: how partitions learn of it, and how it ends (section F; src/lease, src/mvcc/lease-commands.ts).
+// One lease: how partitions learn of it, and how it ends (section F; src/lease, src/mvcc/apply/lease-commands.ts).
 #pragma once
 #include "cluster.h"
 

@@ -1,5 +1,5 @@
 // Rule I11 of docs/design/rules.md: the sequencer takes over from the first partition, which has numbered its writes
-// itself (src/placement/rule-changes.ts, src/mvcc/executor.ts, src/sequencer/sequencer.ts).
+// itself (src/placement/migration/rule-changes.ts, src/mvcc/apply/executor.ts, src/sequencer/sequencer.ts).
 #include <algorithm>
 
 #include "runs.h"

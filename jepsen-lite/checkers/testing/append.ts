@@ -1,8 +1,8 @@
 // Shorthand for test transactions: `x+1 y=1,2 z=` appends 1 to x, reads [1 2] from y, and reads an empty z.
 
-import type { SimRandom } from '../../../src/runtime/sim/random.js';
 import { Recorder } from '../../history/recorder.js';
 import type { HistoryEvent, Json } from '../../history/types.js';
+import type { SimRandom } from '../../runtime/random.js';
 import { fail, info, ok, type Step } from './script.js';
 
 export type Micros = readonly (readonly [f: 'append' | 'r', key: string, value: number | null | readonly number[]])[];

@@ -1,9 +1,9 @@
 // Generates valid histories of concurrent clients. Each operation is applied at a single point between its invocation
 // and its response, so the history is linearizable by construction.
 
-import type { SimRandom } from '../../../src/runtime/sim/random.js';
 import { Recorder } from '../../history/recorder.js';
 import type { History, Json } from '../../history/types.js';
+import type { SimRandom } from '../../runtime/random.js';
 
 export interface Call {
   readonly f: string;

@@ -1,7 +1,7 @@
 // Generates valid register histories.
 
-import type { SimRandom } from '../../../src/runtime/sim/random.js';
 import type { History, Operation } from '../../history/types.js';
+import type { SimRandom } from '../../runtime/random.js';
 import type { Model } from '../linearizable.js';
 import type { Value } from '../register.js';
 import { type Answer, type Call, concurrent } from './concurrent.js';

@@ -132,7 +132,7 @@ export const consensusMutants: readonly Mutant[] = [
     what: 'A write of the log that fails counts as done: entries and votes are acknowledged that no disk holds.',
     patches: [
       {
-        file: 'src/storage/log.ts',
+        file: 'src/storage/shared-log.ts',
         find: 'if (error !== undefined) return this.#fail(error);',
         replace: '',
       },
@@ -145,7 +145,7 @@ export const consensusMutants: readonly Mutant[] = [
     what: 'A record of the state is served as it is read: a flipped bit, or a record from another place, reaches clients.',
     patches: [
       {
-        file: 'src/storage/state.ts',
+        file: 'src/storage/shared-state.ts',
         find: 'if (!this.fits(name, bytes)) {',
         replace: 'if (bytes.length < CHECKSUM_BYTES) {',
       },
@@ -158,7 +158,7 @@ export const consensusMutants: readonly Mutant[] = [
     what: 'A segment of the log is used again although it holds the term and the vote of a quiet group: they are gone.',
     patches: [
       {
-        file: 'src/storage/log-places.ts',
+        file: 'src/storage/log-index.ts',
         find: 'Math.min(this.#hardState || Number.POSITIVE_INFINITY, this.#point || Number.POSITIVE_INFINITY)',
         replace: 'this.#point || Number.POSITIVE_INFINITY',
       },

@@ -8,7 +8,7 @@ export const partitionsMutants: readonly Mutant[] = [
     what: 'A new replica votes as soon as it is there, not when it has caught up: a majority may consist of those that have nothing.',
     patches: [
       {
-        file: 'src/placement/reconfigurer.ts',
+        file: 'src/placement/replicas/reconfigurer.ts',
         find: '((id) => caughtUp(id) && active(id));\n  if',
         replace: '((id) => active(id));\n  if',
       },
@@ -42,7 +42,7 @@ export const partitionsMutants: readonly Mutant[] = [
     what: 'A replica that was to come to a member that was removed meanwhile is waited for.',
     patches: [
       {
-        file: 'src/placement/planner.ts',
+        file: 'src/placement/replicas/planner.ts',
         find: 'if (revisions.length > 0) return',
         replace: 'if (revisions.length > 99) return',
       },
@@ -55,13 +55,17 @@ export const partitionsMutants: readonly Mutant[] = [
     what: 'A copy that the table does not want here is removed at once, while the group may still count on it: what a majority had is lost.',
     patches: [
       {
-        file: 'src/placement/replica-lifecycle.ts',
+        file: 'src/placement/replicas/replica-lifecycle.ts',
         find: 'if (await this.#isInConfiguration(group)) return;',
         replace: '',
       },
-      { file: 'src/placement/replica-lifecycle.ts', find: '!(await this.#isInConfiguration(group)) && ', replace: '' },
       {
-        file: 'src/placement/replica-lifecycle.ts',
+        file: 'src/placement/replicas/replica-lifecycle.ts',
+        find: '!(await this.#isInConfiguration(group)) && ',
+        replace: '',
+      },
+      {
+        file: 'src/placement/replicas/replica-lifecycle.ts',
         find: 'now - state.unwantedMs < limits.replicaKeepMs',
         replace: 'now < 0',
       },
@@ -78,7 +82,7 @@ export const partitionsMutants: readonly Mutant[] = [
     what: 'A partition takes in whatever it is sent (H1): a node that has not heard of a change puts a key where nobody looks for it.',
     patches: [
       {
-        file: 'src/mvcc/routing-record.ts',
+        file: 'src/mvcc/tables/routing-record.ts',
         find: 'this.#belonging = this.#by(table);',
         replace: 'this.#belonging = table.version < 0 ? this.#by(table) : undefined;',
       },
@@ -91,7 +95,7 @@ export const partitionsMutants: readonly Mutant[] = [
     what: 'History is looked for where keys belong now (H6): what happened to them before a change is missing.',
     patches: [
       {
-        file: 'src/placement/routing-view.ts',
+        file: 'src/placement/routing/routing-view.ts',
         find: 'if (revision === 0 || revision > this.pastUntil) return NOTHING;',
         replace: 'if (revision >= 0) return NOTHING;',
       },
@@ -104,7 +108,7 @@ export const partitionsMutants: readonly Mutant[] = [
     what: 'Keys that have moved to another partition are still written in the old one until the whole change is over (I2): then two hold them.',
     patches: [
       {
-        file: 'src/placement/routing-view.ts',
+        file: 'src/placement/routing/routing-view.ts',
         find: 'return Buffer.compare(key, this.#moved) < 0 ? next : now;',
         replace: 'return this.slots.partitionOf(key);',
       },
@@ -117,11 +121,15 @@ export const partitionsMutants: readonly Mutant[] = [
     what: 'A new leader drops the move that it finds, although keys have gone already (I5): they lie where nobody looks for them.',
     patches: [
       {
-        file: 'src/placement/rule-changes.ts',
+        file: 'src/placement/migration/rule-changes.ts',
         find: 'this.#enqueue(queue, () => this.#follow(table, term))',
         replace: 'this.#enqueue(queue, () => this.#drop(table, term))',
       },
-      { file: 'src/placement/rule-changes.ts', find: 'invariant(pending.step === 0,', replace: 'invariant(true,' },
+      {
+        file: 'src/placement/migration/rule-changes.ts',
+        find: 'invariant(pending.step === 0,',
+        replace: 'invariant(true,',
+      },
     ],
     hint: { workloads: ['register', 'set'], faults: ['moveSlots', 'crashLeader', 'moveLeader'], partitions: 4 },
   },
@@ -131,7 +139,7 @@ export const partitionsMutants: readonly Mutant[] = [
     what: 'The first partition of a cluster that grows tells its highest revision before it has logged that it numbers no more (I11): it and the sequencer give the same ones.',
     patches: [
       {
-        file: 'src/placement/rule-changes.ts',
+        file: 'src/placement/migration/rule-changes.ts',
         find: 'this.#query({ table }, this.#options.groups.slice(0, 1))',
         replace: 'this.#query({ table, countsOnly: true }, this.#options.groups.slice(0, 1))',
       },

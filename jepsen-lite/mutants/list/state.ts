@@ -6,7 +6,7 @@ export const stateMutants: readonly Mutant[] = [
     name: 'cache-survives-snapshot',
     layer: 'mvcc',
     what: 'Versions in memory are kept when a snapshot replaces the state: reads of this member go on with old values.',
-    patches: [{ file: 'src/mvcc/memory.ts', find: '    this.versions.clear();\n', replace: '' }],
+    patches: [{ file: 'src/mvcc/state/memory.ts', find: '    this.versions.clear();\n', replace: '' }],
     hint: { workloads: ['register', 'append'], faults: ['isolate', 'isolateLeader'] },
   },
   {
@@ -15,7 +15,7 @@ export const stateMutants: readonly Mutant[] = [
     what: 'The index of keys misses one that is made again before its deletion is on disk: it is there, and nobody finds it.',
     patches: [
       {
-        file: 'src/mvcc/versions.ts',
+        file: 'src/mvcc/state/versions.ts',
         find: 'if (old === null) this.#index.changed(name, true);',
         replace: 'if (old === null && !this.#unwritten.has(name)) this.#index.changed(name, true);',
       },
@@ -28,7 +28,7 @@ export const stateMutants: readonly Mutant[] = [
     what: 'The revision counter goes to disk one write later than the changes: after a crash the member gives revisions out again.',
     patches: [
       {
-        file: 'src/mvcc/memory.ts',
+        file: 'src/mvcc/state/memory.ts',
         find: 'putCounters(batch, this.counters);',
         replace: 'putCounters(this.batch, this.counters);',
       },
@@ -41,7 +41,7 @@ export const stateMutants: readonly Mutant[] = [
     what: 'Which keys hang on a lease is not read back after a restart: when the lease ends, they stay on this member.',
     patches: [
       {
-        file: 'src/mvcc/memory.ts',
+        file: 'src/mvcc/state/memory.ts',
         find: 'leases.loadedKey(leaseOfKey(key), keyOfAttachment(key))',
         replace: 'void [leaseOfKey(key), keyOfAttachment(key)]',
       },
@@ -54,7 +54,7 @@ export const stateMutants: readonly Mutant[] = [
     what: 'Compaction removes the change that wrote the newest version below it: what it was cannot be told any more once it is overwritten.',
     patches: [
       {
-        file: 'src/mvcc/compaction.ts',
+        file: 'src/mvcc/state/history-compaction.ts',
         find: "if (type === 'delete' && revision < to) {",
         replace: 'if (revision < to) {',
       },
@@ -67,7 +67,7 @@ export const stateMutants: readonly Mutant[] = [
     what: 'The hash of the history leaves deletions out: members that differ in one look the same.',
     patches: [
       {
-        file: 'src/mvcc/history.ts',
+        file: 'src/mvcc/read/history.ts',
         find: 'const at = revisionOfChange(key);',
         replace: "const at = revisionOfChange(key);\n      if (decodeChange(at, value).type === 'delete') continue;",
       },
@@ -80,12 +80,12 @@ export const stateMutants: readonly Mutant[] = [
     what: 'A watch that catches up is given the version before the part of history that it reads, not the one before the change.',
     patches: [
       {
-        file: 'src/mvcc/history.ts',
+        file: 'src/mvcc/read/history.ts',
         find: "for (const { type, kv } of this.#changes) this.#known.set(toName(kv.key), type === 'put' ? kv : undefined);",
         replace: '',
       },
       {
-        file: 'src/mvcc/history.ts',
+        file: 'src/mvcc/read/history.ts',
         find: 'this.#revision = revision;',
         replace: 'this.#revision ||= revision;',
       },
@@ -98,7 +98,7 @@ export const stateMutants: readonly Mutant[] = [
     what: 'A write that has taken effect takes effect again when it is repeated.',
     patches: [
       {
-        file: 'src/mvcc/answers.ts',
+        file: 'src/mvcc/tables/idempotency-table.ts',
         find: 'if (stored === undefined) continue;',
         replace: 'if (stored === undefined || caller.answers.size >= 0) continue;',
       },
@@ -115,7 +115,7 @@ export const stateMutants: readonly Mutant[] = [
     what: 'A part of history may end in the middle of a revision: the rest of that transaction is never delivered.',
     patches: [
       {
-        file: 'src/mvcc/history.ts',
+        file: 'src/mvcc/read/history.ts',
         find: '      if (last?.revision !== revision) {\n        if (total >= eventsMax) return out;',
         replace: '      if (total >= eventsMax) return out;\n      if (last?.revision !== revision) {',
       },
@@ -171,9 +171,9 @@ export const stateMutants: readonly Mutant[] = [
     layer: 'watch',
     what: 'An answer to a progress request tells the newest revision that the node knows, not one up to which everything has been delivered: a client that goes on behind it misses events.',
     patches: [
-      { file: 'src/watch/stream.ts', find: '    if (behind) return;\n', replace: '' },
+      { file: 'src/watch/watch-stream.ts', find: '    if (behind) return;\n', replace: '' },
       {
-        file: 'src/watch/stream.ts',
+        file: 'src/watch/watch-stream.ts',
         find: 'this.#byWatcher.size === 0 ? this.#host.revision() : revision));',
         replace: 'this.#host.revision()));',
       },

@@ -51,7 +51,7 @@ export const usersMutants: readonly Mutant[] = [
     what: 'An administrative command is checked only on arrival (U5): it takes effect after its caller has lost the root role.',
     patches: [
       {
-        file: 'src/mvcc/executor.ts',
+        file: 'src/mvcc/apply/executor.ts',
         find: '      if (isAdministrative(command.kind)) registry.checkCaller(command);\n',
         replace: '',
       },
@@ -64,7 +64,7 @@ export const usersMutants: readonly Mutant[] = [
     what: 'A write is applied whatever its fence is (U6): one that was delayed takes effect after its permission was revoked.',
     patches: [
       {
-        file: 'src/mvcc/executor.ts',
+        file: 'src/mvcc/apply/executor.ts',
         find: '(command.fence ?? 0) < registry.users.fence &&',
         replace: '(command.fence ?? 0) < 0 &&',
       },
@@ -77,7 +77,7 @@ export const usersMutants: readonly Mutant[] = [
     what: "A lease's keys are checked only when the revocation arrives (U7): it deletes a key that another user has attached since.",
     patches: [
       {
-        file: 'src/mvcc/lease-commands.ts',
+        file: 'src/mvcc/apply/lease-commands.ts',
         find: '  if (table.keyOutside(id, permitted) !== undefined) throw errors.permissionDenied();\n',
         replace: '',
       },

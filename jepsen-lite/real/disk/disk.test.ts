@@ -2,8 +2,8 @@ import { mkdirSync, readFileSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { RealDisk } from '../../../src/runtime/real/disk.js';
-import { openStateStore } from '../../../src/storage/state.js';
+import { RealDisk } from '../../../src/disk/real-disk.js';
+import { openStateStore } from '../../../src/storage/shared-state.js';
 import { TemporaryFolder } from '../leftovers.js';
 import { output } from '../network/command.js';
 import { diskShim, ShimDisk } from './shim.js';
@@ -104,7 +104,7 @@ describe.runIf(shim.ok)('a disk that can fail', () => {
   });
 
   it('keeps everything written to a store before a synced write, even in older LevelDB logs', async () => {
-    const url = pathToFileURL(resolve('dist/src/runtime/real/disk.js')).href;
+    const url = pathToFileURL(resolve('dist/src/disk/real-disk.js')).href;
     const count = join(folder.path, 'count');
     // The older log exists until its records are flushed to a table, which takes two syncs.
     disk.slow(300);
@@ -135,8 +135,8 @@ describe.runIf(shim.ok)('a disk that can fail', () => {
     const built = (path: string): string => JSON.stringify(pathToFileURL(resolve('dist', path)).href);
     const told = join(folder.path, 'told');
     await run(`Promise.all([
-        import(${built('src/runtime/real/disk.js')}),
-        import(${built('src/storage/state.js')}),
+        import(${built('src/disk/real-disk.js')}),
+        import(${built('src/storage/shared-state.js')}),
       ]).then(async ([{ RealDisk }, { openStateStore }]) => {
         const store = await openStateStore({ disk: new RealDisk() }, data + '/db');
         const groups = [await store.openGroup(1), await store.openGroup(2)];

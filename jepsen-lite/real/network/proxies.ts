@@ -1,7 +1,7 @@
 // A network for machines without namespaces: each node reaches the others through its own proxy in this process. All
 // nodes thus share one --initial-cluster, and each proxy knows both ends of its connections.
 
-import { freePorts } from '../../../src/runtime/real/free-ports.js';
+import { freePorts } from '../../../src/net/free-ports.js';
 import { ConnectProxies } from './connect-proxies.js';
 import { ClientProxies } from './doors.js';
 import type { NetworkFaults } from './faults.js';

@@ -16,12 +16,12 @@ import { messageWithToJson } from '../json.js';
 import { closedError, type Endpoint, Endpoints, parseEndpoint } from './endpoints.js';
 import { type CallMetadata, type ClientEnvironment, tlsOptions } from './environment.js';
 import { grpcEnvironment } from './grpc-environment.js';
+import { type NamedWrite, WriteNames } from './idempotency-keys.js';
 import { type Credentials, checkCredentials, Login, needsToken } from './login.js';
 import { type CallKind, type ConnectionOptions, connectionOptions, type UnaryOptions } from './options.js';
 import { keyOf, Routes } from './routes.js';
 import { type ClientStream, openStream, type StreamHandlers } from './stream.js';
 import { backoffMs, canceledError, pause, whenAborted } from './timing.js';
-import { type NamedWrite, WriteNames } from './write-names.js';
 
 interface EncodedRequest {
   readonly path: string;

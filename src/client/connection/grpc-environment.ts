@@ -15,7 +15,7 @@ import {
   type ClientEnvironment,
   errorOf,
 } from './environment.js';
-import { createCredentials } from './secure.js';
+import { createCredentials } from './tls.js';
 
 export const grpcEnvironment: ClientEnvironment = {
   nowMs: () => performance.now(),

@@ -4,7 +4,7 @@ import { errors } from '../../errors.js';
 import type { NodeId } from '../../raft/types.js';
 import { poll } from '../../runtime/poll.js';
 import type { GroupHost } from '../replica/group-host.js';
-import type { GroupParts } from '../replica/parts.js';
+import type { GroupParts } from '../replica/replica-context.js';
 import type { GroupHandle } from '../types.js';
 
 /** Implements GroupHandle.transferLeadership. Waits for at most two election timeouts. */

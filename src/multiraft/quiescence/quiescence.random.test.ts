@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { type QuietFaults, QuietSchedule } from '../testing/schedule.js';
+import { type QuietFaults, QuietSchedule } from '../../../jepsen-lite/multiraft/schedule.js';
 
 const SEEDS = Number(process.env['HEXKEEP_QUIET_SEEDS'] ?? 150);
 const FIRST = Number(process.env['HEXKEEP_QUIET_FIRST'] ?? 1);

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { SimNetwork } from '../../runtime/sim/network.js';
-import { SimNode } from '../../runtime/sim/node.js';
-import { SimWorld } from '../../runtime/sim/world.js';
+import { SimNetwork } from '../../../jepsen-lite/runtime/sim-network.js';
+import { SimNode } from '../../../jepsen-lite/runtime/sim-node.js';
+import { SimWorld } from '../../../jepsen-lite/runtime/sim-world.js';
 import { Cursors } from './read-server.js';
 
 const world = new SimWorld(1);

@@ -3,7 +3,7 @@
 
 import { Follow, Followed, type FollowedInit, type HistoryInit } from '../../../proto/gen/remote.js';
 import { limits } from '../../limits.js';
-import { rankOf } from '../../mvcc/routing-record.js';
+import { rankOf } from '../../mvcc/tables/routing-record.js';
 import type { RevisionEvents } from '../../mvcc/types.js';
 import type { Timers } from '../../runtime/ports.js';
 import { type GroupHandle, PeerMethod } from '../types.js';

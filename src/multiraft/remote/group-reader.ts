@@ -1,7 +1,7 @@
 // The interface through which services read a group, wherever its replicas are. replica-reader.ts implements it.
 
 import type { RangeRequest, RangeResponse } from '../../../proto/gen/rpc.js';
-import type { Interval } from '../../mvcc/key-range.js';
+import type { Interval } from '../../mvcc/format/key-range.js';
 import type { HashResult, LeaseOwner } from '../../mvcc/types.js';
 
 export interface ReadAnswer {

@@ -3,7 +3,7 @@
 import type { KeyValue } from '../../../proto/gen/kv.js';
 import type { HistoryInit, RevisionEventsInit } from '../../../proto/gen/remote.js';
 import { limits } from '../../limits.js';
-import { weightOfAll } from '../../mvcc/history.js';
+import { weightOfAll } from '../../mvcc/read/history.js';
 import type { RevisionEvents } from '../../mvcc/types.js';
 import type { GroupHandle } from '../types.js';
 

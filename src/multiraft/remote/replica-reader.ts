@@ -12,11 +12,11 @@ import {
 import type { RangeRequest, RangeResponse } from '../../../proto/gen/rpc.js';
 import { fromName } from '../../bytes.js';
 import { errors } from '../../errors.js';
-import { encodeCheck } from '../../mvcc/authorization.js';
-import { decodeLeaseIds, encodeLeaseIds } from '../../mvcc/command.js';
-import { weightOfAll } from '../../mvcc/history.js';
-import type { Interval } from '../../mvcc/key-range.js';
-import { versionOf } from '../../mvcc/lease-table.js';
+import { encodeCheck } from '../../mvcc/apply/authorization.js';
+import { decodeLeaseIds, encodeLeaseIds } from '../../mvcc/format/command.js';
+import type { Interval } from '../../mvcc/format/key-range.js';
+import { weightOfAll } from '../../mvcc/read/history.js';
+import { versionOf } from '../../mvcc/tables/lease-table.js';
 import { type HashResult, type MvccEvent, ownerOf, type RevisionEvents } from '../../mvcc/types.js';
 import type { NodeId } from '../../raft/types.js';
 import { SeenRevision } from '../seen-revision.js';

@@ -5,8 +5,8 @@
 // older state. A view cannot: it belongs to one replica, and every access fails once that replica is gone.
 
 import { errors } from '../../errors.js';
-import { rankOf } from '../../mvcc/routing-record.js';
-import type { MvccStore } from '../../mvcc/store.js';
+import type { MvccStore } from '../../mvcc/state-machine.js';
+import { rankOf } from '../../mvcc/tables/routing-record.js';
 import type { GroupHandle, LeaderHandler } from '../types.js';
 
 type Replica = Pick<GroupHandle, 'store' | 'isHere' | 'leadership'>;

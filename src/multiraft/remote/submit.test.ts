@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { OnceWrite } from '../../../proto/gen/answers.js';
 import { TxnRequest } from '../../../proto/gen/rpc.js';
 import { errors, RpcError } from '../../errors.js';
-import { AnswerTable } from '../../mvcc/answers.js';
+import { AnswerTable } from '../../mvcc/tables/idempotency-table.js';
 import { type ApplyResult, CommandKind } from '../../mvcc/types.js';
 import type { GroupHandle, LeaderHandler } from '../types.js';
 import { PeerMethod } from '../types.js';

@@ -12,7 +12,7 @@ import {
 } from '../../../proto/gen/remote.js';
 import { TxnRequest } from '../../../proto/gen/rpc.js';
 import { Code, decodeError, errors, RpcError, toldOf } from '../../errors.js';
-import { hasPut, roomIn } from '../../mvcc/requests.js';
+import { hasPut, roomIn } from '../../mvcc/eval/request-checks.js';
 import { type ApplyResult, CommandKind } from '../../mvcc/types.js';
 import { type GroupHandle, PeerMethod } from '../types.js';
 

@@ -1,7 +1,7 @@
 // Tracks what a replica knows without contacting the leader: its closed revision, and the time up to which it has
 // applied all acknowledged writes.
 
-import type { MvccStore } from '../../mvcc/store.js';
+import type { MvccStore } from '../../mvcc/state-machine.js';
 
 /**
  * A leader's claim that no entry after `index` has a revision at or below `revision`. It takes effect once `index` is

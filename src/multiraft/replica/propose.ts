@@ -13,8 +13,8 @@
 import type { PeerCall } from '../../../proto/gen/peer.js';
 import { Code, errors, RpcError } from '../../errors.js';
 import { limits } from '../../limits.js';
-import { decodeCommand, encodeCommand, isBulk, isBulkKind, stamp, takesRevision } from '../../mvcc/command.js';
-import type { MvccStore } from '../../mvcc/store.js';
+import { decodeCommand, encodeCommand, isBulk, isBulkKind, stamp, takesRevision } from '../../mvcc/format/command.js';
+import type { MvccStore } from '../../mvcc/state-machine.js';
 import type { ApplyResult, CommandKind } from '../../mvcc/types.js';
 import { PassingMap } from '../../passing-map.js';
 import type { NodeId, ProposeResult, RaftCore } from '../../raft/types.js';

@@ -7,7 +7,7 @@
 import type { PeerCall } from '../../../proto/gen/peer.js';
 import { errors, type RpcError } from '../../errors.js';
 import { limits } from '../../limits.js';
-import type { MvccStore } from '../../mvcc/store.js';
+import type { MvccStore } from '../../mvcc/state-machine.js';
 import type { RaftCore, Ready } from '../../raft/types.js';
 import type { SeenRevision } from '../seen-revision.js';
 import type { LeaderClient } from '../transport/leader-client.js';
@@ -300,7 +300,10 @@ export class GroupReads extends Reads {
   /**
    * Closes a revision (B4). `confirm` starts the quorum round. Returns false if this node cannot close a revision now.
    */
-  closeRevision({ made, failed }: CloseRevisionCallbacks, confirm = (round: Round): boolean => this.#startRound(round)): boolean {
+  closeRevision(
+    { made, failed }: CloseRevisionCallbacks,
+    confirm = (round: Round): boolean => this.#startRound(round),
+  ): boolean {
     const { raft, assigner, seen } = this.#host;
     const { term } = raft;
     if (assigner === undefined) {

@@ -1,22 +1,22 @@
 // Crashes at every step of the operations that write both stores of a replica, and during the following start.
 
 import { describe, expect, it } from 'vitest';
+import { SimDisk } from '../../../jepsen-lite/runtime/sim-disk.js';
+import { SimWorld } from '../../../jepsen-lite/runtime/sim-world.js';
 import { PutRequest } from '../../../proto/gen/rpc.js';
 import type { NodeConfig } from '../../config.js';
-import { encodeCommand } from '../../mvcc/command.js';
+import { encodeCommand } from '../../mvcc/format/command.js';
 import { CommandKind } from '../../mvcc/types.js';
 import { NO_CONF } from '../../raft/conf-change.js';
 import { message } from '../../raft/message.js';
 import { type Entry, EntryType, type HardState, MessageType } from '../../raft/types.js';
-import { SimDisk } from '../../runtime/sim/disk.js';
-import { SimWorld } from '../../runtime/sim/world.js';
-import { openLogStore } from '../../storage/log.js';
-import { openStateStore } from '../../storage/state.js';
+import { openLogStore } from '../../storage/shared-log.js';
+import { openStateStore } from '../../storage/shared-state.js';
 import type { LogPoint } from '../../storage/types.js';
 import type { MultiRaft } from '../host.js';
 import { openGroup } from './open.js';
-import type { GroupParts } from './parts.js';
 import { giveUp } from './reconcile.js';
+import type { GroupParts } from './replica-context.js';
 
 const STEP_MS = 0.1;
 const config = {

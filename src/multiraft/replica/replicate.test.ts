@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { turn } from '../../../test/fakes/scheduler.js';
-import type { MvccStore } from '../../mvcc/store.js';
+import type { MvccStore } from '../../mvcc/state-machine.js';
 import { NO_CONF } from '../../raft/conf-change.js';
 import { type Entry, EntryType, type RaftCore } from '../../raft/types.js';
 import { Applier } from './replicate.js';

@@ -3,9 +3,9 @@
 // machine has persisted its effects.
 
 import { limits } from '../../limits.js';
-import type { MvccStore } from '../../mvcc/store.js';
+import type { MvccStore } from '../../mvcc/state-machine.js';
 import { type Entry, EntryType, type Message, type RaftCore, type Ready, type SnapshotMeta } from '../../raft/types.js';
-import type { GroupParts } from './parts.js';
+import type { GroupParts } from './replica-context.js';
 
 export interface AppenderHost {
   send(message: Message): void;

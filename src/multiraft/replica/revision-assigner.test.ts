@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { limits } from '../../limits.js';
-import { decodeCommand, encodeCommand } from '../../mvcc/command.js';
+import { decodeCommand, encodeCommand } from '../../mvcc/format/command.js';
 import { CommandKind } from '../../mvcc/types.js';
 import { type Placement, RevisionAssigner, type RevisionAssignerHost } from './revision-assigner.js';
 

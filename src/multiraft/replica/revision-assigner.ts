@@ -2,7 +2,7 @@
 // appended in revision order (rules B1 to B3 of docs/design/rules.md).
 
 import { limits } from '../../limits.js';
-import { isBulk, stamp } from '../../mvcc/command.js';
+import { isBulk, stamp } from '../../mvcc/format/command.js';
 import type { ProposeResult } from '../../raft/types.js';
 import type { Timer } from '../../runtime/ports.js';
 import type { WriteRounds } from '../write-rounds.js';

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import { SnapshotChunk } from '../../../proto/gen/peer.js';
-import type { MvccStore } from '../../mvcc/store.js';
+import type { MvccStore } from '../../mvcc/state-machine.js';
 import type { Runtime } from '../../runtime/ports.js';
-import type { PeerResponseFn, Peer } from '../transport/peer.js';
+import type { Peer, PeerResponseFn } from '../transport/peer.js';
 import { SnapshotSender } from './snapshot.js';
 
 const confOf = (...voters: bigint[]) => ({

@@ -6,8 +6,8 @@ import { type PeerCall, SnapshotChunk } from '../../../proto/gen/peer.js';
 import type { RoutingTable } from '../../../proto/gen/routing.js';
 import { Code, errors, RpcError } from '../../errors.js';
 import { limits } from '../../limits.js';
-import { firstState } from '../../mvcc/first-state.js';
-import type { MvccStore } from '../../mvcc/store.js';
+import { firstState } from '../../mvcc/initial-state.js';
+import type { MvccStore } from '../../mvcc/state-machine.js';
 import { firstConf } from '../../raft/conf-change.js';
 import { message } from '../../raft/message.js';
 import {
@@ -25,8 +25,8 @@ import { RETRY_MS } from '../transport/leader-client.js';
 import type { Peer, ReplyFn } from '../transport/peer.js';
 import { metaFromWire } from '../transport/wire.js';
 import { PeerMethod } from '../types.js';
-import type { GroupParts } from './parts.js';
 import { giveUp } from './reconcile.js';
+import type { GroupParts } from './replica-context.js';
 
 /** The range of the random first snapshot ID, large enough that IDs from before and after a restart rarely collide. */
 const IDS = 2 ** 32;

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
+import { SimNetwork } from '../../../jepsen-lite/runtime/sim-network.js';
+import { SimNode } from '../../../jepsen-lite/runtime/sim-node.js';
+import { SimWorld } from '../../../jepsen-lite/runtime/sim-world.js';
 import { message } from '../../raft/message.js';
 import { MessageType, type NodeId } from '../../raft/types.js';
-import { SimNetwork } from '../../runtime/sim/network.js';
-import { SimNode } from '../../runtime/sim/node.js';
-import { SimWorld } from '../../runtime/sim/world.js';
 import { Admission } from './admission.js';
 import { downgraded, LEGACY_DIRECTORY, type Lineage } from './lineage.js';
 import { queryStanding } from './member-query.js';

@@ -1,9 +1,9 @@
 import { describe, expect, it, vi } from 'vitest';
+import { SimNetwork } from '../../../jepsen-lite/runtime/sim-network.js';
+import { SimNode } from '../../../jepsen-lite/runtime/sim-node.js';
+import { SimWorld } from '../../../jepsen-lite/runtime/sim-world.js';
 import type { NodeId } from '../../raft/types.js';
 import type { Logger } from '../../runtime/ports.js';
-import { SimNetwork } from '../../runtime/sim/network.js';
-import { SimNode } from '../../runtime/sim/node.js';
-import { SimWorld } from '../../runtime/sim/world.js';
 import { Transport } from './transport.js';
 
 const QUIET: Logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {}, child: () => QUIET };

@@ -2,9 +2,9 @@
 
 import { AuthService } from '../../../proto/gen/auth.js';
 import { KVService } from '../../../proto/gen/rpc.js';
-import type { Principal } from '../../auth/rights.js';
+import type { Principal } from '../../auth/permissions.js';
 import { Code, toldOf } from '../../errors.js';
-import type { NodeServices } from '../../kv/services.js';
+import type { NodeServices } from '../../kv/node-services.js';
 import type { RecordFile } from '../../runtime/ports.js';
 import { isAccessError } from '../access.js';
 import type { Caller } from '../interceptor.js';

@@ -10,7 +10,7 @@ import {
   TxnResponse,
 } from '../../../proto/gen/rpc.js';
 import { type Codec, EMPTY } from '../../../proto/wire.js';
-import { LongMessage } from '../../runtime/rpc.js';
+import { LongMessage } from '../../rpc/handlers.js';
 import type { Deletion, Effects, Span } from './record.js';
 
 /** Decodes a handler's response, which may be an object, encoded bytes, or encoded bytes in several pieces. */

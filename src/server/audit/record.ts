@@ -5,7 +5,7 @@ import { isUtf8 } from 'node:buffer';
 import { prefixEnd } from '../../../proto/slots.js';
 import { CODE_NAMES } from '../../errors.js';
 import { limits } from '../../limits.js';
-import { isSingle, isToLast } from '../../mvcc/key-range.js';
+import { isSingle, isToLast } from '../../mvcc/format/key-range.js';
 import type { KeyRange } from '../method-info.js';
 import type { Verb } from '../verbs.js';
 

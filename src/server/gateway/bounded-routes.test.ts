@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream';
 import { expect, it } from 'vitest';
-import type { HttpOutput, HttpRequest, HttpResponse } from '../../runtime/rpc.js';
+import type { HttpOutput, HttpRequest, HttpResponse } from '../../rpc/handlers.js';
 import { boundedRoutes } from './bounded-routes.js';
 
 class Caller {

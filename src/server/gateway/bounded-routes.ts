@@ -1,7 +1,7 @@
 // How many answers of the JSON gateway are under way at a time. etcd's gateway is a client of its own server, with one
 // connection for all who use it: what a connection may have open holds for them together, and the others wait.
 
-import type { HttpRequest, HttpResponse, HttpRoutes } from '../../runtime/rpc.js';
+import type { HttpRequest, HttpResponse, HttpRoutes } from '../../rpc/handlers.js';
 
 type Route = (request: HttpRequest) => Promise<HttpResponse>;
 

@@ -1,7 +1,7 @@
 // Gateway requests that arrive before the member has joined its cluster wait for that, as they do in etcd's listen backlog.
 
 import { errors } from '../../errors.js';
-import type { HttpRequest, HttpResponse, HttpRoutes } from '../../runtime/rpc.js';
+import type { HttpRequest, HttpResponse, HttpRoutes } from '../../rpc/handlers.js';
 import type { Health } from '../health.js';
 import { refusal } from './over-http.js';
 

@@ -2,7 +2,7 @@
 
 import { IDEMPOTENCY_KEY } from '../../../proto/metadata.js';
 import { Code, retryAfterMs, toldOf } from '../../errors.js';
-import type { HttpRequest, HttpResponse } from '../../runtime/rpc.js';
+import type { HttpRequest, HttpResponse } from '../../rpc/handlers.js';
 
 export const CORS = {
   'access-control-allow-headers': 'accept, content-type, authorization',

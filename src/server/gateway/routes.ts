@@ -1,10 +1,10 @@
 // etcd's JSON gateway: every RPC as a POST with JSON, on the client port. Streams answer with a line for each message.
 
-import { defaultBudgetBytes, MemoryBudget } from '../../runtime/memory-budget.js';
+import type { CallObserver, HttpRequest, HttpResponse, HttpRoutes, RpcMethod } from '../../rpc/handlers.js';
+import { defaultBudgetBytes, MemoryBudget } from '../../rpc/memory-budget.js';
 import type { Runtime } from '../../runtime/ports.js';
-import type { CallObserver, HttpRequest, HttpResponse, HttpRoutes, RpcMethod } from '../../runtime/rpc.js';
 import { methodNotAllowed } from '../http.js';
-import { GatewayCall, type GatewayMethod, type GatewayShared } from './call.js';
+import { GatewayCall, type GatewayMethod, type GatewayShared } from './json-call.js';
 import { messagesOf } from './message-types.js';
 import { HEADERS } from './over-http.js';
 import { GATEWAY_PATHS, GATEWAY_PREFIXES } from './paths.js';

@@ -8,7 +8,7 @@ import { LockService } from '../../../proto/gen/v3lock.js';
 import { overlaps } from '../../../proto/slots.js';
 import { EMPTY } from '../../../proto/wire.js';
 import { toName } from '../../bytes.js';
-import { changeBytes } from '../../mvcc/records.js';
+import { changeBytes } from '../../mvcc/format/state-records.js';
 import { candidateKey, candidatePrefix, exclusive, shared } from '../../queue/candidate.js';
 
 /** A put that a request may execute. */

@@ -4,11 +4,11 @@ import { type AuthenticateRequest, AuthService } from '../../../proto/gen/auth.j
 import { Limit, LimitEach, type LimitUsageInit } from '../../../proto/gen/hexkeep.js';
 import type { NamedLimit } from '../../../proto/gen/limits.js';
 import { overlaps } from '../../../proto/slots.js';
-import type { Principal } from '../../auth/rights.js';
+import type { Principal } from '../../auth/permissions.js';
 import { hostOf, plainAddress } from '../../config.js';
 import { errors } from '../../errors.js';
-import type { NodeServices } from '../../kv/services.js';
-import type { UnaryHandler } from '../../runtime/rpc.js';
+import type { NodeServices } from '../../kv/node-services.js';
+import type { UnaryHandler } from '../../rpc/handlers.js';
 import type { Caller } from '../interceptor.js';
 import type { MethodInfo } from '../method-info.js';
 import { type Verb, verbOf } from '../verbs.js';

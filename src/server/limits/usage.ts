@@ -4,7 +4,7 @@
 import type { KeyValue } from '../../../proto/gen/kv.js';
 import { prefixEnd } from '../../../proto/slots.js';
 import { fromName, toName } from '../../bytes.js';
-import type { NodeServices } from '../../kv/services.js';
+import type { NodeServices } from '../../kv/node-services.js';
 import { ReplicaView } from '../../multiraft/remote/replica-view.js';
 import { packNumbers, unpackNumbers } from '../../multiraft/transport/wire.js';
 import { type GroupHandle, PeerMethod } from '../../multiraft/types.js';

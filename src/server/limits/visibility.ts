@@ -5,9 +5,9 @@ import type { RoutingRule } from '../../../proto/gen/hexkeep.js';
 import type { Permission } from '../../../proto/gen/permission.js';
 import { overlaps } from '../../../proto/slots.js';
 import { EMPTY } from '../../../proto/wire.js';
-import { Principal } from '../../auth/rights.js';
-import type { NodeServices } from '../../kv/services.js';
-import type { CallContext } from '../../runtime/rpc.js';
+import { Principal } from '../../auth/permissions.js';
+import type { NodeServices } from '../../kv/node-services.js';
+import type { CallContext } from '../../rpc/handlers.js';
 
 type Services = Pick<NodeServices, 'config' | 'router'>;
 type Viewer = Pick<CallContext, 'user'>;

@@ -3,8 +3,8 @@
 import { KVService } from '../../../proto/gen/rpc.js';
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
-import type { MemoryBudget, MemoryHold } from '../../runtime/memory-budget.js';
-import type { CallOrigin, RequestGate, RpcMethod } from '../../runtime/rpc.js';
+import type { CallOrigin, RequestGate, RpcMethod } from '../../rpc/handlers.js';
+import type { MemoryBudget, MemoryHold } from '../../rpc/memory-budget.js';
 import type { Api } from '../api.js';
 import { methodInfo } from '../method-info.js';
 import { survey } from './message-size.js';

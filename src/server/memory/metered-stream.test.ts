@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
 import { FakeContext } from '../../../test/fakes/call.js';
 import { limits } from '../../limits.js';
-import { MemoryBudget } from '../../runtime/memory-budget.js';
-import { realTimers } from '../../runtime/real/runtime.js';
-import type { ServerStream } from '../../runtime/rpc.js';
+import type { ServerStream } from '../../rpc/handlers.js';
+import { MemoryBudget } from '../../rpc/memory-budget.js';
+import { realTimers } from '../../runtime/real.js';
 import { MeteredStream } from './metered-stream.js';
 
 it('a large response is charged while the transport is full, and no longer once it has drained', () => {

@@ -1,8 +1,8 @@
 // The responses of a stream: a large one is encoded only when the memory budget has granted it.
 
 import { limits } from '../../limits.js';
-import type { MemoryHold } from '../../runtime/memory-budget.js';
-import type { CallContext, ServerStream } from '../../runtime/rpc.js';
+import type { CallContext, ServerStream } from '../../rpc/handlers.js';
+import type { MemoryHold } from '../../rpc/memory-budget.js';
 import { encodedBytes } from './message-size.js';
 
 /** While a response waits for memory, the handler sees a full stream. Responses keep their order. */

@@ -6,9 +6,9 @@ import { KVService, type PutRequest, type TxnRequest } from '../../../proto/gen/
 import { lacksLeader, rangeBytesMax, UnknownResponses } from '../../kv/response-bounds.js';
 import { groupsOfTxn } from '../../kv/writes.js';
 import { limits } from '../../limits.js';
-import type { MemoryBudget } from '../../runtime/memory-budget.js';
-import { type CallContext, LongMessage, type RpcMethod, type ServerStream } from '../../runtime/rpc.js';
-import { Turnstile } from '../../runtime/turnstile.js';
+import { Turnstile } from '../../rpc/fair-queue.js';
+import { type CallContext, LongMessage, type RpcMethod, type ServerStream } from '../../rpc/handlers.js';
+import type { MemoryBudget } from '../../rpc/memory-budget.js';
 import type { Api } from '../api.js';
 import { type MethodInfo, methodInfo } from '../method-info.js';
 import { PassedContext } from '../passed-context.js';

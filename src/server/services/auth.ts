@@ -4,8 +4,8 @@ import { type AuthRoleGrantPermissionRequest, AuthService, type AuthUserAddReque
 import type { UserChangeInit } from '../../../proto/gen/users.js';
 import type { MethodDescriptor } from '../../../proto/wire.js';
 import { errors } from '../../errors.js';
-import { UserAction } from '../../mvcc/user-table.js';
-import type { CallContext, RpcMethod } from '../../runtime/rpc.js';
+import { UserAction } from '../../mvcc/tables/user-table.js';
+import type { CallContext, RpcMethod } from '../../rpc/handlers.js';
 import type { Api } from '../api.js';
 import { callSignal } from '../streams.js';
 

@@ -3,8 +3,8 @@
 import { createHash } from 'node:crypto';
 import { ClusterService, Member } from '../../../proto/gen/rpc.js';
 import { errors } from '../../errors.js';
-import type { NodeServices } from '../../kv/services.js';
-import type { RpcMethod } from '../../runtime/rpc.js';
+import type { NodeServices } from '../../kv/node-services.js';
+import type { RpcMethod } from '../../rpc/handlers.js';
 import type { Api } from '../api.js';
 
 /** Every member by ascending ID (etcd's order); without a name until it has published one. */

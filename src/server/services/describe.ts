@@ -3,7 +3,7 @@
 import { type RoutesResponseInit, ServerService } from '../../../proto/gen/hexkeep.js';
 import { IDEMPOTENCY_CAPABILITY, PIPELINE_CAPABILITY, ROUTES_CAPABILITY } from '../../../proto/metadata.js';
 import { FIRST_PARTITION } from '../../../proto/slots.js';
-import type { CallContext, RpcMethod } from '../../runtime/rpc.js';
+import type { CallContext, RpcMethod } from '../../rpc/handlers.js';
 import { VERSION } from '../../version.js';
 import type { Api } from '../api.js';
 import { visibleRules } from '../limits/visibility.js';

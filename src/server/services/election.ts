@@ -2,7 +2,7 @@
 
 import { ElectionService, type LeaderKey } from '../../../proto/gen/v3election.js';
 import { createElectionService } from '../../coordination/election.js';
-import type { RpcMethod } from '../../runtime/rpc.js';
+import type { RpcMethod } from '../../rpc/handlers.js';
 import type { Api } from '../api.js';
 import { callSignal, pacedSend } from '../streams.js';
 

@@ -3,7 +3,7 @@
 import { HealthService, ServingStatus } from '../../../proto/gen/health.js';
 import { Code, RpcError } from '../../errors.js';
 import { limits } from '../../limits.js';
-import type { RpcMethod } from '../../runtime/rpc.js';
+import type { RpcMethod } from '../../rpc/handlers.js';
 import { sleep } from '../../runtime/sleep.js';
 import type { Api } from '../api.js';
 

@@ -3,8 +3,8 @@
 import { CompactionRequest, CompactionResponse, KVService } from '../../../proto/gen/rpc.js';
 import { compact } from '../../kv/compaction.js';
 import { rerouted } from '../../kv/writes.js';
-import { withCaller } from '../../mvcc/authorization.js';
-import type { RpcMethod } from '../../runtime/rpc.js';
+import { withCaller } from '../../mvcc/apply/authorization.js';
+import type { RpcMethod } from '../../rpc/handlers.js';
 import type { Api } from '../api.js';
 import { whileWanted } from '../streams.js';
 

@@ -4,7 +4,7 @@ import { LeaseService } from '../../../proto/gen/rpc.js';
 import { EMPTY } from '../../../proto/wire.js';
 import { errors } from '../../errors.js';
 import { LEASE_COST_BYTES } from '../../kv/writes.js';
-import type { RpcMethod } from '../../runtime/rpc.js';
+import type { RpcMethod } from '../../rpc/handlers.js';
 import type { Api } from '../api.js';
 import { Unanswered } from '../streams.js';
 

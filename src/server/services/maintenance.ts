@@ -10,14 +10,14 @@ import {
   MaintenanceService,
 } from '../../../proto/gen/rpc.js';
 import { FIRST_PARTITION } from '../../../proto/slots.js';
+import { SnapshotService } from '../../backup/snapshot-stream.js';
 import { errors } from '../../errors.js';
-import type { NodeServices } from '../../kv/services.js';
-import { SnapshotService } from '../../kv/snapshot/serve.js';
+import type { NodeServices } from '../../kv/node-services.js';
 import type { GroupHandle } from '../../multiraft/types.js';
-import { withCaller } from '../../mvcc/authorization.js';
+import { withCaller } from '../../mvcc/apply/authorization.js';
 import { CommandKind, type HashResult } from '../../mvcc/types.js';
-import { withGroupsInUse } from '../../placement/router.js';
-import type { CallContext, RpcMethod } from '../../runtime/rpc.js';
+import { withGroupsInUse } from '../../placement/routing/router.js';
+import type { CallContext, RpcMethod } from '../../rpc/handlers.js';
 import { coalesced } from '../../runtime/serial.js';
 import { clusterVersionOf, reportedBy } from '../../version.js';
 import type { Api } from '../api.js';

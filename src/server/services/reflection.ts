@@ -7,7 +7,7 @@ import {
   ServerReflectionService,
 } from '../../../proto/gen/reflection_v1.js';
 import { Code } from '../../errors.js';
-import type { BidiHandler, RpcMethod } from '../../runtime/rpc.js';
+import type { BidiHandler, RpcMethod } from '../../rpc/handlers.js';
 import type { Api } from '../api.js';
 import { reflectionAlpha } from '../method-info.js';
 

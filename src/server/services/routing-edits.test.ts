@@ -6,11 +6,11 @@ import { MovingCluster } from '../../../test/fakes/moving-cluster.js';
 import { Scheduler } from '../../../test/fakes/scheduler.js';
 import { track } from '../../../test/fakes/txn-cluster.js';
 import { errors } from '../../errors.js';
-import type { NodeServices } from '../../kv/services.js';
+import type { NodeServices } from '../../kv/node-services.js';
 import { limits } from '../../limits.js';
 import { PeerMethod } from '../../multiraft/types.js';
 import { CommandKind } from '../../mvcc/types.js';
-import { parseRule } from '../../placement/rules.js';
+import { parseRule } from '../../placement/routing/routing-rules.js';
 import { RoutingEdits } from './routing-edits.js';
 
 const auth = { callerOf: () => ({ user: '', since: 0, isServer: false }) };

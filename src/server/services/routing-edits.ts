@@ -3,13 +3,13 @@
 import type { RoutingRule } from '../../../proto/gen/hexkeep.js';
 import { RoutingEdit, RoutingEdited, type RoutingEditInit, RoutingTable } from '../../../proto/gen/routing.js';
 import { errors } from '../../errors.js';
-import type { NodeServices } from '../../kv/services.js';
+import type { NodeServices } from '../../kv/node-services.js';
 import { limits } from '../../limits.js';
 import { PeerMethod } from '../../multiraft/types.js';
-import { withCaller } from '../../mvcc/authorization.js';
-import { countConflictingKeys, type KeysCounted } from '../../placement/keys-in-the-way.js';
-import { sameRules } from '../../placement/rules.js';
-import type { CallContext } from '../../runtime/rpc.js';
+import { withCaller } from '../../mvcc/apply/authorization.js';
+import { countConflictingKeys, type KeysCounted } from '../../placement/migration/conflicting-keys.js';
+import { sameRules } from '../../placement/routing/routing-rules.js';
+import type { CallContext } from '../../rpc/handlers.js';
 import { sleep } from '../../runtime/sleep.js';
 import { callSignal } from '../streams.js';
 

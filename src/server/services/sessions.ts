@@ -5,7 +5,7 @@ import { LEASE_COST_BYTES } from '../../kv/writes.js';
 import type { Inspection } from '../../lease/lease-permissions.js';
 import type { Renewal } from '../../lease/lessor.js';
 import type { Abandoned } from '../../lease/wire.js';
-import type { CallContext, RpcMethod } from '../../runtime/rpc.js';
+import type { CallContext, RpcMethod } from '../../rpc/handlers.js';
 import type { Api } from '../api.js';
 import { InterceptedStream } from '../interceptor.js';
 import { Unanswered } from '../streams.js';

@@ -3,7 +3,7 @@
 import { WatchResponse, WatchService } from '../../../proto/gen/rpc.js';
 import { CODE_NAMES, toldOf } from '../../errors.js';
 import { limits } from '../../limits.js';
-import type { RpcMethod } from '../../runtime/rpc.js';
+import type { RpcMethod } from '../../rpc/handlers.js';
 import { eventBytes } from '../../watch/response.js';
 import type { Api } from '../api.js';
 

@@ -1,0 +1,47 @@
+// Derives the server configurations to compare from the command-line options.
+
+import type { Kind } from '../../test/harness/member.js';
+import { OTHER_BUILD, PEER } from '../measure/result-table.js';
+import type { BenchOptions } from '../options.js';
+import type { Row } from '../rows/row.js';
+
+/** One server configuration, with its name in the table. */
+export interface Server {
+  readonly name: string;
+  readonly kind: Kind;
+  readonly flags: readonly string[];
+  /** Path to the kvd of another build. */
+  readonly kvd?: string;
+  readonly isEncrypted?: boolean;
+  readonly isGuarded?: boolean;
+}
+
+const KEY = '--encryption-key-command=echo 0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef';
+
+function servers({ peer, peerOnly, partitions, against, encrypted }: BenchOptions): Server[] {
+  const theirs: Server = { name: PEER, kind: 'etcd', flags: [] };
+  if (peerOnly) return [theirs];
+  const choices = partitions.length === 0 ? [undefined] : partitions;
+  const ours = choices.flatMap((n): Server[] => {
+    const name = n === undefined ? 'hexkeep' : `hexkeep, ${n} partition${n === '1' ? '' : 's'}`;
+    const flags = n === undefined ? [] : [`--partitions=${n}`];
+    const now: Server = { name, kind: 'hexkeep', flags };
+    const all = encrypted ? [now, { ...now, name: `${name}, encrypted disk`, flags: [...flags, KEY] }] : [now];
+    return against === undefined
+      ? all
+      : [...all, { ...now, name: n === choices[0] ? OTHER_BUILD : `${OTHER_BUILD}, ${n} partitions`, kvd: against }];
+  });
+  return peer === 'etcd' ? [...ours, theirs] : ours;
+}
+
+/** Whether the row's load generator supports TLS. */
+const canEncrypt = ({ name }: Row): boolean => /^s?(put|get)\d/.test(name);
+
+/** The configurations to measure for a row. With `--tls`, each is followed by its TLS variants. */
+export const serversFor = (row: Row, options: BenchOptions): Server[] =>
+  servers(options).flatMap((server) => {
+    if (!options.tls || !canEncrypt(row)) return [server];
+    const encrypted = { ...server, name: `${server.name}, TLS`, isEncrypted: true };
+    const guarded = { ...encrypted, name: `${encrypted.name}, users, limits, audit`, isGuarded: true };
+    return options.guarded && server.kind === 'hexkeep' ? [server, encrypted, guarded] : [server, encrypted];
+  });

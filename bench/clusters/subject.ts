@@ -1,0 +1,68 @@
+// Starts a cluster for one server configuration and warms it up for a row.
+
+import { mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { TestAuthority } from '../../test/fakes/certificates.js';
+import { removeFolder, temporaryFolder } from '../../test/harness/cleanup.js';
+import { Cluster, type ClusterOptions } from '../../test/harness/cluster.js';
+import { measure, warmUp } from '../measure/measure.js';
+import { profilingOptions } from '../measure/profile.js';
+import type { Measurement } from '../measure/result-table.js';
+import type { Row } from '../rows/row.js';
+import { auditFlags, guard } from './access-control.js';
+import type { Server } from './servers.js';
+
+let authority: TestAuthority | undefined;
+
+/** TLS options for a cluster. All clusters of a run share one certificate authority. */
+function certificates(): Pick<ClusterOptions, 'scheme' | 'ca'> & { readonly flags: readonly string[] } {
+  authority ??= new TestAuthority();
+  const { certFile, keyFile } = authority.issue('member');
+  const flags = ['', 'peer-'].flatMap((port) => [`--${port}cert-file=${certFile}`, `--${port}key-file=${keyFile}`]);
+  return {
+    scheme: 'https',
+    ca: authority.ca.cert,
+    flags: [...flags, `--peer-trusted-ca-file=${authority.caFile}`, '--peer-client-cert-auth'],
+  };
+}
+
+/** Deletes the certificates. Call it at the end of a run. */
+export function removeCertificates(): void {
+  authority?.remove();
+}
+
+/** A cluster that is warmed up for a row. */
+export interface Subject {
+  readonly server: Server;
+  measure(): Promise<Measurement>;
+  close(): Promise<void>;
+}
+
+/** Starts a fresh cluster for each row, so that one row's history does not slow down the next. */
+export async function start(row: Row, server: Server, seconds: number, profiles: string | undefined): Promise<Subject> {
+  const { name, kind, flags, kvd, isEncrypted = false, isGuarded = false } = server;
+  const into = kind === 'hexkeep' && profiles !== undefined ? join(profiles, row.name) : undefined;
+  if (into !== undefined) mkdirSync(into, { recursive: true });
+  const nodeOptions = into === undefined ? [] : profilingOptions(into);
+  const tls = isEncrypted ? certificates() : { flags: [] };
+  const common = { kind, nodeOptions, ...(kvd !== undefined && { kvd }) };
+  const audit = isGuarded ? temporaryFolder('audit') : undefined;
+  const more = audit === undefined ? [] : auditFlags(audit);
+  const cluster = await Cluster.start({ ...common, ...tls, flags: [...flags, ...tls.flags, ...more] });
+  const close = async (): Promise<void> => {
+    if (into !== undefined) await Promise.all(cluster.members.map((m) => m.stop()));
+    await cluster.close();
+    if (audit !== undefined) removeFolder(audit);
+  };
+  const explained = (error: unknown): Error =>
+    new Error(`${row.name} on ${name}: ${(error as Error).message}\n${cluster.logs(1_500)}`, { cause: error });
+  try {
+    if (isGuarded) await guard(cluster);
+    await warmUp(row, cluster, seconds);
+  } catch (error) {
+    const failure = explained(error);
+    await close();
+    throw failure;
+  }
+  return { server, close, measure: () => measure(row, cluster, seconds).catch((e) => Promise.reject(explained(e))) };
+}

@@ -1,0 +1,22 @@
+import { percentiles } from '../measure/latencies.js';
+import type { Sample } from '../rows/row.js';
+
+/** Runs each step in its own loop, concurrently, for `seconds`. */
+export async function runLoops(steps: readonly (() => Promise<unknown>)[], seconds: number): Promise<Sample> {
+  const latencies: number[] = [];
+  const start = performance.now();
+  const end = start + seconds * 1_000;
+  await Promise.all(
+    steps.map(async (step) => {
+      for (let now = performance.now(); now < end; ) {
+        await step();
+        const done = performance.now();
+        latencies.push(done - now);
+        now = done;
+      }
+    }),
+  );
+  const took = (performance.now() - start) / 1_000;
+  const { p50, p99 } = percentiles(latencies);
+  return { perSecond: latencies.length / took, p50Ms: p50, p99Ms: p99, operations: latencies.length };
+}

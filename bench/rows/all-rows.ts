@@ -1,0 +1,28 @@
+// All rows, in the table's order.
+
+import { InvalidArgumentError } from 'commander';
+import { clientRows } from './client-library.js';
+import { dependentRows } from './dependent-requests.js';
+import { gapRow } from './failover.js';
+import { simpleRows } from './put-and-get.js';
+import type { Row } from './row.js';
+import { takeoverRows } from './takeover.js';
+import { watchRow } from './watch-latency.js';
+
+const inProcessRows = [...dependentRows, ...clientRows, watchRow].map(
+  (row): Row => ({ ...row, hasInProcessLoad: true }),
+);
+
+export const rows: readonly Row[] = [...simpleRows, ...inProcessRows, gapRow, ...takeoverRows];
+
+/**
+ * Looks up rows by comma-separated names. Throws InvalidArgumentError, listing the valid names, for an unknown name.
+ */
+export function rowsNamed(names: string): readonly Row[] {
+  return names.split(',').map((name) => {
+    const row = rows.find((r) => r.name === name);
+    if (row === undefined)
+      throw new InvalidArgumentError(`there is no row "${name}": choose from ${rows.map((r) => r.name).join(', ')}.`);
+    return row;
+  });
+}

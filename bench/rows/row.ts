@@ -1,0 +1,35 @@
+// Types of a benchmark row: one workload in the results table.
+
+import type { Cluster } from '../../test/harness/cluster.js';
+
+export interface RowContext {
+  readonly cluster: Cluster;
+  /** The cluster's endpoints, with `https://` under TLS. The leader is first, so a single connection goes to it. */
+  readonly endpoints: readonly string[];
+  readonly seconds: number;
+  /** Directory for the run's temporary files. */
+  readonly folder: string;
+  /** Unique number of this run, for building keys that were never used before. */
+  readonly run: number;
+}
+
+export interface Sample {
+  /** Throughput; undefined for rows that measure only latency. */
+  readonly perSecond?: number;
+  readonly p50Ms: number;
+  readonly p99Ms: number;
+  /** Number of operations by which the servers' CPU time is divided; 0 if CPU per operation is not meaningful. */
+  readonly operations: number;
+}
+
+export interface Row {
+  readonly name: string;
+  readonly title: string;
+  /** The row kills or pauses processes. It runs once, without warm-up or noise detection. */
+  readonly disruptive?: boolean;
+  /** The load comes from this process, which therefore needs a warm-up too. */
+  readonly hasInProcessLoad?: boolean;
+  /** Untimed setup before the load, such as writing keys. */
+  readonly prepare?: (context: RowContext) => Promise<void>;
+  readonly run: (context: RowContext) => Promise<Sample>;
+}

@@ -1,0 +1,324 @@
+// A node's simulated disk. It survives the node's crashes, and can be slow, full or failing, or return wrong data.
+
+import { findBatches } from '../../src/disk/wal/recovery.js';
+import { openSegmentLog } from '../../src/disk/wal/segment-log.js';
+import { ConfigError } from '../../src/errors.js';
+import { type Disk, type DiskLock, type DiskLog, type OrderedStore, STAMP_FILE } from '../../src/runtime/ports.js';
+import type { SimRandom } from './random.js';
+import { type SimSegmentData, SimSegmentFolder } from './sim-segments.js';
+import { type SimDiskBehaviour, SimStore, type WriteOutcome } from './sim-store.js';
+import type { SimWorld } from './sim-world.js';
+import { SimStoreFile } from './store-file.js';
+
+const WRITE_MS = 0.1;
+const SYNC_MS = 0.6;
+const BYTES_PER_MS = 500_000;
+/** Maximum time from when a LevelDB log is full until it is flushed to a table. */
+const FLUSH_MS = 400;
+const READ_MS = 0.3;
+/** Some reads are slow, as if they waited for a free thread or for a compaction. */
+const SLOW_READ_MS = 3;
+const SLOW_SHARE = 0.1;
+const SLOWEST_READ_MS = 25;
+const SLOWEST_SHARE = 0.02;
+
+/** An injected corruption, with a function that undoes it. */
+export interface Damage {
+  readonly store: string;
+  repair(): void;
+}
+
+/** Two keys of equal length count as similar if this many trailing bytes match. */
+const SAME_BYTES = 2;
+
+const isAlike = (a: string, b: string): boolean =>
+  a !== b && a.length === b.length && a.slice(-SAME_BYTES) === b.slice(-SAME_BYTES);
+
+const inUse = (path: string): ConfigError =>
+  new ConfigError(
+    `data directory ${path} is in use by another process: stop it, or choose another --data-dir or --wal-dir`,
+  );
+
+/** A crash point: the node crashes at the first write for which `isAt` returns true. */
+export interface WriteStop {
+  isAt(store: string): boolean;
+  /**
+   * `before`: the write does not reach the disk. `after`: it reaches the disk, but the node crashes before the writer
+   * continues.
+   */
+  readonly when: 'before' | 'after';
+  /** Crashes the node. */
+  end(): void;
+}
+
+export class SimDisk implements Disk, SimDiskBehaviour {
+  readonly #world: SimWorld;
+  readonly #random: SimRandom;
+  /** A separate generator, so that the number of reads does not change other random choices of a seed. */
+  readonly #readRandom: SimRandom;
+  readonly #logRandom: SimRandom;
+  readonly #run: (fn: () => void) => void;
+  readonly #files = new Map<string, Uint8Array>();
+  readonly #stores = new Map<string, SimStoreFile>();
+  readonly #open = new Map<string, SimStore>();
+  readonly #logs = new Map<string, Set<SimSegmentData>>();
+  readonly #locks = new Map<string, DiskLock>();
+  /** Incremented at each crash. Operations that were in flight before a crash never complete. */
+  #life = 0;
+  /** Multiplies the duration of writes. */
+  slowness = 1;
+  /** If set, every write fails with this error and stores nothing, as on a full disk. */
+  failure: Error | undefined;
+  /** If set, every synced write fails with this error, although its data may still reach the disk. */
+  syncFailure: Error | undefined;
+  /** Probability that a read returns another record. */
+  misdirected = 0;
+  /** Called after every completed or failed write. */
+  onWrite: ((store: string, records: number, bytes: number, sync: boolean, outcome: WriteOutcome) => void) | undefined;
+
+  /** Checked at every write, and cleared once it has crashed the node. */
+  stop: WriteStop | undefined;
+
+  /**
+   * `run` executes a function on the disk's machine, which delays it while the machine is frozen. `name` is the
+   * machine's name.
+   */
+  constructor(world: SimWorld, run: (fn: () => void) => void = (fn) => fn(), name = '') {
+    this.#world = world;
+    this.#random = world.randomOf(`disk ${name}`);
+    this.#readRandom = world.randomOf(`reads ${name}`);
+    this.#logRandom = world.randomOf(`logs ${name}`);
+    this.#run = run;
+  }
+
+  lock(path: string, stores: readonly string[]): Promise<DiskLock> {
+    const used = this.#locks.has(path) ? path : stores.find((store) => this.#open.has(store));
+    if (used !== undefined) return Promise.reject(inUse(used));
+    const lock: DiskLock = {
+      release: async () => {
+        if (this.#locks.get(path) === lock) this.#locks.delete(path);
+      },
+    };
+    this.#locks.set(path, lock);
+    return Promise.resolve(lock);
+  }
+
+  openStore(path: string): Promise<OrderedStore> {
+    if (this.#open.has(path)) return Promise.reject(inUse(path));
+    let file = this.#stores.get(path);
+    if (file === undefined) {
+      file = new SimStoreFile();
+      this.#stores.set(path, file);
+    }
+    file.open();
+    const store = new SimStore(path, file, this, () => this.#open.delete(path));
+    this.#open.set(path, store);
+    return Promise.resolve(store);
+  }
+
+  hasStore(path: string): Promise<boolean> {
+    return Promise.resolve(this.#stores.has(path));
+  }
+
+  async removeStore(path: string): Promise<void> {
+    await this.syncLog();
+    this.#stores.delete(path);
+  }
+
+  openLog(path: string, replay: (data: Uint8Array, batch: number) => void): Promise<DiskLog> {
+    return openSegmentLog(this.#folderOf(path), this.#logRandom.below(2 ** 32), replay);
+  }
+
+  hasLog(path: string): Promise<boolean> {
+    return Promise.resolve((this.#logs.get(path)?.size ?? 0) > 0);
+  }
+
+  clear(path: string): Promise<void> {
+    this.#stores.delete(path);
+    this.#logs.delete(path);
+    this.#files.delete(`${path}/${STAMP_FILE}`);
+    return Promise.resolve();
+  }
+
+  #folderOf(path: string): SimSegmentFolder {
+    let files = this.#logs.get(path);
+    if (files === undefined) {
+      files = new Set();
+      this.#logs.set(path, files);
+    }
+    const life = this.#life;
+    return new SimSegmentFolder(path, files, {
+      isAlive: () => life === this.#life,
+      write: (bytes, sync, done) => this.write(path, 1, bytes, sync, done),
+      syncLog: () => this.syncLog(),
+      misdirect: (right) => this.#misdirectSegment(right),
+    });
+  }
+
+  /** Passes every batch of a log to `replay`, whether synced or not. */
+  readLog(path: string, replay: (data: Uint8Array, batch: number) => void): void {
+    findBatches(path, this.#folderOf(path).files, replay);
+  }
+
+  #misdirectSegment(right: SimSegmentData): SimSegmentData {
+    if (this.misdirected === 0 || this.#random.float() >= this.misdirected) return right;
+    const all = [...this.#logs.values()].flatMap((files) => [...files]);
+    return all[this.#random.below(all.length)] ?? right;
+  }
+
+  write(
+    store: string,
+    records: number,
+    bytes: number,
+    sync: boolean,
+    done: (outcome: WriteOutcome, error: Error | undefined) => void,
+  ): void {
+    const took = (sync ? SYNC_MS : WRITE_MS) * this.slowness * (0.5 + this.#random.float()) + bytes / BYTES_PER_MS;
+    this.#later(took, () => {
+      const stop = this.stop?.isAt(store) === true ? this.stop : undefined;
+      if (stop !== undefined) this.stop = undefined;
+      if (stop?.when === 'before') return stop.end();
+      const error = this.failure ?? (sync ? this.syncFailure : undefined);
+      let outcome: WriteOutcome = 'written';
+      if (error !== undefined) outcome = this.failure === undefined && this.#random.float() < 0.5 ? 'unknown' : 'lost';
+      this.onWrite?.(store, records, bytes, sync, outcome);
+      done(outcome, error);
+      // The crash comes before any code that awaits the write, because promise callbacks run later.
+      stop?.end();
+    });
+  }
+
+  syncLog(): Promise<void> {
+    return new Promise((resolve, reject) => {
+      this.#later(SYNC_MS * this.slowness * (0.5 + this.#logRandom.float()), () => {
+        const error = this.failure ?? this.syncFailure;
+        if (error === undefined) resolve();
+        else reject(error);
+      });
+    });
+  }
+
+  flush(done: () => void): void {
+    this.#later(FLUSH_MS * this.slowness * this.#logRandom.float(), () => {
+      if (this.failure === undefined && this.syncFailure === undefined) done();
+    });
+  }
+
+  /** Runs `fn` on the machine after `tookMs`, unless the machine has crashed by then. */
+  #later(tookMs: number, fn: () => void): void {
+    const life = this.#life;
+    const end = (): void => {
+      if (life === this.#life) fn();
+    };
+    this.#world.after(tookMs, () => this.#run(end));
+  }
+
+  /** Resolves after a random delay, like a read on a thread pool, so other operations in flight may overtake it. */
+  read<T>(found: T): Promise<T> {
+    return new Promise((resolve) => this.#later(this.#readMs(), () => resolve(found)));
+  }
+
+  #readMs(): number {
+    const kind = this.#readRandom.float();
+    const mostMs = kind < SLOWEST_SHARE ? SLOWEST_READ_MS : kind < SLOW_SHARE ? SLOW_READ_MS : READ_MS;
+    return (0.05 + 0.95 * this.#readRandom.float()) * mostMs;
+  }
+
+  /** Returns the key whose record a read of `key` gets: another key with probability `misdirected`. */
+  misdirect(key: string, keys: () => readonly string[]): string {
+    if (this.misdirected === 0 || this.#random.float() >= this.misdirected) return key;
+    const all = keys();
+    const wrong = all[this.#random.below(all.length)] ?? key;
+    // Half of the misdirected reads return what is hardest to detect: the same kind of record of another group.
+    const alike = this.#random.float() < 0.5 ? all.filter((other) => isAlike(other, key)) : [];
+    return alike[this.#random.below(alike.length)] ?? wrong;
+  }
+
+  /** Flips a random bit in a stored value or a log. Returns undefined if it found nothing to damage. */
+  flipBit(): Damage | undefined {
+    const paths = [...this.#stores].filter(([, file]) => file.keys().length > 0).map(([path]) => path);
+    for (const [path, files] of this.#logs) if ([...files].some(({ end }) => end > 0)) paths.push(path);
+    const path = paths[this.#random.below(paths.length)];
+    const file = path === undefined ? undefined : this.#stores.get(path);
+    if (path === undefined) return undefined;
+    if (file === undefined) return this.#flipBitOfLog(path);
+    const keys = file.keys();
+    const key = keys[this.#random.below(keys.length)];
+    if (key === undefined) return undefined;
+    const old = file.get(key);
+    if (old === undefined || old.length === 0) return undefined;
+    const bad = Buffer.from(old);
+    const at = this.#random.below(bad.length);
+    bad[at] = (bad[at] as number) ^ (1 << this.#random.below(8));
+    const put = (from: Uint8Array, to: Uint8Array): void => {
+      file.replace(key, from, to);
+      this.#open.get(path)?.replace(key, from, to);
+    };
+    put(old, bad);
+    return { store: path, repair: () => put(bad, old) };
+  }
+
+  #flipBitOfLog(path: string): Damage {
+    const used = [...(this.#logs.get(path) ?? [])].filter(({ end }) => end > 0);
+    const segment = used[this.#random.below(used.length)] as SimSegmentData;
+    const at = this.#random.below(segment.end);
+    return { store: path, repair: segment.flip(at, 1 << this.#random.below(8)) };
+  }
+
+  /** The contents of a store, whether synced or not. */
+  contents(path: string): ReadonlyMap<string, Uint8Array> {
+    return this.#stores.get(path)?.contents() ?? new Map();
+  }
+
+  /** Crashes the node. Unsynced data may be lost if `powerFails`; otherwise only the process dies. */
+  crash(powerFails = true): void {
+    this.#life++;
+    for (const store of this.#open.values()) store.die();
+    this.#open.clear();
+    this.#locks.clear();
+    const segments = [...this.#logs.values()].flatMap((files) => [...files]);
+    for (const segment of segments) {
+      if (powerFails) segment.failPower(() => this.#logRandom.float() < 0.5);
+      else segment.endProcess();
+    }
+    if (!powerFails) return;
+    for (const file of this.#stores.values()) file.failPower((most) => this.#random.below(most + 1));
+  }
+
+  exists(path: string): Promise<boolean> {
+    const inside = (name: string): boolean => name === path || name.startsWith(`${path}/`);
+    return Promise.resolve([...this.#files.keys(), ...this.#stores.keys(), ...this.#logs.keys()].some(inside));
+  }
+
+  writeFile(path: string, data: Uint8Array): Promise<void> {
+    const failure = this.failure ?? this.syncFailure;
+    if (failure !== undefined) return Promise.reject(failure);
+    this.#files.set(path, Buffer.from(data));
+    return Promise.resolve();
+  }
+
+  readFile(path: string): Promise<Uint8Array | undefined> {
+    return Promise.resolve(this.#files.get(path));
+  }
+
+  remove(path: string): Promise<void> {
+    for (const map of [this.#files, this.#stores, this.#logs]) {
+      for (const name of map.keys()) if (name === path || name.startsWith(`${path}/`)) map.delete(name);
+    }
+    return Promise.resolve();
+  }
+
+  usedBytes(path: string): Promise<number> {
+    const isInside = (name: string): boolean => name === path || name.startsWith(`${path}/`);
+    let bytes = 0;
+    for (const [name, data] of this.#files) if (isInside(name)) bytes += data.length;
+    for (const [name, files] of this.#logs) {
+      if (isInside(name)) for (const { length } of files) bytes += length;
+    }
+    for (const [name, file] of this.#stores) {
+      if (!isInside(name)) continue;
+      for (const [key, value] of file.contents()) bytes += key.length + value.length;
+    }
+    return Promise.resolve(bytes);
+  }
+}

@@ -1,0 +1,88 @@
+// What a user may do: the permissions of all his roles, merged, so that two which lie side by side allow a range over both.
+
+import { Type as PermissionType } from '../../proto/gen/permission.js';
+import type { Role, User } from '../../proto/gen/users.js';
+import { toName } from '../bytes.js';
+import type { Permissions } from '../multiraft/requester.js';
+import { type Interval, intervalOf, isWithin, NO_END, watchSpan } from '../mvcc/format/key-range.js';
+import { ROOT } from '../mvcc/tables/user-table.js';
+
+export type Access = 'read' | 'write';
+
+/** Sorted; none touches another. */
+function merged(intervals: readonly Interval[]): readonly Interval[] {
+  const out: { start: string; end: string }[] = [];
+  for (const { start, end } of [...intervals].sort((a, b) => (a.start < b.start ? -1 : 1))) {
+    const last = out.at(-1);
+    if (last === undefined || start > last.end) out.push({ start, end });
+    else if (end > last.end) last.end = end;
+  }
+  return out;
+}
+
+export class Rights {
+  readonly #intervals: Readonly<Record<Access, readonly Interval[]>>;
+
+  constructor(roles: Iterable<Role>) {
+    const given: Record<Access, Interval[]> = { read: [], write: [] };
+    for (const { permissions } of roles) {
+      for (const { key, rangeEnd, permType } of permissions) {
+        const span = watchSpan(key, rangeEnd);
+        if (span === undefined) continue;
+        // One of a kind that there is not allows nothing (etcd).
+        const isBoth = permType === PermissionType.READWRITE;
+        if (isBoth || permType === PermissionType.READ) given.read.push(intervalOf(span));
+        if (isBoth || permType === PermissionType.WRITE) given.write.push(intervalOf(span));
+      }
+    }
+    this.#intervals = { read: merged(given.read), write: merged(given.write) };
+  }
+
+  /** `rangeEnd` as in a RangeRequest. */
+  allow(access: Access, key: Uint8Array, rangeEnd: Uint8Array): boolean {
+    const intervals = this.#intervals[access];
+    if (intervals.length === 0) return false;
+    const start = key.length === 0 ? '\0' : toName(key);
+    if (rangeEnd.length === 0) return isWithin(intervals, start, `${start}\0`);
+    return isWithin(intervals, start, rangeEnd.length === 1 && rangeEnd[0] === 0 ? NO_END : toName(rangeEnd));
+  }
+
+  /** Sorted and disjoint. */
+  intervals(access: Access): readonly Interval[] {
+    return this.#intervals[access];
+  }
+
+  /** Whether these allow all that `others` do. */
+  cover(others: Rights): boolean {
+    const covers = (access: Access): boolean =>
+      others.#intervals[access].every(({ start, end }) => isWithin(this.#intervals[access], start, end));
+    return covers('read') && covers('write');
+  }
+}
+
+/** A user, as he stands in the table now. */
+export class Principal implements Permissions {
+  readonly user: User;
+  readonly isRoot: boolean;
+  readonly rights: Rights;
+
+  constructor(user: User, roles: ReadonlyMap<string, Role>) {
+    this.user = user;
+    this.isRoot = user.roles.includes(ROOT);
+    this.rights = new Rights(user.roles.flatMap((name) => roles.get(name) ?? []));
+  }
+
+  may(access: Access, key: Uint8Array, rangeEnd: Uint8Array): boolean {
+    return this.isRoot || this.rights.allow(access, key, rangeEnd);
+  }
+
+  intervals(access: Access): readonly Interval[] {
+    return this.rights.intervals(access);
+  }
+
+  /** Whether he may still do all that he could as `before`, and is the same user with the same password. */
+  keeps(before: Principal): boolean {
+    if (this.user.since !== before.user.since) return false;
+    return this.isRoot || (!before.isRoot && this.rights.cover(before.rights));
+  }
+}

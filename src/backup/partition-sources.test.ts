@@ -1,0 +1,171 @@
+// Parts of partitions without a local replica must be complete, whatever happens to their leaders during the transfer.
+
+import { afterAll, beforeEach, describe, expect, it } from 'vitest';
+import { SimNetwork } from '../../jepsen-lite/runtime/sim-network.js';
+import { SimNode } from '../../jepsen-lite/runtime/sim-node.js';
+import { SimWorld } from '../../jepsen-lite/runtime/sim-world.js';
+import { CompactionRequest, PutRequest } from '../../proto/gen/rpc.js';
+import { ReadPart, type SnapshotBlock } from '../../proto/gen/snapshot.js';
+import { MemoryState } from '../../test/fakes/memory-state.js';
+import { config } from '../../test/fakes/node.js';
+import { errors } from '../errors.js';
+import type { NodeServices } from '../kv/node-services.js';
+import { limits } from '../limits.js';
+import { PartServer } from '../multiraft/remote/read-server.js';
+import type { GroupHandle, LeaderHandler } from '../multiraft/types.js';
+import { encodeCommand } from '../mvcc/format/command.js';
+import { type MvccStore, openMvcc } from '../mvcc/state-machine.js';
+import { CommandKind } from '../mvcc/types.js';
+import { EntryType } from '../raft/types.js';
+import type { Runtime } from '../runtime/ports.js';
+import { partsOf } from './partition-sources.js';
+
+/** Records per block. */
+const RECORDS = 5;
+const CHANGES = 3 * RECORDS;
+const REVISION = CHANGES;
+
+const tight = limits as { snapshotBlockRecords: number };
+const usual = limits.snapshotBlockRecords;
+let world: SimWorld;
+let machine: SimNode;
+let runtime: Runtime;
+/** The replicas; the first is the leader. */
+let leaders: { readonly store: MvccStore; readonly handler: LeaderHandler }[];
+/** Runs before each request of the fetching node. */
+let before: (call: number, isFirst: boolean) => void;
+let calls: number;
+
+async function replica(): Promise<{ store: MvccStore; handler: LeaderHandler }> {
+  const store = await openMvcc({ self: 1n, state: new MemoryState(), quotaBytes: 1e9 });
+  for (let i = 1; i <= CHANGES; i++)
+    await apply(store, CommandKind.put, PutRequest.encode({ key: Buffer.from(`k${i}`) }));
+  let handler: LeaderHandler | undefined;
+  const group = {
+    store,
+    isHere: true,
+    setLeaderHandler: (_: number, fn: LeaderHandler): void => {
+      handler = fn;
+    },
+  };
+  new PartServer({ group: group as unknown as GroupHandle, self: 1n, runtime, reach: async () => {} });
+  return { store, handler: handler as LeaderHandler };
+}
+
+async function apply(store: MvccStore, kind: CommandKind, payload: Uint8Array): Promise<void> {
+  const index = store.appliedIndex + 1;
+  await store.apply([{ term: 1, index, type: EntryType.normal, data: encodeCommand(kind, 9n, index, payload) }]);
+}
+
+/** A fake group without a local replica. */
+const group = {
+  id: 1,
+  isHere: false,
+  leadership: { isLeader: false },
+  async callLeader(_: number, body: Uint8Array): Promise<Uint8Array> {
+    before(++calls, ReadPart.decode(body).cursor === 0);
+    try {
+      return await (leaders[0] as (typeof leaders)[number]).handler(body);
+    } catch (error) {
+      // The real leader client reports this error for requests that must not be retried.
+      throw (error as Error).message === errors.leaderChanged().message ? errors.timeoutConnectionLost() : error;
+    }
+  },
+};
+
+beforeEach(async () => {
+  world = new SimWorld(1);
+  machine = new SimNode('n', world, new SimNetwork(world));
+  runtime = machine.runtime();
+  tight.snapshotBlockRecords = RECORDS;
+  leaders = [await replica(), await replica()];
+  before = () => {};
+  calls = 0;
+});
+
+afterAll(() => {
+  tight.snapshotBlockRecords = usual;
+});
+
+async function read(takeMs = 0): Promise<SnapshotBlock[]> {
+  const services = { router: { groups: [group] }, revisions: {}, runtime, config } as unknown as NodeServices;
+  const blocks: SnapshotBlock[] = [];
+  for await (const block of partsOf(services)(1, REVISION)) {
+    blocks.push(block);
+    if (takeMs > 0) await new Promise<void>((resolve) => void world.after(takeMs, resolve));
+  }
+  return blocks;
+}
+
+const wait = <T>(promise: Promise<T>): Promise<T> => world.wait(promise, 3_600_000);
+const keysOf = (blocks: readonly SnapshotBlock[]): string[] =>
+  blocks.flatMap(({ events }) => events.map(({ kv }) => String(kv?.key)));
+const ALL = Array.from({ length: REVISION - 1 }, (_, i) => `k${i + 1}`);
+
+describe('a part from another node', () => {
+  it('has the contents of the leader', async () => {
+    const blocks = await wait(read());
+    expect(blocks[0]?.head?.revision).toBe(REVISION);
+    expect(keysOf(blocks)).toEqual(ALL);
+    expect(await runtime.disk.exists(`${config.dataDir}/spool`)).toBe(false);
+  });
+
+  it('is fetched immediately and spooled for a slow caller, unaffected by later compactions', async () => {
+    const reading = read(limits.requestTimeoutMs * 10);
+    await world.advance(limits.requestTimeoutMs);
+    const taken = calls;
+    for (const { store } of leaders)
+      await apply(store, CommandKind.compact, CompactionRequest.encode({ revision: REVISION + 1 }));
+    expect(keysOf(await wait(reading))).toEqual(ALL);
+    expect(calls).toBe(taken);
+  });
+
+  it('restarts with the next leader if the leader is lost during the transfer', async () => {
+    let begun = 0;
+    before = (call, isFirst) => {
+      if (isFirst) begun++;
+      // The new leader does not know this cursor.
+      if (call === 3) leaders.reverse();
+      if (call === 6) throw errors.timeoutConnectionLost();
+    };
+    expect(keysOf(await wait(read()))).toEqual(ALL);
+    expect(begun).toBe(3);
+  });
+
+  it('fails and cleans up if the revision is compacted or there is no leader for a long time', async () => {
+    before = () => {
+      throw errors.timeout();
+    };
+    await expect(wait(read())).rejects.toThrow('request timed out');
+    before = () => {};
+    await apply(leaders[0]!.store, CommandKind.compact, CompactionRequest.encode({ revision: REVISION + 1 }));
+    await expect(wait(read())).rejects.toThrow('compacted');
+    before = () => {
+      throw errors.timeoutConnectionLost();
+    };
+    await expect(wait(read())).rejects.toThrow('connection lost');
+    expect(await runtime.disk.exists(`${config.dataDir}/spool`)).toBe(false);
+  });
+
+  it('is closed at the leader if the rest is never requested', async () => {
+    const { handler, store } = leaders[0]!;
+    let views = 0;
+    const frozen = store.frozen.bind(store);
+    store.frozen = async () => {
+      const view = await frozen();
+      views++;
+      return { ...view, close: async () => void views-- };
+    };
+    await handler(ReadPart.encode({ revision: REVISION }));
+    expect(views).toBe(1);
+    await world.advance(limits.requestTimeoutMs + 1);
+    expect(views).toBe(0);
+    for (let i = 0; i < limits.remoteAnswersOpenMax; i++) await handler(ReadPart.encode({ revision: REVISION }));
+    await expect(handler(ReadPart.encode({ revision: REVISION }))).rejects.toThrow('too many requests');
+  });
+
+  it('is not served if the spool returns the wrong data', async () => {
+    machine.disk.misdirected = 1;
+    await expect(wait(read())).rejects.toThrow('a part of a snapshot is damaged. Take the snapshot again.');
+  });
+});

@@ -1,0 +1,209 @@
+// Reads each partition's part of a snapshot. This is the only interface between a cut and the partitions.
+
+import { crc32 } from 'node:zlib';
+import { PartBlock, ReadPart as ReadPartRequest, SnapshotBlock } from '../../proto/gen/snapshot.js';
+import { spoolIn } from '../data-directory/spool-folder.js';
+import { CorruptionError, errors, invariant } from '../errors.js';
+import type { NodeServices } from '../kv/node-services.js';
+import { limits } from '../limits.js';
+import { ReplicaView } from '../multiraft/remote/replica-view.js';
+import { type GroupHandle, PeerMethod } from '../multiraft/types.js';
+import { stateAt } from '../mvcc/state-transfer.js';
+import type { NodeId } from '../raft/types.js';
+import type { Disk, OrderedStore } from '../runtime/ports.js';
+import { SerialQueue } from '../runtime/serial.js';
+import type { StateSnapshot } from '../storage/types.js';
+
+type Blocks = AsyncGenerator<SnapshotBlock, void, void>;
+
+/**
+ * Yields the contents of a partition (numbered from 1) at exactly `revision`, as in proto/snapshot.proto: a head,
+ * leases, changes.
+ *
+ * - `revision` must have been assigned before the call.
+ * - The first block is yielded once the part is frozen. After that, writes, compactions and leader changes do not
+ *   affect it, however slowly it is read.
+ * - At most one block is held in memory. A caller that stops early must call `return`.
+ * - Throws `compacted` instead of yielding the first block if the revision has been compacted, and RpcError if the
+ *   partition does not respond in time.
+ */
+export type ReadPart = (partition: number, revision: number) => Blocks;
+
+type Services = Pick<NodeServices, 'router' | 'runtime' | 'config'>;
+
+/** Reads each part from the local replica, or from the partition's leader if there is no local replica. */
+export function partsOf({ router, runtime, config }: Services): ReadPart {
+  const spool = new Spool(runtime.disk, spoolIn(config.dataDir));
+  return async function* (partition, revision) {
+    const group = router.groups[partition - 1];
+    invariant(group !== undefined, `a snapshot requested unknown partition ${partition}`);
+    const view = await frozenAt(group, revision);
+    if (view !== undefined) yield* stateAt(view, revision);
+    else yield* fetched(group, revision, spool);
+  };
+}
+
+/**
+ * Returns a frozen view of the local replica that includes everything up to `revision`, or undefined if there is no
+ * local replica.
+ */
+async function frozenAt(group: GroupHandle, revision: number): Promise<StateSnapshot | undefined> {
+  const replica = ReplicaView.of(group);
+  if (replica === undefined) return undefined;
+  try {
+    // B4: once the revision is closed, every write at or below it is applied here or void, and prepared transactions
+    // are resolved.
+    if (group.closed.revision < revision) await group.readIndex();
+    const { closed } = group;
+    invariant(closed.revision >= revision, `partition ${group.id} has not closed snapshot revision ${revision}`);
+  } catch (error) {
+    if (errors.replicaGone.is(error)) return undefined;
+    throw error;
+  }
+  const view = await group.store.frozen();
+  if (!replica.isGone) return view;
+  // The replica was removed in the meantime, and its data may have been cleared.
+  await view.close();
+  return undefined;
+}
+
+/** Maximum attempts to fetch a part. An attempt fails if the connection to the leader is lost. */
+const ATTEMPTS_MAX = 10;
+
+async function* fetched(group: GroupHandle, revision: number, spool: Spool): Blocks {
+  const part = await spool.open();
+  try {
+    for (let attempt = 1; ; attempt++) {
+      try {
+        await fetchInto(part, group, revision);
+        break;
+      } catch (error) {
+        // The member that held the rest of the part is unreachable. Start again from the beginning with the next
+        // leader.
+        if (!errors.timeoutConnectionLost.is(error) || attempt === ATTEMPTS_MAX) throw error;
+        await part.clear();
+      }
+    }
+    for await (const block of part.blocks()) yield SnapshotBlock.decode(block);
+  } finally {
+    await part.close();
+  }
+}
+
+async function fetchInto(part: SpooledPart, group: GroupHandle, revision: number): Promise<void> {
+  let request = ReadPartRequest.encode({ revision });
+  let sourceMember: NodeId | undefined;
+  for (;;) {
+    // Never retry this request: it advances the cursor, so a repeat would skip a block.
+    const response = await group.callLeader(PeerMethod.readPart, request, limits.requestTimeoutMs, true, sourceMember);
+    const { block, cursor, memberId } = PartBlock.decode(response);
+    if (block !== undefined) await part.add(SnapshotBlock.encode(block));
+    if (cursor === 0) return;
+    request = ReadPartRequest.encode({ cursor });
+    sourceMember = memberId;
+  }
+}
+
+// ---- the spool: parts from other nodes wait on disk, because they may be large and the client may be slow ----
+
+const CACHE_BYTES = 1024 * 1024;
+const WRITE_BUFFER_BYTES = 4 * 1024 * 1024;
+
+function keyOf(part: number, number: number): Buffer {
+  const key = Buffer.allocUnsafe(8);
+  key.writeUInt32BE(part, 0);
+  key.writeUInt32BE(number, 4);
+  return key;
+}
+
+/** Temporary storage for parts. It exists on disk only while at least one part is open. */
+class Spool {
+  readonly #disk: Disk;
+  readonly #path: string;
+  #store: OrderedStore | undefined;
+  #references = 0;
+  #nextPart = 1;
+  /** Serializes opening and removing the store. */
+  readonly #queue = new SerialQueue();
+
+  constructor(disk: Disk, path: string) {
+    this.#disk = disk;
+    this.#path = path;
+  }
+
+  /** The caller must close the returned part. */
+  async open(): Promise<SpooledPart> {
+    this.#references++;
+    try {
+      const store = await this.#queue.run(() => this.#opened());
+      return new SpooledPart(store, this.#nextPart++, () => this.#leave());
+    } catch (error) {
+      await this.#leave();
+      throw error;
+    }
+  }
+
+  async #opened(): Promise<OrderedStore> {
+    if (this.#store === undefined) {
+      const options = { cacheBytes: CACHE_BYTES, writeBufferBytes: WRITE_BUFFER_BYTES, patient: true };
+      this.#store = await this.#disk.openStore(this.#path, options);
+    }
+    return this.#store;
+  }
+
+  #leave(): Promise<void> {
+    this.#references--;
+    return this.#queue.run(async () => {
+      if (this.#references > 0 || this.#store === undefined) return;
+      await this.#store.close();
+      this.#store = undefined;
+      await this.#disk.clear(this.#path);
+    });
+  }
+}
+
+class SpooledPart {
+  readonly #store: OrderedStore;
+  readonly #part: number;
+  readonly #leave: () => Promise<void>;
+  #size = 0;
+
+  constructor(store: OrderedStore, part: number, leave: () => Promise<void>) {
+    this.#store = store;
+    this.#part = part;
+    this.#leave = leave;
+  }
+
+  async add(block: Uint8Array): Promise<void> {
+    const key = keyOf(this.#part, this.#size++);
+    const value = Buffer.allocUnsafe(4 + block.length);
+    value.writeUInt32LE(crc32(block, crc32(key)), 0);
+    value.set(block, 4);
+    const batch = this.#store.batch();
+    batch.put(key, value);
+    await batch.write({ sync: false });
+  }
+
+  async clear(): Promise<void> {
+    this.#size = 0;
+    await this.#store.clear(keyOf(this.#part, 0), keyOf(this.#part + 1, 0));
+  }
+
+  /** Yields the added blocks in order. Throws CorruptionError. */
+  async *blocks(): AsyncGenerator<Uint8Array, void, void> {
+    for (let number = 0; number < this.#size; number++) {
+      const key = keyOf(this.#part, number);
+      const value = this.#store.getSync(key);
+      const bytes = value === undefined ? Buffer.alloc(4) : Buffer.from(value.buffer, value.byteOffset, value.length);
+      const block = bytes.subarray(4);
+      if (bytes.readUInt32LE(0) !== crc32(block, crc32(key))) {
+        throw new CorruptionError(this.#store.path, -1, 'a part of a snapshot is damaged', 'Take the snapshot again.');
+      }
+      yield block;
+    }
+  }
+
+  async close(): Promise<void> {
+    await this.clear().finally(this.#leave);
+  }
+}

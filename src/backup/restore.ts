@@ -1,0 +1,304 @@
+// Creates the data directory of a member of a new cluster from a snapshot (docs/design/restore.md).
+//
+// Each member is restored independently from the same file. All members then have the same state at the same log index
+// in each group, so the cluster needs no seed member and is consistent from the start.
+
+import { createHash } from 'node:crypto';
+import type { RoutingTable } from '../../proto/gen/routing.js';
+import type { SnapshotBlock, SnapshotHead, SnapshotLease } from '../../proto/gen/snapshot.js';
+import { FIRST_PARTITION, homeOfLease, SlotMap, SYSTEM_GROUP } from '../../proto/slots.js';
+import type { EncryptionConfig } from '../config.js';
+import { isEtcdDataDir } from '../data-directory/data-directory.js';
+import {
+  dataIn,
+  type Founding,
+  foundingIdentity,
+  type Identity,
+  identityFileIn,
+  writeIdentity,
+} from '../data-directory/member-identity.js';
+import { keyFileIn, openDisk } from '../disk/encryption/open-disk.js';
+import { ConfigError, invariant } from '../errors.js';
+import { limits } from '../limits.js';
+import { firstConf } from '../multiraft/replica/open.js';
+import { HistoryWriter } from '../mvcc/state-transfer.js';
+import { firstTable } from '../mvcc/tables/routing-record.js';
+import { ownerOf } from '../mvcc/types.js';
+import { parseRules } from '../placement/routing/routing-rules.js';
+import type { Runtime } from '../runtime/ports.js';
+import { formsOf, LockedDirectory } from '../storage/locked-directory.js';
+import type { LogStore } from '../storage/shared-log.js';
+import type { StateStore } from '../storage/shared-state.js';
+import { Stamps } from '../storage/stamps.js';
+import { openStores, type Stores } from '../storage/stores.js';
+import type { SnapshotReader } from './snapshot-file.js';
+
+export interface RestoreOptions extends Founding {
+  /** Directory for the write-ahead log. Default: inside the data directory. */
+  readonly walDir?: string | undefined;
+  /** Encryption of the new data directory. */
+  readonly encryption?: EncryptionConfig | undefined;
+  /**
+   * Number of partitions. 0 keeps the setting of the snapshot's cluster: the same number, or automatic partitioning.
+   */
+  readonly partitions: number;
+  /** Added to the snapshot's revision, because clients may have seen later revisions than the snapshot has. */
+  readonly bumpRevision: number;
+  /**
+   * Marks history as compacted at the newest revision, so that clients which resume a watch must read the keys again.
+   */
+  readonly markCompacted: boolean;
+}
+
+export interface Restored {
+  readonly identity: Identity;
+  readonly revision: number;
+  readonly keys: number;
+  readonly leases: number;
+}
+
+/** Every group's log starts after this entry, which represents the snapshot. */
+const BEGINNING = { index: 1, term: 1 };
+/**
+ * The lease incarnation of every restored lease. It is unique because no grant can be at the first index of a log (F6).
+ */
+const INCARNATION = 1;
+/**
+ * Placeholder for a lease that was revoked or expired while the snapshot was taken. It is revoked as soon as there is a
+ * leader.
+ */
+const ENDED: Omit<SnapshotLease, 'ID'> = { ttl: 1, ending: true, owner: '', ownerRevision: 0 };
+
+/**
+ * Added to the revision of the user table. A JWT contains the revision at which it was issued, and the original cluster
+ * may have advanced past the snapshot. The bump also invalidates tokens without an `epoch` claim: those of earlier
+ * releases and of other issuers.
+ */
+const AUTH_REVISION_BUMP = 1_000_000_000;
+
+const notEmpty = (flag: string, path: string): ConfigError =>
+  new ConfigError(`${flag} "${path}" is not empty: choose another --${flag}, or move it away`);
+
+/**
+ * Restores the snapshot into `dataDir` and `walDir`, which must not contain a member's data. On failure, removes
+ * everything that it wrote. Other programs' files are left alone. Rejects with ConfigError or CorruptionError.
+ */
+export async function restore(file: SnapshotReader, given: RestoreOptions, on: Runtime): Promise<Restored> {
+  const { disk } = on;
+  const { dataDir, walDir } = given;
+  const hasMember = async (): Promise<boolean> =>
+    (await disk.exists(identityFileIn(dataDir))) || isEtcdDataDir(given, disk);
+  // Check before locking too, so that no lock folder is created in a directory that is then rejected.
+  if (await hasMember()) throw notEmpty('data-dir', dataDir);
+  const created: string[] = [];
+  for (const folder of [...(walDir === undefined ? [] : [walDir]), `${dataDir}/member`, dataDir]) {
+    if (!(await disk.exists(folder))) created.push(folder);
+  }
+  const directory = await LockedDirectory.lock(given, disk);
+  const removeCreated = async (): Promise<void> => {
+    await directory.removeLocks();
+    // Another process may have filled a WAL directory between the check above and the lock.
+    for (const folder of created) if (!(await disk.hasLog(folder))) await disk.clear(folder);
+  };
+  try {
+    if (await hasMember()) throw notEmpty('data-dir', dataDir);
+    const found = await directory.findData();
+    if (found !== undefined) {
+      await removeCreated();
+      throw found.isInWalDir ? notEmpty('wal-dir', found.place) : notEmpty('data-dir', dataDir);
+    }
+    try {
+      // A first start that failed to join may have left an encryption key file.
+      await disk.remove(keyFileIn(dataDir));
+      return await fill(file, given, { ...on, disk: directory.disk }, directory);
+    } catch (error) {
+      await removeMember(directory);
+      await removeCreated();
+      throw error;
+    }
+  } finally {
+    await directory.release();
+  }
+}
+
+/** Removes the identity file first, so that no member can start from partly removed data. */
+async function removeMember(directory: LockedDirectory): Promise<void> {
+  const { disk, dataDir, log, state } = directory;
+  await disk.remove(identityFileIn(dataDir));
+  for (const folder of [...formsOf(state), ...formsOf(log)]) await disk.clear(folder);
+  await new Stamps(directory).remove();
+  await disk.remove(keyFileIn(dataDir));
+}
+
+async function fill(
+  file: SnapshotReader,
+  given: RestoreOptions,
+  on: Runtime,
+  directory: LockedDirectory,
+): Promise<Restored> {
+  const { dataDir, encryption } = given;
+  const stamps = new Stamps(directory);
+  const blocks = file.blocks();
+  // Read the head before creating any store: most invalid files are detected by their first bytes.
+  const head = (await blocks.next()).value?.head;
+  invariant(head !== undefined, 'a snapshot without a head was read');
+  const grows = given.grows ?? (given.partitions === 0 && head.grows);
+  const options = {
+    ...given,
+    grows,
+    partitions: grows ? limits.partitionsGrownMax : given.partitions || head.partitions,
+  };
+  const folder = `${dataDir}/member`;
+  try {
+    await stamps.remove();
+    const { disk, keys } = await openDisk(on, { encryption, ...dataIn(dataDir), isNested: directory.hasNestedStore });
+    const runtime = { ...on, disk };
+    const restored = await withStores(folder, runtime, async ({ log, state }) => {
+      const loader = new SnapshotLoader(options, state);
+      const figures = await loader.run(head, blocks);
+      const identity = foundingIdentity(options, originOf(file, head, options));
+      for (const group of loader.groups) await beginLog(log, group, identity);
+      return { identity, ...figures };
+    });
+    // Reopening flushes LevelDB's own logs into synced tables, and checks every file once.
+    await withStores(folder, runtime, async () => {});
+    await stamps.renew(restored.identity, keys !== undefined, on.random);
+    // Write the identity last: without it, no member can start from an incomplete restore.
+    await writeIdentity(options, runtime, restored.identity);
+    return restored;
+  } catch (error) {
+    await blocks.return();
+    throw error;
+  }
+}
+
+async function withStores<T>(folder: string, runtime: Runtime, use: (stores: Stores) => Promise<T>): Promise<T> {
+  const stores = await openStores(folder, runtime);
+  try {
+    return await use(stores);
+  } finally {
+    await stores.state.close().finally(() => stores.log.close());
+  }
+}
+
+/**
+ * A hash of the snapshot and the restore options, from which the new IDs are derived. It separates the new cluster from
+ * the original one, and from members restored from another file or with other options, which would have different state
+ * at the same log index.
+ */
+function originOf(file: SnapshotReader, head: SnapshotHead, options: RestoreOptions): string {
+  const { partitions, grows, routingRules = [], bumpRevision, markCompacted } = options;
+  const how = JSON.stringify([
+    partitions,
+    routingRules,
+    bumpRevision,
+    markCompacted,
+    ...(grows === true ? ['grows'] : []),
+    // Earlier releases restore users without the bump.
+    ...(head.users === undefined ? [] : [AUTH_REVISION_BUMP]),
+  ]);
+  return createHash('sha256').update(file.digest).update(how).digest('hex').slice(0, 32);
+}
+
+async function beginLog(store: LogStore, group: number, { members }: Identity): Promise<void> {
+  const log = await store.openGroup(group);
+  const confState = firstConf(members.map((member) => member.memberId));
+  const hardState = { term: BEGINNING.term, vote: 0n, commit: BEGINNING.index };
+  await new Promise<void>((resolve, reject) => {
+    store.onFailure(reject);
+    log.submit({ entries: [], hardState, snapshot: { ...BEGINNING, confState, id: 0 } }, true, resolve);
+  });
+}
+
+/** Distributes the contents of a snapshot among the groups of the new cluster. */
+class SnapshotLoader {
+  readonly #options: RestoreOptions;
+  readonly #state: StateStore;
+  readonly #table: RoutingTable | undefined;
+  readonly #slots: SlotMap;
+  readonly #writers: HistoryWriter[] = [];
+  readonly #leases = new Map<bigint, Omit<SnapshotLease, 'ID'>>();
+
+  constructor(options: RestoreOptions, state: StateStore) {
+    this.#options = options;
+    this.#state = state;
+    const rules = parseRules(options.routingRules?.join() ?? '');
+    this.#table = firstTable(rules, options.grows === true);
+    this.#slots = new SlotMap(options.partitions, rules, this.#table?.slots);
+  }
+
+  /** The numbers of all groups that were written. */
+  get groups(): readonly number[] {
+    const partitions = this.#writers.map((_, i) => i + FIRST_PARTITION);
+    return this.#options.partitions === 1 ? partitions : [SYSTEM_GROUP, ...partitions];
+  }
+
+  async run(head: SnapshotHead, blocks: AsyncIterable<SnapshotBlock>): Promise<Omit<Restored, 'identity'>> {
+    // In a cluster that grows, the other groups are created when they get keys.
+    const last = this.#options.grows === true ? FIRST_PARTITION : this.#options.partitions;
+    for (let partition = FIRST_PARTITION; partition <= last; partition++) {
+      this.#writers.push(new HistoryWriter(await this.#state.openGroup(partition)));
+    }
+    for await (const block of blocks) {
+      for (const lease of block.leases) this.#leases.set(lease.ID, lease);
+      for (const event of block.events) {
+        await this.#writer(this.#slots.partitionOf(event.kv?.key ?? Buffer.alloc(0))).add(event);
+      }
+    }
+    await this.#writeLeases();
+    return this.#finish(head);
+  }
+
+  #writer(partition: number): HistoryWriter {
+    return this.#writers[partition - FIRST_PARTITION] as HistoryWriter;
+  }
+
+  /**
+   * F1: a lease's home partition lists every other partition that has keys attached to the lease, and each of those
+   * gets a lease stub.
+   */
+  async #writeLeases(): Promise<void> {
+    const holders = new Map<bigint, Set<number>>([...this.#leases.keys()].map((id) => [id, new Set()]));
+    for (const [i, { leased }] of this.#writers.entries()) {
+      for (const id of leased.values()) {
+        if (!holders.has(id)) holders.set(id, new Set());
+        holders.get(id)?.add(i + FIRST_PARTITION);
+      }
+    }
+    for (const [id, all] of holders) {
+      const { ttl, ending, owner, ownerRevision } = this.#leases.get(id) ?? ENDED;
+      const home = homeOfLease(id, this.#table?.leaseHomes || this.#writers.length);
+      const partitions = [...all].filter((partition) => partition !== home);
+      const life = { id, incarnation: INCARNATION };
+      const lease = { ...life, ttlSeconds: ttl, revoking: ending, partitions, owner: ownerOf(owner, ownerRevision) };
+      await this.#writer(home).addLease(lease);
+      for (const partition of partitions) await this.#writer(partition).addStub(life);
+    }
+  }
+
+  async #finish(head: SnapshotHead): Promise<Omit<Restored, 'identity'>> {
+    const { bumpRevision, markCompacted } = this.#options;
+    const revision = head.revision + bumpRevision;
+    if (!Number.isSafeInteger(revision)) {
+      throw new ConfigError(`--bump-revision=${bumpRevision} is too large: revisions must stay below 2^53`);
+    }
+    const end = {
+      revision,
+      compactRevision: markCompacted ? revision : head.compactRevision,
+      removedRevision: head.removedRevision,
+      revisionBound: revision,
+    };
+    const several = this.#options.partitions > 1;
+    const system = several ? [new HistoryWriter(await this.#state.openGroup(SYSTEM_GROUP))] : [];
+    const all = [...system, ...this.#writers];
+    const users = head.users && { ...head.users, revision: head.users.revision + AUTH_REVISION_BUMP };
+    all[0]?.addAccess(users, head.limits);
+    let keys = 0;
+    for (const writer of all) {
+      writer.addRouting(this.#table);
+      await writer.finish(end, BEGINNING);
+      keys += writer.keyCount;
+    }
+    return { revision, keys, leases: this.#leases.size };
+  }
+}

@@ -1,0 +1,137 @@
+// Maintenance.Snapshot: streams a consistent cut of the cluster.
+
+import type { ResponseHeader, SnapshotResponseInit } from '../../proto/gen/rpc.js';
+import type { SnapshotBlock, SnapshotHead } from '../../proto/gen/snapshot.js';
+import { errors, invariant } from '../errors.js';
+import type { NodeServices } from '../kv/node-services.js';
+import { limits } from '../limits.js';
+import type { GroupHandle } from '../multiraft/types.js';
+import { usersToKeep } from '../mvcc/tables/user-table.js';
+import { areClosedRevisionsUsable, withGroupsInUse } from '../placement/routing/router.js';
+import { closedIn, newestRevision } from '../txn/read-snapshots.js';
+import { reportedBy, VERSION } from '../version.js';
+import { cut, type Moment } from './cluster-snapshot.js';
+import { partsOf, type ReadPart } from './partition-sources.js';
+import { encodeSnapshot, SnapshotFormat } from './snapshot-file.js';
+
+type Services = Pick<
+  NodeServices,
+  'clusterId' | 'memberId' | 'router' | 'rerouting' | 'revisions' | 'runtime' | 'config'
+>;
+
+/** How long to wait for an up-to-date user table. After that, a member without a leader uses its local copy. */
+const USERS_TIMEOUT_MS = 1_000;
+
+type Blocks = AsyncGenerator<SnapshotBlock, void, void>;
+
+export interface SnapshotCall {
+  readonly header: () => ResponseHeader;
+  /** Returns a promise under backpressure; await it before sending more. */
+  readonly send: (message: SnapshotResponseInit) => Promise<void> | undefined;
+  readonly cancelled: () => boolean;
+}
+
+export class SnapshotService {
+  readonly #services: Services;
+  readonly #readPart: ReadPart;
+  #serving = 0;
+
+  constructor(services: Services, readPart: ReadPart = partsOf(services)) {
+    this.#services = services;
+    this.#readPart = readPart;
+  }
+
+  /** Resolves when the snapshot has been sent or the call is cancelled. Rejects with RpcError. */
+  async serve(call: SnapshotCall): Promise<void> {
+    if (this.#serving >= limits.snapshotsForClientsMax) throw errors.tooManyRequests();
+    this.#serving++;
+    try {
+      await this.#send(call);
+    } finally {
+      this.#serving--;
+    }
+  }
+
+  /** `remainingBytes` is an estimate, but it is 0 in the last message and only there. */
+  async #send({ header, send, cancelled }: SnapshotCall): Promise<void> {
+    const version = reportedBy(this.#services.config);
+    const estimate = this.#services.router.groups.reduce((sum, { store }) => sum + store.sizeBytes, 0);
+    let sent = 0;
+    const message = (blob: Uint8Array, last: boolean): SnapshotResponseInit => {
+      sent += blob.length;
+      return { header: header(), remainingBytes: last ? 0 : Math.max(1, estimate - sent), blob, version };
+    };
+    const { users, routing } = this.#services.router.system.store;
+    // The format number comes first in the file and depends on whether there are users, so catch up on the user table
+    // now.
+    await this.#services.router.system.readIndex(USERS_TIMEOUT_MS).catch(() => 0);
+    const withUsers = users.revision > 1;
+    const format = withUsers ? SnapshotFormat.withUsers : SnapshotFormat.plain;
+    const file = encodeSnapshot(
+      this.#blocks(withUsers),
+      routing.table.hasMoved ? SnapshotFormat.withMovedKeys : format,
+    );
+    try {
+      // Send the file header before making the cut, because clients time out on a silent server.
+      const first = await file.next();
+      if (first.done !== true) await send(message(first.value, false));
+      for (let piece = await file.next(); piece.done !== true && !cancelled(); ) {
+        const next = await file.next();
+        await send(message(piece.value, next.done === true));
+        piece = next;
+      }
+    } finally {
+      await file.return(undefined);
+    }
+  }
+
+  async *#blocks(withUsers: boolean): Blocks {
+    const { clusterId, memberId, router, runtime } = this.#services;
+    const { blocks, first, unconfirmed } = await this.#begin();
+    const grows = router.routes.view.table.leaseHomes > 0;
+    const head = { ...(first.head as SnapshotHead), clusterId, memberId, partitions: router.groups.length, grows };
+    runtime.logger.info({ revision: head.revision, unconfirmed }, 'sending a snapshot to a client');
+    try {
+      const { store } = router.system;
+      const users = withUsers ? usersToKeep(store.users) : undefined;
+      const { revision, limits: named } = store.limits;
+      const limitTable = revision > 0 ? { revision, limits: [...named] } : undefined;
+      yield { ...first, head: { ...head, serverVersion: VERSION, unconfirmed, users, limits: limitTable } };
+      yield* blocks;
+    } finally {
+      await blocks.return();
+    }
+  }
+
+  /**
+   * Starts the cut. As in etcd, a member without a quorum serves its local data, which may be all that is left of the
+   * cluster. That snapshot is also consistent: it is taken at the newest revision that the member has completely.
+   */
+  async #begin(): Promise<{ blocks: Blocks; first: SnapshotBlock; unconfirmed: boolean }> {
+    const { revisions, router } = this.#services;
+    const of = (groups: readonly GroupHandle[], revision: number): Moment => ({
+      revision,
+      partitions: groups.map(({ id }) => id),
+    });
+    const newest = () =>
+      withGroupsInUse(this.#services, async (groups) => of(groups, await newestRevision(groups, revisions)));
+    try {
+      return { ...(await this.#cut(newest)), unconfirmed: false };
+    } catch (error) {
+      const groups = router.inUse;
+      if (!isLeaderless(error) || !groups.every(({ isHere }) => isHere)) throw error;
+      if (!areClosedRevisionsUsable(router.routes, groups)) throw error;
+      return { ...(await this.#cut(async () => of(groups, closedIn(groups)))), unconfirmed: true };
+    }
+  }
+
+  async #cut(newest: () => Promise<Moment>): Promise<{ blocks: Blocks; first: SnapshotBlock }> {
+    const blocks = cut({ readPart: this.#readPart, newest });
+    const first = await blocks.next();
+    invariant(first.done !== true, 'a cut without a head');
+    return { blocks, first: first.value };
+  }
+}
+
+/** Whether the error means that no leader responded within the request timeout. */
+const isLeaderless = (error: unknown): boolean => errors.timeout.is(error) || errors.noLeader.is(error);

@@ -1,0 +1,111 @@
+// Encrypted connections of a client: checks its TLS options, and verifies servers by the rules of src/x509.
+
+import type { Socket } from 'node:net';
+import { createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
+import * as grpc from '@grpc/grpc-js';
+import { connectVerified } from '../../x509/connect.js';
+import { chainIn, privateKeyIn } from '../../x509/pem.js';
+import { systemCasForOpenSsl, systemStore } from '../../x509/system-store.js';
+import { TrustStore } from '../../x509/trust-store.js';
+import type { TlsOptions } from './environment.js';
+
+/** The name of a file in the place of what it holds is a common mistake. */
+const hintFor = (given: string | Uint8Array | undefined): string =>
+  typeof given === 'string' && /^[^\n]+\.\w+$/.test(given) ? ': give what is in the file, not its name' : '';
+
+function ownPair({ cert, key }: TlsOptions): { readonly cert?: string; readonly key?: string } {
+  if (cert === undefined) {
+    if (key === undefined) return {};
+    throw new TypeError('tls.key needs its certificate: give tls.cert, too');
+  }
+  const chain = chainIn(cert);
+  if (chain === undefined) throw new TypeError(`tls.cert: it holds no certificate in PEM${hintFor(cert)}`);
+  if (key === undefined) throw new TypeError('tls.cert needs its key: give tls.key, too');
+  const found = privateKeyIn(key);
+  if (found === 'missing') throw new TypeError(`tls.key: it holds no private key in PEM${hintFor(key)}`);
+  if (found === 'encrypted')
+    throw new TypeError('tls.key: it is encrypted: write it without a password (openssl pkey -in KEY -out NEW)');
+  return { cert: chain, key: found.pem };
+}
+
+/** Undefined: the system's store applies. */
+function trustOf({ ca }: TlsOptions): TrustStore | undefined {
+  if (ca === undefined) return undefined;
+  const trust = TrustStore.fromPem(ca);
+  if (trust.isEmpty) throw new TypeError(`tls.ca: it holds no certificate in PEM${hintFor(ca)}`);
+  return trust;
+}
+
+type Environment = Readonly<Record<string, string | undefined>>;
+
+/** The cipher suites that gRPC's environment variable selects. Undefined selects Node's defaults. */
+const grpcCiphers = (env: Environment = process.env): string | undefined => env['GRPC_SSL_CIPHER_SUITES'];
+
+function contextOf(tls: TlsOptions, trust: TrustStore | undefined): SecureContext {
+  const pair = ownPair(tls);
+  try {
+    const ca = trust?.forOpenSsl() ?? systemCasForOpenSsl('client');
+    return createSecureContext({ ...pair, ca, ciphers: grpcCiphers() });
+  } catch (error) {
+    const { message } = error as Error;
+    throw new TypeError(
+      /key values mismatch|key type mismatch/.test(message)
+        ? 'tls.key: it does not belong to the certificate in tls.cert'
+        : `tls: the certificates or the key can not be used: ${message}`,
+    );
+  }
+}
+
+/** Encrypts a connection. Resolves once the server is verified; nothing is sent before that. */
+export type Securer = (socket: Socket) => Promise<TLSSocket>;
+
+/** `host`: the server's certificate must be for it. Throws TypeError for unusable certificates and keys. */
+export function createSecurer(tls: TlsOptions, host: string, protocols: readonly string[]): Securer {
+  const given = trustOf(tls);
+  const secureContext = contextOf(tls, given);
+  const isSkipped = tls.insecureSkipVerify === true;
+  return (socket) =>
+    new Promise((resolve, reject) => {
+      const trust = isSkipped ? 'anyone' : (given ?? systemStore('client'));
+      connectVerified({ socket, host, secureContext, protocols, trust }, resolve)
+        .on('error', reject)
+        .once('close', () => reject(new Error('the connection was closed during the TLS handshake')));
+    });
+}
+
+/** The credentials of grpc-js cannot accept a chain that OpenSSL rejects, so these use its connector interface instead. */
+class VerifyingCredentials extends grpc.ChannelCredentials {
+  readonly #secure: Securer;
+
+  constructor(secure: Securer) {
+    super();
+    this.#secure = secure;
+  }
+
+  _isSecure(): boolean {
+    return true;
+  }
+
+  _equals(other: grpc.ChannelCredentials): boolean {
+    return other === this;
+  }
+
+  _createSecureConnector(
+    _target: unknown,
+    _options: unknown,
+    callCredentials = grpc.CallCredentials.createEmpty(),
+  ): grpc.experimental.SecureConnector {
+    return {
+      connect: async (socket) => ({ socket: await this.#secure(socket), secure: true }),
+      waitForReady: () => Promise.resolve(),
+      getCallCredentials: () => callCredentials,
+      destroy() {},
+    };
+  }
+}
+
+/** Undefined options: not encrypted. `name`: the server's certificate must be for it. Throws TypeError for unusable certificates and keys. */
+export function createCredentials(tls: TlsOptions | undefined, name: string): grpc.ChannelCredentials {
+  if (tls === undefined) return grpc.credentials.createInsecure();
+  return new VerifyingCredentials(createSecurer(tls, name, ['h2']));
+}

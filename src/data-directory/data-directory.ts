@@ -1,0 +1,141 @@
+// Opens everything that a member keeps on disk: its identity, its log and its state.
+
+import type { NodeConfig } from '../config.js';
+import { encryptedPath } from '../disk/encryption/encrypted-disk.js';
+import { type KeysInUse, openDisk } from '../disk/encryption/open-disk.js';
+import { ConfigError, CorruptionError, DAMAGE_REMEDY } from '../errors.js';
+import type { Disk, Logger, Runtime } from '../runtime/ports.js';
+import { formsOf, LockedDirectory, type Places } from '../storage/locked-directory.js';
+import { Stamps } from '../storage/stamps.js';
+import { openStores, type Stores } from '../storage/stores.js';
+import { dataIn, type Identity, identify, identityFileIn, writeFormat } from './member-identity.js';
+import { spoolIn } from './spool-folder.js';
+
+export interface DataDirectory {
+  /** The given runtime, with a disk that encrypts if the member is configured for it. */
+  readonly runtime: Runtime;
+  readonly keys: KeysInUse | undefined;
+  readonly identity: Identity;
+  readonly stores: Stores;
+  /** Bytes that the member's data occupies on disk. */
+  usedBytes(): Promise<number>;
+  /** Closes everything, also after a failure; each failure is passed to `onError`. */
+  close(onError: (error: unknown) => void): Promise<void>;
+}
+
+/** Rejects with ConfigError or CorruptionError if the directory is in use, is corrupt or belongs to another member. */
+export async function openDataDirectory(config: NodeConfig, given: Runtime): Promise<DataDirectory> {
+  const { dataDir } = config;
+  if (await isEtcdDataDir(config, given.disk)) {
+    throw new ConfigError(
+      `data directory ${dataDir} belongs to etcd, whose files this server cannot read: choose another --data-dir, and copy the keys from the running etcd with "etcdctl make-mirror"`,
+    );
+  }
+  const directory = await LockedDirectory.lock(config, given.disk);
+  let opened: Stores | undefined;
+  try {
+    const spools = formsOf(spoolIn(dataDir));
+    await directory.refuseSharedFolders(spools);
+    const stamps = new Stamps(directory);
+    const isNew = !(await given.disk.exists(identityFileIn(dataDir)));
+    if (isNew) {
+      await refuseOwnerlessData(directory);
+      await stamps.remove();
+    }
+    const { disk, keys } = await openDisk(
+      { ...given, disk: directory.disk },
+      {
+        encryption: config.encryption,
+        ...dataIn(dataDir),
+        isNested: directory.hasNestedStore,
+        check: (...found) => stamps.check(...found),
+      },
+    );
+    const isEncrypted = keys !== undefined;
+    const runtime = { ...given, disk };
+    const identity = await identify(config, runtime);
+    stamps.checkOwner(identityFileIn(dataDir), identity);
+    const stores = await openStores(`${dataDir}/member`, runtime, () => writeFormat(dataDir, runtime));
+    opened = stores;
+    // Left over from snapshots that were in progress when the member last stopped.
+    for (const spool of spools) await directory.disk.clear(spool);
+    await stores.log.establish();
+    await stamps.renew(identity, isEncrypted, given.random);
+    await warnOfUnusedFolders(directory, isEncrypted, given.logger);
+    return {
+      runtime,
+      keys,
+      identity,
+      stores,
+      usedBytes: () => usedBytes(directory, isEncrypted),
+      async close(onError) {
+        await closeStores(stores, onError);
+        // A failure here, such as a full disk, is harmless: the stamps are valid at every step of the renewal.
+        await stamps.renewAtStop().catch(() => {});
+        await directory.release().catch(onError);
+      },
+    };
+  } catch (error) {
+    if (opened !== undefined) await closeStores(opened, () => {});
+    await directory.release();
+    throw error;
+  }
+}
+
+async function closeStores({ log, state }: Stores, onError: (error: unknown) => void): Promise<void> {
+  await log.close().catch(onError);
+  await state.close().catch(onError);
+}
+
+/**
+ * Whether the data directory was written by etcd. Takes no lock and changes nothing, so etcd's directory is left
+ * untouched.
+ */
+export async function isEtcdDataDir({ dataDir, walDir }: Places, disk: Disk): Promise<boolean> {
+  if (await disk.exists(identityFileIn(dataDir))) return false;
+  // Configurations that were written for etcd often name member/wal as the WAL directory.
+  return (
+    (await disk.exists(`${dataDir}/member/snap`)) || (walDir === undefined && disk.exists(`${dataDir}/member/wal`))
+  );
+}
+
+/** A directory without an identity is new only if it has no log and no state either. */
+async function refuseOwnerlessData(directory: LockedDirectory): Promise<void> {
+  const { dataDir, walDir } = directory;
+  const found = await directory.findData();
+  if (found === undefined) return;
+  if (found.isInWalDir) {
+    throw new ConfigError(
+      `--wal-dir ${walDir} holds a log, but ${dataDir} holds no member: if the disk of the data directory is not mounted, mount it; to start this member without its data, empty the WAL directory too`,
+    );
+  }
+  const what = `the data directory has stores but no member identity file (${found.place})`;
+  throw new CorruptionError(identityFileIn(dataDir), -1, what, DAMAGE_REMEDY);
+}
+
+/**
+ * Each folder has an encrypted and an unencrypted variant. The unused variant survives a start only if an operator made
+ * it a symlink or a mount point.
+ */
+async function warnOfUnusedFolders(directory: LockedDirectory, isEncrypted: boolean, logger: Logger): Promise<void> {
+  for (const folder of directory.walDir === undefined ? [directory.log, directory.state] : [directory.state]) {
+    const [used, unused] = isEncrypted ? [encryptedPath(folder), folder] : [folder, encryptedPath(folder)];
+    if (directory.isNested(folder) || !(await directory.disk.exists(unused))) continue;
+    logger.warn(
+      { used, unused },
+      `${isEncrypted ? 'encrypted' : 'unencrypted'} data is in ${used}, not in ${unused}; if that is a separate disk, stop the member, move the files to it and mount it at ${used} instead`,
+    );
+  }
+}
+
+/**
+ * Measures each folder separately, because a folder may be a symlink and the data directory may contain other programs'
+ * files.
+ */
+async function usedBytes({ disk, dataDir, log, state }: LockedDirectory, isEncrypted: boolean): Promise<number> {
+  let bytes = 0;
+  for (const folder of [log, state, spoolIn(dataDir)]) {
+    bytes += await disk.usedBytes(isEncrypted ? encryptedPath(folder) : folder);
+  }
+  return bytes;
+}

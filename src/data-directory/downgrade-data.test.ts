@@ -1,0 +1,110 @@
+import { describe, expect, it } from 'vitest';
+import { SimDisk } from '../../jepsen-lite/runtime/sim-disk.js';
+import { SimWorld } from '../../jepsen-lite/runtime/sim-world.js';
+import { OnceWrite } from '../../proto/gen/answers.js';
+import { LimitTable } from '../../proto/gen/limits.js';
+import { RoutingTable } from '../../proto/gen/routing.js';
+import { UserTable } from '../../proto/gen/users.js';
+import { encodeCommand } from '../mvcc/format/command.js';
+import { putFirstLimits } from '../mvcc/tables/limit-table.js';
+import { putFirstTable } from '../mvcc/tables/routing-record.js';
+import { putFirstUsers } from '../mvcc/tables/user-table.js';
+import { CommandKind } from '../mvcc/types.js';
+import { EntryType } from '../raft/types.js';
+import type { Runtime } from '../runtime/ports.js';
+import { LockedDirectory } from '../storage/locked-directory.js';
+import { openStores } from '../storage/stores.js';
+import type { StateBatch } from '../storage/types.js';
+import { writeEarlierFormat } from './downgrade-data.js';
+import { identityFileIn } from './member-identity.js';
+
+const FILE = identityFileIn('/a');
+const MOVED: RoutingTable = { ...RoutingTable.empty(), version: 3, hasMoved: true };
+
+interface Contents {
+  readonly grows?: boolean;
+  /** An entry that is not applied yet. */
+  readonly command?: readonly [kind: number, payload?: Uint8Array];
+  readonly state?: (batch: StateBatch) => void;
+}
+
+/** A stopped member of data format 5. */
+async function memberWith({ grows = false, command = [CommandKind.put], state: fill }: Contents) {
+  const world = new SimWorld(1);
+  const disk = new SimDisk(world);
+  const clock = { monotonicMs: () => world.nowMs, wallMs: () => 0 };
+  const runtime = { disk, clock, timers: world } as unknown as Runtime;
+  const wait = <T>(work: Promise<T>): Promise<T> => world.wait(work, 10_000);
+  await disk.writeFile(FILE, Buffer.from(JSON.stringify({ format: 5, grows })));
+  const { log, state } = await wait(openStores('/a/member', runtime));
+  const group = await log.openGroup(1);
+  const entries = [
+    new Uint8Array(),
+    encodeCommand(command[0] as CommandKind, 1n, 1, command[1] ?? new Uint8Array()),
+  ].map((data, i) => ({ index: i + 1, term: 1, type: EntryType.normal, data }));
+  const hardState = { term: 1, vote: 0n, commit: 0 };
+  await wait(new Promise<void>((resolve) => group.submit({ entries, hardState, snapshot: undefined }, true, resolve)));
+  const stored = await wait(state.openGroup(1));
+  const batch = stored.batch();
+  fill?.(batch);
+  await wait(stored.write(batch));
+  await wait(log.close());
+  await wait(state.close());
+  return {
+    disk,
+    downgrade: (format?: number): Promise<void> => wait(writeEarlierFormat('/a', runtime, format)),
+    /** The recorded format, and whether the log is in a LevelDB. */
+    found: async (): Promise<[number, boolean]> => [
+      JSON.parse(Buffer.from((await disk.readFile(FILE)) ?? []).toString()).format,
+      await disk.hasStore('/a/member/log'),
+    ],
+  };
+}
+
+const users = UserTable.decode(UserTable.encode({ users: [{ name: 'root' }] }));
+const limits = LimitTable.decode(LimitTable.encode({ limits: [{}] }));
+const writeOf = (user: string): Contents => ({
+  command: [CommandKind.once, OnceWrite.encode({ id: { name: 'a', user, isolated: true } })],
+});
+
+describe.each([2, 4])('a downgrade to format %i', (format) => {
+  it.each<[what: string, contents: Contents, reason: string, formats: readonly number[]]>([
+    ['fixed partitions', {}, '', []],
+    ['--partitions auto', { grows: true }, '--partitions auto', [2, 4]],
+    ['moved keys', { state: (batch) => putFirstTable(batch, MOVED) }, 'keys have moved', [2, 4]],
+    ['a move in the log', { command: [CommandKind.route, RoutingTable.encode(MOVED)] }, 'keys have moved', [2, 4]],
+    ['users', { state: (batch) => putFirstUsers(batch, users) }, 'users or roles', [2]],
+    ['users in the log', { command: [CommandKind.changeUsers] }, 'users or roles', [2]],
+    ['limits', { state: (batch) => putFirstLimits(batch, limits) }, 'has limits', [2]],
+    ['limits in the log', { command: [CommandKind.changeLimits] }, 'has limits', [2]],
+    ['an anonymous idempotency key in the log', writeOf(''), '', []],
+    ["a user's idempotency key in the log", writeOf('anna'), 'stop it cleanly', [2, 4]],
+    ['a newer command', { command: [63] }, 'command of kind 63', [2, 4]],
+  ])('succeeds only if the target release can read the data: %s', async (_, contents, reason, refusedBy) => {
+    const member = await memberWith(contents);
+    const isRefused = refusedBy.includes(format);
+    if (isRefused) await expect(member.downgrade(format)).rejects.toThrow(reason);
+    else for (let times = 0; times < 2; times++) await member.downgrade(format);
+    expect(await member.found()).toEqual(isRefused ? [5, false] : [format, format === 2]);
+  });
+});
+
+it('a downgrade is refused while a process of this release or an earlier one has the directory open', async () => {
+  const { disk, downgrade, found } = await memberWith({});
+  const current = await LockedDirectory.lock({ dataDir: '/a' }, disk);
+  await expect(downgrade()).rejects.toThrow('in use by another process');
+  await current.release();
+  const earlier = await disk.openStore('/a/member/state');
+  await expect(downgrade()).rejects.toThrow('in use by another process');
+  expect(await found()).toEqual([5, false]);
+  await earlier.close();
+  await downgrade();
+  expect(await found()).toEqual([2, true]);
+});
+
+it('a downgrade refuses formats that it does not know', async () => {
+  const { disk, downgrade } = await memberWith({});
+  await expect(downgrade(3)).rejects.toThrow('--data-format: 3 is not 2 or 4');
+  await disk.writeFile(FILE, Buffer.from('{"format":6}'));
+  await expect(downgrade()).rejects.toThrow('has data format 6');
+});

@@ -1,0 +1,177 @@
+// Converts a data directory for an earlier release, or refuses if that release would misread it.
+
+import { OnceWrite } from '../../proto/gen/answers.js';
+import { RoutingTable } from '../../proto/gen/routing.js';
+import { keyFileIn } from '../disk/encryption/open-disk.js';
+import { ConfigError, CorruptionError, DAMAGE_REMEDY } from '../errors.js';
+import { decodeCommand } from '../mvcc/format/command.js';
+import { separateAll } from '../mvcc/format/version-blocks.js';
+import { forgetOwners } from '../mvcc/tables/lease-table.js';
+import { LimitTable } from '../mvcc/tables/limit-table.js';
+import { forgetIncarnation } from '../mvcc/tables/member-table.js';
+import { storedTable } from '../mvcc/tables/routing-record.js';
+import { forgetFence, UserTable } from '../mvcc/tables/user-table.js';
+import { CommandKind } from '../mvcc/types.js';
+import { EntryType, type LogReader } from '../raft/types.js';
+import type { Runtime } from '../runtime/ports.js';
+import { LockedDirectory } from '../storage/locked-directory.js';
+import { giveBack } from '../storage/log-migration.js';
+import { Stamps } from '../storage/stamps.js';
+import { openStores } from '../storage/stores.js';
+import type { GroupState } from '../storage/types.js';
+import { FORMAT_WITH_LEVEL_LOG, identityFileIn, writeFormat } from './member-identity.js';
+
+const READ_BYTES = 1024 * 1024;
+/** The newest format that this file knows how to convert. */
+const NEWEST_FORMAT = 5;
+
+const span = (first: number, last: number): number[] => Array.from({ length: last - first + 1 }, (_, i) => first + i);
+
+const FIRST_COMMANDS = [...span(1, 15), ...span(20, 27), ...span(40, 44)];
+
+/**
+ * The data formats of earlier releases, with the command kinds that each can apply. The kinds are literal numbers
+ * because they describe released code: a command kind that is added later is rejected without a change here.
+ */
+const COMMANDS_BY_FORMAT: ReadonlyMap<number, readonly number[]> = new Map([
+  [2, FIRST_COMMANDS],
+  [4, [...FIRST_COMMANDS, 30, 31]],
+]);
+
+const MOVED = 'keys have moved between its partitions, by a split, a merge or a routing rule';
+const USERS = 'it has users or roles, which that release would not enforce';
+const LIMITS = 'it has limits, which that release would not enforce';
+const USER_WRITE =
+  "its log has an unapplied write with a user's idempotency key, which that release would apply differently (start the member and stop it cleanly)";
+
+const isOfUserNamespace = ({ id }: OnceWrite): boolean => id?.isolated === true && id.user !== '';
+
+function obstacleInState(state: GroupState, commands: readonly number[]): string | undefined {
+  if (storedTable(state).hasMoved) return MOVED;
+  const [users, limits] = [new UserTable(), new LimitTable()];
+  users.load(state);
+  limits.load(state);
+  if (!commands.includes(CommandKind.changeUsers) && users.users.size + users.roles.size > 0) return USERS;
+  if (!commands.includes(CommandKind.changeLimits) && limits.limits.length > 0) return LIMITS;
+  return undefined;
+}
+
+/**
+ * Returns why the log prevents the conversion, if it does. The stored state lags the log, so the earlier release would
+ * replay the entries after `appliedIndex`.
+ */
+function obstacleInLog(log: LogReader, appliedIndex: number, commands: readonly number[]): string | undefined {
+  for (let index = Math.max(log.firstIndex, appliedIndex + 1); index <= log.lastIndex; ) {
+    for (const { type, data } of log.entries(index, log.lastIndex + 1, READ_BYTES)) {
+      index++;
+      if (type !== EntryType.normal || data.length === 0) continue;
+      const { kind, payload, fence = 0 } = decodeCommand(data);
+      if (fence > 0)
+        return 'its log has an unapplied write in a newer encoding: start the member, let it catch up, and stop it';
+      if (kind === CommandKind.route && RoutingTable.decode(payload).hasMoved) return MOVED;
+      if (kind === CommandKind.once && isOfUserNamespace(OnceWrite.decode(payload))) return USER_WRITE;
+      if (commands.includes(kind)) continue;
+      if (kind === CommandKind.changeUsers) return USERS;
+      if (kind === CommandKind.changeLimits) return LIMITS;
+      return `its log has an unapplied command of kind ${kind}, which that release does not know`;
+    }
+  }
+  return undefined;
+}
+
+async function forgetAuthorization(state: GroupState): Promise<void> {
+  const batch = state.batch();
+  forgetFence(state, batch);
+  await forgetOwners(state, batch);
+  if (batch.length === 0) return;
+  await state.write(batch);
+  await state.sync();
+}
+
+const refusal = (dataDir: string, format: number, obstacle: string): ConfigError =>
+  new ConfigError(
+    `${dataDir} cannot be converted to data format ${format}: ${obstacle}. Nothing was changed. Stay on this release, or start a new cluster with the earlier one and copy the keys with "etcdctl make-mirror"`,
+  );
+
+/**
+ * Converts the data of a stopped member to `format`. Until the conversion is complete, earlier releases reject the
+ * directory and this release can still open it. Rejects with ConfigError or CorruptionError.
+ */
+export async function writeEarlierFormat(
+  dataDir: string,
+  runtime: Runtime,
+  format: number = FORMAT_WITH_LEVEL_LOG,
+): Promise<void> {
+  const commands = COMMANDS_BY_FORMAT.get(format);
+  if (commands === undefined) {
+    throw new ConfigError(`--data-format: ${format} is not ${[...COMMANDS_BY_FORMAT.keys()].join(' or ')}`);
+  }
+  if (!(await runtime.disk.exists(identityFileIn(dataDir)))) {
+    throw new ConfigError(`${dataDir} is not the data directory of a member`);
+  }
+  const directory = await LockedDirectory.lock({ dataDir }, runtime.disk);
+  try {
+    if (await runtime.disk.exists(keyFileIn(dataDir))) {
+      throw new ConfigError(
+        `${dataDir} is encrypted: decrypt it first: start the member with its key and --encryption-off, and wait until the log reports that decryption is done`,
+      );
+    }
+    const stored = await readFormat(dataDir, runtime);
+    // Earlier releases have no --wal-dir, so this also refuses a log that is elsewhere.
+    await new Stamps(directory).check(runtime.disk, false);
+    // Format 2 spreads keys over all partitions. Format 4 expects a group for every partition, including those that
+    // never had keys.
+    if (stored.grows && (format === FORMAT_WITH_LEVEL_LOG || stored.format > format)) {
+      throw refusal(dataDir, format, 'its cluster was created with --partitions auto, which is the default');
+    }
+    if (stored.format <= format) return;
+    await convert(directory, runtime, format, commands);
+    await writeFormat(dataDir, runtime, format);
+  } finally {
+    await directory.release();
+  }
+}
+
+async function readFormat(dataDir: string, { disk }: Runtime): Promise<{ format: number; grows: boolean }> {
+  const file = identityFileIn(dataDir);
+  let record: { readonly format?: unknown; readonly grows?: unknown } = {};
+  try {
+    record = { ...JSON.parse(Buffer.from((await disk.readFile(file)) ?? []).toString()) };
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error;
+  }
+  const { format, grows } = record;
+  if (typeof format !== 'number') throw new CorruptionError(file, 0, 'not a readable identity record', DAMAGE_REMEDY);
+  if (format > NEWEST_FORMAT) {
+    throw new ConfigError(`${file} has data format ${format}: use the kvctl of the release that wrote it`);
+  }
+  return { format, grows: grows === true };
+}
+
+async function convert(
+  { dataDir, log: logFolder }: LockedDirectory,
+  runtime: Runtime,
+  format: number,
+  commands: readonly number[],
+): Promise<void> {
+  const { log, state } = await openStores(`${dataDir}/member`, runtime);
+  try {
+    const groups = await Promise.all(log.groups.map((group) => state.openGroup(group)));
+    const logs = await log.openAll();
+    for (const [i, group] of groups.entries()) {
+      const obstacle =
+        obstacleInState(group, commands) ?? obstacleInLog(logs[i] as LogReader, group.appliedIndex, commands);
+      if (obstacle !== undefined) throw refusal(dataDir, format, obstacle);
+    }
+    for (const group of groups) {
+      await forgetAuthorization(group);
+      await forgetIncarnation(group);
+    }
+    if (format !== FORMAT_WITH_LEVEL_LOG) return;
+    // A release with format 2 stores one record per change, and keeps its log in LevelDB.
+    for (const group of groups) await separateAll(group);
+    await giveBack(runtime.disk, logFolder, log, logs);
+  } finally {
+    await log.close().finally(() => state.close());
+  }
+}

@@ -1,0 +1,370 @@
+// A member's identity: 64-bit IDs derived from the configuration as in etcd, and their record in the data directory.
+
+import { createHash } from 'node:crypto';
+import { Member } from '../../proto/gen/rpc.js';
+import { SLOTS } from '../../proto/slots.js';
+import { addressOf, type InitialMember, type NodeConfig } from '../config.js';
+import { ConfigError, CorruptionError, DAMAGE_REMEDY } from '../errors.js';
+import { limits } from '../limits.js';
+import { downgraded, type Lineage } from '../multiraft/transport/lineage.js';
+import { fetchClusterPartitions, requestJoin } from '../placement/members/join.js';
+import { formatRule, parseRules } from '../placement/routing/routing-rules.js';
+import type { Runtime } from '../runtime/ports.js';
+
+export interface KnownMember {
+  readonly memberId: bigint;
+  readonly peerUrls: readonly string[];
+}
+
+export interface Identity {
+  readonly clusterId: bigint;
+  readonly memberId: bigint;
+  /** Number of partitions. If `grows` is set, the maximum that the cluster can reach. */
+  readonly partitions: number;
+  /** Whether the cluster started with a single partition and splits it as it grows. */
+  readonly grows: boolean;
+  /** Whether this member joined an existing cluster instead of bootstrapping it. */
+  readonly joined: boolean;
+  /**
+   * For a founding member: all founding members, which form the initial configuration of every group. For a member that
+   * joined: the members listed in the join response.
+   */
+  readonly members: readonly KnownMember[];
+  /**
+   * Whether members have been added, removed or given new URLs, so that the bootstrap flags no longer describe the
+   * cluster.
+   */
+  readonly changed: boolean;
+  /** Whether this founding member was started with routing rules, which become the cluster's initial rules. */
+  readonly foundsRules: boolean;
+  /** Identifies the snapshot that the cluster was restored from. Empty if the cluster started without data. */
+  readonly origin: string;
+  /** Which incarnation of the cluster the data belongs to. Undefined until this release has started the member. */
+  readonly lineage?: Lineage | undefined;
+}
+
+/** The settings that bootstrap a cluster. */
+export type Founding = Pick<
+  NodeConfig,
+  'name' | 'dataDir' | 'initialCluster' | 'clusterToken' | 'partitions' | 'grows' | 'routingRules'
+>;
+
+/** Incremented when the layout of the data directory changes in a way that needs a migration. */
+const FORMAT = 5;
+/**
+ * Format 5 without an incarnation. Until the member learns one, it can be downgraded to the previous release without
+ * conversion.
+ */
+export const FORMAT_WITHOUT_INCARNATION = 4;
+/** Format 4 without blocks of changes in the state store. */
+const FORMAT_WITHOUT_BLOCKS = 3;
+/** Format 3 with the log in LevelDB. The first start migrates the log. */
+export const FORMAT_WITH_LEVEL_LOG = 2;
+const FORMATS: readonly number[] = [FORMAT_WITH_LEVEL_LOG, FORMAT_WITHOUT_BLOCKS, FORMAT_WITHOUT_INCARNATION, FORMAT];
+
+const first8 = (data: Buffer): bigint => createHash('sha1').update(data).digest().readBigUInt64BE(0);
+
+/** ID of a member of a new cluster. Equal URLs and token give an equal ID on every member. */
+export function memberId(member: InitialMember, clusterToken: string): bigint {
+  return first8(Buffer.from([...member.peerUrls].sort().join('') + clusterToken));
+}
+
+export function clusterId(members: readonly InitialMember[], clusterToken: string): bigint {
+  const ids = members.map((m) => memberId(m, clusterToken)).sort((a, b) => (a < b ? -1 : a > b ? 1 : 0));
+  const bytes = Buffer.alloc(ids.length * 8);
+  ids.forEach((id, i) => {
+    bytes.writeBigUInt64BE(id, i * 8);
+  });
+  return first8(bytes);
+}
+
+/**
+ * The token that IDs are derived from. It includes the origin, so clusters with different origins share no IDs even if
+ * their flags are equal.
+ */
+const tokenOf = ({ clusterToken }: Founding, origin: string): string =>
+  origin === '' ? clusterToken : `${clusterToken}\n${origin}`;
+
+/**
+ * Derives a founding member's identity from the configuration. Throws ConfigError if this node is not an initial
+ * member, or if there are too many partitions.
+ */
+export function foundingIdentity(config: Founding, origin: string): Identity {
+  const token = tokenOf(config, origin);
+  const { partitions, grows = partitions === 0 } = config;
+  if (partitions > SLOTS) {
+    throw new ConfigError(
+      `--partitions: ${partitions} is too large: the maximum is the number of hash slots, ${SLOTS}`,
+    );
+  }
+  return {
+    clusterId: clusterId(config.initialCluster, token),
+    memberId: memberId(ownEntry(config), token),
+    partitions: grows ? limits.partitionsGrownMax : partitions,
+    grows,
+    joined: false,
+    members: foundersIn(config, token),
+    changed: false,
+    foundsRules: config.routingRules !== undefined,
+    origin,
+  };
+}
+
+/**
+ * Queries the other founding members first, because the cluster may already exist and this member may have lost its
+ * data.
+ */
+async function newFounder(config: NodeConfig, runtime: Runtime): Promise<Identity> {
+  const identity = foundingIdentity(config, '');
+  const asker = { ...identity, peerUrls: ownEntry(config).peerUrls, dataDir: config.dataDir };
+  const existing = await fetchClusterPartitions({ ...asker, addresses: othersIn(config), runtime });
+  return existing === undefined || config.partitions !== 0 ? identity : { ...identity, ...existing };
+}
+
+/** Peer addresses of the other members that the configuration names. */
+function othersIn(config: NodeConfig): string[] {
+  const own = ownEntry(config);
+  return config.initialCluster.filter((m) => m !== own).flatMap((m) => m.peerUrls.map(addressOf));
+}
+
+function ownEntry(config: Founding): InitialMember {
+  const own = config.initialCluster.find((m) => m.name === config.name);
+  if (own !== undefined) return own;
+  throw new ConfigError(
+    `couldn't find local name "${config.name}" in the initial cluster configuration: add ${config.name}=<peer URL> to --initial-cluster, or correct --name`,
+  );
+}
+
+/**
+ * Sends a join request to the members in the configuration. Rejects with ConfigError if none of them accepts this node.
+ */
+async function joiningIdentity(config: NodeConfig, runtime: Runtime): Promise<Identity> {
+  const { peerUrls } = ownEntry(config);
+  const { partitions } = config;
+  const routingRules = config.routingRules && parseRules(config.routingRules.join()).map(formatRule);
+  const response = await requestJoin({ addresses: othersIn(config), peerUrls, partitions, routingRules, runtime });
+  const { clusterId, memberId, members } = response;
+  const joined = { joined: true, changed: true, foundsRules: false, origin: '' };
+  return { clusterId, memberId, partitions: response.partitions, grows: response.grows, members, ...joined };
+}
+
+/**
+ * Returns the identity recorded in the data directory. On the first start, derives it from the configuration or obtains
+ * it from the cluster being joined, and records it. Rejects with ConfigError if no member accepts this node, or if the
+ * configured number of partitions differs from the actual one.
+ */
+export async function identify(config: NodeConfig, runtime: Runtime): Promise<Identity> {
+  const file = identityFileIn(config.dataDir);
+  const stored = await runtime.disk.readFile(file);
+  if (stored !== undefined) {
+    const identity = parse(file, stored, config);
+    await checkNotRefused(config.dataDir, runtime);
+    checkPartitions(config, identity);
+    if (config.grows === true && !identity.grows)
+      runtime.logger.warn(
+        { dataDir: config.dataDir },
+        `--partitions auto has no effect: this cluster was created with --partitions ${identity.partitions}, which cannot be changed`,
+      );
+    const mismatch = flagMismatch(config, identity);
+    if (mismatch !== undefined)
+      runtime.logger.warn({ dataDir: config.dataDir }, `--initial-* flags are ignored: ${mismatch}`);
+    return identity;
+  }
+  const joins = config.initialClusterState === 'existing';
+  const identity = await (joins ? joiningIdentity(config, runtime) : newFounder(config, runtime));
+  await writeIdentity(config, runtime, identity);
+  return identity;
+}
+
+/** Path of the identity file. The file exists as soon as the data directory belongs to a member. */
+export const identityFileIn = (dataDir: string): string => `${dataDir}/member/identity.json`;
+
+/** The paths of a member's data, for the encrypting disk. */
+export const dataIn = (dataDir: string) => ({
+  dataDir,
+  stores: [`${dataDir}/member/state`],
+  logs: [`${dataDir}/member/log`],
+  files: [identityFileIn(dataDir)],
+});
+
+export function writeIdentity(config: Founding, runtime: Runtime, identity: Identity): Promise<void> {
+  return runtime.disk.writeFile(identityFileIn(config.dataDir), Buffer.from(`${JSON.stringify(toRecord(identity))}\n`));
+}
+
+/**
+ * Records the format of the data directory, whose contents must already be in that format. The default is the newest
+ * format, which earlier releases refuse to open because they would read stale data. The caller must hold the directory
+ * lock, since another process may be running such a release. Writing an earlier format drops the incarnation.
+ */
+export async function writeFormat(dataDir: string, runtime: Runtime, format?: number): Promise<void> {
+  const file = identityFileIn(dataDir);
+  const stored = await runtime.disk.readFile(file);
+  if (stored === undefined) throw new ConfigError(`${dataDir} is not the data directory of a member`);
+  const record = JSON.parse(Buffer.from(stored).toString('utf8')) as StoredIdentity;
+  const known = record.lineage && parseLineage(record.lineage);
+  const lineage = known !== undefined && (format ?? FORMAT) < FORMAT ? downgraded(known) : known;
+  const next = { ...record, format: format ?? formatOf(lineage), lineage: lineage && lineageRecord(lineage) };
+  if (JSON.stringify(next) === JSON.stringify(record)) return;
+  await runtime.disk.writeFile(file, Buffer.from(`${JSON.stringify(next)}\n`));
+}
+
+/** Records that the membership has changed, so this member's flags no longer need to match the initial cluster. */
+export async function recordChange(config: NodeConfig, runtime: Runtime, identity: Identity): Promise<void> {
+  if (!identity.changed) await writeIdentity(config, runtime, { ...identity, changed: true });
+}
+
+const refusalFileIn = (dataDir: string): string => `${dataDir}/member/refused`;
+
+/**
+ * Marks the data as a second bootstrap of a cluster that is still running. The data is kept, but later starts refuse to
+ * serve it.
+ */
+export const markRefused = (dataDir: string, { disk }: Runtime): Promise<void> =>
+  disk.writeFile(refusalFileIn(dataDir), Buffer.alloc(0));
+
+async function checkNotRefused(dataDir: string, { disk }: Runtime): Promise<void> {
+  const file = refusalFileIn(dataDir);
+  if (!(await disk.exists(file))) return;
+  throw new ConfigError(
+    `cluster incarnation mismatch: ${dataDir} holds a second bootstrap of a cluster that still includes this member. Start the member with its original volume. If that is lost, replace the member with "kvctl member remove" and "kvctl member add", and start it with an empty data directory and --initial-cluster-state existing. To serve this data anyway, delete ${file}`,
+  );
+}
+
+function checkPartitions({ partitions, dataDir }: NodeConfig, stored: Identity): void {
+  if (partitions === 0 || (partitions === stored.partitions && !stored.grows)) return;
+  throw new ConfigError(
+    `${dataDir} was created with --partitions ${stored.grows ? 'auto' : stored.partitions}, which cannot be changed: start it without --partitions ${partitions}, or copy the keys into a new cluster`,
+  );
+}
+
+/**
+ * Describes a mismatch between the --initial-* flags and the stored identity, if there is one. As in etcd, the flags
+ * are ignored once there is data, but a mismatch may mean that the wrong data directory is in use. A mismatch is
+ * expected after a membership change. A member that was down during the change does not know of it, so
+ * `--initial-cluster-state existing` also suppresses the comparison.
+ */
+function flagMismatch(config: NodeConfig, stored: Identity): string | undefined {
+  const token = tokenOf(config, stored.origin);
+  const named = config.initialCluster.find((m) => memberId(m, token) === stored.memberId);
+  if (named !== undefined && named.name !== config.name) {
+    return `the data belongs to member ${hex(stored.memberId)}, which the flags name ${named.name}`;
+  }
+  if (stored.changed) return undefined;
+  if (config.initialClusterState === 'existing') {
+    // No member can have joined a single-member cluster while its only member was down.
+    const isAlone = !stored.joined && stored.members.length === 1 && config.initialCluster.length > 1;
+    if (!isAlone) return undefined;
+    return `the data belongs to cluster ${hex(stored.clusterId)}, which has no other member: to join the cluster that the flags describe, start again without the data directory`;
+  }
+  const described = clusterId(config.initialCluster, token);
+  if (described === stored.clusterId) return undefined;
+  return `the data belongs to cluster ${hex(stored.clusterId)}, but the flags describe cluster ${hex(described)}`;
+}
+
+const foundersIn = ({ initialCluster }: Founding, token: string): KnownMember[] =>
+  initialCluster.map((m) => ({ memberId: memberId(m, token), peerUrls: m.peerUrls }));
+
+/**
+ * The initial contents of the member table; empty for a member that joined. Each member publishes its own name later.
+ */
+export const foundersOf = ({ joined, members }: Identity): Member[] =>
+  joined ? [] : members.map((m) => ({ ...Member.empty(), ID: m.memberId, peerURLs: [...m.peerUrls] }));
+
+const hex = (id: bigint): string => id.toString(16);
+const unhex = (text: string): bigint => BigInt(`0x${text}`);
+
+/** The JSON in the identity file. The earliest releases wrote only `format`, `clusterId` and `memberId`. */
+interface StoredIdentity extends Partial<Omit<Identity, 'clusterId' | 'memberId' | 'members' | 'lineage'>> {
+  readonly format: number;
+  readonly clusterId: string;
+  readonly memberId: string;
+  readonly members?: readonly { readonly memberId: string; readonly peerUrls: readonly string[] }[];
+  readonly lineage?: StoredLineage;
+}
+
+interface StoredLineage {
+  readonly incarnation: string;
+  readonly formerIncarnation: string;
+  readonly legacy: boolean;
+  /** Pairs of member ID and directory ID. */
+  readonly directories: readonly (readonly [string, string])[];
+}
+
+const lineageRecord = ({ incarnation, formerIncarnation, legacy, directories }: Lineage): StoredLineage => ({
+  incarnation: hex(incarnation),
+  formerIncarnation: hex(formerIncarnation),
+  legacy,
+  directories: [...directories].map(([member, directory]) => [hex(member), hex(directory)]),
+});
+
+const parseLineage = ({ incarnation, formerIncarnation, legacy, directories }: StoredLineage): Lineage => ({
+  incarnation: unhex(incarnation),
+  formerIncarnation: unhex(formerIncarnation),
+  legacy,
+  directories: new Map(directories.map(([member, directory]) => [unhex(member), unhex(directory)])),
+});
+
+const formatOf = (lineage: Lineage | undefined): number =>
+  (lineage?.incarnation ?? 0n) === 0n ? FORMAT_WITHOUT_INCARNATION : FORMAT;
+
+const toRecord = ({ origin, lineage, ...identity }: Identity): StoredIdentity => ({
+  format: formatOf(lineage),
+  ...identity,
+  clusterId: hex(identity.clusterId),
+  memberId: hex(identity.memberId),
+  members: identity.members.map((m) => ({ memberId: hex(m.memberId), peerUrls: m.peerUrls })),
+  ...(origin === '' ? {} : { origin }),
+  ...(lineage === undefined ? {} : { lineage: lineageRecord(lineage) }),
+});
+
+const HEX = /^[0-9a-f]{1,16}$/;
+
+const isValidLineage = (lineage: StoredLineage): boolean =>
+  HEX.test(lineage?.incarnation) &&
+  HEX.test(lineage.formerIncarnation) &&
+  typeof lineage.legacy === 'boolean' &&
+  Array.isArray(lineage.directories) &&
+  lineage.directories.every((pair) => HEX.test(pair?.[0]) && HEX.test(pair[1]));
+
+const isValidRecord = ({ format, clusterId, memberId, members = [], lineage }: StoredIdentity): boolean =>
+  (lineage === undefined ? format !== FORMAT : isValidLineage(lineage)) &&
+  HEX.test(clusterId) &&
+  HEX.test(memberId) &&
+  Array.isArray(members) &&
+  members.every((m) => HEX.test(m?.memberId) && Array.isArray(m.peerUrls));
+
+function parse(file: string, bytes: Uint8Array, config: NodeConfig): Identity {
+  let record: StoredIdentity | undefined;
+  try {
+    record = { ...JSON.parse(Buffer.from(bytes).toString('utf8')) };
+  } catch {
+    // Invalid JSON is reported below, with the same error as a missing field.
+  }
+  if (record === undefined || !isValidRecord(record)) {
+    throw new CorruptionError(file, 0, 'not a readable identity record', DAMAGE_REMEDY);
+  }
+  const { format } = record;
+  if (!FORMATS.includes(format)) {
+    throw new ConfigError(
+      `${file} has data format ${format}; this version reads formats ${FORMAT_WITH_LEVEL_LOG} to ${FORMAT}`,
+    );
+  }
+  const id = unhex(record.clusterId);
+  // Records from the earliest releases do not list the founding members. Use the flags, if they still produce the same
+  // cluster ID.
+  const first =
+    clusterId(config.initialCluster, config.clusterToken) === id ? foundersIn(config, config.clusterToken) : [];
+  return {
+    clusterId: id,
+    memberId: unhex(record.memberId),
+    // A record without a partition count belongs to a cluster with one partition.
+    partitions: record.partitions ?? 1,
+    grows: record.grows ?? false,
+    joined: record.joined ?? false,
+    members: record.members?.map((m) => ({ memberId: unhex(m.memberId), peerUrls: m.peerUrls })) ?? first,
+    changed: record.changed ?? false,
+    foundsRules: record.foundsRules ?? false,
+    origin: record.origin ?? '',
+    lineage: record.lineage && parseLineage(record.lineage),
+  };
+}

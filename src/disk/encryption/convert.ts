@@ -1,0 +1,80 @@
+// Converts plaintext data to encrypted data, or the reverse, before a member starts to serve.
+//
+// The copy is written next to the original, which is only read, and is removed once the copy is complete. Every step is
+// idempotent, so the next start resumes after a crash at any point.
+
+import type { Clock, Disk, Logger, OrderedStore } from '../../runtime/ports.js';
+
+const BATCH_RECORDS = 1_000;
+const PROGRESS_MS = 5_000;
+
+export interface Conversion {
+  readonly from: Disk;
+  readonly to: Disk;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** Describes the conversion in log messages. */
+  readonly what: string;
+}
+
+/** Copies a store, resuming an interrupted copy. */
+export async function copyStore(source: OrderedStore, path: string, conversion: Conversion): Promise<void> {
+  const target = await conversion.to.openStore(path);
+  try {
+    await copy(source, target, path, conversion);
+  } finally {
+    await target.close();
+  }
+}
+
+/** Copies a log. The target folder must not contain a log yet. */
+export async function copyLog(path: string, { from, to, logger, what }: Conversion): Promise<void> {
+  const source = await from.openLog(path, () => {});
+  try {
+    const target = await to.openLog(path, () => {});
+    const append = (data: Uint8Array, sync: boolean): Promise<void> =>
+      new Promise((done, failed) =>
+        target.append(data, sync, (error) => (error === undefined ? done() : failed(error))),
+      );
+    try {
+      const { next } = source;
+      for (let batch = source.segments[0]?.first ?? next; batch < next; batch++) {
+        await append(source.read(batch), batch === next - 1);
+      }
+      logger.info({ path, batches: target.next - 1 }, `${what}: finished a log`);
+    } finally {
+      await target.close();
+    }
+  } finally {
+    await source.close();
+  }
+}
+
+/** Copies in key order, so the target's last key marks where to resume. */
+async function copy(source: OrderedStore, target: OrderedStore, path: string, conversion: Conversion): Promise<void> {
+  const { clock, logger, what } = conversion;
+  const last = target.iterate({ reverse: true, limit: 1 });
+  const [reached] = await last.nextMany(1);
+  await last.close();
+  const rest = source.iterate(reached === undefined ? {} : { gt: reached[0] });
+  let [records, bytes] = [0, 0];
+  let loggedMs = clock.monotonicMs();
+  try {
+    for (let pairs = await rest.nextMany(BATCH_RECORDS); pairs.length > 0; pairs = await rest.nextMany(BATCH_RECORDS)) {
+      const batch = target.batch();
+      for (const [key, value] of pairs) {
+        batch.put(key, value);
+        bytes += key.length + value.length;
+      }
+      await batch.write({ sync: false });
+      records += pairs.length;
+      if (clock.monotonicMs() - loggedMs < PROGRESS_MS) continue;
+      loggedMs = clock.monotonicMs();
+      logger.info({ path, records, bytes }, `${what}: this member starts serving after the conversion`);
+    }
+  } finally {
+    await rest.close();
+  }
+  await target.batch().write({ sync: true });
+  if (records > 0) logger.info({ path, records, bytes }, `${what}: finished a store`);
+}

@@ -1,0 +1,199 @@
+// Opens a member's disk with or without encryption, depending on its configuration and on the data that exists.
+
+import type { EncryptionConfig } from '../../config.js';
+import { ConfigError } from '../../errors.js';
+import { type Disk, type Logger, type OrderedStore, type Runtime, STAMP_FILE } from '../../runtime/ports.js';
+import { copyLog, copyStore } from './convert.js';
+import { KeyRing, nameOfKey } from './data-keys.js';
+import { EncryptedDisk, encryptedPath } from './encrypted-disk.js';
+
+export interface EncryptionOptions {
+  /** Undefined if no key is configured. Then encrypted data cannot be opened. */
+  readonly encryption: EncryptionConfig | undefined;
+  readonly dataDir: string;
+  /** Folders that hold a store. */
+  readonly stores: readonly string[];
+  /** Folders that hold a log, and possibly a store as well. */
+  readonly logs: readonly string[];
+  /** Small files that hold data. */
+  readonly files: readonly string[];
+  /** Whether the disk keeps the encrypted form of one of these folders inside the plaintext folder. */
+  readonly isNested?: boolean;
+  /** Runs before anything is changed, and may reject. `disk` reads the authoritative form of the data. */
+  readonly check?: (disk: Disk, isEncrypted: boolean) => Promise<void>;
+}
+
+/** The keys in use, as shown to operators. */
+export interface KeysInUse {
+  /** Name of the operator's key. */
+  readonly name: string;
+  readonly current: { readonly id: number };
+}
+
+export interface OpenedDisk {
+  readonly disk: Disk;
+  /** Undefined if the data is not encrypted. */
+  readonly keys: KeysInUse | undefined;
+}
+
+export const keyFileIn = (dataDir: string): string => `${dataDir}/member/encryption.json`;
+
+type Dependencies = Pick<Runtime, 'disk' | 'random' | 'clock' | 'logger'>;
+
+/**
+ * Encrypts or decrypts existing data if the configuration requires it. The caller holds the directory lock. If it
+ * rejects with ConfigError or CorruptionError, nothing has been changed.
+ */
+export async function openDisk(runtime: Dependencies, options: EncryptionOptions): Promise<OpenedDisk> {
+  const { encryption, dataDir } = options;
+  const { disk, random } = runtime;
+  const files = { disk, random, file: keyFileIn(dataDir), isNested: options.isNested };
+  const operatorKeys = await encryption?.keys();
+  const [operatorKey] = operatorKeys ?? [];
+  let keys = await KeyRing.open(files, operatorKeys);
+  const encryptedWith = (ring: KeyRing): EncryptedDisk =>
+    new EncryptedDisk({ disk, keys: ring, random, folder: dataDir });
+  if (keys?.phase === 'encrypted' || keys?.phase === 'decrypting') await options.check?.(encryptedWith(keys), true);
+  else await options.check?.(disk, false);
+  const isOff = encryption?.isOff === true;
+  if (operatorKey === undefined || (keys === undefined && isOff)) return { disk, keys: undefined };
+  if (keys === undefined) keys = await KeyRing.create(files, 'encrypting', operatorKey);
+  else if (keys.name !== nameOfKey(operatorKey)) await keys.renew(operatorKey);
+  const encrypted = encryptedWith(keys);
+  const converter = new Converter(runtime, options, keys, encrypted);
+  if (isOff) {
+    await converter.decrypt();
+    return { disk, keys: undefined };
+  }
+  await converter.encrypt();
+  const resealFiles = async (): Promise<void> => {
+    for (const path of options.files) await encrypted.resealFile(path);
+  };
+  await resealFiles();
+  watchKeyChanges(encryption as EncryptionConfig, keys, resealFiles, runtime.logger);
+  runtime.logger.info({ key: keys.name, dataKey: keys.current.id }, 'data on disk is encrypted');
+  return { disk: encrypted, keys };
+}
+
+class Converter {
+  readonly #runtime: Dependencies;
+  readonly #options: EncryptionOptions;
+  readonly #keys: KeyRing;
+  readonly #encrypted: Disk;
+
+  constructor(runtime: Dependencies, options: EncryptionOptions, keys: KeyRing, encrypted: Disk) {
+    this.#runtime = runtime;
+    this.#options = options;
+    this.#keys = keys;
+    this.#encrypted = encrypted;
+  }
+
+  get #folders(): readonly string[] {
+    return [...this.#options.stores, ...this.#options.logs];
+  }
+
+  /**
+   * Brings the data to the encrypted phase from any phase: resumes an interrupted encryption, or reverses a decryption.
+   */
+  async encrypt(): Promise<void> {
+    if (this.#keys.phase === 'decrypted') {
+      await this.#clear(this.#folders.map(encryptedPath));
+      await this.#keys.enter('encrypting');
+    }
+    if (this.#keys.phase === 'encrypting') {
+      // Small files come first, to lock out releases without encryption. After an interruption some are already
+      // encrypted.
+      await this.#rewriteFiles(this.#encrypted, this.#encrypted);
+      await this.#convert('encrypted');
+    }
+    if (this.#keys.phase !== 'encrypted') await this.#keys.enter('encrypted');
+    await this.#clear(this.#folders);
+  }
+
+  async decrypt(): Promise<void> {
+    const { disk, logger } = this.#runtime;
+    if (this.#keys.phase === 'encrypted') {
+      await this.#clear(this.#folders);
+      await this.#keys.enter('decrypting');
+    }
+    if (this.#keys.phase === 'decrypting') await this.#convert('decrypted');
+    if (this.#keys.phase !== 'decrypted') await this.#keys.enter('decrypted');
+    await this.#clear(this.#folders.map(encryptedPath));
+    await this.#rewriteFiles(this.#encrypted, disk);
+    await disk.remove(keyFileIn(this.#options.dataDir));
+    logger.warn({}, 'data on disk is not encrypted any more');
+  }
+
+  async #clear(paths: readonly string[]): Promise<void> {
+    for (const path of paths) await this.#runtime.disk.clear(path);
+  }
+
+  /** Copies all data into the other form, and then makes that form authoritative. */
+  async #convert(phase: 'encrypted' | 'decrypted'): Promise<void> {
+    const { disk, clock, logger } = this.#runtime;
+    const isEncrypting = phase === 'encrypted';
+    const [from, to] = isEncrypting ? [disk, this.#encrypted] : [this.#encrypted, disk];
+    const sourceOf = (path: string): string => (isEncrypting ? path : encryptedPath(path));
+    const targetOf = (path: string): string => (isEncrypting ? encryptedPath(path) : path);
+    const conversion = { from, to, clock, logger, what: `data is being ${phase}` };
+    // The sources stay open until the end: their locks keep out earlier releases, which do not know the directory lock.
+    const sources: OrderedStore[] = [];
+    const copyStoreIn = async (path: string): Promise<void> => {
+      if (!(await from.hasStore(path))) return;
+      const source = await from.openStore(path);
+      sources.push(source);
+      await copyStore(source, path, conversion);
+    };
+    try {
+      for (const path of this.#options.stores) await copyStoreIn(path);
+      for (const path of this.#options.logs) {
+        // A log is short, so an interrupted copy restarts from the beginning.
+        await disk.clear(targetOf(path));
+        await copyStoreIn(path);
+        if (await from.hasLog(path)) await copyLog(path, conversion);
+      }
+      for (const path of this.#folders) {
+        const stamp = await disk.readFile(`${sourceOf(path)}/${STAMP_FILE}`);
+        if (stamp !== undefined) await disk.writeFile(`${targetOf(path)}/${STAMP_FILE}`, stamp);
+      }
+      await this.#keys.enter(phase);
+    } finally {
+      for (const source of sources) await source.close();
+    }
+  }
+
+  async #rewriteFiles(from: Disk, to: Disk): Promise<void> {
+    for (const path of this.#options.files) {
+      const data = await from.readFile(path);
+      if (data !== undefined) await to.writeFile(path, data);
+    }
+  }
+}
+
+/** Applies key changes while the member runs. */
+function watchKeyChanges(
+  encryption: EncryptionConfig,
+  keys: KeyRing,
+  resealFiles: () => Promise<void>,
+  logger: Logger,
+): void {
+  let pending = Promise.resolve();
+  const take = async (renews: boolean): Promise<void> => {
+    const [key] = await encryption.keys();
+    if (key === undefined) throw new ConfigError('no key was given');
+    if (!renews && nameOfKey(key) === keys.name) return;
+    await keys.renew(key);
+    await resealFiles().catch((error: Error) => {
+      logger.warn({ reason: error.message }, 'failed to re-encrypt the identity file; the next start retries');
+    });
+    const fields = { key: keys.name, dataKey: keys.current.id };
+    logger.info(fields, 'encryption keys have changed: new writes use a new data key');
+  };
+  encryption.onChange?.((renews) => {
+    pending = pending
+      .then(() => take(renews))
+      .catch((error: Error) => {
+        logger.error({ reason: error.message }, 'the new encryption key is unusable; keeping the previous key');
+      });
+  });
+}

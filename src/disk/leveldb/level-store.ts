@@ -1,0 +1,349 @@
+// OrderedStore over LevelDB.
+
+import { readdir } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import type { AbstractSnapshot } from 'abstract-level';
+import { ClassicLevel } from 'classic-level';
+import { asBuffer } from '../../bytes.js';
+import { errors } from '../../errors.js';
+import { explainFull, explainOpenFailure, explainRead, inUse, isFull } from '../../runtime/io-errors.js';
+import { openFilesMax } from '../../runtime/open-file-limit.js';
+import type {
+  KeyRange,
+  OrderedStore,
+  StoreBatch,
+  StoreIterator,
+  StoreOptions,
+  StoreSnapshot,
+} from '../../runtime/ports.js';
+import { flushDriveCache, syncFolder, syncOlderLogs } from '../os/sync.js';
+import { backgroundWrites, longWork } from '../os/thread-pool.js';
+import { LevelFiles } from './background-io.js';
+import { cutsOf, type LevelTable, tablesIn, unusedKeyIn } from './defragment.js';
+import { SYNC_MARK } from './log-format.js';
+import { LevelScrub } from './scrub.js';
+import { StoreWrites } from './write-order.js';
+
+type Db = ClassicLevel<Buffer, Buffer>;
+
+const DEFAULT_CACHE_BYTES = 32 * 1024 * 1024;
+/** Bytes after which nextMany returns early. LevelDB's binding would stop at 16 KiB. */
+const READ_AHEAD_BYTES = 128 * 1024;
+const DEFAULT_WRITE_BUFFER_BYTES = 16 * 1024 * 1024;
+/** Bytes of tables that one slice of a manual compaction covers. */
+const SLICE_BYTES = 32 * 1024 * 1024;
+
+/** A background merge can move a table out of a pass's reach. Then the slice is compacted again. */
+const PASSES_MAX = 3;
+/** The part of the process's file descriptors that the scrub may hold. */
+const SCRUB_FILES_SHARE = 1 / 16;
+
+/** The largest fraction by which a staggered store's write buffer is reduced. */
+const STAGGER = 1 / 4;
+
+/** The write buffer size in bytes. `chance` is a random number from 0 to 1. */
+export function writeBufferOf({ writeBufferBytes, staggered }: StoreOptions, chance: number): number {
+  return Math.round((writeBufferBytes ?? DEFAULT_WRITE_BUFFER_BYTES) * (staggered === true ? 1 - STAGGER * chance : 1));
+}
+
+/** Opens or creates a LevelDB. Rejects with ConfigError or CorruptionError. */
+export async function openLevel(path: string, options: StoreOptions = {}, sync = true): Promise<OrderedStore> {
+  const db: Db = new ClassicLevel(path, {
+    keyEncoding: 'buffer',
+    valueEncoding: 'buffer',
+    cacheSize: options.cacheBytes ?? DEFAULT_CACHE_BYTES,
+    compression: options.compression ?? true,
+    writeBufferSize: writeBufferOf(options, Math.random()),
+  });
+  try {
+    await db.open();
+  } catch (error) {
+    throw isFull(error) ? await explainFull(path) : explainOpenFailure(path, error);
+  }
+  // LevelDB has synced the recovered log data and the manifest, but not the manifest's directory entry.
+  if (sync) await syncFolder(path);
+  return new LevelStore(path, db, sync, options);
+}
+
+/** Files that indicate a LevelDB. LOCK and LOG do not: they may be left over from a removed database. */
+const LEVEL_FILE = /^(?:CURRENT|MANIFEST-\d+|\d+\.(?:log|ldb|sst|dbtmp))$/;
+
+export async function hasLevel(path: string): Promise<boolean> {
+  const names = await readdir(path).catch((error: NodeJS.ErrnoException) => {
+    if (error.code === 'ENOENT') return [];
+    throw error;
+  });
+  return names.some((name) => LEVEL_FILE.test(name));
+}
+
+export async function removeLevel(path: string): Promise<void> {
+  await ClassicLevel.destroy(path);
+  // LevelDB also removes the folder if it is empty. Then the parent is synced instead.
+  await syncFolder(path).catch(() => syncFolder(dirname(path)));
+}
+
+/** Rejects with ConfigError if a process has the existing LevelDB in `path` open. Does not change the database. */
+export async function refuseIfOpen(path: string): Promise<void> {
+  // This open takes the lock, fails because the database exists, and releases the lock.
+  const db = new ClassicLevel(path, { errorIfExists: true });
+  const error = await db.open().then(
+    () => db.close(),
+    (reason: unknown) => reason,
+  );
+  if ((error as { cause?: { code?: string } } | undefined)?.cause?.code === 'LEVEL_LOCKED') throw inUse(path);
+}
+
+function bounds(range: KeyRange): Record<string, unknown> {
+  const out: Record<string, unknown> = {};
+  if (range.gte !== undefined) out['gte'] = asBuffer(range.gte);
+  if (range.gt !== undefined) out['gt'] = asBuffer(range.gt);
+  if (range.lt !== undefined) out['lt'] = asBuffer(range.lt);
+  if (range.lte !== undefined) out['lte'] = asBuffer(range.lte);
+  if (range.reverse !== undefined) out['reverse'] = range.reverse;
+  if (range.limit !== undefined) out['limit'] = range.limit;
+  if (range.keysOnly === true) out['values'] = false;
+  return out;
+}
+
+/** The empty key, which no store uses. */
+const NO_KEY = Buffer.alloc(0);
+/** Appending this byte to a key gives its immediate successor. */
+const ZERO = Buffer.alloc(1);
+
+/** Schedules a write on the thread pool, immediately or through a lane. */
+type Pace = (write: () => Promise<void>) => Promise<void>;
+
+const IMMEDIATELY: Pace = (write) => write();
+const PATIENTLY: Pace = (write) => backgroundWrites.run(write);
+
+class LevelStore implements OrderedStore {
+  readonly path: string;
+  readonly #db: Db;
+  readonly #sync: boolean;
+  readonly #writes: StoreWrites;
+  readonly #files: LevelFiles;
+  readonly #scrub: LevelScrub;
+  readonly #isPatient: boolean;
+  #closing: Promise<void> | undefined;
+
+  constructor(path: string, db: Db, sync: boolean, { patient = false, onDamage }: StoreOptions) {
+    this.path = path;
+    this.#db = db;
+    this.#sync = sync;
+    this.#isPatient = patient;
+    this.#scrub = new LevelScrub({
+      folder: path,
+      liveTables: () => this.#tables(),
+      openTablesMax: openFilesMax() * SCRUB_FILES_SHARE,
+      onDamage: (error) => onDamage?.(error),
+    });
+    if (onDamage !== undefined) this.#scrub.start();
+    this.#files = new LevelFiles(path, sync, openFilesMax());
+    this.#writes = new StoreWrites(() => syncOlderLogs(path).then(() => this.#files.checkSyncs()));
+  }
+
+  getSync(key: Uint8Array): Uint8Array | undefined {
+    try {
+      return this.#db.getSync(asBuffer(key));
+    } catch (error) {
+      throw explainRead(this.path, error);
+    }
+  }
+
+  getMany(keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
+    return this.#db.getMany(keys.map(asBuffer)).catch((error) => {
+      throw explainRead(this.path, error);
+    });
+  }
+
+  batch(): StoreBatch {
+    this.#files.written();
+    return new LevelBatch(this.#db, this.#writes, this.#sync, this.#isPatient ? PATIENTLY : IMMEDIATELY);
+  }
+
+  iterate(range: KeyRange): StoreIterator {
+    return new LevelIterator(this.path, this.#db, range, undefined);
+  }
+
+  snapshot(): StoreSnapshot {
+    return new LevelSnapshot(this.path, this.#db);
+  }
+
+  clear(gte: Uint8Array, lt: Uint8Array): Promise<void> {
+    this.#files.written();
+    const clear = () => this.#writes.unsynced(() => this.#db.clear({ gte: asBuffer(gte), lt: asBuffer(lt) }));
+    return this.#isPatient ? longWork.run(clear) : clear();
+  }
+
+  /**
+   * Rewrites every table of the range, so that no overwritten or deleted value stays in a file unless an open snapshot or
+   * iterator needs it. It works in slices: between two of them other callers run, and LevelDB does the merges that are due.
+   * Rejects with CorruptionError before it rewrites a damaged table.
+   */
+  async compactRange(gte: Uint8Array, lt: Uint8Array): Promise<void> {
+    // Flush first: a flush keeps all versions of a key, and may put its table straight into the last level.
+    await longWork.run(() => this.#compact(NO_KEY, NO_KEY, []));
+    const property = this.#property();
+    const old = new Set(tablesIn(property).map(({ number }) => number));
+    let from = asBuffer(gte);
+    for (const to of [...cutsOf(property, gte, lt, SLICE_BYTES), asBuffer(lt)]) {
+      const start = from;
+      await longWork.run(() => this.#compactSlice(start, to, old));
+      from = Buffer.concat([to, ZERO]);
+    }
+  }
+
+  /** `old`: the numbers of the tables to rewrite. */
+  async #compactSlice(from: Buffer, to: Buffer, old: ReadonlySet<number>): Promise<void> {
+    for (let pass = 0; pass < PASSES_MAX; pass++) {
+      const tables = this.#tables().filter(({ first, last }) => last.compare(from) >= 0 && first.compare(to) <= 0);
+      const keys = tables.flatMap((table) => (old.has(table.number) && unusedKeyIn(table, from, to)) || []);
+      if (tables.length === 0 || (pass > 0 && keys.length === 0)) return;
+      await this.#scrub.verify(tables);
+      await this.#compact(from, to, keys);
+      await this.#scrub.releaseMerged();
+    }
+  }
+
+  /** Deletes `unusedKeys`, flushes the memtable and merges [from, to] into the last level. */
+  async #compact(from: Buffer, to: Buffer, unusedKeys: readonly Buffer[]): Promise<void> {
+    // The compaction makes LevelDB start a new log. The previous one must not be empty: level-check.ts treats an empty
+    // log that is followed by another as one that has lost its records.
+    await this.#delete(unusedKeys.length > 0 ? unusedKeys : [NO_KEY]);
+    this.#refuseIfClosing();
+    await this.#db.compactRange(from, to);
+    // The binding does not report a failed compaction, for example on a full disk. LevelDB returns that error from the
+    // next write.
+    await this.#delete([NO_KEY]);
+  }
+
+  #delete(keys: readonly Buffer[]): Promise<void> {
+    this.#refuseIfClosing();
+    this.#files.written();
+    const batch = new LevelBatch(this.#db, this.#writes, this.#sync, IMMEDIATELY);
+    for (const key of keys) batch.del(key);
+    return batch.write({ sync: false });
+  }
+
+  #property(): string {
+    this.#refuseIfClosing();
+    return this.#db.getProperty('leveldb.sstables');
+  }
+
+  #tables(): LevelTable[] {
+    return tablesIn(this.#property());
+  }
+
+  #refuseIfClosing(): void {
+    if (this.#closing !== undefined) throw errors.stopped();
+  }
+
+  approximateBytes(gte: Uint8Array, lt: Uint8Array): Promise<number> {
+    return this.#db.approximateSize(asBuffer(gte), asBuffer(lt));
+  }
+
+  /** A running compaction stops after its current slice, and rejects. */
+  close(): Promise<void> {
+    this.#closing ??= Promise.all([this.#db.close(), this.#files.close()])
+      .then(() => {})
+      .finally(() => this.#scrub.close());
+    return this.#closing;
+  }
+}
+
+class LevelBatch implements StoreBatch {
+  readonly #db: Db;
+  /**
+   * Created at the first operation. The binding frees its native memory, which V8 does not see, only on garbage
+   * collection, and a batch that was created early would reach the old generation and be kept for long.
+   */
+  #lazyBatch: ReturnType<Db['batch']> | undefined;
+  readonly #writes: StoreWrites;
+  readonly #sync: boolean;
+  readonly #pace: Pace;
+
+  constructor(db: Db, writes: StoreWrites, sync: boolean, pace: Pace) {
+    this.#db = db;
+    this.#writes = writes;
+    this.#sync = sync;
+    this.#pace = pace;
+  }
+
+  get #batch(): ReturnType<Db['batch']> {
+    this.#lazyBatch ??= this.#db.batch();
+    return this.#lazyBatch;
+  }
+
+  put(key: Uint8Array, value: Uint8Array): void {
+    this.#batch.put(asBuffer(key), asBuffer(value));
+  }
+
+  del(key: Uint8Array): void {
+    this.#batch.del(asBuffer(key));
+  }
+
+  get length(): number {
+    return this.#lazyBatch?.length ?? 0;
+  }
+
+  write(options: { readonly sync: boolean }): Promise<void> {
+    if (!options.sync || !this.#sync) return this.#pace(() => this.#writes.unsynced(() => this.#batch.write()));
+    this.#batch.del(SYNC_MARK);
+    return this.#pace(() =>
+      this.#writes.synced(() =>
+        this.#batch.write({ sync: true } as never).then(() => flushDriveCache(this.#db.location)),
+      ),
+    );
+  }
+}
+
+class LevelIterator implements StoreIterator {
+  readonly #path: string;
+  readonly #iterator: ReturnType<Db['iterator']>;
+
+  constructor(path: string, db: Db, range: KeyRange, snapshot: AbstractSnapshot | undefined) {
+    this.#path = path;
+    const options = bounds(range);
+    options['highWaterMarkBytes'] = READ_AHEAD_BYTES;
+    if (snapshot !== undefined) options['snapshot'] = snapshot;
+    this.#iterator = db.iterator(options) as ReturnType<Db['iterator']>;
+  }
+
+  nextMany(count: number): Promise<[Uint8Array, Uint8Array][]> {
+    return this.#iterator.nextv(count).catch((error: unknown) => {
+      throw explainRead(this.#path, error);
+    }) as Promise<[Uint8Array, Uint8Array][]>;
+  }
+
+  close(): Promise<void> {
+    return this.#iterator.close();
+  }
+}
+
+class LevelSnapshot implements StoreSnapshot {
+  readonly #path: string;
+  readonly #db: Db;
+  readonly #snapshot: AbstractSnapshot;
+
+  constructor(path: string, db: Db) {
+    this.#path = path;
+    this.#db = db;
+    this.#snapshot = db.snapshot();
+  }
+
+  getSync(key: Uint8Array): Uint8Array | undefined {
+    try {
+      return this.#db.getSync(asBuffer(key), { snapshot: this.#snapshot } as never);
+    } catch (error) {
+      throw explainRead(this.#path, error);
+    }
+  }
+
+  iterate(range: KeyRange): StoreIterator {
+    return new LevelIterator(this.#path, this.#db, range, this.#snapshot);
+  }
+
+  close(): Promise<void> {
+    return this.#snapshot.close();
+  }
+}

@@ -1,0 +1,178 @@
+// Verifies the tables of an open LevelDB in the background.
+//
+// LevelDB does not verify what it merges: it copies a damaged block into a new table with a valid checksum and removes the
+// evidence. So the scrub keeps tables open, and verifies each one a last time after LevelDB has unlinked it.
+
+import { type FileHandle, open, readdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { CorruptionError } from '../../errors.js';
+import { limits } from '../../limits.js';
+import { SerialQueue } from '../../runtime/serial.js';
+import { startTimer } from '../../timer.js';
+import { syncFolder } from '../os/sync.js';
+import type { LevelTable } from './defragment.js';
+import { verifyOpenTable, verifyTable } from './table-format.js';
+
+/** An empty file that records damage in the table with that number, so that it is not forgotten when the table is gone. */
+export const DAMAGE_MARKER = /^\d+\.damaged$/;
+const TABLE_FILE = /^\d+\.(?:ldb|sst)$/;
+
+export interface ScrubOptions {
+  readonly folder: string;
+  /** The tables that are complete and in use. */
+  readonly liveTables: () => readonly Pick<LevelTable, 'number' | 'size'>[];
+  /** How many tables may be kept open. Other tables can be verified only until LevelDB deletes them. */
+  readonly openTablesMax: number;
+  /** Called once, for the first corruption found. */
+  readonly onDamage: (error: CorruptionError) => void;
+}
+
+interface Tracked {
+  readonly size: number;
+  handle: FileHandle | undefined;
+  /** The round in which it was last verified, or first tracked. */
+  round: number;
+}
+
+export class LevelScrub {
+  readonly #options: ScrubOptions;
+  /** By file name, the least recently verified first. Only tasks of the queue use it. */
+  readonly #tables = new Map<string, Tracked>();
+  readonly #queue = new SerialQueue();
+  /**
+   * Table files seen in the previous round. Only tables that survive two rounds are tracked, which skips most tables
+   * under heavy writes.
+   */
+  #seen: ReadonlySet<string> = new Set();
+  #round = 0;
+  #openCount = 0;
+  #timer: ReturnType<typeof startTimer> | undefined;
+  #damage: CorruptionError | undefined;
+  #isClosed = false;
+
+  constructor(options: ScrubOptions) {
+    this.#options = options;
+  }
+
+  /** Runs rounds until the scrub is closed or finds damage. */
+  start(): void {
+    if (this.#isClosed || this.#damage !== undefined) return;
+    this.#timer = startTimer(limits.scrubRoundMs, () => {
+      // Corruption is already reported through `onDamage`. After any other error, such as EMFILE, the next round
+      // retries.
+      const next = (): void => this.start();
+      this.round().then(next, next);
+    });
+    this.#timer.unref();
+  }
+
+  /** Verifies the tables that were merged since the last round, and some live ones. Rejects with CorruptionError. */
+  round(): Promise<void> {
+    return this.#run(async (names) => {
+      this.#round++;
+      await this.#releaseMerged(names);
+      await this.#track(names);
+      let bytes = 0;
+      for (const [name, table] of [...this.#tables]) {
+        const isDue = this.#round - table.round >= limits.scrubRestRounds;
+        if (!isDue || this.#isClosed || bytes >= limits.scrubRoundBytes) break;
+        table.round = this.#round;
+        this.#tables.delete(name);
+        this.#tables.set(name, table);
+        await this.#verify(name, table);
+        bytes += table.size;
+      }
+    });
+  }
+
+  /** Verifies tables immediately, before a manual compaction rewrites them. Rejects with CorruptionError. */
+  verify(tables: readonly Pick<LevelTable, 'number' | 'size'>[]): Promise<void> {
+    const sizes = new Map(tables.map(({ number, size }) => [number, size]));
+    return this.#run(async (names) => {
+      for (const name of names) {
+        const size = sizes.get(Number.parseInt(name, 10));
+        if (size !== undefined) await this.#verify(name, { size, handle: this.#tables.get(name)?.handle });
+      }
+    });
+  }
+
+  /** Verifies and closes the tables that LevelDB has unlinked, which frees their space. Rejects with CorruptionError. */
+  releaseMerged(): Promise<void> {
+    return this.#run((names) => this.#releaseMerged(names));
+  }
+
+  /** Call it after LevelDB is closed, so that its last merge is verified too. Never rejects. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    this.#timer?.cancel();
+    await this.releaseMerged().catch(() => {});
+    await this.#queue.run(async () => {
+      for (const [name, table] of this.#tables) await this.#release(name, table);
+    });
+  }
+
+  /** `task` gets the names of the table files that exist when it starts. */
+  #run(task: (names: ReadonlySet<string>) => Promise<void>): Promise<void> {
+    return this.#queue.run(async () => {
+      if (this.#damage !== undefined) throw this.#damage;
+      await task(new Set((await readdir(this.#options.folder)).filter((name) => TABLE_FILE.test(name))));
+    });
+  }
+
+  async #track(names: ReadonlySet<string>): Promise<void> {
+    const { folder, liveTables, openTablesMax } = this.#options;
+    const untracked = [...names].filter((name) => this.#seen.has(name) && !this.#tables.has(name));
+    this.#seen = names;
+    if (this.#isClosed) return;
+    const sizes = new Map(untracked.length > 0 ? liveTables().map(({ number, size }) => [number, size]) : []);
+    for (const name of untracked) {
+      const size = sizes.get(Number.parseInt(name, 10));
+      if (size !== undefined) this.#tables.set(name, { size, handle: undefined, round: this.#round });
+    }
+    for (const [name, table] of this.#tables) {
+      if (this.#openCount >= openTablesMax) break;
+      if (table.handle !== undefined) continue;
+      table.handle = await open(join(folder, name), 'r').catch(() => undefined);
+      if (table.handle !== undefined) this.#openCount++;
+    }
+  }
+
+  async #releaseMerged(names: ReadonlySet<string>): Promise<void> {
+    for (const [name, table] of this.#tables) {
+      if (names.has(name)) continue;
+      if (table.handle !== undefined) await this.#verify(name, table);
+      await this.#release(name, table);
+    }
+  }
+
+  async #release(name: string, { handle }: Tracked): Promise<void> {
+    this.#tables.delete(name);
+    if (handle === undefined) return;
+    this.#openCount--;
+    await handle.close().catch(() => {});
+  }
+
+  async #verify(name: string, { size, handle }: Pick<Tracked, 'size' | 'handle'>): Promise<void> {
+    const file = join(this.#options.folder, name);
+    try {
+      await (handle === undefined ? verifyTable(file, size) : verifyOpenTable(handle, file, size));
+    } catch (error) {
+      // LevelDB has merged and deleted the table since the folder was listed.
+      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return;
+      if (error instanceof CorruptionError) await this.#report(name, error);
+      throw error;
+    }
+  }
+
+  async #report(name: string, error: CorruptionError): Promise<void> {
+    const { folder, onDamage } = this.#options;
+    this.#damage = error;
+    // Write the marker first, because `onDamage` ends the process. The member must stop even if the marker cannot be
+    // written.
+    await open(join(folder, name.replace(/\.\w+$/, '.damaged')), 'w', 0o600)
+      .then((marker) => marker.close())
+      .then(() => syncFolder(folder))
+      .catch(() => {});
+    onDamage(error);
+  }
+}

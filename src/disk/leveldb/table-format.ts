@@ -1,0 +1,153 @@
+// Verifies the checksums of a LevelDB table file (LevelDB's doc/table_format.md). LevelDB checks them only with
+// `verify_checksums` or `paranoid_checks`, and classic-level sets neither.
+
+import { type FileHandle, open } from 'node:fs/promises';
+import { crc32c } from '@node-rs/crc32';
+import { uncompressSync } from 'snappy';
+import { CorruptionError, DAMAGE_REMEDY } from '../../errors.js';
+import { masked } from './log-format.js';
+import { varint } from './manifest.js';
+
+const FOOTER_BYTES = 48;
+const TABLE_MAGIC = Buffer.from('57fb808b247547db', 'hex');
+const TRAILER_BYTES = 5;
+/** Bytes of data blocks that are read and verified in one event-loop tick, unless a single block is larger. */
+const READ_BYTES = 512 * 1024;
+
+export function damaged(file: string, offset: number, what: string): CorruptionError {
+  return new CorruptionError(file, offset, what, DAMAGE_REMEDY);
+}
+
+/** Settles as `read` does, but reports an I/O error (EIO) as corruption. */
+export async function readable<T>(file: string, read: Promise<T>): Promise<T> {
+  try {
+    return await read;
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'EIO') throw error;
+    throw damaged(file, -1, 'the disk cannot read all of it');
+  }
+}
+
+/** `size`: the length that the manifest records. Rejects with CorruptionError, or with the error of opening the file. */
+export async function verifyTable(file: string, size: number): Promise<void> {
+  const handle = await open(file, 'r');
+  await verifyOpenTable(handle, file, size).finally(() => handle.close());
+}
+
+/** Like `verifyTable`, for an open file, which may have been unlinked since. */
+export async function verifyOpenTable(handle: FileHandle, file: string, size: number): Promise<void> {
+  const found = (await handle.stat()).size;
+  if (found !== size || size < FOOTER_BYTES) {
+    throw damaged(file, Math.min(found, size), `the table has ${found} bytes, ${size} were written`);
+  }
+  const read = async (offset: number, length: number): Promise<Buffer> => {
+    if (offset + length > size) throw damaged(file, offset, 'a block lies beyond the end of the table');
+    const out = Buffer.allocUnsafe(length);
+    const { bytesRead } = await readable(file, handle.read(out, 0, length, offset));
+    if (bytesRead !== length) throw damaged(file, offset, 'the table is cut short');
+    return out;
+  };
+  const indexes = indexesIn(file, size, await read(size - FOOTER_BYTES, FOOTER_BYTES));
+  // The meta-index lists the Bloom filter, which is verified too: a damaged filter would hide existing keys.
+  for (const index of indexes) {
+    const stored = await read(index.offset, index.size + TRAILER_BYTES);
+    for (const run of runsOf(listedIn(file, index.offset, block(file, index.offset, stored)))) {
+      const bytes = await read(run.start, run.end - run.start);
+      for (const one of run.blocks) {
+        verify(file, one.offset, bytes.subarray(one.offset - run.start, endOf(one) - run.start));
+      }
+    }
+  }
+}
+
+/**
+ * Locates the meta-index block and the index block. The footer has no checksum, but a wrong position fails the block's
+ * checksum.
+ */
+function indexesIn(file: string, size: number, footer: Buffer): Handle[] {
+  if (!footer.subarray(-TABLE_MAGIC.length).equals(TABLE_MAGIC)) {
+    throw damaged(file, size - TABLE_MAGIC.length, 'the table does not end with the magic number');
+  }
+  try {
+    const [metaIndex, next] = blockHandle(footer, 0);
+    return [metaIndex, blockHandle(footer, next)[0]];
+  } catch (error) {
+    throw damaged(file, size - FOOTER_BYTES, `the footer of the table cannot be read (${(error as Error).message})`);
+  }
+}
+
+const endOf = ({ offset, size }: Handle): number => offset + size + TRAILER_BYTES;
+
+/** Adjacent blocks that one read covers. */
+interface Run {
+  readonly start: number;
+  end: number;
+  readonly blocks: Handle[];
+}
+
+function runsOf(blocks: readonly Handle[]): Run[] {
+  const runs: Run[] = [];
+  for (const one of blocks) {
+    const run = runs.at(-1);
+    if (run?.end === one.offset && endOf(one) - run.start <= READ_BYTES) {
+      run.end = endOf(one);
+      run.blocks.push(one);
+    } else runs.push({ start: one.offset, end: endOf(one), blocks: [one] });
+  }
+  return runs;
+}
+
+interface Handle {
+  readonly offset: number;
+  readonly size: number;
+}
+
+function blockHandle(bytes: Buffer, start: number): [Handle, next: number] {
+  const [offset, middle] = varint(bytes, start);
+  const [size, next] = varint(bytes, middle);
+  return [{ offset, size }, next];
+}
+
+/** `stored`: a block with its trailer [compression u8][masked CRC-32C u32]. */
+function verify(file: string, offset: number, stored: Buffer): void {
+  const end = stored.length - 4;
+  if (masked(crc32c(stored.subarray(0, end))) !== stored.readUInt32LE(end)) {
+    throw damaged(file, offset, 'a block is damaged (checksum does not match)');
+  }
+}
+
+/** Decodes a Snappy block. Throws RangeError if it is malformed, or decodes to more or fewer bytes than it declares. */
+export function decompress(input: Buffer): Buffer {
+  try {
+    return uncompressSync(input, { asBuffer: true }) as Buffer;
+  } catch (error) {
+    throw new RangeError((error as Error).message, { cause: error });
+  }
+}
+
+function block(file: string, offset: number, stored: Buffer): Buffer {
+  verify(file, offset, stored);
+  const compressed = stored[stored.length - TRAILER_BYTES] === 1;
+  const body = stored.subarray(0, -TRAILER_BYTES);
+  return compressed ? decompress(body) : body;
+}
+
+/** The block locations that an index or meta-index block lists. Its keys are prefix-compressed, and are skipped. */
+function listedIn(file: string, offset: number, body: Buffer): Handle[] {
+  try {
+    const restarts = body.readUInt32LE(body.length - 4);
+    const end = body.length - 4 - 4 * restarts;
+    const handles: Handle[] = [];
+    for (let at = 0; at < end; ) {
+      const [, a] = varint(body, at);
+      const [keyBytes, b] = varint(body, a);
+      const [valueBytes, c] = varint(body, b);
+      const value = c + keyBytes;
+      handles.push(blockHandle(body, value)[0]);
+      at = value + valueBytes;
+    }
+    return handles;
+  } catch (error) {
+    throw damaged(file, offset, `the index of the table cannot be read (${(error as Error).message})`);
+  }
+}

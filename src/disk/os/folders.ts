@@ -1,0 +1,80 @@
+// Folders on real volumes. Any of them may be a symbolic link or a mount point, and may hold entries of other programs
+// that this process cannot read, such as lost+found.
+
+import { lstat, mkdir, readdir, rmdir, stat, unlink } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { ConfigError } from '../../errors.js';
+import { isMissing, systemCodeOf } from '../../runtime/io-errors.js';
+import { type FolderInfo, STAMP_FILE } from '../../runtime/ports.js';
+import { syncFolder } from './sync.js';
+
+/** The files of a LevelDB and of a log. */
+const DATA_FILE =
+  /^(?:CURRENT|LOCK|LOG|LOG\.old|MANIFEST-\d+|\d+\.(?:log|ldb|sst|dbtmp|damaged|segment|segment\.new))$/;
+
+/** Avoids mkdir's `recursive` option, which loops forever on a file system that always returns ENOENT (/proc). */
+export async function makeFolders(path: string): Promise<void> {
+  if (await isFolder(path)) return;
+  const parent = dirname(path);
+  if (parent !== path) await makeFolders(parent);
+  try {
+    await mkdir(path, { mode: 0o700 });
+    await syncFolder(parent);
+  } catch (error) {
+    if (systemCodeOf(error) !== 'EEXIST') throw error;
+    if (await isFolder(path)) return;
+    throw new ConfigError(
+      (await lstat(path)).isSymbolicLink()
+        ? `${path} is a symbolic link that leads to no folder: mount or create its target`
+        : `${path} is a file and no folder: choose another --data-dir, or move the file away`,
+    );
+  }
+}
+
+async function isFolder(path: string): Promise<boolean> {
+  try {
+    return (await stat(path)).isDirectory();
+  } catch (error) {
+    if (isMissing(error)) return false;
+    throw error;
+  }
+}
+
+/** See `Disk.folderInfo`. */
+export async function folderInfo(path: string): Promise<FolderInfo | undefined> {
+  if (!(await isFolder(path))) return undefined;
+  const { dev, ino } = await stat(path, { bigint: true });
+  const parent = await stat(dirname(path), { bigint: true });
+  return { id: `${dev}:${ino}`, isVolume: dev !== parent.dev || (await lstat(path)).isSymbolicLink() };
+}
+
+/** The names in a folder, or an empty array if the folder does not exist. */
+export async function namesIn(path: string): Promise<string[]> {
+  try {
+    return await readdir(path);
+  } catch (error) {
+    if (isMissing(error)) return [];
+    throw error;
+  }
+}
+
+/** See `Disk.clear`. */
+export async function clearFolder(path: string): Promise<void> {
+  const isOurs = (name: string): boolean => DATA_FILE.test(name) || name === STAMP_FILE || name === `${STAMP_FILE}.new`;
+  const names = (await namesIn(path)).filter(isOurs);
+  for (const name of names) await unlink(join(path, name));
+  if (names.length > 0) await syncFolder(path);
+  // This fails for a link, a mount point and a folder with other entries, all of which are meant to stay.
+  await rmdir(path).catch(() => {});
+}
+
+/** See `Disk.usedBytes`. Files also disappear during the walk, because LevelDB removes them. */
+export async function bytesUnder(path: string): Promise<number> {
+  let bytes = 0;
+  for (const entry of await readdir(path, { withFileTypes: true }).catch(() => [])) {
+    const inner = join(path, entry.name);
+    if (entry.isDirectory()) bytes += await bytesUnder(inner);
+    else if (entry.isFile()) bytes += (await stat(inner).catch(() => undefined))?.size ?? 0;
+  }
+  return bytes;
+}

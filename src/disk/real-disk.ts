@@ -1,0 +1,167 @@
+// The Disk port on the real file system.
+
+import { randomInt } from 'node:crypto';
+import { open, readFile, realpath, rename, rm, stat, unlink } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { ConfigError, CorruptionError } from '../errors.js';
+import { explainIo, inUse, isMissing } from '../runtime/io-errors.js';
+import type { Disk, DiskLock, DiskLog, FolderInfo, OrderedStore, StoreOptions, Workload } from '../runtime/ports.js';
+import { hasLevel, openLevel, refuseIfOpen, removeLevel } from './leveldb/level-store.js';
+import { type Cut, checkLevel } from './leveldb/start-check.js';
+import { lockFolder, refuseIfLocked } from './os/file-lock.js';
+import { bytesUnder, clearFolder, folderInfo, makeFolders, namesIn } from './os/folders.js';
+import { syncFolder } from './os/sync.js';
+import { isSegment, RealSegmentFolder } from './wal/segment-files.js';
+import { openSegmentLog } from './wal/segment-log.js';
+
+const explain = (path: string, error: unknown): Error =>
+  error instanceof CorruptionError || error instanceof ConfigError ? error : explainIo(path, error);
+
+/** Settles as `work` does, but replaces a system error with an explanation for the operator. */
+const explained = <T>(path: string, work: Promise<T>): Promise<T> =>
+  work.catch((error: unknown) => Promise.reject(explain(path, error)));
+
+const makeFolder = (path: string): Promise<void> => explained(path, makeFolders(path));
+
+/** Whether a process holds a lock on the file. Always false without Linux's /proc/locks. */
+async function isLocked(file: string): Promise<boolean> {
+  try {
+    const { ino } = await stat(file);
+    const locks = await readFile('/proc/locks', 'utf8');
+    return locks.split('\n').some((line) => line.includes(`:${ino} `));
+  } catch {
+    return false;
+  }
+}
+
+/** Truncates or removes files. If a crash interrupts this, the next start finds the remaining cuts again. */
+async function cutOff(cuts: readonly Cut[]): Promise<void> {
+  for (const { file, length } of cuts) {
+    if (length === undefined) {
+      await unlink(file);
+    } else {
+      const handle = await open(file, 'r+');
+      try {
+        await handle.truncate(length);
+        await handle.sync();
+      } finally {
+        await handle.close();
+      }
+    }
+    await syncFolder(dirname(file));
+  }
+}
+
+export class RealDisk implements Disk {
+  readonly #sync: boolean;
+  readonly #workload: Workload;
+
+  /** If `sync` is false, stores and logs ignore sync requests (--unsafe-no-fsync). */
+  constructor(sync = true, workload: Workload = { busy: 0 }) {
+    this.#sync = sync;
+    this.#workload = workload;
+  }
+
+  async lock(path: string, stores: readonly string[]): Promise<DiskLock> {
+    await makeFolder(path);
+    const lock = await explained(path, lockFolder(path));
+    try {
+      for (const store of stores) await refuseIfLocked(store);
+    } catch (error) {
+      await lock.release();
+      throw error;
+    }
+    return lock;
+  }
+
+  async openStore(path: string, options?: StoreOptions): Promise<OrderedStore> {
+    await makeFolder(path);
+    try {
+      const cuts = await checkLevel(path);
+      if (cuts.length > 0) {
+        await refuseIfOpen(path);
+        await cutOff(cuts);
+      }
+    } catch (error) {
+      // If another process has the store open, its files change during the check. That is not corruption.
+      if (await isLocked(join(path, 'LOCK'))) throw inUse(path);
+      throw explain(path, error);
+    }
+    return openLevel(path, options, this.#sync);
+  }
+
+  hasStore(path: string): Promise<boolean> {
+    return explained(path, hasLevel(path));
+  }
+
+  removeStore(path: string): Promise<void> {
+    return removeLevel(path);
+  }
+
+  async openLog(path: string, replay: (data: Uint8Array, batch: number) => void): Promise<DiskLog> {
+    await makeFolder(path);
+    const folder = new RealSegmentFolder(path, this.#sync, this.#workload);
+    return explained(path, openSegmentLog(folder, randomInt(2 ** 32), replay));
+  }
+
+  async hasLog(path: string): Promise<boolean> {
+    return (await explained(path, namesIn(path))).some(isSegment);
+  }
+
+  clear(path: string): Promise<void> {
+    return explained(path, clearFolder(path));
+  }
+
+  async exists(path: string): Promise<boolean> {
+    try {
+      await stat(path);
+      return true;
+    } catch (error) {
+      if (isMissing(error)) return false;
+      throw explainIo(path, error);
+    }
+  }
+
+  folderInfo(path: string): Promise<FolderInfo | undefined> {
+    return explained(path, folderInfo(path));
+  }
+
+  async writeFile(path: string, data: Uint8Array): Promise<void> {
+    await makeFolder(dirname(path));
+    // Replacing a symbolic link would leave the old content behind at its target.
+    const target = await realpath(path).catch(() => path);
+    const temporary = `${target}.new`;
+    try {
+      const file = await open(temporary, 'w', 0o600);
+      try {
+        await file.writeFile(data);
+        await file.sync();
+      } finally {
+        await file.close();
+      }
+      await rename(temporary, target);
+      await syncFolder(dirname(target));
+    } catch (error) {
+      throw explainIo(path, error);
+    }
+  }
+
+  async readFile(path: string): Promise<Uint8Array | undefined> {
+    try {
+      return await readFile(path);
+    } catch (error) {
+      if (isMissing(error)) return undefined;
+      throw explainIo(path, error);
+    }
+  }
+
+  async remove(path: string): Promise<void> {
+    if (!(await this.exists(path))) return;
+    await explained(path, rm(path, { recursive: true, force: true }));
+    await explained(path, syncFolder(dirname(path)));
+  }
+
+  usedBytes(path: string): Promise<number> {
+    return bytesUnder(path);
+  }
+}

@@ -1,0 +1,35 @@
+import { expect, it } from 'vitest';
+import { Scheduler } from '../../test/fakes/scheduler.js';
+import { limits } from '../limits.js';
+import { unpackNumbers } from '../multiraft/transport/wire.js';
+import type { GroupHandle } from '../multiraft/types.js';
+import { CommandKind } from '../mvcc/types.js';
+import { retainAnswers } from './idempotency-retention.js';
+
+/** A group that this node leads, and which entries' answers it was told to forget. */
+function led() {
+  const forgotten: number[] = [];
+  const store = { appliedIndex: 0, answers: { hasIdleSince: () => true } };
+  const propose = async (kind: CommandKind, payload: Uint8Array): Promise<void> => {
+    expect(kind).toBe(CommandKind.forgetAnswers);
+    forgotten.push(unpackNumbers(payload, 1)[0] as number);
+  };
+  const group = { store, propose, leadership: { ready: true, term: 1 } } as unknown as GroupHandle;
+  return { group, store, forgotten };
+}
+
+it('keeps answers for a minute by the clock, also on a node that stood still meanwhile', async () => {
+  const scheduler = new Scheduler();
+  const host = scheduler.host();
+  const { group, store, forgotten } = led();
+  retainAnswers({ system: group, groups: [group] }, host.runtime);
+  await scheduler.advance(limits.answersKeptMs);
+  host.frozen = true;
+  await scheduler.advance(2 * limits.answersKeptMs);
+  store.appliedIndex = 10;
+  host.frozen = false;
+  await scheduler.advance(0.9 * limits.answersKeptMs);
+  expect(Math.max(0, ...forgotten)).toBe(0);
+  await scheduler.advance(1.2 * limits.answersKeptMs);
+  expect(Math.max(0, ...forgotten)).toBe(10);
+});

@@ -1,0 +1,39 @@
+// What the RPC services are built on; node.ts provides it.
+
+import type { Auth } from '../auth/auth.js';
+import type { NodeConfig } from '../config.js';
+import type { Lessor } from '../lease/lessor.js';
+import type { Membership } from '../placement/members/membership.js';
+import type { PlacementOperations } from '../placement/operator-requests.js';
+import type { Rerouting } from '../placement/routing/router.js';
+import type { Router } from '../placement/types.js';
+import type { Runtime } from '../runtime/ports.js';
+import type { Transactions } from '../txn/coordinator.js';
+import type { CurrentRevision } from '../txn/read-snapshots.js';
+import type { WatchHub } from '../watch/hub.js';
+
+export interface NodeServices {
+  readonly clusterId: bigint;
+  readonly memberId: bigint;
+  readonly config: NodeConfig;
+  readonly runtime: Runtime;
+  readonly router: Router;
+  readonly rerouting: Pick<Rerouting, 'run'>;
+  /** Undefined with one partition, whose store numbers everything itself. */
+  readonly revisions: CurrentRevision | undefined;
+  /** Over several partitions; undefined with one. */
+  readonly transactions: Pick<Transactions, 'execute'> | undefined;
+  readonly watch: WatchHub;
+  readonly lessor: Lessor;
+  readonly auth: Auth;
+  /** Whether a member is known to understand all entries of the log that this release writes. */
+  understands(member: bigint): boolean;
+  readonly placement: Pick<PlacementOperations, 'show' | 'ring' | 'move' | 'balance'>;
+  /** Whether a partition has a Raft group, as far as this member knows. */
+  hasGroup(partition: number): boolean;
+  /** How many more members may fail while every request still finds its quorum. */
+  failuresTolerated(): number;
+  readonly membership: Pick<Membership, 'add' | 'update' | 'promote' | 'remove'>;
+  /** Bytes that the data directory occupies on disk. */
+  diskBytes(): Promise<number>;
+}

@@ -1,0 +1,82 @@
+import { describe, expect, it } from 'vitest';
+import type { KeyValue } from '../../proto/gen/kv.js';
+import { RangeResponse } from '../../proto/gen/rpc.js';
+import { FakeContext } from '../../test/fakes/call.js';
+import { LongMessage } from '../rpc/handlers.js';
+import { MemoryBudget } from '../rpc/memory-budget.js';
+import { realTimers } from '../runtime/real.js';
+import { messagesOf } from '../server/gateway/message-types.js';
+import { jsonOf, jsonOfPieces } from '../server/gateway/message-writer.js';
+import { type LongAnswers, RangeAnswer } from './responses.js';
+
+const HEADER = RangeResponse.encode({ header: { clusterId: 5n, revision: 7 } }) as Buffer;
+const context = (budget = new MemoryBudget(2 ** 30, realTimers)) =>
+  Object.assign(new FakeContext(Buffer.alloc(0), {}), { memory: budget.forUser('a') });
+
+function kvs(count: number, valueBytes: number): KeyValue[] {
+  return Array.from({ length: count }, (_, i) => ({
+    key: Buffer.from(`key/${i}`),
+    createRevision: i + 1,
+    modRevision: i + 2,
+    version: 1,
+    value: Buffer.alloc(valueBytes, i),
+    lease: i % 2 === 0 ? 0n : -1n,
+  }));
+}
+
+function encode(shared: LongAnswers, response: RangeResponse, caller = context()): Promise<Uint8Array | LongMessage> {
+  return new RangeAnswer(shared, caller).from(
+    () => response,
+    () => HEADER,
+  );
+}
+
+describe('the answer to a range', () => {
+  it.each([
+    ['nothing', 0, 0],
+    ['a few keys', 10, 100],
+    ['many keys', 30_000, 20],
+    ['long values', 5, 1_000_000],
+  ])('of %s is what its codec makes of it, over gRPC and as JSON', async (_what, count, valueBytes) => {
+    const caller = context();
+    const response = { header: undefined, kvs: kvs(count, valueBytes), more: count > 10, count: 2 * count };
+    const answer = await encode({ timers: realTimers }, response, caller);
+    const expected = Buffer.concat([HEADER, RangeResponse.encode(response)]);
+    expect(answer instanceof LongMessage).toBe(expected.length > 64 * 1024);
+    const pieces = answer instanceof LongMessage ? answer.pieces : [answer];
+    expect(Buffer.concat(pieces).equals(expected)).toBe(true);
+    const type = messagesOf('/etcdserverpb.KV/Range').response;
+    expect([...jsonOfPieces(type, pieces)].join('') === [...jsonOf(type, expected)].join('')).toBe(true);
+    if (answer instanceof LongMessage) {
+      expect(answer.bytes).toBe(expected.length);
+      expect(caller.memory.bytes).toBeGreaterThan(answer.bytes / 2);
+    }
+  });
+
+  it('leaves others their turns while it is made', async () => {
+    let turns = 0;
+    const timers = { ...realTimers, defer: (fn: () => void) => realTimers.defer(() => ++turns && fn()) };
+    await encode({ timers }, { header: undefined, kvs: kvs(100, 100_000), more: false, count: 100 });
+    expect(turns).toBeGreaterThan(15);
+  });
+
+  it('waits for memory, and alone may exceed the budget', async () => {
+    const budget = new MemoryBudget(1_800_000, realTimers);
+    const response = { header: undefined, kvs: kvs(20, 100_000), more: false, count: 20 };
+    const [first, second] = [context(budget), context(budget)];
+    expect(await encode({ timers: realTimers }, response, first)).toBeInstanceOf(LongMessage);
+    const waiting = encode({ timers: realTimers }, response, second);
+    await expect.poll(() => budget.delayed).toBe(1);
+    first.memory.close();
+    expect(await waiting).toBeInstanceOf(LongMessage);
+  });
+
+  it('is given up when its caller has gone', async () => {
+    const shared = { timers: realTimers };
+    const caller = context();
+    const answer = encode(shared, { header: undefined, kvs: kvs(100, 100_000), more: false, count: 0 }, caller);
+    caller.cancel();
+    await expect(answer).rejects.toThrow('context canceled');
+    expect(caller.memory.bytes).toBe(0);
+  });
+});

@@ -1,0 +1,262 @@
+// The answers of this member: their header, and ranges, which are encoded while they are read. What is long is neither kept as
+// objects nor copied together, and others have their turn while it is made.
+
+import type { KeyValue } from '../../proto/gen/kv.js';
+import { RangeResponse, ResponseHeader, TxnResponse } from '../../proto/gen/rpc.js';
+import { type Codec, Writer } from '../../proto/wire.js';
+import { Code, RpcError } from '../errors.js';
+import type { GroupHandle } from '../multiraft/types.js';
+import type { TakeKeys } from '../mvcc/types.js';
+import { type CallContext, LongMessage } from '../rpc/handlers.js';
+import type { MemoryHold } from '../rpc/memory-budget.js';
+import type { Timers } from '../runtime/ports.js';
+import { FIELD_HEAD_BYTES_MAX, kvBytes, writeKv, writeVarint } from './encode-kv.js';
+import { encodeLongTxn, isLong } from './encode-txn.js';
+import type { NodeServices } from './node-services.js';
+
+type Message = Uint8Array | LongMessage;
+/** An answer that is encoded, or will be. */
+export type Encoded = Message | Promise<Message>;
+
+/** Two identifiers of at most ten bytes and two numbers of at most eight, each with its tag. */
+const HEADER_BYTES_MAX = 2 * 11 + 2 * 9;
+
+/** A response that carries a header, which is added here. */
+interface WithHeader {
+  header?: ResponseHeader | undefined;
+}
+
+export class Answers implements LongAnswers {
+  readonly timers: Timers;
+  readonly #services: Pick<NodeServices, 'clusterId' | 'memberId' | 'router' | 'revisions'>;
+  /** The encoded identifiers: the same in every header. */
+  readonly #identity: Uint8Array;
+
+  constructor(services: Pick<NodeServices, 'clusterId' | 'memberId' | 'router' | 'revisions' | 'runtime'>) {
+    this.timers = services.runtime.timers;
+    this.#services = services;
+    this.#identity = ResponseHeader.encode({ clusterId: services.clusterId, memberId: services.memberId });
+  }
+
+  /** The newest revision that this node knows of. */
+  get revision(): number {
+    const { router, revisions } = this.#services;
+    return revisions === undefined ? router.system.store.revision : Math.max(1, revisions.known);
+  }
+
+  header(group: GroupHandle, revision: number): ResponseHeader {
+    this.#learn(revision);
+    const { clusterId, memberId } = this.#services;
+    return { clusterId, memberId, revision, raftTerm: group.leadership.term };
+  }
+
+  /** Of an answer that is about no key. */
+  headerNow(): ResponseHeader {
+    return this.header(this.#services.router.main, this.revision);
+  }
+
+  /** Of a partition's answer: it may be behind what the cluster has handed out; with one partition both are the same. */
+  newest(revision: number): number {
+    return this.#services.revisions === undefined ? revision : Math.max(revision, this.revision);
+  }
+
+  /**
+   * What this node has answered with is part of what it knows: so its next linearizable answer is about no older revision,
+   * whatever partition that is of (C1).
+   */
+  #learn(revision: number): void {
+    this.#services.revisions?.learn(revision);
+  }
+
+  /** A whole message whose only field is the header, number 1. */
+  message(group: GroupHandle, revision: number): Buffer {
+    this.#learn(revision);
+    const out = Buffer.allocUnsafe(2 + HEADER_BYTES_MAX);
+    out.set(this.#identity, 2);
+    let at = 2 + this.#identity.length;
+    if (revision > 0) {
+      out[at++] = 0x18;
+      at = writeVarint(out, at, revision);
+    }
+    const term = group.leadership.term;
+    if (term > 0) {
+      out[at++] = 0x20;
+      at = writeVarint(out, at, term);
+    }
+    out[0] = 0x0a;
+    out[1] = at - 2;
+    return out.subarray(0, at);
+  }
+
+  /** Encodes `response` with the header put before it; what `response.header` holds is left out. */
+  encode<T extends WithHeader>(codec: Codec<T, T>, response: T, group: GroupHandle, revision: number): Uint8Array {
+    const txn = codec.name === TxnResponse.name ? (response as unknown as TxnResponse) : undefined;
+    if (txn !== undefined && isLong(txn)) return encodeLongTxn({ ...txn, header: this.header(group, revision) });
+    const header = this.message(group, revision);
+    const writer = Writer.create().uint32(0x0a).bytes(header.subarray(2));
+    const body = response.header === undefined ? response : { ...response, header: undefined };
+    return codec.encodeTo(body, writer).finish();
+  }
+
+  /** To a range. */
+  range(response: RangeResponse, group: GroupHandle, revision: number, context: CallContext): Encoded {
+    if (isShort(response)) return this.encode(RangeResponse, response, group, revision);
+    return new RangeAnswer(this, context).from(
+      () => response,
+      () => this.message(group, revision),
+    );
+  }
+
+  /** To a range whose keys `read` gives to `take` as it finds them. */
+  rangeFrom(
+    read: (take: TakeKeys) => Promise<RangeResponse>,
+    group: GroupHandle,
+    revision: number,
+    context: CallContext,
+  ): Encoded {
+    const answer = new RangeAnswer(this, context);
+    return answer.from(
+      () => read(answer.take),
+      ({ header }) => this.message(group, Math.max(header?.revision ?? 0, revision)),
+    );
+  }
+}
+
+/** The first piece; each is twice as long as the one before it, up to the last number. */
+const PIECE_BYTES_MIN = 4 * 1024;
+const PIECE_BYTES_MAX = 256 * 1024;
+/** Encoded in one turn of the event loop. */
+const SLICE_BYTES = 128 * 1024;
+/** An answer up to here is one piece: to copy it costs less than to hold it apart. */
+const WHOLE_BYTES_MAX = 64 * 1024;
+/** `kvs` of a RangeResponse. */
+const KVS_TAG = 0x12;
+/** `more` and `count`. */
+const TAIL_BYTES_MAX = 2 + 9;
+
+/** What the long answers to all callers share. */
+export interface LongAnswers {
+  readonly timers: Timers;
+}
+
+/** Whether it is encoded in less than a slice. */
+function isShort({ kvs }: RangeResponse): boolean {
+  if (kvs.length < 2) return true;
+  let bytes = 0;
+  for (const { key, value } of kvs) bytes += key.length + value.length;
+  return bytes < WHOLE_BYTES_MAX;
+}
+
+/** The transport returns the memory of a response as it sends it. */
+const releaseNothing = (): void => {};
+
+export class RangeAnswer {
+  readonly #shared: LongAnswers;
+  readonly #memory: MemoryHold | undefined;
+  readonly #pieces: Uint8Array[] = [];
+  /** Of the pieces. */
+  #bytes = 0;
+  #piece: Buffer = Buffer.alloc(0);
+  #end = 0;
+  #pieceBytes = PIECE_BYTES_MIN;
+  #heldBytes = 0;
+  /** Pending while the memory budget has not granted the last piece. */
+  #granted: Promise<void> | undefined;
+  /** Of the turn that has begun. */
+  #leftBytes = SLICE_BYTES;
+  #isGone = false;
+
+  constructor(shared: LongAnswers, context: CallContext) {
+    this.#shared = shared;
+    this.#memory = context.memory;
+    context.onCancel(() => {
+      this.#isGone = true;
+    });
+  }
+
+  /** `read` gives keys to `take`, and the rest of the answer back; `header` is encoded after that. */
+  async from(
+    read: () => RangeResponse | Promise<RangeResponse>,
+    header: (read: RangeResponse) => Buffer,
+  ): Promise<Uint8Array | LongMessage> {
+    try {
+      const response = await read();
+      if (response.kvs.length > 0) await this.take(response.kvs);
+      this.#checkCaller();
+      return this.#finish(header(response), response);
+    } catch (error) {
+      this.#memory?.add(-this.#heldBytes);
+      throw error;
+    }
+  }
+
+  /** Keys of the answer, in their order. Resolves when more may come. */
+  readonly take = (kvs: readonly KeyValue[]): Promise<void> | undefined => {
+    const end = this.#slice(kvs, 0);
+    return end === kvs.length && this.#granted === undefined ? undefined : this.#rest(kvs, end);
+  };
+
+  async #rest(kvs: readonly KeyValue[], from: number): Promise<void> {
+    for (let at = from; at < kvs.length || this.#granted !== undefined; ) {
+      await (this.#granted ?? new Promise<void>((resolve) => this.#shared.timers.defer(resolve)));
+      this.#granted = undefined;
+      this.#leftBytes = SLICE_BYTES;
+      at = this.#slice(kvs, at);
+    }
+  }
+
+  /** Up to where the turn is over. */
+  #slice(kvs: readonly KeyValue[], from: number): number {
+    this.#checkCaller();
+    let at = from;
+    for (; at < kvs.length && this.#leftBytes > 0 && this.#granted === undefined; at++) {
+      const kv = kvs[at] as KeyValue;
+      const bytes = kvBytes(kv);
+      const piece = this.#reserve(bytes + FIELD_HEAD_BYTES_MAX);
+      this.#end = writeKv(piece, this.#end, KVS_TAG, kv, bytes);
+      this.#leftBytes -= bytes;
+    }
+    return at;
+  }
+
+  #reserve(bytes: number): Buffer {
+    if (this.#end + bytes <= this.#piece.length) return this.#piece;
+    this.#seal();
+    this.#piece = Buffer.allocUnsafeSlow(Math.max(bytes, this.#pieceBytes));
+    this.#pieceBytes = Math.min(PIECE_BYTES_MAX, 2 * this.#pieceBytes);
+    this.#hold(this.#piece.length);
+    return this.#piece;
+  }
+
+  #seal(): void {
+    if (this.#end === 0) return;
+    this.#pieces.push(this.#piece.subarray(0, this.#end));
+    this.#bytes += this.#end;
+    this.#end = 0;
+  }
+
+  #hold(bytes: number): void {
+    const held = (): void => {
+      this.#heldBytes += bytes;
+    };
+    this.#granted = this.#memory?.grow(bytes)?.then(held);
+    if (this.#granted === undefined) held();
+  }
+
+  /** Nobody waits for what is read from here on. */
+  #checkCaller(): void {
+    if (this.#isGone) throw new RpcError(Code.canceled, 'context canceled');
+  }
+
+  #finish(header: Buffer, { more, count }: RangeResponse): Uint8Array | LongMessage {
+    this.#seal();
+    const tail = Buffer.allocUnsafe(TAIL_BYTES_MAX);
+    let end = 0;
+    if (more) end = writeVarint(tail, writeVarint(tail, end, 0x18), 1);
+    if (count > 0) end = writeVarint(tail, writeVarint(tail, end, 0x20), count);
+    const pieces = [header, ...this.#pieces, tail.subarray(0, end)];
+    const bytes = header.length + this.#bytes + end;
+    if (bytes > WHOLE_BYTES_MAX) return new LongMessage(pieces, bytes, releaseNothing);
+    return Buffer.concat(pieces, bytes);
+  }
+}

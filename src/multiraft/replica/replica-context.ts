@@ -1,0 +1,20 @@
+// The components and settings from which a replica is built.
+
+import type { MvccStore } from '../../mvcc/state-machine.js';
+import type { RaftCore } from '../../raft/types.js';
+import type { GroupLog, GroupState } from '../../storage/types.js';
+import type { FirstElectionParts } from '../leadership/first-election.js';
+import type { AskRevisions } from './revision-assigner.js';
+
+export interface GroupParts extends FirstElectionParts {
+  readonly raft: RaftCore;
+  readonly log: GroupLog;
+  readonly state: GroupState;
+  readonly store: MvccStore;
+  readonly electionMs: number;
+  readonly truncateEveryEntries: number;
+  readonly catchUpEntries: number;
+  readonly sync: boolean;
+  /** Requests revisions from the sequencer; undefined if the state machine assigns consecutive revisions itself. */
+  readonly askRevisions?: AskRevisions | undefined;
+}

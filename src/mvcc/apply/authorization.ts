@@ -1,0 +1,94 @@
+// What log entries say about the authorization of their request, and how apply checks it (rules U5 to U7 of docs/design/rules.md).
+
+import { type Caller, type KeyInterval, LeaseCheck, WithCaller } from '../../../proto/gen/users.js';
+import { EMPTY } from '../../../proto/wire.js';
+import { fromName, toName } from '../../bytes.js';
+import { errors } from '../../errors.js';
+import { type Interval, NO_END } from '../format/key-range.js';
+import { ROOT, type UserTableView } from '../tables/user-table.js';
+import { CommandKind, type LeaseLife } from '../types.js';
+
+const kindSet = (kinds: readonly CommandKind[]): Uint8Array => {
+  const set = new Uint8Array(256);
+  for (const kind of kinds) set[kind] = 1;
+  return set;
+};
+
+// ---- U5: administrative commands name their caller ----
+
+const ADMINISTRATIVE = kindSet([
+  CommandKind.changeUsers,
+  CommandKind.changeLimits,
+  CommandKind.changeMember,
+  CommandKind.place,
+  CommandKind.route,
+  CommandKind.alarm,
+  CommandKind.compact,
+]);
+
+export const isAdministrative = (kind: CommandKind): boolean => ADMINISTRATIVE[kind] === 1;
+
+/** `message`: encoded by this server. A client's own bytes could hold a caller of the client's choice. */
+export const withCaller = (message: Uint8Array, caller: Caller | undefined): Uint8Array =>
+  caller === undefined ? message : Buffer.concat([message, WithCaller.encode({ caller })]);
+
+/** Undefined: the message comes from the server itself, or from an earlier release. */
+export function callerIn(message: Uint8Array): Caller | undefined {
+  try {
+    return WithCaller.decode(message).caller;
+  } catch {
+    // Earlier releases log some requests as the client sent them, with any unknown fields.
+    return undefined;
+  }
+}
+
+/** Throws the error that the same request would get if it arrived now. */
+export function checkAdministrator({ enabled, users }: UserTableView, caller: Caller | undefined): void {
+  if (!enabled || caller === undefined || caller.isServer) return;
+  if (caller.user === '') throw errors.userEmpty();
+  const user = users.get(caller.user);
+  if (user?.since !== caller.since) throw errors.invalidAuthToken();
+  if (!user.roles.includes(ROOT)) throw errors.permissionDenied();
+}
+
+// ---- U6: the other commands of clients carry a fence ----
+
+const FENCED = kindSet([
+  CommandKind.put,
+  CommandKind.deleteRange,
+  CommandKind.txn,
+  CommandKind.once,
+  CommandKind.leaseGrant,
+  CommandKind.leaseGrantExact,
+  CommandKind.leaseGrantOwned,
+  CommandKind.leaseRevoke,
+  CommandKind.leaseRevokeChecked,
+  CommandKind.leaseCloseStub,
+]);
+
+export const isFenced = (kind: CommandKind): boolean => FENCED[kind] === 1;
+
+// ---- U7: a revocation carries the keys that its caller may write ----
+
+export interface Check extends LeaseLife {
+  readonly version: number;
+  /** Sorted and disjoint. */
+  readonly permitted: readonly Interval[];
+}
+
+const toWire = ({ start, end }: Interval): KeyInterval => ({
+  start: fromName(start),
+  end: end === NO_END ? EMPTY : fromName(end),
+});
+const fromWire = ({ start, end }: KeyInterval): Interval => ({
+  start: toName(start),
+  end: end.length === 0 ? NO_END : toName(end),
+});
+
+export const encodeCheck = ({ id, incarnation, version, permitted }: Check): Uint8Array =>
+  LeaseCheck.encode({ lease: id, incarnation, version, permitted: permitted.map(toWire) });
+
+export function decodeCheck(payload: Uint8Array): Check {
+  const { lease, incarnation, version, permitted } = LeaseCheck.decode(payload);
+  return { id: lease, incarnation, version, permitted: permitted.map(fromWire) };
+}

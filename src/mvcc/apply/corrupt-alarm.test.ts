@@ -1,0 +1,19 @@
+import { expect, it } from 'vitest';
+import { AlarmAction, AlarmType } from '../../../proto/gen/rpc.js';
+import { MemoryState } from '../../../test/fakes/memory-state.js';
+import { Registry } from '../tables/registry.js';
+import { corruptionStopsWrites, WHOLE_CLUSTER } from './corrupt-alarm.js';
+
+it.each([
+  ['is added once there is an incarnation', 7n, [3n, WHOLE_CLUSTER]],
+  ['is ignored before that, as in earlier releases', 0n, [3n]],
+])('a CORRUPT alarm for the cluster beside one for a member %s', (_, incarnation, expected) => {
+  const registry = new Registry();
+  registry.members.incarnation = incarnation;
+  const batch = new MemoryState().batch();
+  for (const memberID of [3n, WHOLE_CLUSTER, WHOLE_CLUSTER]) {
+    registry.alarm(batch, { action: AlarmAction.ACTIVATE, memberID, alarm: AlarmType.CORRUPT });
+  }
+  expect(registry.alarms.map(({ memberID }) => memberID)).toEqual(expected);
+  expect(corruptionStopsWrites(registry.alarms, incarnation)).toBe(true);
+});

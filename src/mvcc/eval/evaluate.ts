@@ -1,0 +1,157 @@
+// Evaluates transactions, in etcd's order of steps.
+
+import type { KeyValue } from '../../../proto/gen/kv.js';
+import {
+  type Compare,
+  CompareResult,
+  CompareTarget,
+  type DeleteRangeRequest,
+  type DeleteRangeResponse,
+  type PutRequest,
+  type PutResponse,
+  type RangeRequest,
+  type RangeResponse,
+  type RequestOp,
+  type ResponseHeader,
+  type ResponseOp,
+  type TxnRequest,
+  type TxnResponse,
+} from '../../../proto/gen/rpc.js';
+import { errors } from '../../errors.js';
+
+/**
+ * What a transaction is evaluated on. Reads that take time are yielded as an `Ask` and go on with what is `Found`; all others
+ * run through without a pause, so that the usual command costs no promise.
+ */
+export interface TxnSource<Ask, Found> {
+  /** Revision that a read sees now. */
+  readonly readRevision: number;
+  /** The keys that a comparison is about. */
+  compared(c: Compare): Generator<Ask, readonly KeyValue[], Found>;
+  range(r: RangeRequest): Generator<Ask, RangeResponse, Found>;
+  put(r: PutRequest): PutResponse;
+  delete(r: DeleteRangeRequest): Generator<Ask, DeleteRangeResponse, Found>;
+}
+
+/** Runs an evaluation from `step` to its end. */
+export async function finish<Ask, Found, T>(
+  evaluation: Generator<Ask, T, Found>,
+  step: IteratorResult<Ask, T>,
+  read: (ask: Ask) => Promise<Found>,
+): Promise<T> {
+  let next = step;
+  while (next.done !== true) next = evaluation.next(await read(next.value));
+  return next.value;
+}
+
+/** Which branch each transaction takes, outermost first, in the order in which they stand. */
+type Path = boolean[];
+
+export function* evaluateTxn<Ask, Found>(
+  source: TxnSource<Ask, Found>,
+  r: TxnRequest,
+): Generator<Ask, TxnResponse, Found> {
+  // All compares, also of nested transactions, look at the state before any operation.
+  const path: Path = [];
+  yield* choose(source, r, path);
+  return yield* run(source, r, path);
+}
+
+function* choose<Ask, Found>(source: TxnSource<Ask, Found>, r: TxnRequest, path: Path): Generator<Ask, void, Found> {
+  let holds = true;
+  for (const compare of r.compare) {
+    holds = compareHolds(compare, yield* source.compared(compare));
+    if (!holds) break;
+  }
+  path.push(holds);
+  for (const op of holds ? r.success : r.failure) {
+    if (op.requestTxn !== undefined) yield* choose(source, op.requestTxn, path);
+  }
+}
+
+function* run<Ask, Found>(
+  source: TxnSource<Ask, Found>,
+  r: TxnRequest,
+  path: Path,
+): Generator<Ask, TxnResponse, Found> {
+  const succeeded = path.shift() as boolean;
+  const responses: ResponseOp[] = [];
+  for (const op of succeeded ? r.success : r.failure) responses.push(yield* runOp(source, op, path));
+  return { header: undefined, succeeded, responses };
+}
+
+const NO_RESPONSE: ResponseOp = {
+  responseRange: undefined,
+  responsePut: undefined,
+  responseDeleteRange: undefined,
+  responseTxn: undefined,
+};
+
+const revisionOnly = (revision: number): ResponseHeader => ({ clusterId: 0n, memberId: 0n, revision, raftTerm: 0 });
+
+function* runOp<Ask, Found>(
+  source: TxnSource<Ask, Found>,
+  op: RequestOp,
+  path: Path,
+): Generator<Ask, ResponseOp, Found> {
+  if (op.requestRange !== undefined) {
+    const responseRange = yield* source.range(op.requestRange);
+    responseRange.header = revisionOnly(source.readRevision);
+    return { ...NO_RESPONSE, responseRange };
+  }
+  if (op.requestPut !== undefined) {
+    const responsePut = source.put(op.requestPut);
+    responsePut.header = revisionOnly(source.readRevision);
+    return { ...NO_RESPONSE, responsePut };
+  }
+  if (op.requestDeleteRange !== undefined) {
+    const responseDeleteRange = yield* source.delete(op.requestDeleteRange);
+    responseDeleteRange.header = revisionOnly(source.readRevision);
+    return { ...NO_RESPONSE, responseDeleteRange };
+  }
+  if (op.requestTxn !== undefined) {
+    const responseTxn = yield* run(source, op.requestTxn, path);
+    // As etcd leaves it: only the operations inside say at which revision.
+    responseTxn.header = revisionOnly(0);
+    return { ...NO_RESPONSE, responseTxn };
+  }
+  throw errors.keyNotFound();
+}
+
+/** Nothing there: a value is not even unequal, everything else is 0. */
+const compareHolds = (c: Compare, kvs: readonly KeyValue[]): boolean =>
+  kvs.length > 0 ? kvs.every((kv) => compareOne(c, kv)) : c.target !== CompareTarget.VALUE && compareOne(c, undefined);
+
+/** Whether one key (undefined: it does not exist, which no VALUE compare may be asked of) satisfies `c`. */
+function compareOne(c: Compare, kv: KeyValue | undefined): boolean {
+  // A result that is none of the four holds always (etcd).
+  if (c.result < CompareResult.EQUAL || c.result > CompareResult.NOT_EQUAL) return true;
+  switch (order(c, kv)) {
+    case 0:
+      return c.result === CompareResult.EQUAL;
+    case 1:
+      return c.result === CompareResult.GREATER || c.result === CompareResult.NOT_EQUAL;
+    default:
+      return c.result === CompareResult.LESS || c.result === CompareResult.NOT_EQUAL;
+  }
+}
+
+function order(c: Compare, kv: KeyValue | undefined): number {
+  switch (c.target) {
+    case CompareTarget.VALUE:
+      return kv === undefined ? 1 : Buffer.compare(kv.value, c.value ?? Buffer.alloc(0));
+    case CompareTarget.CREATE:
+      return Math.sign((kv?.createRevision ?? 0) - (c.createRevision ?? 0));
+    case CompareTarget.MOD:
+      return Math.sign((kv?.modRevision ?? 0) - (c.modRevision ?? 0));
+    case CompareTarget.VERSION:
+      return Math.sign((kv?.version ?? 0) - (c.version ?? 0));
+    case CompareTarget.LEASE: {
+      const a = kv?.lease ?? 0n;
+      const b = c.lease ?? 0n;
+      return a === b ? 0 : a > b ? 1 : -1;
+    }
+    default:
+      return 0;
+  }
+}

@@ -1,0 +1,124 @@
+// From the versions in a range to a RangeResponse: filters, sorting, limit (etcd's order of steps).
+
+import type { KeyValue } from '../../../proto/gen/kv.js';
+import { type RangeRequest, type RangeResponse, SortOrder, SortTarget } from '../../../proto/gen/rpc.js';
+import { EMPTY } from '../../../proto/wire.js';
+import type { TakeKeys } from '../types.js';
+
+export function hasFilters(r: RangeRequest): boolean {
+  return r.minModRevision !== 0 || r.maxModRevision !== 0 || r.minCreateRevision !== 0 || r.maxCreateRevision !== 0;
+}
+
+/**
+ * Whether everything in the range is fetched before the limit cuts. Not for a sort target alone: etcd
+ * then sorts what the limit let through (apply.go), and clients may have come to rely on it.
+ */
+export const fetchesAll = (r: RangeRequest): boolean => r.limit <= 0 || r.sortOrder !== SortOrder.NONE || hasFilters(r);
+
+/** One more than the limit tells whether there is more. */
+const fetchMax = (r: RangeRequest): number => (fetchesAll(r) ? Number.POSITIVE_INFINITY : r.limit + 1);
+
+/** Those behind them are only counted. */
+export const versionsRead = (r: RangeRequest): number => (r.countOnly ? 0 : fetchMax(r));
+
+/** `kvs`: the versions in the range, in key order, the first fetchMax at least; `count`: how many there are. */
+export function shapeRange(r: RangeRequest, kvs: KeyValue[], count: number): RangeResponse {
+  if (r.countOnly) return { header: undefined, kvs: [], more: false, count };
+  let out = kvs.length > fetchMax(r) ? kvs.slice(0, fetchMax(r)) : kvs;
+  if (hasFilters(r)) out = out.filter((kv) => passes(r, kv));
+  if (r.sortOrder !== SortOrder.NONE || r.sortTarget !== SortTarget.KEY) out = sorted(r, out);
+  const more = r.limit > 0 && out.length > r.limit;
+  if (more) out = out.slice(0, r.limit);
+  if (r.keysOnly) out = out.map(withoutValue);
+  return { header: undefined, kvs: out, more, count };
+}
+
+const isInKeyOrder = (r: RangeRequest): boolean => r.sortTarget === SortTarget.KEY && r.sortOrder !== SortOrder.DESCEND;
+
+const withoutValue = (kv: KeyValue): KeyValue => ({ ...kv, value: EMPTY });
+
+/**
+ * Of the versions in the range, in key order. Keeps no more than the answer needs, and nothing that `take` takes: beyond the
+ * limit keys are only counted, or not read at all where their `count` is known.
+ */
+export async function shapeScan(
+  scan: AsyncIterable<readonly KeyValue[]>,
+  r: RangeRequest,
+  take?: TakeKeys,
+  count?: number,
+): Promise<RangeResponse> {
+  if (!isInKeyOrder(r)) {
+    const response = await rangeSorted(scan, r, count);
+    if (take === undefined) return response;
+    await take(response.kvs);
+    return { ...response, kvs: [] };
+  }
+  const all: KeyValue[] = [];
+  const keep = r.limit > 0 ? r.limit : Number.POSITIVE_INFINITY;
+  const filters = hasFilters(r);
+  let [counted, kept, more] = [0, 0, false];
+  for await (const batch of scan) {
+    const found: KeyValue[] = [];
+    for (const kv of batch) {
+      counted++;
+      if (r.countOnly || more || (filters && !passes(r, kv))) continue;
+      if (kept === keep) more = true;
+      else {
+        kept++;
+        found.push(r.keysOnly ? withoutValue(kv) : kv);
+      }
+    }
+    if (take === undefined) for (const kv of found) all.push(kv);
+    else if (found.length > 0) await take(found);
+    if (more && count !== undefined) break;
+  }
+  return { header: undefined, kvs: all, more, count: count ?? counted };
+}
+
+async function rangeSorted(
+  scan: AsyncIterable<readonly KeyValue[]>,
+  r: RangeRequest,
+  known: number | undefined,
+): Promise<RangeResponse> {
+  const fetched = fetchMax(r);
+  const needsValues = !r.keysOnly || r.sortTarget === SortTarget.VALUE;
+  const kvs: KeyValue[] = [];
+  let count = 0;
+  for await (const batch of scan) {
+    for (const kv of batch) {
+      count++;
+      if (!r.countOnly && kvs.length < fetched && passes(r, kv)) kvs.push(needsValues ? kv : withoutValue(kv));
+    }
+    if (known !== undefined && kvs.length >= fetched) break;
+  }
+  return shapeRange(r, kvs, known ?? count);
+}
+
+function passes(r: RangeRequest, kv: KeyValue): boolean {
+  if (r.maxModRevision !== 0 && kv.modRevision > r.maxModRevision) return false;
+  if (r.minModRevision !== 0 && kv.modRevision < r.minModRevision) return false;
+  if (r.maxCreateRevision !== 0 && kv.createRevision > r.maxCreateRevision) return false;
+  if (r.minCreateRevision !== 0 && kv.createRevision < r.minCreateRevision) return false;
+  return true;
+}
+
+function sorted(r: RangeRequest, kvs: readonly KeyValue[]): KeyValue[] {
+  const compare = COMPARE[r.sortTarget] ?? byKey;
+  const sign = r.sortOrder === SortOrder.DESCEND ? -1 : 1;
+  return kvs.slice().sort((a, b) => sign * compare(a, b));
+}
+
+const byKey = (a: KeyValue, b: KeyValue): number => Buffer.compare(a.key, b.key);
+
+const COMPARE: Record<number, (a: KeyValue, b: KeyValue) => number> = {
+  [SortTarget.KEY]: byKey,
+  [SortTarget.VERSION]: (a, b) => a.version - b.version,
+  [SortTarget.CREATE]: (a, b) => a.createRevision - b.createRevision,
+  [SortTarget.MOD]: (a, b) => a.modRevision - b.modRevision,
+  [SortTarget.VALUE]: (a, b) => Buffer.compare(a.value, b.value),
+};
+
+export function withRevision(response: RangeResponse, revision: number): RangeResponse {
+  response.header = { clusterId: 0n, memberId: 0n, revision, raftTerm: 0 };
+  return response;
+}

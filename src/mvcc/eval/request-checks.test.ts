@@ -1,0 +1,57 @@
+import { describe, expect, it } from 'vitest';
+import { type RequestOpInit, TxnRequest, type TxnRequestInit } from '../../../proto/gen/rpc.js';
+import { errors } from '../../errors.js';
+import { checkTxn } from './request-checks.js';
+
+const key = Buffer.from('k');
+const put: RequestOpInit = { requestPut: { key } };
+const removal: RequestOpInit = { requestDeleteRange: { key: Buffer.from('a'), rangeEnd: Buffer.from('z') } };
+const nested = (txn: TxnRequestInit): RequestOpInit => ({ requestTxn: txn });
+
+const check = (success: readonly RequestOpInit[]) => (): void =>
+  checkTxn(TxnRequest.decode(TxnRequest.encode({ success })), 128);
+
+describe('a transaction', () => {
+  it.each([
+    ['two puts', [put, put]],
+    ['a put and a deletion', [put, removal]],
+    ['a nested put, then a nested deletion', [nested({ success: [put] }), nested({ success: [removal] })]],
+    ['a nested deletion, then a nested put', [nested({ success: [removal] }), nested({ success: [put] })]],
+    ['the same in branches', [nested({ failure: [put] }), nested({ failure: [nested({ success: [removal] })] })]],
+  ])('changes no key twice: %s', (_, ops) => {
+    expect(check(ops)).toThrow(errors.duplicateKey().message);
+  });
+
+  it.each([
+    ['branches of which one runs', [nested({ success: [put], failure: [removal] })]],
+    ['deletions of the same keys', [nested({ success: [removal] }), nested({ success: [removal] })]],
+    [
+      'deletions of others',
+      [nested({ success: [put] }), nested({ success: [{ requestDeleteRange: { key: Buffer.from('x') } }] })],
+    ],
+  ])('may have %s', (_, ops) => {
+    expect(check(ops)).not.toThrow();
+  });
+
+  it('is not nested deeper than every replica can follow, however many operations it may have', () => {
+    const nest = (depth: number): TxnRequest => {
+      let txn: TxnRequestInit = { success: [put] };
+      for (let i = 1; i < depth; i++) txn = { success: [nested(txn)] };
+      return TxnRequest.decode(TxnRequest.encode(txn));
+    };
+    expect(() => checkTxn(nest(128), 10_000)).not.toThrow();
+    expect(() => checkTxn(nest(129), 10_000)).toThrow(errors.tooManyOps().message);
+  });
+
+  it('is looked at in a moment, however many operations are nested in it', () => {
+    let number = 0;
+    const another = (): Buffer => Buffer.from(`${number++}`);
+    const fill = (count: number, op: () => RequestOpInit): RequestOpInit =>
+      nested({ success: Array.from({ length: count }, op) });
+    const changes = (): RequestOpInit =>
+      fill(42, () =>
+        number % 2 === 0 ? { requestPut: { key: another() } } : { requestDeleteRange: { key: another() } },
+      );
+    expect(check(Array.from({ length: 43 }, () => fill(10, changes)))).not.toThrow();
+  });
+});

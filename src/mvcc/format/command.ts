@@ -1,0 +1,177 @@
+// Commands as log entries: [kind u8][origin u64 LE][request f64 LE][payload]. The entry of a write whose
+// revision comes from the sequencer has the top bit of the kind set, and [revision f64 LE] before the payload. A command
+// with a fence has the next bit set, and [fence f64 LE] directly before the payload.
+
+import { LeaseGrantRequest } from '../../../proto/gen/rpc.js';
+import { asBuffer } from '../../bytes.js';
+import { invariant } from '../../errors.js';
+import type { NodeId } from '../../raft/types.js';
+import { type Command, CommandKind, type LeaseLife, type LeaseOwner } from '../types.js';
+
+const COMMAND_HEAD_BYTES = 17;
+const STAMPED = 0x80;
+const FENCED = 0x40;
+
+export function encodeCommand(
+  kind: CommandKind,
+  origin: NodeId,
+  request: number,
+  payload: Uint8Array,
+  fence = 0,
+): Buffer {
+  const headBytes = fence === 0 ? COMMAND_HEAD_BYTES : COMMAND_HEAD_BYTES + 8;
+  const out = Buffer.allocUnsafe(headBytes + payload.length);
+  out[0] = fence === 0 ? kind : kind | FENCED;
+  out.writeBigUInt64LE(origin, 1);
+  out.writeDoubleLE(request, 9);
+  if (fence !== 0) out.writeDoubleLE(fence, COMMAND_HEAD_BYTES);
+  out.set(payload, headBytes);
+  return out;
+}
+
+const WRITES: ReadonlySet<number> = new Set([
+  CommandKind.put,
+  CommandKind.deleteRange,
+  CommandKind.txn,
+  CommandKind.once,
+  CommandKind.leaseRevoke,
+  CommandKind.leaseRevokeChecked,
+  // U7: a prepared transaction may attach a key, so the check waits for it.
+  CommandKind.leaseCloseStub,
+  CommandKind.leaseExpire,
+  CommandKind.leaseExpireLives,
+  CommandKind.leaseForget,
+  CommandKind.leaseCut,
+  // H3: it has a place among the writes, and a prepared partition queues it with them.
+  CommandKind.route,
+]);
+
+/** Whether a command changes keys, and so has to come with its revision where the sequencer numbers. */
+export const isNumbered = (kind: CommandKind): boolean => WRITES.has(kind) && kind !== CommandKind.route;
+
+/** Whether an encoded command has a place in the order of writes, and so takes a revision. */
+export const takesRevision = (data: Uint8Array): boolean => WRITES.has((data[0] as number) & ~FENCED);
+
+const BULK: ReadonlySet<number> = new Set([
+  CommandKind.put,
+  CommandKind.deleteRange,
+  CommandKind.txn,
+  CommandKind.once,
+]);
+
+/** Whether an encoded command is what clients write: leases, and what keeps the cluster running, go before. */
+export const isBulk = (data: Uint8Array): boolean => isBulkKind((data[0] as number) & ~FENCED);
+export const isBulkKind = (kind: number): boolean => BULK.has(kind);
+
+/** A copy of an encoded command that carries its revision. */
+export function stamp(data: Uint8Array, revision: number): Buffer {
+  const out = Buffer.allocUnsafe(data.length + 8);
+  out.set(data.subarray(0, COMMAND_HEAD_BYTES));
+  out[0] = (data[0] as number) | STAMPED;
+  out.writeDoubleLE(revision, COMMAND_HEAD_BYTES);
+  out.set(data.subarray(COMMAND_HEAD_BYTES), COMMAND_HEAD_BYTES + 8);
+  return out;
+}
+
+/** The payload shares memory with `data`. */
+export function decodeCommand(data: Uint8Array): Command {
+  invariant(data.length >= COMMAND_HEAD_BYTES, 'a log entry is too short to be a command');
+  const bytes = asBuffer(data);
+  const first = bytes[0] as number;
+  const stamped = (first & STAMPED) !== 0;
+  const fenced = (first & FENCED) !== 0;
+  const headBytes = COMMAND_HEAD_BYTES + (stamped ? 8 : 0) + (fenced ? 8 : 0);
+  invariant(data.length >= headBytes, 'a log entry is too short to carry a revision or a fence');
+  return {
+    kind: (first & ~(STAMPED | FENCED)) as CommandKind,
+    origin: bytes.readBigUInt64LE(1),
+    request: bytes.readDoubleLE(9),
+    revision: stamped ? bytes.readDoubleLE(COMMAND_HEAD_BYTES) : 0,
+    fence: fenced ? bytes.readDoubleLE(headBytes - 8) : 0,
+    payload: bytes.subarray(headBytes),
+  };
+}
+
+/** IDs of leases, eight bytes each: the payload of leaseExpire, and what nodes tell each other. */
+export function encodeLeaseIds(ids: readonly bigint[]): Buffer {
+  const out = Buffer.allocUnsafe(8 * ids.length);
+  ids.forEach((id, i) => {
+    out.writeBigInt64LE(id, 8 * i);
+  });
+  return out;
+}
+
+export function decodeLeaseIds(payload: Uint8Array): bigint[] {
+  invariant(payload.length % 8 === 0, 'malformed lease IDs');
+  const bytes = asBuffer(payload);
+  const ids: bigint[] = [];
+  for (let at = 0; at < bytes.length; at += 8) ids.push(bytes.readBigInt64LE(at));
+  return ids;
+}
+
+// ---- payloads about leases over partitions ----
+
+const LIFE_BYTES = 16;
+
+/** Payload of leaseRevoking, leaseForget, leaseStub and leaseCut: [lease i64][incarnation f64] each. */
+export function encodeLives(lives: readonly LeaseLife[]): Buffer {
+  const out = Buffer.allocUnsafe(lives.length * LIFE_BYTES);
+  lives.forEach(({ id, incarnation }, i) => {
+    out.writeBigInt64LE(id, i * LIFE_BYTES);
+    out.writeDoubleLE(incarnation, i * LIFE_BYTES + 8);
+  });
+  return out;
+}
+
+export function decodeLives(payload: Uint8Array): LeaseLife[] {
+  invariant(payload.length % LIFE_BYTES === 0, 'malformed lives of leases');
+  const bytes = asBuffer(payload);
+  const lives: LeaseLife[] = [];
+  for (let at = 0; at < bytes.length; at += LIFE_BYTES) {
+    lives.push({ id: bytes.readBigInt64LE(at), incarnation: bytes.readDoubleLE(at + 8) });
+  }
+  return lives;
+}
+
+/** Payload of leaseGrantExact: [lease i64][ttl f64]. Seconds. */
+export function encodeGrant({ ID, TTL }: { readonly ID: bigint; readonly TTL: number }): Buffer {
+  const out = Buffer.allocUnsafe(16);
+  out.writeBigInt64LE(ID, 0);
+  out.writeDoubleLE(TTL, 8);
+  return out;
+}
+
+export interface Grant {
+  readonly ID: bigint;
+  readonly TTL: number;
+  readonly owner?: LeaseOwner;
+}
+
+/** Payload of leaseGrantOwned: that of leaseGrantExact, then [revision f64][name]. */
+export function encodeOwnedGrant(grant: Grant, { name, revision }: LeaseOwner): Buffer {
+  const middle = Buffer.allocUnsafe(8);
+  middle.writeDoubleLE(revision, 0);
+  return Buffer.concat([encodeGrant(grant), middle, Buffer.from(name)]);
+}
+
+/** Of any kind of grant. */
+export function decodeGrant({ kind, payload }: Pick<Command, 'kind' | 'payload'>): Grant {
+  if (kind === CommandKind.leaseGrant) return LeaseGrantRequest.decode(payload);
+  const isOwned = kind === CommandKind.leaseGrantOwned;
+  invariant(isOwned ? payload.length > 24 : payload.length === 16, 'malformed grant of a lease');
+  const bytes = asBuffer(payload);
+  const grant = { ID: bytes.readBigInt64LE(0), TTL: bytes.readDoubleLE(8) };
+  return isOwned ? { ...grant, owner: { name: bytes.toString('utf8', 24), revision: bytes.readDoubleLE(16) } } : grant;
+}
+
+/** Payload of leaseRegister: [partition u32] before the lives. */
+export function encodeRegistration(partition: number, lives: readonly LeaseLife[]): Buffer {
+  const head = Buffer.allocUnsafe(4);
+  head.writeUInt32LE(partition, 0);
+  return Buffer.concat([head, encodeLives(lives)]);
+}
+
+export function decodeRegistration(payload: Uint8Array): { partition: number; lives: LeaseLife[] } {
+  invariant(payload.length >= 4, 'malformed registration of leases');
+  return { partition: asBuffer(payload).readUInt32LE(0), lives: decodeLives(payload.subarray(4)) };
+}

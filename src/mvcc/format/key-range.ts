@@ -1,0 +1,70 @@
+// etcd's key ranges: an empty end is the single key, an end of one zero byte is "to the last key".
+
+import { fromName, toName } from '../../bytes.js';
+
+export const isSingle = (end: Uint8Array): boolean => end.length === 0;
+export const isToLast = (end: Uint8Array): boolean => end.length === 1 && end[0] === 0;
+
+export function rangeContains(key: Uint8Array, end: Uint8Array, candidate: Uint8Array): boolean {
+  if (isSingle(end)) return Buffer.compare(key, candidate) === 0;
+  if (Buffer.compare(candidate, key) < 0) return false;
+  return isToLast(end) || Buffer.compare(candidate, end) < 0;
+}
+
+/** The end of a range as an exclusive bound; undefined: none. */
+export const upperBound = (end: Uint8Array): Uint8Array | undefined => (isToLast(end) ? undefined : end);
+
+export const isEmptyRange = (key: Uint8Array, end: Uint8Array): boolean =>
+  !isSingle(end) && !isToLast(end) && Buffer.compare(key, end) >= 0;
+
+// ---- as latin1 strings, whose order in JavaScript is the byte order of the keys ----
+
+/** End of a range without an end: above every latin1 string. */
+export const NO_END = '\uffff';
+
+export interface KeySpan {
+  readonly key: string;
+  /** Exclusive; NO_END; undefined: the single key. */
+  readonly end: string | undefined;
+}
+
+/** The key and range_end of a span. */
+export function rangeOf({ key, end }: KeySpan): { readonly key: Uint8Array; readonly rangeEnd: Uint8Array } {
+  const rangeEnd = end === undefined ? '' : end === NO_END ? '\0' : end;
+  return { key: fromName(key), rangeEnd: fromName(rangeEnd) };
+}
+
+/**
+ * The span of a watch's key and range_end; undefined when it is empty. An empty key means `\0`, an
+ * empty range_end the single key, and `\0` every key from `key` on (etcd).
+ */
+export function watchSpan(key: Uint8Array, rangeEnd: Uint8Array): KeySpan | undefined {
+  const start = key.length === 0 ? '\0' : toName(key);
+  if (isSingle(rangeEnd)) return { key: start, end: undefined };
+  if (isToLast(rangeEnd)) return { key: start, end: NO_END };
+  const end = toName(rangeEnd);
+  return end > start ? { key: start, end } : undefined;
+}
+
+/** Keys from `start` up to, not including, `end`. */
+export interface Interval {
+  readonly start: string;
+  readonly end: string;
+}
+
+export const intervalOf = ({ key, end }: KeySpan): Interval => ({ start: key, end: end ?? `${key}\0` });
+
+/** Whether [start, end) lies in one of `intervals`, which are sorted and disjoint. */
+export function isWithin(intervals: readonly Interval[], start: string, end: string): boolean {
+  let [low, high] = [0, intervals.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if ((intervals[middle] as Interval).start <= start) low = middle + 1;
+    else high = middle;
+  }
+  const found = intervals[low - 1];
+  return found !== undefined && start < found.end && end <= found.end;
+}
+
+export const isKeyWithin = (intervals: readonly Interval[], name: string): boolean =>
+  isWithin(intervals, name, `${name}\0`);

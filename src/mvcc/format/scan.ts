@@ -1,0 +1,188 @@
+// Reading versions from a frozen view of a group's state.
+
+import { KeyValue } from '../../../proto/gen/kv.js';
+import { toName } from '../../bytes.js';
+import { CorruptionError, DAMAGE_REMEDY, invariant } from '../../errors.js';
+import { limits } from '../../limits.js';
+import type { StoreIterator } from '../../runtime/ports.js';
+import { batches, Feed, firstOf, type View } from './feed.js';
+import { isSingle, upperBound } from './key-range.js';
+import {
+  type Change,
+  type Current,
+  changeKey,
+  currentKey,
+  currentRange,
+  decodeChange,
+  decodeCurrent,
+  decodeHistory,
+  type HistoryEntry,
+  historyKey,
+  historyRange,
+  keyOfCurrent,
+  sinceOf,
+} from './state-records.js';
+import { readBlocked } from './version-blocks.js';
+
+/** The current versions on disk of [key, end), not a single key, in order, as of this call. */
+export function scanCurrent(
+  view: View,
+  key: Uint8Array,
+  end: Uint8Array,
+  batchKeys?: number,
+): AsyncGenerator<KeyValue[]> {
+  // Not inside the generator: that would begin only when it is asked for its first batch.
+  return readCurrent(view.iterate(currentRange(key, upperBound(end))), batchKeys);
+}
+
+async function* readCurrent(iterator: StoreIterator, batchKeys?: number): AsyncGenerator<KeyValue[]> {
+  for await (const entries of batches(iterator, batchKeys)) {
+    yield entries.map(([k, v]) => decodeCurrent(keyOfCurrent(k), v).kv);
+  }
+}
+
+/** Names of the keys on disk of [key, end), in order, as of this call. Their values are not read. */
+export function scanNames(view: View, key: Uint8Array, end: Uint8Array): AsyncGenerator<string[]> {
+  return readNames(view.iterate({ ...currentRange(key, upperBound(end)), keysOnly: true }));
+}
+
+async function* readNames(iterator: StoreIterator): AsyncGenerator<string[]> {
+  for await (const entries of batches(iterator)) yield entries.map(([k]) => toName(keyOfCurrent(k)));
+}
+
+async function* currentAt(view: View, key: Uint8Array, end: Uint8Array): AsyncGenerator<Current[]> {
+  if (isSingle(end)) {
+    const record = view.getSync(currentKey(key));
+    if (record !== undefined) yield [decodeCurrent(key, record)];
+    return;
+  }
+  for await (const entries of batches(view.iterate(currentRange(key, upperBound(end))))) {
+    yield entries.map(([k, v]) => decodeCurrent(keyOfCurrent(k), v));
+  }
+}
+
+/** The version that a key had at `revision`, given the place of its change. */
+async function readChange(view: View, revision: number, sub: number): Promise<Change> {
+  const record = view.getSync(changeKey(revision, sub)) ?? (await readBlocked(view, revision, sub));
+  if (record === undefined) {
+    throw new CorruptionError('member/state', -1, `the change ${revision}.${sub} is missing`, DAMAGE_REMEDY);
+  }
+  return decodeChange(revision, record);
+}
+
+/** The keys of [key, end) as they were at `revision`, in order. Not below the compaction revision. */
+export async function rangeAt(view: View, key: Uint8Array, end: Uint8Array, revision: number): Promise<KeyValue[]> {
+  const kvs: KeyValue[] = [];
+  for await (const batch of scanAt(view, key, end, revision)) for (const kv of batch) kvs.push(kv);
+  return kvs;
+}
+
+/**
+ * As `rangeAt`, part by part. `wanted`: so many are read at least; of those behind them only the key may be right, for
+ * whoever counts.
+ */
+export async function* scanAt(
+  view: View,
+  key: Uint8Array,
+  end: Uint8Array,
+  revision: number,
+  wanted = Number.POSITIVE_INFINITY,
+): AsyncGenerator<KeyValue[]> {
+  const current = new Feed(currentAt(view, key, end));
+  const history = new Feed(scanHistory(view, key, end, revision));
+  let left = wanted;
+  try {
+    for (;;) {
+      const out: KeyValue[] = [];
+      for (let bytes = 0; bytes < PART_BYTES && out.length < limits.rangeBatchKeys; ) {
+        if (current.isEmpty) await current.more();
+        if (history.isEmpty) await history.more();
+        const now = current.next;
+        const past = history.next;
+        if (now === undefined && past === undefined) break;
+        const order = now === undefined ? 1 : past === undefined ? -1 : Buffer.compare(now.kv.key, past.key);
+        const then = order < 0 ? undefined : await newestOf(history, revision);
+        if (order <= 0) current.skip();
+        let kv: KeyValue;
+        // The current version is the newest there is: what history has of the key is from before it.
+        if (order <= 0 && now !== undefined && sinceOf(now) <= revision) kv = now.kv;
+        else if (then === undefined || then.tombstone) continue;
+        else kv = left > 0 ? (await readChange(view, then.revision, then.sub)).kv : { ...COUNTED, key: then.key };
+        left--;
+        bytes += kv.value.length;
+        out.push(kv);
+      }
+      if (out.length === 0) return;
+      yield out;
+    }
+  } finally {
+    await Promise.all([current.close(), history.close()]);
+  }
+}
+
+const COUNTED: KeyValue = KeyValue.empty();
+/** Values of about so many bytes are read before others have their turn. */
+const PART_BYTES = 256 * 1024;
+
+/** Goes over all entries of the next key; gives the last one up to `revision`. */
+async function newestOf(history: Feed<HistoryEntry>, revision: number): Promise<HistoryEntry | undefined> {
+  const key = history.next?.key;
+  let newest: HistoryEntry | undefined;
+  for (let entry = history.next; entry !== undefined && key?.equals(entry.key) === true; entry = history.next) {
+    if (entry.revision <= revision) newest = entry;
+    history.skip();
+    if (history.isEmpty) await history.more();
+  }
+  return newest;
+}
+
+/** Of a single key only what tells how it was at `revision`, however much has come since or was before. */
+async function* scanHistory(
+  view: View,
+  key: Uint8Array,
+  end: Uint8Array,
+  revision: number,
+): AsyncGenerator<HistoryEntry[]> {
+  if (isSingle(end)) {
+    const past = await pastBefore(view, key, revision + 1, 0);
+    if (past !== undefined) yield past;
+    return;
+  }
+  for await (const entries of batches(view.iterate(historyRange(key, upperBound(end))))) {
+    yield entries.flatMap(decodeHistory);
+  }
+}
+
+/** The version of `key` before `revision`, if the key existed then. */
+export async function readPrevious(view: View, key: Uint8Array, revision: number): Promise<KeyValue | undefined> {
+  // Of versions that one record tells, some may be later.
+  const at = (await pastBefore(view, key, revision, 0))?.findLast((past) => past.revision < revision);
+  if (at === undefined || at.tombstone) return undefined;
+  const change = await readChange(view, at.revision, at.sub);
+  invariant(change.type === 'put', 'history names a delete as a version');
+  return change.kv;
+}
+
+const historyBefore = (key: Uint8Array, revision: number, sub: number): { gte: Buffer; lt: Buffer } => ({
+  gte: historyKey(key, 0, 0),
+  lt: historyKey(key, revision, sub),
+});
+
+/** Where the versions of `key` before (revision, sub) were written: those of the last record that begins before it. */
+export async function pastBefore(
+  view: View,
+  key: Uint8Array,
+  revision: number,
+  sub: number,
+): Promise<ReturnType<typeof decodeHistory> | undefined> {
+  const entry = await firstOf(view, { ...historyBefore(key, revision, sub), reverse: true });
+  return entry && decodeHistory(entry);
+}
+
+/**
+ * Whether `pastBefore` would find anything. Where it does not, LevelDB goes backwards over all that was removed of the keys before,
+ * until it has merged its tables; forwards it ends at the next record, which for a deleted key is its tombstone.
+ */
+export async function hasPastBefore(view: View, key: Uint8Array, revision: number, sub: number): Promise<boolean> {
+  return (await firstOf(view, historyBefore(key, revision, sub))) !== undefined;
+}

@@ -1,0 +1,22 @@
+// The state with which a Raft group begins that is created while the cluster runs.
+
+import type { RoutingTable } from '../../proto/gen/routing.js';
+import type { ConfState } from '../raft/types.js';
+import type { StateBatch } from '../storage/types.js';
+import { putConf } from './format/state-records.js';
+import { putFirstTable } from './tables/routing-record.js';
+
+/** Its records: the same on every member that is given the same arguments. */
+export function firstState(conf: ConfState, routing: RoutingTable | undefined): [Uint8Array, Uint8Array][] {
+  const records: [Uint8Array, Uint8Array][] = [];
+  const batch: StateBatch = {
+    put: (key, value) => void records.push([key, value]),
+    del: () => {},
+    get length() {
+      return records.length;
+    },
+  };
+  putConf(batch, conf);
+  putFirstTable(batch, routing);
+  return records;
+}

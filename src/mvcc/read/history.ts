@@ -1,0 +1,123 @@
+// Changes in revision order, for watchers that are behind; and what they all come to.
+
+import { crc32 } from 'node:zlib';
+import type { KeyValue } from '../../../proto/gen/kv.js';
+import { toName } from '../../bytes.js';
+import { limits } from '../../limits.js';
+import type { StateSnapshot } from '../../storage/types.js';
+import { rangeAt, readPrevious } from '../format/scan.js';
+import { type Change, decodeChange, encodeChange, revisionOfChange, subOfChange } from '../format/state-records.js';
+import { scanChanges } from '../format/version-blocks.js';
+import type { MvccEvent, RevisionEvents } from '../types.js';
+
+/** As how many events this one counts where their number is bounded. */
+const weightOf = ({ kv, prev }: MvccEvent): number => {
+  const bytes = kv.key.length + kv.value.length + (prev?.value.length ?? 0);
+  return 1 + Math.floor(bytes / limits.watchCatchUpEventBytes);
+};
+
+/** Of an answer: it may have been cut where this has come to `eventsMax`. */
+export function weightOfAll(all: readonly RevisionEvents[]): number {
+  let weight = 0;
+  for (const { events } of all) for (const event of events) weight += weightOf(event);
+  return weight;
+}
+
+/**
+ * The versions that changes take the place of, for who reads the changes in order: most were read as changes before. To look for each
+ * on disk would take the longer the more often a key has changed.
+ */
+class Former {
+  readonly #view: StateSnapshot;
+  readonly #known = new Map<string, KeyValue | undefined>();
+  #revision = 0;
+  /** Of that revision: what it changes has one version before it, however often it does. */
+  #changes: Change[] = [];
+  #hasDeleted = false;
+
+  constructor(view: StateSnapshot) {
+    this.#view = view;
+  }
+
+  passed(revision: number, change: Change): void {
+    if (revision !== this.#revision) {
+      for (const { type, kv } of this.#changes) this.#known.set(toName(kv.key), type === 'put' ? kv : undefined);
+      this.#changes = [];
+      this.#hasDeleted = false;
+      this.#revision = revision;
+    }
+    this.#changes.push(change);
+    this.#hasDeleted ||= change.type === 'delete';
+  }
+
+  /** Of the change that was passed last: its key's version before that revision. */
+  async of({ key, version }: KeyValue): Promise<KeyValue | undefined> {
+    // A look for what is not there passes all that LevelDB has removed around the key.
+    if (version === 1 && !this.#hasDeleted) return undefined;
+    const name = toName(key);
+    return this.#known.has(name) ? this.#known.get(name) : readPrevious(this.#view, key, this.#revision);
+  }
+}
+
+/**
+ * Whole revisions of [from, to] until about `eventsMax` events, of which long ones count as several. `prevFrom`: give the version before
+ * each change unless it belongs to a revision below this one (compacted away); undefined: never.
+ */
+export async function readHistory(
+  view: StateSnapshot,
+  from: number,
+  to: number,
+  eventsMax: number,
+  prevFrom: number | undefined,
+): Promise<RevisionEvents[]> {
+  const out: { revision: number; events: MvccEvent[] }[] = [];
+  const former = new Former(view);
+  let total = 0;
+  for await (const entries of scanChanges(view, from, to, Math.min(limits.rangeBatchKeys, eventsMax + 1))) {
+    for (const [key, value] of entries) {
+      const revision = revisionOfChange(key);
+      const change = decodeChange(revision, value);
+      const { type, kv, moved } = change;
+      if (prevFrom !== undefined) former.passed(revision, change);
+      if (moved) continue;
+      let last = out.at(-1);
+      if (last?.revision !== revision) {
+        if (total >= eventsMax) return out;
+        last = { revision, events: [] };
+        out.push(last);
+      }
+      const sub = subOfChange(key);
+      const wanted = prevFrom !== undefined && revision - 1 >= prevFrom;
+      const prev = wanted ? await former.of(kv) : undefined;
+      const event = { type, sub, kv, prev };
+      last.events.push(event);
+      total += weightOf(event);
+    }
+  }
+  return out;
+}
+
+const ALL_FROM = Buffer.from([0]);
+const ALL_TO = Buffer.from([0]);
+
+/**
+ * HashKV: equal on all members for one revision, whatever each has physically removed so far. Covers the versions alive at the
+ * compaction revision and every change after it.
+ */
+export async function hashState(view: StateSnapshot, compactRevision: number, revision: number): Promise<number> {
+  let hash = 0;
+  if (compactRevision > 0) {
+    for (const kv of await rangeAt(view, ALL_FROM, ALL_TO, compactRevision)) {
+      hash = crc32(`${kv.modRevision}:`, hash);
+      hash = crc32(encodeChange({ type: 'put', kv }), hash);
+    }
+  }
+  for await (const entries of scanChanges(view, compactRevision + 1, revision)) {
+    for (const [key, value] of entries) {
+      const at = revisionOfChange(key);
+      hash = crc32(`${at}.${subOfChange(key)}:`, hash);
+      hash = crc32(encodeChange(decodeChange(at, value)), hash);
+    }
+  }
+  return hash;
+}

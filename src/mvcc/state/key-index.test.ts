@@ -1,0 +1,139 @@
+import { expect, it, vi } from 'vitest';
+import { SimRandom } from '../../../jepsen-lite/runtime/random.js';
+import { DeleteRangeRequest, PutRequest, RangeRequest } from '../../../proto/gen/rpc.js';
+import { MemoryState, SlowState } from '../../../test/fakes/memory-state.js';
+import { fromName, toName } from '../../bytes.js';
+import { limits } from '../../limits.js';
+import { EntryType } from '../../raft/types.js';
+import { encodeCommand } from '../format/command.js';
+import { type MvccStore, openMvcc } from '../state-machine.js';
+import { CommandKind } from '../types.js';
+import { KeyIndex } from './key-index.js';
+
+const PREFIXES = ['a/', 'a/b/', 'b/', 'c/d/'];
+const below = (prefix: string, more: Partial<RangeRequest> = {}): RangeRequest => ({
+  ...RangeRequest.empty(),
+  key: fromName(prefix),
+  rangeEnd: fromName(`${prefix.slice(0, -1)}0`),
+  ...more,
+});
+
+class Bench {
+  readonly store: MvccStore;
+  /** What is there, by a set of names. */
+  readonly names: Set<string>;
+
+  private constructor(store: MvccStore, names: Set<string>) {
+    this.store = store;
+    this.names = names;
+  }
+
+  static async open(state: MemoryState, names: Set<string> = new Set()): Promise<Bench> {
+    return new Bench(await openMvcc({ self: 1n, state, quotaBytes: 1e9 }), names);
+  }
+
+  async #apply(kind: CommandKind, payload: Uint8Array): Promise<void> {
+    const index = this.store.appliedIndex + 1;
+    const data = encodeCommand(kind, 1n, index, payload);
+    await this.store.apply([{ term: 1, index, type: EntryType.normal, data }]);
+  }
+
+  async put(name: string): Promise<void> {
+    this.names.add(name);
+    await this.#apply(CommandKind.put, PutRequest.encode({ key: fromName(name), value: fromName(name) }));
+  }
+
+  async delete(name: string): Promise<void> {
+    this.names.delete(name);
+    await this.#apply(CommandKind.deleteRange, DeleteRangeRequest.encode({ key: fromName(name) }));
+  }
+
+  /** Names that are known without a scan; undefined: they are not. */
+  known(prefix: string): string[] | undefined {
+    return this.store.rangeFast(below(prefix))?.kvs.map(({ key }) => toName(key));
+  }
+
+  count(prefix: string): number | undefined {
+    return this.store.rangeFast(below(prefix, { countOnly: true }))?.count;
+  }
+
+  expected(prefix: string): string[] {
+    return [...this.names].filter((name) => name.startsWith(prefix)).sort();
+  }
+
+  async learned(): Promise<void> {
+    await vi.waitFor(() => expect(this.count('a/')).toBeDefined());
+  }
+}
+
+it('keys are known soon after a start, and right at any time, whatever changes meanwhile', async () => {
+  let known = 0;
+  for (let seed = 1; seed <= 8; seed++) {
+    const random = new SimRandom(seed);
+    const state = new SlowState();
+    let bench = await Bench.open(state);
+    for (let step = 0; step < 200; step++) {
+      const prefix = PREFIXES[random.below(PREFIXES.length)] as string;
+      const dice = random.float();
+      if (dice < 0.6) await bench.put(`${prefix}${random.below(9)}`);
+      else if (dice < 0.9) await bench.delete(`${prefix}${random.below(9)}`);
+      else if (dice < 0.92) {
+        await bench.store.close();
+        bench = await Bench.open(state, bench.names);
+      } else await new Promise((done) => setImmediate(done));
+      const expected = bench.expected(prefix);
+      const names = bench.known(prefix);
+      if (names !== undefined) expect(names, `seed ${seed}, step ${step}`).toEqual(expected);
+      if (names !== undefined) known++;
+      expect(bench.count(prefix) ?? expected.length).toBe(expected.length);
+    }
+    await bench.learned();
+    expect(await bench.store.misplacedKey()).toBeUndefined();
+  }
+  expect(known).toBeGreaterThan(500);
+});
+
+it('a scan of a state that was replaced before it ended says nothing', async () => {
+  const index = new KeyIndex();
+  const scan = async function* () {
+    yield ['a'];
+    index.clear();
+  };
+  expect([await index.fill(scan(), new Map()), index.isWhole]).toEqual([false, false]);
+});
+
+it('a key that does not exist is not looked for on disk, and a count reads nothing', async () => {
+  const state = new MemoryState();
+  const first = await Bench.open(state);
+  for (let i = 0; i < 30; i++) await first.put(`many/${i}`);
+  await first.store.close();
+  const bench = await Bench.open(state, first.names);
+  await bench.learned();
+  const [read, iterate] = [vi.spyOn(state, 'getSync'), vi.spyOn(state, 'iterate')];
+  await bench.put('many/new');
+  expect(bench.count('many/')).toBe(31);
+  expect(bench.store.current('many/none')).toBeNull();
+  expect(read).not.toHaveBeenCalled();
+  // The first keys of many: the others are not read to be counted.
+  const some = bench.store.rangeFast(below('many/', { limit: 2 }));
+  expect(some).toMatchObject({ count: 31, more: true, kvs: [{}, {}] });
+  expect(read.mock.calls.length).toBeLessThanOrEqual(3);
+  expect(iterate).not.toHaveBeenCalled();
+});
+
+it('an index that would take too much memory is given up, and ranges are read from the disk', async () => {
+  const all = limits as { keyIndexBytesMax: number };
+  const before = limits.keyIndexBytesMax;
+  all.keyIndexBytesMax = 3_000;
+  try {
+    const bench = await Bench.open(new MemoryState());
+    await bench.learned();
+    for (let i = 0; i < 400; i++) await bench.put(`a/${i}`);
+    expect(bench.count('a/')).toBeUndefined();
+    expect(await bench.store.range(below('a/', { countOnly: true }))).toMatchObject({ count: 400 });
+    await bench.delete('a/0');
+    expect(await bench.store.range(below('a/', { limit: 1 }))).toMatchObject({ count: 399, more: true, kvs: [{}] });
+  } finally {
+    all.keyIndexBytesMax = before;
+  }
+});

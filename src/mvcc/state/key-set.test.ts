@@ -1,0 +1,64 @@
+import { expect, it } from 'vitest';
+import { SimRandom } from '../../../jepsen-lite/runtime/random.js';
+import { KeySet } from './key-set.js';
+
+/** Names that share much, little or nothing, of all lengths that are stored in different ways. */
+function nameFrom(random: SimRandom): string {
+  const dice = random.float();
+  const number = (below: number): string => String(random.below(below)).padStart(4, '0');
+  if (dice < 0.6) return `jobs/${number(3_000)}`;
+  if (dice < 0.7) return `jobs/${number(50)}/${'x'.repeat(random.below(4))}`;
+  if (dice < 0.8) return 'l'.repeat(random.below(600)) + number(20);
+  if (dice < 0.82) return `${'big'.repeat(1_000 + random.below(800))}${number(5)}`;
+  return String.fromCharCode(...Array.from({ length: random.below(4) }, () => [0, 1, 47, 254, 255][random.below(5)]!));
+}
+
+it('holds what a sorted array holds, whatever comes and goes', () => {
+  for (let seed = 1; seed <= 4; seed++) {
+    const random = new SimRandom(seed);
+    const keys = new KeySet();
+    const model = new Set<string>();
+    for (let step = 0; step < 5_000; step++) {
+      const name = nameFrom(random);
+      // Grows, shrinks to little, and grows again.
+      const adds = step % 2_500 < 1_500 ? 0.8 : 0.1;
+      if (random.float() < adds) {
+        keys.add(name);
+        model.add(name);
+      } else {
+        const gone = random.float() < 0.5 ? name : (keys.names(name, undefined, 1)[0] ?? name);
+        keys.delete(gone);
+        model.delete(gone);
+      }
+      // An `expect` at each step would take most of the time.
+      if (keys.has(name) !== model.has(name)) expect.fail(`seed ${seed}, step ${step}: ${name}`);
+      if (step % 100 !== 0) continue;
+      const [from, other] = [nameFrom(random), nameFrom(random)];
+      const end = random.float() < 0.2 ? undefined : other;
+      const inside = [...model].filter((key) => key >= from && (end === undefined || key < end)).sort();
+      const context = `seed ${seed}, step ${step}`;
+      expect(keys.size, context).toBe(model.size);
+      expect(keys.count(from, end), context).toBe(inside.length);
+      expect(keys.names(from, end, Number.POSITIVE_INFINITY), context).toEqual(inside);
+      expect(keys.names(from, end, 3), context).toEqual(inside.slice(0, 3));
+    }
+    for (const name of model) keys.delete(name);
+    expect([keys.size, keys.names('', undefined, 1), keys.count('', undefined)]).toEqual([0, [], 0]);
+    expect(keys.bytes).toBeLessThan(10_000);
+  }
+});
+
+it('takes a few bytes for a key, in whichever order they come, and gives them back', () => {
+  const names = Array.from({ length: 20_000 }, (_, i) => `million/${String(i).padStart(9, '0')}`);
+  const random = new SimRandom(1);
+  const shuffled = names.map((name) => ({ name, at: random.float() })).sort((a, b) => a.at - b.at);
+  const [inOrder, mixed] = [new KeySet(), new KeySet()];
+  for (const name of names) inOrder.add(name);
+  for (const { name } of shuffled) mixed.add(name);
+  expect(inOrder.bytes / names.length).toBeLessThan(10);
+  expect(mixed.bytes / names.length).toBeLessThan(12);
+  // Of each hundred in a row, one stays.
+  for (const [i, name] of names.entries()) if (i % 100 > 0) inOrder.delete(name);
+  expect(inOrder.count('', undefined)).toBe(200);
+  expect(inOrder.bytes).toBeLessThan(20_000);
+});

@@ -1,0 +1,183 @@
+import { describe, expect, it } from 'vitest';
+import { SimRandom } from '../../../jepsen-lite/runtime/random.js';
+import { PutRequest, RangeRequest } from '../../../proto/gen/rpc.js';
+import { MemoryState } from '../../../test/fakes/memory-state.js';
+import { EntryType } from '../../raft/types.js';
+import type { Timers } from '../../runtime/ports.js';
+import type { GroupState } from '../../storage/types.js';
+import { encodeCommand } from '../format/command.js';
+import { type MvccStore, openMvcc } from '../state-machine.js';
+import { CommandKind } from '../types.js';
+import type { Memory } from './memory.js';
+import { WriteBehind } from './write-behind.js';
+
+it.each([
+  ['many', { unwrittenRecords: 300 }],
+  ['large ones', { unwrittenBytes: 1024 * 1024 }],
+])('a few changes wait for more, and %s do not wait as long as the few before them', async (_, more) => {
+  const waiting = new Set<number>();
+  const timers: Pick<Timers, 'after'> = {
+    after: (ms) => {
+      waiting.add(ms);
+      return { cancel: () => void waiting.delete(ms) };
+    },
+  };
+  const memory = {
+    unwrittenRecords: 0,
+    unwrittenBytes: 0,
+    unwrittenEntries: 0,
+    versions: {},
+    registry: {},
+  };
+  const writes = new WriteBehind(memory as unknown as Memory, {} as GroupState, timers as Timers, 100);
+  const waits: number[][] = [];
+  for (const changed of [{ unwrittenRecords: 1 }, { unwrittenRecords: 50 }, more, { unwrittenRecords: 1_000 }]) {
+    Object.assign(memory, changed);
+    writes.begin();
+    await writes.end();
+    waits.push([...waiting]);
+  }
+  expect(waits).toEqual([[10_000], [10_000], [100], [100]]);
+});
+
+it.each([
+  [300, 5_000],
+  [100_000, 50],
+])('puts to %i keys are written after %i ms', async (keys, ms) => {
+  const waits: number[] = [];
+  const after: Timers['after'] = (afterMs) => {
+    waits.push(afterMs);
+    return never;
+  };
+  const store = await openMvcc({ self: 1n, state: new MemoryState(), quotaBytes: 0, timers: { ...NEVER, after } });
+  const random = new SimRandom(1);
+  for (let i = 0; i < 400; i++) await put(store, 'v', Buffer.from(`k${random.below(keys)}`));
+  expect(waits.at(-1)).toBe(ms);
+});
+
+/** Its writes end when the test says so. */
+class HeldState extends MemoryState {
+  readonly held: (() => void)[] = [];
+  override async commit(...write: Parameters<MemoryState['commit']>): Promise<void> {
+    await new Promise<void>((go) => this.held.push(go));
+    await super.commit(...write);
+  }
+}
+
+/** A disk that takes no more writes: what is visible is not on it, and nobody may take the one for the other. */
+class FullDisk extends MemoryState {
+  isFull = false;
+  override async commit(...args: Parameters<MemoryState['commit']>): Promise<void> {
+    if (this.isFull) throw new Error('no space left on device');
+    await super.commit(...args);
+  }
+}
+
+const KEY = Buffer.from('a');
+const never = { cancel: () => {} };
+const NEVER: Timers = { after: () => never, every: () => never, defer: (fn) => void setImmediate(fn) };
+const turn = (): Promise<void> => new Promise(setImmediate);
+
+async function put(store: MvccStore, value: Buffer | string, key = KEY): Promise<void> {
+  const index = store.appliedIndex + 1;
+  const data = encodeCommand(CommandKind.put, 9n, index, PutRequest.encode({ key, value: Buffer.from(value) }));
+  await store.apply([{ term: 1, index, type: EntryType.normal, data }]);
+}
+
+/** It writes only when it has to. */
+async function held() {
+  const state = new HeldState();
+  return { state, store: await openMvcc({ self: 1n, state, quotaBytes: 0, timers: NEVER }) };
+}
+
+describe('while a write of the state is held up', () => {
+  it('commands take effect, and a view has all that was visible when it was asked for', async () => {
+    const { state, store } = await held();
+    await put(store, '1');
+    const first = store.frozen();
+    await put(store, '2');
+    const second = store.frozen();
+    await put(store, '3');
+    expect([store.current('a')?.kv.value.toString(), state.held.length]).toEqual(['3', 1]);
+    state.held[0]?.();
+    const views = [await first];
+    await turn();
+    state.held[1]?.();
+    views.push(await second);
+    expect(views.map((view) => view.appliedIndex)).toEqual([1, 3]);
+    for (const view of views) await view.close();
+  });
+
+  it('no more comes together than memory has room for', async () => {
+    const { state, store } = await held();
+    await put(store, '1');
+    const view = store.frozen();
+    const large = Buffer.alloc(1024 * 1024);
+    for (let i = 0; i < 32; i++) await put(store, large);
+    let isIn = false;
+    const next = put(store, 'next').then(() => {
+      isIn = true;
+    });
+    await turn();
+    expect(isIn).toBe(false);
+    state.held[0]?.();
+    await next;
+    await (await view).close();
+    // It does not wait for its time, while still more would come.
+    await turn();
+    expect(state.held.length).toBe(2);
+  });
+
+  it('the log that would have to be applied again does not grow without end, even if nothing of it is a record', async () => {
+    const { state, store } = await held();
+    await put(store, '1');
+    const view = store.frozen();
+    const nothing = Array.from({ length: 50_000 }, (_, i) => ({
+      term: 1,
+      index: i + 2,
+      type: EntryType.normal,
+      data: Buffer.alloc(0),
+    }));
+    await store.apply(nothing);
+    const next = put(store, 'next');
+    expect(store.current('a')?.kv.value.toString()).toBe('1');
+    state.held[0]?.();
+    await next;
+    await (await view).close();
+  });
+
+  it('who reads the past while the store is closed finds all of it', async () => {
+    const { state, store } = await held();
+    await put(store, '1');
+    const view = store.frozen();
+    await put(store, '2');
+    const history = store.history(1, 3, 100, false);
+    const closed = store.close();
+    for (const write of [0, 1]) {
+      state.held[write]?.();
+      await turn();
+    }
+    expect((await history).map(({ revision }) => revision)).toEqual([2, 3]);
+    await (await view).close();
+    await closed;
+  });
+});
+
+describe('a write of the state that fails', () => {
+  it('ends whoever waits for it, and everything after it', async () => {
+    const state = new FullDisk();
+    const store = await openMvcc({ self: 1n, state, quotaBytes: 1e9 });
+    await put(store, '1');
+    state.isFull = true;
+    const applied = put(store, '2');
+    const [view, past] = [store.frozen(), store.range({ ...RangeRequest.empty(), key: KEY, revision: 2 })];
+    await expect(applied).rejects.toThrow('no space left');
+    await expect(view).rejects.toThrow('server stopped');
+    await expect(past).rejects.toThrow('server stopped');
+    // There is room again, but what the failed write held is lost: nothing may go on from there.
+    state.isFull = false;
+    await expect(store.frozen()).rejects.toThrow();
+    await expect(store.exportSnapshot()).rejects.toThrow();
+    expect(state.appliedIndex).toBe(1);
+  });
+});

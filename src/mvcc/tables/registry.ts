@@ -1,0 +1,182 @@
+// What the cluster knows about itself: members, alarms, configuration, users, where replicas and keys belong. Members, users and
+// placement are the system group's: the truth that the groups follow.
+
+import { LimitChange } from '../../../proto/gen/limits.js';
+import { FactorSource, type GroupCreation, MemberChange, Placement } from '../../../proto/gen/placement.js';
+import { AlarmAction, AlarmMember, type AlarmRequest, AlarmType, Member } from '../../../proto/gen/rpc.js';
+import { type Caller, UserChange } from '../../../proto/gen/users.js';
+import { errors } from '../../errors.js';
+import { NO_CONF } from '../../raft/conf-change.js';
+import type { ConfState, NodeId } from '../../raft/types.js';
+import type { GroupState, StateBatch } from '../../storage/types.js';
+import { callerIn, checkAdministrator } from '../apply/authorization.js';
+import { getConf, metaKey, pack, putConf, unpack } from '../format/state-records.js';
+import { type Command, CommandKind } from '../types.js';
+import { LimitTable } from './limit-table.js';
+import { MemberTable } from './member-table.js';
+import { type BelongingBy, RoutingRecord } from './routing-record.js';
+import { UserTable } from './user-table.js';
+
+const PLACEMENT = metaKey('placement');
+const ALARMS = metaKey('alarms');
+
+/** Which members are to vote in each partition. */
+export interface PlacementView {
+  /** Voters of each partition; 0: none was decided yet, and every member votes everywhere. */
+  readonly replicationFactor: number;
+  readonly factorSource: FactorSource;
+  /** By partition, of groups that were created while the cluster ran: their first voters. Invariant: an entry never changes or goes. */
+  readonly founders: ReadonlyMap<number, readonly NodeId[]>;
+  /** By partition; one that is missing has every member. */
+  readonly voters: ReadonlyMap<number, readonly NodeId[]>;
+  /** Partitions that do not move for the sake of balance: an operator has moved them. */
+  readonly pinned: ReadonlySet<number>;
+  /** Grows whenever something of this may have changed; counts from nothing in each life of the process. */
+  readonly version: number;
+}
+
+export class PlacementTable implements PlacementView {
+  replicationFactor = 0;
+  factorSource: FactorSource = FactorSource.UNRECORDED;
+  founders = new Map<number, readonly NodeId[]>();
+  voters = new Map<number, readonly NodeId[]>();
+  pinned = new Set<number>();
+  version = 0;
+
+  load(state: GroupState): void {
+    const table = Placement.decode(state.getSync(PLACEMENT) ?? Buffer.alloc(0));
+    this.version++;
+    this.replicationFactor = table.replicationFactor;
+    this.factorSource = table.factorSource;
+    this.founders = new Map(table.created.map((c) => [c.partition, c.founders]));
+    this.voters = new Map(table.partitions.map((p) => [p.partition, p.voters]));
+    this.pinned = new Set(table.partitions.filter((p) => p.pinned).map((p) => p.partition));
+  }
+
+  change(batch: StateBatch, change: Placement): void {
+    this.version++;
+    if (change.replicationFactor > 0) this.replicationFactor = change.replicationFactor;
+    if (change.factorSource !== FactorSource.UNRECORDED) this.factorSource = change.factorSource;
+    for (const creation of change.created) this.#create(creation);
+    for (const { partition, voters, pinned } of change.partitions) {
+      this.voters.set(partition, voters);
+      if (pinned) this.pinned.add(partition);
+      else this.pinned.delete(partition);
+    }
+    const partitions = [...this.voters].map(([partition, voters]) => ({
+      partition,
+      voters: [...voters],
+      pinned: this.pinned.has(partition),
+    }));
+    const created = [...this.founders].map(([partition, founders]) => ({ partition, founders: [...founders] }));
+    const { replicationFactor, factorSource } = this;
+    batch.put(PLACEMENT, Placement.encode({ replicationFactor, factorSource, partitions, created }));
+  }
+
+  /** M13: the first creation of a group wins. */
+  #create({ partition, founders }: GroupCreation): void {
+    if (this.founders.has(partition)) return;
+    this.founders.set(partition, founders);
+    this.voters.set(partition, founders);
+    this.pinned.delete(partition);
+  }
+}
+
+export class Registry {
+  readonly members = new MemberTable();
+  readonly placement = new PlacementTable();
+  readonly users = new UserTable();
+  readonly limits = new LimitTable();
+  readonly routing: RoutingRecord;
+  alarms: AlarmMember[] = [];
+  #conf: ConfState = NO_CONF;
+  #confChanged = false;
+
+  constructor(belongingBy?: BelongingBy) {
+    this.routing = new RoutingRecord(belongingBy);
+  }
+
+  load(state: GroupState): void {
+    this.members.load(state);
+    this.placement.load(state);
+    this.routing.load(state);
+    this.users.load(state);
+    this.limits.load(state);
+    this.alarms = unpack(state.getSync(ALARMS)).map(AlarmMember.decode);
+    this.#conf = getConf(state);
+    this.#confChanged = false;
+  }
+
+  get conf(): ConfState {
+    return this.#conf;
+  }
+
+  set conf(conf: ConfState) {
+    this.#conf = conf;
+    this.#confChanged = true;
+  }
+
+  /** The configuration is another one than what was written. */
+  get confChanged(): boolean {
+    return this.#confChanged;
+  }
+
+  writeConf(batch: StateBatch): void {
+    if (this.#confChanged) putConf(batch, this.#conf);
+    this.#confChanged = false;
+  }
+
+  hasAlarm(type: AlarmType): boolean {
+    return this.alarms.some((a) => a.alarm === type);
+  }
+
+  /** U5. Throws an access error. */
+  checkCaller({ payload }: Command): void {
+    checkAdministrator(this.users, this.#callerIn(payload));
+  }
+
+  /** Members of earlier releases skip the caller, so it counts only once there are none. */
+  #callerIn(payload: Uint8Array): Caller | undefined {
+    return this.members.incarnation === 0n ? undefined : callerIn(payload);
+  }
+
+  /** What the log says of members, placement, users and limits. Throws RpcError, having changed nothing, when it can not be. */
+  run(batch: StateBatch, { kind, payload }: Command): void {
+    if (kind === CommandKind.publishMember) this.members.publish(batch, Member.decode(payload));
+    else if (kind === CommandKind.changeMember) this.members.change(batch, MemberChange.decode(payload));
+    else if (kind === CommandKind.place) this.#place(batch, Placement.decode(payload));
+    else if (kind === CommandKind.changeUsers)
+      this.users.change(batch, UserChange.decode(payload), this.#callerIn(payload) !== undefined);
+    else this.limits.change(batch, LimitChange.decode(payload));
+  }
+
+  /** M13: the removal of a member waits only for groups that existed when it began, so a later group must not count on that member. */
+  #place(batch: StateBatch, change: Placement): void {
+    const { members, leaving } = this.members;
+    const stays = (id: NodeId): boolean => members.has(id) && !leaving.has(id);
+    if (!change.created.every(({ founders }) => founders.every(stays))) throw errors.membersChanged();
+    this.placement.change(batch, change);
+  }
+
+  /** Returns the alarms that the request is about, as etcd answers. */
+  alarm(batch: StateBatch, r: AlarmRequest): AlarmMember[] {
+    const matches = (a: AlarmMember): boolean =>
+      (r.memberID === 0n || a.memberID === r.memberID) && a.alarm === r.alarm;
+    if (r.action === AlarmAction.GET) {
+      return this.alarms.filter((a) => r.alarm === AlarmType.NONE || a.alarm === r.alarm);
+    }
+    if (r.action === AlarmAction.DEACTIVATE) {
+      const gone = this.alarms.filter(matches);
+      this.alarms = this.alarms.filter((a) => !matches(a));
+      batch.put(ALARMS, pack(this.alarms.map(AlarmMember.encode)));
+      return gone;
+    }
+    // A CORRUPT alarm for the whole cluster stops all writes, so one for a single member does not stand in for it.
+    const isExact = r.alarm === AlarmType.CORRUPT && this.members.incarnation !== 0n;
+    const known = this.alarms.find((a) => matches(a) && (!isExact || a.memberID === r.memberID));
+    const raised = known ?? { memberID: r.memberID, alarm: r.alarm };
+    if (known === undefined && r.alarm !== AlarmType.NONE) this.alarms = [...this.alarms, raised];
+    batch.put(ALARMS, pack(this.alarms.map(AlarmMember.encode)));
+    return [raised];
+  }
+}

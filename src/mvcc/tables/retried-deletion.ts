@@ -1,0 +1,41 @@
+// A deletion over several partitions is a transaction of this one operation. When keys have moved, a repetition may find the answer
+// in that other form: it is the same write.
+
+import type { Answer } from '../../../proto/gen/answers.js';
+import { DeleteRangeRequest, DeleteRangeResponse, TxnRequest, TxnResponse } from '../../../proto/gen/rpc.js';
+import { CommandKind } from '../types.js';
+
+interface OtherForm {
+  readonly kind: CommandKind;
+  readonly request: Uint8Array;
+  /** An answer to that, as one to what was asked. */
+  translate(answer: Answer): Answer;
+}
+
+/** Undefined: there is none. */
+export function otherFormOf(kind: number, request: Uint8Array): OtherForm | undefined {
+  if (kind === CommandKind.deleteRange) {
+    const requestDeleteRange = DeleteRangeRequest.decode(request);
+    return {
+      kind: CommandKind.txn,
+      request: TxnRequest.encode({ success: [{ requestDeleteRange }] }),
+      translate: (answer) => {
+        const deleted = TxnResponse.decode(answer.response).responses[0]?.responseDeleteRange ?? {};
+        return { ...answer, kind, response: DeleteRangeResponse.encode(deleted) };
+      },
+    };
+  }
+  if (kind !== CommandKind.txn) return undefined;
+  const { compare, success, failure } = TxnRequest.decode(request);
+  const deletion = success[0]?.requestDeleteRange;
+  if (deletion === undefined || compare.length + success.length + failure.length > 1) return undefined;
+  return {
+    kind: CommandKind.deleteRange,
+    request: DeleteRangeRequest.encode(deletion),
+    translate: (answer) => {
+      const responseDeleteRange = DeleteRangeResponse.decode(answer.response);
+      const response = TxnResponse.encode({ succeeded: true, responses: [{ responseDeleteRange }] });
+      return { ...answer, kind, response };
+    },
+  };
+}

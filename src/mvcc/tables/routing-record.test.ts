@@ -1,0 +1,97 @@
+// H1 of docs/design/rules.md: what a partition refuses when it applies it.
+
+import { describe, expect, it } from 'vitest';
+import { RoutingTable } from '../../../proto/gen/routing.js';
+import { DeleteRangeRequest, PutRequest, type RequestOpInit, TxnRequest } from '../../../proto/gen/rpc.js';
+import { MemoryState } from '../../../test/fakes/memory-state.js';
+import { errors } from '../../errors.js';
+import { EntryType } from '../../raft/types.js';
+import { encodeCommand } from '../format/command.js';
+import { type MvccStore, openMvcc } from '../state-machine.js';
+import { CommandKind } from '../types.js';
+import type { Belonging } from './routing-record.js';
+
+const SELF = 1n;
+const b = (text: string): Buffer => Buffer.from(text);
+const MISROUTED = errors.misrouted().message;
+
+/** Keys that begin with `m` are here; since version 2 none is put. */
+const belongingBy = ({ version }: RoutingTable): Belonging | undefined =>
+  version === 0
+    ? undefined
+    : {
+        isOwner: true,
+        isAsked: true,
+        mayPut: (key) => key[0] === 0x6d && version < 2,
+        holds: (key, rangeEnd, revision) =>
+          key[0] === 0x6d && rangeEnd.length === 0 && (revision === 0 || revision > 5),
+      };
+
+const open = (state: MemoryState): Promise<MvccStore> => openMvcc({ self: SELF, state, quotaBytes: 1e9, belongingBy });
+
+async function apply(store: MvccStore, kind: CommandKind, payload: Uint8Array): Promise<string | undefined> {
+  const index = store.appliedIndex + 1;
+  let refusal: string | undefined;
+  store.onApplied((command, { error }) => {
+    if (command.request === index) refusal = error?.message;
+  });
+  await store.apply([{ index, term: 1, type: EntryType.normal, data: encodeCommand(kind, SELF, index, payload) }]);
+  return refusal;
+}
+
+const route = (store: MvccStore, version: number, pending = false): Promise<string | undefined> =>
+  apply(store, CommandKind.route, RoutingTable.encode({ version, pending }));
+const put = (store: MvccStore, key: string): Promise<string | undefined> =>
+  apply(store, CommandKind.put, PutRequest.encode({ key: b(key) }));
+const txn = (store: MvccStore, ...success: RequestOpInit[]): Promise<string | undefined> =>
+  apply(store, CommandKind.txn, TxnRequest.encode({ success: [{ requestTxn: { failure: success } }] }));
+
+describe('a partition with routing rules', () => {
+  it('takes in what belongs to it, and refuses the rest whole', async () => {
+    const store = await open(new MemoryState());
+    expect(await put(store, 'x')).toBeUndefined();
+    await route(store, 1);
+    expect([await put(store, 'm'), await put(store, 'x')]).toEqual([undefined, MISROUTED]);
+    const remove = (key: string, rangeEnd = ''): Promise<string | undefined> =>
+      apply(store, CommandKind.deleteRange, DeleteRangeRequest.encode({ key: b(key), rangeEnd: b(rangeEnd) }));
+    expect([await remove('x'), await remove('a', 'z'), await remove('m')]).toEqual([MISROUTED, MISROUTED, undefined]);
+    const { revision } = store;
+    const good = { requestPut: { key: b('m') } };
+    expect(await txn(store, good, { requestPut: { key: b('x') } })).toBe(MISROUTED);
+    expect(await txn(store, good, { requestRange: { key: b('m'), revision: 5 } })).toBe(MISROUTED);
+    expect(await txn(store, good, { requestDeleteRange: { key: b('n') } })).toBe(MISROUTED);
+    expect([store.revision, store.current('m')]).toEqual([revision, null]);
+    await route(store, 2, true);
+    expect([await put(store, 'm'), await txn(store, { requestRange: { key: b('m') } })]).toEqual([
+      MISROUTED,
+      undefined,
+    ]);
+  });
+
+  it('follows tables in their order only, tells of each, and has them after a restart', async () => {
+    const state = new MemoryState();
+    const store = await open(state);
+    const seen: string[] = [];
+    store.routing.onChange(() => seen.push(`${store.routing.table.version}${store.routing.table.pending ? '?' : ''}`));
+    for (const [version, pending] of [
+      [1, true],
+      [1, false],
+      [1, true],
+      [3, true],
+      [2, false],
+      [3, true],
+    ] as const) {
+      await route(store, version, pending);
+    }
+    expect(seen).toEqual(['1?', '1', '3?']);
+    // I2: how far its keys have moved.
+    for (const step of [2, 1]) {
+      const moving = { version: 3, pending: true, moving: true, step, moved: b(`m${step}`) };
+      await apply(store, CommandKind.route, RoutingTable.encode(moving));
+    }
+    await store.close();
+    const again = await open(state);
+    expect(again.routing.table).toMatchObject({ version: 3, pending: true, step: 2, moved: b('m2') });
+    expect(await put(again, 'm')).toBe(MISROUTED);
+  });
+});

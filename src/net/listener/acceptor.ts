@@ -1,0 +1,61 @@
+// gRPC over HTTP/2 without a server library.
+
+import type { FrontOptions } from '../../rpc/handlers.js';
+import type { MemoryBudget } from '../../rpc/memory-budget.js';
+import type { Timer } from '../../runtime/ports.js';
+import { realTimers } from '../../runtime/real.js';
+import { ReadingTurns } from './backlog.js';
+import { answeringBy, plain } from './exchange.js';
+import { Connection } from './http2-connection.js';
+import { Turns } from './http2-stream.js';
+import type { Acceptor } from './listener.js';
+import type { ServerShared } from './listener-context.js';
+
+/** How often deadlines are looked at. Callers keep their own time: this only frees what nobody waits for. */
+const EXPIRE_INTERVAL_MS = 50;
+
+export function createGrpcAcceptor(options: FrontOptions, budget: MemoryBudget): Acceptor {
+  const shared: ServerShared = {
+    methods: new Map(options.methods.map((method) => [method.path, method])),
+    services: new Set(options.methods.map((method) => method.path.slice(1, method.path.lastIndexOf('/')))),
+    answering: answeringBy(options.http),
+    observer: options.observer,
+    receiveBytesMax: options.receiveBytesMax,
+    callsPerConnectionMax: options.callsPerConnectionMax,
+    now: () => performance.now(),
+    budget,
+    turns: new Turns(),
+    reading: new ReadingTurns(),
+  };
+  const connections = new Set<Connection>();
+  let expiry: Timer | undefined;
+  return {
+    accept(socket, head, { commonName, refusal } = {}) {
+      const served =
+        refusal === undefined ? shared : { ...shared, refusal, answering: async () => plain(403, `${refusal}\n`) };
+      const connection = new Connection(
+        socket,
+        served,
+        () => {
+          connections.delete(connection);
+          if (connections.size > 0) return;
+          expiry?.cancel();
+          expiry = undefined;
+        },
+        commonName,
+      );
+      connections.add(connection);
+      expiry ??= realTimers.every(EXPIRE_INTERVAL_MS, () => {
+        for (const each of connections) each.expire();
+      });
+      connection.receive(head);
+      socket.resume();
+    },
+    stop(isLast) {
+      for (const connection of [...connections]) {
+        if (isLast) connection.cut();
+        else connection.goAway();
+      }
+    },
+  };
+}

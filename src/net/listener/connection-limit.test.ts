@@ -1,0 +1,71 @@
+import { connect as connectHttp2 } from 'node:http2';
+import { connect, type Socket } from 'node:net';
+import { afterEach, describe, expect, it } from 'vitest';
+import type { CallObserver, ConnectionCounts, Front } from '../../rpc/handlers.js';
+import { Connections, connectionsFor } from './connection-limit.js';
+import { createFront } from './listener.js';
+
+let front: Front | undefined;
+const sockets: Socket[] = [];
+
+afterEach(async () => {
+  for (const socket of sockets) socket.destroy();
+  await front?.close(0);
+});
+
+describe('connections of clients', () => {
+  let counts: ConnectionCounts | undefined;
+  const port = (): number => Number(front?.addresses[0]?.split(':')[1]);
+
+  async function serve(max: number): Promise<void> {
+    const observer: CallObserver = {
+      started() {},
+      finished() {},
+      received() {},
+      sent() {},
+      connections: (told) => {
+        counts = told;
+      },
+    };
+    const http = new Map([['/x', async () => ({ status: 200, headers: {}, body: 'here' })]]);
+    front = await createFront(
+      { listen: ['127.0.0.1:0'], methods: [], http, receiveBytesMax: 1_000, observer },
+      new Connections(max),
+    );
+  }
+
+  /** Asks on a new connection, which stays open; resolves to all that comes until something has. */
+  function ask(): Promise<string> {
+    const socket = connect(port(), '127.0.0.1', () => socket.write('GET /x HTTP/1.1\r\nHost: x\r\n\r\n'));
+    sockets.push(socket);
+    return new Promise((resolve, reject) => {
+      socket.once('data', (heard) => resolve(String(heard)));
+      socket.once('error', reject);
+    });
+  }
+
+  it('are refused beyond the bound, in their own protocol, and taken again when some have gone', async () => {
+    await serve(2);
+    expect(await ask()).toContain('200 OK');
+    expect(await ask()).toContain('200 OK');
+    expect(await ask()).toMatch(/^HTTP\/1.1 503 [\s\S]*this member has 2 connections and takes no more\n$/);
+    const session = connectHttp2(`http://127.0.0.1:${port()}`);
+    session.on('error', () => {});
+    const [code, , reason] = await new Promise<[number, number, Buffer]>((resolve) => {
+      session.once('goaway', (...told) => resolve(told as [number, number, Buffer]));
+    });
+    expect([code, String(reason)]).toEqual([11, 'this member has 2 connections and takes no more']);
+    expect(counts).toMatchObject({ open: 2, max: 2, refused: 2 });
+    const [first] = sockets;
+    first?.destroy();
+    while (counts?.open === 2) await new Promise(setImmediate);
+    expect(await ask()).toContain('200 OK');
+  });
+
+  it('leave files for the stores', () => {
+    expect(connectionsFor(1_024)).toBe(669);
+    expect(connectionsFor(256)).toBe(54);
+    expect(connectionsFor(Number.POSITIVE_INFINITY)).toBe(Number.POSITIVE_INFINITY);
+    expect(() => connectionsFor(100)).toThrow('this process may open 100 files, and needs 256 at least');
+  });
+});

@@ -1,0 +1,474 @@
+// One gRPC call on an HTTP/2 stream: context, both directions, and how it ends.
+
+import { Code, errors, isOverloaded, RpcError, retryAfterMs, toldOf } from '../../errors.js';
+import { limits } from '../../limits.js';
+import {
+  type CallContext,
+  type ClientStream,
+  decodeRequest,
+  encodeAnswer,
+  LongMessage,
+  type RpcMethod,
+  type ServerStream,
+} from '../../rpc/handlers.js';
+import { isMemoryRefusal, type MemoryHold } from '../../rpc/memory-budget.js';
+import { MESSAGE_HEADER_BYTES } from '../http2/messages.js';
+import type { Connection } from './http2-connection.js';
+import { Stream } from './http2-stream.js';
+import { type RequestHead, readMetadata } from './request-headers.js';
+import { BUFFER_OVERHEAD_BYTES, messageTooLarge, RequestReader, type RequestSink } from './request-reader.js';
+import { PUSHBACK, type ResponseBlocks } from './response-headers.js';
+
+/** Its length has 32 bits. */
+const MESSAGE_BYTES_MAX = 0xffffffff;
+
+const NO_BYTES: Uint8Array = Buffer.alloc(0);
+const metadataOf = new WeakMap<RequestHead, ReadonlyMap<string, string>>();
+
+type Trailers = (blocks: ResponseBlocks, withHead: boolean) => Buffer;
+const OK_TRAILERS: Trailers = (blocks, withHead) => (withHead ? blocks.error(Code.ok, '', true) : blocks.ok());
+
+function pushbackOf(code: Code, message: string): readonly (readonly [string, string])[] {
+  const afterMs = code === Code.resourceExhausted ? retryAfterMs(message) : undefined;
+  return afterMs === undefined ? [] : [[PUSHBACK, String(afterMs)]];
+}
+
+/**
+ * States: open; ended (the handler answered; queued bytes and trailers may still wait for the
+ * caller's window); over (nothing more will be sent; the connection has forgotten it).
+ */
+export class Call extends Stream implements CallContext, ServerStream<unknown>, ClientStream<unknown>, RequestSink {
+  readonly method: RpcMethod;
+  readonly memory: MemoryHold;
+  raw: Uint8Array = NO_BYTES;
+  override readonly deadlineAt: number | undefined;
+
+  #cancels: ((byCaller: boolean) => void)[] | undefined;
+  #ended = false;
+  /** By whom; undefined: it is not. */
+  #cancelled: 'caller' | 'server' | undefined;
+  #trailers: Trailers = OK_TRAILERS;
+  #onDrain: (() => void) | undefined;
+  /** Of a long response, while it goes out. */
+  #releaseLong: (() => void) | undefined;
+  /** What the call held when its handler began. */
+  #requestBytes = 0;
+
+  readonly #reader = new RequestReader(this);
+  #gotMessage = false;
+
+  // Receiving a stream.
+  #onMessage: ((message: unknown) => void) | undefined;
+  #onEnd: (() => void) | undefined;
+  #inbox: Uint8Array[] = [];
+  /** Charged for messages that were delivered to a handler which has paused since: it may still have them. */
+  #deliveredBytes = 0;
+  /** Granted for decoding the first message of the inbox; a promise while the budget has not decided. */
+  #decoding: number | Promise<void> | undefined;
+  #paused = false;
+  #endSeen = false;
+
+  constructor(connection: Connection, id: number, head: RequestHead, method: RpcMethod) {
+    super(connection, id, head);
+    this.method = method;
+    const { timeoutMs } = head;
+    this.deadlineAt = timeoutMs === undefined ? undefined : connection.now() + timeoutMs - connection.backlog.waitedMs;
+    connection.backlog.began(method);
+    this.memory = method.gate?.open(this) ?? connection.memoryBudget.forAddress(connection.peer);
+  }
+
+  // ---- CallContext ----
+
+  get metadata(): ReadonlyMap<string, string> {
+    let metadata = metadataOf.get(this.head);
+    if (metadata === undefined) {
+      metadata = readMetadata(this.head.headers);
+      metadataOf.set(this.head, metadata);
+    }
+    return metadata;
+  }
+
+  get peer(): string {
+    return this.connection.peer;
+  }
+
+  get commonName(): string | undefined {
+    return this.connection.commonName;
+  }
+
+  get deadlineMs(): number | undefined {
+    return this.deadlineAt === undefined ? undefined : this.deadlineAt - this.connection.now();
+  }
+
+  onCancel(fn: (byCaller: boolean) => void): void {
+    if (this.#cancelled !== undefined) fn(this.#cancelled === 'caller');
+    else if (this.#cancels === undefined) this.#cancels = [fn];
+    else this.#cancels.push(fn);
+  }
+
+  // ---- running the handler ----
+
+  /** A stream's handler starts now, another's once it has its message. */
+  override start(): void {
+    const overhead = this.method.kind === 'unary' ? limits.callOverheadBytes : limits.streamOverheadBytes;
+    if (!this.memory.take(overhead + this.head.heldBytes)) this.refused(this.memory.budget.refusal());
+    else if (this.method.kind === 'bidi') {
+      const { handler, drains } = this.method;
+      // Such a stream carries many calls.
+      if (drains === true) this.enlargeWindow(this.connection.receiveBytesMax);
+      this.#guard(() => handler(this, this, this));
+    }
+  }
+
+  remoteEnd(): void {
+    if (this.remoteEnded) return;
+    this.remoteEnded = true;
+    if (!this.#reader.isWaiting) this.#requestEnded();
+  }
+
+  #requestEnded(): void {
+    if (this.#ended) return;
+    if (this.#reader.isInsideMessage) {
+      this.refuse(Code.internal, 'the request ended inside a message');
+    } else if (this.method.kind === 'bidi') {
+      this.#endSeen = true;
+      this.#deliver();
+    } else if (!this.#gotMessage) this.refuse(Code.internal, 'the request has no message');
+    else {
+      try {
+        const bytes = this.method.gate?.measure(this, this.raw) ?? 0;
+        const granted = bytes === 0 ? undefined : this.memory.grow(bytes);
+        if (granted === undefined) this.#run();
+        else granted.then(() => this.#run()).catch((error: unknown) => this.refused(error));
+      } catch (error) {
+        this.refused(error);
+      }
+    }
+  }
+
+  #run(): void {
+    const { method } = this;
+    if (this.#ended) return;
+    this.#requestBytes = this.memory.bytes;
+    if (method.kind === 'serverStream') {
+      this.#guard(() => method.handler(decodeRequest(this.method, this.raw), this, this));
+      return;
+    }
+    if (method.kind !== 'unary') return;
+    try {
+      const result = method.handler(decodeRequest(this.method, this.raw), this);
+      if (result instanceof Promise) {
+        this.memory.retain();
+        result.then(this.#resolved, this.#rejected);
+      } else this.#succeed(result);
+    } catch (error) {
+      this.fail(error);
+    }
+  }
+
+  #guard(fn: () => void): void {
+    try {
+      fn();
+    } catch (error) {
+      this.fail(error);
+    }
+  }
+
+  readonly #resolved = (result: unknown): void => {
+    this.#succeed(result);
+    this.memory.release();
+  };
+
+  readonly #rejected = (error: unknown): void => {
+    this.fail(error);
+    this.memory.release();
+  };
+
+  #succeed(result: unknown): void {
+    if (result instanceof LongMessage) {
+      this.#succeedLong(result);
+      return;
+    }
+    if (this.#ended) return;
+    let bytes: Uint8Array;
+    try {
+      bytes = encodeAnswer(this.method, result);
+    } catch (error) {
+      this.fail(error);
+      return;
+    }
+    this.#end(Code.ok);
+    this.connection.observer?.sent(bytes.length);
+    if (this.connection.answer(this, bytes)) return;
+    // It does not fit into the caller's window, or a frame, as a whole.
+    this.#respond(bytes.length, [bytes]);
+  }
+
+  /** The queue takes the place of what the handler was granted for the response, and returns it piece by piece. */
+  #respond(bytes: number, pieces: readonly Uint8Array[]): void {
+    const grantedBytes = this.memory.bytes - this.#requestBytes;
+    // They would keep the handler's references to the pieces alive.
+    this.#cancels = undefined;
+    this.#sayHeader(bytes);
+    for (const piece of pieces) this.enqueue(piece);
+    this.memory.add(-grantedBytes);
+    this.#finish(OK_TRAILERS);
+  }
+
+  #succeedLong(message: LongMessage): void {
+    if (message.bytes > MESSAGE_BYTES_MAX) {
+      message.release();
+      this.fail(errors.answerTooLarge(message.bytes, MESSAGE_BYTES_MAX));
+      return;
+    }
+    if (!this.#end(Code.ok)) {
+      message.release();
+      return;
+    }
+    this.connection.observer?.sent(message.bytes);
+    this.#releaseLong = message.release;
+    this.#respond(message.bytes, message.pieces);
+  }
+
+  // ---- ServerStream ----
+
+  send(response: unknown): boolean {
+    if (this.#ended) return true;
+    const bytes = encodeAnswer(this.method, response);
+    this.connection.observer?.sent(bytes.length);
+    this.#say(bytes);
+    this.connection.send(this);
+    if (!this.isSending && !this.connection.congested) return true;
+    this.connection.waiting.add(this);
+    return false;
+  }
+
+  onDrain(fn: () => void): void {
+    this.#onDrain = fn;
+  }
+
+  end(): void {
+    if (this.#end(Code.ok)) this.#finish(OK_TRAILERS);
+  }
+
+  fail(error: unknown): void {
+    const { code, message } = toldOf(this.#forStream(error));
+    const extra = pushbackOf(code, message);
+    const overloaded = isOverloaded(error) ? error : undefined;
+    if (overloaded !== undefined) this.connection.backlog.overloaded();
+    if (!this.#end(code)) return;
+    this.#finish((blocks, withHead) =>
+      withHead && overloaded !== undefined
+        ? blocks.overloaded(overloaded)
+        : blocks.error(code, message, withHead, extra),
+    );
+  }
+
+  /**
+   * A refusal promises that nothing took effect, which is false for a pipeline that has begun calls. And etcd's clients reopen
+   * a watch or keep-alive stream after UNAVAILABLE, but give it up after RESOURCE_EXHAUSTED.
+   */
+  #forStream(error: unknown): unknown {
+    const { method } = this;
+    if (method.kind !== 'bidi' || !isMemoryRefusal(error)) return error;
+    return method.drains === true && !this.#gotMessage ? error : errors.streamOutOfMemory();
+  }
+
+  /** Ends the call without its handler, which is told as of a cancel. */
+  refuse(code: Code, message: string, extra: readonly (readonly [string, string])[] = []): void {
+    if (!this.#end(code)) return;
+    this.dropQueue();
+    this.#finish((blocks, withHead) => blocks.error(code, message, withHead, extra));
+    this.#runCancels('server');
+  }
+
+  cancel(): void {
+    this.dropQueue();
+    this.#releaseLong?.();
+    this.isComplete = false;
+    if (this.#end(Code.canceled)) this.#runCancels('caller');
+  }
+
+  #runCancels(by: 'caller' | 'server'): void {
+    this.#cancelled = by;
+    const cancels = this.#cancels;
+    this.#cancels = undefined;
+    if (cancels !== undefined) for (const fn of cancels) this.#guard(() => fn(by === 'caller'));
+  }
+
+  /** False if it had ended before. */
+  #end(code: Code): boolean {
+    if (this.#ended) return false;
+    this.#ended = true;
+    this.#inbox = [];
+    this.#reader.stop();
+    this.connection.backlog.ended(this.method);
+    this.connection.observer?.finished(this.method, code);
+    return true;
+  }
+
+  // ---- sending ----
+
+  #say(message: Uint8Array): void {
+    this.#sayHeader(message.length);
+    this.enqueue(message);
+  }
+
+  #sayHeader(bytes: number): void {
+    const header = Buffer.allocUnsafe(MESSAGE_HEADER_BYTES);
+    header[0] = 0;
+    header.writeUInt32BE(bytes, 1);
+    this.enqueue(header);
+  }
+
+  #finish(trailers: Trailers): void {
+    this.#trailers = trailers;
+    this.isComplete = true;
+    this.connection.send(this);
+  }
+
+  protected headBlock(): Buffer {
+    return this.connection.blocks.head();
+  }
+
+  protected sendEnd(withHead: boolean): void {
+    this.#releaseLong?.();
+    this.connection.sendHeaders(this.id, this.#trailers(this.connection.blocks, withHead), true);
+  }
+
+  override drained(): void {
+    if (this.isSending || this.connection.congested) return;
+    this.connection.waiting.delete(this);
+    if (!this.#ended) this.#guard(() => this.#onDrain?.());
+  }
+
+  // ---- receiving ----
+
+  data(payload: Buffer): void {
+    this.#reader.read(payload);
+  }
+
+  announced(isCompressed: boolean, bytes: number): void {
+    const max = this.connection.receiveBytesMax;
+    if (isCompressed) throw this.#compressionError();
+    if (bytes > max) throw messageTooLarge(bytes, max);
+    if (bytes > limits.largeMessageBytes) this.method.gate?.announce(this, bytes);
+  }
+
+  #compressionError(): RpcError {
+    const { encoding } = this.head;
+    return encoding === '' || encoding === 'identity'
+      ? new RpcError(Code.internal, 'grpc: compressed flag set with identity or empty encoding')
+      : new RpcError(Code.unimplemented, `grpc: Decompressor is not installed for grpc-encoding "${encoding}"`);
+  }
+
+  refused(error: unknown): void {
+    const { code, message } = toldOf(this.#forStream(error));
+    this.refuse(
+      code,
+      message,
+      code === Code.unimplemented ? [['grpc-accept-encoding', 'identity']] : pushbackOf(code, message),
+    );
+  }
+
+  resumed(): void {
+    if (this.remoteEnded) this.#requestEnded();
+    else this.returnWindow(0);
+  }
+
+  received(message: Buffer): void {
+    this.connection.observer?.received(message.length);
+    const { method } = this;
+    if (method.kind === 'bidi') {
+      if (this.#endSeen) return;
+      this.#gotMessage = true;
+      this.#inbox.push(message);
+      this.#deliver();
+    } else if (this.#gotMessage) this.refuse(Code.internal, 'the request has more than one message');
+    else {
+      this.#gotMessage = true;
+      // A call that may last must not keep the whole buffer that its request was read into.
+      const isBrief = method.kind === 'unary' && method.isBulk === true;
+      this.raw = isBrief || message.length === message.buffer.byteLength ? message : Buffer.from(message);
+    }
+  }
+
+  override stop(): void {
+    if (this.method.kind !== 'bidi') return;
+    if (this.method.drains === true) this.#drain();
+    else this.refuse(Code.unavailable, errors.stopped().message);
+  }
+
+  /** What the caller sends from now on is not read. */
+  #drain(): void {
+    this.#inbox = [];
+    this.#endSeen = true;
+    this.#paused = false;
+    this.#deliver();
+  }
+
+  onMessage(fn: (message: unknown) => void): void {
+    this.#onMessage = fn;
+    this.#deliver();
+  }
+
+  onEnd(fn: () => void): void {
+    this.#onEnd = fn;
+    this.#deliver();
+  }
+
+  pause(): void {
+    this.#paused = true;
+  }
+
+  resume(): void {
+    if (!this.#paused) return;
+    this.#paused = false;
+    this.#deliver();
+    this.returnWindow(0);
+  }
+
+  #deliver(): void {
+    while (!this.#paused && !this.#ended) {
+      this.memory.add(-this.#deliveredBytes);
+      this.#deliveredBytes = 0;
+      const onMessage = this.#onMessage;
+      const [raw] = this.#inbox;
+      if (onMessage === undefined || raw === undefined) break;
+      let message: unknown;
+      try {
+        this.#decoding ??= this.#chargeDecoding(raw);
+        if (typeof this.#decoding !== 'number') break;
+        message = decodeRequest(this.method, raw);
+      } catch (error) {
+        this.refused(error);
+        return;
+      }
+      this.#inbox.shift();
+      this.#deliveredBytes = raw.length + BUFFER_OVERHEAD_BYTES + this.#decoding;
+      this.#decoding = undefined;
+      this.#guard(() => onMessage(message));
+    }
+    if (!this.#endSeen || this.#paused || this.#ended || this.#inbox.length > 0 || this.#onEnd === undefined) return;
+    const onEnd = this.#onEnd;
+    this.#onEnd = undefined;
+    this.#guard(onEnd);
+  }
+
+  #chargeDecoding(raw: Uint8Array): number | Promise<void> {
+    const bytes = this.method.gate?.measure(this, raw) ?? 0;
+    const granted = bytes === 0 ? undefined : this.memory.grow(bytes);
+    const resume = (): void => {
+      this.#decoding = bytes;
+      this.#deliver();
+      this.returnWindow(0);
+    };
+    return granted?.then(resume, (error: unknown) => this.refused(error)) ?? bytes;
+  }
+
+  /** Not before the handler has taken the messages in them. */
+  override returnWindow(bytes: number): void {
+    const isWaiting = this.#reader.isWaiting || this.#decoding !== undefined;
+    super.returnWindow(bytes, this.#paused || this.#ended || isWaiting);
+  }
+}

@@ -1,0 +1,207 @@
+// Plain HTTP on a stream of HTTP/2: what browsers and curl speak on an encrypted connection.
+
+import { Code, toldOf } from '../../errors.js';
+import { limits } from '../../limits.js';
+import type { HttpResponse } from '../../rpc/handlers.js';
+import type { MemoryHold } from '../../rpc/memory-budget.js';
+import { type Answering, Exchange, plain } from './exchange.js';
+import type { Connection } from './http2-connection.js';
+import { Stream } from './http2-stream.js';
+import type { RequestHead } from './request-headers.js';
+
+/** Names as HTTP/1.1 has them. What comes several times is one list (RFC 9113, section 8.2.3). */
+function headersOf({ headers }: RequestHead): Readonly<Partial<Record<string, string>>> {
+  const all: Partial<Record<string, string>> = {};
+  for (const [name, value] of headers) {
+    const known = name === ':authority' ? 'host' : name;
+    if (known.startsWith(':')) continue;
+    const before = all[known];
+    all[known] = before === undefined ? value : `${before}${known === 'cookie' ? '; ' : ', '}${value}`;
+  }
+  return all;
+}
+
+/** The body of a request, as it comes. */
+class Body implements AsyncIterable<Uint8Array> {
+  readonly #chunks: Buffer[] = [];
+  readonly #taken: (bytes: number) => void;
+  #wake: () => void = () => {};
+  #isComplete = false;
+  #isGone = false;
+
+  /** `taken` hears of all that was added, once each. */
+  constructor(taken: (bytes: number) => void) {
+    this.#taken = taken;
+  }
+
+  get isEmpty(): boolean {
+    return this.#chunks.length === 0;
+  }
+
+  add(chunk: Buffer): void {
+    this.#chunks.push(chunk);
+    this.#wake();
+  }
+
+  end(): void {
+    this.#isComplete = true;
+    this.#wake();
+  }
+
+  /** Nobody reads it any more, or nothing more comes. */
+  drop(): void {
+    this.#isGone = true;
+    for (const { length } of this.#chunks.splice(0)) this.#taken(length);
+    this.#wake();
+  }
+
+  async *[Symbol.asyncIterator](): AsyncIterator<Uint8Array> {
+    for (;;) {
+      const chunk = this.#chunks.shift();
+      if (chunk !== undefined) {
+        this.#taken(chunk.length);
+        yield chunk;
+      } else if (this.#isComplete) return;
+      else if (this.#isGone) throw new Error('the caller has gone');
+      else
+        await new Promise<void>((resolve) => {
+          this.#wake = resolve;
+        });
+    }
+  }
+}
+
+export class HttpStream extends Stream {
+  /** For what the stream buffers. A route charges its own call. */
+  readonly memory: MemoryHold;
+  readonly #answering: Answering;
+  readonly #exchange = new Exchange(this);
+  readonly #body = new Body((bytes) => {
+    this.memory.add(-bytes);
+    this.returnWindow(0);
+  });
+  #response: HttpResponse | undefined;
+  #onDrain = (): void => {};
+
+  constructor(connection: Connection, id: number, head: RequestHead, answering: Answering) {
+    super(connection, id, head);
+    this.#answering = answering;
+    this.memory = connection.memoryBudget.forAddress(connection.peer);
+  }
+
+  override start(): void {
+    if (!this.#take(limits.streamOverheadBytes + this.head.heldBytes)) return;
+    const { httpMethod: method, path: target } = this.head;
+    const { peer } = this.connection;
+    const request = { method, target, headers: headersOf(this.head), body: this.#body, peer };
+    this.#answering(request, this.#exchange)
+      .then((response) => this.#answer(response))
+      .catch((error: unknown) => this.fail(error));
+  }
+
+  // ---- receiving ----
+
+  data(payload: Buffer): void {
+    if (payload.length === 0 || this.#response !== undefined) return;
+    if (this.#take(payload.length)) this.#body.add(payload);
+  }
+
+  /** False: the request is refused. */
+  #take(bytes: number): boolean {
+    if (this.memory.take(bytes)) return true;
+    this.refuse(Code.resourceExhausted, this.memory.budget.refusal().message);
+    return false;
+  }
+
+  remoteEnd(): void {
+    this.remoteEnded = true;
+    this.#body.end();
+  }
+
+  /** Not before the route has read them. */
+  override returnWindow(bytes: number): void {
+    super.returnWindow(bytes, !this.#body.isEmpty);
+  }
+
+  // ---- sending ----
+
+  #answer(response: HttpResponse): void {
+    if (this.#exchange.isOver) return;
+    this.#response = response;
+    const { body } = response;
+    const hasBody = this.head.httpMethod !== 'HEAD';
+    if (hasBody && typeof body === 'function') {
+      this.sendHead();
+      body({ write: (text) => this.#write(text), onDrain: (fn) => this.#drain(fn), end: () => this.#end() });
+      return;
+    }
+    if (hasBody && typeof body !== 'function') this.enqueue(typeof body === 'string' ? Buffer.from(body) : body);
+    this.#end();
+  }
+
+  #write(text: string): boolean {
+    if (this.#exchange.isOver) return true;
+    this.enqueue(Buffer.from(text));
+    this.connection.send(this);
+    if (!this.isSending && !this.connection.congested) return true;
+    this.connection.waiting.add(this);
+    return false;
+  }
+
+  #drain(fn: () => void): void {
+    this.#onDrain = fn;
+  }
+
+  override drained(): void {
+    if (this.isSending || this.connection.congested) return;
+    this.connection.waiting.delete(this);
+    this.#onDrain();
+  }
+
+  #end(): void {
+    if (this.#exchange.isOver) return;
+    this.isComplete = true;
+    this.connection.send(this);
+  }
+
+  /** The answer can not be given, or not to its end. */
+  fail(error: unknown): void {
+    if (this.#response === undefined) this.#answer(plain(500, `${toldOf(error).message}\n`));
+    else if (!this.#exchange.isOver) this.connection.breakOff(this);
+  }
+
+  protected headBlock(): Buffer {
+    const { status, headers, body } = this.#response as HttpResponse;
+    const length = typeof body === 'function' ? [] : [['content-length', String(Buffer.byteLength(body))] as const];
+    return this.connection.blocks.plain(status, [...Object.entries(headers), ...length]);
+  }
+
+  protected sendEnd(withHead: boolean): void {
+    if (withHead) this.connection.sendHeaders(this.id, this.headBlock(), true);
+    else this.connection.startData(this, 0, true);
+    this.#close(true);
+  }
+
+  // ---- the end ----
+
+  #close(isAnswered: boolean): void {
+    this.#exchange.close(isAnswered);
+    this.#body.drop();
+  }
+
+  cancel(): void {
+    this.isComplete = false;
+    this.dropQueue();
+    this.#close(false);
+  }
+
+  override stop(): void {
+    this.#exchange.stop(false);
+  }
+
+  /** What has no end of its own says its last words. */
+  refuse(code: Code, message: string): void {
+    this.#exchange.stop(true);
+    if (this.#response === undefined) this.#answer(plain(code === Code.resourceExhausted ? 429 : 503, `${message}\n`));
+  }
+}

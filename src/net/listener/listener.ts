@@ -1,0 +1,253 @@
+// The client port: gRPC and plain HTTP on one socket, with TLS or without; the first bytes tell what it is.
+
+import { createServer, type Server, type Socket } from 'node:net';
+import { hostAndPort, isSecure, socketPathOf } from '../../config.js';
+import { ConfigError } from '../../errors.js';
+import { limits } from '../../limits.js';
+import type { Front, FrontOptions } from '../../rpc/handlers.js';
+import { defaultBudgetBytes, MemoryBudget } from '../../rpc/memory-budget.js';
+import type { Timer } from '../../runtime/ports.js';
+import { processMemory } from '../../runtime/process-memory.js';
+import { realTimers } from '../../runtime/real.js';
+import { TlsIdentity } from '../tls/credentials.js';
+import { createTlsAcceptor, type TlsAcceptor } from '../tls/tls-acceptor.js';
+import { listenOnUnixSocket } from '../unix-socket.js';
+import { createGrpcAcceptor } from './acceptor.js';
+import { connectionsOfProcess } from './connection-limit.js';
+import { HeldConnections } from './held-connections.js';
+import { createHttpAcceptor } from './http1.js';
+import { Refusals, refuse } from './refusals.js';
+
+/** What its certificate tells. */
+export interface Caller {
+  readonly commonName?: string | undefined;
+  /** Why nothing is served to it. */
+  readonly refusal?: string | undefined;
+}
+
+/** Serves connections of one protocol. */
+export interface Acceptor {
+  /** `head` holds the bytes already read from the socket. */
+  accept(socket: Socket, head: Buffer, caller?: Caller): void;
+  /** The server stops: no more calls come, and those without an end of their own are cut. `isLast`: all are. */
+  stop(isLast: boolean): void;
+}
+
+/** An HTTP/2 connection preface begins with these; no HTTP/1.1 method does. */
+const HTTP2_HEAD = Buffer.from('PRI ', 'latin1');
+/** The first byte of TLS. */
+const TLS_HANDSHAKE = 0x16;
+const PROTOCOLS = ['h2', 'http/1.1'];
+const TLS_WANTED = 'this port is encrypted: write https:// before the address';
+/** Go's servers say it so, and programs look for it. */
+const TLS_WANTED_OVER_HTTP = 'Client sent an HTTP request to an HTTPS server.';
+
+/** A connection that says nothing for so long is closed: what protocol it wants is not known yet. */
+const FIRST_BYTES_TIMEOUT_MS = 60_000;
+/**
+ * TCP probes find callers whose machine is gone. Nothing else ends a connection that is quiet: programs keep one for their
+ * next request, and a watch may have nothing to say for days.
+ */
+const KEEP_ALIVE_MS = 60_000;
+/** What is said last, when the server stops, has so long to reach its caller. */
+const LINGER_MS = 200;
+
+/** Splits `host:port`, `[v6]:port`. Throws ConfigError. */
+export function splitAddress(address: string): { host: string; port: number } {
+  const match = /^(?:\[([^\]]+)\]|([^:]*)):(\d{1,5})$/.exec(address);
+  const port = Number(match?.[3]);
+  if (match === null || port > 65_535) throw new ConfigError(`${address} is not an address: write host:port`);
+  return { host: match[1] ?? match[2] ?? '', port };
+}
+
+/** Tells the protocol by the first bytes. `take` gets the socket paused; nothing else listens to it then. */
+function sniff(socket: Socket, timeoutMs: number, take: (isHttp2: boolean, head: Buffer) => void): void {
+  let head: Buffer = Buffer.alloc(0);
+  const onData = (chunk: Buffer): void => {
+    head = head.length === 0 ? chunk : Buffer.concat([head, chunk]);
+    const seen = Math.min(head.length, HTTP2_HEAD.length);
+    const maybeHttp2 = head.subarray(0, seen).equals(HTTP2_HEAD.subarray(0, seen));
+    if (maybeHttp2 && seen < HTTP2_HEAD.length) return;
+    // Paused before the listener goes: whatever arrives in between must wait for its new reader.
+    socket.pause();
+    socket.off('data', onData);
+    socket.off('error', onError);
+    socket.off('timeout', onTimeout);
+    socket.setTimeout(0);
+    take(maybeHttp2, head);
+  };
+  const onError = (): void => {
+    socket.destroy();
+  };
+  const onTimeout = (): void => {
+    socket.destroy();
+  };
+  socket.setTimeout(timeoutMs);
+  socket.on('timeout', onTimeout);
+  socket.on('error', onError);
+  socket.on('data', onData);
+}
+
+function listen(server: Server, address: string): Promise<string> {
+  const path = socketPathOf(address);
+  if (path !== undefined) return listenOnUnixSocket(server, path).then(() => address);
+  const { host, port } = splitAddress(address);
+  return new Promise((resolve, reject) => {
+    // Also later: a connection that can not be accepted ends nothing else.
+    server.on('error', (error: NodeJS.ErrnoException) => {
+      reject(new ConfigError(listenError(address, error), { cause: error }));
+    });
+    server.listen({ host: host === '' ? '::' : host, port }, () => {
+      const bound = server.address();
+      const actual = bound !== null && typeof bound === 'object' ? bound.port : port;
+      resolve(`${host.includes(':') ? `[${host}]` : host}:${actual}`);
+    });
+  });
+}
+
+function listenError(address: string, error: NodeJS.ErrnoException): string {
+  switch (error.code) {
+    case 'EADDRINUSE':
+      return `cannot listen on ${address}: the port is in use by another process; stop it or choose another port`;
+    case 'EACCES':
+      return `cannot listen on ${address}: permission denied; choose a port above 1023 or run with the right to use it`;
+    case 'EADDRNOTAVAIL':
+      return `cannot listen on ${address}: this machine has no such address; listen on one of its own or on 0.0.0.0`;
+    default:
+      return `cannot listen on ${address}: ${error.message}`;
+  }
+}
+
+/** Undefined: there is no address that wants one. Rejects with ConfigError for certificates that can not be used. */
+async function openDoor(
+  { listen, tls, logger }: FrontOptions,
+  onConnection: (socket: Socket, caller: Caller) => void,
+): Promise<TlsAcceptor | undefined> {
+  const address = listen.find(isSecure);
+  if (address === undefined) return undefined;
+  if (tls === undefined || logger === undefined) {
+    throw new ConfigError(`cannot listen on ${address}: there is no certificate: give --cert-file and --key-file`);
+  }
+  const options = { identity: await TlsIdentity.open(tls), logger, caller: 'client' as const, protocols: PROTOCOLS };
+  return createTlsAcceptor({ ...options, onConnection });
+}
+
+/**
+ * Listens on every address of `options.listen`. Rejects with ConfigError when one cannot be had. `connections`: the bound,
+ * by default that of the process.
+ */
+export async function createFront(options: FrontOptions, connections = connectionsOfProcess()): Promise<Front> {
+  const budget = options.budget ?? new MemoryBudget(defaultBudgetBytes(processMemory()), realTimers);
+  const grpc = createGrpcAcceptor(options, budget);
+  const http = createHttpAcceptor(options.http, options.receiveBytesMax * limits.jsonBytesPerByte, budget);
+  const servers: Server[] = [];
+  const http2 = options.grpcAfter === undefined ? grpc : new HeldConnections(grpc, options.grpcAfter);
+  const acceptors = [http2, http];
+  const served = new Set<Socket>();
+  /** Whose protocol is not known yet. */
+  const undecided = new Set<Socket>();
+  const refused = new Refusals();
+  /** Resolves when the last caller has gone, after the server was asked to stop. */
+  let empty: Promise<void> | undefined;
+  let onEmpty: (() => void) | undefined;
+  let deadlines: Timer[] = [];
+  options.observer?.connections?.(connections);
+
+  const decide = (socket: Socket, take: (isHttp2: boolean, head: Buffer) => void): void => {
+    undecided.add(socket);
+    socket.once('close', () => undecided.delete(socket));
+    sniff(socket, FIRST_BYTES_TIMEOUT_MS, (isHttp2, head) => {
+      undecided.delete(socket);
+      take(isHttp2, head);
+    });
+  };
+  const accept = (socket: Socket, caller?: Caller): void =>
+    decide(socket, (isHttp2, head) => {
+      served.add(socket);
+      socket.once('close', () => {
+        served.delete(socket);
+        if (served.size === 0) onEmpty?.();
+      });
+      socket.setKeepAlive(true, KEEP_ALIVE_MS);
+      (isHttp2 ? http2 : http).accept(socket, head, caller);
+    });
+  const turnAway = (socket: Socket, reason: string, status: string): void =>
+    refused.add(socket, () => sniff(socket, 0, (isHttp2) => refuse(socket, isHttp2, reason, status)));
+  const door = await openDoor(options, (socket, caller) => {
+    const { refusal } = caller;
+    if (refusal === undefined) {
+      accept(socket, caller);
+      return;
+    }
+    connections.untrusted++;
+    refused.add(socket, () =>
+      sniff(socket, 0, (isHttp2, head) => {
+        if (isHttp2) grpc.accept(socket, head, caller);
+        else refuse(socket, false, refusal, '403 Forbidden');
+      }),
+    );
+  });
+  const encrypt = (socket: Socket): void =>
+    decide(socket, (isHttp2, head) => {
+      if (head[0] === TLS_HANDSHAKE) {
+        socket.unshift(head);
+        door?.accept(socket);
+      } else
+        refused.add(socket, () => {
+          if (isHttp2) grpc.accept(socket, head, { refusal: TLS_WANTED });
+          else refuse(socket, false, TLS_WANTED_OVER_HTTP, '400 Bad Request');
+        });
+    });
+  const stopListening = (): void => {
+    for (const server of servers) server.close();
+  };
+  const addresses: string[] = [];
+  try {
+    for (const address of options.listen) {
+      const server = createServer({ noDelay: true, pauseOnConnect: false }, (socket) => {
+        if (connections.admit(socket)) (isSecure(address) ? encrypt : accept)(socket);
+        // Before a handshake nothing can be said.
+        else if (isSecure(address)) socket.destroy();
+        else
+          turnAway(
+            socket,
+            `this member has ${connections.max} connections and takes no more`,
+            '503 Service Unavailable',
+          );
+      });
+      servers.push(server);
+      addresses.push(await listen(server, hostAndPort(address)));
+    }
+  } catch (error) {
+    stopListening();
+    throw error;
+  }
+
+  return {
+    addresses,
+    connectionsMax: connections.max,
+    async close(graceMs) {
+      stopListening();
+      for (const socket of undecided) socket.destroy();
+      refused.close();
+      door?.close();
+      empty ??= new Promise((resolve) => {
+        onEmpty = resolve;
+        if (served.size === 0) resolve();
+      });
+      for (const acceptor of acceptors) acceptor.stop(false);
+      // The last call counts.
+      for (const timer of deadlines) timer.cancel();
+      deadlines = [
+        realTimers.after(graceMs, () => {
+          for (const acceptor of acceptors) acceptor.stop(true);
+        }),
+        realTimers.after(graceMs + LINGER_MS, () => {
+          for (const socket of served) socket.destroy();
+        }),
+      ];
+      await empty;
+      for (const timer of deadlines) timer.cancel();
+    },
+  };
+}

@@ -1,0 +1,137 @@
+// Header blocks of answers: what a response begins and ends with.
+
+import { type RpcError, truncated } from '../../errors.js';
+import { type Header, integer, lengthPrefixed, literal, TABLE_BYTES_DEFAULT } from '../http2/hpack.js';
+
+/** `grpc-message`: UTF-8, all but printable ASCII as %XX, and so `%` itself. */
+export function encodeMessage(text: string): string {
+  let out = '';
+  for (const byte of Buffer.from(text, 'utf8')) {
+    out +=
+      byte >= 0x20 && byte <= 0x7e && byte !== 0x25
+        ? String.fromCharCode(byte)
+        : `%${byte.toString(16).toUpperCase().padStart(2, '0')}`;
+  }
+  return out;
+}
+
+/** gRPC's own: when a client may try again. */
+export const PUSHBACK = 'grpc-retry-pushback-ms';
+const STATUS_200 = 0x88;
+/** Index of the name `content-type` in HPACK's static table. */
+const CONTENT_TYPE_NAME = 31;
+const STATIC_ENTRIES = 61;
+const GRPC_CONTENT_TYPE = 'application/grpc';
+/** Room that our two entries take in the caller's table: below this nothing is indexed. */
+const TABLE_BYTES_MIN = 256;
+
+const CONTENT_TYPE_PLAIN = Buffer.concat([
+  Buffer.from([0x0f, CONTENT_TYPE_NAME - 0x0f]),
+  lengthPrefixed(GRPC_CONTENT_TYPE),
+]);
+const CONTENT_TYPE_INDEXED = Buffer.concat([
+  Buffer.from([0x40 | CONTENT_TYPE_NAME]),
+  lengthPrefixed(GRPC_CONTENT_TYPE),
+]);
+const OK_PLAIN = literal('grpc-status', '0');
+const OK_INDEXED = Buffer.concat([Buffer.from([0x40]), lengthPrefixed('grpc-status'), lengthPrefixed('0')]);
+
+function errorBlock(code: number, message: string, withHead: boolean, extra: readonly Header[]): Buffer {
+  const parts: Buffer[] = withHead ? [Buffer.from([STATUS_200]), CONTENT_TYPE_PLAIN] : [];
+  parts.push(literal('grpc-status', String(code)));
+  if (message !== '') parts.push(literal('grpc-message', encodeMessage(truncated(message))));
+  for (const [name, value] of extra) parts.push(literal(name, value));
+  return Buffer.concat(parts);
+}
+
+/**
+ * The response blocks of one connection, in the order in which they are sent. Two fields enter the
+ * caller's table, each when it is first sent; then a response's blocks are three bytes in all.
+ */
+export class ResponseBlocks {
+  /** What we hold the caller's table for: never more than it announced, and never raised again. */
+  #tableBytes = TABLE_BYTES_DEFAULT;
+  /** The caller has lowered it, and the next block must say that we know (RFC 7541, section 4.2). */
+  #isLowered = false;
+  /** Insertion numbers of our entries, 0 while not inserted. */
+  #contentType = 0;
+  #ok = 0;
+  #inserted = 0;
+  #headBlock: Buffer | undefined;
+  #okBlock: Buffer | undefined;
+  #overloaded: { readonly error: RpcError; readonly block: Buffer } | undefined;
+
+  get #indexing(): boolean {
+    return this.#tableBytes >= TABLE_BYTES_MIN;
+  }
+
+  /** The caller announced the size of its table. */
+  tableBytes(bytes: number): void {
+    if (bytes >= this.#tableBytes) return;
+    this.#isLowered = true;
+    this.#tableBytes = bytes;
+    if (this.#indexing) return;
+    // Where our two entries may not fit, none is kept.
+    this.#tableBytes = 0;
+    this.#headBlock = undefined;
+    this.#okBlock = undefined;
+  }
+
+  /** `:status: 200`, `content-type: application/grpc`. */
+  head(): Buffer {
+    if (this.#headBlock !== undefined && !this.#isLowered) return this.#headBlock;
+    const status = Buffer.from([STATUS_200]);
+    if (!this.#indexing) return this.#updated(Buffer.concat([status, CONTENT_TYPE_PLAIN]));
+    if (this.#contentType === 0) {
+      this.#contentType = ++this.#inserted;
+      return this.#updated(Buffer.concat([status, CONTENT_TYPE_INDEXED]));
+    }
+    const block = Buffer.concat([status, this.#indexOf(this.#contentType)]);
+    if (this.#inserted === 2) this.#headBlock = block;
+    return this.#updated(block);
+  }
+
+  /** `grpc-status: 0`. */
+  ok(): Buffer {
+    if (this.#okBlock !== undefined && !this.#isLowered) return this.#okBlock;
+    if (!this.#indexing) return this.#updated(OK_PLAIN);
+    if (this.#ok === 0) {
+      this.#ok = ++this.#inserted;
+      return this.#updated(OK_INDEXED);
+    }
+    const block = this.#indexOf(this.#ok);
+    if (this.#inserted === 2) this.#okBlock = block;
+    return this.#updated(block);
+  }
+
+  /** An error of errors.overloaded, with the response's head before it: many calls get it, one after the other. */
+  overloaded(error: RpcError): Buffer {
+    if (this.#overloaded?.error !== error) {
+      const { code, message, retryAfterMs } = error;
+      this.#overloaded = { error, block: errorBlock(code, message, true, [[PUSHBACK, String(retryAfterMs)]]) };
+    }
+    return this.#updated(this.#overloaded.block);
+  }
+
+  /** Status, message and `extra` headers; with the response's head before it when nothing was sent yet. */
+  error(code: number, message: string, withHead: boolean, extra: readonly Header[] = []): Buffer {
+    return this.#updated(errorBlock(code, message, withHead, extra));
+  }
+
+  /** A response that is no gRPC. */
+  plain(status: number, headers: readonly Header[]): Buffer {
+    return this.#updated(
+      Buffer.concat([literal(':status', String(status)), ...headers.map(([name, value]) => literal(name, value))]),
+    );
+  }
+
+  #indexOf(insertion: number): Buffer {
+    return integer(7, 0x80, STATIC_ENTRIES + 1 + this.#inserted - insertion);
+  }
+
+  #updated(block: Buffer): Buffer {
+    if (!this.#isLowered) return block;
+    this.#isLowered = false;
+    return Buffer.concat([integer(5, 0x20, this.#tableBytes), block]);
+  }
+}

@@ -1,0 +1,249 @@
+// Node-to-node streams over gRPC (hexkeep.peer.v1.Peer/Exchange), with frames as raw bytes. Each stream has its own
+// connection.
+
+import { lookup } from 'node:dns/promises';
+import { connect, createServer, isIP, type Server, type Socket } from 'node:net';
+import { hostAndPort, hostOf, isSecure, socketHostOf, socketPathOf } from '../../config.js';
+import { ConfigError, tlsTrouble } from '../../errors.js';
+import { limits } from '../../limits.js';
+import { every } from '../../runtime/intervals.js';
+import type { Link, Listener, Logger, Network, Timer } from '../../runtime/ports.js';
+import type { Assembling } from '../http2/messages.js';
+import type { TlsIdentity } from '../tls/credentials.js';
+import { secureToPeer } from '../tls/dial.js';
+import { createTlsAcceptor, RefusalLog, type TlsAcceptor } from '../tls/tls-acceptor.js';
+import { listenOnUnixSocket, pipeName } from '../unix-socket.js';
+import { AcceptedLink } from './inbound.js';
+import { LIVENESS_CHECK_MS, type PeerLink } from './link.js';
+import { CallingLink } from './outbound.js';
+import { connectThrough, proxyFor } from './proxy.js';
+
+const SILENCE_MS_MIN = 1_000;
+/** Connection timeout per address, when a host name resolves to several. */
+const ATTEMPT_MS = 1_000;
+/**
+ * Each member needs at most two connections. The rest is headroom for dead connections that have not been detected yet.
+ */
+const CONNECTIONS_MAX = 1_000;
+
+const FLAGS = { ca: '--peer-trusted-ca-file', own: '--peer-cert-file' };
+const UNTRUSTED = "the peer closed the connection: check its log to see whether it rejected this member's certificate";
+
+type Failure = Pick<NodeJS.ErrnoException, 'code' | 'syscall' | 'message'>;
+
+/**
+ * Whether the failure is a network error, unrelated to certificates. A disconnect during the handshake may be about
+ * certificates: it has the code ECONNRESET but no system call.
+ */
+const isNetworkFailure = ({ code = '', syscall }: Failure): boolean =>
+  syscall !== undefined && /^(?:ECONN|ENOENT|EHOST|ETIMEDOUT)/.test(code);
+
+const listenError = (address: string, { message }: Error): ConfigError =>
+  new ConfigError(`cannot listen on ${address} for peers (${message}): free the port or choose another`);
+
+export interface NetworkOptions {
+  /** How long a peer may be silent before its connection counts as dead. Set to the election timeout. */
+  readonly silenceMs?: number | undefined;
+  /** Whether to connect to members through the gRPC proxy that the environment variables specify. */
+  readonly isProxied?: boolean | undefined;
+  /** The certificates that members use to authenticate each other at `https://` addresses. */
+  readonly tls?: PeerTls | undefined;
+}
+
+export interface PeerTls {
+  readonly identity: TlsIdentity;
+  readonly logger: Logger;
+}
+
+const portOf = (address: string): number => Number(address.slice(address.lastIndexOf(':') + 1));
+
+/** Error codes that mean that this machine lacks the address or its address family. */
+const ABSENT = ['EADDRNOTAVAIL', 'EAFNOSUPPORT'];
+
+/**
+ * Listens on every address that the host name resolves to. Addresses that this machine lacks are skipped, unless it
+ * lacks all of them.
+ */
+async function listenAt(address: string, onSocket: (socket: Socket) => void): Promise<Server[]> {
+  const path = socketPathOf(address);
+  if (path !== undefined) {
+    const server = createServer(onSocket);
+    server.maxConnections = CONNECTIONS_MAX;
+    await listenOnUnixSocket(server, path);
+    return [server];
+  }
+  const host = hostOf(address);
+  const hosts = isIP(host) === 0 ? (await lookup(host, { all: true })).map((found) => found.address) : [host];
+  const servers: Server[] = [];
+  let missing: Error | undefined;
+  for (const one of new Set(hosts)) {
+    const server = createServer({ noDelay: true }, onSocket);
+    server.maxConnections = CONNECTIONS_MAX;
+    try {
+      await new Promise<void>((resolve, reject) => {
+        // This error listener stays attached, so that a failed accept does not end the process.
+        server.on('error', reject);
+        server.listen({ host: one, port: portOf(address) }, resolve);
+      });
+      servers.push(server);
+    } catch (error) {
+      if (!ABSENT.includes((error as NodeJS.ErrnoException).code ?? '')) {
+        for (const other of servers) other.close();
+        throw error;
+      }
+      missing = error as Error;
+    }
+  }
+  if (servers.length === 0) throw missing ?? new Error(`${host} has no address`);
+  return servers;
+}
+
+export class GrpcNetwork implements Network {
+  readonly #silenceMs: number;
+  readonly #isProxied: boolean;
+  readonly #tls: PeerTls | undefined;
+  /** Logs TLS failures of outgoing connections. */
+  readonly #refused: RefusalLog | undefined;
+  /** Links that are still open. */
+  readonly #links = new Set<PeerLink>();
+  readonly #assembling: Assembling = { bytesMax: limits.peerFramesAssemblingBytesMax, bytes: 0 };
+  #livenessTimer: Timer | undefined;
+
+  constructor({ silenceMs = SILENCE_MS_MIN, isProxied = false, tls }: NetworkOptions = {}) {
+    this.#silenceMs = Math.max(SILENCE_MS_MIN, silenceMs);
+    this.#isProxied = isProxied;
+    this.#tls = tls;
+    this.#refused = tls && new RefusalLog(tls.logger, 'TLS connection to a peer failed');
+  }
+
+  /** Adds the link to the periodic liveness check, whose timer runs while any link is open. */
+  #watch(link: PeerLink): void {
+    this.#links.add(link);
+    this.#livenessTimer ??= every(LIVENESS_CHECK_MS, () => {
+      for (const each of this.#links) each.checkLiveness(this.#silenceMs);
+    });
+  }
+
+  #forget(link: PeerLink): void {
+    this.#links.delete(link);
+    if (this.#links.size > 0) return;
+    this.#livenessTimer?.cancel();
+    this.#livenessTimer = undefined;
+  }
+
+  async listen(address: string, accept: (link: Link) => void): Promise<Listener> {
+    const accepted = new Set<PeerLink>();
+    const serve = (socket: Socket): void => {
+      const link = new AcceptedLink(socket, this.#assembling, accept);
+      accepted.add(link);
+      this.#watch(link);
+      socket.once('close', () => {
+        accepted.delete(link);
+        this.#forget(link);
+      });
+    };
+    const acceptor = isSecure(address) ? this.#tlsAcceptor(address, serve) : undefined;
+    let servers: Server[];
+    try {
+      servers = await listenAt(
+        hostAndPort(address),
+        acceptor === undefined ? serve : (socket) => acceptor.accept(socket),
+      );
+    } catch (error) {
+      throw error instanceof ConfigError ? error : listenError(address, error as Error);
+    }
+    return {
+      close: async () => {
+        for (const server of servers) server.close();
+        acceptor?.close();
+        for (const link of accepted) link.close();
+      },
+    };
+  }
+
+  /** Creates a TLS acceptor that passes each verified connection to `serve`. */
+  #tlsAcceptor(address: string, serve: (socket: Socket) => void): TlsAcceptor {
+    if (this.#tls === undefined) {
+      throw new ConfigError(
+        `cannot listen on ${address} for peers: there is no certificate: give --peer-cert-file and --peer-key-file`,
+      );
+    }
+    return createTlsAcceptor({
+      ...this.#tls,
+      caller: 'peer',
+      protocols: ['h2'],
+      onConnection: (socket, { refusal }) => {
+        if (refusal === undefined) serve(socket);
+        else socket.destroy();
+      },
+    });
+  }
+
+  dial(address: string): Link {
+    const target = hostAndPort(address);
+    const secure = isSecure(address);
+    const link: CallingLink = new CallingLink({
+      authority: socketPathOf(target) === undefined ? target : 'localhost',
+      scheme: secure ? 'https' : 'http',
+      assembling: this.#assembling,
+      onEnd: () => this.#forget(link),
+    });
+    this.#watch(link);
+    const open = (socket: Socket): void => (secure ? this.#secure(socket, address, link) : link.open(socket));
+    try {
+      this.#connect(target, link, open);
+    } catch (error) {
+      link.fail((error as Error).message);
+    }
+    return link;
+  }
+
+  /** Resolves the host name on every dial, because a restarted member may have a new address. */
+  #connect(target: string, link: CallingLink, open: (socket: Socket) => void): void {
+    const host = hostOf(target);
+    const path = socketPathOf(target);
+    // By default, members connect directly: a proxy in the environment is usually meant for external traffic.
+    const proxy = this.#isProxied && path === undefined ? proxyFor(host) : undefined;
+    const fail = (reason: string): void => link.fail(reason);
+    if (proxy !== undefined) {
+      link.await(connectThrough(proxy, target, open, fail));
+      return;
+    }
+    const socket =
+      path !== undefined
+        ? connect({ path: pipeName(path) })
+        : connect({ host, port: portOf(target), noDelay: true, autoSelectFamilyAttemptTimeout: ATTEMPT_MS });
+    socket.on('error', ({ message }) => link.fail(message));
+    socket.once('connect', () => open(socket));
+    link.await(socket);
+  }
+
+  #secure(raw: Socket, address: string, link: CallingLink): void {
+    const path = socketPathOf(address);
+    const host = path === undefined ? hostOf(hostAndPort(address)) : socketHostOf(path);
+    let isSecured = false;
+    const lost = (error: Failure): void => {
+      // A peer that rejects our certificate just closes the connection.
+      if (!link.isClosed && !link.hasReceived) this.#explain(address, isSecured ? undefined : error);
+      link.fail(error.message);
+    };
+    const socket = secureToPeer(raw, {
+      host,
+      tls: this.#tls,
+      onVerified: (verified) => {
+        isSecured = true;
+        verified.once('end', () => lost({ message: 'closed by the other side' }));
+        link.open(verified);
+      },
+      onRevoked: (reason) => this.#refused?.add(address, reason),
+    });
+    socket.on('error', lost);
+    link.await(socket);
+  }
+
+  /** Logs why a TLS connection failed. Otherwise a certificate problem would cause endless silent retries. */
+  #explain(address: string, error: Failure | undefined): void {
+    if (error === undefined) this.#refused?.add(address, UNTRUSTED);
+    else if (!isNetworkFailure(error)) this.#refused?.add(address, tlsTrouble(error.message, FLAGS) ?? error.message);
+  }
+}

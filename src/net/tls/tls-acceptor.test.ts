@@ -1,0 +1,111 @@
+import { X509Certificate } from 'node:crypto';
+import dns from 'node:dns/promises';
+import { once } from 'node:events';
+import { readFileSync, rmSync, symlinkSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
+import { type AddressInfo, connect as connectPlain, createServer, type Socket } from 'node:net';
+import { connect } from 'node:tls';
+import { afterAll, afterEach, expect, it, vi } from 'vitest';
+import { day, TestAuthority } from '../../../test/fakes/certificates.js';
+import type { Logger } from '../../runtime/ports.js';
+import { TlsIdentity } from './credentials.js';
+import { createTlsAcceptor } from './tls-acceptor.js';
+
+const logger: Logger = { debug() {}, info() {}, warn() {}, error() {}, child: () => logger };
+const authority = new TestAuthority();
+afterAll(() => authority.remove());
+afterEach(() => {
+  vi.restoreAllMocks();
+  syncBuiltinESMExports();
+});
+
+it('a peer that disconnects during the reverse DNS lookup causes no error', async () => {
+  const own = authority.issue('member', { hosts: ['member.example'] });
+  const identity = await TlsIdentity.open({
+    ...own,
+    trustedCaFile: authority.caFile,
+    clientCertAuth: true,
+    checksOrigin: true,
+  });
+  const onConnection = vi.fn();
+  const door = createTlsAcceptor({ identity, logger, caller: 'peer', protocols: ['h2'], onConnection });
+  const accepted: Socket[] = [];
+  const server = createServer((socket) => {
+    accepted.push(socket);
+    door.accept(socket);
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  let answer: (names: string[]) => void = () => {};
+  const asked = new Promise<void>((resolve) => {
+    vi.spyOn(dns, 'reverse').mockImplementation(() => {
+      resolve();
+      return new Promise((answered) => {
+        answer = answered;
+      });
+    });
+  });
+  // Apply the mock to modules that use a named import.
+  syncBuiltinESMExports();
+  const socket = connectPlain((server.address() as AddressInfo).port, '127.0.0.1');
+  const { cert, key } = own;
+  connect({ socket, cert, key, rejectUnauthorized: false }).on('error', () => {});
+  await asked;
+  const gone = once(accepted[0] as Socket, 'close');
+  socket.resetAndDestroy();
+  await gone;
+  const failed = vi.fn();
+  process.once('unhandledRejection', failed);
+  answer(['member.example']);
+  await new Promise((resolve) => setImmediate(resolve));
+  process.off('unhandledRejection', failed);
+  expect([failed.mock.calls, onConnection.mock.calls]).toEqual([[], []]);
+  server.close();
+});
+
+it('the loaded certificate stays in use when its file becomes inaccessible', async () => {
+  const own = authority.issue('looping');
+  const identity = await TlsIdentity.open(own);
+  const before = identity.server(logger);
+  rmSync(own.certFile);
+  symlinkSync(own.certFile, own.certFile);
+  expect(identity.server(logger)).toBe(before);
+});
+
+it('a generated self-signed certificate is regenerated when it has expired', async () => {
+  const { certFile, keyFile } = authority.issue('made', { notBefore: day(-3), notAfter: day(-2) });
+  await TlsIdentity.open({ certFile, keyFile, selfMade: { hosts: ['localhost'], years: 1 } });
+  expect(Date.parse(new X509Certificate(readFileSync(certFile)).validTo)).toBeGreaterThan(Date.now());
+});
+
+it('the minimum TLS version still applies after the files are reloaded', async () => {
+  const identity = await TlsIdentity.open({ ...authority.issue('strict'), minVersion: 'TLSv1.3' });
+  const door = createTlsAcceptor({ identity, logger, caller: 'client', protocols: ['h2'], onConnection() {} });
+  const server = createServer((socket) => door.accept(socket));
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  authority.issue('strict');
+  const { port } = server.address() as AddressInfo;
+  const caller = connect({ host: '127.0.0.1', port, rejectUnauthorized: false, maxVersion: 'TLSv1.2' });
+  await expect(once(caller, 'secureConnect')).rejects.toThrow('protocol version');
+  server.close();
+});
+
+it('sessions are never resumed, which would skip verification, even after the files are reloaded', async () => {
+  const own = authority.issue('renewed');
+  const identity = await TlsIdentity.open({ ...own, trustedCaFile: authority.caFile, clientCertAuth: true });
+  const onConnection = (socket: Socket): void => void socket.end();
+  const door = createTlsAcceptor({ identity, logger, caller: 'client', protocols: ['h2'], onConnection });
+  const server = createServer((socket) => door.accept(socket));
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const { cert, key } = own;
+  const tickets: unknown[] = [];
+  for (let i = 0; i < 2; i++) {
+    const socket = connectPlain((server.address() as AddressInfo).port, '127.0.0.1');
+    const caller = connect({ socket, cert, key, rejectUnauthorized: false, maxVersion: 'TLSv1.2' });
+    await once(caller, 'secureConnect');
+    tickets.push(caller.getTLSTicket());
+    caller.destroy();
+    authority.issue('renewed');
+  }
+  server.close();
+  expect(tickets).toEqual([undefined, undefined]);
+});

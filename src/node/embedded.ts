@@ -1,0 +1,182 @@
+// An in-process cluster for testing applications: real nodes on free loopback ports, with their data in a temporary
+// folder. Closing the cluster removes everything.
+
+import type { NodeConfig } from '../config.js';
+import { removeFolder, temporaryFolder } from '../disk/os/temporary-folder.js';
+import { limits } from '../limits.js';
+import { freePorts } from '../net/free-ports.js';
+import { createFront } from '../net/listener/listener.js';
+import { type Node, startNode } from './node.js';
+import { createRealRuntime } from './real-runtime.js';
+
+export interface EmbeddedOptions {
+  /** Number of members. Default 3. */
+  readonly nodes?: number;
+  /**
+   * Number of partitions (Raft groups) that the keys are divided among. Default: one, which is split when members are
+   * added, as with `kvd`.
+   */
+  readonly partitions?: number;
+  /** Replicas per partition. Default: all members, up to five, as with `kvd`. */
+  readonly replicationFactor?: number;
+  /**
+   * Election timeout in milliseconds: how soon the other nodes take over from a node that fails without a handover. It
+   * also determines the minimum TTL of etcd leases. Default 500.
+   */
+  readonly electionMs?: number;
+}
+
+interface NodeSlot {
+  readonly config: NodeConfig;
+  readonly endpoint: string;
+  /** Set from the call of `start` until the call of `stop`. */
+  node: Promise<Node> | undefined;
+  /** Resolves when the previous node has stopped and released the data directory and the ports. */
+  ended: Promise<void>;
+}
+
+const MINIMUMS: Readonly<Record<keyof EmbeddedOptions, number>> = {
+  nodes: 1,
+  partitions: 1,
+  replicationFactor: 1,
+  electionMs: 10,
+};
+
+function check(options: EmbeddedOptions): void {
+  for (const [name, value] of Object.entries(options)) {
+    const minimum = MINIMUMS[name as keyof EmbeddedOptions];
+    if (minimum === undefined)
+      throw new TypeError(`${name} is not known: there are ${Object.keys(MINIMUMS).join(', ')}`);
+    const isValid = value === undefined || (Number.isSafeInteger(value) && value >= minimum);
+    if (!isValid) throw new RangeError(`${name} is ${String(value)}: give ${minimum} or more`);
+  }
+}
+
+const HEARTBEATS_PER_ELECTION = 10;
+const SNAPSHOT_COUNT = 10_000;
+
+export class EmbeddedCluster implements AsyncDisposable {
+  readonly #slots: readonly NodeSlot[];
+  readonly #folder: string;
+  #isClosed = false;
+
+  private constructor(slots: readonly NodeSlot[], folder: string) {
+    this.#slots = slots;
+    this.#folder = folder;
+  }
+
+  /** Resolves when all nodes are serving. Rejects with the error of the first node that fails to start. */
+  static async start(options: EmbeddedOptions = {}): Promise<EmbeddedCluster> {
+    check(options);
+    const { nodes = 3 } = options;
+    const folder = await temporaryFolder('hexkeep-');
+    const ports = await freePorts(2 * nodes);
+    const cluster = new EmbeddedCluster(slotsOf(nodes, ports, folder, options), folder);
+    try {
+      await Promise.all(cluster.#slots.map((_, index) => cluster.start(index)));
+      return cluster;
+    } catch (error) {
+      await cluster.close();
+      throw error;
+    }
+  }
+
+  /** `host:port` of every node, running or not. Pass these to a client. */
+  get endpoints(): readonly string[] {
+    return this.#slots.map(({ endpoint }) => endpoint);
+  }
+
+  /** Stops the node at this index of `endpoints`. The node transfers its leaderships first, and its data is kept. */
+  async stop(index: number): Promise<void> {
+    const slot = this.#at(index);
+    const { node } = slot;
+    slot.node = undefined;
+    // A failed start is reported to the caller of `start`, so it is ignored here.
+    if (node !== undefined)
+      slot.ended = node.then(
+        (started) => started.stop(),
+        () => {},
+      );
+    await slot.ended;
+  }
+
+  /** Starts a stopped node. Resolves when the node is serving. */
+  async start(index: number): Promise<void> {
+    const slot = this.#at(index);
+    if (this.#isClosed) throw new Error('the cluster is closed');
+    slot.node ??= run(slot);
+    const { node } = slot;
+    try {
+      await (await node).ready;
+    } catch (error) {
+      if (slot.node === node) await this.stop(index);
+      throw error;
+    }
+  }
+
+  #at(index: number): NodeSlot {
+    const slot = this.#slots[index];
+    if (slot === undefined)
+      throw new RangeError(`there is no node ${index}: the last one is ${this.#slots.length - 1}`);
+    return slot;
+  }
+
+  /** Stops all nodes, including those that are still starting, and removes their data. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await Promise.all(this.#slots.map((_, index) => this.stop(index)));
+    await removeFolder(this.#folder);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.close();
+  }
+}
+
+async function run({ config, ended }: NodeSlot): Promise<Node> {
+  await ended;
+  const runtime = createRealRuntime({ logLevel: 'error', logDestination: 'stderr', unsafeNoFsync: true });
+  return startNode(config, runtime, { createFront, processMetrics: false });
+}
+
+/** Starts a cluster in this process. Writes are acknowledged without fsync, so a machine crash can lose them. */
+export const startCluster = (options?: EmbeddedOptions): Promise<EmbeddedCluster> => EmbeddedCluster.start(options);
+
+function slotsOf(count: number, ports: readonly number[], folder: string, options: EmbeddedOptions): NodeSlot[] {
+  const { partitions = 0, replicationFactor, electionMs = 500 } = options;
+  const addresses = Array.from({ length: count }, (_, i) => ({
+    name: `node${i + 1}`,
+    client: `http://127.0.0.1:${ports[2 * i]}`,
+    peer: `http://127.0.0.1:${ports[2 * i + 1]}`,
+  }));
+  const initialCluster = addresses.map(({ name, peer }) => ({ name, peerUrls: [peer] }));
+  return addresses.map(({ name, client, peer }) => ({
+    endpoint: client.slice('http://'.length),
+    node: undefined,
+    ended: Promise.resolve(),
+    config: {
+      name,
+      dataDir: `${folder}/${name}`,
+      clusterToken: folder,
+      initialCluster,
+      initialClusterState: 'new',
+      listenPeerUrls: [peer],
+      advertisePeerUrls: [peer],
+      listenClientUrls: [client],
+      advertiseClientUrls: [client],
+      listenMetricsUrls: [],
+      partitions,
+      ...(replicationFactor === undefined ? {} : { replicationFactor }),
+      heartbeatMs: electionMs / HEARTBEATS_PER_ELECTION,
+      electionMs,
+      preVote: true,
+      snapshotCount: SNAPSHOT_COUNT,
+      quotaBytes: 0,
+      maxTxnOps: limits.txnOpsMax,
+      maxRequestBytes: limits.requestBytesMax,
+      autoCompaction: { mode: 'off' },
+      watchProgressIntervalMs: limits.watchProgressIntervalMs,
+      unsafeNoFsync: true,
+    },
+  }));
+}

@@ -1,0 +1,54 @@
+// Assembles the real implementations of all ports.
+
+import { RealDisk } from '../disk/real-disk.js';
+import { GrpcNetwork } from '../net/peer/network.js';
+import type { TlsIdentity } from '../net/tls/credentials.js';
+import { EventLoop } from '../runtime/event-loop.js';
+import { type LogDestination, openLogOutputs } from '../runtime/logging/log-output.js';
+import type { LogRotation } from '../runtime/logging/log-rotation.js';
+import { createLogger, type LogFormat, type LogLevel } from '../runtime/logging/logger.js';
+import type { Runtime } from '../runtime/ports.js';
+import { processMemory } from '../runtime/process-memory.js';
+import { realClock, realRandom, realScrypt, realTimers } from '../runtime/real.js';
+
+export interface RealRuntimeOptions {
+  readonly logLevel: LogLevel | 'panic';
+  readonly logDestination: LogDestination | readonly LogDestination[];
+  /** Rotation of the log destinations that are files. Default: none. */
+  readonly logRotation?: LogRotation | undefined;
+  /** Default json. */
+  readonly logFormat?: LogFormat;
+  /** A peer that is silent for this long is considered disconnected. The default and minimum is 1 s. */
+  readonly electionMs?: number;
+  /** Whether to connect to peers through the gRPC proxy that the environment variables specify. */
+  readonly isProxied?: boolean;
+  /**
+   * The TLS identity with which members authenticate each other. Without it, anyone who can reach a peer port can
+   * change all data.
+   */
+  readonly peerTls?: TlsIdentity | undefined;
+  /** Disables all syncs. Acknowledged writes are lost if the machine crashes. */
+  readonly unsafeNoFsync?: boolean;
+}
+
+export function createRealRuntime(options: RealRuntimeOptions): Runtime {
+  const { logLevel, logDestination } = options;
+  const destination = openLogOutputs([logDestination].flat(), options.logRotation);
+  const logger = createLogger(logLevel === 'panic' ? 'fatal' : logLevel, destination, options.logFormat);
+  const workload = new EventLoop();
+  return {
+    memory: processMemory(),
+    clock: realClock,
+    random: realRandom,
+    scrypt: realScrypt,
+    timers: realTimers,
+    disk: new RealDisk(options.unsafeNoFsync !== true, workload),
+    network: new GrpcNetwork({
+      silenceMs: options.electionMs,
+      isProxied: options.isProxied,
+      tls: options.peerTls && { identity: options.peerTls, logger },
+    }),
+    logger,
+    workload,
+  };
+}

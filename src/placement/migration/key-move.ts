@@ -1,0 +1,162 @@
+// Computes what a pending routing change moves: which keys, between which partitions, and the routing table after each
+// step.
+
+import type { KeyMove, SlotRun } from '../../../proto/gen/hexkeep.js';
+import type { RoutingPast, RoutingStamp, RoutingTable, SlotMove } from '../../../proto/gen/routing.js';
+import { prefixEnd, SLOTS, type SlotMap } from '../../../proto/slots.js';
+import { EMPTY } from '../../../proto/wire.js';
+import { errors } from '../../errors.js';
+import { differing, isUndecided, outermost, sameRules } from '../routing/routing-rules.js';
+import type { RoutingView } from '../routing/routing-view.js';
+
+export interface KeyRange {
+  readonly key: Uint8Array;
+  readonly end: Uint8Array;
+}
+
+export interface PagePlan {
+  /**
+   * Identifies the table that the page was planned on, and the term of the system group's leader that drives the move.
+   */
+  readonly stamp: RoutingStamp;
+  /** Maximum keys per partition. 0: the page size limit. */
+  readonly keysMax: number;
+}
+
+/**
+ * `behind`: the page was committed, but the move lags and the next page is due immediately. `stuck`: no key could move.
+ */
+export type PageOutcome = 'moved' | 'behind' | 'stuck';
+
+const TO_LAST = Buffer.of(0);
+const FIRST_KEY = Buffer.of(0);
+
+type Pending = Pick<RoutingTable, 'rules' | 'next' | 'moved'>;
+
+/** The key ranges that may still contain keys to move, in key order. */
+export function rangesToMove({ rules, next, moved }: Pending): KeyRange[] {
+  const prefixes = outermost(differing(rules, next).map(({ prefix }) => prefix)).sort(Buffer.compare);
+  const ranges = sameRules(rules, next)
+    ? [{ key: FIRST_KEY, end: TO_LAST }]
+    : prefixes.map((prefix) => ({ key: prefix, end: prefixEnd(prefix) ?? TO_LAST }));
+  return ranges.flatMap(({ key, end }) => {
+    if (end !== TO_LAST && Buffer.compare(end, moved) <= 0) return [];
+    return [{ key: Buffer.compare(key, moved) < 0 ? moved : key, end }];
+  });
+}
+
+/**
+ * The partitions involved in a move: all key owners for a rule change, or the old and new slot owners for a slot
+ * change.
+ */
+export function partitionsOfMove({ rules, next }: Pending, now: SlotMap, then: SlotMap): readonly number[] {
+  if (!sameRules(rules, next)) return now.owners;
+  const found = new Set(
+    movedRuns(now, then).flatMap(({ first }) => [now, then].map((map) => map.partitionOfSlot(first))),
+  );
+  return [...found].sort((a, b) => a - b);
+}
+
+/** The partitions that may lose keys in the move. */
+export const sourcePartitions = ({ rules, next }: Pending, now: SlotMap, then: SlotMap): readonly number[] =>
+  sameRules(rules, next) ? ownersOf(movedRuns(now, then), now) : now.owners;
+
+/** The distinct owners of the slot runs. */
+const ownersOf = (runs: readonly { first: number }[], map: SlotMap): number[] => [
+  ...new Set(runs.map(({ first }) => map.partitionOfSlot(first))),
+];
+
+/** The slot runs whose owner differs between the two maps. */
+function movedRuns(now: SlotMap, then: SlotMap): { first: number; last: number }[] {
+  // Between two consecutive boundaries, each map has a single owner.
+  const firsts = [...new Set([...now.runs, ...then.runs].map(({ first }) => first))].sort((a, b) => a - b);
+  return firsts.flatMap((first, i) => {
+    if (now.partitionOfSlot(first) === then.partitionOfSlot(first)) return [];
+    return [{ first, last: (firsts[i + 1] ?? SLOTS) - 1 }];
+  });
+}
+
+/** Describes the current key move for status output. Undefined if no keys are moving. */
+export function currentKeyMove(view: Pick<RoutingView, 'table' | 'slots' | 'next'>): KeyMove | undefined {
+  const { table, slots: now, next: then } = view;
+  if (!table.moving) return undefined;
+  const { keysMoved } = table;
+  const [run] = movedRuns(now, then);
+  if (run === undefined) return { from: 0, to: 0, all: false, keysMoved };
+  const from = now.partitionOfSlot(run.first);
+  return { from, to: then.partitionOfSlot(run.first), all: then.slotsOf(from) === 0, keysMoved };
+}
+
+/** Returns the slot table after half or all of the slots of `from` have moved to `to`. */
+export function movedSlots(now: SlotMap, { from, to, all }: SlotMove): SlotRun[] {
+  const known = (partition: number): boolean => partition >= 1 && partition <= now.partitions;
+  if (!known(from) || !known(to)) throw errors.noSuchPartition();
+  const total = now.slotsOf(from);
+  if (total === 0) throw errors.partitionEmpty();
+  if (from === to) throw errors.movesToItself();
+  if (!all && total < 2) throw errors.noSlots();
+  let stay = all ? 0 : Math.ceil(total / 2);
+  const runs: SlotRun[] = [];
+  const add = (first: number, partition: number): void => {
+    if (runs.at(-1)?.partition !== partition) runs.push({ first, partition });
+  };
+  for (const [i, { first, partition }] of now.runs.entries()) {
+    if (partition !== from) {
+      add(first, partition);
+      continue;
+    }
+    const size = (now.runs[i + 1]?.first ?? SLOTS) - first;
+    if (stay > 0) add(first, from);
+    if (stay < size) add(first + stay, to);
+    stay = Math.max(0, stay - size);
+  }
+  return runs;
+}
+
+/** The pending table after another page: all keys before `moved` are in their new partitions. */
+export const tableAfterPage = (table: RoutingTable, moved: Uint8Array, keys: number): RoutingTable => ({
+  ...table,
+  step: table.step + 1,
+  moved,
+  keysMoved: table.keysMoved + keys,
+});
+
+/** The table after the pending change has taken effect. `past` records where older history is stored. */
+export const tableAfterChange = (pending: RoutingTable, past: readonly RoutingPast[]): RoutingTable => ({
+  ...pending,
+  pending: false,
+  rules: pending.next,
+  next: [],
+  slots: pending.nextSlots,
+  nextSlots: [],
+  past: [...past],
+  first: isUndecided(pending) ? pending.next : pending.first,
+  moving: false,
+  step: 0,
+  moved: EMPTY,
+  keysMoved: 0,
+  throttled: false,
+});
+
+/**
+ * H6: the `past` records for a change that took effect at revision `until`. Older history stays in the keys' former
+ * partitions.
+ */
+export function pastOf(pending: RoutingTable, now: SlotMap, then: SlotMap, until: number): readonly RoutingPast[] {
+  const { past, rules, next } = pending;
+  const runs = movedRuns(now, then);
+  if (runs.length > 0) {
+    const slots = runs.flatMap(({ first, last }) => [first, last]);
+    return [...past, { prefix: EMPTY, until, slots, partitions: ownersOf(runs, now) }];
+  }
+  // If one partition has always owned all keys, it also has all history.
+  if (now.owners.length === 1 && past.length === 0) return past;
+  const prefixes = differing(rules, next).map(({ prefix }) => prefix);
+  const others = past.filter((one) => one.slots.length > 0 || !prefixes.some((prefix) => isSame(prefix, one.prefix)));
+  // Under the old rules a key hashed to a different slot, so slots cannot locate its history: list all former owners.
+  const known = past.every((one) => one.partitions.length > 0);
+  const partitions = known ? [...new Set([...now.owners, ...past.flatMap((one) => one.partitions)])] : [];
+  return [...others, ...prefixes.map((prefix) => ({ prefix, until, slots: [], partitions }))];
+}
+
+const isSame = (a: Uint8Array, b: Uint8Array): boolean => Buffer.compare(a, b) === 0;

@@ -1,0 +1,473 @@
+// Routing changes. The system group's leader decides them, and each partition's leader follows (section H of
+// docs/design/rules.md).
+//
+// A change is logged as pending, first in the system group and then in every partition. All state is in the logs, so a
+// new leader can resume the change.
+//
+// The affected keys then move page by page, in cross-partition transactions (txn/key-moves.ts). The last page puts the
+// change into effect. After the first page, the change cannot be dropped.
+//
+// While some member runs a release without key moves, a change is possible only if it moves no keys. Each partition
+// rejects new keys that would have to move, and scans for existing ones. The change is committed if all partitions
+// report none, and dropped otherwise.
+
+import {
+  RoutingEdit,
+  RoutingEdited,
+  type RoutingEditedInit,
+  RoutingFollow,
+  RoutingFollowed,
+  type RoutingFollowedInit,
+  type RoutingFollowInit,
+  type RoutingPast,
+  RoutingTable,
+  type RoutingTableInit,
+  type SlotMove,
+} from '../../../proto/gen/routing.js';
+import type { Caller } from '../../../proto/gen/users.js';
+import { FIRST_PARTITION } from '../../../proto/slots.js';
+import { EMPTY } from '../../../proto/wire.js';
+import { errors, invariant } from '../../errors.js';
+import { limits } from '../../limits.js';
+import { type LeaderTerm, WhileLeading } from '../../multiraft/leadership/leader-term.js';
+import { fromOneReplica, ReplicaView } from '../../multiraft/remote/replica-view.js';
+import { packNumbers } from '../../multiraft/transport/wire.js';
+import { type GroupHandle, PeerMethod } from '../../multiraft/types.js';
+import { callerIn, checkAdministrator, withCaller } from '../../mvcc/apply/authorization.js';
+import { isFirstTable, Numbering, rankOf } from '../../mvcc/tables/routing-record.js';
+import { checkStamp, stampForLog, stampOf } from '../../mvcc/tables/routing-stamp.js';
+import { CommandKind } from '../../mvcc/types.js';
+import type { Runtime } from '../../runtime/ports.js';
+import { sleep } from '../../runtime/sleep.js';
+import { within } from '../../runtime/within.js';
+import type { GroupCreator } from '../replicas/group-creator.js';
+import { editedRules, formatRules, sameRules } from '../routing/routing-rules.js';
+import { RoutingView } from '../routing/routing-view.js';
+import { findConflictingKeys } from './conflicting-keys.js';
+import { movedSlots, type PageOutcome, type PagePlan, pastOf, tableAfterChange } from './key-move.js';
+import { MovePace } from './move-pace.js';
+
+export interface RuleChangesOptions {
+  /** The partitions' groups. */
+  readonly groups: readonly GroupHandle[];
+  readonly system: GroupHandle;
+  readonly runtime: Pick<Runtime, 'clock' | 'timers' | 'logger'>;
+  /** Undefined: keys never move, and a change that would move any is rejected. */
+  readonly mover?: KeyMover | undefined;
+  /** Undefined: every partition has a group. */
+  readonly creator?: Pick<GroupCreator, 'has' | 'check' | 'create'> | undefined;
+}
+
+export interface KeyMover {
+  /** Whether all members support key moves. */
+  isPossible(): boolean;
+  /** H8: whether all members support a table that records which partitions may hold keys. */
+  supportsHolders(): boolean;
+  /**
+   * Moves the next page of keys; the last page puts the change into effect. Rejects if the page has to be retried, and
+   * with stalePlan if the table or the term has changed since the plan.
+   */
+  movePage(plan: PagePlan): Promise<PageOutcome>;
+}
+
+/** The combined responses of the partitions. */
+interface PartitionsReport {
+  readonly keys: number;
+  readonly example: Uint8Array;
+  /** Upper bound on the revision of the last write to a key that the next rules place in another partition. */
+  readonly revision: number;
+  /** History below this revision is compacted in all partitions. */
+  readonly compactRevision: number;
+}
+
+/** Serializes the routing changes of one leader term. */
+interface ChangeQueue {
+  readonly term: LeaderTerm;
+  last: Promise<unknown>;
+  waiting: number;
+}
+
+const UNTIL_TERM_ENDS = Number.POSITIVE_INFINITY;
+
+export class RuleChanges {
+  readonly #options: RuleChangesOptions;
+  readonly #leading: WhileLeading<ChangeQueue>;
+  /** Partitions that were sent a pending change and may not know its outcome yet. */
+  readonly #involved = new Set<GroupHandle>();
+
+  constructor(options: RuleChangesOptions) {
+    this.#options = options;
+    const { system } = options;
+    system.setLeaderHandler(PeerMethod.routingChange, async (body) => {
+      const edit = RoutingEdit.decode(body);
+      const change = (term: LeaderTerm) => this.#change(edit, term, callerIn(body));
+      return RoutingEdited.encode(await this.#enqueue(this.#leading.get(), change));
+    });
+    this.#leading = new WhileLeading(system, (term) => this.#begin(term));
+  }
+
+  close(): void {
+    this.#leading.close();
+  }
+
+  #begin(term: LeaderTerm): ChangeQueue {
+    const queue: ChangeQueue = { term, last: Promise.resolve(), waiting: 0 };
+    const { table } = this.#options.system.store.routing;
+    if (table.numbering === Numbering.passing) this.#enqueue(queue, () => this.#settle(term)).catch(() => {});
+    else if (table.moving) this.#enqueue(queue, () => this.#follow(table, term)).catch(() => {});
+    else if (table.pending) this.#enqueue(queue, () => this.#decide(table, term)).catch(() => {});
+    else if (table.version > 0 && !isFirstTable(table)) this.#broadcast(table, term);
+    return queue;
+  }
+
+  #enqueue<T>(queue: ChangeQueue, work: (term: LeaderTerm) => Promise<T>): Promise<T> {
+    const { term } = queue;
+    if (queue.waiting >= limits.routingChangesWaitingMax) return Promise.reject(errors.tooManyRequests());
+    queue.waiting++;
+    const done = queue.last
+      .then(() => term.check())
+      .then(() => work(term))
+      .finally(() => {
+        queue.waiting--;
+      });
+    queue.last = done.catch(() => {});
+    return done;
+  }
+
+  async #change(edit: RoutingEdit, term: LeaderTerm, caller: Caller | undefined): Promise<RoutingEditedInit> {
+    if (edit.settle) return { table: await this.#settle(term) };
+    const { groups, system, mover } = this.#options;
+    // U5: the entry that begins the change is authorized when it is applied. This early check only avoids wasted
+    // preparation.
+    if (caller !== undefined) checkAdministrator(system.store.users, caller);
+    const { slots } = edit;
+    const supportsMoves = !edit.first && mover?.isPossible() === true;
+    if (slots !== undefined && groups.length === 1) throw errors.onePartition();
+    if (slots !== undefined && !supportsMoves) throw errors.movesUnknown();
+    const table =
+      slots === undefined || edit.countsOnly ? system.store.routing.table : await this.#settleFor(slots, term);
+    if (table.moving) {
+      const { add } = edit;
+      // A retry of the change that is already in progress.
+      if (add !== undefined && table.next.some((rule) => sameRules([rule], [add]))) return { table };
+      throw errors.keysMoving();
+    }
+    if (table.pending) throw errors.leaderChanged();
+    const next = slots === undefined ? editedRules(table, edit) : table.rules;
+    if (next === undefined) return { table };
+    const nextSlots =
+      slots === undefined ? table.slots : movedSlots(new RoutingView(groups.length, table).slots, slots);
+    const canMove = supportsMoves && table.numbering === Numbering.settled;
+    // The move would stall until the alarm is disarmed, and would block the deletions that free space.
+    if (canMove && !edit.countsOnly && system.store.alarms.length > 0) throw errors.keysStay();
+    const pending = { ...table, version: table.version + 1, pending: true, next, nextSlots, moving: canMove };
+    if (edit.countsOnly && edit.plan) return { table: { ...pending, moving: false }, canMove };
+    if (slots !== undefined && !edit.countsOnly) await this.#options.creator?.create(slots.to, term);
+    // If keys cannot move, find the conflicting ones now, before the pending change blocks any writes.
+    const found = await this.#query({ table: { ...pending, moving: canMove && !edit.countsOnly }, countsOnly: true });
+    const { keys, example } = found;
+    if (edit.countsOnly) return { table, keys, example, canMove };
+    if (keys > 0) return { table, keys, example };
+    const past = retainedPast(table, found);
+    if (past.length >= limits.routingPastMax) throw errors.tooManyRuleChanges();
+    if (!canMove) {
+      await this.#write(table, pending, term, caller);
+      return this.#decide(pending, term);
+    }
+    const holdersKnown = table.holdersKnown || mover?.supportsHolders() === true;
+    const begun = { ...pending, past, holdersKnown, step: 0, moved: EMPTY, keysMoved: 0, hasMoved: true };
+    await this.#write(table, begun, term, caller);
+    const what = slots && { from: slots.from, to: slots.to, slots: slots.all ? 'all' : 'half' };
+    this.#options.runtime.logger.info(what ?? { rules: formatRules(next) }, 'moving keys between partitions');
+    await this.#follow(begun, term);
+    return { table: begun };
+  }
+
+  /**
+   * I5: every partition must log the pending change before the first key moves. If one does not respond, the change is
+   * dropped.
+   */
+  async #follow(moving: RoutingTable, term: LeaderTerm): Promise<void> {
+    if (moving.step === 0) {
+      const isKnown = await this.#query({ table: moving }).then(
+        () => true,
+        () => false,
+      );
+      term.check();
+      if (!isKnown) {
+        await this.#drop(moving, term);
+        throw errors.rulesUnanswered();
+      }
+    }
+    this.#move(moving.version, term).catch(() => {}); // Rejects when the term ends.
+  }
+
+  async #drop(pending: RoutingTable, term: LeaderTerm): Promise<void> {
+    invariant(pending.step === 0, 'cannot drop a key move after its first page');
+    const table = dropped(pending);
+    await this.#write(pending, table, term);
+    this.#broadcast(table, term);
+  }
+
+  async #move(version: number, term: LeaderTerm): Promise<void> {
+    const { system, mover, runtime } = this.#options;
+    const { clock, timers, logger } = runtime;
+    const pace = new MovePace();
+    for (;;) {
+      const { table } = system.store.routing;
+      // I5: stop if another change began during the last pause, since not every partition knows of it yet.
+      if (term.isOver || table.version !== version) return;
+      if (!table.moving) break;
+      if (system.store.alarms.length > 0) {
+        if (table.step === 0) return this.#drop(table, term);
+        // Pause the move: moved keys keep their history in the old partition until compaction, and there is no space
+        // for both.
+        await sleep(timers, limits.moveRetryMs);
+        continue;
+      }
+      const beganMs = clock.monotonicMs();
+      let pauseMs: number = limits.moveRetryMs;
+      try {
+        const outcome = await mover?.movePage({ stamp: stampOf(table, term.number), keysMax: pace.keysMax });
+        if (outcome === 'moved') pauseMs = pace.pauseMs(clock.monotonicMs() - beganMs);
+        else if (outcome === 'behind') pauseMs = 0;
+      } catch (error) {
+        if (!term.isOver) logger.warn({ error: String(error) }, 'key migration failed; retrying');
+      }
+      if (system.store.routing.table.moving) await sleep(timers, pauseMs);
+    }
+    logger.info({}, 'all keys have moved');
+    this.#broadcast(system.store.routing.table, term);
+  }
+
+  /**
+   * Keys can move only once the sequencer assigns revisions. That switch is irreversible, so validate the move first.
+   */
+  async #settleFor(slots: SlotMove, term: LeaderTerm): Promise<RoutingTable> {
+    const { groups, system } = this.#options;
+    const { table } = system.store.routing;
+    if (table.numbering === Numbering.first) {
+      movedSlots(new RoutingView(groups.length, table).slots, slots);
+      if (system.store.alarms.length > 0) throw errors.keysStay();
+      this.#options.creator?.check(slots.to);
+    }
+    return this.#settle(term);
+  }
+
+  /**
+   * I11: transfers revision assignment from the first partition to the sequencer. Once the first partition has applied
+   * the `passing` table, no revision is assigned until the sequencer starts above all earlier ones.
+   */
+  async #settle(term: LeaderTerm): Promise<RoutingTable> {
+    const { system, runtime } = this.#options;
+    let { table } = system.store.routing;
+    if (table.numbering === Numbering.settled) return table;
+    if (table.numbering === Numbering.first) {
+      const first = table;
+      table = {
+        ...table,
+        version: table.version + 1,
+        pending: true,
+        next: table.rules,
+        nextSlots: table.slots,
+        numbering: Numbering.passing,
+      };
+      await this.#write(first, table, term);
+    }
+    const report = await this.#queryUntilSuccess(table, term);
+    await this.#log(CommandKind.raiseBound, packNumbers(report.revision), term);
+    const settled = { ...table, pending: false, next: [], nextSlots: [], numbering: Numbering.settled };
+    await this.#write(table, settled, term);
+    this.#broadcast(settled, term);
+    runtime.logger.warn(
+      { revision: report.revision },
+      'revisions now come from the sequencer and may have gaps; this cannot be undone',
+    );
+    return settled;
+  }
+
+  /**
+   * Retries the first partition, the only one with data, until it responds. The switch cannot be undone, and writes
+   * wait for it.
+   */
+  async #queryUntilSuccess(table: RoutingTable, term: LeaderTerm): Promise<PartitionsReport> {
+    for (;;) {
+      const report = await this.#query({ table }, this.#options.groups.slice(0, 1)).catch(() => undefined);
+      term.check();
+      if (report !== undefined) return report;
+      await sleep(this.#options.runtime.timers, limits.routingTellPauseMs);
+    }
+  }
+
+  /**
+   * H2: commits or drops a change that moves no keys. Until the outcome is logged, a leader failure leaves the change
+   * pending.
+   */
+  async #decide(pending: RoutingTable, term: LeaderTerm): Promise<RoutingEditedInit> {
+    const report = await this.#query({ table: pending }).catch(() => undefined);
+    term.check();
+    const table = report?.keys === 0 ? changed(pending, report, this.#options.groups.length) : dropped(pending);
+    await this.#write(pending, table, term);
+    this.#broadcast(table, term);
+    if (report === undefined) throw errors.rulesUnanswered();
+    return { table, keys: report.keys, example: report.example };
+  }
+
+  /**
+   * Sends the table to `groups`, by default the partitions that own keys or will (H8). Rejects with rulesUnanswered if
+   * one does not respond in time.
+   */
+  async #query(
+    request: RoutingFollowInit & { readonly table: RoutingTable },
+    groups = this.#ownersBy(request.table),
+  ): Promise<PartitionsReport> {
+    const { runtime } = this.#options;
+    const body = RoutingFollow.encode(request);
+    const timeoutMs = limits.routingAnswersTimeoutMs;
+    if (!request.countsOnly) for (const group of groups) this.#involved.add(group);
+    const responses = await Promise.all(
+      groups.map(async (group) => {
+        const call = group.callLeader(PeerMethod.routingFollow, body, timeoutMs);
+        const response = RoutingFollowed.decode(await within(call, timeoutMs, runtime.timers));
+        // H9: a replica that has not applied the table cannot report what the partition holds under it.
+        const { stamp } = response;
+        if (!request.countsOnly && stamp !== undefined && rankOf(stamp) < rankOf(request.table))
+          throw errors.stalePlan();
+        return response;
+      }),
+    ).catch((error: unknown) => {
+      runtime.logger.warn({ error: String(error) }, 'a partition did not respond to a routing change');
+      throw errors.rulesUnanswered();
+    });
+    return {
+      keys: responses.reduce((sum, { keys }) => sum + keys, 0),
+      example: responses.find(({ keys }) => keys > 0)?.example ?? Buffer.alloc(0),
+      revision: Math.max(...responses.map(({ revision }) => revision)),
+      compactRevision: Math.min(...responses.map(({ compactRevision }) => compactRevision)),
+    };
+  }
+
+  #ownersBy(table: RoutingTable): readonly GroupHandle[] {
+    const { groups } = this.#options;
+    const { owners } = new RoutingView(groups.length, table);
+    return groups.filter((_, i) => owners.includes(i + FIRST_PARTITION));
+  }
+
+  /** H9: replaces `before` by `table`. Rejects with stalePlan if `before` is not the current table when the entry is applied. */
+  #write(before: RoutingTable, table: RoutingTableInit, term: LeaderTerm, caller?: Caller): Promise<void> {
+    const { routing, memberTable } = this.#options.system.store;
+    const stamp = stampOf(before, term.number);
+    checkStamp(stamp, routing.table, term.number);
+    const entry = RoutingTable.encode({ ...table, plannedOn: stampForLog(stamp, memberTable) });
+    return this.#log(CommandKind.route, withCaller(entry, caller), term);
+  }
+
+  /** Logs the entry, retrying under backpressure: no other node would continue the change, and writes wait for it. */
+  async #log(kind: CommandKind, payload: Uint8Array, term: LeaderTerm): Promise<void> {
+    for (;;) {
+      try {
+        await term.log(kind, payload, UNTIL_TERM_ENDS);
+        return;
+      } catch (error) {
+        if (term.isOver || !errors.tooManyRequests.is(error)) throw error;
+      }
+      await sleep(this.#options.runtime.timers, limits.routingTellPauseMs);
+      term.check();
+    }
+  }
+
+  /** Sends the table to the partitions, retrying until each has applied it or a newer table exists. */
+  #broadcast(table: RoutingTable, term: LeaderTerm): void {
+    const { groups, system, runtime } = this.#options;
+    const body = RoutingFollow.encode({ table });
+    const isNewest = (): boolean => system.store.routing.table.version === table.version;
+    const notify = async (group: GroupHandle): Promise<void> => {
+      while (!term.isOver && isNewest()) {
+        const call = group.callLeader(PeerMethod.routingFollow, body, limits.routingTellTimeoutMs);
+        const isDelivered = await within(call, limits.routingTellTimeoutMs, runtime.timers).then(
+          () => true,
+          () => false,
+        );
+        if (isDelivered) {
+          if (isNewest()) this.#involved.delete(group);
+          return;
+        }
+        await sleep(runtime.timers, limits.routingTellPauseMs);
+      }
+    };
+    const holders = new RoutingView(groups.length, table).holdersSince(0);
+    // H8: no request goes to a partition without keys or history. One that knows it is in reserve stays quiescent until
+    // it gets keys.
+    const staysQuiescent = (group: GroupHandle): boolean =>
+      !holders.includes(group.id) && !this.#involved.has(group) && group.isHere && group.store.routing.isInReserve;
+    for (const group of groups)
+      if (this.#options.creator?.has(group.id) !== false && !staysQuiescent(group)) void notify(group);
+  }
+}
+
+const dropped = (pending: RoutingTable): RoutingTable => ({
+  ...pending,
+  pending: false,
+  next: [],
+  nextSlots: [],
+  moving: false,
+});
+
+/** H6: the table with the change in effect. It records where history from before the change is stored. */
+function changed(pending: RoutingTable, report: PartitionsReport, partitions: number): RoutingTable {
+  const past = retainedPast(pending, report);
+  // H6: if one partition has always owned all keys, no history is stored elsewhere.
+  if (pending.numbering !== Numbering.settled) return tableAfterChange(pending, past);
+  const { slots, next } = new RoutingView(partitions, pending);
+  return tableAfterChange(pending, pastOf({ ...pending, past }, slots, next, report.revision));
+}
+
+/**
+ * Collapses the `past` records whose history is compacted into one, which is kept because a lagging member may still
+ * serve reads of it.
+ */
+function retainedPast({ past, holdersKnown }: RoutingTable, { compactRevision }: PartitionsReport): RoutingPast[] {
+  const isGone = ({ until }: RoutingPast): boolean => until < compactRevision;
+  const gone = past.filter(isGone);
+  const partitions = [...new Set(gone.flatMap((one) => one.partitions))];
+  const rest = past.filter((one) => !isGone(one));
+  if (!holdersKnown || partitions.length === 0) return rest;
+  return [{ prefix: EMPTY, until: Math.max(...gone.map(({ until }) => until)), slots: [], partitions }, ...rest];
+}
+
+/**
+ * Registers the handler with which a partition's leader follows routing changes. `partitions` is the number of
+ * partitions.
+ */
+export function followRules(group: GroupHandle, partitions: number): void {
+  const respond = async (body: Uint8Array): Promise<Uint8Array> => {
+    const { table, countsOnly, page } = RoutingFollow.decode(body);
+    invariant(table !== undefined, 'routing request without a routing table');
+    if (!countsOnly) await follow(group, table);
+    if (!table.pending) return EMPTY;
+    // H2, I11: another leader may have applied the table instead of this replica. The request must then go to that
+    // leader.
+    const replica = ReplicaView.of(group, { routingRank: countsOnly ? 0 : rankOf(table) });
+    if (replica === undefined) throw errors.leaderChanged();
+    const found = table.moving ? undefined : await findConflictingKeys(group, partitions, table, page);
+    const stamp = stampOf(replica.store.routing.table, group.leadership.term);
+    return RoutingFollowed.encode({ ...found, ...revisionsOf(replica), stamp });
+  };
+  group.setLeaderHandler(PeerMethod.routingFollow, fromOneReplica(group, respond));
+}
+
+/**
+ * Resolves when the table, or a newer one, is applied. It is applied locally unless this replica was discarded
+ * meanwhile.
+ */
+async function follow(group: GroupHandle, table: RoutingTable): Promise<void> {
+  if (rankOf(group.store.routing.table) >= rankOf(table)) return;
+  const payload = RoutingTable.encode(table);
+  const { error } = await group.propose(CommandKind.route, payload, limits.routingTellTimeoutMs);
+  if (error !== undefined) throw error;
+}
+
+const revisionsOf = ({ store }: Pick<GroupHandle, 'store'>): RoutingFollowedInit => ({
+  revision: store.revision,
+  compactRevision: Math.max(0, store.compactRevision),
+});

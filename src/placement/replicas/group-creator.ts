@@ -1,0 +1,65 @@
+// Runs on the system group's leader and creates the Raft group of a partition that is about to get its first keys.
+
+import { Placement } from '../../../proto/gen/placement.js';
+import { errors } from '../../errors.js';
+import { limits } from '../../limits.js';
+import type { LeaderTerm } from '../../multiraft/leadership/leader-term.js';
+import type { GroupHandle } from '../../multiraft/types.js';
+import { CommandKind } from '../../mvcc/types.js';
+import type { NodeId } from '../../raft/types.js';
+import type { Runtime } from '../../runtime/ports.js';
+import type { PartitionGroups } from './partition-groups.js';
+import type { PlacementDriver } from './placement-driver.js';
+
+export interface GroupCreatorOptions {
+  readonly system: Pick<GroupHandle, 'store'>;
+  readonly existing: Pick<PartitionGroups, 'has'>;
+  readonly driver: Pick<PlacementDriver, 'foundersFor'>;
+  readonly self: NodeId;
+  readonly runtime: Pick<Runtime, 'logger'>;
+  readonly isConnected: (id: NodeId) => boolean;
+  /** Triggers immediate reconciliation with the placement table on this member. */
+  readonly kick: () => void;
+}
+
+export class GroupCreator {
+  readonly #options: GroupCreatorOptions;
+
+  constructor(options: GroupCreatorOptions) {
+    this.#options = options;
+  }
+
+  has(partition: number): boolean {
+    return this.#options.existing.has(partition);
+  }
+
+  foundersFor(partition: number): readonly NodeId[] {
+    return this.#options.driver.foundersFor(partition);
+  }
+
+  /** Throws RpcError if the partition has no group and none can be created now. */
+  check(partition: number): void {
+    if (!this.has(partition)) this.#checkedFounders(partition);
+  }
+
+  /** Resolves when the partition has a group, which may still have to elect its leader. Rejects with RpcError. */
+  async create(partition: number, term: LeaderTerm): Promise<void> {
+    if (this.has(partition)) return;
+    const founders = this.#checkedFounders(partition);
+    const entry = Placement.encode({ created: [{ partition, founders: [...founders] }] });
+    await term.log(CommandKind.place, entry, limits.requestTimeoutMs);
+    const { runtime, kick } = this.#options;
+    runtime.logger.info({ partition, voters: founders.map((id) => id.toString(16)) }, 'created a Raft group');
+    kick();
+  }
+
+  #checkedFounders(partition: number): readonly NodeId[] {
+    const { system, self, isConnected } = this.#options;
+    // A member on an older release would keep using its own idle group for the partition.
+    if (system.store.memberTable.incarnation === 0n) throw errors.upgradeUnfinished();
+    const founders = this.foundersFor(partition);
+    const running = founders.filter((id) => id === self || isConnected(id));
+    if (2 * running.length <= founders.length) throw errors.unhealthy();
+    return founders;
+  }
+}

@@ -1,0 +1,197 @@
+// Creates and discards this node's partition replicas, and decides whether its services read the local replica (rules
+// M6 and M10 of docs/design/rules.md). The tables say which members should hold a replica; the partition's leader adds
+// and removes them.
+
+import type { RoutingTable } from '../../../proto/gen/routing.js';
+import { limits } from '../../limits.js';
+import type { GroupHandle } from '../../multiraft/types.js';
+import type { MemberTableView } from '../../mvcc/tables/member-table.js';
+import type { PlacementView } from '../../mvcc/tables/registry.js';
+import { firstTable } from '../../mvcc/tables/routing-record.js';
+import { membersOf } from '../../raft/conf-change.js';
+import { NO_NODE, type NodeId } from '../../raft/types.js';
+import type { Runtime } from '../../runtime/ports.js';
+import { sleep } from '../../runtime/sleep.js';
+import { CREATION_TERM, type PartitionGroups } from './partition-groups.js';
+import { confOf, queryStanding } from './partition-status.js';
+
+/** A partition's group, which may or may not have a replica on this node. */
+export interface MovableGroup extends GroupHandle {
+  setElsewhere(members: readonly NodeId[] | undefined): void;
+  /** Bootstraps the group's first replica state. See Group. */
+  found(term: number, voters: readonly NodeId[], routing: RoutingTable | undefined): Promise<void>;
+  connected(): void;
+  /** Resolves when the local replica has everything that was acknowledged before the call. */
+  catchUp(): Promise<void>;
+  setDormant(dormant: boolean): Promise<void>;
+  discard(): Promise<void>;
+}
+
+export interface ReplicaLifecycleOptions {
+  /** The partitions' groups. */
+  readonly groups: readonly MovableGroup[];
+  readonly system: GroupHandle;
+  readonly existing: Pick<PartitionGroups, 'has'>;
+  readonly self: NodeId;
+  readonly runtime: Pick<Runtime, 'clock' | 'timers' | 'logger'>;
+  readonly fail: (error: unknown) => void;
+}
+
+interface ReplicaState {
+  /** The replica is being created, catching up or being discarded. */
+  busy: boolean;
+  /** M15: the replica is dormant, since the partition has no group or the replica does not belong to it yet. */
+  isAbsent: boolean;
+  /** The replica holds no data from before the group was created. */
+  isOfCreation: boolean;
+  /** Time since which the local replica has been unwanted. Undefined while it is wanted. */
+  unwantedMs: number | undefined;
+}
+
+/** Whether a member should hold a replica of a partition. */
+export function isPlacedIn(
+  partition: number,
+  id: NodeId,
+  { members }: Pick<MemberTableView, 'members'>,
+  { voters }: Pick<PlacementView, 'voters'>,
+): boolean {
+  // A member that was added as a learner holds all partitions, like an etcd learner.
+  return members.get(id)?.isLearner === true || (voters.get(partition)?.includes(id) ?? true);
+}
+
+export class ReplicaLifecycle {
+  readonly #options: ReplicaLifecycleOptions;
+  readonly #states = new Map<number, ReplicaState>();
+  #closed = false;
+
+  constructor(options: ReplicaLifecycleOptions) {
+    this.#options = options;
+    for (const group of options.groups) {
+      const state = { busy: false, isAbsent: false, isOfCreation: false, unwantedMs: undefined };
+      this.#states.set(group.id, state);
+      // This must happen before the group's first message or tick.
+      if (!options.existing.has(group.id)) void this.#withdraw(group, state);
+      else this.#followCreation(group, state);
+    }
+  }
+
+  close(): void {
+    this.#closed = true;
+  }
+
+  /** Call periodically. */
+  look(): void {
+    for (const group of this.#options.groups) this.#reconcile(group, this.#states.get(group.id) as ReplicaState);
+  }
+
+  #reconcile(group: MovableGroup, state: ReplicaState): void {
+    this.#followCreation(group, state);
+    if (state.isAbsent) return;
+    const { system, self } = this.#options;
+    const { memberTable, placement } = system.store;
+    const wanted = isPlacedIn(group.id, self, memberTable, placement);
+    if (wanted) state.unwantedMs = undefined;
+    if (wanted && membersOf(group.store.confState).has(self)) {
+      // Prompt another election attempt: the other founders of a new group may have missed the first pre-vote.
+      if (state.isOfCreation && group.leadership.leader === NO_NODE) group.connected();
+      if (!group.isHere && !state.busy) this.#runExclusive(state, () => this.#startServing(group));
+      return;
+    }
+    const holders = placement.voters.get(group.id) ?? [...memberTable.members.keys()];
+    group.setElsewhere(holders.filter((id) => id !== self));
+    if (!wanted) this.#discardIfDue(group, state);
+  }
+
+  /** M15: a replica participates only after this member has applied the creation of its group. */
+  #followCreation(group: MovableGroup, state: ReplicaState): void {
+    const { system, existing } = this.#options;
+    if (state.busy || !existing.has(group.id)) return;
+    const founders = system.store.placement.founders.get(group.id);
+    if (founders !== undefined && !state.isOfCreation) {
+      state.isOfCreation = true;
+      // Founding the group persists this term, so a founder never founds it twice (M14).
+      if (group.status().term < CREATION_TERM)
+        return this.#runExclusive(state, () => this.#create(group, state, founders));
+    }
+    if (state.isAbsent) this.#admit(group, state);
+  }
+
+  async #create(group: MovableGroup, state: ReplicaState, founders: readonly NodeId[]): Promise<void> {
+    await this.#withdraw(group, state);
+    // Discard the idle group that an older release kept for this partition. It never held a key.
+    if (group.store.confState.voters.length > 0 || group.status().lastIndex > 0) await group.discard();
+    if (founders.includes(this.#options.self)) await group.found(CREATION_TERM, founders, firstTable([], true));
+    this.#admit(group, state);
+  }
+
+  #withdraw(group: MovableGroup, state: ReplicaState): Promise<void> {
+    state.isAbsent = true;
+    group.setElsewhere([]);
+    return group.setDormant(true);
+  }
+
+  #admit(group: MovableGroup, state: ReplicaState): void {
+    state.isAbsent = false;
+    void group.setDormant(false);
+  }
+
+  #runExclusive(state: ReplicaState, work: () => Promise<void>): void {
+    state.busy = true;
+    work()
+      .catch((error) => {
+        if (!this.#closed) this.#options.fail(error);
+      })
+      .finally(() => {
+        state.busy = false;
+      });
+  }
+
+  /**
+   * Switches services to the local replica once it has caught up with everything they have already returned to clients.
+   */
+  async #startServing(group: MovableGroup): Promise<void> {
+    const caughtUp = await group.catchUp().then(
+      () => true,
+      () => false,
+    );
+    const { system, self } = this.#options;
+    const stays = isPlacedIn(group.id, self, system.store.memberTable, system.store.placement);
+    if (caughtUp && stays && !this.#closed) group.setElsewhere(undefined);
+  }
+
+  #discardIfDue(group: MovableGroup, state: ReplicaState): void {
+    const now = this.#options.runtime.clock.monotonicMs();
+    state.unwantedMs ??= now;
+    if (state.busy || group.leadership.isLeader || group.store.confState.voters.length === 0) return;
+    if (now - state.unwantedMs < limits.replicaKeepMs) return;
+    // Restart the timer, so that the discard is not retried immediately if the group still includes this replica.
+    state.unwantedMs = now;
+    this.#runExclusive(state, () => this.#discard(group));
+  }
+
+  /**
+   * M10: makes the replica dormant, confirms with the leader that the group excludes it, then discards it. The group
+   * can add the replica again only after that response. By then its old acknowledgements have arrived, so they cannot
+   * be mistaken for its new progress.
+   */
+  async #discard(group: MovableGroup): Promise<void> {
+    const { timers, logger } = this.#options.runtime;
+    if (await this.#isInConfiguration(group)) return;
+    // Members with a stale configuration may have elected this replica meanwhile. A dormant leader could not transfer
+    // leadership.
+    if (group.status().role === 'leader') return;
+    await group.setDormant(true);
+    await sleep(timers, limits.replicaDormantMs);
+    if (!(await this.#isInConfiguration(group)) && !group.isHere && !this.#closed) {
+      await group.discard();
+      logger.info({ group: group.id }, 'removed the local replica, which has moved to another member');
+    }
+    await group.setDormant(false);
+  }
+
+  /** Whether the group's configuration includes this replica. Assumes so if the leader does not respond. */
+  async #isInConfiguration(group: MovableGroup): Promise<boolean> {
+    const standing = await queryStanding(group, limits.standingAskMs).catch(() => undefined);
+    return standing === undefined || membersOf(confOf(standing)).has(this.#options.self);
+  }
+}

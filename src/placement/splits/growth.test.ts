@@ -1,0 +1,62 @@
+import { expect, it } from 'vitest';
+import { Standing } from '../../../proto/gen/remote.js';
+import { RoutingEdit } from '../../../proto/gen/routing.js';
+import { SlotMap } from '../../../proto/slots.js';
+import { Scheduler } from '../../../test/fakes/scheduler.js';
+import { limits } from '../../limits.js';
+import type { Router } from '../types.js';
+import { Growth } from './growth.js';
+
+/** A busy partition on three of four members, and one partition in reserve. Requested splits never take effect. */
+function start() {
+  const scheduler = new Scheduler();
+  const { runtime } = scheduler.host();
+  const alarms: unknown[] = [];
+  const asked: string[] = [];
+  const system = {
+    leadership: { ready: true },
+    store: {
+      alarms,
+      quotaBytes: 0,
+      memberTable: { members: new Map([1n, 2n, 3n, 4n].map((ID) => [ID, { ID }])), leaving: new Set() },
+      placement: {
+        replicationFactor: 3,
+        voters: new Map([[1, [1n, 2n, 3n]]]),
+      },
+      routing: { table: { pending: false }, numbersItself: false },
+    },
+    callLeader: async (_: unknown, body: Uint8Array) => {
+      const { slots } = RoutingEdit.decode(body);
+      asked.push(`${slots?.from} to ${slots?.to} after ${scheduler.nowMs / limits.growthLookMs} looks`);
+    },
+  };
+  const callLeader = async () => Standing.encode({ leaderMemberId: 1n, busy: 900, appliedIndex: scheduler.nowMs });
+  const reader = { range: async () => ({ response: { kvs: [], count: 100 } }) };
+  const router = {
+    system,
+    groups: [1, 2].map((id) => ({ id, callLeader, reader })),
+    routes: { view: { slots: new SlotMap(2, [], [{ first: 0, partition: 1 }]) } },
+  } as unknown as Router;
+  const creator = { has: (partition: number) => partition === 1, foundersFor: () => [2n, 3n, 4n] };
+  const growth = new Growth({ router, creator, self: 1n, runtime, isConnected: () => true });
+  const looks = (count: number) => scheduler.advance(count * limits.growthLookMs);
+  return { growth, alarms, asked, looks };
+}
+
+it('requests a split after enough consecutive samples, and counts again from zero afterwards', async () => {
+  const { growth, alarms, asked, looks } = start();
+  // The first sample gives no write rate yet.
+  const first = 1 + limits.growthLooksToSplit;
+  await looks(first + limits.growthLooksToSplit);
+  const steps = [first, first + limits.growthLooksToSplit];
+  expect(asked).toEqual(steps.map((look) => `1 to 2 after ${look} looks`));
+  await looks(limits.growthLooksToSplit - 1);
+  alarms.push('no space');
+  await looks(1);
+  alarms.pop();
+  await looks(limits.growthLooksToSplit - 1);
+  expect(asked).toHaveLength(2);
+  await looks(1);
+  expect(asked).toHaveLength(3);
+  growth.close();
+});

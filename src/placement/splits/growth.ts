@@ -1,0 +1,141 @@
+// Automatic splits and merges for `--partitions auto`. The system group's leader samples the load periodically and acts
+// once several consecutive samples call for the same step. It takes one step at a time.
+
+import { RoutingEdit } from '../../../proto/gen/routing.js';
+import { FIRST_PARTITION } from '../../../proto/slots.js';
+import { limits } from '../../limits.js';
+import { type GroupHandle, PeerMethod } from '../../multiraft/types.js';
+import type { NodeId } from '../../raft/types.js';
+import type { Runtime } from '../../runtime/ports.js';
+import type { GroupCreator } from '../replicas/group-creator.js';
+import { queryStanding } from '../replicas/partition-status.js';
+import type { Router } from '../types.js';
+import { type ClusterLoad, type GrowthStep, nextGrowth, type PartitionLoad } from './growth-planner.js';
+import { isDivisible } from './key-spread.js';
+
+export interface GrowthOptions {
+  readonly router: Router;
+  readonly creator: Pick<GroupCreator, 'has' | 'foundersFor'>;
+  readonly self: NodeId;
+  readonly runtime: Pick<Runtime, 'clock' | 'timers' | 'logger'>;
+  readonly isConnected: (id: NodeId) => boolean;
+}
+
+/** A partition's applied index at the previous sample. */
+interface Mark {
+  readonly index: number;
+  readonly atMs: number;
+}
+
+export class Growth {
+  readonly #options: GrowthOptions;
+  readonly #marks = new Map<number, Mark>();
+  /** Partitions whose keys cannot be divided, with the time at which to check them again. */
+  readonly #indivisibleUntil = new Map<number, number>();
+  readonly #timer: { cancel(): void };
+  #wanted: GrowthStep | undefined;
+  /** Number of consecutive samples that called for the wanted step. */
+  #samples = 0;
+  #isBusy = false;
+
+  constructor(options: GrowthOptions) {
+    this.#options = options;
+    this.#timer = options.runtime.timers.every(limits.growthLookMs, () => void this.#sample());
+  }
+
+  close(): void {
+    this.#timer.cancel();
+  }
+
+  async #sample(): Promise<void> {
+    const { system } = this.#options.router;
+    if (this.#isBusy) return;
+    const { routing, alarms } = system.store;
+    if (!system.leadership.ready || routing.table.pending || alarms.length > 0) return this.#want(undefined);
+    this.#isBusy = true;
+    try {
+      const load = await this.#load();
+      this.#want(load && nextGrowth(load));
+      const step = this.#wanted;
+      if (step === undefined || this.#samples < samplesNeeded(step)) return;
+      this.#want(undefined);
+      await this.#execute(step);
+    } finally {
+      this.#isBusy = false;
+    }
+  }
+
+  #want(step: GrowthStep | undefined): void {
+    const isSame = step !== undefined && step.kind === this.#wanted?.kind && step.from === this.#wanted.from;
+    this.#samples = isSame ? this.#samples + 1 : 1;
+    this.#wanted = step;
+  }
+
+  /** Samples the load. Undefined if a partition did not respond or has no previous sample. */
+  async #load(): Promise<ClusterLoad | undefined> {
+    const { router, creator, self, isConnected } = this.#options;
+    const { memberTable, placement, quotaBytes } = router.system.store;
+    const busy = new Map<NodeId, number>();
+    // Partitions without a group are interchangeable, so one is enough as a split target.
+    const unused = router.groups.find(({ id }) => !creator.has(id));
+    const groups = router.groups.filter((group) => creator.has(group.id) || group === unused);
+    const partitions = await Promise.all(groups.map((group) => this.#loadOf(group, busy)));
+    if (partitions.includes(undefined)) return undefined;
+    const members = [...memberTable.members.values()]
+      .filter(({ ID, isLearner }) => !isLearner && !memberTable.leaving.has(ID) && (ID === self || isConnected(ID)))
+      .map(({ ID }) => ID);
+    const { replicationFactor } = placement;
+    return { members, replicationFactor, busy, partitions: partitions as PartitionLoad[], quotaBytes };
+  }
+
+  async #loadOf(group: GroupHandle, busy: Map<NodeId, number>): Promise<PartitionLoad | undefined> {
+    const { router, creator, runtime } = this.#options;
+    const slots = router.routes.view.slots.slotsOf(group.id);
+    const placed = router.system.store.placement.voters.get(group.id) ?? [];
+    const voters = creator.has(group.id) ? placed : creator.foundersFor(group.id);
+    const about = { number: group.id, slots, voters };
+    // Do not query empty partitions: that would wake their quiescent groups.
+    if (slots === 0) return { ...about, leader: 0n, writes: 0, sizeBytes: 0 };
+    const standing = await queryStanding(group, limits.standingAskMs, { unconfirmed: true }).catch(() => undefined);
+    if (standing === undefined) return undefined;
+    const { leaderMemberId: leader, appliedIndex: index, sizeBytes } = standing;
+    busy.set(leader, standing.busy / 1_000);
+    const before = this.#marks.get(group.id);
+    const atMs = runtime.clock.monotonicMs();
+    this.#marks.set(group.id, { index, atMs });
+    if (before === undefined || atMs <= before.atMs) return undefined;
+    const isWhole = atMs < (this.#indivisibleUntil.get(group.id) ?? 0);
+    return { ...about, isWhole, leader, sizeBytes, writes: (1_000 * (index - before.index)) / (atMs - before.atMs) };
+  }
+
+  /** Splitting a partition whose keys cannot be divided would move either all of its load or none. */
+  async #canSplit(partition: number): Promise<boolean> {
+    const { router, runtime } = this.#options;
+    const group = router.groups[partition - FIRST_PARTITION] as GroupHandle;
+    if (await isDivisible(group.reader, router.routes.view.slots)) return true;
+    this.#indivisibleUntil.set(partition, runtime.clock.monotonicMs() + limits.growthWholeMs);
+    runtime.logger.warn(
+      { partition },
+      'cannot split a busy partition: nearly all of its keys hash to one slot; a routing rule can spread them',
+    );
+    return false;
+  }
+
+  async #execute({ kind, from, to }: GrowthStep): Promise<void> {
+    const { router, runtime } = this.#options;
+    const edit = RoutingEdit.encode({ slots: { from, to, all: kind === 'merge' } });
+    try {
+      if (kind === 'split' && !(await this.#canSplit(from))) return;
+      if (kind === 'merge') runtime.logger.info({ from, to }, 'joining two idle partitions');
+      else
+        runtime.logger.warn({ from, to }, 'splitting a busy partition automatically; --auto-split=false prevents this');
+      await router.system.callLeader(PeerMethod.routingChange, edit, undefined, true);
+    } catch (error) {
+      // The current or next leader decides again from later samples.
+      runtime.logger.warn({ from, to, error: String(error) }, 'automatic split or merge failed to start');
+    }
+  }
+}
+
+const samplesNeeded = ({ kind }: GrowthStep): number =>
+  kind === 'split' ? limits.growthLooksToSplit : limits.growthLooksToMerge;

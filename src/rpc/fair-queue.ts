@@ -1,0 +1,121 @@
+// Bounds the work of one kind that runs at a time, and shares it between callers.
+
+import { Code, errors, RpcError } from '../errors.js';
+import type { CallContext } from './handlers.js';
+
+interface Entry {
+  readonly weight: number;
+  readonly begin: () => void;
+}
+
+interface Lane {
+  running: number;
+  readonly waiting: Set<Entry>;
+}
+
+/**
+ * Invariant: the running weights exceed the capacity only by one piece of work per caller. A caller with nothing running never
+ * waits for others.
+ */
+export class Turnstile {
+  readonly #capacity: number;
+  readonly #waitingMax: number;
+  readonly #lanes = new Map<object, Lane>();
+  readonly #blocked = new Set<Lane>();
+  #running = 0;
+  /** For work that can not make progress at present. */
+  #stalled: Turnstile | undefined;
+
+  /** `waitingMax`: per caller. */
+  constructor(capacity: number, waitingMax = Number.POSITIVE_INFINITY) {
+    this.#capacity = capacity;
+    this.#waitingMax = waitingMax;
+  }
+
+  /**
+   * Runs `work` in the caller's turn, which lasts until it has settled or has called `leave`. `weight`: a positive integer. Rejects
+   * without running it if the call is cancelled first, or with tooManyRequests.
+   */
+  run<T>(
+    caller: object,
+    weight: number,
+    context: Pick<CallContext, 'onCancel'>,
+    work: (leave: () => void) => T | Promise<T>,
+  ): Promise<T> {
+    const lane = this.#lanes.get(caller) ?? { running: 0, waiting: new Set() };
+    if (lane.waiting.size >= this.#waitingMax) return Promise.reject(errors.tooManyRequests());
+    this.#lanes.set(caller, lane);
+    let hasLeft = false;
+    const leave = (): void => {
+      if (hasLeft) return;
+      hasLeft = true;
+      this.#count(lane, -weight);
+      this.#advance();
+      if (lane.running === 0) this.#lanes.delete(caller);
+    };
+    const begin = async (): Promise<T> => {
+      try {
+        return await work(leave);
+      } finally {
+        leave();
+      }
+    };
+    if (lane.running === 0 || (this.#blocked.size === 0 && this.#running + weight <= this.#capacity)) {
+      this.#count(lane, weight);
+      return begin();
+    }
+    return new Promise<void>((resolve, reject) => {
+      const entry: Entry = { weight, begin: resolve };
+      lane.waiting.add(entry);
+      this.#blocked.add(lane);
+      context.onCancel(() => {
+        if (!lane.waiting.delete(entry)) return;
+        reject(new RpcError(Code.canceled, 'context canceled'));
+        if (lane.waiting.size === 0) this.#blocked.delete(lane);
+      });
+    }).then(begin);
+  }
+
+  /**
+   * As `run`. If `isStalled` when its turn comes, the work moves to a second turnstile of the same capacity, where it does not
+   * block work that can make progress.
+   */
+  runOrDivert<T>(
+    caller: object,
+    weight: number,
+    context: Pick<CallContext, 'onCancel'>,
+    isStalled: () => boolean,
+    work: (leave: () => void) => T | Promise<T>,
+  ): Promise<T> {
+    return this.run(caller, weight, context, (leave) => {
+      if (!isStalled()) return work(leave);
+      leave();
+      this.#stalled ??= new Turnstile(this.#capacity, this.#waitingMax);
+      return this.#stalled.run(caller, weight, context, work);
+    });
+  }
+
+  hasWaiting(caller: object): boolean {
+    return (this.#lanes.get(caller)?.waiting.size ?? 0) > 0;
+  }
+
+  #count(lane: Lane, weight: number): void {
+    lane.running += weight;
+    this.#running += weight;
+  }
+
+  /** The caller with the least running work goes next. */
+  #advance(): void {
+    for (;;) {
+      let next: Lane | undefined;
+      for (const lane of this.#blocked) if (next === undefined || lane.running < next.running) next = lane;
+      const [entry] = next?.waiting ?? [];
+      if (next === undefined || entry === undefined) return;
+      if (next.running > 0 && this.#running + entry.weight > this.#capacity) return;
+      next.waiting.delete(entry);
+      if (next.waiting.size === 0) this.#blocked.delete(next);
+      this.#count(next, entry.weight);
+      entry.begin();
+    }
+  }
+}

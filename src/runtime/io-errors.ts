@@ -1,0 +1,118 @@
+// Turns errors of LevelDB and of the operating system into one line for the operator. Errors are classified by their
+// codes. Their messages contain paths, which the operator chooses, so no decision depends on a search in a message.
+
+import { readdir, stat, statfs } from 'node:fs/promises';
+import { join } from 'node:path';
+import { ConfigError, CorruptionError, DAMAGE_REMEDY } from '../errors.js';
+
+const MiB = 1024 * 1024;
+
+/** LevelDB reports a failed system call as `IO error: <path>: <strerror>`, and drops the errno. */
+const IO_STATUS = 'IO error: ';
+/** The strerror texts of glibc, musl and macOS. Node.js never leaves the C locale. */
+const ERRNO_BY_TEXT: ReadonlyMap<string, string> = new Map([
+  ['No space left on device', 'ENOSPC'],
+  ['Disk quota exceeded', 'EDQUOT'],
+  ['Disc quota exceeded', 'EDQUOT'],
+  ['Quota exceeded', 'EDQUOT'],
+  ['Read-only file system', 'EROFS'],
+  ['Permission denied', 'EACCES'],
+  ['Operation not permitted', 'EPERM'],
+  ['Not a directory', 'ENOTDIR'],
+  ['No such file or directory', 'ENOENT'],
+  ['Invalid argument', 'EINVAL'],
+  ['Too many open files', 'EMFILE'],
+  ['No file descriptors available', 'EMFILE'],
+  ['No locks available', 'ENOLCK'],
+  ['Input/output error', 'EIO'],
+  ['I/O error', 'EIO'],
+]);
+
+/** The last field of a LevelDB status. It follows the path, so no path can imitate it. */
+const reasonOf = (status: string): string => status.slice(status.lastIndexOf(': ') + 2);
+
+/** The errno name, such as `ENOSPC`, of an error or of one of its causes. */
+export function systemCodeOf(error: unknown): string | undefined {
+  for (let at = error; at instanceof Error; at = at.cause) {
+    const { code } = at as NodeJS.ErrnoException;
+    if (typeof code === 'string' && /^E[A-Z0-9]+$/.test(code)) return code;
+    if (at.message.startsWith(IO_STATUS)) return ERRNO_BY_TEXT.get(reasonOf(at.message));
+  }
+  return undefined;
+}
+
+export const isMissing = (error: unknown): boolean => systemCodeOf(error) === 'ENOENT';
+export const isFull = (error: unknown): boolean => systemCodeOf(error) === 'ENOSPC';
+
+/**
+ * Estimates the space that opening needs: LevelDB flushes its logs to tables before it removes them, and creates a few
+ * small files.
+ */
+export async function explainFull(path: string): Promise<ConfigError> {
+  const logs = (await readdir(path)).filter((name) => /^\d+\.log$/.test(name));
+  const sizes = await Promise.all(logs.map(async (name) => (await stat(join(path, name))).size));
+  const needed = Math.ceil(sizes.reduce((sum, size) => sum + size, MiB) / MiB);
+  const { bavail, bsize } = await statfs(path);
+  const free = Math.floor((bavail * bsize) / MiB);
+  return new ConfigError(
+    `${path}: no space left on the device: ${free} MiB are free, and it takes ${needed} to start; free some and start again`,
+  );
+}
+
+/** The binding wraps the status of a failed `open` in a generic error. */
+const statusOf = (error: unknown): NodeJS.ErrnoException => ((error as Error).cause ?? error) as NodeJS.ErrnoException;
+
+/** Whether the LevelDB in `path` failed to open because its lock is held. */
+export function isLockHeld(path: string, error: unknown): boolean {
+  const { code, message } = statusOf(error);
+  // The binding also gives this code to every I/O error of a relative path that begins with "lock ".
+  return code === 'LEVEL_LOCKED' && !message.startsWith(`${IO_STATUS}${path}/`) && systemCodeOf(error) !== 'ENOLCK';
+}
+
+export function explainOpenFailure(path: string, error: unknown): Error {
+  if (isLockHeld(path, error)) return inUse(path);
+  const status = statusOf(error);
+  if (status.code === 'LEVEL_CORRUPTION') return new CorruptionError(path, -1, status.message, DAMAGE_REMEDY);
+  return explainIo(path, status);
+}
+
+/** Converts the error of a failed read. A truncated table shows up as a read beyond the end of the file. */
+export function explainRead(path: string, error: unknown): unknown {
+  const { code, message = '' } = error as { code?: string; message?: string };
+  // A synchronous read reports I/O errors without a code.
+  if (code !== 'LEVEL_CORRUPTION' && !message.startsWith(IO_STATUS)) return error;
+  const [, file = path, what = message] =
+    /^(?:IO error|Corruption): (.*\/\d+\.(?:ldb|sst|log)): (.*)$/s.exec(message) ?? [];
+  const errno = systemCodeOf(error);
+  const isDamage = code === 'LEVEL_CORRUPTION' || errno === 'EINVAL' || errno === 'ENOENT';
+  return isDamage
+    ? new CorruptionError(file, -1, `the file is damaged (${what})`, DAMAGE_REMEDY)
+    : explainCode(file, errno, what);
+}
+
+export const inUse = (path: string): ConfigError =>
+  new ConfigError(
+    `data directory ${path} is in use by another process: stop it, or choose another --data-dir or --wal-dir`,
+  );
+
+/** Converts an I/O error into a message that includes the remedy. */
+export const explainIo = (path: string, error: unknown): ConfigError =>
+  explainCode(path, systemCodeOf(error), error instanceof Error ? error.message : String(error));
+
+function explainCode(path: string, code: string | undefined, text: string): ConfigError {
+  switch (code) {
+    case 'EACCES':
+    case 'EPERM':
+      return new ConfigError(
+        `${path} cannot be written (${text}): give this user write permission, or choose another --data-dir`,
+      );
+    case 'ENOSPC':
+      return new ConfigError(`${path}: no space left on the device: free some and start again`);
+    case 'EROFS':
+      return new ConfigError(`${path} is on a read-only file system: choose another --data-dir`);
+    case 'ENOTDIR':
+      return new ConfigError(`${path}: a part of this path is a file and no folder: choose another --data-dir`);
+    default:
+      return new ConfigError(`${path}: ${text}`);
+  }
+}

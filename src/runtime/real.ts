@@ -1,0 +1,37 @@
+// The real clock, random numbers, password hashing and timers.
+
+import { randomBytes, scrypt } from 'node:crypto';
+import { performance } from 'node:perf_hooks';
+import { startTimer } from '../timer.js';
+import { every } from './intervals.js';
+import type { Clock, Random, Scrypt, Timers } from './ports.js';
+
+export const realClock: Clock = {
+  monotonicMs: () => performance.now(),
+  wallMs: () => Date.now(),
+};
+
+export const realRandom: Random = {
+  float: () => Math.random(),
+  below: (bound) => Math.floor(Math.random() * bound),
+  uint64: () => randomBytes(8).readBigUInt64LE(0),
+};
+
+/** Runs on libuv's thread pool. */
+export const realScrypt: Scrypt = (password, salt, { log2N, r, p }, bytes) =>
+  new Promise((resolve, reject) => {
+    const N = 2 ** log2N;
+    // Node.js refuses to exceed `maxmem`, and needs slightly more than the 128 · N · r bytes of RFC 7914.
+    scrypt(password, salt, bytes, { N, r, p, maxmem: 256 * N * r }, (error, key) => {
+      if (error === null) resolve(key);
+      else reject(error);
+    });
+  });
+
+export const realTimers: Timers = {
+  after: startTimer,
+  every,
+  defer: (fn) => {
+    setImmediate(fn);
+  },
+};

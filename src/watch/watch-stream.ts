@@ -1,0 +1,470 @@
+// The watches of one client stream. Watch IDs, the order of created, canceled and event responses, and progress follow
+// etcd's Watch service.
+
+import type { Event } from '../../proto/gen/kv.js';
+import { FilterType, type WatchCreateRequest, type WatchRequest, type WatchResponse } from '../../proto/gen/rpc.js';
+import { errors, invariant, type RpcError } from '../errors.js';
+import { limits } from '../limits.js';
+import { watchSpan } from '../mvcc/format/key-range.js';
+import type { MvccEvent } from '../mvcc/types.js';
+import type { MemoryHold } from '../rpc/memory-budget.js';
+import { eventBytes, fragments, response, toWireEvent } from './response.js';
+import { type Feed, type Receiver, Watcher } from './watcher.js';
+
+/** The watch_id of responses that belong to no watch. */
+const NO_WATCH = -1;
+
+/** The destination of responses. The API adapter implements it on top of the transport's stream. */
+export interface WatchSink {
+  /** Returns false if the transport's buffer is full; wait for drained() then. */
+  send(response: WatchResponse): boolean;
+  /** Ends the stream with this error. Called when the client keeps sending requests without reading the responses. */
+  fail?(error: RpcError): void;
+  /** The memory hold to which the stream's watches are charged. */
+  readonly memory?: MemoryHold | undefined;
+}
+
+/** What a stream needs from the hub. */
+export interface StreamHost {
+  feedFor(key: Uint8Array, rangeEnd: Uint8Array, startRevision: number): Feed;
+  known(): number;
+  revision(): number;
+  nowMs(): number;
+  /** Called for every new watch. */
+  added(watcher: Watcher): void;
+  /** Starts progress notifications for a watch. */
+  opened(watcher: Watcher): void;
+  /** Stops progress notifications for a watch. */
+  closed(watcher: Watcher): void;
+  streamClosed(stream: Stream): void;
+}
+
+interface Watch {
+  readonly watcher: Watcher;
+  readonly fragment: boolean;
+  readonly progressNotify: boolean;
+  /** Bytes charged to the sink's memory hold. */
+  readonly heldBytes: number;
+  /** Monotonic time of this watch's last response. */
+  lastSentMs: number;
+  /** A progress notification is due once the feed reaches this revision. */
+  progressAt: number | undefined;
+}
+
+/** One client's watch stream. The sink fills in the header fields other than `revision`. */
+export class Stream implements Receiver {
+  readonly #host: StreamHost;
+  readonly #sink: WatchSink;
+  readonly #outbox: Outbox;
+  readonly #byId = new Map<number, Watch>();
+  readonly #byWatcher = new Map<Watcher, Watch>();
+  #nextId = 0;
+  /**
+   * The revision that all watches must reach, synced, before the pending progress request gets its response; undefined
+   * if none is pending. Several requests share one response.
+   */
+  #progressAt: number | undefined;
+  /**
+   * The higher revision needed by the newest progress request that arrived meanwhile. It is served next, so that no
+   * request starves.
+   */
+  #progressNext: number | undefined;
+  #closed = false;
+  #isScheduled = false;
+  lagging = 0;
+
+  constructor(host: StreamHost, sink: WatchSink) {
+    this.#host = host;
+    this.#sink = sink;
+    this.#outbox = new Outbox(sink);
+  }
+
+  /** Number of open watches. */
+  get size(): number {
+    return this.#byId.size;
+  }
+
+  request(request: WatchRequest): void {
+    if (this.#closed) return;
+    if (request.createRequest !== undefined) this.#create(request.createRequest);
+    else if (request.cancelRequest !== undefined) this.#cancel(request.cancelRequest.watchId);
+    else if (request.progressRequest !== undefined) this.#wantProgress(this.#host.known());
+    else return;
+    this.#requested();
+  }
+
+  #requested(): void {
+    if (this.#outbox.controls > limits.watchStreamControlsMax) this.#giveUp();
+    else this.#schedule();
+  }
+
+  /** Rejects a create request, for a watch that the caller is not permitted to open. */
+  refuse(reason: string): void {
+    if (this.#closed) return;
+    this.#refuse(reason);
+    this.#requested();
+  }
+
+  /** Call when the transport can accept more responses. */
+  drained(): void {
+    this.#outbox.unblock();
+    this.#send();
+  }
+
+  /** Ends all watches of the stream without sending responses. Idempotent. */
+  close(): void {
+    if (this.#closed) return;
+    this.#closed = true;
+    for (const { watcher } of [...this.#byId.values()]) this.#drop(watcher);
+    this.#host.streamClosed(this);
+  }
+
+  // ---- Receiver ----
+
+  get watchers(): Iterable<Watcher> {
+    return this.#byWatcher.keys();
+  }
+
+  get hasRoom(): boolean {
+    return !this.#outbox.blocked && this.#outbox.bytes < limits.watchStreamBufferBytesMax / 2;
+  }
+
+  get overflowing(): boolean {
+    const max = this.#outbox.blocked ? limits.watchBlockedStreamBufferBytesMax : limits.watchStreamBufferBytesMax;
+    return this.#outbox.bytes > max;
+  }
+
+  event(watcher: Watcher, revision: number, event: MvccEvent): void {
+    this.#outbox.event(watcher, revision, event, this.#byWatcher.get(watcher)?.fragment ?? false);
+    this.#schedule();
+  }
+
+  compacted(watcher: Watcher, compactRevision: number): void {
+    this.#forget(watcher);
+    const message = response(watcher.id, 0);
+    message.canceled = true;
+    message.compactRevision = compactRevision;
+    this.#outbox.control(message);
+    this.#schedule();
+  }
+
+  caughtUp(_watcher: Watcher): void {
+    if (this.#progressAt !== undefined) this.#schedule();
+  }
+
+  advanced(): void {
+    this.#schedule();
+  }
+
+  // ---- sending ----
+
+  #schedule(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    // A microtask runs after the current apply batch has emitted all its events, and before any other task.
+    queueMicrotask(this.#flush);
+  }
+
+  readonly #flush = (): void => {
+    this.#isScheduled = false;
+    this.#send();
+  };
+
+  /** Sends the queued responses, then resumes lagging watches if there is buffer space. */
+  #send(): void {
+    if (this.#closed) return;
+    this.#answerProgress();
+    const now = this.#host.nowMs();
+    this.#outbox.flush((watcher) => {
+      const watch = this.#byWatcher.get(watcher);
+      if (watch !== undefined) watch.lastSentMs = now;
+    });
+    if (this.lagging > 0 && this.hasRoom) this.#resume();
+  }
+
+  /** Sends a progress notification if the watch is synced and has been idle for the interval. */
+  notifyProgress(watcher: Watcher, intervalMs: number): void {
+    const watch = this.#byWatcher.get(watcher);
+    if (watch === undefined || watcher.state !== 'synced' || this.#outbox.blocked || this.#outbox.holds(watcher))
+      return;
+    const now = this.#host.nowMs();
+    if (now - watch.lastSentMs < intervalMs) return;
+    const { feed } = watcher;
+    watch.progressAt ??= this.#host.known();
+    if (this.#waitsFor(watcher, watch.progressAt)) return;
+    watch.progressAt = undefined;
+    watch.lastSentMs = now;
+    this.#outbox.progress(response(watcher.id, feed.lastRevision));
+    this.#schedule();
+  }
+
+  /**
+   * Whether the watch's feed has yet to reach `at` or the watch's start. Progress must not be reported below the start:
+   * another member may have delivered everything before it, and the client would resume from the lower revision.
+   */
+  #waitsFor({ feed, nextRevision }: Watcher, at: number): boolean {
+    const begin = nextRevision - 1;
+    if (feed.lastRevision >= Math.max(at, begin)) return false;
+    // A revision that is not yet assigned cannot be closed, so demand at most the newest known one.
+    feed.whenAt(Math.max(at, Math.min(begin, this.#host.known())), this);
+    return true;
+  }
+
+  #create(request: WatchCreateRequest): void {
+    const span = watchSpan(request.key, request.rangeEnd);
+    if (span === undefined) return this.#refuse('mvcc: watcher range is empty');
+    if (request.watchId !== 0 && this.#byId.has(request.watchId)) {
+      return this.#refuse('mvcc: duplicate watch ID provided on the WatchStream');
+    }
+    if (this.#byId.size >= limits.watchesPerStreamMax) return this.#refuse(errors.tooManyRequests().message);
+    const { memory } = this.#sink;
+    // The range bounds are stored both as bytes and as strings.
+    const heldBytes = limits.watchOverheadBytes + 3 * (request.key.length + request.rangeEnd.length);
+    if (memory?.take(heldBytes) === false) return this.#refuse(memory.budget.refusal().message);
+    // Copy the keys, because the originals would keep the whole request in memory.
+    const key = request.key.length === 0 ? Buffer.of(0) : Buffer.from(request.key);
+    // A negative start revision is treated as 0, as in etcd 3.4.
+    const startRevision = Math.max(0, request.startRevision);
+    const feed = this.#host.feedFor(key, Buffer.from(request.rangeEnd), startRevision);
+    const watcher = new Watcher(request.watchId === 0 ? this.#assignId() : request.watchId, feed, this, {
+      span,
+      startRevision: startRevision > 0 ? startRevision : feed.present + 1,
+      prevKv: request.prevKv,
+      noPut: request.filters.includes(FilterType.NOPUT),
+      noDelete: request.filters.includes(FilterType.NODELETE),
+    });
+    const { fragment, progressNotify } = request;
+    const watch: Watch = {
+      watcher,
+      fragment,
+      progressNotify,
+      heldBytes,
+      lastSentMs: this.#host.nowMs(),
+      progressAt: undefined,
+    };
+    this.#byId.set(watcher.id, watch);
+    this.#byWatcher.set(watcher, watch);
+    if (progressNotify) this.#host.opened(watcher);
+    const created = response(watcher.id, feed.present);
+    created.created = true;
+    this.#outbox.control(created);
+    feed.add(watcher);
+    this.#host.added(watcher);
+  }
+
+  #assignId(): number {
+    while (this.#byId.has(this.#nextId)) this.#nextId++;
+    return this.#nextId++;
+  }
+
+  #refuse(reason: string): void {
+    const message = response(NO_WATCH, this.#host.revision());
+    message.created = true;
+    message.canceled = true;
+    message.cancelReason = reason;
+    this.#outbox.control(message);
+  }
+
+  /** Cancels a watch. An unknown ID gets no response. */
+  #cancel(id: number): void {
+    const watch = this.#byId.get(id);
+    if (watch === undefined) return;
+    this.#drop(watch.watcher);
+    const message = response(id, this.#host.revision());
+    message.canceled = true;
+    this.#outbox.control(message);
+  }
+
+  #drop(watcher: Watcher): void {
+    watcher.feed.remove(watcher);
+    this.#forget(watcher);
+  }
+
+  #forget(watcher: Watcher): void {
+    const watch = this.#byWatcher.get(watcher);
+    if (watch === undefined) return;
+    this.#byWatcher.delete(watcher);
+    this.#byId.delete(watcher.id);
+    this.#sink.memory?.add(-watch.heldBytes);
+    if (watch.progressNotify) this.#host.closed(watcher);
+  }
+
+  #wantProgress(at: number): void {
+    if (this.#progressAt === undefined) this.#progressAt = at;
+    else if (at > this.#progressAt) this.#progressNext = at;
+  }
+
+  /**
+   * Responds to the pending progress request if possible. All events up to the reported revision precede the response
+   * in the outbox, because all watches are synced and a feed queues a revision's events as soon as it advances to it.
+   */
+  #answerProgress(): void {
+    const at = this.#progressAt;
+    if (at === undefined || this.lagging > 0) return;
+    let revision = Number.MAX_SAFE_INTEGER;
+    let behind = false;
+    for (const watcher of this.#byWatcher.keys()) {
+      revision = Math.min(revision, watcher.feed.lastRevision);
+      if (this.#waitsFor(watcher, at)) behind = true;
+    }
+    if (behind) return;
+    const next = this.#progressNext;
+    this.#progressAt = next !== undefined && next > revision ? next : undefined;
+    this.#progressNext = undefined;
+    if (this.#progressAt !== undefined) this.#schedule();
+    this.#outbox.progress(response(NO_WATCH, this.#byWatcher.size === 0 ? this.#host.revision() : revision));
+  }
+
+  #resume(): void {
+    let last: Feed | undefined;
+    for (const watcher of this.#byWatcher.keys()) {
+      if (watcher.state !== 'lagging' || watcher.feed === last) continue;
+      last = watcher.feed;
+      last.resume();
+    }
+  }
+
+  #giveUp(): void {
+    this.close();
+    this.#sink.fail?.(errors.tooManyRequests());
+  }
+}
+
+interface EventsItem {
+  readonly watcher: Watcher;
+  readonly fragment: boolean;
+  readonly events: Event[];
+  /** The newest revision in this item. All the watch's events of that revision go into the same item. */
+  revision: number;
+  bytes: number;
+}
+
+type Item = EventsItem | WatchResponse;
+
+const isEvents = (item: Item): item is EventsItem => 'watcher' in item;
+
+/**
+ * The ordered queue of a stream's unsent responses. New events of a watch join its queued response, which keeps the
+ * number of messages low.
+ */
+class Outbox {
+  readonly #sink: WatchSink;
+  #items: Item[] = [];
+  /** Index in #items of the first unsent item. */
+  #sent = 0;
+  /** Unsent fragments of the current item. */
+  #pieces: WatchResponse[] = [];
+  /** For each watcher, the queued item that further events join. */
+  readonly #open = new Map<Watcher, EventsItem>();
+  #bytes = 0;
+  #controls = 0;
+  #blocked = false;
+
+  constructor(sink: WatchSink) {
+    this.#sink = sink;
+  }
+
+  get blocked(): boolean {
+    return this.#blocked;
+  }
+
+  /** Bytes of queued events. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  /** The number of queued responses without events. */
+  get controls(): number {
+    return this.#controls;
+  }
+
+  get empty(): boolean {
+    return this.#sent === this.#items.length && this.#pieces.length === 0;
+  }
+
+  /** Whether the watcher has a queued response that further events would join. */
+  holds(watcher: Watcher): boolean {
+    return this.#open.has(watcher);
+  }
+
+  event(watcher: Watcher, revision: number, event: MvccEvent, fragment: boolean): void {
+    const wire = toWireEvent(event, watcher.prevKv);
+    const bytes = eventBytes(wire);
+    this.#bytes += bytes;
+    const open = this.#open.get(watcher);
+    if (open !== undefined) {
+      invariant(revision >= open.revision, `watch: revision ${revision} queued behind ${open.revision}`);
+      // A new response begins only between revisions.
+      if (open.revision === revision || open.bytes < limits.requestBytesMax) {
+        open.events.push(wire);
+        open.revision = revision;
+        open.bytes += bytes;
+        return;
+      }
+    }
+    const item: EventsItem = { watcher, fragment, events: [wire], revision, bytes };
+    this.#open.set(watcher, item);
+    this.#items.push(item);
+  }
+
+  control(message: WatchResponse): void {
+    this.#controls++;
+    this.#items.push(message);
+  }
+
+  /**
+   * Queues a progress response, which says that everything up to its revision is delivered. Later events must not join
+   * an earlier response, because the client sets its position to that revision when it reads this one.
+   */
+  progress(message: WatchResponse): void {
+    this.#open.clear();
+    this.control(message);
+  }
+
+  unblock(): void {
+    this.#blocked = false;
+  }
+
+  /**
+   * Sends until the queue is empty or the transport is full. Calls `sentEvents` for each watcher whose events were
+   * sent.
+   */
+  flush(sentEvents: (watcher: Watcher) => void): void {
+    while (!this.#blocked) {
+      const piece = this.#pieces.shift();
+      if (piece !== undefined) {
+        if (!this.#sink.send(piece)) this.#blocked = true;
+        continue;
+      }
+      const item = this.#items[this.#sent];
+      if (item === undefined) break;
+      this.#sent++;
+      if (isEvents(item)) {
+        this.#take(item);
+        sentEvents(item.watcher);
+      } else {
+        this.#controls--;
+        this.#pieces.push(item);
+      }
+    }
+    if (this.#sent === this.#items.length) {
+      this.#items.length = 0;
+      this.#sent = 0;
+    } else if (this.#sent > 1_000 && this.#sent * 2 > this.#items.length) {
+      this.#items = this.#items.slice(this.#sent);
+      this.#sent = 0;
+    }
+  }
+
+  #take(item: EventsItem): void {
+    this.#bytes -= item.bytes;
+    if (this.#open.get(item.watcher) === item) this.#open.delete(item.watcher);
+    if (item.fragment) {
+      this.#pieces = fragments(item.watcher.id, item.revision, item.events, limits.requestBytesMax);
+      return;
+    }
+    const message = response(item.watcher.id, item.revision);
+    message.events = item.events;
+    this.#pieces.push(message);
+  }
+}

@@ -1,0 +1,96 @@
+// A front on a free port, and callers of it, for tests; all of them end with the test.
+
+import { text } from 'node:stream/consumers';
+import { Client, credentials, Metadata, type ServiceError } from '@grpc/grpc-js';
+import { afterEach } from 'vitest';
+import { KeyValue } from '../../proto/gen/kv.js';
+import { createFront } from '../../src/net/listener/listener.js';
+import type { CallContext, Front, HttpRequest, RpcMethod } from '../../src/rpc/handlers.js';
+
+export const RECEIVE_MAX = 64 * 1024;
+
+export const unary = (path: string, handler: (request: KeyValue, context: CallContext) => unknown): RpcMethod => ({
+  kind: 'unary',
+  path,
+  request: KeyValue,
+  response: KeyValue,
+  handler: handler as never,
+});
+export const key = (text: string) => ({ key: Buffer.from(text) });
+
+/** Of the running test. */
+let front: Front | undefined;
+export const served = (): Front | undefined => front;
+const clients: Client[] = [];
+
+export async function serve(
+  methods: RpcMethod[],
+  extra: Partial<Parameters<typeof createFront>[0]> = {},
+): Promise<string> {
+  front = await createFront({
+    listen: ['127.0.0.1:0'],
+    methods,
+    http: new Map([
+      [
+        '/version',
+        async (request: HttpRequest) => ({
+          status: 200,
+          headers: { 'content-type': 'text/plain' },
+          body: `${request.method} ${request.query.get('q') ?? ''} ${await text(request.body)}`,
+        }),
+      ],
+      [
+        '/broken',
+        async () => {
+          throw new Error('route failed');
+        },
+      ],
+    ]),
+    receiveBytesMax: RECEIVE_MAX,
+    ...extra,
+  });
+  return front.addresses[0] ?? '';
+}
+
+export function client(address: string, by = credentials.createInsecure()): Client {
+  const made = new Client(address, by, {
+    'grpc.max_receive_message_length': -1,
+    'grpc.max_send_message_length': -1,
+  });
+  clients.push(made);
+  return made;
+}
+
+export const raw = (bytes: Uint8Array): Buffer => Buffer.from(bytes);
+export const parse = (bytes: Buffer): KeyValue => KeyValue.decode(bytes);
+
+export function call(
+  to: Client,
+  path: string,
+  request: Uint8Array,
+  options: { metadata?: Metadata; deadline?: number } = {},
+): Promise<KeyValue> {
+  return new Promise((resolve, reject) => {
+    to.makeUnaryRequest(
+      path,
+      raw,
+      parse,
+      request,
+      options.metadata ?? new Metadata(),
+      options.deadline === undefined ? {} : { deadline: options.deadline },
+      (error, response) => (error !== null ? reject(error) : resolve(response as KeyValue)),
+    );
+  });
+}
+
+export const failure = (promise: Promise<unknown>): Promise<ServiceError> =>
+  promise.then(
+    () => Promise.reject(new Error('it should have failed')),
+    (error) => error as ServiceError,
+  );
+
+afterEach(async () => {
+  for (const made of clients.splice(0)) made.close();
+  await front?.close(100);
+  front = undefined;
+});
