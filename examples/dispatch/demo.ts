@@ -113,12 +113,12 @@ export class Demo {
     if (this.#cluster !== undefined) this.#screen.say(`the dashboard: ${endpoints[0]}/ui#partitions`);
     this.#before = await this.#showRing(
       client,
-      'where the store keeps the cells when the rides begin (each partition has a leader of its own):',
+      'placement of the cells before the rides (each partition has its own leader):',
     );
     this.#ringPoll = setInterval(() => void this.#ring(client), RING_EVERY_MS);
     await this.#traffic(client, fleet);
     await waitFor('every ride is over', SETTLE_MS, () => this.#observer.finished >= this.#observer.rides);
-    await this.#showRing(client, 'where it keeps them now that all rides are over:');
+    await this.#showRing(client, 'placement of the cells after the rides:');
     const led = fleet.names.map((name) => this.#observer.cellsOf(name).length);
     await fleet.stop();
     this.#screen.clear();

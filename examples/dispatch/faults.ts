@@ -98,7 +98,7 @@ async function cutOffDispatcher(scene: Scene): Promise<void> {
   if (name === undefined) return;
   const cells = scene.observer.faultAt(name, 'dispatcher cut off');
   const heal = await scene.lines.cutOff(name);
-  scene.say(`cut ${name} off from the store for ${AWAY_MS / 1_000} s: ${cells} cells without a leader`);
+  scene.say(`cut ${name} off from the cluster for ${AWAY_MS / 1_000} s: ${cells} cells without a leader`);
   await pause(AWAY_MS);
   const backMs = performance.now();
   await heal();
@@ -110,7 +110,7 @@ async function cutOffDispatcher(scene: Scene): Promise<void> {
 async function cutOffNode(name: string, scene: Scene): Promise<void> {
   scene.observer.nodeFault('node cut off');
   const heal = await scene.lines.cutOff(name);
-  scene.say(`cut ${name} off for ${NODE_DOWN_MS / 1_000} s`);
+  scene.say(`cut ${name} off from the network for ${NODE_DOWN_MS / 1_000} s`);
   await pause(NODE_DOWN_MS);
   await heal();
 }
@@ -128,7 +128,7 @@ async function killNode(cluster: LocalCluster, name: string, led: boolean, scene
   const member = cluster.member(name);
   scene.observer.nodeFault(led ? 'leading node killed' : 'other node killed');
   cluster.kill(member);
-  scene.say(`killed ${name}${led ? ', which led the store' : ''}`);
+  scene.say(`killed ${name}${led ? ', the cluster leader' : ''}`);
   await pause(NODE_DOWN_MS);
   await cluster.restart(member);
   scene.say(`${name} is back`);

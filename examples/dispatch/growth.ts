@@ -59,7 +59,7 @@ export class Growth {
       });
     }, deadlineMs - beganMs);
     joined(node);
-    say(`${node.name} has joined the store`);
+    say(`${node.name} joined the cluster`);
   }
 
   /** Moves half of the largest partition to an empty one. Resolves to false if there are enough, or none is empty. */
@@ -83,7 +83,7 @@ export class Growth {
     });
     const moved = after.holdings.find(({ partition }) => partition === to)?.cells ?? 0;
     say(
-      `partition ${from} was split: ${moved} of its ${fullest.cells} cells went to partition ${to} in ${since(beganMs)}`,
+      `partition ${from} was split: ${moved} of its ${fullest.cells} cells moved to partition ${to} in ${since(beganMs)}`,
     );
     return true;
   }

@@ -137,7 +137,7 @@ describe('the proof', () => {
     [
       'a driver taken before the assignment',
       led().ask().put('drivers/v', ride.id).put(assigned, { dispatcher: 'd', token: 2, driver: 'v' }).finish(2),
-      'its driver v from 5 to 7',
+      'its driver records v from 5 to 7',
     ],
     ['an assignment without a request', led().assign(2), 'never requested'],
     ['a request that was changed', led().ask().ask().assign(2), 'the request was changed'],
@@ -156,7 +156,9 @@ describe('the proof', () => {
 
 it('finds an acknowledged request that is missing from the history', () => {
   const name = `${cell}/${ride.id}`;
-  expect(led().resultWith([name]).violations).toEqual([`${name}: its request was stored, and is lost`]);
+  expect(led().resultWith([name]).violations).toEqual([
+    `${name}: its request was acknowledged, but is not in the history`,
+  ]);
   expect(led().ask().assign(2).finish(2).resultWith([name]).violations).toEqual([]);
 });
 

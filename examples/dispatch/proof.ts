@@ -142,10 +142,16 @@ export class Replay {
     const mismatches = [...this.#records].flatMap(([id, { name, driver, assignedAt, finishedAt }]) => {
       if (finishedAt === undefined) return [`${name}: never ended`];
       const [written, driven] = [`${driver} from ${assignedAt} to ${finishedAt}`, this.#driven.get(id)];
-      return written === driven ? [] : [`${name}: its cell says ${written}, its driver ${driven ?? 'nothing'}`];
+      return written === driven
+        ? []
+        : [`${name}: its cell records ${written}, but its driver records ${driven ?? 'nothing'}`];
     });
     const unassigned = open.map((name) => `${name}: never assigned`);
-    return [...lost.map((name) => `${name}: its request was stored, and is lost`), ...unassigned, ...mismatches];
+    return [
+      ...lost.map((name) => `${name}: its request was acknowledged, but is not in the history`),
+      ...unassigned,
+      ...mismatches,
+    ];
   }
 
   result(stored: Iterable<string> = []): Proof {

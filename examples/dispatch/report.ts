@@ -46,9 +46,9 @@ export function report(observer: Observer, fleet: Fleet, led: readonly number[],
   const shown = proof.violations.slice(0, VIOLATIONS_SHOWN).join('\n  ');
   const verdict =
     proof.violations.length === 0
-      ? 'PROVEN from the history of the store: no ride was lost, and every one was assigned exactly once, by whoever\nled its cell, to a driver who had no other.'
+      ? 'PROVEN from the history of the store: no ride was lost, and each ride was assigned exactly once,\nby the leader of its cell, to a free driver.'
       : `FAILED: ${proof.violations.length} violations\n  ${shown}`;
-  const takeovers = times('a leader again after', 'cells', observer.takeovers);
-  const stalls = times('no assignment after', 'times', observer.stalls);
+  const takeovers = times('time to a new cell leader', 'cells', observer.takeovers);
+  const stalls = times('gap in assignments', 'faults', observer.stalls);
   return `${takeovers}${stalls}${rides.toString()}\nseed ${seed}\n${verdict}\n`;
 }

@@ -62,12 +62,12 @@ function byWork(spare: readonly RingPartition[], filled: readonly RingPartition[
 
 export function ringTable(holdings: readonly Holding[]): string {
   const table = new Table({
-    head: ['partition', 'keeps', 'led by', 'copies on'],
+    head: ['partition', 'holds', 'leader', 'followers'],
     style: { head: [], border: [] },
     chars: { mid: '', 'left-mid': '', 'mid-mid': '', 'right-mid': '' },
     colAligns: ['right', 'right', 'left', 'left'],
   });
   for (const { partition, cells, leader, copies } of holdings)
-    table.push([partition, `${cells} ${cells === 1 ? 'cell' : 'cells'}`, leader || 'nobody', copies.join(', ')]);
+    table.push([partition, `${cells} ${cells === 1 ? 'cell' : 'cells'}`, leader || 'none', copies.join(', ')]);
   return table.toString();
 }

@@ -63,12 +63,12 @@ it('proves its claim under faults and while the store grows, and leaves nothing 
   const run = start('--seconds=16', '--cells=20', '--dispatchers=3', '--seed=5');
   expect([await run.code, run.output()]).toEqual([0, expect.stringContaining('PROVEN from the history')]);
   expect(run.output()).toMatch(/killed dispatcher-\d: \d+ cells/);
-  expect(run.output()).toMatch(/killed node\d, which led the store/);
+  expect(run.output()).toMatch(/killed node\d, the cluster leader/);
   expect(run.output()).toMatch(/dispatcher killed +│ +[1-9]\d* │ +\d+ ms/);
   expect(run.output()).toMatch(/rides requested +│ ([1-9]\d+) .*\n.*\n.*rides assigned +│ \1 /);
-  for (const node of ['node4', 'node5']) expect(run.output()).toContain(`${node} has joined the store`);
-  expect(run.output()).toMatch(/partition 1 was split: [1-9]\d* of its 20 cells went to partition 2/);
-  const [before, after] = run.output().split('now that all rides are over');
+  for (const node of ['node4', 'node5']) expect(run.output()).toContain(`${node} joined the cluster`);
+  expect(run.output()).toMatch(/partition 1 was split: [1-9]\d* of its 20 cells moved to partition 2/);
+  const [before, after] = run.output().split('after the rides:');
   expect(before).toMatch(/│ +1 │ 20 cells │ node[123] +│ node[123], node[123] │\n└/);
   expect(after).toMatch(/\n│ +1 │ +\d+ cells? .*\n│ +2 │ +\d+ cells? /);
   expectNothingLeft(run);
