@@ -91,7 +91,7 @@ export class InFlightWorld {
     const { users } = store;
     const has = (user: string, role: string): boolean => users.users.get(user)?.roles.includes(role) === true;
     store.onEvents(({ events }) => {
-      const isBobs = events.some(({ type, kv }) => type === 'put' && String(kv.key).startsWith('bob'));
+      const isBobs = events.some(({ kv }) => String(kv.key).startsWith('bob'));
       if (isBobs && !has('bob', 'bob')) this.problems.add('a write was applied behind the loss of its permission');
     });
     let before = { revision: users.revision, roles: users.roles.size };
@@ -106,10 +106,15 @@ export class InFlightWorld {
 
   async #write(member: string): Promise<void> {
     const { kv } = this.#client('bob', member);
-    const key = (): string => this.#keyOf('bob');
+    const written: string[] = [];
+    const key = (): string => {
+      written.push(this.#keyOf('bob'));
+      return written.at(-1) as string;
+    };
     const writes = [
       () => kv.put(key(), 'v', IMPATIENT),
       () => kv.txn().do(op.put(key(), 'v'), op.put(key(), 'v')).commit(IMPATIENT),
+      () => kv.delete(written[this.#random.below(written.length)] ?? key(), IMPATIENT),
     ];
     while (!this.#isOver) {
       await succeeds((writes[this.#random.below(writes.length)] as () => Promise<unknown>)());
@@ -197,11 +202,17 @@ export class InFlightWorld {
   }
 
   /** Revisions follow real time in all partitions, so they tell what took effect after an acknowledgement. */
-  async #checkWrites({ kv }: Client): Promise<void> {
-    const { kvs } = await kv.prefix('bob', PATIENT);
-    this.seen.writes = kvs.length;
+  async #checkWrites({ kv, watch }: Client): Promise<void> {
+    // Deletions show only in the history. A key that sorts just behind bob's marks its end.
+    await kv.put('boc', '', PATIENT);
+    const revisions: number[] = [];
+    for await (const { events } of watch.prefix('bo', { startRevision: 1 })) {
+      for (const { kv } of events) if (String(kv?.key).startsWith('bob')) revisions.push(kv?.modRevision ?? 0);
+      if (events.some(({ kv }) => String(kv?.key) === 'boc')) break;
+    }
+    this.seen.writes = revisions.length;
     this.seen.revocations = this.#forbidden.length;
-    if (kvs.some(({ modRevision }) => this.#forbidden.some(([from, to]) => from < modRevision && modRevision < to))) {
+    if (revisions.some((revision) => this.#forbidden.some(([from, to]) => from < revision && revision < to))) {
       this.problems.add('a write took effect after the loss of its permission was acknowledged');
     }
   }
