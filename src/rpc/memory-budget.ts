@@ -240,7 +240,8 @@ export class MemoryBudget {
   #watch(account: Account): void {
     account.hasProgressed = false;
     account.stallTimer = this.#timers.after(limits.memoryStallMs, () => {
-      if (account.hasProgressed || account.writing > 0) return this.#watch(account);
+      // A write that itself waits for memory is no reason to wait.
+      if (account.hasProgressed || (account.writing > 0 && account.growing.size === 0)) return this.#watch(account);
       for (const waiter of [...account.growing, ...account.arriving]) {
         this.#remove(waiter);
         waiter.reject(this.refusal());

@@ -109,8 +109,10 @@ export class Metering {
       const bytes = isTxn ? ofTxn(request, found) : ofPrevious(request);
       if (bytes <= limits.largeMessageBytes || !found.writes || memory === undefined) return handler(request, context);
       const write = (): unknown => {
-        // Waits while the caller's unsent responses fill its share.
-        const granted = memory.grow(1);
+        // Waits while the caller's unsent responses fill its share. A large put must not wait here, because the puts behind
+        // it fill the share and hold the overdraft. The share for new requests bounds the number of their responses.
+        const isCovered = context.raw.length > limits.smallCallBytes && path === KVService.put.path;
+        const granted = isCovered ? undefined : memory.grow(1);
         return granted === undefined ? handler(request, context) : granted.then(() => handler(request, context));
       };
       return this.#readingWrites.run(memory, bytes, context, write, {
