@@ -1,4 +1,4 @@
-// The audit log: who requested what, and with which outcome. docs/guide/security.md lists the fields of a record.
+// The audit log: who requested what, and with which outcome. docs/guide/audit-log.md lists the fields of a record.
 
 import { AuthService } from '../../../proto/gen/auth.js';
 import { KVService } from '../../../proto/gen/rpc.js';
