@@ -4,7 +4,7 @@
 // request starts would slow down the successful ones. Instead the stack is captured when the error is rethrown in an async
 // function: V8 then lists the functions that await it.
 
-import { RpcError, recognise } from '../errors.js';
+import { copyError, RpcError } from '../errors.js';
 
 const captured = new WeakSet<RpcError>();
 
@@ -12,14 +12,8 @@ const captured = new WeakSet<RpcError>();
 export function withCallerStack(error: unknown): unknown {
   if (!(error instanceof RpcError)) return error;
   // One error can fail several requests (a failed login does), and each caller needs its own stack.
-  const own = captured.has(error) && error.constructor === RpcError ? copyOf(error) : error;
+  const own = captured.has(error) && error.constructor === RpcError ? copyError(error) : error;
   captured.add(own);
   Error.captureStackTrace(own, withCallerStack);
   return own;
-}
-
-function copyOf(error: RpcError): RpcError {
-  const { code, message, retryable, cause } = error;
-  const copy = new RpcError(code, message, retryable, cause === undefined ? undefined : { cause });
-  return recognise(Object.assign(copy, error));
 }

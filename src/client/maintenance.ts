@@ -9,7 +9,7 @@ import {
   type SnapshotResponse,
   type StatusResponse,
 } from '../../proto/gen/rpc.js';
-import { Code, RpcError } from '../errors.js';
+import { clientErrors, type RpcError } from '../errors.js';
 import { signal as abortSignal, check, checkMessage, checkOptions, id, wholeNumber } from './arguments.js';
 import { withCallerStack } from './caller-stack.js';
 import type { Connection } from './connection/connection.js';
@@ -80,7 +80,7 @@ export class Maintenance {
     };
     const handlers = { onMessage, onEnd: (error?: RpcError) => finish(error ?? 'complete') };
     const stream = await this.#connection.stream(MaintenanceService.snapshot, handlers, signal);
-    const stopListening = whenAborted(signal, () => finish(new RpcError(Code.canceled, 'the snapshot was cancelled')));
+    const stopListening = whenAborted(signal, () => finish(clientErrors.snapshotCanceled()));
     try {
       stream.send({});
       stream.finish();

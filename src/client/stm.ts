@@ -3,7 +3,7 @@
 
 import type { KeyValue } from '../../proto/gen/kv.js';
 import { Compare, type CompareInit, type RequestOpInit } from '../../proto/gen/rpc.js';
-import { Code, errors, RpcError } from '../errors.js';
+import { Code, clientErrors, errors, RpcError } from '../errors.js';
 import {
   callback,
   check,
@@ -192,7 +192,7 @@ export class StmAttempt {
     const read = { requestRange: { key: first.key, countOnly: true } };
     const txn = this.#kv.txn().if(...this.#guards);
     if ((await txn.do(read).commit(this.#options)).succeeded) return;
-    throw new RpcError(Code.failedPrecondition, 'the guard of the transaction does not hold; nothing was written');
+    throw clientErrors.guardFailed();
   }
 }
 
@@ -227,7 +227,7 @@ export async function atomically<T>(
       if (!isCompacted(error)) throw error;
     }
     if (attempts >= attemptsMax) {
-      throw new RpcError(Code.aborted, `the transaction conflicted with other writers ${attempts} times`, true);
+      throw clientErrors.tooManyConflicts(attempts);
     }
     const pauseMsMax = Math.min(PAUSE_MS_MAX, PAUSE_MS_MIN * 2 ** Math.min(attempts, 8));
     try {

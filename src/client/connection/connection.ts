@@ -9,11 +9,11 @@ import {
   ROUTES_CAPABILITY,
 } from '../../../proto/metadata.js';
 import type { MethodDescriptor } from '../../../proto/wire.js';
-import { Code, RpcError, recognise } from '../../errors.js';
+import { Code, clientErrors, RpcError, recognise } from '../../errors.js';
 import { check, checkOptions, texts } from '../arguments.js';
 import { withCallerStack } from '../caller-stack.js';
 import { messageWithToJson } from '../json.js';
-import { closedError, type Endpoint, Endpoints, parseEndpoint } from './endpoints.js';
+import { type Endpoint, Endpoints, parseEndpoint } from './endpoints.js';
 import { type CallMetadata, type ClientEnvironment, tlsOptions } from './environment.js';
 import { grpcEnvironment } from './grpc-environment.js';
 import { type NamedWrite, WriteNames } from './idempotency-keys.js';
@@ -21,7 +21,7 @@ import { type Credentials, checkCredentials, Login, needsToken } from './login.j
 import { type CallKind, type ConnectionOptions, connectionOptions, type UnaryOptions } from './options.js';
 import { keyOf, Routes } from './routes.js';
 import { type ClientStream, openStream, type StreamHandlers } from './stream.js';
-import { backoffMs, canceledError, pause, whenAborted } from './timing.js';
+import { backoffMs, pause, whenAborted } from './timing.js';
 
 interface EncodedRequest {
   readonly path: string;
@@ -151,7 +151,7 @@ export class EndpointsConnection implements Connection {
       // After an attempt with an unknown outcome, the failure of a later attempt does not prove that nothing was
       // written.
       const isCertain = write === undefined || first === undefined || first === error;
-      throw withCallerStack(isCertain ? error : unknownOutcome(error as RpcError));
+      throw withCallerStack(isCertain ? error : clientErrors.unknownOutcome(error as RpcError));
     } finally {
       write?.end();
     }
@@ -277,7 +277,7 @@ export class EndpointsConnection implements Connection {
   ): Promise<Uint8Array> {
     return new Promise((resolve, reject) => {
       if (signal?.aborted === true) {
-        reject(canceledError());
+        reject(clientErrors.canceled());
         return;
       }
       const ended = this.#onAttempt?.({ method: path, endpoint: endpoint.address });
@@ -286,9 +286,9 @@ export class EndpointsConnection implements Connection {
         this.#calls.delete(call);
         stopListening();
         if (error === undefined) resolve(response as Uint8Array);
-        else if (this.#closed) reject(closedError());
+        else if (this.#closed) reject(clientErrors.closed());
         // A custom channel supplies only a code and a text, so the error is looked up in the error table.
-        else reject(signal?.aborted === true ? canceledError() : recognise(error));
+        else reject(signal?.aborted === true ? clientErrors.canceled() : recognise(error));
       };
       const isPipelined = this.#pipelining && this.#can(PIPELINE_CAPABILITY);
       const call = endpoint.unary(isPipelined, path, body, deadlineMs, done, metadata);
@@ -313,17 +313,4 @@ export class EndpointsConnection implements Connection {
     for (const call of [...this.#calls]) call.cancel();
     this.#endpoints.close();
   }
-}
-
-/** Creates the error for a write whose last attempt failed after an earlier one may have been applied. */
-function unknownOutcome(cause: RpcError): RpcError {
-  const code = cause.code === Code.deadlineExceeded || cause.code === Code.canceled ? cause.code : Code.unavailable;
-  return new RpcError(
-    code,
-    `the outcome of the write is unknown; the last attempt failed with: ${cause.message}`,
-    false,
-    {
-      cause,
-    },
-  );
 }

@@ -1,9 +1,9 @@
 // Tracks the connection and health of each endpoint, and selects the endpoint for the next request.
 
-import { Code, RpcError } from '../../errors.js';
+import { clientErrors } from '../../errors.js';
 import type { CancellableCall, Channel, ChannelSettings, ClientEnvironment, TlsOptions } from './environment.js';
 import { Pipeline } from './pipeline.js';
-import { backoffMs, canceledError, whenAborted } from './timing.js';
+import { backoffMs, whenAborted } from './timing.js';
 
 /** How long an endpoint is avoided after its first failure, and the upper limit for repeated failures. */
 const BACKOFF_MS_MIN = 50;
@@ -70,8 +70,6 @@ export class Endpoint {
   }
 }
 
-export const closedError = (): RpcError => new RpcError(Code.canceled, 'the client is closed');
-
 /** The endpoints of one client. */
 export class Endpoints {
   readonly all: readonly Endpoint[];
@@ -97,7 +95,7 @@ export class Endpoints {
 
   /** Returns the next connected endpoint in round-robin order that is not resting, and starts connecting the others. */
   usable(): Endpoint | undefined {
-    if (this.#closed) throw closedError();
+    if (this.#closed) throw clientErrors.closed();
     const { length } = this.all;
     let found: Endpoint | undefined;
     for (let i = 0; i < length; i++) {
@@ -123,7 +121,7 @@ export class Endpoints {
       const endpoint = this.usable() ?? this.#connectedResting();
       if (endpoint !== undefined) return endpoint;
       const leftMs = giveUpMs - this.#environment.nowMs();
-      if (leftMs <= 0) throw new RpcError(Code.unavailable, `no connection to ${await this.#describeFailures()}`, true);
+      if (leftMs <= 0) throw clientErrors.noConnection(await this.#describeFailures());
       await this.#change(leftMs, signal);
     }
   }
@@ -132,7 +130,7 @@ export class Endpoints {
   #change(timeoutMs: number, signal: AbortSignal | undefined): Promise<void> {
     return new Promise((resolve, reject) => {
       if (signal?.aborted === true) {
-        reject(canceledError());
+        reject(clientErrors.canceled());
         return;
       }
       const settle = (how: () => void) => (): void => {
@@ -146,7 +144,7 @@ export class Endpoints {
       this.#waiting.add(changed);
       const stopListening = whenAborted(
         signal,
-        settle(() => reject(canceledError())),
+        settle(() => reject(clientErrors.canceled())),
       );
     });
   }

@@ -1,7 +1,7 @@
 // The clock, randomness and network that the client library uses. The default is gRPC on Node.js
 // (`grpc-environment.ts`), and simulations supply their own.
 
-import { type Code, errors, RpcError, retryAfterMs } from '../../errors.js';
+import { clientErrors, type RpcError } from '../../errors.js';
 import { type Fields, flag, pem, text } from '../arguments.js';
 
 export interface ClientTimer {
@@ -97,14 +97,4 @@ export interface Channel {
   close(): void;
 }
 
-/** The errors with which a server rejects a request before proposing it, so that a retry is safe. */
-const REFUSED = new Set([
-  'etcdserver: no leader',
-  'etcdserver: not capable',
-  'etcdserver: too many requests',
-  errors.memberCorrupt().message,
-]);
-
-/** Creates the RpcError for a gRPC status. `notSent` means that the request never reached the server. */
-export const errorOf = (code: number, text: string, notSent = false, options?: ErrorOptions): RpcError =>
-  new RpcError(code as Code, text, notSent || REFUSED.has(text) || retryAfterMs(text) !== undefined, options);
+export const errorOf = clientErrors.fromStatus;

@@ -3,17 +3,16 @@
 
 import { isIP } from 'node:net';
 import * as grpc from '@grpc/grpc-js';
-import { Code, type RpcError, tlsTrouble } from '../../errors.js';
+import { Code, clientErrors, type RpcError, tlsTrouble } from '../../errors.js';
 import { NODE_TIMER_MS_MAX, startTimer } from '../../timer.js';
-import {
-  type CallMetadata,
-  type CancellableCall,
-  type Channel,
-  type ChannelSettings,
-  type ChannelStream,
-  type ChannelStreamHandlers,
-  type ClientEnvironment,
-  errorOf,
+import type {
+  CallMetadata,
+  CancellableCall,
+  Channel,
+  ChannelSettings,
+  ChannelStream,
+  ChannelStreamHandlers,
+  ClientEnvironment,
 } from './environment.js';
 import { createCredentials } from './tls.js';
 
@@ -52,7 +51,18 @@ const asBuffer = (bytes: Buffer): Buffer => bytes;
 /** The result is `retryable` if the request is known to have had no effect. */
 function toRpcError(error: grpc.ServiceError): RpcError {
   const text = error.details || error.message;
-  return errorOf(error.code, text, error.code === Code.unavailable && NOT_SENT.test(text), { cause: error });
+  const notSent = error.code === Code.unavailable && NOT_SENT.test(text);
+  return clientErrors.fromStatus(error.code, text, { notSent, retryAfterMs: pushbackMs(error), cause: error });
+}
+
+/**
+ * Returns the retry delay in the trailers. It counts only with RESOURCE_EXHAUSTED: a proxy may add the trailer to other
+ * failures, after which the request may have taken effect.
+ */
+function pushbackMs({ code, metadata }: grpc.ServiceError): number | undefined {
+  if (code !== Code.resourceExhausted) return undefined;
+  const [value] = metadata.get('grpc-retry-pushback-ms');
+  return typeof value === 'string' && /^[0-9]+$/.test(value) ? Number(value) : undefined;
 }
 
 /** The SNI name that is sent for an IP address, because SNI only allows host names. */

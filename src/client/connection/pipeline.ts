@@ -7,15 +7,14 @@ import {
   type PipelineRequestInit,
   PipelineService,
 } from '../../../proto/gen/hexkeep.js';
-import { Code, RpcError } from '../../errors.js';
-import {
-  type CallMetadata,
-  type CancellableCall,
-  type Channel,
-  type ChannelStream,
-  type ClientEnvironment,
-  type ClientTimer,
-  errorOf,
+import { Code, clientErrors, type RpcError } from '../../errors.js';
+import type {
+  CallMetadata,
+  CancellableCall,
+  Channel,
+  ChannelStream,
+  ClientEnvironment,
+  ClientTimer,
 } from './environment.js';
 
 type Done = Parameters<Channel['unary']>[3];
@@ -70,8 +69,7 @@ export class Pipeline {
     }
     const call: Call = { number: this.#next++, path, request, deadlineMs, metadata, done, isSent: false };
     if (this.#waiting.length >= WAITING_MAX) {
-      const full = `${WAITING_MAX} requests are waiting to be sent: await some before you start more`;
-      this.#environment.defer(() => done(new RpcError(Code.resourceExhausted, full, true), undefined));
+      this.#environment.defer(() => done(clientErrors.pipelineFull(WAITING_MAX), undefined));
       return { cancel: () => {} };
     }
     this.#calls.set(call.number, call);
@@ -152,7 +150,7 @@ export class Pipeline {
     if (call === undefined) return;
     this.#forget(call);
     if (code === Code.ok) call.done(undefined, response);
-    else call.done(errorOf(code, error), undefined);
+    else call.done(clientErrors.fromStatus(code, error), undefined);
   }
 
   #forget(call: Call): void {
@@ -167,12 +165,14 @@ export class Pipeline {
     this.#stream = undefined;
     this.#cancelled = [];
     this.#isUnsupported = error?.code === Code.unimplemented;
-    const hadNoEffect = error === undefined || error.retryable || this.#isUnsupported;
-    const text =
-      error === undefined || this.#isUnsupported ? 'the server accepts no more requests on this stream' : error.message;
+    const failure = this.#isUnsupported ? undefined : error;
     const lost = [...this.#calls.values()].filter((call) => call.isSent || this.#isUnsupported);
     for (const call of lost) this.#forget(call);
-    for (const call of lost) call.done(new RpcError(Code.unavailable, text, hadNoEffect), undefined);
+    for (const call of lost)
+      call.done(
+        failure === undefined ? clientErrors.pipelineClosed() : clientErrors.pipelineFailed(failure),
+        undefined,
+      );
   }
 
   #finishWhenIdle(stream: ChannelStream): void {
@@ -197,7 +197,7 @@ export class Pipeline {
       this.#cancelled.push(call.number);
       this.#flushSoon();
     }
-    call.done(new RpcError(code, text, !call.isSent), undefined);
+    call.done(clientErrors.requestAborted(code, text, call.isSent), undefined);
   }
 
   /** Keeps a single timer that fires no later than the earliest deadline of the unfinished requests. */

@@ -1,7 +1,7 @@
 // A typed stream that reports its end exactly once, whatever the cause.
 
 import type { MethodDescriptor } from '../../../proto/wire.js';
-import { Code, RpcError } from '../../errors.js';
+import { Code, clientErrors, type RpcError } from '../../errors.js';
 import { messageWithToJson } from '../json.js';
 import type { Endpoint } from './endpoints.js';
 import type { CallMetadata } from './environment.js';
@@ -47,7 +47,7 @@ export function openStream<Req, ReqInit, Res, ResInit>(
     call.cancel();
     handlers.onEnd(error);
   };
-  const silent = (): void => end(new RpcError(Code.unavailable, `${endpoint.address} does not answer`, true));
+  const silent = (): void => end(clientErrors.endpointSilent(endpoint.address));
   const timer = endpoint.environment.after(firstResponseMs, silent);
   const receive = (bytes: Uint8Array): void => {
     if (ended) return;
@@ -57,7 +57,7 @@ export function openStream<Req, ReqInit, Res, ResInit>(
     try {
       message = messageWithToJson(method.response, method.response.decode(bytes));
     } catch (error) {
-      end(new RpcError(Code.internal, 'the server sent a malformed message', false, { cause: error }));
+      end(clientErrors.malformedResponse(error));
       return;
     }
     handlers.onMessage(message);

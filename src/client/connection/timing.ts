@@ -1,7 +1,7 @@
 // Cancellable delays and retries.
 
 import { setMaxListeners } from 'node:events';
-import { Code, RpcError } from '../../errors.js';
+import { Code, clientErrors, RpcError } from '../../errors.js';
 import type { ClientEnvironment } from './environment.js';
 
 /**
@@ -19,8 +19,6 @@ export function whenAborted(signal: AbortSignal | undefined, fn: () => void): ()
   return () => signal.removeEventListener('abort', fn);
 }
 
-export const canceledError = (): RpcError => new RpcError(Code.canceled, 'the call was cancelled');
-
 /** Exponential backoff up to `maxMs`, with jitter so that clients do not retry at the same time. */
 export const backoffMs = (environment: ClientEnvironment, attempt: number, minMs: number, maxMs: number): number =>
   Math.min(maxMs, minMs * 2 ** Math.min(attempt, 10)) * (0.5 + environment.random() / 2);
@@ -30,7 +28,7 @@ export function pause(environment: ClientEnvironment, ms: number, signal?: Abort
   return new Promise((resolve, reject) => {
     const aborted = (): void => {
       timer.cancel();
-      reject(canceledError());
+      reject(clientErrors.canceled());
     };
     const timer = environment.after(ms, () => {
       stopListening();

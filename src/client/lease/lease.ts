@@ -2,7 +2,7 @@
 
 import { SessionsService } from '../../../proto/gen/hexkeep.js';
 import { type LeaseKeepAliveResponse, LeaseService } from '../../../proto/gen/rpc.js';
-import { Code, RpcError } from '../../errors.js';
+import { Code, clientErrors, errors, RpcError } from '../../errors.js';
 import {
   check,
   checkOption,
@@ -16,7 +16,7 @@ import {
 import { withCallerStack } from '../caller-stack.js';
 import type { Connection } from '../connection/connection.js';
 import { type CallOptions, callOptions } from '../connection/options.js';
-import { canceledError, pause, whenAborted } from '../connection/timing.js';
+import { pause, whenAborted } from '../connection/timing.js';
 import { withToJson } from '../json.js';
 import { etcdLine, KeepAlives, sessionLine } from './keep-alive.js';
 import { Session } from './session.js';
@@ -156,7 +156,7 @@ export class Leases {
 
   async #renewOnce<T>(timeoutMs: number, signal: AbortSignal | undefined, renewal: Renewal<T>): Promise<T> {
     const isCancelled = (): boolean => signal?.aborted === true;
-    if (isCancelled()) throw canceledError();
+    if (isCancelled()) throw clientErrors.canceled();
     const stop = new AbortController();
     const stopListening = whenAborted(signal, () => stop.abort());
     const timer = this.#connection.environment.after(timeoutMs, () => stop.abort());
@@ -164,12 +164,9 @@ export class Leases {
     try {
       return await new Promise<T>((resolve, reject) => {
         stop.signal.addEventListener('abort', () =>
-          reject(
-            isCancelled() ? canceledError() : new RpcError(Code.deadlineExceeded, 'the lease was not renewed in time'),
-          ),
+          reject(isCancelled() ? clientErrors.canceled() : clientErrors.renewalTimedOut()),
         );
-        const onEnd = (error?: RpcError): void =>
-          reject(error ?? new RpcError(Code.unavailable, 'the server ended the stream'));
+        const onEnd = (error?: RpcError): void => reject(error ?? clientErrors.streamEnded());
         renewal(resolve, onEnd, stop.signal).then((opened) => {
           end = opened;
           if (stop.signal.aborted) end();
@@ -215,8 +212,7 @@ export class Leases {
       return { id: lease, ttlSeconds: ttlMs / 1_000 };
     } catch (error) {
       if (!(error instanceof RpcError) || error.code !== Code.unimplemented) throw error;
-      const remedy = `use a TTL of ${ETCD_TTL_SECONDS_MIN} seconds or more, without graceMs`;
-      throw new RpcError(error.code, `this server does not support short leases or grace periods: ${remedy}`);
+      throw clientErrors.shortLeasesUnsupported(ETCD_TTL_SECONDS_MIN);
     }
   }
 
@@ -227,7 +223,7 @@ export class Leases {
   ): Promise<{ id: bigint; ttlSeconds: number }> {
     const ttlSeconds =
       graceMs === undefined ? (await this.#renew(id, options)).TTL : await this.#renewFractional(id, graceMs, options);
-    if (ttlSeconds <= 0) throw new RpcError(Code.notFound, 'etcdserver: requested lease not found');
+    if (ttlSeconds <= 0) throw errors.leaseNotFound();
     return { id, ttlSeconds };
   }
 

@@ -2,7 +2,7 @@
 
 import { setMaxListeners } from 'node:events';
 import { LeaseService } from '../../../proto/gen/rpc.js';
-import { Code, RpcError } from '../../errors.js';
+import { Code, clientErrors, errors, type RpcError } from '../../errors.js';
 import { cleanupOptions } from '../arguments.js';
 import type { Connection } from '../connection/connection.js';
 import type { ClientTimer } from '../connection/environment.js';
@@ -131,7 +131,7 @@ export class Session {
 
   /** Called by the keep-alive loop when the server reports that the lease does not exist. */
   gone(): void {
-    this.#end(new RpcError(Code.notFound, 'etcdserver: requested lease not found'));
+    this.#end(errors.leaseNotFound());
   }
 
   /**
@@ -139,7 +139,7 @@ export class Session {
    * waiters.
    */
   #expire(): void {
-    this.#end(new RpcError(Code.unavailable, 'the lease could not be renewed in time'));
+    this.#end(clientErrors.sessionTimedOut());
     if (!this.#isAdopted) this.#revoke().catch(() => {});
   }
 
@@ -154,7 +154,7 @@ export class Session {
   /** Revokes the lease, which releases its keys and locks. Rejects with RpcError if the revocation is not confirmed. */
   async close(options?: CallOptions): Promise<void> {
     if (this.#abort.signal.aborted) return;
-    this.#end(new RpcError(Code.canceled, 'the session was closed'));
+    this.#end(clientErrors.sessionClosed());
     await this.#revoke(cleanupOptions(options, callOptions));
   }
 
@@ -169,7 +169,7 @@ export class Session {
 
   /** Stops renewing the lease without revoking it, so that it expires after its TTL. */
   abandon(): void {
-    this.#end(new RpcError(Code.canceled, 'the session was abandoned'));
+    this.#end(clientErrors.sessionAbandoned());
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -9,7 +9,7 @@ import {
   SortTarget,
   type TxnRequestInit,
 } from '../../../proto/gen/rpc.js';
-import { Code, RpcError } from '../../errors.js';
+import { clientErrors, RpcError } from '../../errors.js';
 import { type Admission, candidateKey, candidatePrefix, candidatesUnder } from '../../queue/candidate.js';
 import { createdAt, enter, foundBy, leave, write } from '../../queue/place.js';
 import { type QueueStore, takeTurn, type View } from '../../queue/turn.js';
@@ -132,8 +132,7 @@ export class Candidates {
     const places = this.#places.get(session) ?? new Map<string, Place>();
     this.#places.set(session, places);
     if (places.has(this.#absoluteName(name))) {
-      const text = `this session holds or waits for "${Buffer.from(name).toString()}" already: use another session`;
-      throw new RpcError(Code.failedPrecondition, text);
+      throw clientErrors.alreadyQueued(Buffer.from(name).toString());
     }
     const prefix = candidatePrefix(name);
     const key = anchorKey(candidateKey(prefix, admission, session.lease), this.#connection.namespace?.prefix);
@@ -195,14 +194,13 @@ export class Candidates {
           admission,
           mayWait,
         );
-        if (turn === 'gone')
-          throw new RpcError(Code.aborted, 'the candidate was removed from the queue: its key was deleted');
+        if (turn === 'gone') throw clientErrors.candidateRemoved();
         if (turn === 'has to wait') {
           await this.#withdraw(place, token, { timeoutMs: WITHDRAW_MS });
           return undefined;
         }
       }
-      if (!session.alive) throw new RpcError(Code.canceled, 'the session has ended');
+      if (!session.alive) throw clientErrors.sessionEnded();
       return { key, token, isOld: taken.isOld, place };
     } catch (error) {
       // Otherwise the abandoned key would block the other candidates until the lease expires.
@@ -210,9 +208,7 @@ export class Candidates {
       if (!signal.aborted) throw error;
       const reason = asCanceled(signal.reason);
       if (blocking.explanation === undefined || session.signal.aborted) throw reason;
-      throw new RpcError(reason.code, `${reason.message}: ${blocking.explanation}`, reason.retryable, {
-        cause: reason,
-      });
+      throw clientErrors.blocked(reason, blocking.explanation);
     }
   }
 
@@ -383,4 +379,4 @@ async function nextEvent(watch: Watcher, signal: AbortSignal): Promise<void> {
 }
 
 const asCanceled = (reason: unknown): RpcError =>
-  reason instanceof RpcError ? reason : new RpcError(Code.canceled, 'waiting was cancelled', false, { cause: reason });
+  reason instanceof RpcError ? reason : clientErrors.waitCanceled(reason);

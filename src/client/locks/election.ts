@@ -2,7 +2,7 @@
 
 import { EventType, type KeyValue } from '../../../proto/gen/kv.js';
 import { KVService, type ResponseHeader } from '../../../proto/gen/rpc.js';
-import { Code, errors, RpcError } from '../../errors.js';
+import { clientErrors, errors } from '../../errors.js';
 import { candidatePrefix, exclusive, type Watched } from '../../queue/candidate.js';
 import { explainForeignKey } from '../../queue/foreign-key.js';
 import { type ObservedStore, observe, type Sighting } from '../../queue/observe.js';
@@ -68,7 +68,7 @@ export class Elections {
     const bytes = toBytes(name, 'name');
     const prefix = candidatePrefix(bytes);
     const { kv } = await this.#candidates.first(bytes, options);
-    if (kv?.lease === 0n) throw new RpcError(Code.failedPrecondition, explainForeignKey(prefix, kv.key));
+    if (kv?.lease === 0n) throw clientErrors.foreignKey(explainForeignKey(prefix, kv.key));
     // A leased key of an unknown format may be a candidate of another client library, so it only causes a warning.
     if (kv !== undefined) new BlockingKeys(prefix).inspect([kv], true);
     return kv;

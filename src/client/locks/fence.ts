@@ -1,6 +1,6 @@
 // Checks fencing tokens at a resource outside the cluster, such as a device, a file or another database.
 
-import { Code, RpcError } from '../../errors.js';
+import { clientErrors } from '../../errors.js';
 import { check, refusal, refuseOptions, text } from '../arguments.js';
 
 /**
@@ -25,8 +25,7 @@ export class Fence {
       throw refusal('token', token, { takes: 'a fencing token, which is a whole number above 0' });
     const largest = this.#largest.get(name) ?? 0;
     if (token < largest) {
-      const text = `"${name}" has a newer holder with token ${largest}: stop writing, and acquire the lock again`;
-      throw new RpcError(Code.failedPrecondition, text);
+      throw clientErrors.staleToken(name, largest);
     }
     this.#largest.set(name, token);
   }

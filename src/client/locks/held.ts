@@ -2,7 +2,7 @@
 
 import type { KeyValue } from '../../../proto/gen/kv.js';
 import type { CompareInit } from '../../../proto/gen/rpc.js';
-import { Code, RpcError } from '../../errors.js';
+import { clientErrors } from '../../errors.js';
 import {
   callback,
   check,
@@ -74,7 +74,7 @@ export abstract class Held {
   /** Deletes the key, which admits the next candidate. */
   protected async giveUp(options?: CallOptions): Promise<void> {
     // The signal aborts first, so that its listeners stop before the next holder starts.
-    this.#end(new RpcError(Code.canceled, 'the lock or leadership was released'));
+    this.#end(clientErrors.released());
     await this.#candidates.withdraw(this.#entry, cleanupOptions(options, callOptions));
   }
 }
@@ -116,7 +116,7 @@ export async function patiently<T>(
 ): Promise<T> {
   const { timeoutMs } = options;
   const timeout = new AbortController();
-  const fail = (): void => timeout.abort(new RpcError(Code.deadlineExceeded, `not acquired within ${timeoutMs} ms`));
+  const fail = (): void => timeout.abort(clientErrors.notAcquired(timeoutMs));
   const timer = timeoutMs === undefined ? undefined : environment.after(timeoutMs, fail);
   const all = [session.signal, timeout.signal, ...(options.signal === undefined ? [] : [options.signal])];
   try {

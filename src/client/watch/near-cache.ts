@@ -1,7 +1,7 @@
 // An in-memory copy of all keys under a prefix, which a watch keeps up to date.
 
 import { EventType, type KeyValue } from '../../../proto/gen/kv.js';
-import { Code, RpcError } from '../../errors.js';
+import { Code, clientErrors, RpcError } from '../../errors.js';
 import {
   signal as abortSignal,
   callback,
@@ -146,8 +146,7 @@ export class NearCache implements Disposable {
     const deadlineMs = environment.nowMs() + (options.timeoutMs ?? Number.POSITIVE_INFINITY);
     while (this.#revision < revision) {
       const leftMs = deadlineMs - environment.nowMs();
-      if (leftMs <= 0)
-        throw new RpcError(Code.deadlineExceeded, `the cache did not reach revision ${revision} in time`);
+      if (leftMs <= 0) throw clientErrors.cacheBehind(revision);
       // Writes outside the prefix produce no events, so the cache requests a progress notification.
       this.#watch?.requestProgress();
       const change = new Promise<void>((resolve) => this.#waiting.add(resolve));

@@ -8,10 +8,10 @@ import {
   type WatchResponse,
   WatchService,
 } from '../../../proto/gen/rpc.js';
+import { clientErrors } from '../../errors.js';
 import { signal as abortSignal, checkOptions, type Fields, flag, wholeNumber } from '../arguments.js';
 import { type Bytes, prefixRange, toBytes } from '../bytes.js';
 import type { Connection } from '../connection/connection.js';
-import { closedError } from '../connection/endpoints.js';
 import type { ClientTimer } from '../connection/environment.js';
 import type { ClientStream } from '../connection/stream.js';
 import { backoffMs, whenAborted } from '../connection/timing.js';
@@ -86,7 +86,7 @@ export class Watches {
 
   #add(range: WatchCreateRequestInit, options: WatchOptions): Watcher {
     checkOptions(options, watchOptions);
-    if (this.#closed) throw closedError();
+    if (this.#closed) throw clientErrors.closed();
     const filters: FilterType[] = [];
     if (options.ignorePuts === true) filters.push(FilterType.NOPUT);
     if (options.ignoreDeletes === true) filters.push(FilterType.NODELETE);

@@ -2,7 +2,7 @@
 
 import type { Event } from '../../../proto/gen/kv.js';
 import type { ResponseHeader, WatchCreateRequestInit, WatchResponse } from '../../../proto/gen/rpc.js';
-import { Code, RpcError } from '../../errors.js';
+import { Code, clientErrors, RpcError } from '../../errors.js';
 import { withCallerStack } from '../caller-stack.js';
 
 /** The events of one or more whole revisions, in order. */
@@ -230,7 +230,7 @@ const GRPC_TEXT = /^rpc error: code = (\w+) desc = (.*)$/s;
 function cancelError({ header, compactRevision, cancelReason }: WatchResponse): RpcError {
   if (compactRevision > 0) return new WatchCompactedError(compactRevision, header);
   const [, name, text] = GRPC_TEXT.exec(cancelReason) ?? [];
-  if (name === 'PermissionDenied') return new RpcError(Code.permissionDenied, text ?? cancelReason);
-  if (cancelReason.startsWith('mvcc: watcher range is empty')) return new RpcError(Code.invalidArgument, cancelReason);
-  return new RpcError(Code.canceled, text ?? (cancelReason || 'etcdserver: watch canceled'));
+  if (name === 'PermissionDenied') return clientErrors.watchDenied(text ?? cancelReason);
+  if (cancelReason.startsWith('mvcc: watcher range is empty')) return clientErrors.watchInvalid(cancelReason);
+  return clientErrors.watchCanceled(text ?? (cancelReason || 'etcdserver: watch canceled'));
 }

@@ -1,0 +1,111 @@
+// The errors that the client library and kvctl create. No member sends them, so they are not recognised by message.
+
+import { Code, RpcError, retryAfterMs, withRetryDelay } from './rpc-error.js';
+import { errors } from './server.js';
+
+const fixed = (code: Code, text: string) => (): RpcError => new RpcError(code, text);
+
+/** The errors with which a server rejects a request before proposing it, so that a retry is safe. */
+const REFUSED = new Set([
+  'etcdserver: no leader',
+  'etcdserver: not capable',
+  'etcdserver: too many requests',
+  errors.memberCorrupt().message,
+]);
+
+/** What the transport knows about a failed request besides its code and message. */
+export interface StatusDetails {
+  /** True if the request never reached the server. */
+  readonly notSent?: boolean;
+  /** The retry delay that the server sent as data. */
+  readonly retryAfterMs?: number | undefined;
+  readonly cause?: unknown;
+}
+
+export const clientErrors = {
+  /** Creates the error for a gRPC status. A status with a retry delay is retryable. */
+  fromStatus(code: number, text: string, details: StatusDetails = {}): RpcError {
+    const { notSent = false, cause } = details;
+    const afterMs = details.retryAfterMs ?? retryAfterMs(text);
+    const retryable = notSent || REFUSED.has(text) || afterMs !== undefined;
+    const error = new RpcError(code as Code, text, retryable, cause === undefined ? undefined : { cause });
+    return withRetryDelay(error, afterMs);
+  },
+
+  // Connections and requests
+  closed: fixed(Code.canceled, 'the client is closed'),
+  canceled: fixed(Code.canceled, 'the call was cancelled'),
+  noConnection: (endpoints: string): RpcError => new RpcError(Code.unavailable, `no connection to ${endpoints}`, true),
+  endpointSilent: (address: string): RpcError => new RpcError(Code.unavailable, `${address} does not answer`, true),
+  malformedResponse: (cause: unknown): RpcError =>
+    new RpcError(Code.internal, 'the server sent a malformed message', false, { cause }),
+  streamEnded: fixed(Code.unavailable, 'the server ended the stream'),
+  /** The last attempt of a write failed after an earlier attempt may have been applied. */
+  unknownOutcome(cause: RpcError): RpcError {
+    const code = cause.code === Code.deadlineExceeded || cause.code === Code.canceled ? cause.code : Code.unavailable;
+    const text = `the outcome of the write is unknown; the last attempt failed with: ${cause.message}`;
+    return new RpcError(code, text, false, { cause });
+  },
+  /** Has the message of Go's gRPC library. `action` is how that message begins. */
+  messageTooLarge: (action: string, bytes: number, max: number): RpcError =>
+    new RpcError(Code.resourceExhausted, `${action} message larger than max (${bytes} vs. ${max})`),
+  snapshotCanceled: fixed(Code.canceled, 'the snapshot was cancelled'),
+
+  // The pipeline
+  pipelineFull: (max: number): RpcError =>
+    new RpcError(
+      Code.resourceExhausted,
+      `${max} requests are waiting to be sent: await some before you start more`,
+      true,
+    ),
+  pipelineClosed: (): RpcError =>
+    new RpcError(Code.unavailable, 'the server accepts no more requests on this stream', true),
+  /** The stream failed with `failure` while the request was in flight. */
+  pipelineFailed: (failure: RpcError): RpcError =>
+    withRetryDelay(new RpcError(Code.unavailable, failure.message, failure.retryable), failure.retryAfterMs),
+  /** The client stopped waiting for a request, which is retryable only if it was never sent. */
+  requestAborted: (code: Code, text: string, wasSent: boolean): RpcError => new RpcError(code, text, !wasSent),
+
+  // Leases and sessions
+  renewalTimedOut: fixed(Code.deadlineExceeded, 'the lease was not renewed in time'),
+  shortLeasesUnsupported: (ttlSecondsMin: number): RpcError =>
+    new RpcError(
+      Code.unimplemented,
+      `this server does not support short leases or grace periods: use a TTL of ${ttlSecondsMin} seconds or more, without graceMs`,
+    ),
+  sessionTimedOut: fixed(Code.unavailable, 'the lease could not be renewed in time'),
+  sessionClosed: fixed(Code.canceled, 'the session was closed'),
+  sessionAbandoned: fixed(Code.canceled, 'the session was abandoned'),
+  sessionEnded: fixed(Code.canceled, 'the session has ended'),
+
+  // Locks and elections
+  alreadyQueued: (name: string): RpcError =>
+    new RpcError(Code.failedPrecondition, `this session holds or waits for "${name}" already: use another session`),
+  candidateRemoved: fixed(Code.aborted, 'the candidate was removed from the queue: its key was deleted'),
+  /** Appends to `cause` the explanation of which key blocked the queue. */
+  blocked: (cause: RpcError, explanation: string): RpcError =>
+    new RpcError(cause.code, `${cause.message}: ${explanation}`, cause.retryable, { cause }),
+  waitCanceled: (cause: unknown): RpcError => new RpcError(Code.canceled, 'waiting was cancelled', false, { cause }),
+  /** The first key under an election's prefix has no lease, so it is not a candidate's. */
+  foreignKey: (explanation: string): RpcError => new RpcError(Code.failedPrecondition, explanation),
+  staleToken: (name: string, newerToken: number): RpcError =>
+    new RpcError(
+      Code.failedPrecondition,
+      `"${name}" has a newer holder with token ${newerToken}: stop writing, and acquire the lock again`,
+    ),
+  released: fixed(Code.canceled, 'the lock or leadership was released'),
+  notAcquired: (timeoutMs: number | undefined): RpcError =>
+    new RpcError(Code.deadlineExceeded, `not acquired within ${timeoutMs} ms`),
+
+  // Transactions
+  guardFailed: fixed(Code.failedPrecondition, 'the guard of the transaction does not hold; nothing was written'),
+  tooManyConflicts: (attempts: number): RpcError =>
+    new RpcError(Code.aborted, `the transaction conflicted with other writers ${attempts} times`, true),
+
+  // Watches. `reason` is the server's reason for cancelling the watch.
+  watchDenied: (reason: string): RpcError => new RpcError(Code.permissionDenied, reason),
+  watchInvalid: (reason: string): RpcError => new RpcError(Code.invalidArgument, reason),
+  watchCanceled: (reason: string): RpcError => new RpcError(Code.canceled, reason),
+  cacheBehind: (revision: number): RpcError =>
+    new RpcError(Code.deadlineExceeded, `the cache did not reach revision ${revision} in time`),
+} as const;
