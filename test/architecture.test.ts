@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
-import { check, forbidden, LAYERS } from './architecture/rules.js';
+import { check, checkErrors, forbidden, LAYERS } from './architecture/rules.js';
 import { scan } from './architecture/scan.js';
 
 const ROOT = join(dirname(fileURLToPath(import.meta.url)), '..');
@@ -36,6 +36,11 @@ describe('the sources', () => {
 
   it('keep the order of the layers, and leave effects to runtime/', () => {
     expect(sources.flatMap((path) => check(path, read(path)))).toEqual([]);
+  });
+
+  it('take every RpcError from the error tables', () => {
+    const programs = files.filter((path) => /^(src|cli)\//.test(path) && !isTest(path));
+    expect(programs.flatMap((path) => checkErrors(path, read(path)))).toEqual([]);
   });
 
   it(`have at most ${LINES_MAX} lines a file`, () => {
@@ -123,6 +128,13 @@ describe('the rules', () => {
     ['src/node/node.ts', "import { Hub } from '../watch/hub.js';"],
   ])('let pass in %s: %s', (path, text) => {
     expect(check(path, text)).toEqual([]);
+  });
+
+  it('allow the RpcError constructor only in the error tables', () => {
+    const text = "// new RpcError()\nthrow new RpcError(Code.internal, 'failed');";
+    for (const path of ['src/kv/a.ts', 'src/client/a.ts', 'cli/kvctl/a.ts'])
+      expect(checkErrors(path, text)).toEqual([expect.stringContaining(`${path}:2: constructs an RpcError`)]);
+    expect(checkErrors('src/errors/peer.ts', text)).toEqual([]);
   });
 
   it('report the line', () => {

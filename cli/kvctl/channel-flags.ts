@@ -1,7 +1,7 @@
 // Applies --auth-jwt-token, --max-request-bytes and --max-recv-bytes to every request and stream.
 
 import type { CallMetadata, Channel, ClientEnvironment } from '../../src/client/connection/environment.js';
-import { Code, errors, RpcError, recognise } from '../../src/errors.js';
+import { Code, clientErrors, errors, type RpcError, recognise } from '../../src/errors.js';
 import type { GlobalOptions } from './flag.js';
 
 export type ChannelFlags = Pick<GlobalOptions, 'authJwtToken' | 'maxRecvBytes' | 'maxRequestBytes'>;
@@ -9,8 +9,7 @@ export type ChannelFlags = Pick<GlobalOptions, 'authJwtToken' | 'maxRecvBytes' |
 /** Returns the error of Go's gRPC library if `message` is too large; a limit of 0 means none. */
 function sizeError(action: string, message: Uint8Array, bytesMax: number): RpcError | undefined {
   if (bytesMax === 0 || message.length <= bytesMax) return undefined;
-  const text = `${action} message larger than max (${message.length} vs. ${bytesMax})`;
-  return new RpcError(Code.resourceExhausted, text, false);
+  return clientErrors.messageTooLarge(action, message.length, bytesMax);
 }
 
 /** Called with an error that reopening a stream would only repeat. The client library reopens watches after any error. */

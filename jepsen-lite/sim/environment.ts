@@ -1,15 +1,14 @@
 // The client library's environment in a simulated world: the clock, randomness and network of its machine.
 
-import {
-  type CallMetadata,
-  type CancellableCall,
-  type Channel,
-  type ChannelStream,
-  type ChannelStreamHandlers,
-  type ClientEnvironment,
-  errorOf,
+import type {
+  CallMetadata,
+  CancellableCall,
+  Channel,
+  ChannelStream,
+  ChannelStreamHandlers,
+  ClientEnvironment,
 } from '../../src/client/connection/environment.js';
-import { Code, RpcError } from '../../src/errors.js';
+import { Code, clientErrors, RpcError } from '../../src/errors.js';
 import type { Link, Runtime, Timer } from '../../src/runtime/ports.js';
 import { decodeFrame, encodeFrame, Kind, type RpcFrame, withMetadata } from './rpc-frames.js';
 
@@ -127,7 +126,7 @@ class SimChannel implements Channel {
       }
       this.#calls.set(id, {
         receive: (frame) => {
-          if (frame.kind === Kind.error) settle(errorOf(frame.number, frame.text));
+          if (frame.kind === Kind.error) settle(clientErrors.fromStatus(frame.number, frame.text));
           else settle(undefined, frame.body);
         },
         fail: settle,
@@ -161,7 +160,7 @@ class SimChannel implements Channel {
       this.#calls.set(id, {
         receive: (frame) => {
           if (frame.kind === Kind.message) handlers.onMessage(frame.body);
-          else end(frame.kind === Kind.error ? errorOf(frame.number, frame.text) : undefined);
+          else end(frame.kind === Kind.error ? clientErrors.fromStatus(frame.number, frame.text) : undefined);
         },
         fail: end,
       });

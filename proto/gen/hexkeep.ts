@@ -2672,6 +2672,7 @@ export interface PipelinedAnswer {
   response: Uint8Array;
   code: number;
   error: string;
+  retryAfterMs: number;
 }
 
 /** PipelinedAnswer as input to the encoder: omitted fields have their zero value. */
@@ -2680,19 +2681,21 @@ export interface PipelinedAnswerInit {
   response?: Uint8Array | undefined;
   code?: number | undefined;
   error?: string | undefined;
+  retryAfterMs?: number | undefined;
 }
 
 export const PipelinedAnswer: Codec<PipelinedAnswer, PipelinedAnswerInit> = {
   name: 'hexkeep.v1.PipelinedAnswer',
-  fields: { number: 'number', response: 'bytes', code: 'number', error: 'string' },
+  fields: { number: 'number', response: 'bytes', code: 'number', error: 'string', retryAfterMs: 'number' },
   empty(): PipelinedAnswer {
-    return { number: 0, response: EMPTY, code: 0, error: '' };
+    return { number: 0, response: EMPTY, code: 0, error: '', retryAfterMs: 0 };
   },
   encodeTo(m: PipelinedAnswerInit, w: Writer): Writer {
     if (m.number !== undefined && m.number !== 0) writeNumber(w.uint32(8), m.number);
     if (m.response !== undefined && m.response.length > 0) w.uint32(18).bytes(m.response);
     if (m.code !== undefined && m.code !== 0) w.uint32(24).uint32(m.code);
     if (m.error !== undefined && m.error.length > 0) w.uint32(34).string(m.error);
+    if (m.retryAfterMs !== undefined && m.retryAfterMs !== 0) writeNumber(w.uint32(40), m.retryAfterMs);
     return w;
   },
   encode(m: PipelinedAnswerInit): Uint8Array {
@@ -2719,8 +2722,11 @@ export const PipelinedAnswer: Codec<PipelinedAnswer, PipelinedAnswerInit> = {
         case 34:
           m.error = r.string();
           break;
+        case 40:
+          m.retryAfterMs = readUint64(r);
+          break;
         default:
-          skipField(r, tag, [1,2,3,4]);
+          skipField(r, tag, [1,2,3,4,5]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.v1.PipelinedAnswer');

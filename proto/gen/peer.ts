@@ -1292,6 +1292,7 @@ export interface PeerReply {
   code: number;
   error: string;
   body: Uint8Array;
+  retryAfterMs: number;
 }
 
 /** PeerReply as input to the encoder: omitted fields have their zero value. */
@@ -1300,19 +1301,21 @@ export interface PeerReplyInit {
   code?: number | undefined;
   error?: string | undefined;
   body?: Uint8Array | undefined;
+  retryAfterMs?: number | undefined;
 }
 
 export const PeerReply: Codec<PeerReply, PeerReplyInit> = {
   name: 'hexkeep.peer.v1.PeerReply',
-  fields: { id: 'number', code: 'number', error: 'string', body: 'bytes' },
+  fields: { id: 'number', code: 'number', error: 'string', body: 'bytes', retryAfterMs: 'number' },
   empty(): PeerReply {
-    return { id: 0, code: 0, error: '', body: EMPTY };
+    return { id: 0, code: 0, error: '', body: EMPTY, retryAfterMs: 0 };
   },
   encodeTo(m: PeerReplyInit, w: Writer): Writer {
     if (m.id !== undefined && m.id !== 0) writeNumber(w.uint32(8), m.id);
     if (m.code !== undefined && m.code !== 0) w.uint32(16).uint32(m.code);
     if (m.error !== undefined && m.error.length > 0) w.uint32(26).string(m.error);
     if (m.body !== undefined && m.body.length > 0) w.uint32(34).bytes(m.body);
+    if (m.retryAfterMs !== undefined && m.retryAfterMs !== 0) writeNumber(w.uint32(40), m.retryAfterMs);
     return w;
   },
   encode(m: PeerReplyInit): Uint8Array {
@@ -1339,8 +1342,11 @@ export const PeerReply: Codec<PeerReply, PeerReplyInit> = {
         case 34:
           m.body = r.bytes();
           break;
+        case 40:
+          m.retryAfterMs = readUint64(r);
+          break;
         default:
-          skipField(r, tag, [1,2,3,4]);
+          skipField(r, tag, [1,2,3,4,5]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.peer.v1.PeerReply');

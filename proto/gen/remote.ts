@@ -264,6 +264,7 @@ export interface SubmitOutcome {
   applied: Submitted | undefined;
   code: number;
   error: string;
+  retryAfterMs: number;
 }
 
 /** SubmitOutcome as input to the encoder: omitted fields have their zero value. */
@@ -271,18 +272,20 @@ export interface SubmitOutcomeInit {
   applied?: SubmittedInit | undefined;
   code?: number | undefined;
   error?: string | undefined;
+  retryAfterMs?: number | undefined;
 }
 
 export const SubmitOutcome: Codec<SubmitOutcome, SubmitOutcomeInit> = {
   name: 'hexkeep.remote.v1.SubmitOutcome',
-  fields: { applied: () => Submitted, code: 'number', error: 'string' },
+  fields: { applied: () => Submitted, code: 'number', error: 'string', retryAfterMs: 'number' },
   empty(): SubmitOutcome {
-    return { applied: undefined, code: 0, error: '' };
+    return { applied: undefined, code: 0, error: '', retryAfterMs: 0 };
   },
   encodeTo(m: SubmitOutcomeInit, w: Writer): Writer {
     if (m.applied !== undefined) Submitted.encodeTo(m.applied, w.uint32(10).fork()).ldelim();
     if (m.code !== undefined && m.code !== 0) w.uint32(16).uint32(m.code);
     if (m.error !== undefined && m.error.length > 0) w.uint32(26).string(m.error);
+    if (m.retryAfterMs !== undefined && m.retryAfterMs !== 0) writeNumber(w.uint32(32), m.retryAfterMs);
     return w;
   },
   encode(m: SubmitOutcomeInit): Uint8Array {
@@ -306,8 +309,11 @@ export const SubmitOutcome: Codec<SubmitOutcome, SubmitOutcomeInit> = {
         case 26:
           m.error = r.string();
           break;
+        case 32:
+          m.retryAfterMs = readUint64(r);
+          break;
         default:
-          skipField(r, tag, [1,2,3]);
+          skipField(r, tag, [1,2,3,4]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.remote.v1.SubmitOutcome');

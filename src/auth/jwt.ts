@@ -5,7 +5,7 @@ import { isUtf8 } from 'node:buffer';
 import { createHmac } from 'node:crypto';
 import type { User } from '../../proto/gen/users.js';
 import type { JwtSigner } from '../config.js';
-import { Code, errors, RpcError } from '../errors.js';
+import { errors } from '../errors.js';
 import type { UserTableView } from '../mvcc/tables/user-table.js';
 import type { Logger } from '../runtime/ports.js';
 import type { TokenClaims, Tokens } from './tokens.js';
@@ -70,11 +70,7 @@ export class JwtTokens implements Tokens {
 
   issue({ name }: Pick<User, 'name'>): string {
     const { algorithm, sign } = this.#signer;
-    if (sign === undefined)
-      throw new RpcError(
-        Code.unknown,
-        'auth: token signing attempted with verify-only key: give --auth-token a priv-key',
-      );
+    if (sign === undefined) throw errors.verifyOnlyKey();
     const exp = Math.floor((this.#nowMs() + this.#ttlMs) / 1_000);
     // The token has no `aud` claim: while the `aud` option is being rolled out, members without it would have to reject
     // the token.

@@ -9,7 +9,7 @@ import { createdAt, enter, leave, write, writtenAt } from '../queue/place.js';
 import { type Change, type QueueStore, takeTurn, type View } from '../queue/turn.js';
 import { ForeignKeyLog } from './foreign-keys.js';
 import { candidatesNow, commit, commitIn, newestUnder, onlyCandidate } from './queue-store.js';
-import { type CallerSignal, type CoordinationServices, canceled } from './services.js';
+import type { CallerSignal, CoordinationServices } from './services.js';
 
 /** TTL of the lease that a call without one gets (etcd's session default). Seconds. */
 const SESSION_TTL_SECONDS = 60;
@@ -121,7 +121,7 @@ export class Place implements QueueStore {
       const turn = this.#isAlone ? { revision: undefined } : await takeTurn(this, this.#prefix, admission, mayWait);
       const isAdmitted = typeof turn === 'object';
       if (!isAdmitted) this.#mayBeHeld = false;
-      if (signal.aborted && !(isAdmitted && this.#mayBeHeld)) throw canceled();
+      if (signal.aborted && !(isAdmitted && this.#mayBeHeld)) throw errors.contextCanceled();
       if (isAdmitted) return turn.revision ?? this.revision;
       if (mayWait) throw this.#lost();
     } catch (error) {
@@ -204,7 +204,7 @@ export class Place implements QueueStore {
   #event({ range: { key, rangeEnd = Buffer.alloc(0) }, ignorePuts }: Change, { ahead }: View): Promise<void> {
     const signal = this.#signal as CallerSignal;
     return new Promise((resolve, reject) => {
-      const aborted = (): void => settle(() => reject(canceled()));
+      const aborted = (): void => settle(() => reject(errors.contextCanceled()));
       const settle = (how: () => void): void => {
         subscription.close();
         signal.removeEventListener('abort', aborted);

@@ -30,11 +30,6 @@ export interface CallerSignal {
   removeEventListener(type: 'abort', fn: () => void): void;
 }
 
-export const canceled = (): RpcError => new RpcError(Code.canceled, 'context canceled');
-
-const unknown = (error: RpcError): RpcError =>
-  new RpcError(Code.unknown, error.message, error.retryable, { cause: error });
-
 /**
  * etcd's services speak to the store through a client of their own, and its errors arrive with
  * their text but as Unknown. Kept as they are: those that say "not now" or "you gave up".
@@ -49,9 +44,9 @@ function rethrow(error: unknown): never {
       throw error;
     case Code.resourceExhausted:
       // One of two: "too many requests" is for now, a full member is not.
-      throw errors.noSpace.is(error) ? unknown(error) : error;
+      throw errors.noSpace.is(error) ? errors.asUnknown(error) : error;
     default:
-      throw unknown(error);
+      throw errors.asUnknown(error);
   }
 }
 

@@ -4,7 +4,7 @@
 import type { KeyValue } from '../../proto/gen/kv.js';
 import { RangeResponse, ResponseHeader, TxnResponse } from '../../proto/gen/rpc.js';
 import { type Codec, Writer } from '../../proto/wire.js';
-import { Code, RpcError } from '../errors.js';
+import { errors } from '../errors.js';
 import type { GroupHandle } from '../multiraft/types.js';
 import type { TakeKeys } from '../mvcc/types.js';
 import { type CallContext, LongMessage } from '../rpc/handlers.js';
@@ -245,7 +245,7 @@ export class RangeAnswer {
 
   /** Nobody waits for what is read from here on. */
   #checkCaller(): void {
-    if (this.#isGone) throw new RpcError(Code.canceled, 'context canceled');
+    if (this.#isGone) throw errors.contextCanceled();
   }
 
   #finish(header: Buffer, { more, count }: RangeResponse): Uint8Array | LongMessage {

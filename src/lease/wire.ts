@@ -1,7 +1,7 @@
 // Bodies of the lease calls to a group's leader: IDs there, a fixed number of figures per ID back (packNumbers).
 
 import { asBuffer } from '../bytes.js';
-import { Code, RpcError } from '../errors.js';
+import { errors } from '../errors.js';
 import { decodeLeaseIds, encodeLeaseIds } from '../mvcc/format/command.js';
 
 /** Figures per ID in the answer to a keep-alive: seconds granted, or one of the two below; and which renewal this is. */
@@ -24,7 +24,7 @@ export const encodePartitionIds = (partition: number, ids: readonly bigint[]): B
 /** Throws RpcError. */
 export function decodePartitionIds(body: Uint8Array): { partition: number; ids: bigint[] } {
   const [partition, ...ids] = decodeLeaseIds(body);
-  if (partition === undefined) throw malformed();
+  if (partition === undefined) throw errors.malformedLeaseBody();
   return { partition: Number(partition), ids };
 }
 
@@ -64,7 +64,7 @@ export function encodeAbandoned(leases: readonly Abandoned[]): Buffer {
 
 /** Throws RpcError. */
 export function decodeAbandoned(body: Uint8Array): Abandoned[] {
-  if (body.length % ABANDONED_BYTES !== 0) throw malformed();
+  if (body.length % ABANDONED_BYTES !== 0) throw errors.malformedLeaseBody();
   const view = asBuffer(body);
   const leases: Abandoned[] = [];
   for (let at = 0; at < view.length; at += ABANDONED_BYTES) {
@@ -76,5 +76,3 @@ export function decodeAbandoned(body: Uint8Array): Abandoned[] {
   }
   return leases;
 }
-
-const malformed = (): RpcError => new RpcError(Code.internal, 'lease call: malformed body');

@@ -5,7 +5,7 @@
 // broadcast wakes no quiescent group: the leader confirms its leadership by asking peers for their term outside Raft.
 
 import { Notice, NoticeAnswer } from '../../proto/gen/peer.js';
-import { Code, RpcError } from '../errors.js';
+import { errors } from '../errors.js';
 import type { MvccStore } from '../mvcc/state-machine.js';
 import { isQuorum } from '../raft/quorum.js';
 import type { NodeId } from '../raft/types.js';
@@ -196,7 +196,7 @@ export class ClosedRevisionBroadcast {
   serve(from: NodeId, body: Uint8Array, reply: ReplyFn): void {
     const { known, claims, led } = Notice.decode(body);
     if (claims.length % CLOSED_NUMBERS !== 0 || led.length % LED_NUMBERS !== 0) {
-      throw new RpcError(Code.internal, 'peer call: malformed notice');
+      throw errors.malformedPeerNotice();
     }
     this.#host.seen.learn(known);
     const told = this.#progress.get(from);

@@ -4,7 +4,7 @@
 import type { MemberAnswerInit, MemberQuery, PeerCall } from '../../proto/gen/peer.js';
 import { SYSTEM_GROUP } from '../../proto/slots.js';
 import { electionTicks, hasLeases, type NodeConfig, TICKS_PER_HEARTBEAT } from '../config.js';
-import { Code, RpcError } from '../errors.js';
+import { errors, RpcError } from '../errors.js';
 import { limits } from '../limits.js';
 import type { NodeId } from '../raft/types.js';
 import type { Random, Runtime, Timer } from '../runtime/ports.js';
@@ -369,7 +369,7 @@ export class MultiRaft implements GroupHost<Group> {
     if (peer === undefined) return;
     const reply = peer.replier(call.id);
     const group = this.#groups.get(call.group);
-    if (group === undefined) return reply(new RpcError(Code.notFound, `peer: no group ${call.group} here`));
+    if (group === undefined) return reply(errors.unknownGroup(call.group));
     try {
       if (call.method === PeerMethod.notice) this.#broadcast.serve(from, call.body, reply);
       else group.receiveCall(from, call, reply);

@@ -2,7 +2,7 @@
 // once all members are known to support it. From then on, members that do not are refused when they connect.
 
 import type { Member } from '../../proto/gen/rpc.js';
-import { errors, RpcError } from '../errors.js';
+import { errors } from '../errors.js';
 import type { NodeId } from '../raft/types.js';
 import type { GroupHandle } from './types.js';
 
@@ -29,8 +29,5 @@ export function requireSupportByAllMembers(
   const old = findUnsupportingMember(system, self, understands);
   if (old === undefined) return;
   const name = old.name === '' ? old.ID.toString(16) : old.name;
-  throw new RpcError(
-    errors.unhealthy().code,
-    `hexkeep: member ${name} is not connected, or its release does not support ${what}: start it, upgrade it or remove it, then try again`,
-  );
+  throw errors.unsupportedByMember(name, what);
 }

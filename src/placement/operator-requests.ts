@@ -14,7 +14,7 @@ import {
 } from '../../proto/gen/hexkeep.js';
 import { Placement, type PlacementInit } from '../../proto/gen/placement.js';
 import type { Caller } from '../../proto/gen/users.js';
-import { Code, errors, RpcError } from '../errors.js';
+import { Code, errors } from '../errors.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/types.js';
 import { callerIn, withCaller } from '../mvcc/apply/authorization.js';
 import { CommandKind } from '../mvcc/types.js';
@@ -47,7 +47,7 @@ const hex = (id: NodeId): string => id.toString(16);
 const zonesOf = (places: readonly Place[]): string =>
   places.map(({ id, zone }) => `${hex(id)} in "${zone}"`).join(', ');
 const refuse = (code: Code, why: string): never => {
-  throw new RpcError(code, `hexkeep: ${why}`);
+  throw errors.placementRejected(code, why);
 };
 
 export class PlacementOperations {

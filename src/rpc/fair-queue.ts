@@ -1,6 +1,6 @@
 // Bounds the work of one kind that runs at a time, and shares it between callers.
 
-import { Code, errors, RpcError } from '../errors.js';
+import { errors } from '../errors.js';
 import type { CallContext } from './handlers.js';
 
 interface Entry {
@@ -70,7 +70,7 @@ export class Turnstile {
       this.#blocked.add(lane);
       context.onCancel(() => {
         if (!lane.waiting.delete(entry)) return;
-        reject(new RpcError(Code.canceled, 'context canceled'));
+        reject(errors.contextCanceled());
         if (lane.waiting.size === 0) this.#blocked.delete(lane);
       });
     }).then(begin);

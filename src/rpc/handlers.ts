@@ -3,7 +3,7 @@
 
 import type { Codec } from '../../proto/wire.js';
 import type { TlsConfig } from '../config.js';
-import { Code, RpcError } from '../errors.js';
+import { errors } from '../errors.js';
 import type { Logger } from '../runtime/ports.js';
 import type { MemoryBudget, MemoryHold } from './memory-budget.js';
 
@@ -132,7 +132,7 @@ export function decodeRequest({ request }: RpcMethod, raw: Uint8Array): unknown 
   try {
     return request.decode(raw);
   } catch (error) {
-    throw new RpcError(Code.internal, `grpc: error unmarshalling request: ${(error as Error).message}`);
+    throw errors.malformedRequest((error as Error).message);
   }
 }
 

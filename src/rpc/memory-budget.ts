@@ -1,6 +1,6 @@
 // One budget for all memory that a member holds on behalf of its callers. docs/design/memory-budget.md explains the shares.
 
-import { Code, errors, invariant, RpcError } from '../errors.js';
+import { errors, invariant, RpcError } from '../errors.js';
 import { limits } from '../limits.js';
 import type { ProcessMemory, Timer, Timers } from '../runtime/ports.js';
 
@@ -252,7 +252,7 @@ export class MemoryBudget {
   abandon(waiters: Iterable<Waiter>): void {
     for (const waiter of [...waiters]) {
       this.#remove(waiter);
-      waiter.reject(canceled());
+      waiter.reject(errors.contextCanceled());
     }
     if (this.#waiting.size > 0) this.#wake();
   }
@@ -262,8 +262,6 @@ const REFUSAL = errors.memoryExhausted(limits.memoryRetryMs).message;
 
 /** Whether `error` came from `MemoryBudget.refusal`. */
 export const isMemoryRefusal = (error: unknown): boolean => error instanceof RpcError && error.message === REFUSAL;
-
-const canceled = (): RpcError => new RpcError(Code.canceled, 'context canceled');
 
 /** What one call holds. Everything is returned when the transport has closed it and every `retain` is matched by a `release`. */
 export class MemoryHold {
@@ -309,7 +307,7 @@ export class MemoryHold {
   }
 
   #request(bytes: number, isArrival: boolean): Promise<void> | undefined {
-    if (this.#isClosed) return Promise.reject(canceled());
+    if (this.#isClosed) return Promise.reject(errors.contextCanceled());
     // Small calls do not queue behind the large ones of their caller.
     if (this.bytes + bytes <= limits.smallCallBytes && this.take(bytes)) return undefined;
     return this.budget.request(this, bytes, isArrival);

@@ -173,8 +173,8 @@ class Pipeline {
       if (result instanceof LongMessage) result.release();
     };
     const fail = (error: unknown): void => {
-      const { code, message } = toldOf(error);
-      finish(code, { number, code, error: message });
+      const { code, message, retryAfterMs = 0 } = toldOf(error);
+      finish(code, { number, code, error: message, retryAfterMs });
     };
     const run = (): void => {
       const result = method.handler(decodeRequest(method, call.raw), call);

@@ -1,7 +1,7 @@
 // How the handlers of calls wait: for a slow caller, for one that goes, and for answers that are on their way.
 
 import type { CallerSignal } from '../coordination/services.js';
-import { Code, RpcError } from '../errors.js';
+import { errors } from '../errors.js';
 import { limits } from '../limits.js';
 import type { CallContext, ClientStream, ServerStream } from '../rpc/handlers.js';
 
@@ -30,10 +30,7 @@ class CallSignal implements CallerSignal {
 
 /** As `work`, which goes on by itself when its caller is not answered any more. Then it rejects with canceled. */
 export const whileWanted = <T>(work: Promise<T>, context: CallContext): Promise<T> =>
-  Promise.race([
-    work,
-    new Promise<never>((_, reject) => context.onCancel(() => reject(new RpcError(Code.canceled, 'context canceled')))),
-  ]);
+  Promise.race([work, new Promise<never>((_, reject) => context.onCancel(() => reject(errors.contextCanceled())))]);
 
 /** Sends; gives a promise when the stream wants a pause before the next message. */
 export function pacedSend<Res>(

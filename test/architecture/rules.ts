@@ -138,6 +138,16 @@ function checkModule(unit: string, specifier: string, names: readonly string[]):
   return 'only runtime/, disk/ and net/ import what has effects';
 }
 
+/** Reports each use of the RpcError constructor outside the error tables, as `path:line: what`. Applies to src/ and cli/. */
+export function checkErrors(path: string, text: string): string[] {
+  if (unitOf(path) === 'errors') return [];
+  const { code } = scan(text);
+  return [...code.matchAll(/\bnew\s+RpcError\b/g)].map(({ index }) => {
+    const line = code.slice(0, index).split('\n').length;
+    return `${path}:${line}: constructs an RpcError: add an entry to a table in src/errors/ instead`;
+  });
+}
+
 /** Every breach of the rules in one file, `path:line: what`. Path from the root, with `/`. */
 export function check(path: string, text: string): string[] {
   const unit = unitOf(path);

@@ -1,7 +1,7 @@
 // The clock, randomness and network that the client library uses. The default is gRPC on Node.js
 // (`grpc-environment.ts`), and simulations supply their own.
 
-import { clientErrors, type RpcError } from '../../errors.js';
+import type { RpcError } from '../../errors.js';
 import { type Fields, flag, pem, text } from '../arguments.js';
 
 export interface ClientTimer {
@@ -96,5 +96,3 @@ export interface Channel {
   stream(path: string, needsLeader: boolean, handlers: ChannelStreamHandlers, metadata?: CallMetadata): ChannelStream;
   close(): void;
 }
-
-export const errorOf = clientErrors.fromStatus;

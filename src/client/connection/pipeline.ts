@@ -145,12 +145,16 @@ export class Pipeline {
     return stream;
   }
 
-  #onResponse({ number, response, code, error }: PipelinedAnswer): void {
+  #onResponse({ number, response, code, error, retryAfterMs }: PipelinedAnswer): void {
     const call = this.#calls.get(number);
     if (call === undefined) return;
     this.#forget(call);
     if (code === Code.ok) call.done(undefined, response);
-    else call.done(clientErrors.fromStatus(code, error), undefined);
+    else
+      call.done(
+        clientErrors.fromStatus(code, error, { retryAfterMs: retryAfterMs > 0 ? retryAfterMs : undefined }),
+        undefined,
+      );
   }
 
   #forget(call: Call): void {

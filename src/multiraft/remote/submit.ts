@@ -11,7 +11,7 @@ import {
   SubmittedMany,
 } from '../../../proto/gen/remote.js';
 import { TxnRequest } from '../../../proto/gen/rpc.js';
-import { Code, decodeError, errors, RpcError, toldOf } from '../../errors.js';
+import { decodeError, errors, type RpcError, toldOf } from '../../errors.js';
 import { hasPut, roomIn } from '../../mvcc/eval/request-checks.js';
 import { type ApplyResult, CommandKind } from '../../mvcc/types.js';
 import { type GroupHandle, PeerMethod } from '../types.js';
@@ -46,8 +46,8 @@ export function serveSubmitted(group: GroupHandle, all: () => Iterable<GroupHand
 
 function outcomeOf(settled: PromiseSettledResult<ApplyResult>): SubmitOutcomeInit {
   if (settled.status === 'fulfilled') return { applied: toWire(settled.value) };
-  const { code, message } = toldOf(settled.reason);
-  return { code, error: message };
+  const { code, message, retryAfterMs = 0 } = toldOf(settled.reason);
+  return { code, error: message, retryAfterMs };
 }
 
 /** Encodes one request for a batch of commands. The response has an outcome for each. */
@@ -61,9 +61,9 @@ export function submitted(commands: readonly SubmitInit[]): readonly [method: Pe
 export function outcomesOf(body: Uint8Array, count: number): readonly (ApplyResult | RpcError)[] {
   if (count === 1) return [resultOf(Submitted.decode(body))];
   const { outcomes } = SubmittedMany.decode(body);
-  if (outcomes.length !== count) throw new RpcError(Code.internal, 'peer call: outcomes are missing');
-  return outcomes.map(({ applied, code, error }) =>
-    applied === undefined ? decodeError(code, error) : resultOf(applied),
+  if (outcomes.length !== count) throw errors.outcomesMissing();
+  return outcomes.map(({ applied, code, error, retryAfterMs }) =>
+    applied === undefined ? decodeError(code, error, retryAfterMs) : resultOf(applied),
   );
 }
 

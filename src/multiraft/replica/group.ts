@@ -3,7 +3,7 @@
 
 import type { PeerCall } from '../../../proto/gen/peer.js';
 import type { RoutingTable } from '../../../proto/gen/routing.js';
-import { Code, errors, invariant, RpcError } from '../../errors.js';
+import { errors, invariant } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { MvccStore } from '../../mvcc/state-machine.js';
 import type { ApplyResult } from '../../mvcc/types.js';
@@ -368,7 +368,7 @@ export class Group implements GroupHandle {
       case PeerMethod.readIndex:
         return this.reads.serve(call, reply);
       case PeerMethod.snapshotChunk:
-        if (this.#dormant) return reply(new RpcError(Code.aborted, 'peer: this replica is being removed'));
+        if (this.#dormant) return reply(errors.replicaBeingRemoved());
         return this.#installer.chunkFrom(from, call, reply);
       default:
         if (this.#abstains && this.#raft.role === 'leader' && call.method !== PeerMethod.stateHash)

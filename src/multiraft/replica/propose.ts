@@ -406,7 +406,7 @@ export class Proposer {
     if (raft.role !== 'leader' || term !== call.term) return reply(errors.notLeaderOfTerm());
     const answer = (placement: Placement, why: string = placement): void => {
       if (placement === 'placed') reply(undefined);
-      else reply(new RpcError(placement === 'full' ? Code.resourceExhausted : Code.aborted, why));
+      else reply(errors.proposalRejected(placement === 'full', why));
     };
     const data = unpackMany(call.body);
     if (assigner !== undefined && data.some(takesRevision)) {

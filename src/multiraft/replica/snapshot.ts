@@ -4,7 +4,7 @@
 import { crc32 } from 'node:zlib';
 import { type PeerCall, SnapshotChunk } from '../../../proto/gen/peer.js';
 import type { RoutingTable } from '../../../proto/gen/routing.js';
-import { Code, errors, RpcError } from '../../errors.js';
+import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { firstState } from '../../mvcc/initial-state.js';
 import type { MvccStore } from '../../mvcc/state-machine.js';
@@ -185,8 +185,8 @@ class SnapshotReceiver {
   }
 
   async #take(from: NodeId, chunk: SnapshotChunk): Promise<ReceivedSnapshot | undefined> {
-    if (chunk.meta === undefined) throw new RpcError(Code.invalidArgument, 'peer: snapshot chunk without metadata');
-    if (crc32(chunk.data) !== chunk.crc32) throw new RpcError(Code.dataLoss, 'peer: snapshot chunk is damaged');
+    if (chunk.meta === undefined) throw errors.snapshotChunkWithoutMetadata();
+    if (crc32(chunk.data) !== chunk.crc32) throw errors.snapshotChunkDamaged();
     const meta = metaFromWire(chunk.meta);
     if (chunk.seq === 0) await this.#begin(from, chunk.term, meta);
     const incoming = this.#incoming;
@@ -196,7 +196,7 @@ class SnapshotReceiver {
       incoming.meta.id !== meta.id ||
       incoming.nextSeq !== chunk.seq
     ) {
-      throw new RpcError(Code.aborted, 'peer: snapshot chunk out of order');
+      throw errors.snapshotChunkOutOfOrder();
     }
     incoming.nextSeq++;
     if (chunk.data.length > 0) await this.#store.importChunk(incoming.replacement, chunk.data);
@@ -262,7 +262,7 @@ export class Installer {
     if (!this.busy) {
       this.#arrived = undefined;
       await complete.replacement.abort();
-      if (this.#parts.store.appliedIndex < meta.index) throw new RpcError(Code.aborted, 'peer: snapshot not accepted');
+      if (this.#parts.store.appliedIndex < meta.index) throw errors.snapshotNotAccepted();
       return;
     }
     await this.#untilReplaced();

@@ -4,7 +4,7 @@
 // hint.
 
 import type { PeerCall } from '../../../proto/gen/peer.js';
-import { Code, type ErrorKind, errors, RpcError } from '../../errors.js';
+import { type ErrorKind, errors } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { NO_NODE, type NodeId, type RaftCore } from '../../raft/types.js';
 import type { Runtime, Timer } from '../../runtime/ports.js';
@@ -190,7 +190,7 @@ export class LeaderClient {
   async #run(method: PeerMethod, body: Uint8Array): Promise<Uint8Array> {
     if (!this.#serves(method, body)) throw errors.notLeaderOfTerm();
     const handler = this.#handlers.get(method);
-    if (handler === undefined) throw new RpcError(Code.unimplemented, `peer: unknown method ${method}`);
+    if (handler === undefined) throw errors.unknownPeerMethod(method);
     return handler.run(body);
   }
 }

@@ -10,7 +10,7 @@ import {
   type PeerReplyInit,
   type RaftMessageInit,
 } from '../../../proto/gen/peer.js';
-import { decodeError, errors, type RpcError, toldOf } from '../../errors.js';
+import { decodeError, type ErrorStatus, errors, type RpcError, toldOf } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { PassingMap } from '../../passing-map.js';
 import { type Message, MessageType, type NodeId } from '../../raft/types.js';
@@ -32,7 +32,7 @@ export type PeerResponseFn = (error: RpcError | undefined, body: Uint8Array) => 
 export type ReplyFn = (error: unknown, body?: Uint8Array, isPatient?: boolean) => void;
 
 const NOTHING = Buffer.alloc(0);
-const OK = { code: 0, message: '' };
+const OK: ErrorStatus = { code: 0, message: '' };
 /** Wire overhead counted for each queued message in addition to its payload. */
 const MESSAGE_OVERHEAD_BYTES = 48;
 /** Non-urgent messages go out with the next frame, or in a frame of their own after this many ticks. */
@@ -194,8 +194,8 @@ export class Peer {
     const link = this.#link;
     return (error, body = NOTHING, isPatient = false) => {
       if (link === undefined || this.#link !== link) return;
-      const { code, message } = error === undefined ? OK : toldOf(error);
-      this.#replies.push({ id, code, error: message, body });
+      const { code, message, retryAfterMs = 0 } = error === undefined ? OK : toldOf(error);
+      this.#replies.push({ id, code, error: message, body, retryAfterMs });
       this.#queued(body.length, isPatient);
     };
   }
@@ -247,11 +247,11 @@ export class Peer {
     for (const beat of heartbeatsOf(frame, this.id, this.#self)) this.#events.raft(beat);
     for (const beat of heartbeatAcksOf(frame, this.id, this.#self)) this.#events.raft(beat);
     for (const call of frame.calls) this.#events.call(this.id, call);
-    for (const { id, code, error, body } of frame.replies) {
+    for (const { id, code, error, body, retryAfterMs } of frame.replies) {
       const answer = this.#pending.get(id);
       if (answer === undefined) continue;
       this.#pending.delete(id);
-      answer(code === 0 ? undefined : decodeError(code, error), body);
+      answer(code === 0 ? undefined : decodeError(code, error, retryAfterMs), body);
     }
     if (frame.beat !== undefined) this.liveness.heard(frame.beat);
   }

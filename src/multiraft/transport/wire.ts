@@ -8,7 +8,7 @@ import {
   type SnapshotMeta as WireMeta,
 } from '../../../proto/gen/peer.js';
 import { EMPTY } from '../../../proto/wire.js';
-import { Code, RpcError } from '../../errors.js';
+import { errors } from '../../errors.js';
 import { message } from '../../raft/message.js';
 import {
   type Entry,
@@ -169,10 +169,10 @@ export function unpackMany(body: Uint8Array): Buffer[] {
   const parts: Buffer[] = [];
   let at = 0;
   while (at < bytes.length) {
-    if (at + 4 > bytes.length) throw new RpcError(Code.internal, 'peer call: truncated body');
+    if (at + 4 > bytes.length) throw errors.truncatedPeerBody();
     const size = bytes.readUInt32LE(at);
     at += 4;
-    if (at + size > bytes.length) throw new RpcError(Code.internal, 'peer call: truncated body');
+    if (at + size > bytes.length) throw errors.truncatedPeerBody();
     parts.push(bytes.subarray(at, at + size));
     at += size;
   }
@@ -189,7 +189,7 @@ export function packNumbers(...numbers: readonly number[]): Buffer {
 }
 
 export function unpackNumbers(body: Uint8Array, count: number): number[] {
-  if (body.length !== 8 * count) throw new RpcError(Code.internal, 'peer call: malformed numbers');
+  if (body.length !== 8 * count) throw errors.malformedPeerNumbers();
   const bytes = Buffer.from(body.buffer, body.byteOffset, body.byteLength);
   return Array.from({ length: count }, (_, i) => bytes.readDoubleLE(8 * i));
 }
@@ -201,6 +201,6 @@ export function packNode(id: bigint): Buffer {
 }
 
 export function unpackNode(body: Uint8Array): bigint {
-  if (body.length !== 8) throw new RpcError(Code.internal, 'peer call: malformed node');
+  if (body.length !== 8) throw errors.malformedPeerNode();
   return Buffer.from(body.buffer, body.byteOffset, 8).readBigUInt64LE(0);
 }

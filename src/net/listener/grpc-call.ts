@@ -1,6 +1,6 @@
 // One gRPC call on an HTTP/2 stream: context, both directions, and how it ends.
 
-import { Code, errors, isOverloaded, RpcError, retryAfterMs, toldOf } from '../../errors.js';
+import { Code, errors, isOverloaded, type RpcError, toldOf } from '../../errors.js';
 import { limits } from '../../limits.js';
 import {
   type CallContext,
@@ -16,7 +16,7 @@ import { MESSAGE_HEADER_BYTES } from '../http2/messages.js';
 import type { Connection } from './http2-connection.js';
 import { Stream } from './http2-stream.js';
 import { type RequestHead, readMetadata } from './request-headers.js';
-import { BUFFER_OVERHEAD_BYTES, messageTooLarge, RequestReader, type RequestSink } from './request-reader.js';
+import { BUFFER_OVERHEAD_BYTES, RequestReader, type RequestSink } from './request-reader.js';
 import { PUSHBACK, type ResponseBlocks } from './response-headers.js';
 
 /** Its length has 32 bits. */
@@ -28,8 +28,7 @@ const metadataOf = new WeakMap<RequestHead, ReadonlyMap<string, string>>();
 type Trailers = (blocks: ResponseBlocks, withHead: boolean) => Buffer;
 const OK_TRAILERS: Trailers = (blocks, withHead) => (withHead ? blocks.error(Code.ok, '', true) : blocks.ok());
 
-function pushbackOf(code: Code, message: string): readonly (readonly [string, string])[] {
-  const afterMs = code === Code.resourceExhausted ? retryAfterMs(message) : undefined;
+function pushbackOf(afterMs: number | undefined): readonly (readonly [string, string])[] {
   return afterMs === undefined ? [] : [[PUSHBACK, String(afterMs)]];
 }
 
@@ -252,8 +251,8 @@ export class Call extends Stream implements CallContext, ServerStream<unknown>, 
   }
 
   fail(error: unknown): void {
-    const { code, message } = toldOf(this.#forStream(error));
-    const extra = pushbackOf(code, message);
+    const { code, message, retryAfterMs } = toldOf(this.#forStream(error));
+    const extra = pushbackOf(retryAfterMs);
     const overloaded = isOverloaded(error) ? error : undefined;
     if (overloaded !== undefined) this.connection.backlog.overloaded();
     if (!this.#end(code)) return;
@@ -351,23 +350,23 @@ export class Call extends Stream implements CallContext, ServerStream<unknown>, 
   announced(isCompressed: boolean, bytes: number): void {
     const max = this.connection.receiveBytesMax;
     if (isCompressed) throw this.#compressionError();
-    if (bytes > max) throw messageTooLarge(bytes, max);
+    if (bytes > max) throw errors.messageTooLarge(bytes, max);
     if (bytes > limits.largeMessageBytes) this.method.gate?.announce(this, bytes);
   }
 
   #compressionError(): RpcError {
     const { encoding } = this.head;
     return encoding === '' || encoding === 'identity'
-      ? new RpcError(Code.internal, 'grpc: compressed flag set with identity or empty encoding')
-      : new RpcError(Code.unimplemented, `grpc: Decompressor is not installed for grpc-encoding "${encoding}"`);
+      ? errors.compressedWithoutEncoding()
+      : errors.unsupportedEncoding(encoding);
   }
 
   refused(error: unknown): void {
-    const { code, message } = toldOf(this.#forStream(error));
+    const { code, message, retryAfterMs } = toldOf(this.#forStream(error));
     this.refuse(
       code,
       message,
-      code === Code.unimplemented ? [['grpc-accept-encoding', 'identity']] : pushbackOf(code, message),
+      code === Code.unimplemented ? [['grpc-accept-encoding', 'identity']] : pushbackOf(retryAfterMs),
     );
   }
 

@@ -1,6 +1,5 @@
 // Assembles the messages of a call from its DATA frames, within the memory budget.
 
-import { Code, RpcError } from '../../errors.js';
 import type { MemoryHold } from '../../rpc/memory-budget.js';
 import { WINDOW_DEFAULT } from '../http2/frames.js';
 import { MESSAGE_HEADER_BYTES } from '../http2/messages.js';
@@ -145,6 +144,3 @@ export class RequestReader {
     return at + size;
   }
 }
-
-export const messageTooLarge = (bytes: number, max: number): RpcError =>
-  new RpcError(Code.resourceExhausted, `grpc: received message larger than max (${bytes} vs. ${max})`);

@@ -82,7 +82,7 @@ export function outermost(prefixes: readonly Uint8Array[]): Uint8Array[] {
 }
 
 const refuse = (code: Code, why: string): never => {
-  throw new RpcError(code, `hexkeep: ${why}`);
+  throw errors.routingChangeRejected(code, why);
 };
 
 /**

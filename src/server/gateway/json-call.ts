@@ -1,10 +1,9 @@
 // One call that came over HTTP: its messages as JSON, its answers as JSON, and how it ends.
 
 import { EMPTY } from '../../../proto/wire.js';
-import { Code, errors, RpcError, toldOf } from '../../errors.js';
+import { Code, errors, toldOf } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { parseTimeout } from '../../net/listener/request-headers.js';
-import { messageTooLarge } from '../../net/listener/request-reader.js';
 import {
   type CallContext,
   type CallObserver,
@@ -173,10 +172,7 @@ export class GatewayCall implements CallContext, ServerStream<unknown>, ClientSt
       memory.add(pieces.bytes - held - chunk.length);
       held = pieces.bytes;
       if (held > max) {
-        throw new RpcError(
-          Code.resourceExhausted,
-          `a request has at most ${max} bytes of JSON: --max-request-bytes allows more`,
-        );
+        throw errors.jsonTooLarge(max);
       }
     }
     const rest = pieces.rest();
@@ -190,7 +186,7 @@ export class GatewayCall implements CallContext, ServerStream<unknown>, ClientSt
     const parsingBytes = JSON_COPIES * text.length + JSON_ITEM_BYTES * items;
     await memory.grow(parsingBytes);
     const encoded = encodeJson(this.#served.request, parsed(text));
-    if (encoded.length > receiveBytesMax) throw messageTooLarge(encoded.length, receiveBytesMax);
+    if (encoded.length > receiveBytesMax) throw errors.messageTooLarge(encoded.length, receiveBytesMax);
     observer?.received(encoded.length);
     this.#messageBytes = encoded.length + (this.#served.method.gate?.measure(this, encoded) ?? 0);
     if (this.#messageBytes > parsingBytes) await memory.grow(this.#messageBytes - parsingBytes);
@@ -326,12 +322,10 @@ export class GatewayCall implements CallContext, ServerStream<unknown>, ClientSt
     const given = this.#request.headers['grpc-timeout'];
     if (given === undefined) return;
     const timeoutMs = parseTimeout(given);
-    if (Number.isNaN(timeoutMs)) throw new RpcError(Code.invalidArgument, `invalid grpc-timeout: ${given}`);
+    if (Number.isNaN(timeoutMs)) throw errors.invalidTimeout(given);
     const { clock, timers } = this.#shared.runtime;
     this.#endsAtMs = clock.monotonicMs() + timeoutMs;
-    this.#expiry = timers.after(timeoutMs, () =>
-      this.#giveUp(new RpcError(Code.deadlineExceeded, 'context deadline exceeded')),
-    );
+    this.#expiry = timers.after(timeoutMs, () => this.#giveUp(errors.contextDeadlineExceeded()));
   }
 
   /** This side ends the call: its caller and its handler are told. */
@@ -375,6 +369,6 @@ function parsed(text: string): ReturnType<typeof readJson> {
   try {
     return readJson(text);
   } catch (error) {
-    throw new RpcError(Code.invalidArgument, (error as Error).message);
+    throw errors.invalidJson((error as Error).message);
   }
 }

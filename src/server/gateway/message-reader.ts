@@ -2,7 +2,7 @@
 // with the place where it stands; only fields that nobody knows are ignored.
 
 import { fromSigned, Writer } from '../../../proto/wire.js';
-import { Code, RpcError } from '../../errors.js';
+import { errors } from '../../errors.js';
 import { type Json, JsonNumber, type JsonObject } from './json.js';
 import { type EnumType, type FieldType, type MessageType, type Scalar, WireType, wireTypeOf } from './message-types.js';
 
@@ -49,7 +49,7 @@ export function encodeJson(type: MessageType, json: Json | undefined): Uint8Arra
   } catch (error) {
     if (!(error instanceof Misfit)) throw error;
     const place = error.place.join('.').replaceAll('.[', '[');
-    throw new RpcError(Code.invalidArgument, place === '' ? error.message : `${place}: ${error.message}`);
+    throw errors.invalidJson(place === '' ? error.message : `${place}: ${error.message}`);
   }
   return writer.finish();
 }

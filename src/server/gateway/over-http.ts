@@ -1,7 +1,7 @@
 // What metadata and errors of gRPC are over HTTP, as etcd 3.4 has them.
 
 import { IDEMPOTENCY_KEY } from '../../../proto/metadata.js';
-import { Code, retryAfterMs, toldOf } from '../../errors.js';
+import { Code, toldOf } from '../../errors.js';
 import type { HttpRequest, HttpResponse } from '../../rpc/handlers.js';
 
 export const CORS = {
@@ -33,8 +33,7 @@ const statusOf = (code: number): readonly [status: number, text: string] =>
 
 /** The whole answer. */
 export function refusal(error: unknown): HttpResponse {
-  const { code, message } = toldOf(error);
-  const afterMs = retryAfterMs(message);
+  const { code, message, retryAfterMs: afterMs } = toldOf(error);
   return {
     status: statusOf(code)[0],
     headers: afterMs === undefined ? HEADERS : { ...HEADERS, 'retry-after': String(Math.ceil(afterMs / 1_000)) },

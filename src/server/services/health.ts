@@ -1,7 +1,7 @@
 // grpc.health.v1.Health: the server is serving while /readyz would pass.
 
 import { HealthService, ServingStatus } from '../../../proto/gen/health.js';
-import { Code, RpcError } from '../../errors.js';
+import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { RpcMethod } from '../../rpc/handlers.js';
 import { sleep } from '../../runtime/sleep.js';
@@ -31,7 +31,7 @@ export function createHealthMethods({ interceptor, health, services }: Api): Rpc
 
   return [
     interceptor.unary(HealthService.check, async (request) => {
-      if (request.service !== '') throw new RpcError(Code.notFound, 'unknown service');
+      if (request.service !== '') throw errors.unknownHealthService();
       return { status: await status() };
     }),
     interceptor.serverStream(HealthService.watch, (request, out, context) => {

@@ -3,7 +3,7 @@
 import { Limit, LimitEach, LimitsService } from '../../../proto/gen/hexkeep.js';
 import { LimitChange, type LimitChangeInit } from '../../../proto/gen/limits.js';
 import { plainAddress } from '../../config.js';
-import { Code, errors, RpcError } from '../../errors.js';
+import { errors } from '../../errors.js';
 import { requireSupportByAllMembers } from '../../multiraft/log-version-check.js';
 import { withCaller } from '../../mvcc/apply/authorization.js';
 import { CommandKind } from '../../mvcc/types.js';
@@ -79,7 +79,7 @@ export function createLimitMethods({ interceptor, answers, services }: Api): Rpc
   return [
     interceptor.unary(LimitsService.set, ({ limit = Limit.empty() }, context) => {
       const problem = problemOf(limit);
-      if (problem !== undefined) throw new RpcError(Code.invalidArgument, `hexkeep: ${problem}`);
+      if (problem !== undefined) throw errors.invalidLimit(problem);
       // Members of earlier releases would ignore it.
       if (limit.historyBytes > 0 && system.store.memberTable.incarnation === 0n) throw errors.historyQuotaUnsupported();
       const address = addressOf(limit.address) ?? '';

@@ -68,7 +68,7 @@ export function createRoutingMethods(api: Api): RpcMethod[] {
 
   async function change(edited: RoutingEdited, what: string, noWait: boolean, context: CallContext) {
     const refusal = refusalOf(edited, what);
-    if (refusal !== undefined) throw new RpcError(Code.failedPrecondition, `hexkeep: ${refusal}`);
+    if (refusal !== undefined) throw errors.routingChangeRejected(Code.failedPrecondition, refusal);
     const { rules, pending } = await edits.whenDone(edited, noWait, context);
     return { header: answers.headerNow(), rules: [...rules], pending };
   }
