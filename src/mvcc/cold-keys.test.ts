@@ -1,4 +1,5 @@
-// Writes to keys of a large state that are not in memory: what they replace is read by an iterator, while there is time for that.
+// Tests writes to uncached keys in a large state. Unless many commands are waiting, the previous version is prefetched
+// with an iterator.
 
 import { expect, it, vi } from 'vitest';
 import { DeleteRangeRequest, PutRequest, TxnRequest } from '../../proto/gen/rpc.js';
@@ -18,7 +19,7 @@ const value = Buffer.from('new');
 const keyOf = (i: number): Buffer => Buffer.from(`k${i}`);
 const key = keyOf(1);
 
-/** Restarted with so many keys. `reads`: how many were read one by one since. */
+/** Returns a replica that was restarted with `keys` keys. `reads` counts its point reads since the restart. */
 async function restarted(
   keys: number,
   old = OLD,
@@ -52,14 +53,14 @@ it.each([
       },
     },
   ],
-])('%s takes effect once, without a single read', async (_, kind, payload, response) => {
+])('%s takes effect once, without any point read', async (_, kind, payload, response) => {
   const { replica, reads } = await restarted(LARGE);
   expect(await replica.run(kind, payload)).toMatchObject({ error: undefined, revision: LARGE + 2, response });
   expect(reads()).toBe(0);
 });
 
 it.each([
-  ['the past', { requestRange: { key: keyOf(2), revision: 5 } }, { responseRange: { count: 1 } }],
+  ['a read at an old revision', { requestRange: { key: keyOf(2), revision: 5 } }, { responseRange: { count: 1 } }],
   [
     'a range',
     { requestDeleteRange: { key: keyOf(2), rangeEnd: Buffer.from('l') } },
@@ -72,7 +73,7 @@ it.each([
   expect(replica.store.current('k1')?.kv).toMatchObject({ value, version: 2 });
 });
 
-it('a put of a key that is not there makes it, also before it is known which keys there are', async () => {
+it('a put creates a missing key, even before the key index is complete', async () => {
   const { replica, reads } = await restarted(LARGE);
   const lacks = vi.spyOn(KeyIndex.prototype, 'lacks').mockReturnValue(false);
   await replica.run(CommandKind.put, PutRequest.encode({ key: Buffer.from('k1x'), value }));
@@ -81,19 +82,19 @@ it('a put of a key that is not there makes it, also before it is known which key
   expect(replica.store.current('k1x')?.kv).toMatchObject({ version: 1, createRevision: LARGE + 2 });
 });
 
-it('many small keys are a large state, too', async () => {
+it('many small keys also count as a large state', async () => {
   const { replica, reads } = await restarted(1_000, value);
   await replica.run(CommandKind.put, PutRequest.encode({ key, value }));
   expect(reads()).toBe(0);
 });
 
-it('a small state is read at once', async () => {
+it('a small state uses point reads', async () => {
   const { replica, reads } = await restarted(10);
   await replica.run(CommandKind.put, PutRequest.encode({ key, value }));
   expect(reads()).toBe(1);
 });
 
-it('so is a large one when many commands wait', async () => {
+it('a large state uses point reads when many commands are waiting', async () => {
   const { replica, reads } = await restarted(LARGE);
   const entries = Array.from({ length: 20 }, (_, i) => ({
     index: LARGE + 1 + i,

@@ -1,4 +1,5 @@
-// Deleting a range that must be read from disk. A member that runs out of heap there does so again at every start.
+// Tests deleting a range that must be read from disk. A member that runs out of heap there would do so again on every
+// restart.
 
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';

@@ -1,4 +1,4 @@
-// Every command that a client can cause is rejected behind a fence (U6), whatever its kind.
+// Tests that every kind of client command is rejected if its fence is too low (U6).
 
 import { expect, it } from 'vitest';
 import {

@@ -1,4 +1,4 @@
-// The state with which a Raft group begins that is created while the cluster runs.
+// The initial state of a Raft group that is created while the cluster is running.
 
 import type { RoutingTable } from '../../proto/gen/routing.js';
 import type { ConfState } from '../raft/types.js';
@@ -6,7 +6,7 @@ import type { StateBatch } from '../storage/types.js';
 import { putConf } from './format/state-records.js';
 import { putFirstTable } from './tables/routing-record.js';
 
-/** Its records: the same on every member that is given the same arguments. */
+/** Returns the initial state's records. The same arguments give the same records on every member. */
 export function firstState(conf: ConfState, routing: RoutingTable | undefined): [Uint8Array, Uint8Array][] {
   const records: [Uint8Array, Uint8Array][] = [];
   const batch: StateBatch = {

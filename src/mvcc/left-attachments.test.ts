@@ -1,5 +1,5 @@
-// Keys whose lease is gone: earlier versions could leave some. If its ID is granted again, they are not the new lease's, on
-// members that have been started since as on the others.
+// Earlier releases could leave keys whose lease is gone. If the ID is granted again, those keys must not belong to the
+// new lease, whether or not the member has restarted since.
 
 import { describe, expect, it } from 'vitest';
 import { LeaseGrantRequest, LeaseRevokeRequest, PutRequest } from '../../proto/gen/rpc.js';
@@ -16,7 +16,10 @@ const LEASE = 7n;
 const GRANT = LeaseGrantRequest.encode({ ID: LEASE, TTL: 60 });
 const NAME = { term: 1, number: 1 };
 
-/** A home that forgot a lease while it was prepared for a transaction that attaches a key to it. */
+/**
+ * Applies a log in which the home deletes a lease while it is prepared for a transaction that attaches a key to that
+ * lease.
+ */
 async function runEarlierLog(replica: Replica): Promise<void> {
   await replica.run(CommandKind.leaseGrant, GRANT);
   const life = encodeLives([replica.store.lease(LEASE)!]);
@@ -27,7 +30,7 @@ async function runEarlierLog(replica: Replica): Promise<void> {
   await replica.run(CommandKind.txnCommit, TxnOutcome.encode({ name: NAME, changes }), 5);
 }
 
-/** What a start finds on the disk of `replica`. */
+/** Opens a new replica on the disk of `replica`, as a restart would. */
 const restarted = (replica: Replica): Promise<Replica> => Replica.on(replica.state, true);
 
 async function revoke(replica: Replica, revision: number): Promise<unknown> {
@@ -36,7 +39,7 @@ async function revoke(replica: Replica, revision: number): Promise<unknown> {
 }
 
 describe('a key whose lease is gone', () => {
-  it('is not attached to the next lease of that ID, whether the member has started since or not', async () => {
+  it('is not attached to the next lease with that ID, whether or not the member has restarted', async () => {
     const steady = await Replica.on(new MemoryState(), true);
     await runEarlierLog(steady);
     await steady.run(CommandKind.leaseGrant, GRANT);
@@ -47,7 +50,7 @@ describe('a key whose lease is gone', () => {
   });
 
   it.each([CommandKind.leaseGrant, CommandKind.leaseStub])(
-    'stays on the disk of an earlier version (%i)',
+    'is not attached to a new lease or stub by a record that an earlier release left on disk (%i)',
     async (kind) => {
       const state = new MemoryState();
       const before = await Replica.on(state, true);
@@ -63,7 +66,7 @@ describe('a key whose lease is gone', () => {
     },
   );
 
-  it('leaves nothing behind where it was deleted without being detached', async () => {
+  it('leaves no attachment record if it was deleted without being detached', async () => {
     const before = await Replica.on(new MemoryState(), true);
     await before.run(CommandKind.leaseGrant, GRANT);
     const batch = before.state.batch();

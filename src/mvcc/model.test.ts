@@ -1,4 +1,4 @@
-// Random commands against a naive model of etcd's data: lists of versions, looked through from the start.
+// Compares random commands against a naive model of etcd's data: lists of versions, searched linearly.
 
 import { describe, expect, it } from 'vitest';
 import { SimRandom } from '../../jepsen-lite/runtime/random.js';
@@ -85,7 +85,7 @@ const expected = ({ key, value, create, mod, version }: Version): Omit<Version, 
 });
 
 const never = { cancel: () => {} };
-/** The store writes only when it has to, many commands at a time. */
+/** Timers that never fire, so the store flushes only when it must, many commands at a time. */
 const NEVER: Timers = { after: () => never, every: () => never, defer: (fn) => void setImmediate(fn) };
 
 class Driver {
@@ -95,7 +95,7 @@ class Driver {
   index = 0;
   #results = new Map<number, ApplyResult>();
 
-  /** Applies the same, and has not asked for any of it. */
+  /** Applies the same commands, but is the origin of none. */
   readonly follower: MvccStore;
 
   constructor(state: MemoryState, store: MvccStore, follower: MvccStore) {
@@ -186,7 +186,9 @@ class Trial {
     expect(deleted?.prevKvs.map(shown)).toEqual(gone.map(expected));
   }
 
-  /** If `guard` is at a version: put one key and read a range, else delete a range. */
+  /**
+   * Runs a transaction: if `guard` has a certain version, puts one key and reads a range; otherwise deletes a range.
+   */
   async #txn(): Promise<void> {
     const [guard, key, value] = [this.#key(), this.#key(), `v${++this.#number}`];
     const [from, end] = this.#bounds();
@@ -232,7 +234,7 @@ class Trial {
     expect([response.count, response.more]).toEqual([found.length, limit > 0 && found.length > limit]);
   }
 
-  /** History, hashes and the whole state, at the end. */
+  /** Runs the final checks of history, hashes and the whole state. */
   async finish(): Promise<void> {
     const { store, state } = this.#driver;
     const from = Math.max(2, this.#model.compacted + 1);
@@ -245,7 +247,7 @@ class Trial {
     expect(await store.misplacedKey()).toBeUndefined();
     const { hash } = await store.hashKv(0);
     expect((await this.#driver.follower.hashKv(0)).hash).toBe(hash);
-    // Another store that is given the state as a snapshot is the same in every respect.
+    // A store that receives the state as a snapshot must be identical.
     const exported = await store.exportSnapshot();
     const copy = new MemoryState();
     const other = await Driver.open(copy);
@@ -253,13 +255,14 @@ class Trial {
     const replacement = copy.replace();
     for await (const chunk of exported.chunks) await other.importChunk(replacement, chunk);
     await replacement.finish({ index: exported.index, term: exported.term });
-    let told = false;
+    let wasReset = false;
     other.onReset(() => {
-      told = true;
+      wasReset = true;
     });
     const reloaded = other.reload();
-    // Whoever waits for the applied position may take what was told by then for all that there was.
-    for (; !told; await Promise.resolve()) expect(other.appliedIndex).toBe(0);
+    // The applied index must not advance before the reset is announced: code that waits for the index assumes that it
+    // has seen all notifications.
+    for (; !wasReset; await Promise.resolve()) expect(other.appliedIndex).toBe(0);
     await reloaded;
     expect([other.revision, other.keyCount]).toEqual([store.revision, store.keyCount]);
     expect((await other.hashKv(0)).hash).toBe(hash);
@@ -276,10 +279,10 @@ async function expectError(promise: Promise<unknown>, text: string): Promise<voi
 }
 
 describe('the state machine', () => {
-  it('does what a naive model does: 60 seeds', { timeout: 120_000 }, async () => {
+  it('matches a naive model: 60 seeds', { timeout: 120_000 }, async () => {
     for (let seed = 1; seed <= 60; seed++) {
       const state = new MemoryState();
-      // In half of them every range is read from the disk.
+      // For half of the seeds, every range is read from disk.
       (limits as { rangeAtOnceKeys: number }).rangeAtOnceKeys = seed % 2 === 0 ? 0 : 1_000;
       const trial = new Trial(
         seed,

@@ -1,5 +1,5 @@
-// Keys that go from one partition to another and back, while they are written: random steps against one list of versions. At
-// every revision each key is in one partition, and each event in the history of one.
+// Moves keys between partitions while they are written, and compares random steps against one list of versions. At
+// every revision each key must be in exactly one partition, and each event in exactly one partition's history.
 
 import { describe, expect, it } from 'vitest';
 import { SimRandom } from '../../jepsen-lite/runtime/random.js';
@@ -20,7 +20,7 @@ import { CommandKind, type RevisionEvents } from './types.js';
 
 const SELF = 1n;
 const never = { cancel: () => {} };
-/** Several changes are written at a time, when somebody reads. */
+/** Timers that never fire, so changes are flushed in batches when a read needs them. */
 const NEVER: Timers = { after: () => never, every: () => never, defer: (fn) => void setImmediate(fn) };
 const KEYS = ['a', 'a/1', 'a/2', 'b', 'c'];
 const latin1 = (text: string): Buffer => Buffer.from(text, 'latin1');
@@ -35,7 +35,10 @@ const eventsShown = (all: readonly RevisionEvents[]): string[] =>
 
 const HISTORY = historyKey(latin1('a'), 0, 0)[0];
 
-/** Counts looks at a key's history, and how those backwards end: in LevelDB one that finds nothing passes all that was removed. */
+/**
+ * Counts history lookups, and whether backward ones find a record. In LevelDB, a failed backward lookup skips over all
+ * deleted records.
+ */
 class CountingState extends MemoryState {
   readonly looks = { all: 0, found: 0, inVain: 0 };
 
@@ -87,10 +90,10 @@ class Partition {
 class Trial {
   readonly parts = [new Partition(), new Partition()];
   readonly #random: SimRandom;
-  /** Where each key is. */
+  /** The partition that holds each key. */
   readonly #at = new Map(KEYS.map((key) => [key, 0]));
   readonly #kvs = new Map<string, KeyValue>();
-  /** All keys, by revision; and all events. */
+  /** The expected keys at each revision, and all expected events. */
   readonly states: string[][] = [[], []];
   readonly events: string[] = [];
   compacted = -1;
@@ -144,7 +147,7 @@ class Trial {
     this.states.push([...this.#kvs].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, kv]) => shown(kv)));
   }
 
-  /** All keys from one on, as far as they are in one partition, go to the other. */
+  /** Moves all of one partition's keys from a random key onward to the other partition. */
   async #move(revision: number): Promise<void> {
     const from = this.#random.below(2);
     const first = KEYS[this.#random.below(KEYS.length)] as string;
@@ -165,7 +168,7 @@ class Trial {
   }
 }
 
-/** A snapshot of the cluster, as one partition. */
+/** Restores a cluster snapshot of `parts` into a single partition. */
 async function restore(parts: readonly Partition[], revision: number, compactRevision: number): Promise<MvccStore> {
   const blocks: SnapshotBlock[] = [];
   for (const { store } of parts) {
@@ -181,7 +184,7 @@ async function restore(parts: readonly Partition[], revision: number, compactRev
 }
 
 describe('keys that move', () => {
-  it('are compacted without a look backwards for a version that is not there, as are new and deleted ones', async () => {
+  it('are compacted without a backward lookup of a missing version, as are new and deleted keys', async () => {
     let found = 0;
     for (let seed = 0; seed < 30; seed++) {
       const trial = new Trial(seed);
@@ -215,7 +218,7 @@ describe('keys that move', () => {
     },
   );
 
-  it.each([1, 2, 3, 4, 5, 6, 7, 8])('are each in a snapshot of the cluster once (seed %i)', async (seed) => {
+  it.each([1, 2, 3, 4, 5, 6, 7, 8])('appear exactly once in a cluster snapshot (seed %i)', async (seed) => {
     const trial = new Trial(seed);
     await trial.run(60);
     const restored = await restore(trial.parts, trial.revision, trial.compacted);
@@ -225,7 +228,7 @@ describe('keys that move', () => {
     }
   });
 
-  /** Puts a key into one partition at `revision`, and gives it to another one in the next. */
+  /** Puts a key into `from` at `revision`, and moves it to `to` in the next revision. */
   async function moved(from: Partition, to: Partition, key: string, revision: number): Promise<void> {
     await from.apply(CommandKind.put, PutRequest.encode({ key: latin1(key), value: latin1(key) }), revision);
     const kv = from.store.current(key)?.kv;
@@ -237,7 +240,7 @@ describe('keys that move', () => {
     for (const part of parts) await part.open();
     return parts;
   };
-  /** Resolves when history is gone from the disk. */
+  /** Compacts, and resolves when the history has been removed from disk. */
   const compact = async (part: Partition, revision: number): Promise<void> => {
     let physical: Promise<void> | undefined;
     part.store.onApplied((_, { response }) => {
@@ -247,7 +250,7 @@ describe('keys that move', () => {
     await physical;
   };
 
-  it('cost no look at history where they have come, nor do new ones, for a watcher or a compaction', async () => {
+  it('need no history lookup in their new partition for a watch or a compaction, and neither do new keys', async () => {
     const [old, now] = (await open(2)) as [Partition, Partition];
     await moved(old, now, 'a', 2);
     await now.apply(CommandKind.put, PutRequest.encode({ key: latin1('b'), value: latin1('new') }), 4);
@@ -268,7 +271,7 @@ describe('keys that move', () => {
     }
   });
 
-  it('stay deleted in a snapshot for which their old partition has removed less history than the new one', async () => {
+  it('stay deleted in a snapshot if their old partition has removed less history than the new one', async () => {
     const [old, now] = (await open(2)) as [Partition, Partition];
     await moved(old, now, 'a', 2);
     await now.apply(CommandKind.deleteRange, DeleteRangeRequest.encode({ key: latin1('a') }), 4);
@@ -278,7 +281,7 @@ describe('keys that move', () => {
     expect((await restored.range(ALL)).kvs.map(shown)).toEqual(['b= 5.5.1']);
   });
 
-  it('keep their history apart in a snapshot when they came to several partitions at once', async () => {
+  it('keep separate histories in a snapshot if they moved to several partitions in one revision', async () => {
     const [old, one, two] = (await open(3)) as [Partition, Partition, Partition];
     const kvs = [];
     for (const [i, key] of ['a', 'b'].entries()) {
@@ -302,7 +305,7 @@ describe('keys that move', () => {
   });
 });
 
-it('keys that go and are not in memory are read together: one by one they would hold up the event loop', async () => {
+it('uncached keys that move out are read in one scan, because point reads would block the event loop', async () => {
   const home = new Partition();
   await home.open();
   const keys = Array.from({ length: 30 }, (_, i) => latin1(`k${i + 10}`));
@@ -326,7 +329,7 @@ it('keys that go and are not in memory are read together: one by one they would 
   expect(await home.shows(49)).toHaveLength(30);
 });
 
-it('keys that are not in memory leave, also where more lie between them than are read together', async () => {
+it('uncached keys move out even if they are further apart than one scan reads', async () => {
   const part = new Partition();
   await part.open();
   const leaving = Array.from({ length: 10 }, (_, i) => [`a${i}`, `c${i}`]).flat();

@@ -1,5 +1,5 @@
-// A key that comes and goes within one transaction, by nested ones beside each other. No such request is taken any more
-// (requests.ts), but etcd 3.4 lets it in, and so did earlier members, whose logs are applied.
+// Tests a key that is put and deleted in one transaction, by sibling nested transactions. request-checks.ts rejects
+// such requests, but etcd 3.4 accepts them, and so did earlier releases, whose logs must still apply.
 
 import { describe, expect, it } from 'vitest';
 import {
@@ -30,7 +30,7 @@ async function open(): Promise<Replica> {
 }
 
 describe('a key that is put and deleted in one transaction', () => {
-  it('hangs on no lease afterwards: the next owner keeps it', async () => {
+  it('is attached to no lease afterwards, so a later put of it survives the revocation', async () => {
     const replica = await open();
     const { store } = replica;
     await replica.run(CommandKind.txn, COMES_AND_GOES);
@@ -40,7 +40,7 @@ describe('a key that is put and deleted in one transaction', () => {
     expect(store.current('k')?.kv.value.toString()).toBe('of somebody else');
   });
 
-  it('is counted once, whether it was there before or not', async () => {
+  it('is counted once, whether or not it existed before', async () => {
     for (const before of [[], ['old']]) {
       const replica = await open();
       const { store } = replica;
@@ -50,7 +50,7 @@ describe('a key that is put and deleted in one transaction', () => {
     }
   });
 
-  it('is the same in history as it was announced, and leaves none behind a compaction', async () => {
+  it('has the same events in history as listeners received, and leaves no history after a compaction', async () => {
     const replica = await open();
     const { store } = replica;
     const announced: (readonly MvccEvent[])[] = [];

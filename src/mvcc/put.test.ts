@@ -1,4 +1,4 @@
-// A put without a lease takes effect without a transaction of its own. Nobody can tell.
+// A put without a lease takes a fast path that bypasses WriteTxn. The results must be the same.
 
 import { expect, it } from 'vitest';
 import {
@@ -15,7 +15,7 @@ const LEASE = 7n;
 const key = Buffer.from('k');
 const value = Buffer.from('v');
 
-it('a put does what it does in a transaction', async () => {
+it('a put has the same effect alone as inside a transaction', async () => {
   const [alone, within] = [await Replica.on(), await Replica.on()];
   for (const replica of [alone, within])
     await replica.run(CommandKind.leaseGrant, LeaseGrantRequest.encode({ ID: LEASE, TTL: 60 }));
@@ -41,7 +41,7 @@ it('a put does what it does in a transaction', async () => {
   }
 });
 
-it('an event keeps nothing alive of the version before, unless it shows that', async () => {
+it('the key of an event does not keep the previous value in memory', async () => {
   const replica = await Replica.on();
   const large = Buffer.alloc(1024 * 1024);
   const held: number[] = [];

@@ -18,7 +18,7 @@ const put = (index: number, revision: number): Entry =>
 describe('a read at exactly one revision', () => {
   const forms: readonly [string, RangeRequestInit][] = [
     ['of a key', { key: a }],
-    ['of a key, if it changed lately enough', { key: a, minModRevision: 1 }],
+    ['of a key, with a minimum mod revision', { key: a, minModRevision: 1 }],
     ['of a range', { key: a, rangeEnd: b }],
   ];
   for (const [what, request] of forms) {
@@ -34,7 +34,7 @@ describe('a read at exactly one revision', () => {
         sequenced: true,
       });
       await store.apply([put(1, 5), put(2, 10)]);
-      // Its first entry has to read the past: the read comes in the middle.
+      // The first entry must read history from disk, so the reads below arrive in the middle of the batch.
       const scanning = TxnRequest.encode({ success: [{ requestRange: { key: b, rangeEnd: c, revision: 5 } }] });
       const applying = store.apply([entry(3, 16, CommandKind.txn, scanning), put(4, 20)]);
       const reads = [];

@@ -1,5 +1,5 @@
-// Random commands on three replicas of a group: one applies them as they come, one crashes between writes of its state, one lags
-// behind and is sent snapshots. Nothing stops any of them, and in the end all hold the same.
+// Runs random commands on three replicas of a group: one applies them immediately, one crashes between flushes, and one
+// lags and receives snapshots. No replica may fail, and all must end with the same state.
 
 import { describe, expect, it } from 'vitest';
 import { SimRandom } from '../../jepsen-lite/runtime/random.js';
@@ -16,16 +16,16 @@ const SEEDS = Number(process.env['HEXKEEP_MVCC_SEEDS'] ?? 12);
 const COMMANDS = 150;
 const later = (): Promise<void> => new Promise((done) => setImmediate(done));
 
-/** A process on a disk that outlives it. */
+/** A simulated process whose disk survives crashes. */
 class Member {
   readonly #id: bigint;
   readonly #disk: MemoryState;
   readonly #sequenced: boolean;
-  /** Turns of the event loop that a write takes. */
+  /** Returns the number of event-loop ticks that a flush takes. */
   readonly #slowness: () => number;
   store!: MvccStore;
   #lives = 0;
-  /** What the process has put off; undefined: nothing. */
+  /** The callback of the pending timer, if there is one. */
   #due: (() => void) | undefined;
 
   constructor(id: bigint, disk: MemoryState, sequenced: boolean, slowness: () => number) {
@@ -38,7 +38,7 @@ class Member {
   async start(): Promise<this> {
     const life = ++this.#lives;
     this.#due = undefined;
-    // Commands take effect while a write is under way. What a process that is gone still does reaches no disk.
+    // Commands are applied while a flush is in flight. Flushes of a crashed process never reach the disk.
     const commit: MemoryState['commit'] = async (...write) => {
       for (let turns = this.#slowness(); turns > 0; turns--) await later();
       await (life === this.#lives ? this.#disk.commit(...write) : new Promise(() => {}));
@@ -63,7 +63,7 @@ class Member {
     return this;
   }
 
-  /** Its time has come. */
+  /** Fires the pending flush timer. */
   async write(): Promise<void> {
     this.#due?.();
     await later();
@@ -85,7 +85,7 @@ class Member {
     await this.store.reload();
   }
 
-  /** All that others can see of its state. */
+  /** The member's whole observable state. */
   async shown(): Promise<object> {
     const { store } = this;
     const leases = [...HOME_LEASES, ...FAR_LEASES].map((id) => ({
@@ -140,16 +140,16 @@ async function run(seed: number, sequenced: boolean): Promise<void> {
   expect(await lagging.shown()).toEqual(expected);
 }
 
-describe('replicas that crash, lag and are sent snapshots hold what the others hold', () => {
+describe('replicas that crash, lag or receive snapshots converge to the same state', () => {
   for (const [name, sequenced] of [
     ['alone', false],
     ['one of several partitions', true],
   ] as const) {
     it(name, { timeout: 60_000 }, async () => {
       for (let seed = 1; seed <= SEEDS; seed++) {
-        // In half of them every range is read from the disk.
+        // For half of the seeds, every range is read from disk.
         (limits as { rangeAtOnceKeys: number }).rangeAtOnceKeys = seed % 2 === 0 ? 0 : 1_000;
-        // Keys are not cached, and commands wait for them.
+        // For two thirds of the seeds, keys are not cached, so commands must wait for disk reads.
         (limits as { mvccCacheBytesMax: number }).mvccCacheBytesMax = seed % 3 === 0 ? 1_000_000 : 1;
         await run(seed, sequenced).catch((error: Error) => {
           throw new Error(`seed ${seed}: ${error.message}`, { cause: error });

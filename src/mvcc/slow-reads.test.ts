@@ -1,4 +1,4 @@
-// Reads that take time, and what happens meanwhile.
+// Tests asynchronous reads that overlap with writes, compactions and snapshots.
 
 import { describe, expect, it } from 'vitest';
 import {
@@ -16,7 +16,7 @@ import { EntryType } from '../raft/types.js';
 import { encodeCommand } from './format/command.js';
 import { CommandKind, type RevisionEvents } from './types.js';
 
-// No range is known without its keys on disk.
+// Force every range read to scan the disk.
 (limits as { rangeAtOnceKeys: number }).rangeAtOnceKeys = 0;
 
 const KEY = Buffer.from('a/1');
@@ -27,7 +27,7 @@ const at = (revision: number): RangeRequest => ({ ...RangeRequest.empty(), key: 
 const valuesOf = (kvs: readonly { readonly value: Uint8Array }[]): string[] =>
   kvs.map(({ value }) => Buffer.from(value).toString());
 
-/** Another member's state: the key has the last of these values, and hangs on the lease with that ID. */
+/** Returns another replica on which the key was put with each of `values` in turn, attached to `lease`. */
 async function leaderWith(lease: bigint, ...values: readonly string[]): Promise<Replica> {
   const leader = await Replica.on();
   await leader.run(CommandKind.leaseGrant, LeaseGrantRequest.encode({ ID: lease, TTL: 60 }));
@@ -35,7 +35,7 @@ async function leaderWith(lease: bigint, ...values: readonly string[]): Promise<
   return leader;
 }
 
-/** All but `reload`: the disk holds the leader's state. */
+/** Installs the leader's snapshot on the replica's disk, without calling `reload`. */
 async function receive({ state, store }: Replica, leader: Replica): Promise<void> {
   const { index, term, chunks } = await leader.store.exportSnapshot();
   const replacement = state.replace();
@@ -45,13 +45,13 @@ async function receive({ state, store }: Replica, leader: Replica): Promise<void
 }
 
 describe('a command that had to read the disk', () => {
-  it('is in history as soon as it is announced', async () => {
+  it('is in history as soon as its events are emitted', async () => {
     const replica = await Replica.on(new SlowState());
     const { store } = replica;
     await replica.run(CommandKind.put, put('x'));
     const seen: Promise<RevisionEvents[]>[] = [];
     store.onEvents(({ revision }) => {
-      // In the same turn, and when who waits for it has been woken by a promise.
+      // Read history both synchronously and from a microtask, as a waiter woken by a promise would.
       seen.push(store.history(revision, revision, 10, false));
       seen.push(Promise.resolve().then(() => store.history(revision, revision, 10, false)));
     });
@@ -59,13 +59,13 @@ describe('a command that had to read the disk', () => {
     expect((await Promise.all(seen)).map((found) => found.length)).toEqual([1, 1]);
   });
 
-  it('finds the revision that it names, while older history is removed', async () => {
+  it('can read the revision that it requests while older history is being removed', async () => {
     const replica = await Replica.on(new SlowState());
     const { store } = replica;
     for (let i = 1; i <= 40; i++) {
       await replica.run(CommandKind.put, put(`${i}`));
       const { revision } = store;
-      // Removed at some point of what follows: not awaited.
+      // The history removal is not awaited, so it overlaps with the following commands.
       await replica.run(CommandKind.compact, CompactionRequest.encode({ revision }));
       await replica.run(CommandKind.put, put('newer'));
       const { response } = await replica.run(
@@ -78,12 +78,12 @@ describe('a command that had to read the disk', () => {
   });
 });
 
-describe('a read in the past', () => {
-  it('is told that its revision is compacted, if that came first', async () => {
+describe('a read at an old revision', () => {
+  it('fails as compacted if the compaction was applied first', async () => {
     const replica = await Replica.on(new SlowState());
     for (const value of ['1', '2', '3']) await replica.run(CommandKind.put, put(value));
     const { store } = replica;
-    // Waits for the disk; behind it in the log comes the compaction.
+    // This deletion waits for the disk, and the compaction follows it in the log.
     const deleted = replica.run(CommandKind.deleteRange, DeleteRangeRequest.encode(FOLDER));
     const before = store.range(at(2));
     await deleted;
@@ -94,7 +94,7 @@ describe('a read in the past', () => {
     await compacted;
   });
 
-  it('is told so, too, if that came while it waited for a write', async () => {
+  it('also fails as compacted if the compaction was applied while it waited for a flush', async () => {
     const { store } = await Replica.on(new SlowState());
     let index = 0;
     const entry = (kind: CommandKind, payload: Uint8Array) => ({
@@ -106,7 +106,7 @@ describe('a read in the past', () => {
     await store.apply(['1', '2', '3'].map((value) => entry(CommandKind.put, put(value))));
     const applied = store.apply([
       entry(CommandKind.put, put('4')),
-      // Waits for the disk, which has no '4' yet.
+      // This deletion waits for the disk, which does not have '4' yet.
       entry(CommandKind.deleteRange, DeleteRangeRequest.encode(FOLDER)),
       entry(CommandKind.compact, CompactionRequest.encode({ revision: 5 })),
     ]);
@@ -116,8 +116,8 @@ describe('a read in the past', () => {
   });
 });
 
-describe('while a snapshot takes the place of the state', () => {
-  it('all is as it was, until all is as it will be', async () => {
+describe('while a snapshot replaces the state', () => {
+  it('reads see the old state until the store switches atomically to the new one', async () => {
     const replica = await Replica.on(new SlowState());
     const { store } = replica;
     await replica.run(CommandKind.leaseGrant, LeaseGrantRequest.encode({ ID: 7n, TTL: 60 }));
@@ -141,7 +141,7 @@ describe('while a snapshot takes the place of the state', () => {
     await reloaded;
   });
 
-  it('reads that have begun end on the old one', async () => {
+  it('reads in flight finish on the old state', async () => {
     const replica = await Replica.on(new SlowState());
     const { store } = replica;
     for (const value of ['1', '2']) await replica.run(CommandKind.put, put(value));
@@ -164,18 +164,18 @@ describe('while a snapshot takes the place of the state', () => {
 });
 
 describe('removing history', () => {
-  it('is counted once, whatever a crash leaves of it', async () => {
+  it('reduces the size exactly once, whenever a crash interrupts it', async () => {
     const sizes = new Set<number>();
     for (let crashAfter = 0; crashAfter < 8; crashAfter++) {
       const state = new MemoryState();
       let replica = await Replica.on(state);
       for (const value of ['1', '2']) await replica.run(CommandKind.put, put(value));
-      // Both the deletion and what comes after it make it unnecessary.
+      // Both the deletion and the following put make the tombstone obsolete.
       await replica.run(CommandKind.deleteRange, DeleteRangeRequest.encode({ key: KEY }));
       for (const value of ['3', '4']) await replica.run(CommandKind.put, put(value));
       await replica.run(CommandKind.compact, CompactionRequest.encode({ revision: replica.store.revision }));
       for (let i = 0; i < crashAfter; i++) await Promise.resolve();
-      // The process is gone, and another one begins with what it has written.
+      // Simulate a crash: start a new store from what has been flushed so far.
       const left = new MemoryState();
       const { appliedIndex: index, appliedTerm: term } = state;
       const replacement = left.replace();

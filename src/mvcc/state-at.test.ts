@@ -1,4 +1,4 @@
-// What a group held at a revision, and an empty group that is filled with it: the same for every reader.
+// Exports a group's state at a revision and restores it into an empty group. Readers must see no difference.
 
 import { describe, expect, it } from 'vitest';
 import { SimRandom } from '../../jepsen-lite/runtime/random.js';
@@ -63,7 +63,7 @@ async function filled(blocks: readonly SnapshotBlock[]): Promise<MvccStore> {
   return open(state);
 }
 
-/** All that readers and watchers see, and what the members' figures are. */
+/** Everything that readers and watchers see up to `revision`, plus the hash. */
 async function seen(store: MvccStore, revision: number): Promise<unknown> {
   const from = Math.max(1, store.compactRevision);
   const ranges = [];
@@ -76,7 +76,7 @@ async function seen(store: MvccStore, revision: number): Promise<unknown> {
 }
 
 describe('the state at a revision', () => {
-  it('is the same in a group that was filled with it, and goes on alike: 25 seeds', { timeout: 120_000 }, async () => {
+  it('is identical in a restored group, also after further commands: 25 seeds', { timeout: 120_000 }, async () => {
     for (let seed = 1; seed <= 25; seed++) {
       const random = new SimRandom(seed);
       const store = await open(new MemoryState());
@@ -102,7 +102,7 @@ describe('the state at a revision', () => {
     }
   });
 
-  it('is not told where it is compacted, and is where the compaction came later than the view', async () => {
+  it('cannot be exported if it is compacted, unless the compaction came after the view was taken', async () => {
     const store = await open(new MemoryState());
     for (const key of KEYS) await apply(store, [CommandKind.put, PutRequest.encode({ key: latin1(key) })]);
     const early = stateAt(await store.frozen(), 3);

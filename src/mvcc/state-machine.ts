@@ -1,21 +1,20 @@
 // The replicated state machine of one group.
 //
-// Commands take effect in memory at once (reads and watchers see them, callers are answered: the
-// log already made them durable). What they changed is written later, many commands together, with
-// the applied position as one; after a crash the log is replayed from there.
+// A command takes effect in memory immediately: reads and watchers see it and its caller gets a response, because the
+// log has already made it durable. Changes are flushed later, for many commands at once, atomically with the applied
+// index. After a crash the log is replayed from that index.
 //
-// Reading may take time, taking effect never does: a command that must read the disk first is evaluated before it changes
-// anything, and a state that replaces this one is loaded aside. Whoever reads for longer than a turn has a frozen view, taken
-// at a moment when the disk held everything that was visible, and the counters of that moment.
+// Reads may be asynchronous, but changes never are. A command that must read from disk is evaluated before it changes
+// anything, and a replacement state is loaded separately. A read that spans event-loop ticks uses a frozen view, taken
+// when the disk held everything that was visible, together with the counters of that moment.
 //
-//   command, requests     what the log holds: commands, and what requests must satisfy to become one
-//   executor, evaluate    what commands do; write-txn: the changes of one; lease-commands, answers: those of leases, repeated ones
-//   memory, versions      the state in memory, of keys the newest versions; key-index, key-set: which keys there are; lease-table, txn-table, answers: what is kept of it beside the keys
-//   registry              the cluster's own tables, with member-table and routing-record
-//   records, write-behind the state on disk: its records, when they are written, frozen views
-//   reads, scan           what others see of it; range-response: shaped as clients ask for it
-//   history, compaction   changes in revision order, and how old ones go
-//   snapshot              whole states
+//    format/          encodings of log entries and disk records, and scans over those records
+//    eval/            request validation, transaction evaluation, range responses
+//    apply/           command execution
+//    state/           in-memory state, cache and key index; flushing; removal of compacted history
+//    tables/          everything besides keys: leases, transactions, idempotency records, members, users, routing
+//    read/            the read interface, watch history and hashes
+//    state-transfer   export and import of whole states
 
 import type { RoutingTable } from '../../proto/gen/routing.js';
 import type { Member } from '../../proto/gen/rpc.js';
@@ -23,16 +22,16 @@ import { invariant } from '../errors.js';
 import { type ConfState, type Entry, EntryType, type NodeId } from '../raft/types.js';
 import type { Logger } from '../runtime/ports.js';
 import type { StateReplacement, StateSnapshot } from '../storage/types.js';
-import { Executor, type Outcome, Unread } from './apply/executor.js';
+import { Executor, Unread } from './apply/executor.js';
 import { decodeCommand } from './format/command.js';
 import { getConf } from './format/state-records.js';
 import { type MvccOptions, MvccReads } from './read/state-reader.js';
 import { Removal } from './state/history-compaction.js';
 import { loadTables } from './state/memory.js';
 import { decodeChunk, exportChunks } from './state-transfer.js';
-import type { ApplyResult, Command, ExportedSnapshot, RevisionEvents } from './types.js';
+import type { ApplyResult, Command, ExportedSnapshot, Outcome, RevisionEvents } from './types.js';
 
-/** That are applied together: with more of them, callers come faster than they are answered. */
+/** An apply batch with more entries than this means that requests arrive faster than they are served. */
 const FEW_ENTRIES = 8;
 
 /** Reads a group's state into a store. Throws CorruptionError when a record is damaged. */
@@ -52,7 +51,7 @@ export class MvccStore extends MvccReads {
   readonly #moveListeners: ((events: RevisionEvents) => void)[] = [];
   readonly #compactListeners: ((revision: number) => void)[] = [];
   readonly #resetListeners: (() => void)[] = [];
-  #learning: Promise<unknown> = Promise.resolve();
+  #indexBuild: Promise<unknown> = Promise.resolve();
   #generation = 0;
 
   constructor(options: MvccOptions) {
@@ -78,15 +77,18 @@ export class MvccStore extends MvccReads {
 
   async load(): Promise<void> {
     this.memory.goOver(await loadTables(this.state));
-    this.#learnKeys();
+    this.#buildKeyIndex();
     this.#removeHistory();
   }
 
-  #learnKeys(): void {
+  #buildKeyIndex(): void {
     const { versions, counters } = this.memory;
     const logged = (error: unknown): void =>
-      this.#logger?.error({ error: String(error) }, 'the keys are not held in memory: ranges and counts take longer');
-    this.#learning = versions.learnKeys(counters).then((problem) => problem && logged(problem), logged);
+      this.#logger?.error(
+        { error: String(error) },
+        'could not build the in-memory key index; ranges and counts will be slower',
+      );
+    this.#indexBuild = versions.learnKeys(counters).then((problem) => problem && logged(problem), logged);
   }
 
   #removeHistory(): Promise<void> {
@@ -97,7 +99,10 @@ export class MvccStore extends MvccReads {
 
   // ---- applying ----
 
-  /** Called once per command of `origin === self` (others need no response), in log order. */
+  /**
+   * Registers a listener that is called once for each command proposed by this member, in log order. Other commands
+   * need no response.
+   */
   onApplied(fn: (command: Command, result: ApplyResult) => void): void {
     this.#appliedListeners.push(fn);
   }
@@ -107,7 +112,10 @@ export class MvccStore extends MvccReads {
     this.#eventListeners.push(fn);
   }
 
-  /** Called with keys that come from another partition, as puts, and that go to one, as deletes. They are no events for watches. */
+  /**
+   * Registers a listener for keys that move in from another partition (as puts) or out to one (as deletes). These are
+   * not watch events.
+   */
   onKeysMoved(fn: (events: RevisionEvents) => void): void {
     this.#moveListeners.push(fn);
   }
@@ -116,21 +124,24 @@ export class MvccStore extends MvccReads {
     this.#compactListeners.push(fn);
   }
 
-  /** After a snapshot of another node replaced everything. */
+  /** Registers a listener that is called after a snapshot from another node has replaced the state. */
   onReset(fn: () => void): void {
     this.#resetListeners.push(fn);
   }
 
-  /** Writes that a leader should not have let into the log (B3, E4), since this replica started: none. */
+  /**
+   * Number of writes rejected since this replica started because a leader should not have logged them (B3, E4). Should
+   * be 0.
+   */
   get revisionsRefused(): number {
     return this.#executor.revisionsRefused;
   }
 
   /**
-   * Applies committed entries in order (confChange entries only move the applied index; the host
-   * hands their configuration over by `setConfState`). Effects are visible to reads, and `onApplied`
-   * is called for each command, before anything is on disk; what was evaluated is written within
-   * milliseconds, or when a scan needs it. Rejects when a write failed: the node must stop.
+   * Applies committed entries in order. A confChange entry only advances the applied index; the host passes its
+   * configuration to `setConfState`. Reads see the effects, and `onApplied` listeners are called, before anything is on
+   * disk. Changes are flushed after a delay, or when a scan needs them. Rejects if a flush has failed; the node must
+   * then stop.
    */
   async apply(entries: readonly Entry[]): Promise<void> {
     const { memory } = this;
@@ -141,11 +152,11 @@ export class MvccStore extends MvccReads {
       for (const entry of entries) {
         invariant(
           entry.index === memory.appliedIndex + 1,
-          `entry ${entry.index} applied behind ${memory.appliedIndex}`,
+          `entry ${entry.index} applied out of order, after ${memory.appliedIndex}`,
         );
         if (entry.type === EntryType.normal && entry.data.length > 0) {
           const command = decodeCommand(entry.data);
-          // Awaited only when the disk must be read: the usual command is answered in the same turn.
+          // Await only if the disk must be read, so that a typical command completes synchronously.
           for (let unread = this.#run(entry, command); unread !== undefined; unread = this.#run(entry, command)) {
             await unread.read();
           }
@@ -161,14 +172,14 @@ export class MvccStore extends MvccReads {
     }
   }
 
-  /** All effects of a command, or none: then what it has to wait for. */
+  /** Executes a command atomically. If it needs a disk read first, changes nothing and returns that read. */
   #run(entry: Entry, command: Command): Unread | undefined {
     const { memory } = this;
     memory.midway = true;
     this.#executor.term = entry.term;
     try {
       const outcome = this.#executor.execute(command);
-      // A stamped command that changed nothing has its place in the order all the same (C2).
+      // C2: a command with a sequencer revision advances the store's revision even if it changed nothing.
       if (command.revision > memory.counters.revision) memory.counters.revision = command.revision;
       this.#finish(entry, command, outcome);
       return undefined;
@@ -186,12 +197,12 @@ export class MvccStore extends MvccReads {
     for (const listener of this.#appliedListeners) listener(command, result);
   }
 
-  /** Of a group that starts for the first time. */
+  /** Sets the initial members of a group that starts for the first time. */
   seedMembers(members: readonly Member[]): void {
     this.memory.registry.members.seed(this.memory.batch, members);
   }
 
-  /** The same of the routing table. */
+  /** Sets the initial routing table of a group that starts for the first time. */
   seedRouting(table: RoutingTable): void {
     this.memory.registry.routing.change(this.memory.batch, table);
   }
@@ -202,16 +213,17 @@ export class MvccStore extends MvccReads {
 
   // ---- whole states ----
 
-  /** The state at one moment, of which everything that is visible now is a part. Must be closed. */
+  /** Returns a frozen view that includes everything that is visible now. The caller must close it. */
   async frozen(): Promise<StateSnapshot> {
     return (await this.writes.frozen()).view;
   }
 
-  /** Chunks of the whole state at one applied index, for a follower; the same bytes for the same state. */
+  /** Exports the whole state at one applied index as chunks, for a follower. Equal states give identical bytes. */
   async exportSnapshot(): Promise<ExportedSnapshot> {
     const view = await this.frozen();
     const { appliedIndex, appliedTerm } = view;
-    // That of the view: the one in memory may be of a later entry, which the receiver would apply once more.
+    // Use the view's configuration. The one in memory may come from a later entry, which the receiver would then apply
+    // twice.
     return { index: appliedIndex, term: appliedTerm, confState: getConf(view), chunks: exportChunks(view) };
   }
 
@@ -221,8 +233,8 @@ export class MvccStore extends MvccReads {
   }
 
   /**
-   * Before the state is replaced: writes what is visible, and nothing after that, which would set the applied position back.
-   * Until the end of `reload` all is answered from the old state.
+   * Prepares for replacing the state: flushes what is visible and then stops flushing, since a later flush would move
+   * the applied index back. Reads are served from the old state until `reload` completes.
    */
   suspend(): Promise<void> {
     return this.writes.suspend();
@@ -233,14 +245,15 @@ export class MvccStore extends MvccReads {
     return this.#generation;
   }
 
-  /** After the state was replaced: goes over to the new one, all at once. */
+  /** Switches atomically to the new state after it has been replaced on disk. */
   async reload(): Promise<void> {
-    invariant(this.writes.isSuspended, 'the state was replaced under a store that was at work');
+    invariant(this.writes.isSuspended, 'the state was replaced without suspending the store');
     const tables = await loadTables(this.state);
     if (this.state.appliedIndex < this.appliedIndex) this.#generation++;
-    // In one turn with the listeners: a closed revision of this group that counts from here on must find them told (D1).
+    // D1: switch and notify listeners in the same tick. They must know of the reset before any later closed revision of
+    // this group takes effect.
     this.memory.goOver(tables);
-    this.#learnKeys();
+    this.#buildKeyIndex();
     const resumed = this.writes.resume();
     this.#removeHistory();
     this.memory.leases.announceReset();
@@ -255,7 +268,7 @@ export class MvccStore extends MvccReads {
   async close(): Promise<void> {
     await this.writes.close();
     this.memory.versions.forgetKeys();
-    await this.#learning;
+    await this.#indexBuild;
     await this.#removal.idle();
   }
 }

@@ -1,4 +1,4 @@
-// Whole states: as chunks for a follower, as blocks of a snapshot of the cluster, and the way back from those.
+// Exports and imports whole states: as chunks for a follower, and as blocks of a cluster snapshot.
 
 import { EventType, type KeyValue } from '../../proto/gen/kv.js';
 import type { LimitTable } from '../../proto/gen/limits.js';
@@ -10,6 +10,7 @@ import { errors, invariant } from '../errors.js';
 import { limits } from '../limits.js';
 import type { GroupState, StateBatch, StateSnapshot } from '../storage/types.js';
 import { batches, type Entry } from './format/feed.js';
+import { singlePast } from './format/key-history.js';
 import {
   ALL_HISTORY,
   attachmentKey,
@@ -25,7 +26,6 @@ import {
   plainRanges,
   putCounters,
   revisionOfChange,
-  singlePast,
   stubKey,
   subOfChange,
 } from './format/state-records.js';
@@ -37,9 +37,12 @@ import { putFirstTable } from './tables/routing-record.js';
 import { putFirstUsers } from './tables/user-table.js';
 import { type LeaseLife, type LeaseRecord, SUB_BY_KEY } from './types.js';
 
-// ---- for a follower ----
+// ---- snapshots for followers ----
 
-/** All of a state in order, with a record for each change and each version: what earlier releases know. */
+/**
+ * Yields all records of a state in order, with one record per change and per version: the format that earlier releases
+ * understand.
+ */
 async function* singleRecords(view: StateSnapshot): AsyncGenerator<readonly Entry[]> {
   const [first, second, third, last] = plainRanges;
   for (const range of [first, second]) yield* batches(view.iterate(range));
@@ -81,27 +84,27 @@ export function decodeChunk(chunk: Uint8Array): [Buffer, Buffer][] {
   const pairs: [Buffer, Buffer][] = [];
   let at = 0;
   const take = (): Buffer => {
-    invariant(at + 4 <= bytes.length, 'a snapshot chunk is cut short');
+    invariant(at + 4 <= bytes.length, 'a snapshot chunk is truncated');
     const size = bytes.readUInt32LE(at);
     at += 4 + size;
-    invariant(at <= bytes.length, 'a snapshot chunk is cut short');
+    invariant(at <= bytes.length, 'a snapshot chunk is truncated');
     return bytes.subarray(at - size, at);
   };
   while (at < bytes.length) pairs.push([take(), take()]);
   return pairs;
 }
 
-// ---- a snapshot of the cluster ----
+// ---- cluster snapshots ----
 
 const NO_LEASES: SnapshotLease[] = [];
 const NO_EVENTS: SnapshotChange[] = [];
 
 /**
- * Everything at or below `revision`, of a view in which nothing of that is still to come; closes the view. Changes that
- * are newer are left out. Leases have no revisions: they are those of the view. One that is not among them, although
- * a key of that revision hangs on it, has ended since.
+ * Exports everything at or below `revision`, then closes the view. The view must already contain all writes up to that
+ * revision. Leases have no revisions, so the view's leases are exported. If a key at that revision is attached to a
+ * lease that is missing, the lease has ended since.
  *
- * Throws `compacted` instead of the first block when the view can not tell any more what was there.
+ * Throws `compacted` before the first block if the view no longer has that revision.
  */
 export async function* stateAt(view: StateSnapshot, revision: number): AsyncGenerator<SnapshotBlock, void, void> {
   try {
@@ -141,24 +144,24 @@ function toEvent([key, value]: Entry): SnapshotChange {
   return { type: type === 'put' ? EventType.PUT : EventType.DELETE, kv, sub: subOfChange(key), came };
 }
 
-// ---- a group made from one ----
+// ---- restoring a group from a cluster snapshot ----
 
-/** Where history stands when all of it is written. */
+/** The group's revision counters after all history is written. */
 export interface HistoryEnd {
   readonly revision: number;
   readonly compactRevision: number;
   readonly removedRevision: number;
-  /** Of the system group: no higher revision has been handed out. */
+  /** System group only: no higher revision has been assigned. */
   readonly revisionBound: number;
 }
 
-/** Changes or leases, and their bytes, that are written at a time. */
+/** Maximum records (changes or leases) and bytes per write batch. */
 const BATCH_RECORDS = 2_000;
 const BATCH_BYTES = 4 * 1024 * 1024;
 
 /**
- * Changes become the same records that applying commands would have left. They come in the order of revisions; the
- * versions before a key's first one may be missing, as they are after a compaction.
+ * Writes changes as the same records that applying their commands would have produced. Changes must be added in
+ * revision order. A key's earlier versions may be missing, as they are after a compaction.
  */
 export class HistoryWriter {
   readonly #state: GroupState;
@@ -169,10 +172,10 @@ export class HistoryWriter {
   #bytes = 0;
   #revision = 0;
   #byKey = 0;
-  /** Keys that went from one partition to another in this revision, and those of them that are known to have arrived. */
-  readonly #went: KeyValue[] = [];
-  readonly #arrived = new Set<string>();
-  /** Live keys that hang on a lease, by name. */
+  /** Keys that left a partition in the current revision, and the names of the keys known to have arrived in another. */
+  readonly #movedOut: KeyValue[] = [];
+  readonly #movedIn = new Set<string>();
+  /** The lease of each live key that has one, by key name. */
   readonly leased = new Map<string, bigint>();
   readonly #attachments = {
     attach: (id: bigint, name: string): void => void this.leased.set(name, id),
@@ -185,30 +188,30 @@ export class HistoryWriter {
     this.#batch = state.batch();
   }
 
-  /** Live keys so far. */
+  /** Number of live keys so far. */
   get keyCount(): number {
     return this.#counters.keyCount;
   }
 
-  /** Gives a promise when it has to write before the next one. */
+  /** Adds a change. Returns a promise if the batch must be written first; await it before adding more. */
   add({ type, kv, sub, came }: SnapshotChange): Promise<void> | undefined {
     const revision = came || kv?.modRevision || 0;
-    invariant(kv !== undefined && revision >= this.#revision, 'history is not in the order of revisions');
+    invariant(kv !== undefined && revision >= this.#revision, 'history is not in revision order');
     if (revision > this.#revision) this.#endMoves();
-    // Those that are placed by their keys may be from several partitions, which have counted them each by itself.
+    // Renumber changes that are ordered by key: they may come from several partitions, each of which numbered its own.
     this.#byKey = revision === this.#revision && this.#byKey > 0 ? this.#byKey : SUB_BY_KEY;
     const place = sub < SUB_BY_KEY && came === 0 ? sub : this.#byKey++;
     this.#revision = revision;
     const name = toName(kv.key);
     const deleted = type === EventType.DELETE;
     if (came > 0 && deleted) {
-      this.#went.push(kv);
+      this.#movedOut.push(kv);
       return undefined;
     }
-    if (came > 0) this.#arrived.add(name);
-    // The first version of a key has none before it: no need to look.
+    if (came > 0) this.#movedIn.add(name);
+    // A key's first version has no predecessor, so skip the lookup.
     const old = !deleted && came === 0 && kv.version === 1 ? null : this.#versions.current(name);
-    // The partition that it came from still had the put itself.
+    // The source partition's history still had the original put, so this version is already written.
     if (came > 0 && old?.kv.modRevision === kv.modRevision) return undefined;
     const move = came > 0 ? { moved: true, came } : {};
     const change = { type: deleted ? ('delete' as const) : ('put' as const), name, sub: place, kv, old, ...move };
@@ -217,19 +220,20 @@ export class HistoryWriter {
   }
 
   /**
-   * Where the new partition has removed the arrival of a key as compacted, it knows what became of the key since. What the old one
-   * still has of it, as partitions do not remove history at the same time, must not come alive again.
+   * Deletes keys that moved out in this revision and have no arrival. If the target partition has compacted a key's
+   * arrival away, its own history says what happened to the key since. Partitions remove history at different times, so
+   * the source may still have an old version, which must not be revived.
    */
   #endMoves(): void {
-    for (const kv of this.#went.splice(0)) {
+    for (const kv of this.#movedOut.splice(0)) {
       const name = toName(kv.key);
-      const old = this.#arrived.has(name) ? null : this.#versions.current(name);
+      const old = this.#movedIn.has(name) ? null : this.#versions.current(name);
       if (old === null) continue;
       const change = { type: 'delete' as const, name, sub: this.#byKey++, kv, old, moved: true };
       this.#versions.record(change, this.#batch, this.#counters, this.#attachments);
       this.#records++;
     }
-    this.#arrived.clear();
+    this.#movedIn.clear();
   }
 
   #added(bytes: number): Promise<void> | undefined {
@@ -242,37 +246,37 @@ export class HistoryWriter {
     const batch = this.#batch;
     this.#versions.writeUnwritten(batch);
     await this.#state.write(batch);
-    // What it remembers shares memory with the file's blocks.
+    // Clear the versions held in memory: they share buffers with the snapshot file's blocks.
     this.#versions.clear();
     this.#batch = this.#state.batch();
     this.#records = 0;
     this.#bytes = 0;
   }
 
-  /** As `add`. */
+  /** Adds a lease. The result is as for `add`. */
   addLease(lease: LeaseRecord): Promise<void> | undefined {
     this.#batch.put(leaseKey(lease.id), encodeLease(lease));
     return this.#added(0);
   }
 
-  /** As `add`, for a lease with another home that keys of this group hang on. */
+  /** Adds a stub for a lease that has another home and keys in this group. The result is as for `add`. */
   addStub({ id, incarnation }: LeaseLife): Promise<void> | undefined {
     this.#batch.put(stubKey(id), encodeStub(incarnation));
     return this.#added(0);
   }
 
-  /** The rules by which the keys were spread. */
+  /** Adds the routing table by which the keys were distributed. */
   addRouting(table: RoutingTable | undefined): void {
     putFirstTable(this.#batch, table);
   }
 
-  /** Of the system group. */
+  /** Adds users and limits. System group only. */
   addAccess(users: UserTable | undefined, limits: LimitTable | undefined): void {
     putFirstUsers(this.#batch, users);
     putFirstLimits(this.#batch, limits);
   }
 
-  /** The state is that of a group that has applied one entry. Resolves when it is on disk. */
+  /** Commits the state with `applied` as its only applied entry. Resolves when it is on disk. */
   async finish(end: HistoryEnd, applied: { readonly index: number; readonly term: number }): Promise<void> {
     this.#endMoves();
     for (const [name, id] of this.leased) {

@@ -1,4 +1,4 @@
-// What goes into the replicated state machine of a group, and what comes out of it.
+// The inputs and outputs of a group's replicated state machine.
 
 import type { KeyValue } from '../../proto/gen/kv.js';
 import type { AlarmMember, DeleteRangeResponse, PutResponse, TxnResponse } from '../../proto/gen/rpc.js';
@@ -7,73 +7,89 @@ import type { RpcError } from '../errors.js';
 import type { ConfState, NodeId } from '../raft/types.js';
 
 /**
- * What a log entry of type `normal` asks the state machine to do. Its data is
- * [kind u8][origin member u64 LE][request number f64 LE][payload], see command.ts; an empty entry is a no-op.
+ * The command in a log entry of type `normal`. The entry's data is [kind u8][origin member u64 LE][request number f64
+ * LE][payload]; see format/command.ts. An empty entry is a no-op.
  */
 export const CommandKind = {
-  /** PutRequest, DeleteRangeRequest, TxnRequest, CompactionRequest: the client's own bytes. */
+  /** The payloads of these four are the client's PutRequest, DeleteRangeRequest, TxnRequest and CompactionRequest. */
   put: 1,
   deleteRange: 2,
   txn: 3,
   compact: 4,
-  /** LeaseGrantRequest with its final ID and TTL (seconds); LeaseRevokeRequest. */
+  /** Payloads: a LeaseGrantRequest with its final ID and TTL (seconds), and a LeaseRevokeRequest. */
   leaseGrant: 5,
   leaseRevoke: 6,
-  /** AlarmRequest. */
+  /** Payload: AlarmRequest. */
   alarm: 7,
-  /** Member: name and client URLs that a member publishes of itself. */
+  /** Payload: Member, with the name and client URLs that a member publishes about itself. */
   publishMember: 8,
-  /** Of logs that earlier versions wrote: leaseExpireLives, by their IDs only. */
+  /** Only in logs of earlier releases: like `leaseExpireLives`, but with lease IDs and no incarnations. */
   leaseExpire: 9,
-  /** Of the system group: revisions up to this bound (f64 LE) may be handed out. */
+  /** System group: allows revisions up to this bound (f64 LE) to be assigned. */
   raiseBound: 10,
-  /** Of the system group: MemberChange and Placement (proto/placement.proto). */
+  /** System group. Payloads: MemberChange and Placement (proto/placement.proto). */
   changeMember: 11,
   place: 12,
-  /** RoutingTable (proto/routing.proto): the system group decides on it, the partitions follow. */
+  /** Payload: RoutingTable (proto/routing.proto). The system group decides on the table, and the partitions follow. */
   route: 13,
-  /** OnceWrite (proto/answers.proto): a put, a deletion or a transaction that takes effect once, however often it is repeated. */
+  /**
+   * Payload: OnceWrite (proto/answers.proto), a put, deletion or transaction that takes effect once, however often it
+   * is retried.
+   */
   once: 14,
-  /** Answers to callers that have written nothing since this log index (f64 LE). */
+  /** Drops the idempotency records of callers that have written nothing after this log index (f64 LE). */
   forgetAnswers: 15,
   /**
-   * Leases over partitions, in the encodings of mvcc/command.ts. At the home: a partition will hold keys
-   * with these leases; these leases are ending; these, whose stubs are all cut, are gone.
+   * Cross-partition leases, at the home partition; the encodings are in format/command.ts. leaseRegister records that a
+   * partition will hold keys of the leases. leaseRevoking starts their revocation. leaseForget deletes them once all
+   * their stubs are cut.
    */
   leaseRegister: 20,
   leaseRevoking: 21,
   leaseForget: 22,
-  /** At a partition: keys may be attached to these leases; no more, and those attached are deleted. */
+  /**
+   * At other partitions: leaseStub allows keys to be attached to the leases. leaseCut removes the stubs and deletes the
+   * attached keys.
+   */
   leaseStub: 23,
   leaseCut: 24,
-  /** At the home: the time of these leases is over. */
+  /** At the home partition: expires these lease incarnations. */
   leaseExpireLives: 25,
-  /** As leaseForget, of leases that have no keys at home: it takes no revision, which would have to be asked for. */
+  /**
+   * Like leaseForget, for leases without keys in the home partition. It takes no revision, which saves a request to the
+   * sequencer.
+   */
   leaseDrop: 26,
-  /** As leaseGrant, with a TTL that need not be whole seconds: encodeGrant. */
+  /** Like leaseGrant, with a TTL that may be fractional. See `encodeGrant`. */
   leaseGrantExact: 27,
-  /** As leaseGrantExact, with an owner: encodeOwnedGrant. */
+  /** Like leaseGrantExact, with an owner. See `encodeOwnedGrant`. */
   leaseGrantOwned: 28,
-  /** U7, at the home: as leaseRevoke, but only if the LeaseCheck (proto/users.proto) holds. */
+  /** U7, at the home partition: like leaseRevoke, but only if the LeaseCheck (proto/users.proto) passes. */
   leaseRevokeChecked: 29,
-  /** Of the system group: UserChange (proto/users.proto). Releases that know no users stop at it: see Auth.change. */
+  /**
+   * System group. Payload: UserChange (proto/users.proto). Releases without authentication stop at this entry; see
+   * Auth.change.
+   */
   changeUsers: 30,
-  /** Of the system group: LimitChange (proto/limits.proto). Older releases stop at it, too. */
+  /** System group. Payload: LimitChange (proto/limits.proto). Releases without limits stop at this entry. */
   changeLimits: 31,
   /** U6, at a partition: raises its fence to that of this command. No payload. */
   raiseFence: 32,
-  /** U7, each with a LeaseCheck. At a partition: checks the keys and closes the stub. At the home: raises the version. At a partition again. */
+  /**
+   * U7, each with a LeaseCheck. leaseCloseStub checks a partition's keys and closes its stub. leaseRaiseVersion raises
+   * the lease's version at the home. leaseReopenStub reopens a partition's stub.
+   */
   leaseCloseStub: 33,
   leaseRaiseVersion: 34,
   leaseReopenStub: 35,
-  /** Of transactions over partitions (proto/txn.proto): TxnName. */
+  /** Prepares a partition for a cross-partition transaction (proto/txn.proto). Payload: TxnName. */
   txnPrepare: 40,
-  /** At the coordinator: TxnDecision. Carries its revision from the start, as txnCommit does. */
+  /** At the coordinator. Payload: TxnDecision. Like txnCommit, it already carries its revision when it is proposed. */
   txnDecide: 41,
-  /** At a participant: TxnOutcome with its changes; TxnName. */
+  /** At a participant. Payloads: TxnOutcome with the participant's changes for txnCommit, and TxnName for txnAbort. */
   txnCommit: 42,
   txnAbort: 43,
-  /** At the coordinator, when all participants are done: TxnName. */
+  /** At the coordinator: drops the decision when all participants are done. Payload: TxnName. */
   txnForget: 44,
 } as const;
 export type CommandKind = (typeof CommandKind)[keyof typeof CommandKind];
@@ -81,26 +97,27 @@ export type CommandKind = (typeof CommandKind)[keyof typeof CommandKind];
 export interface Command {
   readonly kind: CommandKind;
   readonly origin: NodeId;
-  /** Unique for the origin's process life; the origin finds its waiting caller by it. */
+  /** Request number, unique during the life of the origin's process. The origin uses it to find the pending request. */
   readonly request: number;
-  /** From the sequencer; 0: the state machine numbers its writes itself, densely. */
+  /** The revision from the sequencer; 0 if the state machine assigns consecutive revisions itself. */
   readonly revision: number;
-  /** U6: the system group's fence when the request was authorized. Absent: 0. */
+  /** U6: the system group's fence when the request was authorized. Defaults to 0. */
   readonly fence?: number;
   readonly payload: Uint8Array;
 }
 
-/** Not a slice of a log entry, which would stay in memory as long. */
+/** Copies `bytes`. A slice of a log entry would keep the whole entry in memory. */
 export const own = (bytes: Uint8Array): Uint8Array => (bytes.length === 0 ? EMPTY : Buffer.from(bytes));
 
-/** What a put makes of the version before it. */
+/** The version that a put creates, given the key's previous version. */
 export function nextVersion(
   before: KeyValue | undefined,
   revision: number,
   { key, value, lease }: Pick<KeyValue, 'key' | 'value' | 'lease'>,
 ): KeyValue {
   return {
-    // Not that of the version before: it may share memory with that one's value, and an event in a queue would keep both.
+    // Do not reuse the previous version's key: it may share memory with the old value, which a queued event would then
+    // keep alive.
     key: own(key),
     createRevision: before === undefined ? revision : before.createRevision,
     modRevision: revision,
@@ -110,7 +127,7 @@ export function nextVersion(
   };
 }
 
-/** Outcome of one command, made at apply. Responses carry no header: server/ adds it. */
+/** The outcome of applying one command. Responses have no header; src/server adds it. */
 export interface ApplyResult {
   readonly index: number;
   readonly term: number;
@@ -125,16 +142,27 @@ export interface ApplyResult {
     | { readonly kind: 'leaseGrant'; readonly id: bigint; readonly ttlSeconds: number }
     | {
         readonly kind: 'leaseRevoke';
-        /** Of a lease that other partitions hold keys with, whose end has begun with this; undefined: it has ended. */
+        /**
+         * Set if this only started the revocation, because other partitions may hold keys of the lease. Undefined if
+         * the lease is gone.
+         */
         readonly revoking: LeaseLife | undefined;
       }
     | { readonly kind: 'alarm'; readonly alarms: AlarmMember[] }
     | { readonly kind: 'none' };
 }
 
+/** The result of executing a command, from which its `ApplyResult` is built. */
+export interface Outcome {
+  readonly error: RpcError | undefined;
+  readonly response: ApplyResult['response'];
+  /** For a retried write, the revision of the stored response. Defaults to the store's current revision. */
+  readonly revision?: number;
+}
+
 /**
- * From here on the places of changes in a revision are those of their keys in byte order, in whichever partitions they are:
- * who deletes them does not know of each other.
+ * Changes with a sub-revision at or above this value are ordered by key bytes instead, across partitions. Used when
+ * partitions delete keys in the same revision without knowing of each other's keys.
  */
 export const SUB_BY_KEY = 2 ** 31;
 
@@ -150,7 +178,7 @@ interface Placed {
 /** One change; `prev` is the version before it, if there was one and it is not compacted away. */
 export interface MvccEvent {
   readonly type: 'put' | 'delete';
-  /** Its place among the changes of its revision, those in other partitions included. */
+  /** Sub-revision: the change's position within its revision, counting changes in other partitions. */
   readonly sub: number;
   /** For a delete: key and modRevision only. */
   readonly kv: KeyValue;
@@ -163,7 +191,7 @@ export interface RevisionEvents {
   readonly events: readonly MvccEvent[];
 }
 
-/** From one grant of a lease's ID to its end: the ID may be granted again (rule F6). */
+/** Identifies one lease incarnation, from grant to revocation. The same ID may be granted again (rule F6). */
 export interface LeaseLife {
   readonly id: bigint;
   /** Log index of the grant, in the home group. */
@@ -173,7 +201,7 @@ export interface LeaseLife {
 /** The user who granted a lease. */
 export interface LeaseOwner {
   readonly name: string;
-  /** At which the user's password and permissions had last been set or reduced. */
+  /** The auth revision at which the user's password was last set or their permissions were last reduced. */
   readonly revision: number;
 }
 
@@ -181,23 +209,28 @@ export interface LeaseOwner {
 export const ownerOf = (name: string, revision: number): LeaseOwner | undefined =>
   name === '' ? undefined : { name, revision };
 
-/** A lease at its home. */
+/** A lease as its home partition stores it. */
 export interface LeaseRecord extends LeaseLife {
   readonly ttlSeconds: number;
-  /** It is ending: nothing more is attached to it, and it is gone when every registered partition has cut it off. */
+  /**
+   * The lease is being revoked. No more keys are attached to it, and it is deleted once every registered partition has
+   * cut its stub.
+   */
   readonly revoking: boolean;
-  /** IDs of the other groups that may hold keys with it. Invariant: none is added while it is revoking. */
+  /**
+   * IDs of the other groups that may hold keys attached to the lease. Invariant: none is added while `revoking` is set.
+   */
   readonly partitions: readonly number[];
-  /** Absent: it was granted without authentication, or by an earlier release. */
+  /** Absent if the lease was granted without authentication, or by an earlier release. */
   readonly owner?: LeaseOwner | undefined;
-  /** U7: how often a partition was allowed to reopen its stub. Absent: never. */
+  /** U7: how many times a partition was allowed to reopen its stub. Defaults to 0. */
   readonly reopened?: number;
 }
 
-/** What happened to leases; watched by lease/. */
+/** Receives changes to the lease table. Implemented in src/lease. */
 export interface LeaseObserver {
   granted(lease: LeaseRecord): void;
-  /** Its end has begun: it has become `revoking`. */
+  /** The lease's revocation has started. */
   revoking(lease: LeaseRecord): void;
   revoked(id: bigint): void;
   /** The whole table was replaced by a snapshot. */
@@ -210,7 +243,7 @@ export interface HashResult {
   readonly hashRevision: number;
 }
 
-/** A whole state at one applied position. Its chunks must be read to the end, or returned early. */
+/** A whole state at one applied index. The consumer must read `chunks` to the end or close its iterator. */
 export interface ExportedSnapshot {
   readonly index: number;
   readonly term: number;
@@ -218,5 +251,5 @@ export interface ExportedSnapshot {
   readonly chunks: AsyncIterable<Uint8Array>;
 }
 
-/** Gets keys of an answer, in its order, part by part; a promise is waited for before the next. */
+/** Receives the keys of a range response in order, in batches. A returned promise is awaited before the next batch. */
 export type TakeKeys = (kvs: readonly KeyValue[]) => Promise<void> | undefined;

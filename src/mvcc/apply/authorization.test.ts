@@ -1,4 +1,4 @@
-// What apply makes of the caller, the fence and the permitted keys in a log entry (U5 to U7).
+// Tests how apply checks the caller, the fence and the permitted keys in a log entry (U5 to U7).
 
 import { beforeEach, describe, expect, it } from 'vitest';
 import { Type as PermissionType } from '../../../proto/gen/permission.js';
@@ -56,7 +56,7 @@ beforeEach(async () => {
   replica = await Replica.on();
 });
 
-it('U5, U6: while members of earlier releases may apply the log, neither caller nor fence counts', async () => {
+it('U5, U6: the caller and the fence are ignored while members of earlier releases may apply the log', async () => {
   await enable();
   expect(await change(UserAction.revokeRole, { user: 'admin', role: 'r' }, ANONYMOUS)).toBe('ok');
   expect([replica.store.users.fence, await put('k')]).toEqual([0, 'ok']);
@@ -72,7 +72,7 @@ describe('with authentication enabled', () => {
     ['users', CommandKind.changeUsers, encodeUserChange(UserAction.addRole, { role: 'new' })],
     ['an alarm', CommandKind.alarm, AlarmRequest.encode({})],
     ['a compaction', CommandKind.compact, CompactionRequest.encode({ revision: 1 })],
-  ])('U5: a command about %s needs the root role at its place in the log', async (_, kind, payload) => {
+  ])('U5: a command about %s requires the root role at apply time', async (_, kind, payload) => {
     const admin = { user: 'admin', since: replica.store.users.users.get('admin')?.since ?? 0, isServer: false };
     const run = (caller: Caller) => outcome(kind, withCaller(payload, caller));
     expect(await run(ANONYMOUS)).toBe('etcdserver: user name is empty');
@@ -94,7 +94,7 @@ describe('with authentication enabled', () => {
     ['a repeated permission', UserAction.grantPermission, permission(PermissionType.READWRITE), 'ok'],
     ['a new permission', UserAction.grantPermission, permission(PermissionType.READ, 'other'), 'ok'],
     ['a new user', UserAction.addUser, { user: 'new' }, 'ok'],
-  ])('U6: an earlier write is fenced off only by a loss of permissions: %s', async (_, action, init, expected) => {
+  ])('U6: only a loss of permissions fences off an earlier write: %s', async (_, action, init, expected) => {
     const { fence } = replica.store.users;
     expect(await change(action, init)).toBe('ok');
     await restart();
@@ -102,7 +102,7 @@ describe('with authentication enabled', () => {
     expect(await put('k', 0n, replica.store.users.fence)).toBe('ok');
   });
 
-  it('U6: anonymous requests from before, and a decision from before, have no effect', async () => {
+  it('U6: anonymous requests and decisions from before authentication was enabled are rejected', async () => {
     expect(await put('k')).toBe(STALE);
     expect(await outcome(CommandKind.leaseGrant, LeaseGrantRequest.encode({ ID: LEASE, TTL: 5 }))).toBe(STALE);
     const decide = (fenceBelow: number) =>
@@ -144,7 +144,7 @@ describe('U7', () => {
     expect(await outcome(CommandKind.leaseRevokeChecked, check(2))).toBe('ok');
   });
 
-  it('a closed stub takes no new key until the home has a higher version', async () => {
+  it('a closed stub accepts no new key until the home has a higher lease version', async () => {
     await replica.run(CommandKind.leaseStub, encodeLives([LIFE]));
     await put('b1', LEASE);
     expect(await outcome(CommandKind.leaseCloseStub, check(1))).toBe(DENIED);

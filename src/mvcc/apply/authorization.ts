@@ -1,4 +1,4 @@
-// What log entries say about the authorization of their request, and how apply checks it (rules U5 to U7 of docs/design/rules.md).
+// The authorization data in log entries, and how it is checked at apply time (rules U5 to U7 of docs/design/rules.md).
 
 import { type Caller, type KeyInterval, LeaseCheck, WithCaller } from '../../../proto/gen/users.js';
 import { EMPTY } from '../../../proto/wire.js';
@@ -28,11 +28,17 @@ const ADMINISTRATIVE = kindSet([
 
 export const isAdministrative = (kind: CommandKind): boolean => ADMINISTRATIVE[kind] === 1;
 
-/** `message`: encoded by this server. A client's own bytes could hold a caller of the client's choice. */
+/**
+ * Appends the caller to `message`, which must have been encoded by this server: a client's own bytes could contain a
+ * forged caller.
+ */
 export const withCaller = (message: Uint8Array, caller: Caller | undefined): Uint8Array =>
   caller === undefined ? message : Buffer.concat([message, WithCaller.encode({ caller })]);
 
-/** Undefined: the message comes from the server itself, or from an earlier release. */
+/**
+ * Returns the caller that `withCaller` appended; undefined if the message comes from the server itself or from an
+ * earlier release.
+ */
 export function callerIn(message: Uint8Array): Caller | undefined {
   try {
     return WithCaller.decode(message).caller;
@@ -42,7 +48,7 @@ export function callerIn(message: Uint8Array): Caller | undefined {
   }
 }
 
-/** Throws the error that the same request would get if it arrived now. */
+/** Checks that the caller has the root role. Throws the error that the same request would get if it arrived now. */
 export function checkAdministrator({ enabled, users }: UserTableView, caller: Caller | undefined): void {
   if (!enabled || caller === undefined || caller.isServer) return;
   if (caller.user === '') throw errors.userEmpty();
@@ -51,7 +57,7 @@ export function checkAdministrator({ enabled, users }: UserTableView, caller: Ca
   if (!user.roles.includes(ROOT)) throw errors.permissionDenied();
 }
 
-// ---- U6: the other commands of clients carry a fence ----
+// ---- U6: all other client commands carry a fence ----
 
 const FENCED = kindSet([
   CommandKind.put,
@@ -68,11 +74,11 @@ const FENCED = kindSet([
 
 export const isFenced = (kind: CommandKind): boolean => FENCED[kind] === 1;
 
-// ---- U7: a revocation carries the keys that its caller may write ----
+// ---- U7: a lease revocation carries the key ranges that its caller may write ----
 
 export interface Check extends LeaseLife {
   readonly version: number;
-  /** Sorted and disjoint. */
+  /** The key ranges that the caller may write, sorted and disjoint. */
   readonly permitted: readonly Interval[];
 }
 

@@ -1,4 +1,4 @@
-// What a CORRUPT alarm stops (docs/design/divergence.md).
+// Decides which members refuse writes under a CORRUPT alarm (docs/design/divergence.md).
 
 import { type AlarmMember, AlarmType } from '../../../proto/gen/rpc.js';
 import type { NodeId } from '../../raft/types.js';

@@ -1,5 +1,5 @@
-// What commands do to the state, at their places in the log. They take effect all at once or not at all, whatever they have to
-// read before.
+// Executes committed commands against the state, in log order. Each command takes effect atomically, even if it has to
+// read from disk first.
 
 import type { KeyValue } from '../../../proto/gen/kv.js';
 import { RoutingTable } from '../../../proto/gen/routing.js';
@@ -33,6 +33,7 @@ import {
   CommandKind,
   type MvccEvent,
   nextVersion,
+  type Outcome,
   type RevisionEvents,
   SUB_BY_KEY,
 } from '../types.js';
@@ -42,28 +43,25 @@ import { endLeases, type LeaseState, runLeaseCommand } from './lease-commands.js
 
 type Response = ApplyResult['response'];
 
-export interface Outcome {
-  readonly error: RpcError | undefined;
-  readonly response: Response;
-  /** Of an answer that was given before: at that time. Default: the store's. */
-  readonly revision?: number;
-}
-
 const NONE: Response = { kind: 'none' };
-/** Fewer keys are read as they are needed. */
-const READ_TOGETHER_MIN = 8;
+/** Minimum number of uncached keys that are prefetched in one scan. Fewer are read one at a time. */
+const SCAN_KEYS_MIN = 8;
 
-/** Of the single keys among them, each once. */
+/** The distinct names of the single keys among `spans`. Ranges are skipped. */
 const namesOf = (spans: readonly Pick<Span, 'key' | 'rangeEnd'>[]): string[] => [
   ...new Set(spans.filter(({ rangeEnd }) => isSingle(rangeEnd)).map(({ key }) => toName(key))),
 ];
 
 /**
- * Thrown by a command that has to wait for the disk. Nothing of it has taken effect: it is executed anew when what it must
- * read is here. It is no Error: in a large state most puts throw one, and noting the stack would take as long as the put.
+ * Thrown by a command that must wait for a disk read. The command has had no effect yet, and is executed again after
+ * the read. This is not an Error: in a large state most puts throw one, and capturing a stack trace would take as long
+ * as the put.
  */
 export class Unread {
-  /** Nothing may be applied meanwhile, so that what is read is the state that the changes will be made to. */
+  /**
+   * Performs the read. Nothing may be applied until it resolves, so that it reads the state that the command will
+   * change.
+   */
   readonly read: () => Promise<void>;
 
   constructor(read: () => Promise<void>) {
@@ -74,16 +72,16 @@ export class Unread {
 export interface ExecutorHost {
   readonly self: NodeId;
   readonly memory: Memory;
-  /** Revisions come with the commands, and others may be newer. */
+  /** True if commands carry revisions from the sequencer. Other groups may then have newer revisions. */
   readonly sequenced: boolean;
   readonly logger: Logger | undefined;
-  /** What the disk holds, with everything that is visible. */
+  /** Reads a range from disk, including all changes that are visible but not yet flushed. */
   read(scan: Scan): Promise<KeyValue[]>;
-  /** Told of a change in the turn in which it becomes visible. */
+  /** Called synchronously when a change becomes visible. */
   readonly listeners: readonly ((events: RevisionEvents) => void)[];
-  /** The same for keys that come from another partition or go to one. */
+  /** Called synchronously when keys move in from, or out to, another partition. */
   readonly moveListeners: readonly ((events: RevisionEvents) => void)[];
-  /** Resolves when history has gone from the disk. */
+  /** Reports a compaction. Resolves when the compacted history has been removed from disk. */
   compacted(revision: number): Promise<void>;
 }
 
@@ -91,16 +89,16 @@ export class Executor {
   readonly #host: ExecutorHost;
   readonly #memory: Memory;
   readonly #leaseState: LeaseState;
-  /** Writes whose revision was not above the one before: 0 unless a leader is broken. */
+  /** Number of writes rejected because their revision was out of order. Stays 0 unless a leader has a bug. */
   revisionsRefused = 0;
-  /** Few commands wait behind the one that is executed. */
+  /** True if few commands are waiting behind the current one, so it can afford an asynchronous read. */
   hasTime = false;
-  /** Raft term of the entry that is executed. */
+  /** Raft term of the entry being executed. */
   term = 0;
-  /** Makes the changes of the command that is executed anew. */
+  /** Set after an asynchronous evaluation. Commits its result when the command is executed again. */
   #evaluated: (() => Response) | undefined;
-  /** Log index of the command that has read its keys before. */
-  #readFor = 0;
+  /** Log index of the last command whose keys were prefetched. */
+  #prefetchedIndex = 0;
 
   constructor(host: ExecutorHost) {
     const { memory } = host;
@@ -113,7 +111,7 @@ export class Executor {
     };
   }
 
-  /** Throws Unread before anything has changed. */
+  /** Executes one command. If a disk read is needed, throws `Unread` before changing anything. */
   execute(command: Command): Outcome {
     try {
       const { counters, txns, registry } = this.#memory;
@@ -121,20 +119,20 @@ export class Executor {
       if (revision > 0 && (revision <= counters.revision || txns.holds(command))) {
         return { error: undefined, response: this.#outOfOrder(command) };
       }
-      // I11: it was on its way when the sequencer took over. Who has sent it sends it again.
+      // I11: this write has no revision because it was in flight when the sequencer took over. Its sender retries it.
       if (revision === 0 && this.#host.sequenced && isNumbered(command.kind) && !registry.routing.numbersItself) {
         throw errors.unnumbered();
       }
-      // U6: a permission was taken away after the request was authorized. Its sender checks it again.
+      // U6: a permission was revoked after the request was authorized. Its sender authorizes it again.
       if ((command.fence ?? 0) < registry.users.fence && isFenced(command.kind)) throw errors.authRevisionOld();
       if (isAdministrative(command.kind)) registry.checkCaller(command);
       if (command.kind === CommandKind.once) {
-        // Every replica keeps the answer, as if it had been asked itself.
+        // Every replica stores the response, so each must compute it in full, as the origin does.
         return once(this.#memory, command, (inner) => this.execute({ ...inner, origin: this.#host.self }));
       }
       return { error: undefined, response: this.#run(command) };
     } catch (error) {
-      // Only refusals are outcomes: anything else means that this replica can not be trusted.
+      // Only an RpcError is a valid outcome. Any other error means that this replica's state cannot be trusted.
       if (error instanceof RpcError) return { error, response: NONE };
       throw error;
     }
@@ -207,38 +205,39 @@ export class Executor {
         registry.run(batch, command);
         return NONE;
       default:
-        throw new InvariantViolation(`the log holds a command of unknown kind ${command.kind}`);
+        throw new InvariantViolation(`the log contains a command of unknown kind ${command.kind}`);
     }
   }
 
-  /** Log index of the command that is executed. */
+  /** Log index of the command being executed. */
   get #index(): number {
     return this.#memory.appliedIndex + 1;
   }
 
-  // B3: log order is revision order. E4: nothing but the outcome changes what is prepared. Leaders take care of both; were one
-  // to fail, stopping here would stop every replica for ever, so the command is refused on all of them alike.
+  // Handles a command that violates B3 (log order is revision order) or E4 (only the transaction's outcome may change a
+  // prepared partition). Leaders enforce both rules. If a leader fails to, crashing here would stop every replica
+  // permanently, so all replicas reject the command instead.
   #outOfOrder({ kind, revision, payload }: Command): Response {
     if (kind === CommandKind.txnCommit) {
       const name = nameIn(TxnOutcome.decode(payload));
-      // E9: a repeated one.
+      // E9: ignore a duplicate commit.
       if (!this.#memory.txns.isPrepared(name)) return NONE;
       this.#memory.txns.end(this.#memory.batch, name);
     }
     this.revisionsRefused++;
     this.#host.logger?.error(
       { revision, applied: this.#memory.revision },
-      'a write was refused: its revision is out of order',
+      'rejected a write whose revision is out of order',
     );
     throw errors.revisionOutOfOrder();
   }
 
   #put(stamped: number, payload: Uint8Array): Response {
-    this.#refuseWithoutSpace();
+    this.#checkAlarms();
     const memory = this.#memory;
     const request = memory.registry.routing.admitPut(PutRequest.decode(payload));
     const name = toName(request.key);
-    if (this.#readsAside) this.#readCold([name]);
+    if (this.#shouldPrefetch) this.#prefetchUncached([name]);
     if (request.lease !== 0n || request.ignoreValue || request.ignoreLease) {
       const txn = new WriteTxn(memory, stamped);
       const put = txn.put(request);
@@ -254,49 +253,55 @@ export class Executor {
   }
 
   /**
-   * LevelDB counts single reads that look into several tables, and merges those after a hundred: of a large state, all current
-   * versions again and again, for a few puts a second. An iterator is not counted, and waits beside the event loop; it takes longer.
+   * Whether to prefetch uncached keys with an iterator. LevelDB counts point reads that touch several tables, and
+   * compacts those tables after a hundred. In a large state, a few puts per second would thus rewrite all current
+   * versions again and again. Iterator reads are not counted and do not block the event loop, but they take longer.
    */
-  get #readsAside(): boolean {
+  get #shouldPrefetch(): boolean {
     return (
-      this.hasTime && cachedBytes(this.#memory.counters) > limits.mvccCacheBytesMax && this.#readFor !== this.#index
+      this.hasTime &&
+      cachedBytes(this.#memory.counters) > limits.mvccCacheBytesMax &&
+      this.#prefetchedIndex !== this.#index
     );
   }
 
-  #readCold(names: readonly string[]): void {
+  #prefetchUncached(names: readonly string[]): void {
     const cold = this.#memory.versions.unread(names);
-    if (cold.length > 0 && cold.length < READ_TOGETHER_MIN) this.#readFirst(cold.map((name) => [name]));
+    if (cold.length > 0 && cold.length < SCAN_KEYS_MIN) this.#suspendForRead(cold.map((name) => [name]));
   }
 
-  /** `runs`: each of keys that lie close together. */
-  #readFirst(runs: readonly (readonly string[])[]): never {
+  /**
+   * Suspends the command until the keys are cached. Each of `runs` lists keys that are close together and are read in
+   * one scan.
+   */
+  #suspendForRead(runs: readonly (readonly string[])[]): never {
     throw new Unread(async () => {
       for (const names of runs) await this.#memory.versions.read(names);
-      this.#readFor = this.#index;
+      this.#prefetchedIndex = this.#index;
     });
   }
 
   *#delete(txn: WriteTxn, payload: Uint8Array): Evaluation<Response> {
     const request = this.#memory.registry.routing.admitDelete(DeleteRangeRequest.decode(payload));
-    if (this.#readsAside) this.#readCold(namesOf([request]));
+    if (this.#shouldPrefetch) this.#prefetchUncached(namesOf([request]));
     return { kind: 'deleteRange', deleteRange: yield* txn.delete(request) };
   }
 
   *#txn(txn: WriteTxn, payload: Uint8Array): Evaluation<Response> {
     const request = this.#memory.registry.routing.admitTxn(TxnRequest.decode(payload));
-    if (hasPut(request)) this.#refuseWithoutSpace();
-    if (this.#readsAside) this.#readCold(namesOf(spansOf(request)));
+    if (hasPut(request)) this.#checkAlarms();
+    if (this.#shouldPrefetch) this.#prefetchUncached(namesOf(spansOf(request)));
     return { kind: 'txn', txn: yield* evaluateTxn(txn, request) };
   }
 
-  #refuseWithoutSpace(): void {
+  #checkAlarms(): void {
     const { registry } = this.#memory;
     if (registry.alarms.length === 0) return;
     if (registry.hasAlarm(AlarmType.NOSPACE)) throw errors.noSpace();
     if (corruptionStopsWrites(registry.alarms, registry.members.incarnation)) throw errors.corrupt();
   }
 
-  /** Runs an evaluation; its changes take effect together, or, if it throws, not at all. */
+  /** Runs an evaluation and commits its changes atomically. If it throws, nothing changes. */
   #write(revision: number, evaluate: (txn: WriteTxn) => Evaluation<Response>): Response {
     const evaluated = this.#evaluated;
     if (evaluated !== undefined) {
@@ -319,7 +324,7 @@ export class Executor {
     return step.value;
   }
 
-  /** Reads what a command has to wait for; it is to be executed anew then. */
+  /** Finishes an evaluation that needs disk reads. The command must then be executed again to commit the result. */
   async #evaluate(
     txn: WriteTxn,
     evaluation: Evaluation<Response>,
@@ -357,7 +362,10 @@ export class Executor {
     for (const listener of this.#host.listeners) listener(changed);
   }
 
-  /** H9. The stamp is not stored: the table goes on to partitions, whose own tables may be older. */
+  /**
+   * H9: checks the stamp, then stores the table without it, because the table is passed on to partitions whose own
+   * tables may be older.
+   */
   #route(table: RoutingTable): Response {
     const { registry, batch } = this.#memory;
     checkStamp(table.plannedOn, registry.routing.table, this.term);
@@ -365,7 +373,7 @@ export class Executor {
     return NONE;
   }
 
-  // ---- transactions over partitions ----
+  // ---- cross-partition transactions ----
 
   #decide(decision: TxnDecision): Response {
     const { answers, txns, registry, batch } = this.#memory;
@@ -385,25 +393,31 @@ export class Executor {
     if (!this.#memory.txns.isPrepared(name)) return NONE;
     const firstRevision = command.revision - (changes[0]?.earlier ?? 0);
     if (firstRevision <= this.#memory.revision) return this.#outOfOrder(command);
-    this.#readLeaving(changes);
+    this.#prefetchMovedOut(changes);
     if (leases.length > 0) endLeases(this.#leaseState, leases, command.revision);
     else this.#applyChanges(changes, command.revision);
     this.#memory.answers.keepCopied(copied, this.#index);
     this.#memory.txns.end(this.#memory.batch, name);
-    // Last: it tells others, who look at the rest.
+    // Change the routing last: it notifies listeners, which read the rest of the state.
     if (route !== undefined) this.#memory.registry.routing.change(this.#memory.batch, route);
     return NONE;
   }
 
-  /** Keys that go to another partition are many, and may not have been read for long: one by one they would hold up the event loop. */
-  #readLeaving(changes: readonly TxnChange[]): void {
-    if (this.#readFor === this.#index) return;
+  /**
+   * Prefetches the keys that move to another partition. They are many and often uncached, so point reads would block
+   * the event loop.
+   */
+  #prefetchMovedOut(changes: readonly TxnChange[]): void {
+    if (this.#prefetchedIndex === this.#index) return;
     const { versions } = this.#memory;
     const names = versions.unread(changes.filter(({ went }) => went).map(({ key }) => toName(key)));
-    if (names.length >= READ_TOGETHER_MIN) this.#readFirst([names]);
+    if (names.length >= SCAN_KEYS_MIN) this.#suspendForRead([names]);
   }
 
-  /** Of transactions that were decided together, in the order of their revisions. `last`: that of the last one. */
+  /**
+   * Applies the changes of transactions that were decided together, in revision order. `last` is the revision of the
+   * last transaction.
+   */
   #applyChanges(changes: readonly TxnChange[], last: number): void {
     let txn: WriteTxn | undefined;
     for (const change of changes) {
@@ -429,15 +443,18 @@ export class Executor {
 
   #grant({ ID, TTL, owner }: Grant): Response {
     const { leases, batch } = this.#memory;
-    this.#refuseWithoutSpace();
+    this.#checkAlarms();
     if (leases.get(ID) !== undefined) throw errors.leaseExists();
     if (leases.size >= limits.leasesMax) throw errors.tooManyRequests();
-    // F6: the log index of the grant tells this life of the ID from others.
+    // F6: the grant's log index is the lease incarnation, which distinguishes it from other grants of the same ID.
     leases.grant(batch, ID, TTL, this.#index, owner);
     return { kind: 'leaseGrant', id: ID, ttlSeconds: TTL };
   }
 
-  /** In one revision, keys in byte order: the same on every member, and over all partitions. */
+  /**
+   * Deletes the keys of these leases in one revision, in byte order, so that the order is the same on all members and
+   * across partitions.
+   */
   #deleteKeysOf(ids: readonly bigint[], revision: number): void {
     const txn = new WriteTxn(this.#memory, revision, SUB_BY_KEY);
     const names = ids.flatMap((id) => this.#memory.leases.keys(id).map(toName));

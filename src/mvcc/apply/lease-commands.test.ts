@@ -23,29 +23,29 @@ function expire(state: LeaseState, incarnation: number, revision = 0): void {
   runLeaseCommand(state, { kind: CommandKind.leaseExpireLives, origin: 1n, request: 1, revision, payload });
 }
 
-describe('the end of a lease whose time is over', () => {
-  it.each([0, 99])('takes the lease and its keys (revision %i)', (revision) => {
+describe('lease expiry', () => {
+  it.each([0, 99])('deletes the lease and its keys (revision %i)', (revision) => {
     const { state, table, deleted } = stateWith([]);
     expire(state, PRESENT, revision);
     expect(table.get(ID)).toBeUndefined();
     expect(deleted).toEqual([ID]);
   });
 
-  it.each([0, 99])('is nothing to a lease that was granted under its ID since (revision %i)', (revision) => {
+  it.each([0, 99])('does not affect a later lease with the same ID (revision %i)', (revision) => {
     const { state, table, deleted } = stateWith([]);
     expire(state, PRESENT - 1, revision);
     expect(table.get(ID)).toMatchObject({ incarnation: PRESENT, revoking: false });
     expect(deleted).toEqual([]);
   });
 
-  it('only begins where another partition has been registered since', () => {
+  it('only starts the revocation if another partition has registered since it was proposed', () => {
     const { state, table, deleted } = stateWith([3]);
     expire(state, PRESENT, 99);
     expect(table.get(ID)).toMatchObject({ revoking: true });
     expect(deleted).toEqual([]);
   });
 
-  it('of a log from an earlier version is found by the ID alone', () => {
+  it('finds the lease by ID alone in a log entry of an earlier release', () => {
     const { state, table } = stateWith([]);
     const payload = Buffer.alloc(8);
     payload.writeBigInt64LE(ID);

@@ -1,4 +1,4 @@
-// The commands that end leases, and those that spread them over partitions, as every replica applies them.
+// Applies the commands that revoke or expire leases, and those that extend leases to other partitions.
 
 import { LeaseRevokeRequest } from '../../../proto/gen/rpc.js';
 import { errors } from '../../errors.js';
@@ -8,7 +8,7 @@ import { type LeaseTable, versionOf } from '../tables/lease-table.js';
 import { type ApplyResult, type Command, CommandKind, type LeaseLife, type LeaseRecord } from '../types.js';
 import { type Check, decodeCheck } from './authorization.js';
 
-/** What the commands change. */
+/** The state that lease commands change. */
 export interface LeaseState {
   readonly table: LeaseTable;
   batch(): StateBatch;
@@ -19,7 +19,7 @@ export interface LeaseState {
 type Response = ApplyResult['response'];
 const NONE: Response = { kind: 'none' };
 
-/** Throws RpcError where the command is refused, having changed nothing. */
+/** Applies a lease command. If it is rejected, throws RpcError and changes nothing. */
 export function runLeaseCommand(state: LeaseState, { kind, payload, revision }: Command): Response {
   switch (kind) {
     case CommandKind.leaseRevoke:
@@ -72,7 +72,8 @@ export function runLeaseCommand(state: LeaseState, { kind, payload, revision }: 
       for (const life of decodeLives(payload)) state.table.addStub(state.batch(), life);
       return NONE;
     default:
-      // F3: in the log even where there is no stub; F6: without effect on another life's.
+      // leaseCut. F3: it is logged even if there is no stub. F6: it does not affect the stub of another lease
+      // incarnation.
       endHere(state, [], decodeLives(payload), revision);
       return NONE;
   }
@@ -80,13 +81,13 @@ export function runLeaseCommand(state: LeaseState, { kind, payload, revision }: 
 
 const idsOf = (lives: readonly LeaseLife[]): bigint[] => lives.map(({ id }) => id);
 
-/** F3: a lease that other partitions hold keys with ends in steps, not by a single command. */
-const endsInSteps = ({ partitions, revoking }: LeaseRecord): boolean => partitions.length > 0 || revoking;
+/** F3: a lease that may have keys in other partitions is revoked in several steps, not by a single command. */
+const needsStagedRevocation = ({ partitions, revoking }: LeaseRecord): boolean => partitions.length > 0 || revoking;
 
 function revoke(state: LeaseState, id: bigint, revision: number): Response {
   const lease = state.table.get(id);
   if (lease === undefined) throw errors.leaseNotFound();
-  if (!endsInSteps(lease)) {
+  if (!needsStagedRevocation(lease)) {
     end(state, [id], revision);
     return { kind: 'leaseRevoke', revoking: undefined };
   }
@@ -98,7 +99,9 @@ function checkKeys({ table }: LeaseState, { id, permitted }: Check): void {
   if (table.keyOutside(id, permitted) !== undefined) throw errors.permissionDenied();
 }
 
-/** U7: the sender has closed the stubs of all partitions that the lease had at that version. */
+/**
+ * U7: the sender has already closed the stubs in all partitions that were registered at the lease version in `check`.
+ */
 function revokeChecked(state: LeaseState, check: Check, revision: number): Response {
   const lease = state.table.get(check.id);
   if (lease === undefined) throw errors.leaseNotFound();
@@ -107,14 +110,17 @@ function revokeChecked(state: LeaseState, check: Check, revision: number): Respo
   return revoke(state, check.id, revision);
 }
 
-/** Dense revisions: one a lease, as in etcd. From the sequencer there is one, for all. */
+/**
+ * Expires leases. Without a sequencer (`revision` is 0) each lease takes its own revision, as in etcd. Otherwise all
+ * share `revision`.
+ */
 function expire(state: LeaseState, ids: readonly bigint[], revision: number): void {
   const atOnce: bigint[] = [];
   for (const id of ids) {
     const lease = state.table.get(id);
     if (lease === undefined) continue;
-    // Registered after this was proposed.
-    if (endsInSteps(lease)) state.table.revoking(state.batch(), lease);
+    // A partition may have registered after this expiry was proposed.
+    if (needsStagedRevocation(lease)) state.table.revoking(state.batch(), lease);
     else if (revision > 0) atOnce.push(id);
     else end(state, [id], 0);
   }
@@ -126,7 +132,10 @@ function end(state: LeaseState, ids: readonly bigint[], revision: number): void 
   for (const id of new Set(ids)) state.table.revoke(state.batch(), id);
 }
 
-/** By a transaction over all partitions that hold keys with them: here is the home, or a stub, or neither any more. */
+/**
+ * Ends leases as part of a transaction across all partitions that hold their keys. This group may be a lease's home,
+ * have a stub, or no longer have either.
+ */
 export function endLeases(state: LeaseState, payload: Uint8Array, revision: number): void {
   const lives = decodeLives(payload);
   endHere(state, lives, lives, revision);

@@ -20,13 +20,13 @@ import {
 import { errors } from '../../errors.js';
 
 /**
- * What a transaction is evaluated on. Reads that take time are yielded as an `Ask` and go on with what is `Found`; all others
- * run through without a pause, so that the usual command costs no promise.
+ * The state on which a transaction is evaluated. An asynchronous read yields an `Ask` and resumes with the `Found`
+ * result. All other reads run without yielding, so a typical command allocates no promise.
  */
 export interface TxnSource<Ask, Found> {
-  /** Revision that a read sees now. */
+  /** The revision that a read sees at this point of the transaction. */
   readonly readRevision: number;
-  /** The keys that a comparison is about. */
+  /** Reads the keys that a compare applies to. */
   compared(c: Compare): Generator<Ask, readonly KeyValue[], Found>;
   range(r: RangeRequest): Generator<Ask, RangeResponse, Found>;
   put(r: PutRequest): PutResponse;
@@ -44,20 +44,24 @@ export async function finish<Ask, Found, T>(
   return next.value;
 }
 
-/** Which branch each transaction takes, outermost first, in the order in which they stand. */
+/** Whether each transaction, nested ones included, takes its success branch. In depth-first order. */
 type Path = boolean[];
 
 export function* evaluateTxn<Ask, Found>(
   source: TxnSource<Ask, Found>,
   r: TxnRequest,
 ): Generator<Ask, TxnResponse, Found> {
-  // All compares, also of nested transactions, look at the state before any operation.
+  // All compares, including nested ones, see the state before any operation runs.
   const path: Path = [];
-  yield* choose(source, r, path);
+  yield* chooseBranches(source, r, path);
   return yield* run(source, r, path);
 }
 
-function* choose<Ask, Found>(source: TxnSource<Ask, Found>, r: TxnRequest, path: Path): Generator<Ask, void, Found> {
+function* chooseBranches<Ask, Found>(
+  source: TxnSource<Ask, Found>,
+  r: TxnRequest,
+  path: Path,
+): Generator<Ask, void, Found> {
   let holds = true;
   for (const compare of r.compare) {
     holds = compareHolds(compare, yield* source.compared(compare));
@@ -65,7 +69,7 @@ function* choose<Ask, Found>(source: TxnSource<Ask, Found>, r: TxnRequest, path:
   }
   path.push(holds);
   for (const op of holds ? r.success : r.failure) {
-    if (op.requestTxn !== undefined) yield* choose(source, op.requestTxn, path);
+    if (op.requestTxn !== undefined) yield* chooseBranches(source, op.requestTxn, path);
   }
 }
 
@@ -111,20 +115,20 @@ function* runOp<Ask, Found>(
   }
   if (op.requestTxn !== undefined) {
     const responseTxn = yield* run(source, op.requestTxn, path);
-    // As etcd leaves it: only the operations inside say at which revision.
+    // As in etcd, a nested transaction's header has revision 0. Only its operations report revisions.
     responseTxn.header = revisionOnly(0);
     return { ...NO_RESPONSE, responseTxn };
   }
   throw errors.keyNotFound();
 }
 
-/** Nothing there: a value is not even unequal, everything else is 0. */
+/** If no key exists, a VALUE compare always fails (even NOT_EQUAL), and other targets compare as 0. */
 const compareHolds = (c: Compare, kvs: readonly KeyValue[]): boolean =>
   kvs.length > 0 ? kvs.every((kv) => compareOne(c, kv)) : c.target !== CompareTarget.VALUE && compareOne(c, undefined);
 
-/** Whether one key (undefined: it does not exist, which no VALUE compare may be asked of) satisfies `c`. */
+/** Whether one key satisfies `c`. `kv` is undefined for a missing key, which is not allowed for a VALUE compare. */
 function compareOne(c: Compare, kv: KeyValue | undefined): boolean {
-  // A result that is none of the four holds always (etcd).
+  // As in etcd, a compare with an unknown operator is always true.
   if (c.result < CompareResult.EQUAL || c.result > CompareResult.NOT_EQUAL) return true;
   switch (order(c, kv)) {
     case 0:

@@ -1,4 +1,4 @@
-// From the versions in a range to a RangeResponse: filters, sorting, limit (etcd's order of steps).
+// Builds a RangeResponse from the versions in a range: filters, sorting and limit, in etcd's order.
 
 import type { KeyValue } from '../../../proto/gen/kv.js';
 import { type RangeRequest, type RangeResponse, SortOrder, SortTarget } from '../../../proto/gen/rpc.js';
@@ -10,18 +10,21 @@ export function hasFilters(r: RangeRequest): boolean {
 }
 
 /**
- * Whether everything in the range is fetched before the limit cuts. Not for a sort target alone: etcd
- * then sorts what the limit let through (apply.go), and clients may have come to rely on it.
+ * Whether the whole range is fetched before the limit is applied. A sort target without a sort order does not cause
+ * this: etcd then sorts only the keys within the limit (apply.go), and clients may rely on that.
  */
 export const fetchesAll = (r: RangeRequest): boolean => r.limit <= 0 || r.sortOrder !== SortOrder.NONE || hasFilters(r);
 
-/** One more than the limit tells whether there is more. */
+/** How many versions to fetch. One beyond the limit is needed to set `more`. */
 const fetchMax = (r: RangeRequest): number => (fetchesAll(r) ? Number.POSITIVE_INFINITY : r.limit + 1);
 
-/** Those behind them are only counted. */
+/** How many versions must be read in full. The rest of the range is only counted. */
 export const versionsRead = (r: RangeRequest): number => (r.countOnly ? 0 : fetchMax(r));
 
-/** `kvs`: the versions in the range, in key order, the first fetchMax at least; `count`: how many there are. */
+/**
+ * `kvs` holds at least the first `fetchMax` versions of the range, in key order. `count` is the number of keys in the
+ * whole range.
+ */
 export function shapeRange(r: RangeRequest, kvs: KeyValue[], count: number): RangeResponse {
   if (r.countOnly) return { header: undefined, kvs: [], more: false, count };
   let out = kvs.length > fetchMax(r) ? kvs.slice(0, fetchMax(r)) : kvs;
@@ -38,8 +41,9 @@ const isInKeyOrder = (r: RangeRequest): boolean => r.sortTarget === SortTarget.K
 const withoutValue = (kv: KeyValue): KeyValue => ({ ...kv, value: EMPTY });
 
 /**
- * Of the versions in the range, in key order. Keeps no more than the answer needs, and nothing that `take` takes: beyond the
- * limit keys are only counted, or not read at all where their `count` is known.
+ * Builds the response from a scan of the range in key order, retaining only what the response needs. With `take`, keys
+ * are passed to it and left out of the response. Keys beyond the limit are only counted, or not read at all if `count`
+ * is given.
  */
 export async function shapeScan(
   scan: AsyncIterable<readonly KeyValue[]>,

@@ -18,22 +18,22 @@ describe('a transaction', () => {
     ['a nested put, then a nested deletion', [nested({ success: [put] }), nested({ success: [removal] })]],
     ['a nested deletion, then a nested put', [nested({ success: [removal] }), nested({ success: [put] })]],
     ['the same in branches', [nested({ failure: [put] }), nested({ failure: [nested({ success: [removal] })] })]],
-  ])('changes no key twice: %s', (_, ops) => {
+  ])('is rejected if it writes a key twice: %s', (_, ops) => {
     expect(check(ops)).toThrow(errors.duplicateKey().message);
   });
 
   it.each([
-    ['branches of which one runs', [nested({ success: [put], failure: [removal] })]],
+    ['conflicting writes in branches that exclude each other', [nested({ success: [put], failure: [removal] })]],
     ['deletions of the same keys', [nested({ success: [removal] }), nested({ success: [removal] })]],
     [
-      'deletions of others',
+      'deletions of other keys',
       [nested({ success: [put] }), nested({ success: [{ requestDeleteRange: { key: Buffer.from('x') } }] })],
     ],
   ])('may have %s', (_, ops) => {
     expect(check(ops)).not.toThrow();
   });
 
-  it('is not nested deeper than every replica can follow, however many operations it may have', () => {
+  it('is rejected if it is nested too deeply, whatever the operation limit is', () => {
     const nest = (depth: number): TxnRequest => {
       let txn: TxnRequestInit = { success: [put] };
       for (let i = 1; i < depth; i++) txn = { success: [nested(txn)] };
@@ -43,7 +43,7 @@ describe('a transaction', () => {
     expect(() => checkTxn(nest(129), 10_000)).toThrow(errors.tooManyOps().message);
   });
 
-  it('is looked at in a moment, however many operations are nested in it', () => {
+  it('is validated quickly, however many nested operations it has', () => {
     let number = 0;
     const another = (): Buffer => Buffer.from(`${number++}`);
     const fill = (count: number, op: () => RequestOpInit): RequestOpInit =>

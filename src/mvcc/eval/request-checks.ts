@@ -1,12 +1,11 @@
-// What a request must satisfy before it is proposed: etcd's checks in etcd's order (v3rpc/key.go), and room for it. And what it
-// touches.
+// Checks a request before it is proposed: etcd's validation in etcd's order (v3rpc/key.go), and the storage quota. Also
+// lists the keys and leases that a request touches.
 
 import type { DeleteRangeRequest, PutRequest, RangeRequest, RequestOp, TxnRequest } from '../../../proto/gen/rpc.js';
 import { EMPTY } from '../../../proto/wire.js';
 import { toName } from '../../bytes.js';
 import { errors } from '../../errors.js';
 import { type Interval, intervalOf, watchSpan } from '../format/key-range.js';
-import type { MvccStore } from '../state-machine.js';
 
 export function checkRange(r: RangeRequest): void {
   if (r.key.length === 0) throw errors.emptyKey();
@@ -24,12 +23,12 @@ export function checkDelete(r: DeleteRangeRequest): void {
 }
 
 /**
- * Transactions in one another, however many operations they may have: whoever applies one needs room on its stack for each, and no
- * replica comes past an entry of the log that it can not apply.
+ * Maximum nesting depth of transactions, whatever the operation limit is. Each level uses stack space at apply time,
+ * and a replica cannot get past a log entry that it fails to apply.
  */
 const NESTED_MAX = 128;
 
-/** Operation counts, keys, and that no key is changed twice by what runs together. */
+/** Validates operation counts and keys, and checks that operations that can run together do not write the same key. */
 export function checkTxn(r: TxnRequest, opsMax: number): void {
   checkOps(r, opsMax, NESTED_MAX);
   checkWrites(r);
@@ -52,11 +51,11 @@ function checkOp(op: RequestOp, opsMax: number, nestedMax: number): void {
   else throw errors.keyNotFound();
 }
 
-/** Of a transaction, nested or not. One of the two runs. */
+/** The success or failure branch of a transaction, which may be nested. Only one of the two runs. */
 class Branch {
   readonly parent: Branch | undefined;
   other: Branch = this;
-  /** Writes in it, and in what is nested there, that change the key which is looked at. */
+  /** Number of writes in this branch, nested ones included, that affect the key being checked. */
   count = 0;
 
   constructor(parent: Branch | undefined) {
@@ -96,9 +95,9 @@ const by =
     a[bound] < b[bound] ? -1 : a[bound] > b[bound] ? 1 : 0;
 
 /**
- * Throws duplicateKey for two puts of one key, or a put inside a deleted range, unless only one of them can run. Looks at the keys
- * in their order: a request may have 100,000 of them. (etcd 3.4 looks at the deletions of earlier siblings only, so that the order
- * decides what is taken.)
+ * Throws duplicateKey for two puts of one key, or a put inside a deleted range, unless only one of them can run. Sweeps
+ * the keys in sorted order, because a request may have 100,000 of them. (etcd 3.4 checks only the deletions of earlier
+ * siblings, so there the order of operations decides whether a request is accepted.)
  */
 function checkWrites(r: TxnRequest): void {
   const writes: Writes = { puts: [], deletes: [] };
@@ -126,17 +125,17 @@ function checkWrites(r: TxnRequest): void {
   });
 }
 
-/** What a key is reckoned to take beside its bytes (etcd's figure). */
+/** Estimated storage overhead per key (etcd's figure). */
 const KEY_OVERHEAD_BYTES = 256;
 
-interface Held {
-  /** Else what its store tells is old. */
+interface HostedGroup {
+  /** Whether this member has a replica of the group. If not, the size in `store` is stale. */
   readonly isHere: boolean;
-  readonly store: Pick<MvccStore, 'quotaBytes' | 'sizeBytes'>;
+  readonly store: { readonly quotaBytes: number; readonly sizeBytes: number };
 }
 
-/** A write of so many bytes, or more, would fill a member, of which these are the groups, beyond its quota. */
-export function roomIn(groups: Iterable<Held>): number {
+/** Bytes left in the quota of the member that hosts `groups`. A write of this size or more exceeds the quota. */
+export function roomIn(groups: Iterable<HostedGroup>): number {
   let used = KEY_OVERHEAD_BYTES;
   let quota = 0;
   for (const { isHere, store } of groups) {
@@ -146,18 +145,18 @@ export function roomIn(groups: Iterable<Held>): number {
   return quota > 0 ? quota - used : Number.POSITIVE_INFINITY;
 }
 
-export const exceedsQuota = (groups: Iterable<Held>, bytes: number): boolean => bytes >= roomIn(groups);
+export const exceedsQuota = (groups: Iterable<HostedGroup>, bytes: number): boolean => bytes >= roomIn(groups);
 
-/** Keys that a transaction touches: those of its compares and of both branches, taken or not. */
+/** A key or range that a transaction touches, in a compare or in either branch. */
 export interface Span {
   readonly key: Uint8Array;
   readonly rangeEnd: Uint8Array;
-  /** That a read names; 0: the newest. */
+  /** The revision that a read requests; 0 for the newest. */
   readonly revision: number;
   readonly isPut: boolean;
 }
 
-/** `into`: what they are added to. */
+/** Appends the transaction's spans to `into` and returns it. */
 export function spansOf({ compare, success, failure }: TxnRequest, into: Span[] = []): readonly Span[] {
   for (const { key, rangeEnd } of compare) into.push({ key, rangeEnd, revision: 0, isPut: false });
   for (const ops of [success, failure]) for (const op of ops) addSpanOf(op, into);
@@ -176,7 +175,10 @@ function addSpanOf({ requestTxn, requestPut, requestRange, requestDeleteRange }:
   }
 }
 
-/** Only what can grow the store is held to the quota: deletes must work to free space. */
+/**
+ * Whether either branch contains a put. Only puts are subject to the quota, because deletes must still work to free
+ * space.
+ */
 export function hasPut(request: TxnRequest): boolean {
   const puts = (op: RequestOp): boolean =>
     op.requestPut !== undefined || (op.requestTxn !== undefined && hasPut(op.requestTxn));
@@ -185,11 +187,13 @@ export function hasPut(request: TxnRequest): boolean {
 
 export const NO_LEASES: readonly bigint[] = [];
 
-/** The lease that a put may attach its key to; one that keeps the lease it has needs none. */
+/**
+ * The lease that a put attaches its key to, as a list. Empty if the put has no lease or keeps the key's current one.
+ */
 export const leasesOfPut = ({ lease, ignoreLease }: PutRequest): readonly bigint[] =>
   lease === 0n || ignoreLease ? NO_LEASES : [lease];
 
-/** The puts of both branches, nested ones too. `into`: what they are added to. */
+/** Appends the puts of both branches, nested ones included, to `into` and returns it. */
 export function putsOf({ success, failure }: TxnRequest, into: PutRequest[] = []): readonly PutRequest[] {
   for (const ops of [success, failure]) {
     for (const { requestPut, requestTxn } of ops) {

@@ -1,5 +1,5 @@
-// The changes of one command before they take effect: one revision, made visible and written
-// together, or dropped.
+// Collects the changes of one command before they take effect. They share one revision, and are either committed
+// together or discarded.
 
 import type { KeyValue } from '../../../proto/gen/kv.js';
 import type {
@@ -21,18 +21,21 @@ import { nextVersion, own } from '../types.js';
 import type { TxnSource } from './evaluate.js';
 import { shapeRange } from './range-response.js';
 
-/** Keys to be read for a transaction: those of [key, end) before it, at `revision` (0: the newest). */
+/** A request to read [key, end) as it was before the transaction, at `revision` (0 for the newest). */
 export interface Scan {
   readonly key: Uint8Array;
   readonly end: Uint8Array;
   readonly revision: number;
-  /** Of the newest keys only. The reader may pass all versions to it, in order, and then returns none. */
+  /**
+   * Only for reads at the newest revision. The reader may pass all versions to this callback, in key order, and then
+   * returns an empty list.
+   */
   readonly consume?: (name: string, current: Current) => void;
 }
 
 export type Evaluation<T> = Generator<Scan, T, KeyValue[]>;
 
-/** What a transaction reads of the state before it. */
+/** The state before the transaction. */
 export interface BaseState {
   readonly revision: number;
   readonly compactRevision: number;
@@ -44,21 +47,24 @@ export interface BaseState {
 export interface KeyChange {
   readonly type: 'put' | 'delete';
   readonly name: string;
-  /** Grows with each change of a transaction. */
+  /** Sub-revision: increases with each change of a transaction. */
   readonly sub: number;
   /** For a delete: key and modRevision only. */
   readonly kv: KeyValue;
-  /** What it takes the place of: of an earlier change of the same transaction, too. */
+  /** The version that this change replaces, which may come from an earlier change of the same transaction. */
   readonly old: Current | null;
-  /** The key goes to another partition or comes from one: nobody is told of an event. */
+  /** The key is moving to or from another partition, so watchers get no event. */
   readonly moved?: boolean;
-  /** Of one that comes: the revision of this change, since `kv` keeps its own. */
+  /** For a key that moves in: the revision of the move. `kv` keeps its original revisions. */
   readonly came?: number;
-  /** Of one that comes: its lease was gone where it was, and it does not hang on a later one of the same ID. */
+  /**
+   * For a key that moves in: its lease no longer existed in the source partition, so it must not be attached to a later
+   * lease with the same ID.
+   */
   readonly isLoose?: boolean;
 }
 
-/** As it is announced. */
+/** A change as it is passed to event listeners. */
 export interface AnnouncedChange extends KeyChange {
   /** The version before the transaction. */
   readonly prev: KeyValue | undefined;
@@ -70,15 +76,18 @@ export class WriteTxn implements TxnSource<Scan, KeyValue[]> {
   readonly revision: number;
   readonly changes: AnnouncedChange[] = [];
   #nextSub: number;
-  /** By key; undefined: there is one change at most. */
+  /** The latest change of each key. Undefined while there is at most one change. */
   #latest: Map<string, KeyChange> | undefined;
-  /** The key that was asked for last, and its version before the transaction: most are asked for more than once. */
-  #asked: string | undefined;
-  #found: Current | null = null;
-  /** False: nobody is told here what it reads, so it is not read. */
+  /** The most recently read key, and its version before the transaction. Most keys are read more than once. */
+  #lastReadName: string | undefined;
+  #lastRead: Current | null = null;
+  /** False if this replica does not need the response. Range operations then skip their reads. */
   isHeard = true;
 
-  /** `revision`: from the sequencer; 0: the next one of `base`. `firstSub`: the place of its first change. */
+  /**
+   * `revision` comes from the sequencer; 0 means the next revision of `base`. `firstSub` is the sub-revision of the
+   * first change.
+   */
   constructor(base: BaseState, revision = 0, firstSub = 0) {
     this.#base = base;
     this.#nextSub = firstSub;
@@ -96,7 +105,7 @@ export class WriteTxn implements TxnSource<Scan, KeyValue[]> {
     return this.#before(name)?.kv;
   }
 
-  /** The newest one of a key. */
+  /** The latest change of a key in this transaction. */
   #changeOf(name: string): KeyChange | undefined {
     if (this.#latest !== undefined) return this.#latest.get(name);
     const [only] = this.changes;
@@ -104,11 +113,11 @@ export class WriteTxn implements TxnSource<Scan, KeyValue[]> {
   }
 
   #before(name: string): Current | null {
-    if (this.#asked !== name) {
-      this.#found = this.#base.current(name);
-      this.#asked = name;
+    if (this.#lastReadName !== name) {
+      this.#lastRead = this.#base.current(name);
+      this.#lastReadName = name;
     }
-    return this.#found;
+    return this.#lastRead;
   }
 
   *#read(key: Uint8Array, end: Uint8Array): Evaluation<KeyValue[]> {
@@ -142,16 +151,17 @@ export class WriteTxn implements TxnSource<Scan, KeyValue[]> {
   }
 
   /**
-   * Returns the keys that are still to be deleted. A large range is deleted while it is read: collecting it first would read
-   * each version twice and keep both copies. A member that runs out of memory here does so again at every start.
+   * Returns the keys that still have to be deleted. A large range is deleted while it is read, because collecting it
+   * first would read each version twice and keep both copies. A member that runs out of memory here would do so again
+   * on every restart.
    */
   *#readToDelete(key: Uint8Array, end: Uint8Array): Evaluation<KeyValue[]> {
     if (isSingle(end) || isEmptyRange(key, end) || this.changes.some(({ kv }) => rangeContains(key, end, kv.key))) {
       return yield* this.#read(key, end);
     }
     const consume = (name: string, current: Current): void => {
-      this.#asked = name;
-      this.#found = current;
+      this.#lastReadName = name;
+      this.#lastRead = current;
       this.#add('delete', name, this.#tombstone(current.kv.key));
     };
     return yield { key, end, revision: 0, consume };
@@ -169,18 +179,18 @@ export class WriteTxn implements TxnSource<Scan, KeyValue[]> {
     return { header: undefined, prevKv: r.prevKv ? before : undefined };
   }
 
-  /** A change that was evaluated elsewhere, on the same state: nothing about it is in question. */
+  /** Applies a change that was already evaluated elsewhere against the same state, so it is not validated again. */
   apply(change: TxnChange): void {
     const name = toName(change.key);
-    // Those in between are in other partitions. Decisions of earlier versions do not tell: then it is 0.
+    // Skipped sub-revisions belong to other partitions. In decisions of earlier releases, `change.sub` is 0.
     this.#nextSub = Math.max(this.#nextSub, change.sub);
-    if (change.came !== undefined) this.#come(name, change, change.came);
+    if (change.came !== undefined) this.#moveIn(name, change, change.came);
     else if (change.went) this.deleteKey(name, true);
     else if (change.deleted) this.deleteKey(name);
     else this.#add('put', name, nextVersion(this.get(name), this.revision, change));
   }
 
-  #come(
+  #moveIn(
     name: string,
     { key, value, lease }: TxnChange,
     { createRevision, modRevision, version, isLoose }: TxnCame,
@@ -189,7 +199,7 @@ export class WriteTxn implements TxnSource<Scan, KeyValue[]> {
     this.#add('put', name, kv, { moved: true, came: this.revision, isLoose });
   }
 
-  /** `moved`: to another partition. */
+  /** `moved` is true if the key is moving to another partition. */
   deleteKey(name: string, moved = false): void {
     const before = this.get(name);
     if (before === undefined) return;
@@ -216,7 +226,7 @@ export class WriteTxn implements TxnSource<Scan, KeyValue[]> {
     this.#latest.set(name, change);
   }
 
-  /** Applies its own changes to what [key, end) held before it. */
+  /** Merges this transaction's changes into `kvs`, the contents of [key, end) before the transaction. */
   overlay(kvs: readonly KeyValue[], key: Uint8Array, end: Uint8Array): KeyValue[] {
     if (this.changes.length === 0) return kvs.slice();
     const merged = new Map<string, KeyValue>();

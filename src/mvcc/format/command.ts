@@ -1,6 +1,6 @@
-// Commands as log entries: [kind u8][origin u64 LE][request f64 LE][payload]. The entry of a write whose
-// revision comes from the sequencer has the top bit of the kind set, and [revision f64 LE] before the payload. A command
-// with a fence has the next bit set, and [fence f64 LE] directly before the payload.
+// Encodes commands as log entries: [kind u8][origin u64 LE][request f64 LE][payload]. If a write's revision comes from
+// the sequencer, the top bit of the kind is set and [revision f64 LE] precedes the payload. If a command has a fence,
+// the next bit is set and [fence f64 LE] directly precedes the payload.
 
 import { LeaseGrantRequest } from '../../../proto/gen/rpc.js';
 import { asBuffer } from '../../bytes.js';
@@ -42,14 +42,14 @@ const WRITES: ReadonlySet<number> = new Set([
   CommandKind.leaseExpireLives,
   CommandKind.leaseForget,
   CommandKind.leaseCut,
-  // H3: it has a place among the writes, and a prepared partition queues it with them.
+  // H3: a routing change is ordered with the writes, and a prepared partition queues it with them.
   CommandKind.route,
 ]);
 
-/** Whether a command changes keys, and so has to come with its revision where the sequencer numbers. */
+/** Whether a command changes keys, and so must carry a revision when the sequencer assigns revisions. */
 export const isNumbered = (kind: CommandKind): boolean => WRITES.has(kind) && kind !== CommandKind.route;
 
-/** Whether an encoded command has a place in the order of writes, and so takes a revision. */
+/** Whether an encoded command is ordered with the writes, and so takes a revision. */
 export const takesRevision = (data: Uint8Array): boolean => WRITES.has((data[0] as number) & ~FENCED);
 
 const BULK: ReadonlySet<number> = new Set([
@@ -59,11 +59,13 @@ const BULK: ReadonlySet<number> = new Set([
   CommandKind.once,
 ]);
 
-/** Whether an encoded command is what clients write: leases, and what keeps the cluster running, go before. */
+/**
+ * Whether an encoded command is a client's key write. Lease and cluster management commands have priority over these.
+ */
 export const isBulk = (data: Uint8Array): boolean => isBulkKind((data[0] as number) & ~FENCED);
 export const isBulkKind = (kind: number): boolean => BULK.has(kind);
 
-/** A copy of an encoded command that carries its revision. */
+/** Returns a copy of an encoded command with `revision` added to its header. */
 export function stamp(data: Uint8Array, revision: number): Buffer {
   const out = Buffer.allocUnsafe(data.length + 8);
   out.set(data.subarray(0, COMMAND_HEAD_BYTES));
@@ -92,7 +94,7 @@ export function decodeCommand(data: Uint8Array): Command {
   };
 }
 
-/** IDs of leases, eight bytes each: the payload of leaseExpire, and what nodes tell each other. */
+/** Encodes lease IDs, eight bytes each. Used as the payload of leaseExpire and in messages between nodes. */
 export function encodeLeaseIds(ids: readonly bigint[]): Buffer {
   const out = Buffer.allocUnsafe(8 * ids.length);
   ids.forEach((id, i) => {
@@ -109,7 +111,7 @@ export function decodeLeaseIds(payload: Uint8Array): bigint[] {
   return ids;
 }
 
-// ---- payloads about leases over partitions ----
+// ---- payloads for cross-partition leases ----
 
 const LIFE_BYTES = 16;
 
@@ -124,7 +126,7 @@ export function encodeLives(lives: readonly LeaseLife[]): Buffer {
 }
 
 export function decodeLives(payload: Uint8Array): LeaseLife[] {
-  invariant(payload.length % LIFE_BYTES === 0, 'malformed lives of leases');
+  invariant(payload.length % LIFE_BYTES === 0, 'malformed lease incarnations');
   const bytes = asBuffer(payload);
   const lives: LeaseLife[] = [];
   for (let at = 0; at < bytes.length; at += LIFE_BYTES) {
@@ -133,7 +135,7 @@ export function decodeLives(payload: Uint8Array): LeaseLife[] {
   return lives;
 }
 
-/** Payload of leaseGrantExact: [lease i64][ttl f64]. Seconds. */
+/** Payload of leaseGrantExact: [lease i64][TTL in seconds f64]. */
 export function encodeGrant({ ID, TTL }: { readonly ID: bigint; readonly TTL: number }): Buffer {
   const out = Buffer.allocUnsafe(16);
   out.writeBigInt64LE(ID, 0);
@@ -154,17 +156,17 @@ export function encodeOwnedGrant(grant: Grant, { name, revision }: LeaseOwner): 
   return Buffer.concat([encodeGrant(grant), middle, Buffer.from(name)]);
 }
 
-/** Of any kind of grant. */
+/** Decodes the payload of leaseGrant, leaseGrantExact or leaseGrantOwned. */
 export function decodeGrant({ kind, payload }: Pick<Command, 'kind' | 'payload'>): Grant {
   if (kind === CommandKind.leaseGrant) return LeaseGrantRequest.decode(payload);
   const isOwned = kind === CommandKind.leaseGrantOwned;
-  invariant(isOwned ? payload.length > 24 : payload.length === 16, 'malformed grant of a lease');
+  invariant(isOwned ? payload.length > 24 : payload.length === 16, 'malformed lease grant');
   const bytes = asBuffer(payload);
   const grant = { ID: bytes.readBigInt64LE(0), TTL: bytes.readDoubleLE(8) };
   return isOwned ? { ...grant, owner: { name: bytes.toString('utf8', 24), revision: bytes.readDoubleLE(16) } } : grant;
 }
 
-/** Payload of leaseRegister: [partition u32] before the lives. */
+/** Payload of leaseRegister: [partition u32], then the leases as `encodeLives` writes them. */
 export function encodeRegistration(partition: number, lives: readonly LeaseLife[]): Buffer {
   const head = Buffer.allocUnsafe(4);
   head.writeUInt32LE(partition, 0);
@@ -172,6 +174,6 @@ export function encodeRegistration(partition: number, lives: readonly LeaseLife[
 }
 
 export function decodeRegistration(payload: Uint8Array): { partition: number; lives: LeaseLife[] } {
-  invariant(payload.length >= 4, 'malformed registration of leases');
+  invariant(payload.length >= 4, 'malformed lease registration');
   return { partition: asBuffer(payload).readUInt32LE(0), lives: decodeLives(payload.subarray(4)) };
 }

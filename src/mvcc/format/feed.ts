@@ -1,4 +1,4 @@
-// Records and versions that are read part by part.
+// Helpers for reading records and versions in batches.
 
 import { limits } from '../../limits.js';
 import type { KeyRange, StoreIterator } from '../../runtime/ports.js';
@@ -8,7 +8,7 @@ export type View = Pick<StateSnapshot, 'getSync' | 'iterate'>;
 
 export type Entry = readonly [key: Uint8Array, value: Uint8Array];
 
-/** All that an iterator has, which is closed behind it. */
+/** Yields all entries of an iterator in batches, then closes it. */
 export async function* batches(
   iterator: StoreIterator,
   countMax: number = limits.rangeBatchKeys,
@@ -24,18 +24,18 @@ export async function* batches(
   }
 }
 
-/** Entries that come in batches, one by one. */
+/** A cursor that steps through batched entries one at a time. */
 export class Feed<T> {
   readonly #batches: AsyncGenerator<readonly T[]>;
   #batch: readonly T[] = [];
   #at = 0;
-  #isOver = false;
+  #isDone = false;
 
   constructor(batches: AsyncGenerator<readonly T[]>) {
     this.#batches = batches;
   }
 
-  /** The next one; undefined: `more` has to be awaited first, or there is none. */
+  /** The next entry, without consuming it. Undefined at the end, or if `more` must be awaited first. */
   get next(): T | undefined {
     return this.#batch[this.#at];
   }
@@ -45,7 +45,7 @@ export class Feed<T> {
   }
 
   get isEmpty(): boolean {
-    return !this.#isOver && this.#at === this.#batch.length;
+    return !this.#isDone && this.#at === this.#batch.length;
   }
 
   async more(): Promise<void> {
@@ -53,7 +53,7 @@ export class Feed<T> {
       const { value, done } = await this.#batches.next();
       this.#batch = value ?? [];
       this.#at = 0;
-      this.#isOver = done === true;
+      this.#isDone = done === true;
     }
   }
 
@@ -62,7 +62,7 @@ export class Feed<T> {
   }
 }
 
-/** The record with which a scan of the range would begin. */
+/** The first record that a scan of the range would return. */
 export async function firstOf(view: View, range: KeyRange): Promise<Entry | undefined> {
   const iterator = view.iterate({ ...range, limit: 1 });
   try {

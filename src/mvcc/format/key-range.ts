@@ -11,7 +11,7 @@ export function rangeContains(key: Uint8Array, end: Uint8Array, candidate: Uint8
   return isToLast(end) || Buffer.compare(candidate, end) < 0;
 }
 
-/** The end of a range as an exclusive bound; undefined: none. */
+/** The end of a range as an exclusive bound; undefined if the range is unbounded. */
 export const upperBound = (end: Uint8Array): Uint8Array | undefined => (isToLast(end) ? undefined : end);
 
 export const isEmptyRange = (key: Uint8Array, end: Uint8Array): boolean =>
@@ -19,12 +19,12 @@ export const isEmptyRange = (key: Uint8Array, end: Uint8Array): boolean =>
 
 // ---- as latin1 strings, whose order in JavaScript is the byte order of the keys ----
 
-/** End of a range without an end: above every latin1 string. */
+/** The end of an unbounded range. Sorts after every latin1 string. */
 export const NO_END = '\uffff';
 
 export interface KeySpan {
   readonly key: string;
-  /** Exclusive; NO_END; undefined: the single key. */
+  /** Exclusive end. NO_END for an unbounded range, undefined for a single key. */
   readonly end: string | undefined;
 }
 

@@ -1,11 +1,12 @@
-// Reading versions from a frozen view of a group's state.
+// Reads versions from a frozen view of a group's state.
 
 import { KeyValue } from '../../../proto/gen/kv.js';
 import { toName } from '../../bytes.js';
 import { CorruptionError, DAMAGE_REMEDY, invariant } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { StoreIterator } from '../../runtime/ports.js';
-import { batches, Feed, firstOf, type View } from './feed.js';
+import { batches, Feed, type View } from './feed.js';
+import { decodeHistory, type HistoryEntry, pastBefore } from './key-history.js';
 import { isSingle, upperBound } from './key-range.js';
 import {
   type Change,
@@ -15,23 +16,20 @@ import {
   currentRange,
   decodeChange,
   decodeCurrent,
-  decodeHistory,
-  type HistoryEntry,
-  historyKey,
   historyRange,
   keyOfCurrent,
   sinceOf,
 } from './state-records.js';
 import { readBlocked } from './version-blocks.js';
 
-/** The current versions on disk of [key, end), not a single key, in order, as of this call. */
+/** Scans the current versions on disk in [key, end), in order, as of this call. Not for single keys. */
 export function scanCurrent(
   view: View,
   key: Uint8Array,
   end: Uint8Array,
   batchKeys?: number,
 ): AsyncGenerator<KeyValue[]> {
-  // Not inside the generator: that would begin only when it is asked for its first batch.
+  // Create the iterator here: a generator's body would not run until its first batch is requested.
   return readCurrent(view.iterate(currentRange(key, upperBound(end))), batchKeys);
 }
 
@@ -61,7 +59,7 @@ async function* currentAt(view: View, key: Uint8Array, end: Uint8Array): AsyncGe
   }
 }
 
-/** The version that a key had at `revision`, given the place of its change. */
+/** Reads the change at (revision, sub), from its own record or from a block. */
 async function readChange(view: View, revision: number, sub: number): Promise<Change> {
   const record = view.getSync(changeKey(revision, sub)) ?? (await readBlocked(view, revision, sub));
   if (record === undefined) {
@@ -70,7 +68,9 @@ async function readChange(view: View, revision: number, sub: number): Promise<Ch
   return decodeChange(revision, record);
 }
 
-/** The keys of [key, end) as they were at `revision`, in order. Not below the compaction revision. */
+/**
+ * The keys of [key, end) as they were at `revision`, in order. `revision` must not be below the compaction revision.
+ */
 export async function rangeAt(view: View, key: Uint8Array, end: Uint8Array, revision: number): Promise<KeyValue[]> {
   const kvs: KeyValue[] = [];
   for await (const batch of scanAt(view, key, end, revision)) for (const kv of batch) kvs.push(kv);
@@ -78,8 +78,8 @@ export async function rangeAt(view: View, key: Uint8Array, end: Uint8Array, revi
 }
 
 /**
- * As `rangeAt`, part by part. `wanted`: so many are read at least; of those behind them only the key may be right, for
- * whoever counts.
+ * Like `rangeAt`, but in batches. At least the first `wanted` versions are read in full. Later ones are only for
+ * counting, and only their `key` is reliable.
  */
 export async function* scanAt(
   view: View,
@@ -104,7 +104,7 @@ export async function* scanAt(
         const then = order < 0 ? undefined : await newestOf(history, revision);
         if (order <= 0) current.skip();
         let kv: KeyValue;
-        // The current version is the newest there is: what history has of the key is from before it.
+        // The current version is the key's newest, so all of its history entries are older.
         if (order <= 0 && now !== undefined && sinceOf(now) <= revision) kv = now.kv;
         else if (then === undefined || then.tombstone) continue;
         else kv = left > 0 ? (await readChange(view, then.revision, then.sub)).kv : { ...COUNTED, key: then.key };
@@ -121,10 +121,10 @@ export async function* scanAt(
 }
 
 const COUNTED: KeyValue = KeyValue.empty();
-/** Values of about so many bytes are read before others have their turn. */
+/** Approximate bytes of values per batch. Other work can run between batches. */
 const PART_BYTES = 256 * 1024;
 
-/** Goes over all entries of the next key; gives the last one up to `revision`. */
+/** Consumes all history entries of the next key, and returns the newest one at or below `revision`. */
 async function newestOf(history: Feed<HistoryEntry>, revision: number): Promise<HistoryEntry | undefined> {
   const key = history.next?.key;
   let newest: HistoryEntry | undefined;
@@ -136,7 +136,10 @@ async function newestOf(history: Feed<HistoryEntry>, revision: number): Promise<
   return newest;
 }
 
-/** Of a single key only what tells how it was at `revision`, however much has come since or was before. */
+/**
+ * Scans the history of [key, end). For a single key, reads only the record that covers `revision`, however long the
+ * history is.
+ */
 async function* scanHistory(
   view: View,
   key: Uint8Array,
@@ -155,34 +158,10 @@ async function* scanHistory(
 
 /** The version of `key` before `revision`, if the key existed then. */
 export async function readPrevious(view: View, key: Uint8Array, revision: number): Promise<KeyValue | undefined> {
-  // Of versions that one record tells, some may be later.
+  // A history record can list several versions, and some may be newer than `revision`.
   const at = (await pastBefore(view, key, revision, 0))?.findLast((past) => past.revision < revision);
   if (at === undefined || at.tombstone) return undefined;
   const change = await readChange(view, at.revision, at.sub);
-  invariant(change.type === 'put', 'history names a delete as a version');
+  invariant(change.type === 'put', 'a history record lists a delete as a put');
   return change.kv;
-}
-
-const historyBefore = (key: Uint8Array, revision: number, sub: number): { gte: Buffer; lt: Buffer } => ({
-  gte: historyKey(key, 0, 0),
-  lt: historyKey(key, revision, sub),
-});
-
-/** Where the versions of `key` before (revision, sub) were written: those of the last record that begins before it. */
-export async function pastBefore(
-  view: View,
-  key: Uint8Array,
-  revision: number,
-  sub: number,
-): Promise<ReturnType<typeof decodeHistory> | undefined> {
-  const entry = await firstOf(view, { ...historyBefore(key, revision, sub), reverse: true });
-  return entry && decodeHistory(entry);
-}
-
-/**
- * Whether `pastBefore` would find anything. Where it does not, LevelDB goes backwards over all that was removed of the keys before,
- * until it has merged its tables; forwards it ends at the next record, which for a deleted key is its tombstone.
- */
-export async function hasPastBefore(view: View, key: Uint8Array, revision: number, sub: number): Promise<boolean> {
-  return (await firstOf(view, historyBefore(key, revision, sub))) !== undefined;
 }

@@ -1,15 +1,15 @@
-// Records of the state machine inside its group's key space.
-//   k key                       the current version of a key
-//   r revision u64, sub u32     one change: what watchers are shown, and the value of that version
-//   b revision u64, sub u32     changes that were overwritten before the state was written, see blocks.ts
-//   h key', revision, sub       a version that is no longer current, or a tombstone; key' is escaped. Behind it those in blocks
-//   l lease u64                 a lease and its TTL
-//   s lease u64                 the stub of a lease with another home, and its incarnation
-//   a lease u64, key            a key attached to a lease
-//   m name                      counters, members, alarms, configuration
-//   t name                      transactions over partitions, see txn-table.ts
-//   w name                      answers to a caller's writes, see answers.ts
-// Storage adds a checksum to each, over key and value, and checks it at every read.
+// The state machine's records within its group's key space.
+//    k key                       the current version of a key
+//    r revision u64, sub u32     one change: the watch event, and the value of that version
+//    b revision u64, sub u32     changes that were overwritten before a flush; see version-blocks.ts
+//    h key', revision, sub       an old version or a tombstone; key' is escaped; see key-history.ts
+//    l lease u64                 a lease and its TTL
+//    s lease u64                 a lease stub and its incarnation
+//    a lease u64, key            a key attached to a lease
+//    m name                      counters, members, alarms, configuration
+//    t name                      cross-partition transactions; see txn-table.ts
+//    w name                      a caller's idempotency records; see idempotency-table.ts
+// The storage layer adds a checksum over each key and value, and verifies it on every read.
 
 import type { KeyValue } from '../../../proto/gen/kv.js';
 import { EMPTY } from '../../../proto/wire.js';
@@ -30,15 +30,17 @@ const M = 0x6d;
 const T = 0x74;
 const W = 0x77;
 
-/** A current version: its key-value and its place among the changes of its revision. */
+/** A key's current version: its key-value and its sub-revision. */
 export interface Current {
   readonly kv: KeyValue;
   readonly sub: number;
-  /** Of one that came from another partition: since when it is here. Its place is in that revision, then. */
+  /**
+   * For a version that moved in from another partition: the revision of the move. `sub` then refers to that revision.
+   */
   readonly came?: number | undefined;
 }
 
-/** From when on a version is in its partition. */
+/** The revision since which a version has been in this partition. */
 export const sinceOf = ({ kv, came }: Pick<Current, 'kv' | 'came'>): number => came ?? kv.modRevision;
 
 function tagged(tag: number, key: Uint8Array): Buffer {
@@ -50,25 +52,25 @@ function tagged(tag: number, key: Uint8Array): Buffer {
 
 export const currentKey = (key: Uint8Array): Buffer => tagged(K, key);
 export const keyOfCurrent = (record: Uint8Array): Buffer => asBuffer(record).subarray(1);
-/** Bounds of all current keys in [key, end); end undefined: to the last. */
+/** Record bounds for the current versions in [key, end). An undefined `end` means unbounded. */
 export const currentRange = (key: Uint8Array, end: Uint8Array | undefined): { gte: Buffer; lt: Buffer } => ({
   gte: tagged(K, key),
   lt: end === undefined ? Buffer.from([K + 1]) : tagged(K, end),
 });
 
-function writeRevision(out: Buffer, at: number, revision: number, sub: number): void {
+export function writeRevision(out: Buffer, at: number, revision: number, sub: number): void {
   out.writeUInt32BE(Math.floor(revision / 2 ** 32), at);
   out.writeUInt32BE(revision >>> 0, at + 4);
   out.writeUInt32BE(sub, at + 8);
 }
 
-const readRevision = (bytes: Buffer, at: number): number =>
+export const readRevision = (bytes: Buffer, at: number): number =>
   bytes.readUInt32BE(at) * 2 ** 32 + bytes.readUInt32BE(at + 4);
 
-const PLACE_BYTES = 12;
-export const CHANGE_KEY_BYTES = 1 + PLACE_BYTES;
+export const POSITION_BYTES = 12;
+export const CHANGE_KEY_BYTES = 1 + POSITION_BYTES;
 
-/** Writes it as `changeKey` does. */
+/** Writes the same bytes as `changeKey` into `out` at offset `at`. */
 export function writeChangeKey(out: Buffer, at: number, revision: number, sub: number): void {
   out[at] = R;
   writeRevision(out, at + 1, revision, sub);
@@ -80,7 +82,7 @@ export function changeKey(revision: number, sub: number): Buffer {
   return out;
 }
 
-/** Of a block that begins with this change. */
+/** The record key of the block that starts with the change at (revision, sub). */
 export function blockKey(revision: number, sub: number): Buffer {
   const out = changeKey(revision, sub);
   out[0] = B;
@@ -90,7 +92,10 @@ export function blockKey(revision: number, sub: number): Buffer {
 export const revisionOfChange = (key: Uint8Array): number => readRevision(asBuffer(key), 1);
 export const subOfChange = (key: Uint8Array): number => asBuffer(key).readUInt32BE(9);
 
-/** 0x00 becomes 0x00 0xff and 0x00 0x01 ends the key: the byte order of keys is kept. */
+/**
+ * Escapes 0x00 as 0x00 0xff, so that 0x00 0x01 can terminate the key and byte order is preserved. Reserves `tail` more
+ * bytes.
+ */
 function escaped(tag: number, key: Uint8Array, tail: number): Buffer {
   let zeros = 0;
   for (const byte of key) if (byte === 0) zeros++;
@@ -118,61 +123,6 @@ export const historyRange = (key: Uint8Array, end: Uint8Array | undefined): { gt
   gte: escaped(H, key, 0),
   lt: end === undefined ? Buffer.from([H + 1]) : escaped(H, end, 0),
 });
-
-function parseHistoryKey(record: Uint8Array): { key: Buffer; revision: number; sub: number } {
-  const bytes = asBuffer(record);
-  const end = bytes.length - 14;
-  const key = Buffer.allocUnsafe(end - 1);
-  let size = 0;
-  for (let at = 1; at < end; at++) {
-    key[size++] = bytes[at] as number;
-    if (bytes[at] === 0) at++;
-  }
-  return { key: key.subarray(0, size), revision: readRevision(bytes, end + 2), sub: bytes.readUInt32BE(end + 10) };
-}
-
-export const HISTORY_TOMBSTONE = Buffer.from([1]);
-const HISTORY_PUT = Buffer.from([0]);
-
-/** Versions of a key, each but the first overwritten before the state was written: revision and sub of each, in order. */
-export function putPast(batch: StateBatch, key: Uint8Array, places: readonly number[]): void {
-  const [revision = 0, sub = 0] = places;
-  let value = HISTORY_PUT;
-  if (places.length > 2) {
-    value = Buffer.allocUnsafe(1 + (places.length / 2 - 1) * PLACE_BYTES);
-    value[0] = 0;
-    for (let i = 2, at = 1; i < places.length; i += 2, at += PLACE_BYTES) {
-      writeRevision(value, at, places[i] as number, places[i + 1] as number);
-    }
-  }
-  batch.put(historyKey(key, revision, sub), value);
-}
-
-/** A version that is no longer current, or a tombstone. */
-export interface HistoryEntry {
-  readonly key: Buffer;
-  readonly revision: number;
-  readonly sub: number;
-  readonly tombstone: boolean;
-}
-
-/** A record for each version that one record tells. */
-export function singlePast(entry: readonly [Uint8Array, Uint8Array]): (readonly [Uint8Array, Uint8Array])[] {
-  if (entry[1].length === 1) return [entry];
-  return decodeHistory(entry).map(({ key, revision, sub }) => [historyKey(key, revision, sub), HISTORY_PUT]);
-}
-
-/** All that one record tells, in order: one version at least. */
-export function decodeHistory([record, value]: readonly [Uint8Array, Uint8Array]): [HistoryEntry, ...HistoryEntry[]] {
-  const first = { ...parseHistoryKey(record), tombstone: value[0] === 1 };
-  const all: [HistoryEntry, ...HistoryEntry[]] = [first];
-  const bytes = asBuffer(value);
-  for (let at = 1; at < bytes.length; at += PLACE_BYTES) {
-    const sub = bytes.readUInt32BE(at + 8);
-    all.push({ key: first.key, revision: readRevision(bytes, at), sub, tombstone: false });
-  }
-  return all;
-}
 
 function ofLease(tag: number, id: bigint): Buffer {
   const out = Buffer.allocUnsafe(9);
@@ -205,7 +155,10 @@ export const leaseRange = only(L);
 export const stubRange = only(S);
 export const attachmentRange = only(A);
 export const txnRange = only(T);
-/** All records but blocks, history and changes; in order. The last three lie between them. */
+/**
+ * Ranges that cover all records except blocks, history and changes, in order. Those three fill the gaps between the
+ * ranges.
+ */
 export const plainRanges = [
   { lt: Buffer.from([B]) },
   { gte: Buffer.from([B + 1]), lt: Buffer.from([H]) },
@@ -220,11 +173,11 @@ export const changeRange = (from: number, to: number): { gte: Buffer; lt: Buffer
 });
 
 const CURRENT_HEAD_BYTES = 36;
-const CAME_BYTES = 8;
+const MOVE_REVISION_BYTES = 8;
 
-/** Of the version as it is encoded. */
+/** Encoded size of a current version. */
 export const currentBytes = ({ kv, came }: Current): number =>
-  CURRENT_HEAD_BYTES + kv.value.length + (came === undefined ? 0 : CAME_BYTES);
+  CURRENT_HEAD_BYTES + kv.value.length + (came === undefined ? 0 : MOVE_REVISION_BYTES);
 
 export function encodeCurrent(current: Current): Buffer {
   const out = Buffer.allocUnsafe(currentBytes(current));
@@ -232,7 +185,10 @@ export function encodeCurrent(current: Current): Buffer {
   return out;
 }
 
-/** That of a version that came from another partition has its create revision negative, and says behind the value since when. */
+/**
+ * A version that moved in from another partition is marked by a negated create revision, and the revision of the move
+ * follows its value.
+ */
 export function writeCurrent(out: Buffer, at: number, { kv, sub, came }: Current): void {
   if (came !== undefined) out.writeDoubleLE(came, at + CURRENT_HEAD_BYTES + kv.value.length);
   out.writeDoubleLE(came === undefined ? kv.createRevision : -kv.createRevision, at);
@@ -243,40 +199,40 @@ export function writeCurrent(out: Buffer, at: number, { kv, sub, came }: Current
   out.set(kv.value, at + CURRENT_HEAD_BYTES);
 }
 
-/** `key` is the bare key; value shares memory with `record`, of which [at, end) counts. */
+/** Decodes bytes [at, end) of `record`. `key` is the key without its tag. The value shares memory with `record`. */
 export function decodeCurrent(key: Uint8Array, record: Uint8Array, at = 0, end = record.length): Current {
   const bytes = asBuffer(record);
   const created = bytes.readDoubleLE(at);
-  const hasCome = created < 0;
-  const valueEnd = hasCome ? end - CAME_BYTES : end;
+  const isMovedIn = created < 0;
+  const valueEnd = isMovedIn ? end - MOVE_REVISION_BYTES : end;
   const kv: KeyValue = {
     key,
-    createRevision: hasCome ? -created : created,
+    createRevision: isMovedIn ? -created : created,
     modRevision: bytes.readDoubleLE(at + 8),
     version: bytes.readDoubleLE(at + 20),
     value: valueEnd > at + CURRENT_HEAD_BYTES ? bytes.subarray(at + CURRENT_HEAD_BYTES, valueEnd) : EMPTY,
     lease: bytes.readBigInt64LE(at + 28),
   };
   const sub = bytes.readUInt32LE(at + 16);
-  return hasCome ? { kv, sub, came: bytes.readDoubleLE(valueEnd) } : { kv, sub };
+  return isMovedIn ? { kv, sub, came: bytes.readDoubleLE(valueEnd) } : { kv, sub };
 }
 
 export interface Change {
   readonly type: 'put' | 'delete';
   readonly kv: KeyValue;
-  /** The key did not change: it came from another partition, or went to one. Nobody is told of an event. */
+  /** The key did not change, but moved to or from another partition. Watchers get no event. */
   readonly moved?: boolean | undefined;
 }
 
 const CHANGE_HEAD_BYTES = 29;
-/** Types of changes: a put; a deletion; a key that came, its own revision and then the put that made it; one that went. */
-const [PUT, DELETE, CAME, WENT] = [0, 1, 2, 3];
-const CAME_HEAD_BYTES = 9;
+/** Change types: put, delete, moved in (followed by the key's own revision and its original put), and moved out. */
+const [PUT, DELETE, MOVED_IN, MOVED_OUT] = [0, 1, 2, 3];
+const MOVED_IN_HEAD_BYTES = 9;
 
-/** Of the change as it is encoded. */
+/** Encoded size of a change. */
 export function changeBytes({ type, kv, moved = false }: Change): number {
   const size = CHANGE_HEAD_BYTES + kv.key.length + kv.value.length;
-  return moved && type === 'put' ? CAME_HEAD_BYTES + size : size;
+  return moved && type === 'put' ? MOVED_IN_HEAD_BYTES + size : size;
 }
 
 export function encodeChange(change: Change): Buffer {
@@ -285,15 +241,15 @@ export function encodeChange(change: Change): Buffer {
   return out;
 }
 
-/** Writes as many bytes as `changeBytes` tells. */
+/** Writes exactly `changeBytes` bytes at offset `start`. */
 export function writeChange(out: Buffer, start: number, { type, kv, moved = false }: Change): void {
   let at = start;
   if (moved && type === 'put') {
-    out[at] = CAME;
+    out[at] = MOVED_IN;
     out.writeDoubleLE(kv.modRevision, at + 1);
-    at += CAME_HEAD_BYTES;
+    at += MOVED_IN_HEAD_BYTES;
   }
-  out[at] = type === 'put' ? PUT : moved ? WENT : DELETE;
+  out[at] = type === 'put' ? PUT : moved ? MOVED_OUT : DELETE;
   out.writeDoubleLE(kv.createRevision, at + 1);
   out.writeDoubleLE(kv.version, at + 9);
   out.writeBigInt64LE(kv.lease, at + 17);
@@ -302,11 +258,13 @@ export function writeChange(out: Buffer, start: number, { type, kv, moved = fals
   out.set(kv.value, at + CHANGE_HEAD_BYTES + kv.key.length);
 }
 
-/** `revision`: that of the record. A version that came from another partition keeps its own. */
+/**
+ * `revision` comes from the record's key. A version that moved in from another partition keeps its original revision.
+ */
 export function decodeChange(revision: number, record: Uint8Array): Change {
   const bytes = asBuffer(record);
-  if (bytes[0] === CAME) {
-    const { kv } = decodeChange(bytes.readDoubleLE(1), bytes.subarray(CAME_HEAD_BYTES));
+  if (bytes[0] === MOVED_IN) {
+    const { kv } = decodeChange(bytes.readDoubleLE(1), bytes.subarray(MOVED_IN_HEAD_BYTES));
     return { type: 'put', kv, moved: true };
   }
   const keyEnd = CHANGE_HEAD_BYTES + bytes.readUInt32LE(25);
@@ -318,19 +276,19 @@ export function decodeChange(revision: number, record: Uint8Array): Change {
     value: bytes.length > keyEnd ? bytes.subarray(keyEnd) : EMPTY,
     lease: bytes.readBigInt64LE(17),
   };
-  if (bytes[0] === WENT) return { type: 'delete', kv, moved: true };
+  if (bytes[0] === MOVED_OUT) return { type: 'delete', kv, moved: true };
   return { type: bytes[0] === PUT ? 'put' : 'delete', kv };
 }
 
 // ---- leases ----
 
 /**
- * Of a lease that an earlier version granted in a cluster with one partition: its record tells none. No grant stands at
- * the first index of a log, which is a no-op.
+ * The incarnation assumed for a lease record that has none, as earlier releases wrote them in single-partition
+ * clusters. It cannot collide with a real grant, because the first log entry is a no-op.
  */
 const FIRST_INCARNATION = 1;
 
-/** Of most leases: all share it. */
+/** A shared empty list, since most leases have no other partitions. */
 export const NO_PARTITIONS: readonly number[] = [];
 
 const TTL_BYTES = 8;
@@ -370,7 +328,7 @@ export function encodeLease({
   return out;
 }
 
-/** Records of earlier versions may end behind the TTL. */
+/** Records written by earlier releases may contain only the TTL. */
 export function decodeLease(id: bigint, record: Uint8Array): LeaseRecord {
   const bytes = asBuffer(record);
   const ttlSeconds = bytes.readDoubleLE(0);
@@ -410,17 +368,17 @@ export function decodeStub(record: Uint8Array): { incarnation: number; closedAt:
   return { incarnation: bytes.readDoubleLE(0), closedAt: bytes.length > 8 ? bytes.readDoubleLE(8) : undefined };
 }
 
-// ---- small replicated records: counters with every write, the rest when it changes ----
+// ---- small replicated records: counters are written with every flush, the others when they change ----
 
 export interface Counters {
   revision: number;
   compactRevision: number;
-  /** History up to here has been removed; trails compactRevision. */
+  /** History up to this revision has been removed from disk. Trails `compactRevision`. */
   removedRevision: number;
   keyCount: number;
-  /** Of the system group: revisions up to here may have been handed out. */
+  /** System group only: revisions up to this one may have been assigned. */
   revisionBound: number;
-  /** Logical bytes of everything, and of live keys alone. */
+  /** Logical size of live keys plus history (`sizeBytes`), and of live keys alone (`liveBytes`). */
   sizeBytes: number;
   liveBytes: number;
 }
@@ -439,7 +397,7 @@ const FIELDS = [
 
 export const newCounters = (): Counters => ({
   revision: 1,
-  // etcd's beginning: compacting at 0 is a compaction, once.
+  // As in etcd, start at -1, so that the first compaction at revision 0 succeeds.
   compactRevision: -1,
   removedRevision: 0,
   revisionBound: 1,
@@ -462,7 +420,7 @@ export function getCounters(state: Pick<GroupState, 'getSync'>): Counters {
   if (record === undefined) return counters;
   const bytes = Buffer.from(record);
   FIELDS.forEach((field, i) => {
-    // Fields that were added later are not in the records of earlier versions.
+    // Records of earlier releases lack the fields that were added later.
     if (bytes.length >= (i + 1) * 8) counters[field] = bytes.readDoubleLE(i * 8);
   });
   return counters;

@@ -1,5 +1,5 @@
-// What is overwritten before it is written takes no records of its own. Nobody can tell: a store that writes many commands at a
-// time holds what one does that writes each by itself.
+// Versions that are overwritten before a flush go into blocks. This must be invisible: a store that flushes many
+// commands at once must hold the same data as one that flushes after each command.
 
 import { crc32 } from 'node:zlib';
 import { expect, it, vi } from 'vitest';
@@ -21,7 +21,7 @@ const ALL = { key: Buffer.of(0), rangeEnd: Buffer.of(0) };
 const never = { cancel: () => {} };
 const NEVER: Timers = { after: () => never, every: () => never, defer: (fn) => void setImmediate(fn) };
 
-/** `timers`: writes only when it has to. */
+/** With `timers` that never fire, the store flushes only when it must. */
 const open = (state: MemoryState, timers?: Timers): Promise<MvccStore> =>
   openMvcc({ self: 1n, state, quotaBytes: 0, ...(timers && { timers }) });
 
@@ -37,7 +37,9 @@ function command(random: SimRandom, number: number): readonly [CommandKind, Uint
   return [CommandKind.txn, TxnRequest.encode({ success })];
 }
 
-/** All that a follower is sent. Counters on disk may be those of the write before. */
+/**
+ * Everything that a follower would receive. Counters come from memory, because those on disk may be one flush behind.
+ */
 async function exported(store: MvccStore): Promise<unknown[]> {
   const { sizeBytes, sizeInUseBytes, keyCount, compactRevision } = store;
   const records: unknown[] = [sizeBytes, sizeInUseBytes, keyCount, compactRevision];
@@ -49,7 +51,7 @@ async function exported(store: MvccStore): Promise<unknown[]> {
   return records;
 }
 
-/** A digest of the value: to compare so many bytes one by one takes seconds. */
+/** Formats a version with a digest of its value, because comparing so many bytes directly takes seconds. */
 const shown = (kv: KeyValue | undefined): string | undefined =>
   kv && [kv.key, kv.createRevision, kv.modRevision, kv.version, crc32(kv.value)].join(' ');
 
@@ -59,19 +61,19 @@ async function seen(store: MvccStore): Promise<unknown[]> {
   for (let revision = from; revision <= store.revision; revision += 7) {
     all.push((await store.range({ ...RANGE, revision })).kvs.map(shown));
   }
-  const told = async (first: number, last: number): Promise<void> => {
+  const readEvents = async (first: number, last: number): Promise<void> => {
     for (const { revision, events } of await store.history(first, last, 10_000, true)) {
       for (const { type, sub, kv, prev } of events) all.push([revision, sub, type, shown(kv), shown(prev)]);
     }
   };
-  await told(from, store.revision);
-  // Who comes later begins within a block.
-  for (let first = from; first < store.revision; first += 20) await told(first, first + 1);
+  await readEvents(from, store.revision);
+  // Also read from later revisions, which start inside a block.
+  for (let first = from; first < store.revision; first += 20) await readEvents(first, first + 1);
   return all;
 }
 const RANGE = { ...RangeRequest.empty(), ...ALL };
 
-it('holds what a store holds that writes each command by itself, through compactions and restarts', async () => {
+it('a store that batches flushes matches one that flushes each command, across compactions and restarts', async () => {
   for (let seed = 1; seed <= SEEDS; seed++) {
     const random = new SimRandom(seed);
     const [one, many] = [new MemoryState(), new MemoryState()];

@@ -1,17 +1,18 @@
-// Versions that were overwritten before the state was written: many changes in one record, where each would otherwise take
-// a record of its own, and another one in the history of its key.
+// Blocks store versions that were overwritten before they were flushed. One block holds many changes, each of which
+// would otherwise need a change record and a history record.
 //
-// What is written at a time makes a window of revisions, and windows do not overlap. The last change of each key in a window
-// has a record of its own, and so has whatever another change of the same revision overwrote. So a compaction that has come to
-// the end of a window needs nothing that is in its blocks. Where it ends inside of one, single records are made of that first.
+// Each flush covers a window of revisions, and windows do not overlap. The last change of each key in a window has its
+// own record, as does a change that was overwritten within its own revision. A compaction that reaches the end of a
+// window can therefore drop all of the window's blocks. A compaction that ends inside a window first splits its blocks
+// into single records.
 //
-// [last revision of the window f64][bytes of the changes f64], and for each change [bytes u32][key of its record][its record]
+// [last revision of the window f64][bytes of the changes f64], then for each change [bytes u32][record key][record]
 
 import { asBuffer, toName } from '../../bytes.js';
 import { limits } from '../../limits.js';
 import type { GroupState, StateBatch } from '../../storage/types.js';
 import { batches, type Entry, Feed, firstOf, type View } from './feed.js';
-import { pastBefore } from './scan.js';
+import { pastBefore, putPast } from './key-history.js';
 import {
   ALL_BLOCKS,
   blockKey,
@@ -22,21 +23,23 @@ import {
   changeKey,
   changeRange,
   decodeChange,
-  putPast,
   revisionOfChange,
   subOfChange,
   writeChange,
   writeChangeKey,
 } from './state-records.js';
 
-/** A block is full when it has come to this. Whoever wants one version of it reads all of it. */
+/** A block is full at this size. Reading one version reads its whole block. */
 const BLOCK_BYTES = 16 * 1024;
 const HEAD_BYTES = 16;
 const CHANGE_HEAD_BYTES = 4 + CHANGE_KEY_BYTES;
-/** Blocks that are read at a time. */
+/** Number of blocks read per batch. */
 const BLOCKS = 8;
 
-/** `past`: in the order of their changes. `end`: the last revision of the window. */
+/**
+ * Writes the overwritten versions in `past`, which is in change order, as blocks. `end` is the last revision of the
+ * window.
+ */
 export function putBlocks(batch: StateBatch, past: readonly Current[], end: number): void {
   for (let from = 0; from < past.length; ) {
     const changes: Change[] = [];
@@ -63,7 +66,7 @@ export function putBlocks(batch: StateBatch, past: readonly Current[], end: numb
   }
 }
 
-/** The changes of a block, as if each had a record of its own. */
+/** The changes in a block, in the form of individual change records. */
 function changesIn(block: Uint8Array): Entry[] {
   const bytes = asBuffer(block);
   const changes: Entry[] = [];
@@ -76,12 +79,12 @@ function changesIn(block: Uint8Array): Entry[] {
   return changes;
 }
 
-/** The last block that begins at or before this change, or the last of all that begin in its revision. */
+/** The last block that starts at or before (revision, sub). */
 function lastBlock(view: View, revision: number, sub: number): Promise<Entry | undefined> {
   return firstOf(view, { gte: blockKey(0, 0), lte: blockKey(revision, sub), reverse: true });
 }
 
-/** The record of a change that has none of its own. */
+/** Reads a change's record from the block that contains it; undefined if no block does. */
 export async function readBlocked(view: View, revision: number, sub: number): Promise<Uint8Array | undefined> {
   const block = await lastBlock(view, revision, sub);
   const wanted = changeKey(revision, sub);
@@ -98,7 +101,10 @@ async function* scanBlocked(view: View, from: number, to: number): AsyncGenerato
   }
 }
 
-/** The changes of [from, to] in order, as if each had a record of its own. At most `countMax` at a time. */
+/**
+ * Scans the changes of revisions [from, to] in order, including those in blocks, as individual records. Yields at most
+ * `countMax` per batch.
+ */
 export async function* scanChanges(
   view: View,
   from: number,
@@ -133,13 +139,13 @@ export async function* scanChanges(
 const SUB_MAX = 2 ** 32 - 1;
 const endOf = (block: Uint8Array): number => asBuffer(block).readDoubleLE(0);
 
-/** The last revision of the newest window that has a block from `revision` or before; 0: there is none. */
+/** The last revision of the newest window that has a block starting at or before `revision`; 0 if there is none. */
 export async function endOfWindow(view: View, revision: number): Promise<number> {
   const block = await lastBlock(view, revision, SUB_MAX);
   return block === undefined ? 0 : endOf(block[1]);
 }
 
-/** The blocks of the window that ends there. */
+/** The blocks of the window whose last revision is `end`. */
 export async function blocksOf(view: View, end: number): Promise<Entry[]> {
   const range = { gte: blockKey(0, 0), lt: blockKey(end + 1, 0), reverse: true };
   const blocks: Entry[] = [];
@@ -151,11 +157,14 @@ export async function blocksOf(view: View, end: number): Promise<Entry[]> {
   return blocks;
 }
 
-/** Makes single records of all that a window has in blocks, which are given. The batch must be written whole. */
+/**
+ * Returns a function that replaces `blocks`, all the blocks of one window, with single records. Its batch must be
+ * written atomically.
+ */
 export async function separate(view: View, blocks: readonly Entry[]): Promise<(batch: StateBatch) => void> {
   const changes = blocks.flatMap(([, block]) => changesIn(block));
-  /** Versions that one record of history tells, by key and place of the first. */
-  const pasts = new Map<string, NonNullable<Awaited<ReturnType<typeof pastBefore>>>>();
+  /** The versions in each history record, indexed by the key and position of the first version. */
+  const historyRecords = new Map<string, NonNullable<Awaited<ReturnType<typeof pastBefore>>>>();
   const known = new Set<string>();
   const nameOf = (key: Uint8Array, revision: number, sub: number): string => `${revision}.${sub} ${toName(key)}`;
   for (const [place, record] of changes) {
@@ -165,16 +174,17 @@ export async function separate(view: View, blocks: readonly Entry[]): Promise<(b
     const past = await pastBefore(view, key, revision, sub + 1);
     if (past === undefined) continue;
     for (const one of past) known.add(nameOf(key, one.revision, one.sub));
-    pasts.set(nameOf(key, past[0].revision, past[0].sub), past);
+    historyRecords.set(nameOf(key, past[0].revision, past[0].sub), past);
   }
   return (batch) => {
     for (const [key] of blocks) batch.del(key);
     for (const [key, record] of changes) batch.put(key, record);
-    for (const past of pasts.values()) for (const { key, revision, sub } of past) putPast(batch, key, [revision, sub]);
+    for (const past of historyRecords.values())
+      for (const { key, revision, sub } of past) putPast(batch, key, [revision, sub]);
   };
 }
 
-/** All blocks up to this revision: their keys, and the bytes of their changes. */
+/** The keys of all blocks that start at or before `revision`, and the total bytes of their changes. */
 export async function blocksUpTo(
   view: View,
   revision: number,
@@ -191,7 +201,10 @@ export async function blocksUpTo(
   return { keys, bytes };
 }
 
-/** Leaves no blocks in a state: releases that know none can go on from it. Resolves when that is on stable storage. */
+/**
+ * Splits all blocks into single records, so that releases without blocks can read the state. Resolves when the result
+ * is on stable storage.
+ */
 export async function separateAll(state: GroupState): Promise<void> {
   let window: Entry[] = [];
   const write = async (): Promise<void> => {

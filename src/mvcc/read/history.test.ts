@@ -9,7 +9,7 @@ import { weightOfAll } from './history.js';
 
 const VALUE_BYTES = 100_000;
 
-it('history gives as many long events at a time as a watch has room for, and says that there are more', async () => {
+it('history returns only as many large events as fit in a watch buffer, and indicates that there are more', async () => {
   const { watchCatchUpEvents: eventsMax, watchCatchUpEventBytes, watchStreamBufferBytesMax } = limits;
   const replica = await Replica.on();
   for (let i = 0; i < 60; i++) {
@@ -30,7 +30,7 @@ it('history gives as many long events at a time as a watch has room for, and say
   expect(rounds).toBe(Math.floor((60 * VALUE_BYTES) / (eventsMax * watchCatchUpEventBytes)));
 });
 
-it('a key that one revision deletes and puts again has the version before that revision', async () => {
+it('a key that is deleted and put again in one revision has its version before that revision as `prev`', async () => {
   const replica = await Replica.on();
   const key = Buffer.from('k');
   await replica.run(CommandKind.put, PutRequest.encode({ key, value: Buffer.from('old') }));
@@ -60,7 +60,7 @@ class CountingState extends MemoryState {
   }
 }
 
-it('the past of a key that changes often takes no longer to read than that of others', async () => {
+it('reading the history of a frequently changed key costs no more than for other keys', async () => {
   const state = new CountingState();
   const replica = await Replica.on(state);
   const { store } = replica;

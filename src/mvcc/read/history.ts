@@ -1,4 +1,4 @@
-// Changes in revision order, for watchers that are behind; and what they all come to.
+// Reads changes in revision order, for watchers that are catching up and for HashKV.
 
 import { crc32 } from 'node:zlib';
 import type { KeyValue } from '../../../proto/gen/kv.js';
@@ -10,13 +10,13 @@ import { type Change, decodeChange, encodeChange, revisionOfChange, subOfChange 
 import { scanChanges } from '../format/version-blocks.js';
 import type { MvccEvent, RevisionEvents } from '../types.js';
 
-/** As how many events this one counts where their number is bounded. */
+/** How much an event counts toward `eventsMax`. Large events count as several. */
 const weightOf = ({ kv, prev }: MvccEvent): number => {
   const bytes = kv.key.length + kv.value.length + (prev?.value.length ?? 0);
   return 1 + Math.floor(bytes / limits.watchCatchUpEventBytes);
 };
 
-/** Of an answer: it may have been cut where this has come to `eventsMax`. */
+/** Total weight of a `readHistory` result. If it reaches `eventsMax`, the result may be truncated. */
 export function weightOfAll(all: readonly RevisionEvents[]): number {
   let weight = 0;
   for (const { events } of all) for (const event of events) weight += weightOf(event);
@@ -24,14 +24,17 @@ export function weightOfAll(all: readonly RevisionEvents[]): number {
 }
 
 /**
- * The versions that changes take the place of, for who reads the changes in order: most were read as changes before. To look for each
- * on disk would take the longer the more often a key has changed.
+ * Finds the previous version of each change during an in-order scan. Most previous versions appeared earlier in the
+ * same scan. Looking each up on disk would get slower the more often a key has changed.
  */
-class Former {
+class PreviousVersions {
   readonly #view: StateSnapshot;
   readonly #known = new Map<string, KeyValue | undefined>();
   #revision = 0;
-  /** Of that revision: what it changes has one version before it, however often it does. */
+  /**
+   * The changes of `#revision`, held back until it ends: all changes of a key within one revision share the same
+   * previous version.
+   */
   #changes: Change[] = [];
   #hasDeleted = false;
 
@@ -50,9 +53,10 @@ class Former {
     this.#hasDeleted ||= change.type === 'delete';
   }
 
-  /** Of the change that was passed last: its key's version before that revision. */
+  /** For the change last given to `passed`, returns its key's version before that revision. */
   async of({ key, version }: KeyValue): Promise<KeyValue | undefined> {
-    // A look for what is not there passes all that LevelDB has removed around the key.
+    // A new key has no previous version. Skip the lookup, which would make LevelDB scan all deleted records around the
+    // key.
     if (version === 1 && !this.#hasDeleted) return undefined;
     const name = toName(key);
     return this.#known.has(name) ? this.#known.get(name) : readPrevious(this.#view, key, this.#revision);
@@ -60,8 +64,9 @@ class Former {
 }
 
 /**
- * Whole revisions of [from, to] until about `eventsMax` events, of which long ones count as several. `prevFrom`: give the version before
- * each change unless it belongs to a revision below this one (compacted away); undefined: never.
+ * Reads whole revisions of [from, to], up to about `eventsMax` events; large events count as several. `prevFrom` is the
+ * compaction revision: an event includes its previous version if the revision before the event is at least `prevFrom`.
+ * If `prevFrom` is undefined, no event does.
  */
 export async function readHistory(
   view: StateSnapshot,
@@ -71,14 +76,14 @@ export async function readHistory(
   prevFrom: number | undefined,
 ): Promise<RevisionEvents[]> {
   const out: { revision: number; events: MvccEvent[] }[] = [];
-  const former = new Former(view);
+  const previous = new PreviousVersions(view);
   let total = 0;
   for await (const entries of scanChanges(view, from, to, Math.min(limits.rangeBatchKeys, eventsMax + 1))) {
     for (const [key, value] of entries) {
       const revision = revisionOfChange(key);
       const change = decodeChange(revision, value);
       const { type, kv, moved } = change;
-      if (prevFrom !== undefined) former.passed(revision, change);
+      if (prevFrom !== undefined) previous.passed(revision, change);
       if (moved) continue;
       let last = out.at(-1);
       if (last?.revision !== revision) {
@@ -88,7 +93,7 @@ export async function readHistory(
       }
       const sub = subOfChange(key);
       const wanted = prevFrom !== undefined && revision - 1 >= prevFrom;
-      const prev = wanted ? await former.of(kv) : undefined;
+      const prev = wanted ? await previous.of(kv) : undefined;
       const event = { type, sub, kv, prev };
       last.events.push(event);
       total += weightOf(event);

@@ -1,4 +1,5 @@
-// What others see of a group's state: all that is applied, from memory, or from a frozen view where that takes time.
+// The read interface of a group's state. Reads see everything that is applied. Quick reads are served from memory,
+// longer ones from a frozen view.
 
 import type { KeyValue } from '../../../proto/gen/kv.js';
 import type { AlarmMember, AlarmType, RangeRequest, RangeResponse } from '../../../proto/gen/rpc.js';
@@ -30,16 +31,18 @@ export interface MvccOptions {
   readonly self: NodeId;
   readonly state: GroupState;
   readonly quotaBytes: number;
-  /** Revisions are the cluster's: those of its writes come with the commands, and others may be newer. Default false. */
+  /**
+   * True if writes carry cluster-wide revisions from the sequencer, so other groups may have newer ones. Default false.
+   */
   readonly sequenced?: boolean;
   /** With several partitions: which keys belong to this group. */
   readonly belongingBy?: BelongingBy | undefined;
   readonly logger?: Logger;
-  /** Without timers every batch is written as soon as it is evaluated. */
+  /** Timers for delayed flushes. Without them, every batch is flushed as soon as it is applied. */
   readonly timers?: Timers;
 }
 
-/** How long changed records are collected before they are written: a write costs more than most of what it holds. */
+/** How long changes are collected before a flush. The fixed cost of a flush exceeds that of most of its records. */
 const WRITE_AFTER_MS = 50;
 
 export class MvccReads {
@@ -47,7 +50,7 @@ export class MvccReads {
   protected readonly sequenced: boolean;
   protected readonly memory: Memory;
   protected readonly writes: WriteBehind;
-  /** Of the member, for all of its groups together. */
+  /** The member's storage quota, shared by all of its groups. */
   readonly quotaBytes: number;
 
   constructor({ state, quotaBytes, sequenced = false, belongingBy, timers }: MvccOptions) {
@@ -74,12 +77,12 @@ export class MvccReads {
     return this.memory.counters.revision;
   }
 
-  /** Of the system group: no revision above this has been handed out. 1 at first. */
+  /** System group only: no revision above this has been assigned. Initially 1. */
   get revisionBound(): number {
     return this.memory.counters.revisionBound;
   }
 
-  /** History below this is gone: the argument of the last Compact, -1 before the first. */
+  /** The revision of the last compaction, or -1 before the first. History below it cannot be read. */
   get compactRevision(): number {
     return this.memory.counters.compactRevision;
   }
@@ -99,7 +102,7 @@ export class MvccReads {
 
   // ---- tables ----
 
-  /** Transactions over partitions, as of the newest applied entry. */
+  /** Cross-partition transactions, as of the last applied entry. */
   get txns(): TxnsOfGroup {
     return this.memory.txns;
   }
@@ -116,17 +119,17 @@ export class MvccReads {
     return this.memory.registry.hasAlarm(type);
   }
 
-  /** Of the system group; a partition has only its fence. */
+  /** Users and roles. Only the system group has them; a partition stores only its fence. */
   get users(): UserTableView {
     return this.memory.registry.users;
   }
 
-  /** Of the system group. */
+  /** The limits configured for callers. System group only. */
   get limits(): LimitTableView {
     return this.memory.registry.limits;
   }
 
-  /** Of the system group: members with what etcd has no word for, and where partitions belong. */
+  /** System group only: the members, including attributes that etcd lacks, such as zones. */
   get memberTable(): MemberTableView {
     return this.memory.registry.members;
   }
@@ -152,7 +155,7 @@ export class MvccReads {
     return this.memory.leases.all();
   }
 
-  /** Keys of this group that are attached to it. */
+  /** This group's keys that are attached to the lease. */
   leaseKeys(id: bigint): Uint8Array[] {
     return this.memory.leases.keys(id);
   }
@@ -162,17 +165,23 @@ export class MvccReads {
     return this.memory.leases.keyOutside(id, permitted);
   }
 
-  /** Whether a key goes with a lease. Else that lease is another life's than the one which the key names. */
+  /**
+   * Whether a key is attached to the lease. If not, a key that names this ID belongs to another incarnation of the
+   * lease.
+   */
   hasLeaseKey(id: bigint, key: Uint8Array): boolean {
     return this.memory.leases.hasKey(id, toName(key));
   }
 
-  /** Whether keys may be attached to a lease: one of this group that is not ending, or one with a stub here. */
+  /**
+   * Whether keys may be attached to a lease: either its home is this group and it is not being revoked, or it has an
+   * open stub here.
+   */
   acceptsLease(id: bigint): boolean {
     return this.memory.leases.accepts(id);
   }
 
-  /** The incarnation of the stub of a lease with another home. */
+  /** The incarnation of this group's stub for a lease; undefined if there is no stub. */
   leaseStub(id: bigint): number | undefined {
     return this.memory.leases.stub(id);
   }
@@ -196,17 +205,20 @@ export class MvccReads {
     return this.memory.versions.current(name);
   }
 
-  /** The newest versions of the keys of [key, end), in order, as of this call. `batchKeys`: read at a time, about. */
+  /** Scans the newest versions in [key, end), in order, as of this call. `batchKeys` is the approximate batch size. */
   keys(key: Uint8Array, end: Uint8Array, batchKeys?: number): AsyncIterable<readonly KeyValue[]> {
     return this.memory.versions.scan(key, end, batchKeys);
   }
 
-  /** The key of [key, end) now, if there is just one; undefined also where only a scan can tell. */
+  /** The only key in [key, end). Undefined if there is not exactly one, or if finding out would need a scan. */
   only(key: Uint8Array, end: Uint8Array): KeyValue | undefined {
     return this.memory.versions.only(key, end);
   }
 
-  /** Sync answer for a plain read of one key at the current revision; undefined: use range(). */
+  /**
+   * Serves a simple read at the current revision synchronously: one key, or a short range that the key index covers. If
+   * it returns undefined, use `range`.
+   */
   rangeFast(r: RangeRequest): RangeResponse | undefined {
     if (r.revision > 0 && r.revision !== this.revision) return undefined;
     if (!isSingle(r.rangeEnd)) {
@@ -224,15 +236,15 @@ export class MvccReads {
   }
 
   /**
-   * At the store's current revision or request.revision. Consistent: one revision. Throws RpcError. With `take`, the keys go
-   * there as they are found, and the response has none: for ranges that `rangeFast` does not know.
+   * Reads a range consistently at one revision: the requested one, or else the current one. Throws RpcError. With
+   * `take`, keys are streamed to it and the response contains none; this is for ranges that `rangeFast` cannot serve.
    */
-  async range(asked: RangeRequest, take?: TakeKeys): Promise<RangeResponse> {
-    this.#checkRevision(asked.revision);
+  async range(request: RangeRequest, take?: TakeKeys): Promise<RangeResponse> {
+    this.#checkRevision(request.revision);
     const { revision } = this;
-    const fast = take === undefined ? this.rangeFast(asked) : undefined;
+    const fast = take === undefined ? this.rangeFast(request) : undefined;
     if (fast !== undefined) return withRevision(fast, revision);
-    const r = asked.revision === revision ? { ...asked, revision: 0 } : asked;
+    const r = request.revision === revision ? { ...request, revision: 0 } : request;
     if (isEmptyRange(r.key, r.rangeEnd)) return withRevision(shapeRange(r, [], 0), revision);
     if (r.revision > 0 || isSingle(r.rangeEnd)) return this.#rangePast(r, take);
     const { versions } = this.memory;
@@ -244,13 +256,13 @@ export class MvccReads {
   }
 
   /**
-   * As `range` at exactly `revision`: with a sequencer, one at or below which nothing is still to come. Newer than
-   * everything applied here is as good as the present, which no compaction takes away. But if it is a client that names the
-   * revision (`asked.revision`), a compacted one is refused wherever its keys are.
+   * Like `range`, at exactly `revision`. With a sequencer, that must be a closed revision. A revision at or above the
+   * last applied one reads the current state, which compaction never removes. However, if the client requested the
+   * revision, a compacted one is rejected, whichever partition has the keys.
    */
-  async rangeAt(asked: RangeRequest, revision: number): Promise<RangeResponse> {
-    if (asked.revision > 0 && revision < this.compactRevision) throw errors.compacted();
-    return this.range({ ...asked, revision: revision < this.revision ? revision : 0 });
+  async rangeAt(request: RangeRequest, revision: number): Promise<RangeResponse> {
+    if (request.revision > 0 && revision < this.compactRevision) throw errors.compacted();
+    return this.range({ ...request, revision: revision < this.revision ? revision : 0 });
   }
 
   async #rangePast(r: RangeRequest, take: TakeKeys | undefined): Promise<RangeResponse> {
@@ -269,11 +281,11 @@ export class MvccReads {
     if (revision > 0 && revision < this.compactRevision) throw errors.compacted();
   }
 
-  /** For a command that is being applied. */
+  /** Reads a range for the command being applied. */
   protected async scan({ key, end, revision, consume }: Scan): Promise<KeyValue[]> {
     if (consume !== undefined) return this.memory.versions.each(key, end, consume).then(() => []);
     if (revision === 0) return this.memory.versions.all(key, end);
-    // What earlier commands changed must be on disk to be found in the past.
+    // Historical reads use only the disk, so the changes of earlier commands must be flushed first.
     await this.writes.settle();
     const view = this.state.snapshot();
     try {
@@ -283,7 +295,7 @@ export class MvccReads {
     }
   }
 
-  /** For tests: a key that this member holds in memory as one that exists and does not, or the other way round. */
+  /** For tests: returns a key on which the in-memory key index and the state disagree, if there is one. */
   misplacedKey(): Promise<string | undefined> {
     return this.memory.versions.misplacedKey();
   }
@@ -291,8 +303,8 @@ export class MvccReads {
   // ---- history ----
 
   /**
-   * Events with revision in [from, to], whole revisions, until about `eventsMax` events; when there are fewer, by
-   * `weightOfAll` (history.ts), that is all. Throws `compacted`.
+   * Returns the events of whole revisions in [from, to], up to about `eventsMax`. The result is complete if its
+   * `weightOfAll` (history.ts) is below `eventsMax`. Throws `compacted`.
    */
   async history(from: number, to: number, eventsMax: number, prevKv: boolean): Promise<RevisionEvents[]> {
     const { view, revision, compactRevision } = await this.writes.frozen();

@@ -18,7 +18,7 @@ const shown = (current: Current | null | undefined) =>
   };
 
 it.each([1, 2, 3])(
-  'tells the version that was set last, or nothing; what it has told stays as it is: seed %i',
+  'returns the version that was set last or a miss, and never mutates a returned version: seed %i',
   (seed) => {
     const random = new SimRandom(seed);
     const cache = new CurrentCache(256 * KiB);
@@ -46,7 +46,7 @@ it.each([1, 2, 3])(
   },
 );
 
-it('knows nothing when it is cleared, of what has just been read neither', () => {
+it('is empty after `clear`, including recently read entries', () => {
   const cache = new CurrentCache(256 * KiB);
   cache.set('a', version('a', 3, 1));
   expect(cache.get('a')).toBe(cache.get('a'));
@@ -54,7 +54,7 @@ it('knows nothing when it is cleared, of what has just been read neither', () =>
   expect(cache.get('a')).toBeUndefined();
 });
 
-it('keeps no more memory alive than it may, whatever the values were parts of', () => {
+it('retains no more memory than its limit, even if values are slices of larger buffers', () => {
   const bytesMax = 1024 * KiB;
   const cache = new CurrentCache(bytesMax);
   const names = Array.from({ length: 10_000 }, (_, i) => `key/${i}`);
@@ -62,7 +62,7 @@ it('keeps no more memory alive than it may, whatever the values were parts of', 
     const { kv, sub } = version(name, 5, 0);
     cache.set(name, { kv: { ...kv, value: Buffer.alloc(8 * KiB).subarray(0, 256) }, sub });
   }
-  // No more than a half holds: a hit in the old one takes room.
+  // Read no more keys than one half holds, because a hit in the old half allocates space in the young one.
   const held = names.slice(-1_000).flatMap((name) => cache.get(name)?.kv.value.buffer ?? []);
   expect(held).toHaveLength(1_000);
   expect([...new Set(held)].reduce((sum, { byteLength }) => sum + byteLength, 0)).toBeLessThan(bytesMax);

@@ -1,36 +1,39 @@
-// What is remembered of the keys on disk: current versions.
+// A cache of the current versions of keys on disk.
 //
-// They are kept as bytes, in chunks that hold nothing else. As objects they would be most of what the garbage collector has to go
-// through, and each small buffer would keep alive the 8 KiB of Node's pool that it is a part of.
+// Versions are stored as bytes in dedicated chunks. As objects they would dominate the garbage collector's work, and
+// each small buffer would keep its 8 KiB slab of Node's buffer pool alive.
 
 import { type Current, currentBytes, decodeCurrent, writeCurrent } from '../format/state-records.js';
 
-/** Of an entry in the map, and of its name beside the letters. */
+/** Memory for a map entry and its key string, excluding the string's characters. */
 const ENTRY_OVERHEAD_BYTES = 80;
 const CHUNKS_OF_HALF = 512;
 const CHUNK_BYTES_MIN = 512;
 /** [bytes of the key u32][bytes of the record u32][key][record] */
 const HEAD_BYTES = 8;
-/** Versions that are kept as objects, too: to make those anew costs a fifteenth of a read. So few die young. */
+/**
+ * Maximum number of versions also kept as objects, since decoding costs a fifteenth of a read. It is small so that the
+ * objects die young.
+ */
 const DECODED_MAX = 256;
-/** The place of a key that is known not to exist. */
-const NOWHERE = -1;
+/** The location stored for a key that is known not to exist. */
+const ABSENT = -1;
 
-/** About what a cache takes for all of so many keys, whose names and values have `liveBytes`. */
+/** Approximate cache size needed to hold `keyCount` keys whose names and values total `liveBytes`. */
 export const cachedBytes = ({ keyCount, liveBytes }: { keyCount: number; liveBytes: number }): number =>
   liveBytes + keyCount * (ENTRY_OVERHEAD_BYTES + HEAD_BYTES);
 
-/** Invariant: what is in a chunk is never changed, for those who have read it share its memory. */
+/** One generation of the cache. Invariant: bytes written to a chunk never change, because readers share its memory. */
 class Half {
-  /** A version that is larger than a quarter of it has a chunk of its own. */
+  /** Chunk size. A version larger than a quarter of this gets its own chunk. */
   readonly #chunkBytes: number;
-  /** By name: the number of a chunk times their size, and where in it. */
-  readonly #places = new Map<string, number>();
+  /** Location of each key's entry: chunk number times chunk size, plus offset. */
+  readonly #locations = new Map<string, number>();
   readonly #chunks: Buffer[] = [];
-  /** The chunk that is being filled, and how far. */
+  /** The index of the chunk being filled, and the bytes used in it. */
   #open = 0;
   #filled = Number.POSITIVE_INFINITY;
-  /** Of all that was ever set here. */
+  /** Bytes allocated so far, including replaced and deleted entries. */
   bytes = 0;
 
   constructor(bytesMax: number) {
@@ -38,11 +41,11 @@ class Half {
   }
 
   get(name: string): Current | null | undefined {
-    const place = this.#places.get(name);
-    if (place === undefined) return undefined;
-    if (place === NOWHERE) return null;
-    const chunk = this.#chunks[Math.floor(place / this.#chunkBytes)] as Buffer;
-    const at = place % this.#chunkBytes;
+    const location = this.#locations.get(name);
+    if (location === undefined) return undefined;
+    if (location === ABSENT) return null;
+    const chunk = this.#chunks[Math.floor(location / this.#chunkBytes)] as Buffer;
+    const at = location % this.#chunkBytes;
     const record = at + HEAD_BYTES + chunk.readUInt32LE(at);
     const end = record + chunk.readUInt32LE(at + 4);
     return decodeCurrent(chunk.subarray(at + HEAD_BYTES, record), chunk, record, end);
@@ -50,27 +53,27 @@ class Half {
 
   set(name: string, current: Current | null): void {
     this.bytes += ENTRY_OVERHEAD_BYTES + name.length;
-    this.#places.set(name, current === null ? NOWHERE : this.#write(current));
+    this.#locations.set(name, current === null ? ABSENT : this.#write(current));
   }
 
   delete(name: string): void {
-    this.#places.delete(name);
+    this.#locations.delete(name);
   }
 
   #write(current: Current): number {
     const { key } = current.kv;
     const recordBytes = currentBytes(current);
-    const place = this.#room(HEAD_BYTES + key.length + recordBytes);
-    const chunk = this.#chunks[Math.floor(place / this.#chunkBytes)] as Buffer;
-    const at = place % this.#chunkBytes;
+    const location = this.#allocate(HEAD_BYTES + key.length + recordBytes);
+    const chunk = this.#chunks[Math.floor(location / this.#chunkBytes)] as Buffer;
+    const at = location % this.#chunkBytes;
     chunk.writeUInt32LE(key.length, at);
     chunk.writeUInt32LE(recordBytes, at + 4);
     chunk.set(key, at + HEAD_BYTES);
     writeCurrent(chunk, at + HEAD_BYTES + key.length, current);
-    return place;
+    return location;
   }
 
-  #room(bytes: number): number {
+  #allocate(bytes: number): number {
     if (bytes > this.#chunkBytes / 4) return this.#addChunk(bytes) * this.#chunkBytes;
     if (this.#filled + bytes > this.#chunkBytes) {
       this.#open = this.#addChunk(this.#chunkBytes);
@@ -94,7 +97,7 @@ export class CurrentCache {
   readonly #halfBytesMax: number;
   #young: Half;
   #old: Half;
-  /** Invariant: as the young half has them. */
+  /** Decoded entries. Invariant: each matches its entry in the young half. */
   #decoded = new Map<string, Current | null>();
 
   constructor(bytesMax: number) {
@@ -103,14 +106,17 @@ export class CurrentCache {
     this.#old = new Half(this.#halfBytesMax);
   }
 
-  /** `isLast`: it is about to be replaced. */
+  /**
+   * Returns undefined on a miss. `isLast` means that the version is about to be replaced, so its decoded form is not
+   * kept.
+   */
   get(name: string, isLast = false): Current | null | undefined {
     const decoded = this.#decoded.get(name);
     if (decoded !== undefined) return decoded;
     const young = this.#young.get(name);
     if (young !== undefined) {
       if (isLast) return young;
-      // Not cleared: see passing-map.ts.
+      // Replace the map instead of clearing it; passing-map.ts explains why.
       if (this.#decoded.size === DECODED_MAX) this.#decoded = new Map();
       this.#decoded.set(name, young);
       return young;
@@ -120,7 +126,7 @@ export class CurrentCache {
     return old;
   }
 
-  /** Keeps a copy. */
+  /** Stores a copy of `current`. */
   set(name: string, current: Current | null): void {
     this.#decoded.delete(name);
     this.#young.set(name, current);

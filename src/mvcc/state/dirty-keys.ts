@@ -1,9 +1,10 @@
-// Keys that have changed since the state was last written. What is overwritten before the next write costs less: no record as
-// a current version, and a place in a block instead of records of its own (blocks.ts).
+// Tracks the keys that have changed since the last flush. A version that is overwritten before the next flush is
+// cheaper: it needs no current-version record, and goes into a block instead of its own records (version-blocks.ts).
 
 import type { KeyValue } from '../../../proto/gen/kv.js';
 import { fromName } from '../../bytes.js';
 import type { StateBatch } from '../../storage/types.js';
+import { HISTORY_TOMBSTONE, putPast } from '../format/key-history.js';
 import {
   type Change,
   type Current,
@@ -11,55 +12,53 @@ import {
   currentKey,
   encodeChange,
   encodeCurrent,
-  HISTORY_TOMBSTONE,
   historyKey,
-  putPast,
   sinceOf,
 } from '../format/state-records.js';
 import { putBlocks } from '../format/version-blocks.js';
 
-/** A version that was put since the last write. */
+/** A version that was put since the last flush. */
 interface Version extends Current {
-  /** Overwritten: it goes to a block. */
+  /** Set if the version was overwritten and goes into a block. */
   isPast?: true | undefined;
 }
 
 interface Changed {
-  /** `null`: deleted. */
+  /** The key's newest version; `null` if it was deleted. */
   current: Version | null;
-  /** Did not exist at the last write. */
-  readonly isBorn: boolean;
+  /** The key did not exist at the last flush. */
+  readonly isNew: boolean;
   /**
-   * Versions that are no longer current, and in no record of history yet: revision and sub of each. Invariant: all but the
-   * first are in blocks, and the change behind the last one is not.
+   * (revision, sub) pairs of old versions that are not yet in a history record. Invariant: all but the first are in
+   * blocks, and the change that follows the last one is not.
    */
   past: number[];
 }
 
-/** Of puts that are overwritten. */
+/** The keys count as hot if more than this fraction of the puts are overwritten. */
 const HOT_SHARE = 0.04;
 
 const NO_PLACES: number[] = [];
 
 export class Unwritten {
-  /** Whole windows of revisions are written: what is overwritten may go to blocks. */
+  /** True if each flush covers whole revisions (a window), so overwritten versions may go into blocks. */
   readonly #hasWindows: boolean;
   readonly #keys = new Map<string, Changed>();
   readonly #puts: Version[] = [];
   #lastRevision = 0;
-  /** Of keys and values that were put, overwritten ones, too. */
+  /** Bytes of keys and values that were put, including overwritten ones. */
   bytes = 0;
 
   constructor(hasWindows: boolean) {
     this.#hasWindows = hasWindows;
   }
 
-  /** Changes and keys: about as many records as the next write has. */
+  /** Approximate number of records in the next flush: changes plus keys. */
   get length(): number {
     return this.#puts.length + this.#keys.size;
   }
 
-  /** The same keys are put again and again: the later they are written, the fewer records a put takes. */
+  /** Whether the same keys are put repeatedly. Delaying the flush then reduces the records per put. */
   get isHot(): boolean {
     return this.#keys.size < (1 - HOT_SHARE) * this.#puts.length;
   }
@@ -68,7 +67,7 @@ export class Unwritten {
     return this.#keys.has(name);
   }
 
-  /** undefined: not changed. */
+  /** Returns the key's unflushed version, null if it was deleted, or undefined if it is unchanged. */
   get(name: string): Current | null | undefined {
     return this.#keys.get(name)?.current;
   }
@@ -87,7 +86,7 @@ export class Unwritten {
   delete(name: string, change: Change & { readonly sub: number }, old: Current | null, batch: StateBatch): void {
     const { kv, sub } = change;
     const changed = this.#change(name, old, kv.modRevision, batch);
-    closePast(changed, kv.key, batch);
+    writeHistory(changed, kv.key, batch);
     changed.current = null;
     batch.put(changeKey(kv.modRevision, sub), encodeChange(change));
     batch.put(historyKey(kv.key, kv.modRevision, sub), HISTORY_TOMBSTONE);
@@ -97,7 +96,7 @@ export class Unwritten {
     this.#lastRevision = revision;
     let changed = this.#keys.get(name);
     if (changed === undefined) {
-      changed = { current: null, isBorn: old === null, past: NO_PLACES };
+      changed = { current: null, isNew: old === null, past: NO_PLACES };
       this.#keys.set(name, changed);
     }
     if (old === null) return changed;
@@ -106,7 +105,7 @@ export class Unwritten {
       current.isPast = true;
       if (changed.past === NO_PLACES) changed.past = [];
     } else {
-      closePast(changed, old.kv.key, batch);
+      writeHistory(changed, old.kv.key, batch);
       changed.past = [];
     }
     changed.past.push(sinceOf(old), old.sub);
@@ -122,17 +121,17 @@ export class Unwritten {
     }
     putBlocks(batch, past, this.#lastRevision);
     for (const [name, changed] of this.#keys) {
-      const { current, isBorn } = changed;
+      const { current, isNew } = changed;
       const key = fromName(name);
-      closePast(changed, key, batch);
+      writeHistory(changed, key, batch);
       if (current !== null) batch.put(currentKey(key), encodeCurrent(current));
-      // A key that came and went between two writes was never on disk.
-      else if (!isBorn) batch.del(currentKey(key));
+      // A key that was created and deleted between two flushes was never on disk.
+      else if (!isNew) batch.del(currentKey(key));
     }
   }
 }
 
-function closePast(changed: Changed, key: Uint8Array, batch: StateBatch): void {
+function writeHistory(changed: Changed, key: Uint8Array, batch: StateBatch): void {
   if (changed.past.length > 0) putPast(batch, key, changed.past);
   changed.past = NO_PLACES;
 }

@@ -1,4 +1,4 @@
-// History that a compaction removes while the state is written.
+// Tests the removal of compacted history during concurrent flushes.
 
 import { expect, it } from 'vitest';
 import { CompactionRequest, DeleteRangeRequest, PutRequest, RangeRequest } from '../../../proto/gen/rpc.js';
@@ -10,18 +10,18 @@ import { openMvcc } from '../state-machine.js';
 import { CommandKind } from '../types.js';
 
 const never = { cancel: () => {} };
-/** Several changes are written at a time, when somebody reads. */
+/** Timers that never fire, so changes are flushed in batches when a read needs them. */
 const NEVER: Timers = { after: () => never, every: () => never, defer: (fn) => void setImmediate(fn) };
-const turn = (): Promise<void> => new Promise((done) => setImmediate(done));
+const nextTick = (): Promise<void> => new Promise((done) => setImmediate(done));
 
 class SlowDisk extends SlowState {
   override async commit(...given: Parameters<SlowState['commit']>): Promise<void> {
-    for (let i = 0; i < 5; i++) await turn();
+    for (let i = 0; i < 5; i++) await nextTick();
     await super.commit(...given);
   }
 }
 
-it('keeps what can be read from the revision of the compaction on, also where others write meanwhile', async () => {
+it('keeps everything from the compaction revision onward readable during concurrent writes', async () => {
   const store = await openMvcc({ self: 1n, state: new SlowDisk(), quotaBytes: 0, timers: NEVER });
   let index = 0;
   const run = async (kind: CommandKind, payload: Uint8Array): Promise<void> => {
@@ -39,9 +39,9 @@ it('keeps what can be read from the revision of the compaction on, also where ot
   for (let i = 0; i < 20; i++) {
     await put('other');
     store.hashKv(0).catch(() => {});
-    await turn();
+    await nextTick();
   }
-  for (let i = 0; i < 50; i++) await turn();
+  for (let i = 0; i < 50; i++) await nextTick();
   const { kvs } = await store.range({ ...RangeRequest.empty(), key: Buffer.from('old'), revision });
   expect(kvs).toHaveLength(1);
 });

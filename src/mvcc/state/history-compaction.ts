@@ -1,16 +1,16 @@
-// Removes history that compaction made invisible, in bounded steps behind the writes.
+// Removes compacted history from disk in the background, in bounded steps.
 //
-// Each change in (removed, target] makes the version before it unnecessary: no read at or above
-// target can see that. A tombstone below target is itself unnecessary; one at target stays until the
-// next compaction, for watchers that begin there.
+// Each change in (removed, target] makes the previous version obsolete, since no read at or above target can see it. A
+// tombstone below target is itself obsolete. A tombstone at target stays until the next compaction, for watchers that
+// start there.
 //
-// What a step removes goes to the disk in the store's own next write, with the counters that it changes: after a crash in
-// between it is found and counted again.
+// A step's deletions are written in the store's next flush, together with the counters that they change. After a crash
+// before that flush, the records are found and counted again.
 
 import type { KeyRange } from '../../runtime/ports.js';
 import type { StateSnapshot } from '../../storage/types.js';
 import { batches, type Entry } from '../format/feed.js';
-import { hasPastBefore, pastBefore } from '../format/scan.js';
+import { hasPastBefore, pastBefore } from '../format/key-history.js';
 import {
   changeKey,
   changeRange,
@@ -35,14 +35,17 @@ export class Removal {
     this.#writes = writes;
   }
 
-  /** Removals run one after another; each goes to the newest compaction revision of its start. Resolves when it is on disk. */
+  /**
+   * Queues a removal. Removals run one at a time, each up to the compaction revision at its start. Resolves when its
+   * deletions are on disk.
+   */
   start(): Promise<void> {
     const run = (): Promise<void> => this.#run();
     this.#running = this.#running.then(run, run);
     return this.#running;
   }
 
-  /** Resolves when none is under way. */
+  /** Resolves when no removal is running. */
   async idle(): Promise<void> {
     await this.#running.catch(() => {});
   }
@@ -53,15 +56,15 @@ export class Removal {
     const { counters } = memory;
     const from = counters.removedRevision;
     if (from >= counters.compactRevision) return;
-    // A state that replaced this one has removals of its own.
-    const isOver = (): boolean => writes.isStopped || counters !== memory.counters;
+    // Stop if the state was replaced: the new state starts its own removal.
+    const isCancelled = (): boolean => writes.isStopped || counters !== memory.counters;
     let to: number | undefined;
     let isSeparated = false;
-    // From `from` itself: a tombstone was left there.
+    // Start at `from` itself, where the previous removal may have left a tombstone.
     let next: Uint8Array | undefined = changeRange(from, from).gte;
-    while (!isOver()) {
+    while (!isCancelled()) {
       const { view, revision, compactRevision } = await writes.frozen();
-      // With a sequencer, writes at or below the compaction revision may still come: they are for the next time.
+      // With a sequencer, writes at or below the compaction revision may still arrive. The next removal handles them.
       to ??= Math.min(revision, compactRevision);
       try {
         if (next === undefined || from >= to) return;
@@ -69,11 +72,11 @@ export class Removal {
           isSeparated = true;
           const end = await endOfWindow(view, to);
           const write = end > to ? await separate(view, await blocksOf(view, end)) : undefined;
-          if (!isOver()) write?.(memory.batch);
+          if (!isCancelled()) write?.(memory.batch);
           if (write !== undefined) continue;
         }
         const step = await planStep(view, next, from, to);
-        if (isOver()) return;
+        if (isCancelled()) return;
         for (const key of step.gone) memory.batch.del(key);
         counters.sizeBytes -= step.bytes;
         counters.removedRevision = Math.max(counters.removedRevision, step.done);
@@ -89,9 +92,9 @@ interface Step {
   /** Records to remove, and the bytes of history in them. */
   readonly gone: Uint8Array[];
   readonly bytes: number;
-  /** Everything up to this revision has been dealt with. */
+  /** The revision up to which removal is complete. */
   readonly done: number;
-  /** Where the next step begins; undefined: this is the last. */
+  /** The record key at which the next step starts; undefined if this is the last step. */
   readonly next: Uint8Array | undefined;
 }
 
@@ -99,18 +102,18 @@ async function planStep(view: StateSnapshot, next: Uint8Array, from: number, to:
   const changes = await read(view, { gte: next, lt: changeRange(from, to).lt }, STEP_CHANGES);
   const last = changes.at(-1);
   if (last === undefined) return { gone: [], bytes: 0, done: to, next: undefined };
-  // A window that it begins is done in the same step, with its blocks.
+  // If the step enters a window, it finishes that window and removes its blocks.
   const end = await endOfWindow(view, revisionOfChange(last[0]));
-  const rest = await read(view, { gte: behind(last), lt: changeRange(from, end).lt });
+  const rest = await read(view, { gte: keyAfter(last), lt: changeRange(from, end).lt });
   const { keys: gone, bytes: blocked } = await blocksUpTo(view, end);
   let bytes = blocked;
-  for (const [key, value] of changes.concat(rest)) bytes += await removeBehind(view, gone, key, value, from, to);
+  for (const [key, value] of changes.concat(rest)) bytes += await collectObsolete(view, gone, key, value, from, to);
   const final = rest.at(-1) ?? last;
-  // A step may end inside a revision: only whole ones count as done.
-  return { gone, bytes, done: Math.max(revisionOfChange(final[0]) - 1, end), next: behind(final) };
+  // A step may end inside a revision. Only whole revisions count as done.
+  return { gone, bytes, done: Math.max(revisionOfChange(final[0]) - 1, end), next: keyAfter(final) };
 }
 
-const behind = ([key]: Entry): Buffer => Buffer.concat([key, Buffer.from([0])]);
+const keyAfter = ([key]: Entry): Buffer => Buffer.concat([key, Buffer.from([0])]);
 
 async function read(view: StateSnapshot, range: KeyRange, countMax = Number.POSITIVE_INFINITY): Promise<Entry[]> {
   const found: Entry[] = [];
@@ -121,7 +124,7 @@ async function read(view: StateSnapshot, range: KeyRange, countMax = Number.POSI
   return found;
 }
 
-async function removeBehind(
+async function collectObsolete(
   view: StateSnapshot,
   gone: Uint8Array[],
   changeAt: Uint8Array,
@@ -132,16 +135,17 @@ async function removeBehind(
   const revision = revisionOfChange(changeAt);
   const sub = subOfChange(changeAt);
   const { type, kv, moved } = decodeChange(revision, record);
-  // Before a key that is new or has come there is a tombstone at most, and that goes as a change of its own.
+  // A key that is new or has moved in is preceded by a tombstone at most, which is removed as a change of its own.
   if (type === 'put' && (kv.version === 1 || moved === true)) return 0;
   let bytes = 0;
-  // What was before a change at `from` was removed the last time; and the next revision may have been begun before a restart.
+  // There may be no previous version: the last removal handled the changes at `from`, and may have started on `from +
+  // 1` before a restart.
   const isFirst = revision <= from + 1 && !(await hasPastBefore(view, kv.key, revision, sub));
   const before = isFirst ? undefined : await pastBefore(view, kv.key, revision, sub);
-  // A tombstone that is dealt with as a change of its own is not counted twice. What a transaction put and deleted in the
-  // revision of the compaction is for watchers that begin there.
+  // Skip a tombstone that is handled as its own change, so that it is not counted twice. Keep a version that a
+  // transaction put and deleted at the compaction revision, for watchers that start there.
   if (before !== undefined && before[0].revision < (before[0].tombstone ? from : to)) {
-    // Of several versions that one record tells, only the first may have a record of its own.
+    // Of the versions in one history record, only the first can have its own change record.
     const [first] = before;
     const old = changeKey(first.revision, first.sub);
     bytes += view.getSync(old)?.length ?? 0;

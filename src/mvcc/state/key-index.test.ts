@@ -20,7 +20,7 @@ const below = (prefix: string, more: Partial<RangeRequest> = {}): RangeRequest =
 
 class Bench {
   readonly store: MvccStore;
-  /** What is there, by a set of names. */
+  /** The model: names of the keys that should exist. */
   readonly names: Set<string>;
 
   private constructor(store: MvccStore, names: Set<string>) {
@@ -48,7 +48,7 @@ class Bench {
     await this.#apply(CommandKind.deleteRange, DeleteRangeRequest.encode({ key: fromName(name) }));
   }
 
-  /** Names that are known without a scan; undefined: they are not. */
+  /** The names under `prefix`; undefined if reading them would need a scan. */
   known(prefix: string): string[] | undefined {
     return this.store.rangeFast(below(prefix))?.kvs.map(({ key }) => toName(key));
   }
@@ -66,7 +66,7 @@ class Bench {
   }
 }
 
-it('keys are known soon after a start, and right at any time, whatever changes meanwhile', async () => {
+it('the index is complete soon after a start, and stays correct under concurrent changes', async () => {
   let known = 0;
   for (let seed = 1; seed <= 8; seed++) {
     const random = new SimRandom(seed);
@@ -93,7 +93,7 @@ it('keys are known soon after a start, and right at any time, whatever changes m
   expect(known).toBeGreaterThan(500);
 });
 
-it('a scan of a state that was replaced before it ended says nothing', async () => {
+it('a scan is discarded if the state is replaced before it ends', async () => {
   const index = new KeyIndex();
   const scan = async function* () {
     yield ['a'];
@@ -102,7 +102,7 @@ it('a scan of a state that was replaced before it ended says nothing', async () 
   expect([await index.fill(scan(), new Map()), index.isWhole]).toEqual([false, false]);
 });
 
-it('a key that does not exist is not looked for on disk, and a count reads nothing', async () => {
+it('a missing key and a count need no disk read', async () => {
   const state = new MemoryState();
   const first = await Bench.open(state);
   for (let i = 0; i < 30; i++) await first.put(`many/${i}`);
@@ -114,14 +114,14 @@ it('a key that does not exist is not looked for on disk, and a count reads nothi
   expect(bench.count('many/')).toBe(31);
   expect(bench.store.current('many/none')).toBeNull();
   expect(read).not.toHaveBeenCalled();
-  // The first keys of many: the others are not read to be counted.
+  // With a limit, only the returned keys are read. The others are counted from the index.
   const some = bench.store.rangeFast(below('many/', { limit: 2 }));
   expect(some).toMatchObject({ count: 31, more: true, kvs: [{}, {}] });
   expect(read.mock.calls.length).toBeLessThanOrEqual(3);
   expect(iterate).not.toHaveBeenCalled();
 });
 
-it('an index that would take too much memory is given up, and ranges are read from the disk', async () => {
+it('an index that would use too much memory is dropped, and ranges are read from disk', async () => {
   const all = limits as { keyIndexBytesMax: number };
   const before = limits.keyIndexBytesMax;
   all.keyIndexBytesMax = 3_000;

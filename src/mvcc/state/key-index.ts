@@ -1,20 +1,20 @@
-// Which keys exist now, in memory: what is not there need not be looked for on disk, and counting reads nothing.
+// An in-memory index of the keys that exist. It avoids disk reads for missing keys and for counts.
 
 import { limits } from '../../limits.js';
 import { KeySet } from './key-set.js';
 
-/** Of a change that waits for the end of the scan. */
+/** Estimated memory for a change that is buffered until the scan ends. */
 const CHANGE_BYTES = 100;
 
 /**
- * It is filled from the disk while commands are applied, and not asked until it is whole. One that would take too much memory is
- * given up.
+ * The index is filled from disk while commands are applied, and is not used until it is complete. It is dropped if it
+ * would use too much memory.
  */
 export class KeyIndex {
-  /** Invariant: once it is whole, exactly the keys that exist. */
+  /** Invariant: once the index is complete, this holds exactly the keys that exist. */
   readonly #keys = new KeySet();
   #isWhole = false;
-  /** Keys that came and went since the scan began that fills it. Undefined: there is none. */
+  /** Keys created (true) or deleted (false) since the filling scan started. Undefined if no scan is running. */
   #changed: Map<string, boolean> | undefined;
 
   get isWhole(): boolean {
@@ -26,15 +26,15 @@ export class KeyIndex {
   }
 
   /**
-   * `scan` finds the names of all keys as they are at this call, but for what `changed` says. Resolves to false when it was given
-   * up, or there is another state by then.
+   * Fills the index. `scan` yields the names of all keys as of this call, and `changed` overrides it. Resolves to false
+   * if the index was dropped or the state was replaced meanwhile.
    */
   async fill(scan: AsyncIterable<readonly string[]>, changed: Map<string, boolean>): Promise<boolean> {
     this.#changed = changed;
     for await (const names of scan) {
       if (this.#changed !== changed) return false;
       for (const name of names) this.#keys.add(name);
-      this.#keepSmall();
+      this.#dropIfTooLarge();
     }
     if (this.#changed !== changed) return false;
     this.#changed = undefined;
@@ -43,35 +43,38 @@ export class KeyIndex {
     return this.#isWhole;
   }
 
-  /** A key came into being, or is gone. */
+  /** Records that a key was created or deleted. */
   changed(name: string, exists: boolean): void {
     if (!this.#isWhole) this.#changed?.set(name, exists);
     else if (exists) this.#keys.add(name);
     else this.#keys.delete(name);
-    if (exists) this.#keepSmall();
+    if (exists) this.#dropIfTooLarge();
   }
 
-  #keepSmall(): void {
+  #dropIfTooLarge(): void {
     const changes = this.#changed?.size ?? 0;
     if (this.#keys.bytes + changes * CHANGE_BYTES > limits.keyIndexBytesMax) this.clear();
   }
 
-  /** It is known that there is no such key. */
+  /** Whether the key is known not to exist. */
   lacks(name: string): boolean {
     return this.#isWhole && !this.#keys.has(name);
   }
 
-  /** Keys of [from, end); without an end: to the last. Undefined: not known. */
+  /**
+   * Number of keys in [from, end), which is unbounded if `end` is undefined. Returns undefined unless the index is
+   * complete.
+   */
   count(from: string, end: string | undefined): number | undefined {
     return this.#isWhole ? this.#keys.count(from, end) : undefined;
   }
 
-  /** The first `max` of them, in order. Only while it is whole. */
+  /** The first `max` names in [from, end), in order. Valid only while the index is complete. */
   names(from: string, end: string | undefined, max: number): string[] {
     return this.#keys.names(from, end, max);
   }
 
-  /** Knows nothing until it is filled again. */
+  /** Empties the index. It is unusable until it is filled again. */
   clear(): void {
     this.#keys.clear();
     this.#isWhole = false;

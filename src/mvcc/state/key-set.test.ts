@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { SimRandom } from '../../../jepsen-lite/runtime/random.js';
 import { KeySet } from './key-set.js';
 
-/** Names that share much, little or nothing, of all lengths that are stored in different ways. */
+/** Returns a random name. The names have long, short or no common prefixes, and cover every length encoding. */
 function nameFrom(random: SimRandom): string {
   const dice = random.float();
   const number = (below: number): string => String(random.below(below)).padStart(4, '0');
@@ -13,14 +13,14 @@ function nameFrom(random: SimRandom): string {
   return String.fromCharCode(...Array.from({ length: random.below(4) }, () => [0, 1, 47, 254, 255][random.below(5)]!));
 }
 
-it('holds what a sorted array holds, whatever comes and goes', () => {
+it('matches a sorted array under random additions and deletions', () => {
   for (let seed = 1; seed <= 4; seed++) {
     const random = new SimRandom(seed);
     const keys = new KeySet();
     const model = new Set<string>();
     for (let step = 0; step < 5_000; step++) {
       const name = nameFrom(random);
-      // Grows, shrinks to little, and grows again.
+      // The set grows, shrinks to a few keys, and grows again.
       const adds = step % 2_500 < 1_500 ? 0.8 : 0.1;
       if (random.float() < adds) {
         keys.add(name);
@@ -48,7 +48,7 @@ it('holds what a sorted array holds, whatever comes and goes', () => {
   }
 });
 
-it('takes a few bytes for a key, in whichever order they come, and gives them back', () => {
+it('uses a few bytes per key in any insertion order, and frees them on deletion', () => {
   const names = Array.from({ length: 20_000 }, (_, i) => `million/${String(i).padStart(9, '0')}`);
   const random = new SimRandom(1);
   const shuffled = names.map((name) => ({ name, at: random.float() })).sort((a, b) => a.at - b.at);
@@ -57,7 +57,7 @@ it('takes a few bytes for a key, in whichever order they come, and gives them ba
   for (const { name } of shuffled) mixed.add(name);
   expect(inOrder.bytes / names.length).toBeLessThan(10);
   expect(mixed.bytes / names.length).toBeLessThan(12);
-  // Of each hundred in a row, one stays.
+  // Keep one key out of every hundred.
   for (const [i, name] of names.entries()) if (i % 100 > 0) inOrder.delete(name);
   expect(inOrder.count('', undefined)).toBe(200);
   expect(inOrder.bytes).toBeLessThan(20_000);

@@ -1,21 +1,22 @@
-// An ordered set of keys that takes a few bytes for each, and counts what lies between two of them.
+// An ordered set of keys that uses a few bytes per key and can count the keys in a range.
 //
-// The keys lie in blocks, sorted. In a block each key says how many bytes it shares with the one before, and has the rest:
+// Keys are stored in sorted, prefix-compressed blocks. Each entry has the length of the prefix that it shares with the
+// previous key, then the remaining bytes:
 //
-//   [shared][length][bytes]     lengths of 255 and more: 255, then u32
+//    [shared][length][bytes]     lengths of 255 and more: 255, then u32
 //
-// A key is looked for from the start of its block. Only where the one before shared as much with it as the next one does
-// with that are there bytes to compare.
+// A lookup scans its block from the start. It compares bytes only for entries whose shared length equals the length
+// matched so far.
 
 const BLOCK_KEYS_MAX = 128;
 const BLOCK_BYTES_MAX = 2_048;
 const LONG = 255;
-/** Of a block, beside its keys: the objects that hold them, and its first and last key as names. */
+/** Memory per block besides its entries: the objects, and the strings of its first and last key. */
 const BLOCK_OVERHEAD_BYTES = 500;
 
 const { latin1Slice } = Buffer.prototype as unknown as { latin1Slice(start: number, end: number): string };
 
-/** Bytes that both names begin with. */
+/** Length of the common prefix of two names. */
 function sharedBy(a: string, b: string): number {
   const most = Math.min(a.length, b.length);
   let shared = 0;
@@ -23,7 +24,7 @@ function sharedBy(a: string, b: string): number {
   return shared;
 }
 
-/** Room for one entry, or two, that take the place of others. */
+/** Scratch space for one or two entries that will replace others. */
 let scratch = Buffer.allocUnsafeSlow(BLOCK_BYTES_MAX);
 
 function writeLength(at: number, length: number): number {
@@ -38,22 +39,22 @@ function writeLength(at: number, length: number): number {
 
 class Block {
   first = '';
-  /** Undefined: not known. */
+  /** The block's last key; undefined if it is not known. */
   last: string | undefined = '';
   count = 0;
   #bytes = new Uint8Array(256);
   #used = 0;
 
-  // Where `seek` has come to.
-  /** The first key that is not before the one looked for. */
+  // Results of the last `seek`.
+  /** Byte offset of the first key at or after the search key. */
   #at = 0;
-  /** Keys before it. */
+  /** Number of keys before the search key. */
   position = 0;
-  /** Bytes that the one looked for shares with the key before it, and with the one there. */
+  /** Prefix lengths that the search key shares with the preceding key, and with the key at `#at`. */
   #sharedBefore = 0;
   #sharedThere = 0;
 
-  // What `#read` has read.
+  // Results of the last `#read`.
   #shared = 0;
   #length = 0;
 
@@ -69,7 +70,7 @@ class Block {
     return this.count < BLOCK_KEYS_MAX / 4 && this.#used < BLOCK_BYTES_MAX / 4;
   }
 
-  /** The lengths of the entry at `at`; gives where its bytes are. */
+  /** Reads the two lengths of the entry at `at`, and returns the offset of its bytes. */
   #read(at: number): number {
     const bytes = this.#bytes;
     let next = at;
@@ -91,7 +92,7 @@ class Block {
     return a + b * 2 ** 8 + c * 2 ** 16 + d * 2 ** 24;
   }
 
-  /** Whether `name` is there. Else it belongs where this has come to. */
+  /** Returns whether `name` is in the block, and positions the cursor at it or at its insertion point. */
   seek(name: string): boolean {
     const bytes = this.#bytes;
     let [at, position, matched] = [0, 0, 0];
@@ -130,13 +131,13 @@ class Block {
     return false;
   }
 
-  /** Behind a `seek` that has not found it. */
+  /** Inserts `name` at the cursor. Must follow a `seek` that did not find it. */
   insert(name: string): void {
     const at = this.#at;
     let end = at;
     let size = this.#write(0, this.#sharedBefore, name);
     if (this.position < this.count) {
-      // The next one has more in common with this one than with the one before.
+      // Re-encode the next key, which may share a longer prefix with the new key than with its old predecessor.
       const start = this.#read(at);
       const gone = this.#sharedThere - this.#shared;
       size = writeLength(writeLength(size, this.#sharedThere), this.#length - gone);
@@ -147,7 +148,7 @@ class Block {
     this.count++;
   }
 
-  /** A name that lies behind all that are there. */
+  /** Appends `name`, which must sort after all keys in the block. */
   append(name: string): void {
     const shared = this.last === undefined || this.count === 0 ? 0 : sharedBy(this.last, name);
     if (this.count === 0) this.first = name;
@@ -164,7 +165,7 @@ class Block {
     return start + length;
   }
 
-  /** Behind a `seek` that has found it. */
+  /** Removes the key at the cursor. Must follow a `seek` that found it. */
   remove(): void {
     const at = this.#at;
     const start = this.#read(at);
@@ -174,7 +175,7 @@ class Block {
     if (this.position === this.count - 1) this.last = undefined;
     else {
       const next = this.#read(end);
-      // What the next one shares with this one, and this one not with the one before, it has to have itself now.
+      // The next key must now store the bytes that it shared with the removed key but not with that key's predecessor.
       const own = Math.max(0, this.#shared - shared);
       if (own + 20 > scratch.length) scratch = Buffer.allocUnsafeSlow(2 * own + 20);
       size = writeLength(writeLength(0, Math.min(shared, this.#shared)), this.#length + own);
@@ -187,7 +188,7 @@ class Block {
     if (this.count === 0) this.last = '';
   }
 
-  /** Puts `size` bytes of `scratch` in the place of those of [from, to). */
+  /** Replaces bytes [from, to) with the first `size` bytes of `scratch`. */
   #replace(from: number, to: number, size: number): void {
     const used = this.#used - (to - from) + size;
     if (used > this.#bytes.length) {
@@ -199,11 +200,11 @@ class Block {
     if (to < this.#used) bytes.copyWithin(from + size, to, this.#used);
     for (let i = 0; i < size; i++) bytes[from + i] = scratch[i] as number;
     this.#used = used;
-    // A very long key has gone.
+    // Shrink the buffer after a very long key was removed.
     if (bytes.length > 4 * BLOCK_BYTES_MAX && bytes.length > 4 * used) this.#bytes = bytes.slice(0, 2 * used + 256);
   }
 
-  /** Of so many keys at most, from a position on; those before `end`. */
+  /** Returns up to `max` names, starting at position `from` and stopping before the key `end`. */
   names(from: number, max: number, end?: string): string[] {
     const names: string[] = [];
     let [at, size] = [0, 0];
@@ -223,7 +224,7 @@ class Block {
 }
 
 export class KeySet {
-  /** Invariant: none is empty but one that is alone, and each begins behind the end of the one before. */
+  /** Invariant: blocks are sorted and do not overlap. A block is empty only if it is the only one. */
   #blocks: Block[] = [];
   #size = 0;
   #bytes = 0;
@@ -232,15 +233,15 @@ export class KeySet {
     return this.#size;
   }
 
-  /** Memory that it takes, about. */
+  /** Approximate memory use. */
   get bytes(): number {
     return this.#bytes;
   }
 
-  /** Of the block in which `name` would be: the last one that does not begin behind it, else the first. */
+  /** Index of the block for `name`: the last block that starts at or before it, or else the first. */
   #find(name: string): number {
     let [from, to] = [0, this.#blocks.length];
-    // Many keys come in order.
+    // Fast path: keys often arrive in ascending order.
     const last = this.#blocks[to - 1];
     if (last !== undefined && last.first <= name) return to - 1;
     while (from < to) {
@@ -257,12 +258,12 @@ export class KeySet {
     return block.seek(name);
   }
 
-  /** One that is there stays. */
+  /** Adds a key. Does nothing if it is already present. */
   add(name: string): void {
     const at = this.#find(name);
     const block = this.#blocks[at];
-    const isBehind = block?.last !== undefined && block.last < name;
-    if (block === undefined || (isBehind && block.isFull)) {
+    const isAfterLast = block?.last !== undefined && block.last < name;
+    if (block === undefined || (isAfterLast && block.isFull)) {
       const next = new Block();
       next.append(name);
       this.#insertBlock(at + 1, next);
@@ -270,12 +271,12 @@ export class KeySet {
       return;
     }
     const { capacity } = block;
-    if (isBehind) block.append(name);
+    if (isAfterLast) block.append(name);
     else if (block.seek(name)) return;
     else block.insert(name);
     this.#size++;
     this.#bytes += block.capacity - capacity;
-    if (block.isFull && !isBehind) this.#split(at);
+    if (block.isFull && !isAfterLast) this.#split(at);
   }
 
   delete(name: string): void {
@@ -286,7 +287,7 @@ export class KeySet {
     block.remove();
     this.#size--;
     this.#bytes += block.capacity - capacity;
-    // The last one is kept: often the next key comes soon.
+    // Keep the only remaining block even if it is empty, since another key often follows soon.
     if (block.count > 0) this.#join(at);
     else if (this.#blocks.length > 1) this.#removeBlock(at);
   }
@@ -309,12 +310,12 @@ export class KeySet {
     this.#insertBlock(at + 1, blockOf(names.slice(half)));
   }
 
-  /** With the smaller one of its neighbours, if there is room. */
+  /** Merges a sparse block with its smaller neighbour, if their keys fit in half a block. */
   #join(at: number): void {
     if (this.#blocks[at]?.isSparse !== true) return;
     const before = this.#blocks[at - 1];
-    const behind = this.#blocks[at + 1];
-    const first = before !== undefined && (behind === undefined || before.count < behind.count) ? at - 1 : at;
+    const after = this.#blocks[at + 1];
+    const first = before !== undefined && (after === undefined || before.count < after.count) ? at - 1 : at;
     const [a, b] = [this.#blocks[first], this.#blocks[first + 1]];
     if (a === undefined || b === undefined || a.count + b.count > BLOCK_KEYS_MAX / 2) return;
     const joined = blockOf([a, b].flatMap((block) => block.names(0, Number.POSITIVE_INFINITY)));
@@ -323,7 +324,7 @@ export class KeySet {
     this.#insertBlock(first, joined);
   }
 
-  /** Keys of [from, end); without an end: to the last. */
+  /** Number of keys in [from, end), which is unbounded if `end` is undefined. */
   count(from: string, end: string | undefined): number {
     if (end !== undefined && end <= from) return 0;
     const blocks = this.#blocks;

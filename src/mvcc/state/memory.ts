@@ -34,9 +34,12 @@ export class Memory implements BaseState {
   counters = newCounters();
   appliedIndex = 0;
   appliedTerm = 0;
-  /** Some of a command has taken effect, and its position has not. Only within a turn. */
+  /**
+   * True while a command has started to take effect and the applied index has not advanced yet. Never spans event-loop
+   * ticks.
+   */
   midway = false;
-  /** Records that are written next, but for those that their tables keep until then. */
+  /** Records for the next flush, except those that the tables buffer themselves. */
   batch: StateBatch;
 
   constructor(state: GroupState, belongingBy: BelongingBy | undefined) {
@@ -54,7 +57,7 @@ export class Memory implements BaseState {
     return this.counters.compactRevision;
   }
 
-  /** For a command. */
+  /** Reads a key for a command, which is likely to replace it. */
   current(name: string): Current | null {
     return this.versions.current(name, true);
   }
@@ -64,7 +67,7 @@ export class Memory implements BaseState {
     return this.leases.accepts(id) || (this.leases.isClosed(id) && this.leases.hasKey(id, name));
   }
 
-  /** To what the disk holds, all at once. `tables` were read from it. */
+  /** Switches atomically to the state on disk, from which the given tables were loaded. */
   goOver({ leases, txns, answers }: Tables): void {
     const state = this.#state;
     this.versions.clear();
@@ -76,31 +79,31 @@ export class Memory implements BaseState {
     this.answers.become(answers);
     this.appliedIndex = state.appliedIndex;
     this.appliedTerm = state.appliedTerm;
-    // Last: it tells others of new routing rules, who look at the rest.
+    // Load the registry last: it notifies routing listeners, which read the rest of the state.
     this.registry.load(state);
   }
 
-  /** Whether anything visible is not on disk, or anything removed still is. */
+  /** Whether any applied entries or history deletions are not yet on disk. */
   get isUnwritten(): boolean {
     return this.appliedIndex > this.#state.appliedIndex || this.batch.length > 0;
   }
 
-  /** About as many records as the next write has. */
+  /** Approximate number of records in the next flush. */
   get unwrittenRecords(): number {
     return this.versions.unwrittenRecords + this.batch.length;
   }
 
-  /** Of keys and values that the next write has, about. */
+  /** Approximate bytes of keys and values in the next flush. */
   get unwrittenBytes(): number {
     return this.versions.unwrittenBytes;
   }
 
-  /** Log entries that would be applied again after a crash. */
+  /** Number of log entries that would be replayed after a crash. */
   get unwrittenEntries(): number {
     return this.appliedIndex - this.#state.appliedIndex;
   }
 
-  /** Everything that has changed by now, with its position. Commands may take effect meanwhile: that is for the next one. */
+  /** Flushes all changes so far, with the applied index. Commands applied during the flush go into the next one. */
   async write(): Promise<void> {
     const { batch } = this;
     this.batch = this.#state.batch();
@@ -121,7 +124,7 @@ export interface Tables {
   readonly answers: AnswerTable;
 }
 
-/** Aside: those in service go on until all of it is here. */
+/** Loads the tables into new objects, so that the live tables keep serving until loading is complete. */
 export async function loadTables(view: View): Promise<Tables> {
   const [leases, txns, answers] = [new LeaseTable(), new TxnTable(), new AnswerTable()];
   await each(view, leaseRange, (key, value) => leases.loaded(key, value));

@@ -1,4 +1,4 @@
-// The newest versions of a group's keys: what is changed and not written yet, what is cached, what is on disk.
+// The newest versions of a group's keys, in three layers: unflushed changes, the cache, and the disk.
 
 import type { KeyValue } from '../../../proto/gen/kv.js';
 import { EMPTY } from '../../../proto/wire.js';
@@ -24,25 +24,25 @@ import { CurrentCache } from './cache.js';
 import { Unwritten } from './dirty-keys.js';
 import { KeyIndex } from './key-index.js';
 
-/** Told of the keys that come to a lease and leave it. */
+/** Notified when keys are attached to a lease or detached from it. */
 export interface Attachments {
   attach(id: bigint, name: string): void;
   detach(id: bigint, name: string): void;
 }
 
-/** What is read from disk at once for a range whose keys are known: the event loop stands still meanwhile. */
+/** Limits on synchronous disk reads for a range whose keys are in the index. These reads block the event loop. */
 const READ_AT_ONCE_MAX = { keys: 64, bytes: 256 * 1024 };
 
 const TO_LAST = Buffer.of(0);
 
-/** The end of a range as a name; undefined: to the last key. */
+/** The end of a range as a name; undefined if the range is unbounded. */
 const endOf = (end: Uint8Array): string | undefined => (isToLast(end) ? undefined : toName(end));
 
 type Change = readonly [name: string, current: Current | null];
 
 const byName = (a: Change, b: Change): number => (a[0] < b[0] ? -1 : 1);
 
-/** Lays `over`, in order, over what the disk holds. */
+/** Merges the sorted changes in `over` into a scan of the disk. */
 async function* merge(disk: AsyncGenerator<KeyValue[]>, over: readonly Change[]): AsyncGenerator<KeyValue[]> {
   let at = 0;
   for await (const batch of disk) {
@@ -65,16 +65,16 @@ function add(out: KeyValue[], [, current]: Change): void {
 }
 
 export class Versions {
-  /** Invariant: what is not in it is in `#unwritten` or `#beingWritten`. */
+  /** Invariant: every change missing from the disk is in `#unwritten` or `#beingWritten`. */
   #disk: View;
   readonly #cache = new CurrentCache(limits.mvccCacheBytesMax);
   readonly #index = new KeyIndex();
   readonly #hasWindows: boolean;
   #unwritten: Unwritten;
-  /** What the write under way holds. Older than `#unwritten`. */
+  /** The changes in the flush that is in flight. They are older than `#unwritten`. */
   #beingWritten: Unwritten | undefined;
 
-  /** `hasWindows`: no revision is written in parts. */
+  /** `hasWindows` is true if no revision is ever split across flushes. */
   constructor(disk: View, hasWindows: boolean) {
     this.#disk = disk;
     this.#hasWindows = hasWindows;
@@ -93,12 +93,14 @@ export class Versions {
     return this.#unwritten.isHot;
   }
 
-  /** From here on the same records are found there. */
+  /** Switches reads to `disk`, which must contain the same records. */
   readFrom(disk: View): void {
     this.#disk = disk;
   }
 
-  /** The newest version of a key; null when there is none. `isLast`: it is about to be replaced. */
+  /**
+   * The newest version of a key, or null if it does not exist. `isLast` hints that the version is about to be replaced.
+   */
   current(name: string, isLast = false): Current | null {
     const found = this.#inMemory(name, isLast);
     if (found !== undefined) return found;
@@ -110,17 +112,20 @@ export class Versions {
     return current;
   }
 
-  /** Those of the keys that `current` would read from disk. */
+  /** Returns the names for which `current` would have to read from disk. */
   unread(names: readonly string[]): string[] {
     return names.filter((name) => this.#inMemory(name) === undefined && !this.#index.lacks(name));
   }
 
-  /** Has the newest versions of such keys in memory, if they lie close together. Nothing may change meanwhile. */
+  /**
+   * Prefetches the newest versions of these keys into the cache, with one bounded scan. The state must not change
+   * meanwhile.
+   */
   async read(names: readonly string[]): Promise<void> {
     const wanted = new Set(names);
     const sorted = [...names].sort();
     const range = currentRange(fromName(sorted[0] as string), fromName(`${sorted.at(-1)}\0`));
-    // A look at what comes behind the range would pass all that was deleted there.
+    // Limit the scan: looking past the end of the range would skip over all deleted records there.
     const limit = names.length === 1 ? 1 : limits.movePageLooked;
     for await (const entries of batches(this.#disk.iterate({ ...range, limit }), limit)) {
       for (const [k, record] of entries) {
@@ -128,7 +133,7 @@ export class Versions {
         if (wanted.delete(name)) this.#cache.set(name, decodeCurrent(fromName(name), record));
       }
     }
-    // Of several, the limit may have left some unseen.
+    // Cache a miss only for a single key. With several keys, the limit may have ended the scan early.
     if (names.length === 1) for (const name of wanted) this.#cache.set(name, null);
   }
 
@@ -140,24 +145,27 @@ export class Versions {
   }
 
   /**
-   * The newest versions of the keys of [key, end), in order, as of this call: what is on disk, under
-   * what is not written yet. A write that is under way does no harm: all of it is laid over the disk.
+   * Scans the newest versions in [key, end), in order, as of this call, by merging unflushed changes over the disk. A
+   * flush in flight is harmless, because all of its changes are merged too.
    */
   scan(key: Uint8Array, end: Uint8Array, batchKeys?: number): AsyncGenerator<KeyValue[]> {
     const over = this.#changesIn(key, end);
-    // The iterator takes its snapshot here, in the same turn.
+    // The iterator takes its snapshot here, in the same tick as `over` was collected.
     const disk = scanCurrent(this.#disk, key, end, batchKeys);
     return over.length === 0 ? disk : merge(disk, over.sort(byName));
   }
 
-  /** All that `scan` finds. */
+  /** Collects the results of `scan` in one array. */
   async all(key: Uint8Array, end: Uint8Array): Promise<KeyValue[]> {
     const kvs: KeyValue[] = [];
     for await (const batch of this.scan(key, end)) for (const kv of batch) kvs.push(kv);
     return kvs;
   }
 
-  /** Passes on the versions that `scan` would find, in order. They are cheap to keep, and no key shares a buffer with a large value. */
+  /**
+   * Passes the versions that `scan` would find to `consume`, in order. They are cheap to retain, and no key shares a
+   * buffer with a large value.
+   */
   async each(key: Uint8Array, end: Uint8Array, consume: (name: string, current: Current) => void): Promise<void> {
     const over = this.#changesIn(key, end).sort(byName);
     const pass = (name: string, current: Current | null): void => {
@@ -168,19 +176,19 @@ export class Versions {
       for (const [k, record] of entries) {
         const name = toName(keyOfCurrent(k));
         for (; at < over.length && (over[at] as Change)[0] <= name; at++) pass(...(over[at] as Change));
-        // Copies share Node's buffer pool; each buffer from the disk has an ArrayBuffer of its own.
+        // Copy the record: copies share Node's buffer pool, while each buffer from the disk has its own ArrayBuffer.
         if (over[at - 1]?.[0] !== name) consume(name, decodeCurrent(fromName(name), own(record)));
       }
     }
     for (const change of over.slice(at)) pass(...change);
   }
 
-  /** How many keys `scan` would find; undefined: only a scan can tell. */
+  /** Counts the keys in [key, end) from the index; undefined if the index is not complete. */
   count(key: Uint8Array, end: Uint8Array): number | undefined {
     return this.#index.count(toName(key), endOf(end));
   }
 
-  /** The same with a scan, of keys only. */
+  /** Counts the keys in [key, end) with a keys-only scan. */
   async counted(key: Uint8Array, end: Uint8Array): Promise<number> {
     const unwritten = this.#namesUnwritten(key, end);
     let count = 0;
@@ -191,7 +199,7 @@ export class Versions {
     return count;
   }
 
-  /** What the disk does not know yet of the keys of [key, end): whether they exist. */
+  /** Maps each key in [key, end) that has unflushed changes to whether it exists now. */
   #namesUnwritten(key: Uint8Array, end: Uint8Array): Map<string, boolean> {
     return new Map(this.#changesIn(key, end).map(([name, current]) => [name, current !== null]));
   }
@@ -207,7 +215,10 @@ export class Versions {
     return changes;
   }
 
-  /** The first `wanted` versions that `scan` would find, if they are known without one, and most of them are in memory. */
+  /**
+   * Returns the first `wanted` versions in [key, end) without a scan. Undefined if the index is incomplete, there are
+   * too many keys, or too many are uncached.
+   */
   known(key: Uint8Array, end: Uint8Array, wanted = Number.POSITIVE_INFINITY): KeyValue[] | undefined {
     const count = this.count(key, end);
     if (count === undefined || Math.min(count, wanted) > limits.rangeAtOnceKeys) return undefined;
@@ -215,9 +226,9 @@ export class Versions {
     const read = { keys: 0, bytes: 0 };
     for (const name of this.#index.names(toName(key), endOf(end), wanted)) {
       const found = this.#inMemory(name);
-      // What was read stays in memory: a range that is asked for often comes to be there.
+      // Each read fills the cache, so a range that is requested often ends up in memory.
       const current = found ?? this.current(name);
-      invariant(current !== null, `"${name}" is in memory as a key that exists, and does not`);
+      invariant(current !== null, `"${name}" is in the key index but does not exist`);
       kvs.push(current.kv);
       if (found !== undefined) continue;
       read.keys++;
@@ -227,7 +238,7 @@ export class Versions {
     return kvs;
   }
 
-  /** The key of [key, end), if it is known that there is just one. */
+  /** The only key in [key, end); undefined unless the index shows exactly one. */
   only(key: Uint8Array, end: Uint8Array): KeyValue | undefined {
     if (!this.#index.isWhole) return undefined;
     const [name, another] = this.#index.names(toName(key), endOf(end), 2);
@@ -235,8 +246,8 @@ export class Versions {
   }
 
   /**
-   * Has the keys of the state in memory, soon; commands may be applied meanwhile. Resolves to what is wrong with them: that
-   * there are not as many as `counters` say.
+   * Builds the key index in the background; commands may be applied meanwhile. Resolves to an error message if the
+   * number of keys differs from `counters`, otherwise to undefined.
    */
   async learnKeys(counters: Readonly<Counters>): Promise<string | undefined> {
     const scan = scanNames(this.#disk, EMPTY, TO_LAST);
@@ -244,7 +255,7 @@ export class Versions {
     if (!isWhole || this.#index.size === counters.keyCount) return undefined;
     const { size } = this.#index;
     this.#index.clear();
-    return `the disk holds ${size} keys, and ${counters.keyCount} were counted`;
+    return `the disk holds ${size} keys, but the key counter is ${counters.keyCount}`;
   }
 
   forgetKeys(): void {
@@ -260,8 +271,8 @@ export class Versions {
   }
 
   /**
-   * Makes a change visible. `batch` gets part of its history; `writeUnwritten` adds the rest and the current version: once,
-   * however often the key changes before.
+   * Makes a change visible. Part of its history goes into `batch`. `writeUnwritten` later adds the rest, and writes the
+   * current version once, however often the key has changed.
    */
   record(change: KeyChange, batch: StateBatch, counters: Counters, leases: Attachments): void {
     const { type, name, sub, kv, old, came } = change;
@@ -285,17 +296,18 @@ export class Versions {
     }
   }
 
-  /** What changes from here on is for the next batch. */
+  /** Adds the unflushed changes to `batch`. Later changes go into the next batch. */
   writeUnwritten(batch: StateBatch): void {
     this.#unwritten.write(batch);
     this.#beingWritten = this.#unwritten;
     this.#unwritten = new Unwritten(this.#hasWindows);
   }
 
-  /** What `writeUnwritten` put into a batch is on disk. */
+  /** Called when the batch from `writeUnwritten` is on disk. */
   written(): void {
     for (const [name, current] of this.#beingWritten ?? []) {
-      // Nobody has asked for a key that has moved, and all of a partition would push out what is in use. What is gone the index tells.
+      // Do not cache moved keys: no client has requested them, and a whole partition would evict the working set.
+      // Deleted keys need no entry if the index is complete.
       if (current === null ? this.#index.isWhole : current.came !== undefined) this.#cache.delete(name);
       else this.#cache.set(name, current);
     }

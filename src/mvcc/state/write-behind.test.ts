@@ -12,9 +12,9 @@ import type { Memory } from './memory.js';
 import { WriteBehind } from './write-behind.js';
 
 it.each([
-  ['many', { unwrittenRecords: 300 }],
-  ['large ones', { unwrittenBytes: 1024 * 1024 }],
-])('a few changes wait for more, and %s do not wait as long as the few before them', async (_, more) => {
+  ['many changes', { unwrittenRecords: 300 }],
+  ['large changes', { unwrittenBytes: 1024 * 1024 }],
+])('a few changes are flushed after the long delay, and %s that follow shorten it', async (_, more) => {
   const waiting = new Set<number>();
   const timers: Pick<Timers, 'after'> = {
     after: (ms) => {
@@ -43,7 +43,7 @@ it.each([
 it.each([
   [300, 5_000],
   [100_000, 50],
-])('puts to %i keys are written after %i ms', async (keys, ms) => {
+])('puts to %i keys are flushed after %i ms', async (keys, ms) => {
   const waits: number[] = [];
   const after: Timers['after'] = (afterMs) => {
     waits.push(afterMs);
@@ -55,7 +55,7 @@ it.each([
   expect(waits.at(-1)).toBe(ms);
 });
 
-/** Its writes end when the test says so. */
+/** A state whose writes complete only when the test releases them. */
 class HeldState extends MemoryState {
   readonly held: (() => void)[] = [];
   override async commit(...write: Parameters<MemoryState['commit']>): Promise<void> {
@@ -64,7 +64,9 @@ class HeldState extends MemoryState {
   }
 }
 
-/** A disk that takes no more writes: what is visible is not on it, and nobody may take the one for the other. */
+/**
+ * A disk that rejects writes once it is full. It then lags behind memory, and must not be read as if it were current.
+ */
 class FullDisk extends MemoryState {
   isFull = false;
   override async commit(...args: Parameters<MemoryState['commit']>): Promise<void> {
@@ -76,7 +78,7 @@ class FullDisk extends MemoryState {
 const KEY = Buffer.from('a');
 const never = { cancel: () => {} };
 const NEVER: Timers = { after: () => never, every: () => never, defer: (fn) => void setImmediate(fn) };
-const turn = (): Promise<void> => new Promise(setImmediate);
+const nextTick = (): Promise<void> => new Promise(setImmediate);
 
 async function put(store: MvccStore, value: Buffer | string, key = KEY): Promise<void> {
   const index = store.appliedIndex + 1;
@@ -84,14 +86,14 @@ async function put(store: MvccStore, value: Buffer | string, key = KEY): Promise
   await store.apply([{ term: 1, index, type: EntryType.normal, data }]);
 }
 
-/** It writes only when it has to. */
+/** Opens a store on a HeldState that flushes only when it must. */
 async function held() {
   const state = new HeldState();
   return { state, store: await openMvcc({ self: 1n, state, quotaBytes: 0, timers: NEVER }) };
 }
 
-describe('while a write of the state is held up', () => {
-  it('commands take effect, and a view has all that was visible when it was asked for', async () => {
+describe('while a flush is stalled', () => {
+  it('commands take effect, and a view has everything that was visible when it was requested', async () => {
     const { state, store } = await held();
     await put(store, '1');
     const first = store.frozen();
@@ -101,14 +103,14 @@ describe('while a write of the state is held up', () => {
     expect([store.current('a')?.kv.value.toString(), state.held.length]).toEqual(['3', 1]);
     state.held[0]?.();
     const views = [await first];
-    await turn();
+    await nextTick();
     state.held[1]?.();
     views.push(await second);
     expect(views.map((view) => view.appliedIndex)).toEqual([1, 3]);
     for (const view of views) await view.close();
   });
 
-  it('no more comes together than memory has room for', async () => {
+  it('the backlog of unflushed changes is bounded', async () => {
     const { state, store } = await held();
     await put(store, '1');
     const view = store.frozen();
@@ -118,17 +120,17 @@ describe('while a write of the state is held up', () => {
     const next = put(store, 'next').then(() => {
       isIn = true;
     });
-    await turn();
+    await nextTick();
     expect(isIn).toBe(false);
     state.held[0]?.();
     await next;
     await (await view).close();
-    // It does not wait for its time, while still more would come.
-    await turn();
+    // The next flush starts without waiting for its timer, since the backlog would otherwise keep growing.
+    await nextTick();
     expect(state.held.length).toBe(2);
   });
 
-  it('the log that would have to be applied again does not grow without end, even if nothing of it is a record', async () => {
+  it('the number of unflushed log entries is bounded, even if they change no record', async () => {
     const { state, store } = await held();
     await put(store, '1');
     const view = store.frozen();
@@ -146,7 +148,7 @@ describe('while a write of the state is held up', () => {
     await (await view).close();
   });
 
-  it('who reads the past while the store is closed finds all of it', async () => {
+  it('a reader that is waiting for a view while the store closes still gets a complete view', async () => {
     const { state, store } = await held();
     await put(store, '1');
     const view = store.frozen();
@@ -155,7 +157,7 @@ describe('while a write of the state is held up', () => {
     const closed = store.close();
     for (const write of [0, 1]) {
       state.held[write]?.();
-      await turn();
+      await nextTick();
     }
     expect((await history).map(({ revision }) => revision)).toEqual([2, 3]);
     await (await view).close();
@@ -163,8 +165,8 @@ describe('while a write of the state is held up', () => {
   });
 });
 
-describe('a write of the state that fails', () => {
-  it('ends whoever waits for it, and everything after it', async () => {
+describe('a failed flush', () => {
+  it('fails the readers that wait for it, and all later operations', async () => {
     const state = new FullDisk();
     const store = await openMvcc({ self: 1n, state, quotaBytes: 1e9 });
     await put(store, '1');
@@ -174,7 +176,7 @@ describe('a write of the state that fails', () => {
     await expect(applied).rejects.toThrow('no space left');
     await expect(view).rejects.toThrow('server stopped');
     await expect(past).rejects.toThrow('server stopped');
-    // There is room again, but what the failed write held is lost: nothing may go on from there.
+    // The disk has space again, but the failed flush's changes are lost, so the store must not continue.
     state.isFull = false;
     await expect(store.frozen()).rejects.toThrow();
     await expect(store.exportSnapshot()).rejects.toThrow();

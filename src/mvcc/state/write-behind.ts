@@ -1,6 +1,6 @@
-// Writes what commands have changed some time after they took effect, many together, and gives frozen views of the disk at
-// moments when it holds everything that is visible. Whatever takes time is read from one of them, with the counters that belong
-// to it: what is applied, compacted or replaced meanwhile is in neither.
+// Flushes the changes of applied commands to disk after a delay, in batches. Also provides frozen views of the disk,
+// taken when it holds everything that is visible. Long reads use such a view and its counters, so later writes,
+// compactions and snapshots do not affect them.
 
 import { errors, invariant } from '../../errors.js';
 import type { StoreIterator, Timer, Timers } from '../../runtime/ports.js';
@@ -8,18 +8,21 @@ import type { GroupState, StateSnapshot } from '../../storage/types.js';
 import type { Memory } from './memory.js';
 
 export interface Frozen {
-  /** Holds everything that was visible. Must be closed. */
+  /** Contains everything that was visible when the view was requested. Must be closed. */
   readonly view: StateSnapshot;
   readonly revision: number;
-  /** Invariant: no history at or above it is missing in the view. */
+  /** Invariant: the view has all history at or above this revision. */
   readonly compactRevision: number;
 }
 
-/** One view for many readers, who come while its owner keeps it. Closed when all of them, their iterators included, are done. */
+/**
+ * A reference-counted view. Readers may join while the owner holds it. It closes when all readers and their iterators
+ * are done.
+ */
 export class SharedView implements StateSnapshot {
   readonly #view: StateSnapshot;
-  /** The owner is the first. */
-  #users = 1;
+  /** Reference count. The owner holds the first reference. */
+  #references = 1;
 
   constructor(view: StateSnapshot) {
     this.#view = view;
@@ -39,7 +42,7 @@ export class SharedView implements StateSnapshot {
 
   iterate(range: Parameters<StateSnapshot['iterate']>[0]): StoreIterator {
     const iterator = this.#view.iterate(range);
-    this.#users++;
+    this.#references++;
     return {
       nextMany: (count) => iterator.nextMany(count),
       close: async () => {
@@ -49,58 +52,64 @@ export class SharedView implements StateSnapshot {
     };
   }
 
-  /** For one more user, who closes it. */
+  /** Adds a reference; the caller must close it. */
   share(): StateSnapshot {
-    this.#users++;
+    this.#references++;
     return this;
   }
 
   async close(): Promise<void> {
-    if (--this.#users === 0) await this.#view.close();
+    if (--this.#references === 0) await this.#view.close();
   }
 }
 
-/** Changed records that are collected before they are written, unless `afterMs` have passed since they became many. */
+/** A flush starts at FLUSH_RECORDS changed records, or `afterMs` after the changes reach MANY_RECORDS or MANY_BYTES. */
 const FLUSH_RECORDS = 2_000;
 const MANY_RECORDS = 200;
 const MANY_BYTES = 256 * 1024;
-/** Fewer wait so many times as long, and so do those of a few keys. A node has many groups, each of which writes for itself. */
+/**
+ * The flush delay is multiplied by this while changes are few or keep overwriting the same keys. A node has many
+ * groups, and each flushes separately.
+ */
 const FEW_WAIT_TIMES = 100;
-/** What may come together while a write is under way, which LevelDB can hold up for long. */
+/** Limits on the changes that may accumulate during a flush, which LevelDB can stall for a long time. */
 const BACKLOG_RECORDS = 10_000;
 const BACKLOG_BYTES = 32 * 1024 * 1024;
-/** Log entries that are not written, with those of the write under way: the log keeps them, and many of them change no record. */
+/**
+ * Limit on unflushed log entries, including those of the flush in flight. The log must retain them, and many change no
+ * record.
+ */
 const BACKLOG_ENTRIES = 50_000;
 
 type Moment = Pick<Frozen, 'revision' | 'compactRevision'>;
 
 /**
- * Invariants: writes begin between two commands, and hold everything that was visible then; they follow each other. Commands go on
- * taking effect meanwhile.
+ * Invariants: a flush starts between two commands and contains everything that was visible then. Only one flush runs at
+ * a time. Commands continue to be applied during a flush.
  */
 export class WriteBehind {
   readonly #memory: Memory;
   readonly #state: GroupState;
   readonly #timers: Timers | undefined;
   readonly #afterMs: number;
-  /** Commands are being applied: only who does that begins a write. */
+  /** True while commands are being applied. Only the apply loop may start a flush then. */
   #applying = false;
   #writing: Promise<void> | undefined;
-  /** Why a write failed, or a command: the disk will never hold what is visible. The node stops. */
+  /** The error of a failed flush or command. The disk can no longer catch up with memory, so the node stops. */
   #failure: unknown;
   #timer: Timer | undefined;
-  /** The timer is that of a few records. */
+  /** True if the timer was set with the long delay for few changes. */
   #waitsForMore = false;
-  /** Who waits for a view: of the next write that begins. */
+  /** Readers waiting for a view, which they get when the next flush to start has finished. */
   #waiting: ((moment: Moment) => void)[] = [];
   /**
-   * While the state is being replaced: the last view of the old one, which is all that is read, until the new one is in memory.
-   * Nothing is written meanwhile.
+   * While the state is being replaced: the last view of the old state. All reads use it until the new state is loaded,
+   * and nothing is flushed.
    */
-  #last: (Frozen & { readonly view: SharedView }) | undefined;
+  #suspendedView: (Frozen & { readonly view: SharedView }) | undefined;
   #closed = false;
 
-  /** Without timers everything is written as soon as it is applied. */
+  /** Without timers, changes are flushed as soon as they are applied. */
   constructor(memory: Memory, state: GroupState, timers: Timers | undefined, afterMs: number) {
     this.#memory = memory;
     this.#state = state;
@@ -108,17 +117,20 @@ export class WriteBehind {
     this.#afterMs = afterMs;
   }
 
-  /** Nothing is to be written now but what is visible. */
+  /** True while the store is closed or suspended. Background work must not add records then. */
   get isStopped(): boolean {
-    return this.#closed || this.#last !== undefined;
+    return this.#closed || this.#suspendedView !== undefined;
   }
 
   // ---- around applying ----
 
-  /** Commands may change what is visible when it resolves, if there is anything to wait for, until `end` or `failed`. */
+  /**
+   * Starts an apply batch, which lasts until `end` or `failed`. If the backlog is full, returns a promise to await
+   * before applying commands.
+   */
   begin(): Promise<void> | undefined {
-    invariant(!this.#applying, 'apply was called before the last call ended');
-    invariant(this.#last === undefined, 'commands are applied while the state is replaced');
+    invariant(!this.#applying, 'apply was called before the previous call finished');
+    invariant(this.#suspendedView === undefined, 'commands are applied while the state is replaced');
     this.#applying = true;
     if (this.#failure !== undefined) throw this.#failure;
     return this.#isFull ? this.#writing : undefined;
@@ -131,20 +143,23 @@ export class WriteBehind {
     );
   }
 
-  /** Begins to write where somebody waits for it, or much has come together. A configuration is written when it resolves. */
+  /**
+   * Ends an apply batch. Starts a flush if a reader is waiting or enough has accumulated. A changed Raft configuration
+   * is on disk when this resolves.
+   */
   async end(): Promise<void> {
     const { unwrittenRecords, unwrittenBytes, registry, versions } = this.#memory;
     const areFew = (unwrittenRecords < MANY_RECORDS || versions.areUnwrittenHot) && unwrittenBytes < MANY_BYTES;
     if (this.#timers === undefined || registry.confChanged) await this.settle();
     else if (unwrittenRecords < FLUSH_RECORDS) this.#flushLater(this.#timers, areFew);
     this.#applying = false;
-    this.#flushDue();
+    this.#flushIfDue();
   }
 
   failed(error: unknown): void {
     this.#failure ??= error;
     this.#applying = false;
-    this.#startWaiting();
+    this.#wakeReaders();
   }
 
   #flushLater(timers: Timers, areFew: boolean): void {
@@ -157,16 +172,20 @@ export class WriteBehind {
   #flushIdle(): void {
     this.#timer = undefined;
     if (this.#closed) return;
-    // In the middle of apply its end decides. A failed write stops the node by itself.
+    // Try again later if an apply batch or a flush is running. Errors are ignored here because a failed flush stops the
+    // node anyway.
     if (!this.#applying && this.#writing === undefined) this.flush().catch(() => {});
     else this.#timer = this.#timers?.after(this.#afterMs, () => this.#flushIdle());
   }
 
   // ---- writing ----
 
-  /** Begins to write everything visible, unless a write is under way; resolves when that one is done. */
+  /**
+   * Starts flushing everything that is visible, unless a flush is already in flight. Resolves when whichever flush is
+   * running has finished.
+   */
   flush(): Promise<void> {
-    if (this.#last !== undefined) return Promise.resolve();
+    if (this.#suspendedView !== undefined) return Promise.resolve();
     if (this.#writing !== undefined) return this.#writing;
     this.#timer?.cancel();
     this.#timer = undefined;
@@ -181,33 +200,34 @@ export class WriteBehind {
       .catch(failed)
       .finally(() => {
         this.#writing = undefined;
-        // Before anything else is written.
+        // Take the readers' views now, before the next flush starts.
         for (const start of waiting) start({ revision, compactRevision });
-        if (this.#isOnDisk || this.#failure !== undefined) this.#startWaiting();
-        this.#flushDue();
+        if (this.#isOnDisk || this.#failure !== undefined) this.#wakeReaders();
+        this.#flushIfDue();
       });
     return this.#writing;
   }
 
   /** Resolves when the disk holds everything visible. Nothing may be applied meanwhile. */
   async settle(): Promise<void> {
-    while (this.#last === undefined && (this.#writing !== undefined || this.#memory.isUnwritten)) await this.flush();
+    while (this.#suspendedView === undefined && (this.#writing !== undefined || this.#memory.isUnwritten))
+      await this.flush();
   }
 
-  /** Somebody waits for a write, or it is time for the next one. */
-  #flushDue(): void {
+  /** Starts a flush if a reader is waiting for one, or enough changes have accumulated. */
+  #flushIfDue(): void {
     if (this.#applying || this.#failure !== undefined) return;
     const isDue = this.#waiting.length > 0 || this.#memory.unwrittenRecords >= FLUSH_RECORDS || this.#isFull;
     if (isDue && this.#writing === undefined) this.flush().catch(() => {});
   }
 
   async #write(): Promise<void> {
-    // What a failed write held is lost: a later one would leave a hole that no replay fills.
+    // The changes of a failed flush are lost, so a later flush would leave a gap that no log replay fills.
     if (this.#failure !== undefined) throw this.#failure;
     if (this.#memory.isUnwritten) await this.#memory.write();
   }
 
-  #startWaiting(): void {
+  #wakeReaders(): void {
     const waiting = this.#waiting;
     this.#waiting = [];
     for (const start of waiting) start(this.#memory.counters);
@@ -215,57 +235,60 @@ export class WriteBehind {
 
   // ---- views ----
 
-  /** The disk holds exactly what is visible. */
+  /** Whether the disk holds exactly what is visible. */
   get #isOnDisk(): boolean {
     return this.#writing === undefined && !this.#memory.midway && !this.#memory.isUnwritten;
   }
 
-  /** At a moment when the disk holds everything that is visible now. */
+  /** Returns a view once the disk holds everything that is visible now. */
   async frozen(): Promise<Frozen> {
-    if (this.#isOnDisk || this.#last !== undefined || this.#failure !== undefined) {
+    if (this.#isOnDisk || this.#suspendedView !== undefined || this.#failure !== undefined) {
       return this.#freeze(this.#memory.counters);
     }
     return new Promise((resolve, reject) => {
       this.#waiting.push((moment) => void (async () => this.#freeze(moment))().then(resolve, reject));
-      // Otherwise the end of apply, or of the write under way, sees to it.
-      this.#flushDue();
+      // If no flush can start now, one starts when the apply batch or the flush in flight ends.
+      this.#flushIfDue();
     });
   }
 
   #freeze({ revision, compactRevision }: Moment): Frozen {
     if (this.#failure !== undefined) throw errors.stopped();
-    const last = this.#last;
+    const last = this.#suspendedView;
     if (last !== undefined) return { ...last, view: last.view.share() };
     return { view: this.#state.snapshot(), revision, compactRevision };
   }
 
   // ---- replacing the state ----
 
-  /** From here on everything is read from the old state's last view. */
+  /** Flushes, then serves all reads from a last view of the old state until `resume`. */
   async suspend(): Promise<void> {
     invariant(!this.#applying, 'the state is replaced while commands are applied');
     await this.settle();
     const { revision, compactRevision } = this.#memory.counters;
     const view = new SharedView(this.#state.snapshot());
-    this.#last = { view, revision, compactRevision };
+    this.#suspendedView = { view, revision, compactRevision };
     this.#memory.versions.readFrom(view);
   }
 
   get isSuspended(): boolean {
-    return this.#last !== undefined;
+    return this.#suspendedView !== undefined;
   }
 
-  /** Memory has gone over to the new state, in this turn. The old view goes when its last reader has ended. */
+  /**
+   * Must be called in the same tick in which memory switches to the new state. The old view closes when its last reader
+   * is done.
+   */
   async resume(): Promise<void> {
-    const last = this.#last;
-    this.#last = undefined;
+    const last = this.#suspendedView;
+    this.#suspendedView = undefined;
     await last?.view.close();
   }
 
   async close(): Promise<void> {
     this.#closed = true;
     this.#timer?.cancel();
-    // A write that failed before has stopped the node already.
+    // Ignore errors: an earlier failed flush has already stopped the node.
     await (this.#applying ? this.#writing : this.settle())?.catch(() => {});
   }
 }

@@ -32,7 +32,7 @@ class Store extends Replica {
     return Store.open(this.state);
   }
 
-  /** The revision in the response, or the error. */
+  /** Applies an idempotent put. Returns the response's revision, or the error message. */
   async put(write: WriteId, key = 'k', value = ''): Promise<number | string> {
     const payload = OnceWrite.encode({ id: write, kind: CommandKind.put, request: requestOf(key, value) });
     const { error, revision } = await this.run(CommandKind.once, payload);
@@ -106,7 +106,7 @@ describe('stored responses', () => {
     expect(stored?.fingerprint).not.toBe(fingerprintOf(CommandKind.put, requestOf('k')));
   });
 
-  it('of any number of greedy users leave every other user a minimum', async () => {
+  it('of any number of greedy users still leave every other user the minimum share', async () => {
     Object.assign(limits, { answersBytesMax: 4_000, answersPerUserBytesMin: 300 });
     let replica = await Store.open();
     const accepted: number[] = [];

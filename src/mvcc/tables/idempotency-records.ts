@@ -1,4 +1,5 @@
-// Idempotency records as AnswerTable holds them in memory: a namespace for each user, its callers, and their stored responses.
+// The in-memory form of idempotency records in `AnswerTable`: a namespace for each user, its callers, and their stored
+// responses.
 
 import { crc32 } from 'node:zlib';
 import type { Answer, WriteId } from '../../../proto/gen/answers.js';
@@ -7,19 +8,25 @@ import { toName } from '../../bytes.js';
 import { CommandKind } from '../types.js';
 import { otherFormOf } from './retried-deletion.js';
 
-/** The additional fields are in memory only. They decide what a key move copies, and never what a command does. */
+/**
+ * An idempotency record with additional in-memory fields. They decide what a key move copies, and never affect a
+ * command's outcome.
+ */
 export interface Kept extends Answer {
-  /** Of the log entry that kept it; after a restart, of its caller's newest one. */
+  /** Index of the log entry that stored the record. After a restart, the index of its caller's newest write. */
   readonly index: number;
-  /** The version of a key move that need not copy it; 0: none. */
+  /** The routing version of a key move that need not copy this record; 0 if there is none. */
   readonly exemptFrom: number;
 }
 
-/** Invariant: `bytes` and `answers` follow from the stored records alone, so replicas agree on them whenever they started. */
+/**
+ * Invariant: `bytes` and `answers` are derived only from the stored records, so replicas agree on them regardless of
+ * restarts.
+ */
 export interface Namespace {
   /** SHARED, or a user's name. */
   readonly owner: string;
-  /** Follows a caller's name in the key of its record. */
+  /** Appended to a caller's name to form its record key. */
   readonly suffix: string;
   readonly callers: Map<string, Caller>;
   bytes: number;
@@ -27,7 +34,7 @@ export interface Namespace {
 }
 
 export const SHARED = '';
-/** No idempotency key contains it. */
+/** Separates the caller's name from the owner in a record key. No idempotency key contains it. */
 export const SEPARATOR = '\0';
 
 export const newNamespace = (owner: string): Namespace => ({
@@ -45,19 +52,25 @@ export const ownerOf = ({ user, isolated }: WriteId): string => (isolated ? user
 export interface Caller {
   readonly name: string;
   readonly namespace: Namespace;
-  /** Empty: users did not count, or members that do not tell have written this. */
+  /**
+   * The user who owns the records. Empty if authentication was disabled, or an earlier release that names no user
+   * logged the writes.
+   */
   user: string;
   settled: number;
-  /** Log entry of its newest write. */
+  /** Log index of the caller's newest write. */
   index: number;
   /** In memory only: the newest log entry whose `settled` a key move has to copy. */
   settledIndex: number;
   readonly answers: Map<number, Kept>;
-  /** Of the answers none has a lower number. */
+  /** A lower bound for the write numbers in `answers`. */
   first: number;
 }
 
-/** Stands for all settled writes of a caller. Nobody is given it: a retry of a settled write is rejected first. */
+/**
+ * A placeholder record for all settled writes of a caller. It is never returned, because a retry of a settled write is
+ * rejected first.
+ */
 export const settledRecord = (number: number): Answer => ({
   number,
   fingerprint: 0,
@@ -91,7 +104,7 @@ export const idIn = ({ name, user, namespace }: Caller, number: number, settled:
   isolated: namespace.owner !== SHARED,
 });
 
-/** Undefined: `answer` belongs to another request. */
+/** Returns `answer` in the form that this request expects; undefined if it belongs to a different request. */
 export function answerTo(answer: Answer, kind: CommandKind, request: Uint8Array): Answer | undefined {
   const fingerprint = answer.responseDropped ? inverted(answer.fingerprint) : answer.fingerprint;
   if (fingerprint === fingerprintOf(kind, request)) return answer;
@@ -101,13 +114,15 @@ export function answerTo(answer: Answer, kind: CommandKind, request: Uint8Array)
     : undefined;
 }
 
-/** Where one of the two is empty, they may be one user's. */
+/**
+ * Whether the records belong to a user other than that of `id`. If either name is empty, the two may be the same user.
+ */
 export const belongsToOther = ({ user }: Pick<WriteId, 'user'>, id: WriteId): boolean =>
   user !== '' && id.user !== '' && user !== id.user;
 
 export const fingerprintOf = (kind: number, request: Uint8Array): number => crc32(request, kind);
 
-/** Whether `settled` drops a record that the move of this version may not have copied yet. */
+/** Whether `settled` drops a record that the key move of this routing version may not have copied yet. */
 export function settlesUnexempt({ answers, first }: Caller, settled: number, version: number): boolean {
   const isUnexempt = (number: number): boolean => (answers.get(number)?.exemptFrom ?? version) !== version;
   if (settled - first >= answers.size) return [...answers.keys()].some((n) => n <= settled && isUnexempt(n));

@@ -27,7 +27,7 @@ class Keys extends Replica {
     return this.run(CommandKind.once, OnceWrite.encode({ id: write, kind, request }));
   }
 
-  /** What the put replaced, its revision, and how often the key was written. */
+  /** Applies an idempotent put. Returns "previous value@revision version", or the error message. */
   async put(write: WriteId, value: string): Promise<string> {
     const { error, response, revision } = await this.once(write, put(value));
     if (error !== undefined) return error.message;
@@ -40,8 +40,8 @@ class Keys extends Replica {
   }
 }
 
-describe('a write that is repeated', () => {
-  it('takes effect once, and gets its first answer', async () => {
+describe('a retried write', () => {
+  it('takes effect once and gets the original response', async () => {
     const replica = await Keys.open();
     expect(await replica.put(id(1), 'x')).toBe('-@2 1');
     expect(await replica.put(id(2), 'y')).toBe('x@3 2');
@@ -50,7 +50,7 @@ describe('a write that is repeated', () => {
     expect(await replica.put(id(1, 0, 'b'), 'x')).toBe('y@4 3');
   });
 
-  it('is known after a restart', async () => {
+  it('is recognized after a restart', async () => {
     const before = await Keys.open();
     await before.put(id(1), 'x');
     await before.put(id(2, 1), 'y');
@@ -76,7 +76,7 @@ describe('a write that is repeated', () => {
     expect(replica.version).toBe(1);
   });
 
-  it('is another attempt where the first was refused', async () => {
+  it('is executed again if the first attempt was rejected', async () => {
     const replica = await Keys.open();
     const request = PutRequest.encode({ key: KEY, ignoreValue: true });
     expect((await replica.once(id(1), request)).error?.message).toContain('key not found');
@@ -85,7 +85,7 @@ describe('a write that is repeated', () => {
     expect(replica.version).toBe(2);
   });
 
-  it('is refused when its key stands for something else', async () => {
+  it('is rejected if its idempotency key was used for a different request', async () => {
     const replica = await Keys.open();
     await replica.put(id(1), 'x');
     expect(await replica.put(id(1), 'y')).toContain('stands for another write');
@@ -93,8 +93,8 @@ describe('a write that is repeated', () => {
   });
 });
 
-describe('answers', () => {
-  it('are dropped when their caller is through with them, and late copies refused', async () => {
+describe('idempotency records', () => {
+  it('are dropped when their caller settles them, and late duplicates are rejected', async () => {
     const replica = await Keys.open();
     for (const number of [1, 2, 3]) await replica.put(id(number), `${number}`);
     await replica.put(id(4, 2), '4');
@@ -102,7 +102,7 @@ describe('answers', () => {
     expect(await replica.put(id(2), '2')).toContain('does not repeat that write');
   });
 
-  it('stay dropped after a restart where a copy from another partition has told that they are', async () => {
+  it('stay dropped after a restart if a record copied from another partition settled them', async () => {
     const before = new AnswerTable();
     const answer = {
       ...{ number: 1, fingerprint: 0, kind: CommandKind.put },
@@ -126,7 +126,7 @@ describe('answers', () => {
     expect([before, after].map((answers) => answers.known(id(1)))).toEqual([undefined, undefined]);
   });
 
-  it('are dropped alike whether few or many are settled at once, and in whatever order they came', () => {
+  it('are dropped correctly whether few or many are settled at once, and in any arrival order', () => {
     const answers = new AnswerTable();
     const kept = new Set<number>();
     const write = (number: number, settled = 0): void => {
@@ -146,7 +146,7 @@ describe('answers', () => {
     const found = (): number[] =>
       [...kept, 1, 2, 3, 4, 5, 9].filter((number) => answers.known(id(number)) !== undefined);
     for (const number of [3, 1, 7, 2, 5, 4, 9, 8, 6]) write(number);
-    // The last but one comes late, as the decision of a transaction may.
+    // Some writes arrive late, as a transaction's decision may.
     for (const [number, settled] of [
       [10, 2],
       [11, 3],
@@ -159,7 +159,7 @@ describe('answers', () => {
     }
   });
 
-  it('go by time, with all that their caller wrote since', async () => {
+  it('expire when their caller has been idle', async () => {
     const replica = await Keys.open();
     await replica.put(id(1, 0, 'old'), 'x');
     await replica.put(id(1, 0, 'new'), 'y');
@@ -175,19 +175,19 @@ describe('answers', () => {
     expect(after.store.answers.callers).toBe(2);
   });
 
-  it('are for the user who has written', async () => {
+  it('belong to the user who made the write', async () => {
     const replica = await Keys.open();
     await replica.put(id(1, 0, 'x', 'anna'), '1');
     const { answers } = replica.store;
     expect(await replica.put(id(1, 0, 'x', 'bob'), '1')).toContain('stands for another write');
-    // He takes none away, either.
+    // Nor can another user drop the records by settling them.
     expect(() => answers.checkRoomFor(id(2, 1, 'x', 'bob'))).toThrow('stands for another write');
     expect(await replica.put(id(1, 0, 'x', 'anna'), '1')).toBe('-@2 1');
-    // Users have been turned off meanwhile, or on: it is still the same write.
+    // A retry is still the same write if authentication was disabled or enabled in between.
     expect(await replica.put(id(1, 0, 'x'), '1')).toBe('-@2 1');
     await replica.put(id(1, 0, 'y'), '2');
     expect(await replica.put(id(1, 0, 'y', 'anna'), '2')).toBe('1@3 2');
-    // From the first write of a user on they are that one's.
+    // The first user who continues an anonymous caller's writes owns its records.
     await replica.put(id(2, 0, 'y', 'anna'), '3');
     expect(await replica.put(id(2, 0, 'y', 'bob'), '3')).toContain('stands for another write');
     await replica.store.close();
@@ -195,7 +195,7 @@ describe('answers', () => {
     expect(await after.put(id(1, 0, 'x', 'bob'), '1')).toContain('stands for another write');
   });
 
-  it('have a bound', async () => {
+  it('are limited in total size', async () => {
     const replica = await Keys.open();
     const before = limits.answersBytesMax;
     try {
@@ -203,14 +203,14 @@ describe('answers', () => {
       await replica.put(id(1), 'x'.repeat(60));
       await replica.put(id(2), 'y');
       expect(await replica.put(id(3), 'z')).toContain('keeps too many answers');
-      // What has an answer gets it all the same.
+      // A retry still gets its stored response when the table is full.
       expect(await replica.put(id(2), 'y')).toContain('@3 2');
     } finally {
       Object.assign(limits, { answersBytesMax: before });
     }
   });
 
-  it('of one user leave room for those of others', () => {
+  it('of one user leave space for other users', () => {
     const answers = new AnswerTable();
     const response = Buffer.alloc(0.8 * limits.answersBytesMax);
     const answer = {
@@ -229,7 +229,7 @@ describe('answers', () => {
     expect(() => answers.checkRoomFor(id(2, 0, 'a', 'anna'))).not.toThrow();
   });
 
-  it('count also where they have no bytes: before another write is proposed', async () => {
+  it('with empty responses count toward the limit that is checked before proposing', async () => {
     const replica = await Keys.open();
     const before = limits.answersBytesMax;
     try {
@@ -239,7 +239,7 @@ describe('answers', () => {
       const { answers } = replica.store;
       expect(() => answers.checkRoomFor(id(6))).toThrow('keeps too many answers');
       expect(() => answers.checkRoomFor(id(5))).not.toThrow();
-      // Entries that are in the log are applied as they always were.
+      // Entries that are already in the log are not subject to this check.
       expect((await replica.once(id(6, 5), request)).error).toBeUndefined();
       expect(() => answers.checkRoomFor(id(7))).not.toThrow();
     } finally {
@@ -247,7 +247,7 @@ describe('answers', () => {
     }
   });
 
-  it('go to other partitions with all that one log entry has, however many there are', () => {
+  it('are copied to other partitions in pages that never split a log entry', () => {
     const answers = new AnswerTable();
     const response = Buffer.alloc(50);
     for (const [i, name] of ['a', 'b', 'c', 'd', 'e', 'f'].entries()) {
@@ -271,7 +271,7 @@ describe('answers', () => {
     expect(told).toEqual(['abc', 'def']);
   });
 
-  it('of transactions over partitions come with the decision', async () => {
+  it('of cross-partition transactions are stored with the decision', async () => {
     const { apply, store } = await Keys.open().then((replica) => ({
       apply: replica.run.bind(replica),
       store: replica.store,

@@ -1,12 +1,13 @@
-// Answers to writes that may be repeated (section G of docs/design/rules.md): a repetition gets the first answer and
-// changes nothing. They are part of the replicated state, so that whoever leads knows them.
+// Idempotency records (section G of docs/design/rules.md): a retried write gets the stored response and changes
+// nothing. The records are part of the replicated state, so every leader has them.
 //
-// A caller that numbers its writes says with each which of them it will not repeat: their answers are dropped at once, and
-// a late copy of one of them is refused. So a caller costs what it has under way. What nobody claims goes by time, through
-// the log (kv/answer-retention.ts).
+// A caller that numbers its writes reports with each write which earlier ones are settled, that is, will not be
+// retried. Their records are dropped immediately, and a late duplicate is rejected, so a caller uses space only for its
+// writes in flight. Records of idle callers expire through the log (kv/idempotency-retention.ts).
 //
 // Each user has a namespace of idempotency keys. Anonymous writes, and writes logged before all members understood
-// `WriteId.isolated`, share one more. A write is stored in one namespace, but looked up in all that may hold an earlier attempt.
+// `WriteId.isolated`, share one more. A write is stored in one namespace, but looked up in all that may hold an earlier
+// attempt.
 
 import { type Answer, CallerAnswers, type DecidedAnswer, OnceWrite, type WriteId } from '../../../proto/gen/answers.js';
 import { DeleteRangeResponse, PutResponse, TxnResponse } from '../../../proto/gen/rpc.js';
@@ -14,9 +15,8 @@ import { EMPTY } from '../../../proto/wire.js';
 import { errors, invariant, type RpcError } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { StateBatch } from '../../storage/types.js';
-import type { Outcome } from '../apply/executor.js';
 import { answersKey } from '../format/state-records.js';
-import { type Command, CommandKind } from '../types.js';
+import { type Command, CommandKind, type Outcome } from '../types.js';
 import {
   answerTo,
   belongsToOther,
@@ -37,33 +37,35 @@ import {
 
 export { belongsToOther, fingerprintOf };
 
-/** What others than the state machine see of it. */
+/** The part of the table that code outside the state machine may use. */
 export type AnswersOfGroup = Pick<
   AnswerTable,
   'find' | 'known' | 'since' | 'ofSameUsers' | 'hasIdleSince' | 'checkRoomFor' | 'callers' | 'exemptWith'
 >;
 
-/** What a caller costs beside its answers, one of which has hardly any bytes. */
-const CALLER_BYTES = 100;
-/** What each further answer costs beside its bytes. */
-const ANSWER_BYTES = 100;
-/** A user alone may fill three quarters of the table. */
+/** Estimated overhead per caller, including that of its first record. */
+const CALLER_OVERHEAD_BYTES = 100;
+/** Estimated overhead of each further record, excluding its response. */
+const RECORD_OVERHEAD_BYTES = 100;
+/** A namespace may hold this multiple of the free space, so a single user can fill three quarters of the table. */
 const SHARE_OF_FREE = 3;
-/** Lower, so that a user's large responses leave space for that user's next writes. */
+/** The lower multiple for storing large responses, so that they leave space for the user's next writes. */
 const LARGE_SHARE_OF_FREE = 2;
 /** The part of the table that one user may fill in the shared namespace. */
 const SHARE_OF_TABLE = 0.75;
 
 export interface AnswersSince {
   readonly answers: readonly DecidedAnswer[];
-  /** Of the log entry up to which they are there. */
+  /** Log index up to which the records are included. */
   readonly index: number;
   readonly isWhole: boolean;
-  /** Of those that did not fit. */
+  /** Bytes of the records that did not fit. */
   readonly leftBytes: number;
 }
 
-/** The version of the pending key move if that cannot take any key of the request elsewhere; else 0. */
+/**
+ * Returns the routing version of the pending key move if that move cannot affect any key of the request; otherwise 0.
+ */
 export type Exemption = (kind: CommandKind, request: Uint8Array) => number;
 
 /** A record that a key move has to copy. */
@@ -73,18 +75,18 @@ interface Uncopied {
   readonly index: number;
 }
 
-const bytesOf = ({ answer }: Uncopied): number => ANSWER_BYTES + answer.response.length;
+const bytesOf = ({ answer }: Uncopied): number => RECORD_OVERHEAD_BYTES + answer.response.length;
 
 export class AnswerTable {
-  /** By owner. None is empty. */
+  /** Namespaces by owner. Empty namespaces are removed. */
   #namespaces = new Map<string, Namespace>();
-  /** Callers whose records differ from those on disk, by the name in their key. */
+  /** Callers with unflushed changes, by record name. An undefined value means that the caller was deleted. */
   readonly #changed = new Map<string, Caller | undefined>();
-  /** Of all namespaces. */
+  /** Totals over all namespaces. */
   #bytes = 0;
-  #answers = 0;
+  #records = 0;
   #callers = 0;
-  /** Of each user in the shared namespace. Approximate, so it only decides what is proposed. */
+  /** Bytes per user in the shared namespace. Approximate, so it is used only before proposing, never at apply time. */
   #sharedBytesOf = new Map<string, number>();
   #exemption: Exemption = () => 0;
 
@@ -110,15 +112,15 @@ export class AnswerTable {
       const caller = this.#callerIn(owner, name);
       if (caller !== undefined) found.push(caller);
     }
-    // The order of namespaces differs between replicas that have restarted and those that have not.
+    // Sort, because the order of namespaces differs between replicas that have restarted and those that have not.
     return user === '' && found.length > 1
       ? found.sort((a, b) => (a.namespace.owner < b.namespace.owner ? -1 : 1))
       : found;
   }
 
   /**
-   * The stored response of an earlier attempt; undefined: there was none. Throws idempotencyKeyReused, writeSettled and
-   * responseNotKept.
+   * Returns the record of an earlier attempt, or undefined if there was none. Throws idempotencyKeyReused, writeSettled
+   * and responseNotKept.
    */
   find(id: WriteId, kind: CommandKind, request: Uint8Array): Answer | undefined {
     let refusal: (() => RpcError) | undefined;
@@ -143,7 +145,10 @@ export class AnswerTable {
     return undefined;
   }
 
-  /** A record of that write, whatever its request was. The ID in the result names the user that it belongs to. */
+  /**
+   * Returns the record with this write's ID, without comparing requests. The ID in the result names the user who owns
+   * the record.
+   */
   known(id: WriteId): DecidedAnswer | undefined {
     for (const caller of this.#candidates(id)) {
       const answer = caller.answers.get(id.number);
@@ -161,11 +166,11 @@ export class AnswerTable {
   }
 
   /**
-   * I4: the records kept after log entry `index` that the key move of this version has to copy: all of them, or about
-   * `bytesMax`. `index` must be 0, or a result of this replica since it last loaded its state.
+   * I4: returns the records stored after log entry `index` that the key move of this routing version must copy, up to
+   * about `bytesMax`. `index` must be 0, or a result from this replica since it last loaded its state.
    *
-   * `byCaller`: for coordinators of earlier releases, which may pass the result of another replica. All records of a caller
-   * then count as kept by its newest write.
+   * `byCaller` is for coordinators of earlier releases, which may pass another replica's result. All records of a
+   * caller then count as stored by its newest write.
    */
   since(index: number, version: number, bytesMax: number, byCaller = false): AnswersSince {
     const uncopied = this.#uncopied(index, version, byCaller).sort((a, b) => a.index - b.index);
@@ -204,8 +209,9 @@ export class AnswerTable {
   }
 
   /**
-   * Of what comes from other partitions: without what another user has written there under a name that is taken here. Whoever
-   * logs it asks before, as members of earlier versions keep all that an entry holds.
+   * Filters records copied from other partitions, dropping those whose shared idempotency key belongs to another user
+   * here. Call it before proposing the records, because members of earlier releases store everything that an entry
+   * contains.
    */
   ofSameUsers(copied: readonly DecidedAnswer[]): DecidedAnswer[] {
     const users = new Map<string, string>();
@@ -219,7 +225,7 @@ export class AnswerTable {
     });
   }
 
-  /** Whether a caller has written nothing since that log entry. */
+  /** Whether any caller has written nothing after log entry `index`. */
   hasIdleSince(index: number): boolean {
     for (const caller of this.#all()) if (caller.index <= index) return true;
     return false;
@@ -230,23 +236,26 @@ export class AnswerTable {
    * the last of the space, and busy users converge to equal shares as their records expire.
    */
   #shareBytes(factor: number, added = 0): number {
-    const used = this.#bytes + ANSWER_BYTES * (this.#answers - this.#callers) + added;
+    const used = this.#bytes + RECORD_OVERHEAD_BYTES * (this.#records - this.#callers) + added;
     return Math.max(limits.answersPerUserBytesMin, factor * (limits.answersBytesMax - used));
   }
 
   #heldBytes(owner: string): number {
     const held = this.#namespaces.get(owner);
-    return held === undefined ? 0 : held.bytes + ANSWER_BYTES * (held.answers - held.callers.size);
+    return held === undefined ? 0 : held.bytes + RECORD_OVERHEAD_BYTES * (held.answers - held.callers.size);
   }
 
-  /** Called before a write is proposed. Throws tooManyAnswers, or idempotencyKeyReused if a shared key is another user's. */
+  /**
+   * Called before a write is proposed. Throws tooManyAnswers, or idempotencyKeyReused if a shared key belongs to
+   * another user.
+   */
   checkRoomFor(id: WriteId): void {
     const caller = this.#callerIn(ownerOf(id), id.name);
-    // That user could otherwise drop the other's records by settling them.
+    // Otherwise this user could drop the other user's records by settling them.
     if (caller !== undefined && belongsToOther(caller, id)) throw errors.idempotencyKeyReused();
     const isFull = id.isolated
       ? this.#heldBytes(id.user) > this.#shareBytes(SHARE_OF_FREE)
-      : this.#bytes + ANSWER_BYTES * (this.#answers - this.#callers) > limits.answersBytesMax ||
+      : this.#bytes + RECORD_OVERHEAD_BYTES * (this.#records - this.#callers) > limits.answersBytesMax ||
         (this.#sharedBytesOf.get(id.user) ?? 0) > SHARE_OF_TABLE * limits.answersBytesMax;
     if (isFull && this.known(id) === undefined) throw errors.tooManyAnswers();
   }
@@ -267,7 +276,7 @@ export class AnswerTable {
 
   #count({ namespace, user }: Caller, bytes: number, answers: number): void {
     this.#bytes += bytes;
-    this.#answers += answers;
+    this.#records += answers;
     namespace.bytes += bytes;
     namespace.answers += answers;
     if (namespace.owner !== SHARED || user === '') return;
@@ -282,11 +291,11 @@ export class AnswerTable {
     const caller = { name, namespace, user, settled: 0, index, settledIndex: index, answers: new Map(), first };
     namespace.callers.set(name, caller);
     this.#callers++;
-    this.#count(caller, CALLER_BYTES + name.length, 0);
+    this.#count(caller, CALLER_OVERHEAD_BYTES + name.length, 0);
     return caller;
   }
 
-  /** G1: in the same step as the write that it answers. */
+  /** G1: stores a record. Must be called in the same step that applies its write. */
   keep(id: WriteId, answer: Answer, index: number, exemptFrom = answer.copied): void {
     const { name, number, settled, user } = id;
     const owner = ownerOf(id);
@@ -309,7 +318,8 @@ export class AnswerTable {
     caller.settled = settled;
     const { answers, first } = caller;
     caller.first = settled + 1;
-    // Most writes settle the one before: who has thousands under way must not pay for all of them each time.
+    // Most writes settle only the previous one. Iterate over the smaller set, so that a caller with thousands of writes
+    // in flight does not scan them all each time.
     if (settled - first < answers.size)
       for (let number = first; number <= settled; number++) this.#drop(caller, number);
     else for (const number of answers.keys()) if (number <= settled) this.#drop(caller, number);
@@ -324,19 +334,19 @@ export class AnswerTable {
 
   keepDecided(answers: readonly DecidedAnswer[], index: number): void {
     for (const { id, answer } of answers) {
-      invariant(id !== undefined && answer !== undefined, 'a decision holds an answer to nothing');
+      invariant(id !== undefined && answer !== undefined, 'a decision contains an incomplete idempotency record');
       this.keep(id, answer, index);
     }
   }
 
-  /** Of writes in other partitions whose keys have come here, or may come. */
+  /** Stores records copied from other partitions, for writes whose keys have moved here or may do so. */
   keepCopied(answers: readonly DecidedAnswer[], index: number): void {
     for (const { id, answer } of answers) {
       if (id === undefined || answer === undefined) continue;
       const caller = this.#callerIn(ownerOf(id), id.name);
       const isOld = id.number > 0 && id.number <= (caller?.settled ?? 0);
       if (!isOld && caller?.answers.has(id.number) !== true) this.keep(id, answer, index);
-      // What it repeats no more in one partition it repeats in none.
+      // A write that is settled in one partition is settled in all.
       else if (caller !== undefined && id.settled > caller.settled) {
         this.#settle(caller, id.settled);
         this.#changed.set(recordNameOf(caller), caller);
@@ -344,7 +354,7 @@ export class AnswerTable {
     }
   }
 
-  /** G3: of callers that have written nothing since that log entry. */
+  /** G3: drops the records of callers that have written nothing after log entry `index`. */
   forget(index: number): void {
     for (const caller of this.#all()) {
       if (caller.index > index) continue;
@@ -352,13 +362,15 @@ export class AnswerTable {
       namespace.callers.delete(name);
       if (namespace.callers.size === 0) this.#namespaces.delete(namespace.owner);
       this.#callers--;
-      this.#count(caller, -(CALLER_BYTES + name.length), 0);
+      this.#count(caller, -(CALLER_OVERHEAD_BYTES + name.length), 0);
       for (const number of caller.answers.keys()) this.#drop(caller, number);
       this.#changed.set(recordNameOf(caller), undefined);
     }
   }
 
-  /** What has come and gone since the last time costs nothing here. */
+  /**
+   * Adds the changed callers to `batch`. Records that were created and dropped since the last flush are never written.
+   */
   write(batch: StateBatch): void {
     for (const [name, caller] of this.#changed) {
       if (caller === undefined) batch.del(answersKey(name));
@@ -367,12 +379,12 @@ export class AnswerTable {
     this.#changed.clear();
   }
 
-  /** At once: the state was replaced by that of another table, which is not used any more. */
+  /** Atomically takes over the contents of `loaded`, which must not be used afterwards. */
   become(loaded: AnswerTable): void {
     this.#namespaces = loaded.#namespaces;
     this.#changed.clear();
     this.#bytes = loaded.#bytes;
-    this.#answers = loaded.#answers;
+    this.#records = loaded.#records;
     this.#callers = loaded.#callers;
     this.#sharedBytesOf = loaded.#sharedBytesOf;
   }
@@ -390,7 +402,7 @@ export class AnswerTable {
 }
 
 const idOf = ({ id }: OnceWrite): WriteId => {
-  invariant(id !== undefined, 'a write that may be repeated has no name');
+  invariant(id !== undefined, 'an idempotent write has no ID');
   return id;
 };
 
@@ -400,7 +412,9 @@ interface Applying {
   readonly revision: number;
 }
 
-/** `command` is a OnceWrite. What is in it is executed unless it has taken effect before. */
+/**
+ * Applies a OnceWrite command: executes the write inside it, or returns the stored response if it was applied before.
+ */
 export function once(store: Applying, command: Command, execute: (inner: Command) => Outcome): Outcome {
   const write = OnceWrite.decode(command.payload);
   const table = store.answers;
@@ -411,11 +425,11 @@ export function once(store: Applying, command: Command, execute: (inner: Command
   if (known !== undefined) return { error: undefined, response: responseOf(known), revision: known.revision };
   table.admit(id);
   const keep = (outcome: Outcome): Outcome => {
-    // What was refused changed nothing: repeated, it is another attempt.
+    // A rejected write changed nothing, so it gets no record and a retry is executed again.
     if (outcome.error !== undefined) return outcome;
     const fingerprint = fingerprintOf(kind, request);
     const response = encodeResponse(outcome.response);
-    // One that changes nothing has its place in the order all the same.
+    // A write that changes nothing still takes its sequencer revision.
     const revision = Math.max(command.revision, store.revision);
     const answer = { number: id.number, fingerprint, kind, revision, response, copied: 0, responseDropped: false };
     table.keep(id, answer, store.appliedIndex + 1, table.exemptionOf(kind, request));
@@ -427,7 +441,7 @@ export function once(store: Applying, command: Command, execute: (inner: Command
 function encodeResponse(response: Outcome['response']): Uint8Array {
   if (response.kind === 'put') return response.put.prevKv === undefined ? EMPTY : PutResponse.encode(response.put);
   if (response.kind === 'deleteRange') return DeleteRangeResponse.encode(response.deleteRange);
-  invariant(response.kind === 'txn', 'only writes of keys can be repeated');
+  invariant(response.kind === 'txn', 'only puts, deletes and transactions can be idempotent writes');
   return TxnResponse.encode(response.txn);
 }
 

@@ -1,7 +1,7 @@
-// Leases and the keys attached to them, as every replica knows them. Time is lease/'s.
+// The replicated table of leases and their attached keys. Deadlines are tracked in src/lease.
 //
-// A lease is a record of its home group. Another partition that holds keys with it has a stub: the home knows
-// of every stub (rule F1), and forgets a lease only when all of them have been cut (F3).
+// A lease's record is stored in its home group. Any other partition that holds keys attached to it has a stub. The home
+// knows of every stub (rule F1), and deletes a lease only after all its stubs have been removed, or cut (F3).
 
 import { fromName, toName } from '../../bytes.js';
 import type { GroupState, StateBatch } from '../../storage/types.js';
@@ -23,43 +23,49 @@ import {
 import { KeySet } from '../state/key-set.js';
 import type { LeaseLife, LeaseObserver, LeaseOwner, LeaseRecord } from '../types.js';
 
-/** What keys can hang on. */
+/** A lease or stub to which keys can be attached. */
 interface Holder {
   readonly keys: Set<string>;
-  /** The same keys in order, from the first permission check of a large lease on. */
+  /** The same keys in sorted order. Built at the first permission check of a large lease. */
   sorted?: KeySet;
 }
 
 /** Up to this many keys are checked one by one. */
 const UNSORTED_KEYS_MAX = 32;
 
-/** U7: grows whenever a partition is allowed to accept keys that it did not accept before. */
+/**
+ * U7: the lease's version, which increases whenever a partition is allowed to accept keys that it did not accept
+ * before.
+ */
 export const versionOf = ({ partitions, reopened = 0 }: LeaseRecord): number => partitions.length + reopened;
 
-interface Attached extends Holder {
+interface HomeLease extends Holder {
   record: LeaseRecord;
 }
 
 interface Stub extends Holder {
   readonly incarnation: number;
-  /** U7: it accepts no keys until the home has a higher version than this. Undefined: it is open. */
+  /**
+   * U7: the lease version at which the stub was closed. It accepts no new keys until the home has a higher version.
+   * Undefined if it is open.
+   */
   closedAt: number | undefined;
 }
 
-/** What happened to an attachment since the last write; `born`: it is not on disk. */
+/** An attachment that changed since the last flush. `isNew` means that it is not on disk. */
 interface Pending {
   readonly id: bigint;
   readonly name: string;
-  readonly born: boolean;
+  readonly isNew: boolean;
   attached: boolean;
 }
 
 export class LeaseTable {
-  /** Leases whose home this group is. Invariant: an ID is in one of the two maps at most. */
-  #leases = new Map<bigint, Attached>();
-  /** Of leases with another home. */
+  /** Leases whose home is this group. Invariant: no ID is in both `#leases` and `#stubs`. */
+  #leases = new Map<bigint, HomeLease>();
+  /** Stubs of leases whose home is another group. */
   #stubs = new Map<bigint, Stub>();
-  /** Attachments that changed since the last write: one that came and went again is never written. */
+  /** Attachments that changed since the last flush. One that was added and removed again is never written. */
   #pending = new Map<string, Pending>();
   readonly #observers: LeaseObserver[] = [];
 
@@ -71,7 +77,7 @@ export class LeaseTable {
     return this.#leases.get(id)?.record;
   }
 
-  /** Whether keys may be attached to it in this group (F1: a put is checked when it is applied). */
+  /** Whether keys may be attached to the lease in this group (F1: a put is checked when it is applied). */
   accepts(id: bigint): boolean {
     const lease = this.#leases.get(id);
     if (lease !== undefined) return !lease.record.revoking;
@@ -90,7 +96,7 @@ export class LeaseTable {
     return this.#leases.size;
   }
 
-  /** The incarnation of a stub. */
+  /** The incarnation of the lease's stub; undefined if there is no stub. */
   stub(id: bigint): number | undefined {
     return this.#stubs.get(id)?.incarnation;
   }
@@ -108,8 +114,8 @@ export class LeaseTable {
   }
 
   /**
-   * An attached key that lies in none of `permitted`, which are sorted and disjoint. Once a lease is indexed this takes one search
-   * for each interval, however many keys there are.
+   * Returns an attached key outside all `permitted` intervals (sorted and disjoint), or undefined if there is none.
+   * Once a lease is indexed, this takes one search per interval, however many keys there are.
    */
   keyOutside(id: bigint, permitted: readonly Interval[]): string | undefined {
     const holder = this.#holder(id);
@@ -144,7 +150,7 @@ export class LeaseTable {
     for (const observer of this.#observers) observer.granted(record);
   }
 
-  /** Its keys must have been deleted, and so detached, before. */
+  /** Deletes a lease. Its keys must already have been deleted, and so detached. */
   revoke(batch: StateBatch, id: bigint): void {
     this.#detachRest(id);
     batch.del(leaseKey(id));
@@ -152,61 +158,67 @@ export class LeaseTable {
     for (const observer of this.#observers) observer.revoked(id);
   }
 
-  /** The lease of this life, while it is one. */
-  #living({ id, incarnation }: LeaseLife): Attached | undefined {
+  /** Returns the lease if it exists with this incarnation. */
+  #findIncarnation({ id, incarnation }: LeaseLife): HomeLease | undefined {
     const lease = this.#leases.get(id);
     return lease?.record.incarnation === incarnation ? lease : undefined;
   }
 
   isAlive(life: LeaseLife): boolean {
-    return this.#living(life) !== undefined;
+    return this.#findIncarnation(life) !== undefined;
   }
 
-  /** F1: no effect unless the lease is alive and not revoking now, as this is applied. */
+  /**
+   * F1: registers a partition that will hold keys of the lease. Has no effect if, at apply time, the lease is gone or
+   * being revoked.
+   */
   register(batch: StateBatch, partition: number, life: LeaseLife): void {
-    const lease = this.#living(life);
+    const lease = this.#findIncarnation(life);
     if (lease === undefined || lease.record.revoking || lease.record.partitions.includes(partition)) return;
     this.#change(batch, lease, { partitions: [...lease.record.partitions, partition] });
   }
 
-  /** U7: revocations that have closed stubs before this must check them again. */
+  /** U7: raises the lease's version, so that revocations that closed stubs earlier must check them again. */
   raiseVersion(batch: StateBatch, life: LeaseLife): void {
-    const lease = this.#living(life);
+    const lease = this.#findIncarnation(life);
     if (lease === undefined || lease.record.revoking) return;
     this.#change(batch, lease, { reopened: (lease.record.reopened ?? 0) + 1 });
   }
 
-  /** F3: from here on nothing new is attached to it, here or elsewhere. */
+  /** F3: marks the lease as being revoked. From now on, no new key is attached to it, here or elsewhere. */
   revoking(batch: StateBatch, life: LeaseLife): void {
-    const lease = this.#living(life);
+    const lease = this.#findIncarnation(life);
     if (lease === undefined || lease.record.revoking) return;
     this.#change(batch, lease, { revoking: true });
     for (const observer of this.#observers) observer.revoking(lease.record);
   }
 
-  #change(batch: StateBatch, lease: Attached, change: Partial<LeaseRecord>): void {
+  #change(batch: StateBatch, lease: HomeLease, change: Partial<LeaseRecord>): void {
     lease.record = { ...lease.record, ...change };
     batch.put(leaseKey(lease.record.id), encodeLease(lease.record));
   }
 
-  /** Whether it can be forgotten: it is this life, and all of it but the record has ended. */
+  /** Whether this incarnation of the lease exists and is being revoked, so that its record may be deleted. */
   isEnding(life: LeaseLife): boolean {
-    return this.#living(life)?.record.revoking === true;
+    return this.#findIncarnation(life)?.record.revoking === true;
   }
 
-  /** The stub of an older life stays until it is cut: keys that hang on it are not the new life's. */
+  /**
+   * Adds a stub. The stub of an older incarnation stays until it is cut, because its keys do not belong to the new
+   * incarnation.
+   */
   addStub(batch: StateBatch, { id, incarnation }: LeaseLife): void {
     if (this.#stubs.has(id)) return;
     this.#stubs.set(id, { incarnation, closedAt: undefined, keys: new Set() });
     batch.put(stubKey(id), encodeStub(incarnation));
   }
 
-  /** F6: what was meant for another life is none of this one's. */
+  /** F6: whether there is a stub for exactly this incarnation. Commands for another incarnation must not affect it. */
   hasStub({ id, incarnation }: LeaseLife): boolean {
     return this.#stubs.get(id)?.incarnation === incarnation;
   }
 
-  /** `version`: of the lease, as the revocation has read it at the home. */
+  /** Closes the stub to new keys. `version` is the lease version that the revocation read at the home. */
   closeStub(batch: StateBatch, { id, incarnation }: LeaseLife, version: number): void {
     const stub = this.#stubs.get(id);
     if (stub?.incarnation !== incarnation) return;
@@ -214,7 +226,9 @@ export class LeaseTable {
     batch.put(stubKey(id), encodeStub(incarnation, stub.closedAt));
   }
 
-  /** No effect if a revocation that knows of `version` has closed the stub since: that one may still succeed. */
+  /**
+   * Reopens the stub, unless a revocation has closed it at `version` or later, since that revocation may still succeed.
+   */
   reopenStub(batch: StateBatch, { id, incarnation }: LeaseLife, version: number): void {
     const stub = this.#stubs.get(id);
     if (stub?.incarnation !== incarnation || stub.closedAt === undefined || version <= stub.closedAt) return;
@@ -222,7 +236,7 @@ export class LeaseTable {
     batch.put(stubKey(id), encodeStub(incarnation));
   }
 
-  /** Its keys must have been deleted, and so detached, before. */
+  /** Deletes a stub. Its keys must already have been deleted, and so detached. */
   removeStub(batch: StateBatch, id: bigint): void {
     this.#detachRest(id);
     batch.del(stubKey(id));
@@ -230,8 +244,8 @@ export class LeaseTable {
   }
 
   /**
-   * F6: what is attached to a lease that is gone, as logs of earlier versions have it, is not attached to the next one of
-   * that ID. So there is no record of it: a start would find it under the new lease.
+   * F6: logs of earlier releases can attach a key to a lease that is gone. That key must not belong to the next lease
+   * with the same ID, so no attachment record is written: a restart would load it under the new lease.
    */
   attach(id: bigint, name: string): void {
     const holder = this.#holder(id);
@@ -247,7 +261,7 @@ export class LeaseTable {
     this.#changed(id, name, false);
   }
 
-  /** Earlier versions left attachments of keys that do not exist. */
+  /** Removes leftover attachments. Earlier releases left some for keys that no longer exist. */
   #detachRest(id: bigint): void {
     for (const name of this.#holder(id)?.keys ?? []) this.#changed(id, name, false);
   }
@@ -256,14 +270,14 @@ export class LeaseTable {
     const place = `${id}/${name}`;
     const pending = this.#pending.get(place);
     if (pending !== undefined) pending.attached = attached;
-    else this.#pending.set(place, { id, name, born: attached, attached });
+    else this.#pending.set(place, { id, name, isNew: attached, attached });
   }
 
   writeAttachments(batch: StateBatch): void {
-    for (const { id, name, born, attached } of this.#pending.values()) {
+    for (const { id, name, isNew, attached } of this.#pending.values()) {
       const key = attachmentKey(id, fromName(name));
       if (attached) batch.put(key, ATTACHED);
-      else if (!born) batch.del(key);
+      else if (!isNew) batch.del(key);
     }
     this.#pending.clear();
   }
@@ -277,14 +291,17 @@ export class LeaseTable {
     this.#stubs.set(leaseOfKey(key), { ...decodeStub(value), keys: new Set() });
   }
 
-  /** After all leases and stubs. The record of one that is gone goes with the next write, before its ID can come again. */
+  /**
+   * Loads an attachment; call it after all leases and stubs are loaded. If the lease is gone, the next flush deletes
+   * the record, before the ID can be reused.
+   */
   loadedKey(id: bigint, key: Uint8Array): void {
     const holder = this.#holder(id);
     if (holder !== undefined) holder.keys.add(toName(key));
     else this.#changed(id, toName(key), false);
   }
 
-  /** At once: the state was replaced by that of another table, which is not used any more. */
+  /** Atomically takes over the contents of `loaded`, which must not be used afterwards. */
   become(loaded: LeaseTable): void {
     this.#pending = loaded.#pending;
     this.#leases = loaded.#leases;
@@ -299,7 +316,7 @@ export class LeaseTable {
 /** The value of every attachment's record. */
 export const ATTACHED = Buffer.from([1]);
 
-/** For an earlier release, which knows neither owners nor closed stubs. */
+/** For a downgrade: removes lease owners and reopens closed stubs, since earlier releases support neither. */
 export async function forgetOwners(state: GroupState, batch: StateBatch): Promise<void> {
   for await (const records of batches(state.iterate(leaseRange))) {
     for (const [key, record] of records) {

@@ -1,4 +1,5 @@
-// Limits on what callers may ask for, as the system group's state has them. What they mean is the server's: src/server/limits.
+// The limits configured for callers, stored in the system group's state. src/server/limits interprets and enforces
+// them.
 
 import { type LimitChange, type NamedLimit, LimitTable as Record } from '../../../proto/gen/limits.js';
 import { EMPTY } from '../../../proto/wire.js';
@@ -10,17 +11,17 @@ import { Followed } from './observable-record.js';
 
 const LIMITS = metaKey('limits');
 
-/** Of a cluster that begins with them. */
+/** Writes the initial limits of a new cluster. */
 export function putFirstLimits(batch: StateBatch, table: Record | undefined): void {
   if (table !== undefined) batch.put(LIMITS, Record.encode(table));
 }
 
-/** What others may read. */
+/** Read-only view of the limit table. */
 export interface LimitTableView {
-  /** Grows with every change; 0: there was none. */
+  /** Increases with every change; 0 before the first. */
   readonly revision: number;
   readonly limits: readonly NamedLimit[];
-  /** Called in the turn in which a change is applied, or came with a snapshot. */
+  /** `fn` is called synchronously when a change is applied or arrives in a snapshot. */
   onChange(fn: () => void): void;
 }
 
@@ -34,7 +35,9 @@ export class LimitTable extends Followed implements LimitTableView {
     if (this.revision !== before) this.changed();
   }
 
-  /** Throws RpcError, having changed nothing, when it can not be. */
+  /**
+   * Sets a limit, or deletes it if `limit` is empty. If the change is rejected, throws RpcError and changes nothing.
+   */
   change(batch: StateBatch, { name, limit }: LimitChange): void {
     const others = this.limits.filter((known) => known.name !== name);
     if (limit.length === 0 && others.length === this.limits.length) throw errors.limitNotFound();

@@ -48,7 +48,7 @@ class Tables {
     }
   }
 
-  /** What is shown of it, also after it was read back. */
+  /** Formats the table, and checks that a copy reloaded from the state is the same. */
   shown(): string {
     const back = new MemberTable();
     back.load(this.state);
@@ -69,16 +69,16 @@ class Tables {
 const FOUNDED = founders.map((m) => `${m.ID} ${m.peerURLs}`).join('; ');
 const four = { peerURLs: [url(4)] };
 const CASES: readonly (readonly [string, readonly Change[], readonly string[], string])[] = [
-  ['a member comes', [[add, 4, four]], ['ok'], `${FOUNDED}; 4 ${url(4)}`],
-  ['an ID comes once', [[add, 3, four]], ['etcdserver: member ID already exist'], FOUNDED],
+  ['adds a member', [[add, 4, four]], ['ok'], `${FOUNDED}; 4 ${url(4)}`],
+  ['rejects a duplicate ID', [[add, 3, four]], ['etcdserver: member ID already exist'], FOUNDED],
   [
-    'a URL belongs to one',
+    'rejects a duplicate peer URL',
     [[add, 4, { peerURLs: [url(9), url(2)] }]],
     ['etcdserver: Peer URLs already exists'],
     FOUNDED,
   ],
   [
-    'learners are few',
+    'limits the number of learners',
     [
       [add, 4, { ...four, isLearner: true }],
       [add, 5, { peerURLs: [url(5)], isLearner: true }],
@@ -89,7 +89,7 @@ const CASES: readonly (readonly [string, readonly Change[], readonly string[], s
     `${FOUNDED}; 4 ${url(4)}; 5 ${url(5)} learns`,
   ],
   [
-    'only a learner is promoted',
+    'promotes only learners',
     [
       [promote, 1],
       [promote, 7],
@@ -98,7 +98,7 @@ const CASES: readonly (readonly [string, readonly Change[], readonly string[], s
     FOUNDED,
   ],
   [
-    'a member moves',
+    'updates the peer URLs of a member',
     [
       [update, 1, { peerURLs: [url(2)] }],
       [update, 7, four],
@@ -108,7 +108,7 @@ const CASES: readonly (readonly [string, readonly Change[], readonly string[], s
     `1 ${url(1)},${url('1b')}; 2 ${url(2)}; 3 ${url(3)}`,
   ],
   [
-    'a member goes for good',
+    'removes a member permanently',
     [
       [leave, 7],
       [remove, 3],
@@ -132,7 +132,7 @@ const CASES: readonly (readonly [string, readonly Change[], readonly string[], s
     `1 ${url(1)}; 2 ${url(2)}; 4 ${url(3)}; not 3`,
   ],
   [
-    'one that leaves is still there',
+    'keeps a member that is leaving',
     [
       [leave, 3],
       [zone, 3, { zone: 'z' }],
@@ -151,7 +151,7 @@ describe('the member table', () => {
     expect(tables.shown()).toBe(shown);
   });
 
-  it('takes names from members, not where they are reached', () => {
+  it('accepts the names that members publish, but not their peer URLs', () => {
     const tables = new Tables();
     expect(tables.publish(1, 'a')).toBe('ok');
     tables.change(leave, 2);

@@ -1,8 +1,8 @@
-// Who belongs to the cluster: the truth that every node follows. It lives in the system group's state.
+// The authoritative list of cluster members, stored in the system group's state.
 //
-// A member comes by `add`, as a voter or a learner of whatever group takes it in. Its removal has two entries: `leave`
-// says that no group may keep it, `remove`, once none does, that it is gone for good. So whoever drives the groups
-// may fail at any point: what is left to do stands here and in the groups' own configurations.
+// `add` creates a member, which groups then take in as a voter or learner. Removal takes two entries: `leave` says that
+// no group may keep the member, and `remove`, once none does, deletes it permanently. The node that drives the change
+// may therefore fail at any point: the remaining work follows from this table and the groups' own configurations.
 
 import { MemberChange, MemberRecords } from '../../../proto/gen/placement.js';
 import { Member, type MemberInit } from '../../../proto/gen/rpc.js';
@@ -12,17 +12,17 @@ import type { GroupState, StateBatch } from '../../storage/types.js';
 import { metaKey, pack, unpack } from '../format/state-records.js';
 
 export const MemberAction = {
-  /** member: ID, peerURLs, isLearner. */
+  /** Uses the member's ID, peerURLs and isLearner. */
   add: 1,
-  /** member: ID, peerURLs. */
+  /** Uses the member's ID and peerURLs. */
   update: 2,
-  /** member: ID of a learner, which becomes a voter. */
+  /** Makes the learner with this ID a voter. */
   promote: 3,
-  /** member: ID. Its removal begins: no group may keep it. */
+  /** Starts removing the member with this ID: no group may keep it. */
   leave: 4,
-  /** member: ID of one that is leaving and in no group any more. */
+  /** Deletes the member with this ID, which is leaving and no longer in any group. */
   remove: 5,
-  /** member: ID. Tells its zone. */
+  /** Sets the zone of the member with this ID. */
   zone: 6,
 } as const;
 export type MemberAction = (typeof MemberAction)[keyof typeof MemberAction];
@@ -30,13 +30,13 @@ export type MemberAction = (typeof MemberAction)[keyof typeof MemberAction];
 const MEMBERS = metaKey('members');
 const RECORDS = metaKey('member-records');
 
-/** What others may read. */
+/** Read-only view of the member table. */
 export interface MemberTableView {
-  /** By ID. `isLearner` is the role that it is to have; the groups follow. */
+  /** Members by ID. `isLearner` is the intended role, to which the groups converge. */
   readonly members: ReadonlyMap<NodeId, Member>;
-  /** Invariant: members, all of them. */
+  /** Members whose removal has started. Invariant: all are still in `members`. */
   readonly leaving: ReadonlySet<NodeId>;
-  /** Invariant: none is a member, and none will be. */
+  /** IDs of removed members. Invariant: none is in `members`, or will ever be again. */
   readonly removed: ReadonlySet<NodeId>;
   readonly zones: ReadonlyMap<NodeId, string>;
   /**
@@ -44,7 +44,7 @@ export interface MemberTableView {
    * understands LogVersion.incarnations, and members that do not are refused.
    */
   readonly incarnation: bigint;
-  /** Grows whenever something of this may have changed; counts from nothing in each life of the process. */
+  /** Increases whenever the table may have changed. Restarts from 0 with the process. */
   readonly version: number;
 }
 
@@ -70,17 +70,21 @@ export class MemberTable implements MemberTableView {
     this.incarnation = incarnationId;
   }
 
-  /** Of a group that starts for the first time: the members that it begins with. */
+  /** Sets the initial members of a group that starts for the first time. */
   seed(batch: StateBatch, members: readonly Member[]): void {
-    invariant(this.members.size === 0, 'a member table is seeded that has members');
+    invariant(this.members.size === 0, 'cannot seed a member table that already has members');
     for (const member of members) this.members.set(member.ID, member);
     this.#write(batch);
   }
 
-  /** What a member says of itself: name and client URLs. Where it is reached is the table's. Throws memberNotFound. */
+  /**
+   * Stores the name and client URLs that a member publishes. The table's peer URLs take precedence over the member's.
+   * Throws memberNotFound.
+   */
   publish(batch: StateBatch, member: Member): void {
     const known = this.members.get(member.ID);
-    // States of the first version have a member only once it has published itself.
+    // Accept unknown members unless they were removed: in states of the first release, a member appears only when it
+    // publishes itself.
     if (known === undefined && this.removed.has(member.ID)) throw errors.memberNotFound();
     const { peerURLs, isLearner } = known ?? member;
     this.members.set(member.ID, {
@@ -91,34 +95,34 @@ export class MemberTable implements MemberTableView {
     this.#write(batch);
   }
 
-  /** Throws RpcError, having changed nothing, when it can not be. */
+  /** Applies a membership change. If it is rejected, throws RpcError and changes nothing. */
   change(batch: StateBatch, { action, member, zone, learnersMax, incarnationId }: MemberChange): void {
     if (incarnationId !== 0n) return this.#setIncarnation(batch, incarnationId);
-    invariant(member !== undefined, 'a change of no member');
+    invariant(member !== undefined, 'a membership change names no member');
     switch (action) {
       case MemberAction.add:
         this.#add(member, learnersMax);
         break;
       case MemberAction.update:
-        this.#refuseUrlsOfOthers(member);
-        this.members.set(member.ID, { ...this.#known(member.ID), peerURLs: member.peerURLs });
+        this.#checkPeerUrlsUnused(member);
+        this.members.set(member.ID, { ...this.#requireMember(member.ID), peerURLs: member.peerURLs });
         break;
       case MemberAction.promote:
-        this.#promote(this.#known(member.ID));
+        this.#promote(this.#requireMember(member.ID));
         break;
       case MemberAction.leave:
-        this.leaving.add(this.#known(member.ID).ID);
+        this.leaving.add(this.#requireMember(member.ID).ID);
         break;
       case MemberAction.remove:
         this.#remove(member.ID);
         break;
       case MemberAction.zone:
-        this.#known(member.ID);
+        this.#requireMember(member.ID);
         if (zone === '') this.zones.delete(member.ID);
         else this.zones.set(member.ID, zone);
         break;
       default:
-        throw new InvariantViolation(`the log holds a change of members of unknown kind ${action}`);
+        throw new InvariantViolation(`the log contains a membership change of unknown kind ${action}`);
     }
     this.#write(batch);
   }
@@ -130,7 +134,7 @@ export class MemberTable implements MemberTableView {
     this.#write(batch);
   }
 
-  #known(id: NodeId): Member {
+  #requireMember(id: NodeId): Member {
     const member = this.members.get(id);
     if (member === undefined) throw errors.memberNotFound();
     return member;
@@ -139,13 +143,13 @@ export class MemberTable implements MemberTableView {
   #add(member: Member, learnersMax: number): void {
     if (this.removed.has(member.ID)) throw errors.memberNotFound();
     if (this.members.has(member.ID)) throw errors.memberIdExists();
-    this.#refuseUrlsOfOthers(member);
+    this.#checkPeerUrlsUnused(member);
     const learners = [...this.members.values()].filter((m) => m.isLearner).length;
     if (member.isLearner && learners >= learnersMax) throw errors.tooManyLearners();
     this.members.set(member.ID, member);
   }
 
-  #refuseUrlsOfOthers({ ID, peerURLs }: Member): void {
+  #checkPeerUrlsUnused({ ID, peerURLs }: Member): void {
     for (const other of this.members.values()) {
       if (other.ID !== ID && other.peerURLs.some((url) => peerURLs.includes(url))) throw errors.peerUrlExists();
     }
@@ -156,7 +160,7 @@ export class MemberTable implements MemberTableView {
     this.members.set(member.ID, { ...member, isLearner: false });
   }
 
-  /** A second one finds nothing to do: whoever drives may have changed meanwhile. */
+  /** Idempotent, because another node may have taken over the removal and proposed it again. */
   #remove(id: NodeId): void {
     if (!this.leaving.delete(id)) return;
     this.members.delete(id);
@@ -184,7 +188,10 @@ export const encodeMemberChange = (
 export const encodeIncarnation = (incarnation: bigint): Uint8Array =>
   MemberChange.encode({ action: MemberAction.zone, member: { ID: 0n }, incarnationId: incarnation });
 
-/** For a conversion to an earlier release, whose members would be refused after the next upgrade had begun. */
+/**
+ * For a downgrade: clears the cluster's incarnation. Otherwise members of the earlier release would be refused once the
+ * next upgrade began.
+ */
 export async function forgetIncarnation(state: GroupState): Promise<void> {
   const records = MemberRecords.decode(state.getSync(RECORDS) ?? Buffer.alloc(0));
   if (records.incarnationId === 0n) return;

@@ -1,9 +1,9 @@
-// A record of the replicated state that others follow.
+// Base class for parts of the replicated state that notify listeners of changes.
 
 export abstract class Followed {
   readonly #listeners: (() => void)[] = [];
 
-  /** `fn` is called in the turn in which a change is applied, or came with a snapshot. */
+  /** `fn` is called synchronously when a change is applied or arrives in a snapshot. */
   onChange(fn: () => void): void {
     this.#listeners.push(fn);
   }

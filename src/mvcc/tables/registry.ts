@@ -1,5 +1,5 @@
-// What the cluster knows about itself: members, alarms, configuration, users, where replicas and keys belong. Members, users and
-// placement are the system group's: the truth that the groups follow.
+// Cluster metadata: members, alarms, Raft configuration, users, placement and routing. The system group holds the
+// authoritative members, users and placement, which the other groups follow.
 
 import { LimitChange } from '../../../proto/gen/limits.js';
 import { FactorSource, type GroupCreation, MemberChange, Placement } from '../../../proto/gen/placement.js';
@@ -20,18 +20,21 @@ import { UserTable } from './user-table.js';
 const PLACEMENT = metaKey('placement');
 const ALARMS = metaKey('alarms');
 
-/** Which members are to vote in each partition. */
+/** Which members should be voters in each partition. */
 export interface PlacementView {
-  /** Voters of each partition; 0: none was decided yet, and every member votes everywhere. */
+  /** Number of voters per partition. 0 means that none was chosen yet, and every member votes in every partition. */
   readonly replicationFactor: number;
   readonly factorSource: FactorSource;
-  /** By partition, of groups that were created while the cluster ran: their first voters. Invariant: an entry never changes or goes. */
+  /**
+   * The initial voters of each partition whose group was created while the cluster was running. Invariant: entries are
+   * never changed or removed.
+   */
   readonly founders: ReadonlyMap<number, readonly NodeId[]>;
-  /** By partition; one that is missing has every member. */
+  /** Voters by partition. A partition without an entry has every member. */
   readonly voters: ReadonlyMap<number, readonly NodeId[]>;
-  /** Partitions that do not move for the sake of balance: an operator has moved them. */
+  /** Partitions that an operator has moved. Rebalancing leaves them in place. */
   readonly pinned: ReadonlySet<number>;
-  /** Grows whenever something of this may have changed; counts from nothing in each life of the process. */
+  /** Increases whenever the placement may have changed. Restarts from 0 with the process. */
   readonly version: number;
 }
 
@@ -116,7 +119,7 @@ export class Registry {
     this.#confChanged = true;
   }
 
-  /** The configuration is another one than what was written. */
+  /** Whether the Raft configuration has changed since it was last flushed. */
   get confChanged(): boolean {
     return this.#confChanged;
   }
@@ -130,17 +133,19 @@ export class Registry {
     return this.alarms.some((a) => a.alarm === type);
   }
 
-  /** U5. Throws an access error. */
+  /** U5: throws an authorization error unless the command's caller may administer the cluster. */
   checkCaller({ payload }: Command): void {
     checkAdministrator(this.users, this.#callerIn(payload));
   }
 
-  /** Members of earlier releases skip the caller, so it counts only once there are none. */
+  /** Members of earlier releases ignore the caller, so it is honoured only once the cluster has none of them. */
   #callerIn(payload: Uint8Array): Caller | undefined {
     return this.members.incarnation === 0n ? undefined : callerIn(payload);
   }
 
-  /** What the log says of members, placement, users and limits. Throws RpcError, having changed nothing, when it can not be. */
+  /**
+   * Applies a change to members, placement, users or limits. If it is rejected, throws RpcError and changes nothing.
+   */
   run(batch: StateBatch, { kind, payload }: Command): void {
     if (kind === CommandKind.publishMember) this.members.publish(batch, Member.decode(payload));
     else if (kind === CommandKind.changeMember) this.members.change(batch, MemberChange.decode(payload));
@@ -158,7 +163,7 @@ export class Registry {
     this.placement.change(batch, change);
   }
 
-  /** Returns the alarms that the request is about, as etcd answers. */
+  /** Applies an alarm request, and returns the alarms that it listed, cleared or raised, as etcd does. */
   alarm(batch: StateBatch, r: AlarmRequest): AlarmMember[] {
     const matches = (a: AlarmMember): boolean =>
       (r.memberID === 0n || a.memberID === r.memberID) && a.alarm === r.alarm;

@@ -1,5 +1,5 @@
-// A deletion over several partitions is a transaction of this one operation. When keys have moved, a repetition may find the answer
-// in that other form: it is the same write.
+// A deletion that spans partitions runs as a transaction with that one operation. After keys have moved, a retry may
+// find its idempotency record in the other form (deletion or transaction), and must recognize it as the same write.
 
 import type { Answer } from '../../../proto/gen/answers.js';
 import { DeleteRangeRequest, DeleteRangeResponse, TxnRequest, TxnResponse } from '../../../proto/gen/rpc.js';
@@ -8,11 +8,11 @@ import { CommandKind } from '../types.js';
 interface OtherForm {
   readonly kind: CommandKind;
   readonly request: Uint8Array;
-  /** An answer to that, as one to what was asked. */
+  /** Converts a record of the other form into the response that the original request expects. */
   translate(answer: Answer): Answer;
 }
 
-/** Undefined: there is none. */
+/** Returns the equivalent request in the other form; undefined if there is none. */
 export function otherFormOf(kind: number, request: Uint8Array): OtherForm | undefined {
   if (kind === CommandKind.deleteRange) {
     const requestDeleteRange = DeleteRangeRequest.decode(request);

@@ -1,4 +1,4 @@
-// H1 of docs/design/rules.md: what a partition refuses when it applies it.
+// Tests rule H1 of docs/design/rules.md: a partition rejects misrouted commands at apply time.
 
 import { describe, expect, it } from 'vitest';
 import { RoutingTable } from '../../../proto/gen/routing.js';
@@ -15,7 +15,7 @@ const SELF = 1n;
 const b = (text: string): Buffer => Buffer.from(text);
 const MISROUTED = errors.misrouted().message;
 
-/** Keys that begin with `m` are here; since version 2 none is put. */
+/** The partition owns the keys that start with `m`. From version 2 on, it accepts no puts. */
 const belongingBy = ({ version }: RoutingTable): Belonging | undefined =>
   version === 0
     ? undefined
@@ -47,7 +47,7 @@ const txn = (store: MvccStore, ...success: RequestOpInit[]): Promise<string | un
   apply(store, CommandKind.txn, TxnRequest.encode({ success: [{ requestTxn: { failure: success } }] }));
 
 describe('a partition with routing rules', () => {
-  it('takes in what belongs to it, and refuses the rest whole', async () => {
+  it('accepts commands for its own keys, and rejects other commands entirely', async () => {
     const store = await open(new MemoryState());
     expect(await put(store, 'x')).toBeUndefined();
     await route(store, 1);
@@ -68,7 +68,7 @@ describe('a partition with routing rules', () => {
     ]);
   });
 
-  it('follows tables in their order only, tells of each, and has them after a restart', async () => {
+  it('accepts only newer tables, notifies listeners of each, and keeps the table across a restart', async () => {
     const state = new MemoryState();
     const store = await open(state);
     const seen: string[] = [];
@@ -84,7 +84,7 @@ describe('a partition with routing rules', () => {
       await route(store, version, pending);
     }
     expect(seen).toEqual(['1?', '1', '3?']);
-    // I2: how far its keys have moved.
+    // I2: the table also records the progress of a key move.
     for (const step of [2, 1]) {
       const moving = { version: 3, pending: true, moving: true, step, moved: b(`m${step}`) };
       await apply(store, CommandKind.route, RoutingTable.encode(moving));

@@ -1,5 +1,5 @@
-// The routing rules as one group knows them, and what they refuse of its commands. The system group decides about them,
-// the partitions follow by their logs (section H of docs/design/rules.md).
+// One group's copy of the routing table, and the checks that reject misrouted commands. The system group decides on the
+// table, and partitions receive it through their logs (section H of docs/design/rules.md).
 
 import type { RoutingRule } from '../../../proto/gen/hexkeep.js';
 import { RoutingTable } from '../../../proto/gen/routing.js';
@@ -12,52 +12,57 @@ import { spansOf } from '../eval/request-checks.js';
 import { metaKey } from '../format/state-records.js';
 import { Followed } from './observable-record.js';
 
-/** What a table says about the keys of one group. */
+/** Which keys a routing table assigns to one group. */
 export interface Belonging {
-  /** Some keys may belong there, also by a pending change. */
+  /** The group may own keys, under the current rules or a pending change. */
   readonly isOwner: boolean;
-  /** It is asked for what there is now, too. By a table of an earlier release all are, whatever they own. */
+  /**
+   * The group is queried for current data, not only for history. Under a table of an earlier release every group is,
+   * whatever it owns.
+   */
   readonly isAsked: boolean;
-  /** Nothing else may be put into the group. */
+  /** Whether the key may be put into the group. */
   mayPut(key: Uint8Array): boolean;
-  /** All that there is in [key, rangeEnd) lies in the group, now and since `revision` (0: now). */
+  /**
+   * Whether all keys of [key, rangeEnd) are in the group, and have been since `revision` (0 checks only the present).
+   */
   holds(key: Uint8Array, rangeEnd: Uint8Array, revision: number): boolean;
 }
 
 /**
- * Who gives writes their revisions. A cluster that grows by itself begins with one partition that holds everything and numbers
- * its writes densely, as they are applied. Before keys move to others, the sequencer takes over (rule I11 of
- * docs/design/rules.md).
+ * Who assigns revisions to writes. A cluster that grows automatically starts with one partition, which holds all keys
+ * and assigns consecutive revisions at apply time. The sequencer takes over before keys move to other partitions (rule
+ * I11 of docs/design/rules.md).
  */
 export const Numbering = {
-  /** The sequencer; with one partition for good, that one. */
+  /** The sequencer assigns revisions, or the partition does if the cluster will only ever have one. */
   settled: 0,
-  /** The first partition. Nobody asks the sequencer. */
+  /** The first partition assigns revisions. The sequencer is not used. */
   first: 1,
-  /** The first partition numbers no more, and the sequencer does not yet. */
+  /** Handover: the first partition has stopped assigning revisions, and the sequencer has not started yet. */
   passing: 2,
 } as const;
 
-/** Undefined: nothing can lie elsewhere. */
+/** Derives a group's key ownership from a table. Returns undefined if no key can belong to another group. */
 export type BelongingBy = (table: RoutingTable) => Belonging | undefined;
 
 export type RoutingRecordView = Readonly<
   Pick<RoutingRecord, 'table' | 'onChange' | 'numbersItself' | 'isInReserve' | 'ownsKeys'>
 >;
 
-/** Tables in the order in which they follow each other: a change is pending before it is decided. */
+/** A number that orders routing tables. A version's pending table comes before its final one. */
 export const rankOf = ({ version, pending }: Pick<RoutingTable, 'version' | 'pending'>): number =>
   2 * version + (pending ? 0 : 1);
 
-/** Whether a table is that of the same pending change, which has moved more keys by then. */
+/** Whether `table` is a later step of the same pending change as `before`, with more keys moved. */
 export const followsOn = (table: RoutingTable, before: RoutingTable): boolean =>
   rankOf(table) === rankOf(before) && table.step > before.step;
 
 const ROUTING = metaKey('routing');
 
 /**
- * With what a cluster begins. Where it `grows`, the first partition has everything and gives the revisions, and leases stay
- * there, whatever comes. Undefined: with nothing.
+ * The initial routing table of a cluster; undefined if it needs none. If the cluster `grows`, the first partition holds
+ * all keys and assigns revisions, and remains the home of all leases permanently.
  */
 export function firstTable(rules: readonly RoutingRule[], grows: boolean): RoutingTable | undefined {
   if (rules.length === 0 && !grows) return undefined;
@@ -65,7 +70,7 @@ export function firstTable(rules: readonly RoutingRule[], grows: boolean): Routi
   return RoutingTable.decode(RoutingTable.encode({ version: 1, rules, first: rules, ...(grows && growing) }));
 }
 
-/** That of a cluster which grows: every group has begun with it. */
+/** Whether this is the initial table of a growing cluster, with which every group starts. */
 export const isFirstTable = ({ version, numbering }: RoutingTable): boolean =>
   version === 1 && numbering === Numbering.first;
 
@@ -79,7 +84,7 @@ export const storedTable = (state: Pick<GroupState, 'getSync'>): RoutingTable =>
 export class RoutingRecord extends Followed {
   table = RoutingTable.empty();
   readonly #by: BelongingBy;
-  /** Invariant: what `table` says. */
+  /** Invariant: derived from the current `table`. */
   #belonging: Belonging | undefined;
 
   constructor(by: BelongingBy = () => undefined) {
@@ -91,7 +96,7 @@ export class RoutingRecord extends Followed {
     this.#set(storedTable(state));
   }
 
-  /** One that comes late, or again, changes nothing. */
+  /** Stores a newer table. A stale or duplicate table is ignored. */
   change(batch: StateBatch, table: RoutingTable): void {
     if (rankOf(table) <= rankOf(this.table) && !followsOn(table, this.table)) return;
     batch.put(ROUTING, RoutingTable.encode(table));
@@ -105,22 +110,22 @@ export class RoutingRecord extends Followed {
     if (isOther) this.changed();
   }
 
-  /** The group gives its writes their revisions, as it applies them. */
+  /** Whether the group assigns revisions itself, as it applies writes. */
   get numbersItself(): boolean {
     return this.table.numbering === Numbering.first;
   }
 
-  /** H8: nobody asks it for anything but history. */
+  /** H8: whether the group is queried only for history. */
   get isInReserve(): boolean {
     return this.#belonging?.isAsked === false;
   }
 
-  /** As far as this replica knows. */
+  /** Whether the group may own keys, according to this replica's table. */
   get ownsKeys(): boolean {
     return this.#belonging?.isOwner !== false;
   }
 
-  // ---- H1: checked when commands are applied, since whoever sent them may have known other rules. They throw misrouted. ----
+  // ---- H1: checked at apply time, because the sender may have used other rules. These throw misrouted. ----
 
   admitPut(request: PutRequest): PutRequest {
     if (this.#belonging?.mayPut(request.key) === false) throw errors.misrouted();

@@ -32,7 +32,7 @@ class Partition extends Replica {
     return this.apply(CommandKind.txnPrepare, TxnName.encode(which));
   }
 
-  /** The last of `values` at `revision`, those before it at the ones before. */
+  /** Commits `values` at consecutive revisions that end at `revision`. */
   commit(which: TxnName, revision: number, ...values: readonly string[]): Promise<string | undefined> {
     const changes = values.map((value, i) => change(value, values.length - 1 - i));
     const outcome = { name: which, state: TxnState.COMMITTED, revision, changes };
@@ -46,14 +46,14 @@ class Partition extends Replica {
 }
 
 describe('a partition’s state', () => {
-  it('is prepared for one transaction, until its outcome, and never for it again (E9)', async () => {
+  it('is prepared for one transaction until its outcome, and never prepares it again (E9)', async () => {
     const replica = await Partition.open();
     expect(await replica.prepare(name(2))).toBe(undefined);
     expect(replica.store.txns.prepared).toEqual({ name: name(2), index: 1 });
     expect(await replica.prepare(name(3))).toBe('hexkeep: that transaction has ended');
     await replica.commit(name(2), 9, 'x');
     expect([replica.value, replica.store.revision, replica.store.txns.prepared]).toEqual(['x@9', 9, undefined]);
-    // An outcome of something else, or once more, changes nothing.
+    // A duplicate outcome, or the outcome of another transaction, changes nothing.
     expect(await replica.commit(name(2), 9, 'y')).toBe(undefined);
     expect(await replica.commit(name(5), 12, 'y')).toBe(undefined);
     expect(replica.value).toBe('x@9');
@@ -68,7 +68,7 @@ describe('a partition’s state', () => {
     expect(replica.value).toBe('x@9');
   });
 
-  it('refuses writes behind a prepare, which was evaluated without them (E4)', async () => {
+  it('rejects writes while prepared, because the transaction was evaluated without them (E4)', async () => {
     const replica = await Partition.open();
     const put = (value: string, revision: number): Promise<string | undefined> =>
       replica.apply(CommandKind.put, PutRequest.encode({ key: KEY, value: Buffer.from(value) }), revision);
@@ -81,7 +81,7 @@ describe('a partition’s state', () => {
     expect([replica.value, replica.store.revisionsRefused]).toEqual(['d@8', 1]);
   });
 
-  it('shows transactions that were decided together one after another, each whole', async () => {
+  it('applies transactions that were decided together in order, each atomically', async () => {
     const replica = await Partition.open();
     const seen: string[] = [];
     replica.store.onEvents(({ revision, events }) => {
@@ -91,13 +91,13 @@ describe('a partition’s state', () => {
     await replica.commit(name(1), 7, 'x', 'y', 'z');
     expect(seen).toEqual(['- x@5', 'x y@6', 'y z@7']);
     expect(replica.store.current('k')?.kv).toMatchObject({ createRevision: 5, modRevision: 7, version: 3 });
-    // B3, of the first one.
+    // B3 applies to the revision of the first transaction.
     await replica.prepare(name(2));
     expect(await replica.commit(name(2), 8, 'v', 'w')).toBe('hexkeep: the revision of a write was out of order');
     expect([replica.value, replica.store.txns.prepared]).toEqual(['z@7', undefined]);
   });
 
-  it('keeps what was decided until it is forgotten', async () => {
+  it('keeps a decision until txnForget', async () => {
     const replica = await Partition.open();
     const decision: TxnDecision = {
       name: name(1),
@@ -119,7 +119,7 @@ describe('a partition’s state', () => {
     expect([...replica.store.txns.decisions()]).toEqual([]);
   });
 
-  it('writes no decision that was forgotten before', () => {
+  it('does not write a decision that was dropped before the flush', () => {
     const written: string[] = [];
     const batch = { length: 0, put: (key: Uint8Array) => written.push(`${key}`), del: () => {} };
     const table = new TxnTable();
@@ -130,7 +130,7 @@ describe('a partition’s state', () => {
     expect(written).toEqual([`${txnKey('d3.2')}`]);
   });
 
-  it('has all of that on disk, and in snapshots', async () => {
+  it('keeps its transaction state on disk and in snapshots', async () => {
     const replica = await Partition.open();
     await replica.prepare(name(1));
     await replica.commit(name(1), 5, 'x');

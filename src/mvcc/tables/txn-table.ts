@@ -1,6 +1,6 @@
-// What a group's state knows of transactions over partitions (section E of docs/design/rules.md). A partition: those
-// that it is prepared for, and the newest that it ever was. The system group: those that are decided, and of which some
-// partition may not know yet.
+// A group's state for cross-partition transactions (section E of docs/design/rules.md). A partition stores the
+// transaction that it is prepared for, and the newest one that it ever prepared. The system group stores the decisions
+// that some participant may not have received yet.
 
 import { TxnDecision, TxnName, TxnPrepared } from '../../../proto/gen/txn.js';
 import { invariant } from '../../errors.js';
@@ -8,12 +8,12 @@ import type { StateBatch } from '../../storage/types.js';
 import { txnKey } from '../format/state-records.js';
 import { type Command, CommandKind } from '../types.js';
 
-/** A name as a key of maps and records. */
+/** A transaction's name as a string, for map and record keys. */
 export const txnId = ({ term, number }: TxnName): string => `${term}.${number}`;
 
-/** The name inside a message, where every well-formed one has it. */
+/** Returns the transaction name that every well-formed message contains. */
 export function nameIn(message: { readonly name: TxnName | undefined }): TxnName {
-  invariant(message.name !== undefined, 'a message about a transaction does not name it');
+  invariant(message.name !== undefined, 'a transaction message has no transaction name');
   return message.name;
 }
 
@@ -26,24 +26,29 @@ const decisionKey = (id: string): Buffer => txnKey(`d${id}`);
 
 export interface Prepared {
   readonly name: TxnName;
-  /** Of the log entry. */
+  /** Log index of the prepare entry. */
   readonly index: number;
 }
 
-/** What others than the state machine see of it. */
+/** The part of the table that code outside the state machine may use. */
 export type TxnsOfGroup = Readonly<Pick<TxnTable, 'prepared' | 'isPrepared' | 'hasSeen' | 'decision' | 'decisions'>>;
 
 export class TxnTable {
-  /** Invariant: while it is there, no entry of the group's log behind it carries a revision but its outcome (E4). */
+  /**
+   * Invariant (E4): while this is set, the transaction's outcome is the only later log entry of the group that carries
+   * a revision.
+   */
   prepared: Prepared | undefined;
-  /** They are prepared one after another, in the order of their names. */
+  /**
+   * The newest transaction ever prepared here. Transactions are prepared one at a time, in the order of their names.
+   */
   #newest: TxnName | undefined;
-  /** Invariant: some participant may not have applied its part (E9). */
+  /** Decisions by transaction ID. Each is kept while some participant may not have applied its part (E9). */
   #decisions = new Map<string, TxnDecision>();
-  /** Those that came or went since the last write, by name. */
+  /** IDs of the decisions that were added or removed since the last flush. */
   readonly #changed = new Set<string>();
 
-  /** A prepare of that name came before, or a newer one. */
+  /** Whether this transaction, or a newer one, has already been prepared here. */
   hasSeen(name: TxnName): boolean {
     return this.#newest !== undefined && !isNewer(name, this.#newest);
   }
@@ -60,12 +65,12 @@ export class TxnTable {
     return this.prepared !== undefined && sameName(this.prepared.name, name);
   }
 
-  /** E4: a transaction was evaluated without this write, and is not over. */
+  /** E4: whether a write conflicts with a prepared transaction, which was evaluated without it and has not finished. */
   holds({ kind }: Pick<Command, 'kind'>): boolean {
     return this.prepared !== undefined && kind !== CommandKind.txnCommit;
   }
 
-  /** False: refused. A repeated prepare may come after the end of its transaction (E9). */
+  /** Returns false if the prepare is rejected. A duplicate prepare may arrive after its transaction has ended (E9). */
   prepare(batch: StateBatch, name: TxnName, index: number): boolean {
     if (this.prepared !== undefined || this.hasSeen(name)) return false;
     this.prepared = { name, index };
@@ -75,7 +80,7 @@ export class TxnTable {
     return true;
   }
 
-  /** The transaction is over here. */
+  /** Clears the prepared state if it belongs to this transaction. */
   end(batch: StateBatch, name: TxnName): void {
     if (!this.isPrepared(name)) return;
     this.prepared = undefined;
@@ -93,7 +98,9 @@ export class TxnTable {
     if (this.#decisions.delete(id)) this.#changed.add(id);
   }
 
-  /** Most decisions are forgotten before the next write: those are not written at all. */
+  /**
+   * Adds the changed decisions to `batch`. Most decisions are dropped before the next flush, and so are never written.
+   */
   write(batch: StateBatch): void {
     for (const id of this.#changed) {
       const decision = this.#decisions.get(id);
@@ -103,7 +110,7 @@ export class TxnTable {
     this.#changed.clear();
   }
 
-  /** At once: the state was replaced by that of another table, which is not used any more. */
+  /** Atomically takes over the contents of `loaded`, which must not be used afterwards. */
   become(loaded: TxnTable): void {
     this.prepared = loaded.prepared;
     this.#newest = loaded.#newest;
@@ -111,7 +118,7 @@ export class TxnTable {
     this.#changed.clear();
   }
 
-  /** Takes in a record of the state, by what follows the tag in its key. */
+  /** Loads a record from disk. `kind` is the record's key without its tag. */
   loaded(kind: string, value: Uint8Array): void {
     if (kind.startsWith('p')) {
       const prepared = TxnPrepared.decode(value);

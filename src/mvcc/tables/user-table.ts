@@ -1,5 +1,5 @@
-// Who may do what: users, roles, and whether they count. The truth that every node follows; it lives in the system group's
-// state. What is refused, in which order and in which words, is etcd's (auth/store.go).
+// The authoritative users, roles and authentication switch, stored in the system group's state. The checks, their order
+// and their error texts follow etcd (auth/store.go).
 
 import { Permission, Type as PermissionType } from '../../../proto/gen/permission.js';
 import {
@@ -18,61 +18,62 @@ import { metaKey } from '../format/state-records.js';
 import { Followed } from './observable-record.js';
 
 export const UserAction = {
-  /** secret. */
+  /** Uses `secret`. */
   enable: 1,
   disable: 2,
-  /** user, password. */
+  /** addUser and changePassword use `user` and `password`; deleteUser uses `user`. */
   addUser: 3,
   deleteUser: 4,
   changePassword: 5,
-  /** user, role. */
+  /** grantRole and revokeRole use `user` and `role`. */
   grantRole: 6,
   revokeRole: 7,
-  /** role. */
+  /** addRole and deleteRole use `role`. */
   addRole: 8,
   deleteRole: 9,
-  /** role, permission. */
+  /** Uses `role` and `permission`. */
   grantPermission: 10,
-  /** role, permission, whatever its type. */
+  /** Uses `role` and the key range of `permission`, whose type is ignored. */
   revokePermission: 11,
 } as const;
 export type UserAction = (typeof UserAction)[keyof typeof UserAction];
 
-/** The user and the role that may do everything. */
+/** The name of the superuser, and of the role that has all permissions. */
 export const ROOT = 'root';
 
 const USERS = metaKey('users');
 
-/** etcd counts from 1 on. */
+/** etcd's auth revision starts at 1. */
 const FIRST_REVISION = 1;
 
-/** What others may read. */
+/** Read-only view of the user table. */
 export interface UserTableView {
-  /** Grows with every change; FIRST_REVISION: there was none. */
+  /** Increases with every change; FIRST_REVISION before the first. */
   readonly revision: number;
   readonly enabled: boolean;
   /**
-   * U6: commands that were authorized under a lower one are rejected. In the system group it is the revision of the last change
-   * that took a permission away; partitions follow. Invariant: it never decreases, and no partition's exceeds the system group's.
+   * U6: commands that were authorized under a lower fence are rejected. In the system group, this is the revision of
+   * the last change that revoked a permission; partitions copy it. Invariant: it never decreases, and no partition's
+   * fence exceeds the system group's.
    */
   readonly fence: number;
   readonly secret: Uint8Array;
   readonly users: ReadonlyMap<string, User>;
   readonly roles: ReadonlyMap<string, Role>;
-  /** Called in the turn in which a change is applied, or came with a snapshot. */
+  /** `fn` is called synchronously when a change is applied or arrives in a snapshot. */
   onChange(fn: () => void): void;
 }
 
-const samePlace = (a: Permission, b: Permission): boolean =>
+const sameRange = (a: Permission, b: Permission): boolean =>
   Buffer.compare(a.key, b.key) === 0 && Buffer.compare(a.rangeEnd, b.rangeEnd) === 0;
-const byPlace = (a: Permission, b: Permission): number => Buffer.compare(a.key, b.key);
+const byKey = (a: Permission, b: Permission): number => Buffer.compare(a.key, b.key);
 
 export class UserTable extends Followed implements UserTableView {
   revision = FIRST_REVISION;
   enabled = false;
   fence = 0;
   secret: Uint8Array = EMPTY;
-  /** Records are replaced, never changed: whoever holds one sees by it whether anything is new. */
+  /** Records are replaced, never mutated, so comparing references detects a change. */
   users = new Map<string, User>();
   roles = new Map<string, Role>();
 
@@ -92,8 +93,8 @@ export class UserTable extends Followed implements UserTableView {
   }
 
   /**
-   * Throws RpcError, having changed nothing, when it can not be. `raisesFence`: false for entries that members of an earlier
-   * release may apply too.
+   * Applies a change to users or roles. If it is rejected, throws RpcError and changes nothing. `raisesFence` is false
+   * for entries that members of an earlier release may also apply.
    */
   change(batch: StateBatch, change: UserChange, raisesFence = false): void {
     const restricted = raisesFence ? this.#restrictedBy(change) : [];
@@ -109,7 +110,7 @@ export class UserTable extends Followed implements UserTableView {
     this.changed();
   }
 
-  /** The users who may do less after `change`, if it succeeds. */
+  /** The users who may lose permissions if `change` succeeds. */
   #restrictedBy({ action, user, role, permission }: UserChange): readonly string[] {
     const holders = (): string[] =>
       [...this.users.values()].filter(({ roles }) => roles.includes(role)).map(({ name }) => name);
@@ -122,8 +123,8 @@ export class UserTable extends Followed implements UserTableView {
       case UserAction.revokePermission:
         return holders();
       case UserAction.grantPermission: {
-        // It replaces the role's permission for the same range, which may have allowed more.
-        const replaced = permission && this.roles.get(role)?.permissions.find((known) => samePlace(known, permission));
+        // A grant replaces the role's permission for the same range, which may have allowed more.
+        const replaced = permission && this.roles.get(role)?.permissions.find((known) => sameRange(known, permission));
         const keepsAll = [replaced?.permType, PermissionType.READWRITE].includes(permission?.permType);
         return replaced === undefined || keepsAll ? [] : holders();
       }
@@ -132,7 +133,7 @@ export class UserTable extends Followed implements UserTableView {
     }
   }
 
-  /** Of a partition. */
+  /** Raises a partition's fence. A lower value is ignored. */
   raiseFence(batch: StateBatch, fence: number): void {
     if (fence <= this.fence) return;
     this.fence = fence;
@@ -144,7 +145,7 @@ export class UserTable extends Followed implements UserTableView {
     return Record.encode({ revision, enabled, fence, secret, users: [...users.values()], roles: [...roles.values()] });
   }
 
-  /** False: it was so before. */
+  /** Applies the action. Returns false if it changed nothing. */
   #run({ action, user, role, password, secret, permission }: UserChange): boolean {
     switch (action) {
       case UserAction.enable:
@@ -162,7 +163,7 @@ export class UserTable extends Followed implements UserTableView {
         return true;
       case UserAction.changePassword: {
         const known = this.#user(user);
-        // One that was added without a password stays without (etcd).
+        // As in etcd, a user who was added without a password cannot get one.
         this.#setUser({ ...known, password: known.password === '' ? '' : password, since: this.revision + 1 });
         return true;
       }
@@ -173,7 +174,7 @@ export class UserTable extends Followed implements UserTableView {
       case UserAction.addRole:
         if (role === '') throw errors.roleEmpty();
         if (this.roles.has(role)) throw errors.roleExists();
-        this.#refuseTooMany(role);
+        this.#checkSize(role);
         this.roles.set(role, { name: role, permissions: [] });
         return true;
       case UserAction.deleteRole:
@@ -183,7 +184,7 @@ export class UserTable extends Followed implements UserTableView {
       case UserAction.revokePermission:
         return this.#revokePermission(role, permission ?? Permission.empty());
       default:
-        throw new InvariantViolation(`the log holds a change of users of unknown kind ${action}`);
+        throw new InvariantViolation(`the log contains a user change of unknown kind ${action}`);
     }
   }
 
@@ -203,13 +204,13 @@ export class UserTable extends Followed implements UserTableView {
     return role;
   }
 
-  /** The table is one record, and every change writes it. */
-  #refuseTooMany(more: string): void {
+  /** Enforces the size limit, because the table is a single record that every change rewrites. */
+  #checkSize(more: string): void {
     if (this.encode().length + more.length > limits.usersBytesMax) throw errors.tooManyUsers();
   }
 
   #enable(secret: Uint8Array): boolean {
-    // Of a restored cluster there is none yet.
+    // A restored cluster can have authentication enabled but no secret yet.
     if (this.enabled && this.secret.length > 0) return false;
     const root = this.users.get(ROOT);
     if (root === undefined) throw errors.rootUserMissing();
@@ -222,7 +223,7 @@ export class UserTable extends Followed implements UserTableView {
   #addUser(name: string, password: string): boolean {
     if (name === '') throw errors.userEmpty();
     if (this.users.has(name)) throw errors.userExists();
-    this.#refuseTooMany(name);
+    this.#checkSize(name);
     this.#setUser({ name, password, roles: [], since: this.revision + 1, restrictedAt: 0 });
     return true;
   }
@@ -230,7 +231,7 @@ export class UserTable extends Followed implements UserTableView {
   #grantRole(user: User, role: string): boolean {
     if (role !== ROOT) this.#role(role);
     if (user.roles.includes(role)) return false;
-    this.#refuseTooMany(role);
+    this.#checkSize(role);
     const roles = [...user.roles, role].sort((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)));
     this.#setUser({ ...user, roles });
     return true;
@@ -248,7 +249,7 @@ export class UserTable extends Followed implements UserTableView {
     if (this.enabled && name === ROOT) throw errors.invalidAuthManagement();
     this.#role(name);
     this.roles.delete(name);
-    // A later role of that name is another one.
+    // Revoke the role from all users, so that they do not get a later role with the same name.
     for (const user of [...this.users.values()]) {
       if (user.roles.includes(name)) this.#setUser({ ...user, roles: user.roles.filter((one) => one !== name) });
     }
@@ -260,22 +261,25 @@ export class UserTable extends Followed implements UserTableView {
     if (permission.key.length === 0 || isEmptyRange(permission.key, permission.rangeEnd))
       throw errors.invalidAuthManagement();
     const role = this.#role(name);
-    this.#refuseTooMany(`${name}${permission.key}${permission.rangeEnd}`);
-    const others = role.permissions.filter((known) => !samePlace(known, permission));
-    this.roles.set(name, { name, permissions: [...others, permission].sort(byPlace) });
+    this.#checkSize(`${name}${permission.key}${permission.rangeEnd}`);
+    const others = role.permissions.filter((known) => !sameRange(known, permission));
+    this.roles.set(name, { name, permissions: [...others, permission].sort(byKey) });
     return true;
   }
 
   #revokePermission(name: string, permission: Permission): boolean {
     const role = this.#role(name);
-    const permissions = role.permissions.filter((known) => !samePlace(known, permission));
+    const permissions = role.permissions.filter((known) => !sameRange(known, permission));
     if (permissions.length === role.permissions.length) throw errors.permissionNotGranted();
     this.roles.set(name, { name, permissions });
     return true;
   }
 }
 
-/** For a snapshot of the cluster. Whoever has that file must not be able to make tokens: who restores it gets another secret. */
+/**
+ * The user table for a cluster snapshot. The secret is omitted so that the file cannot be used to forge tokens; a
+ * restored cluster gets a new one.
+ */
 export const usersToKeep = ({ revision, enabled, users, roles }: UserTableView): Record => ({
   revision,
   enabled,
@@ -285,12 +289,12 @@ export const usersToKeep = ({ revision, enabled, users, roles }: UserTableView):
   roles: [...roles.values()],
 });
 
-/** Of a cluster that begins with them. */
+/** Writes the initial users of a new cluster. */
 export function putFirstUsers(batch: StateBatch, table: Record | undefined): void {
   if (table !== undefined) batch.put(USERS, Record.encode(table));
 }
 
-/** For an earlier release, which would not maintain the fence and the marks of restricted users. */
+/** For a downgrade: clears the fence and each user's `restrictedAt`, which an earlier release would not maintain. */
 export function forgetFence(state: GroupState, batch: StateBatch): void {
   const record = state.getSync(USERS);
   if (record === undefined) return;
