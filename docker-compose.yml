@@ -1,4 +1,4 @@
-# Three members on one machine. Clients: 127.0.0.1:2379, :22379, :32379.
+# Three members on one machine. Client endpoints: 127.0.0.1:2379, :22379, :32379.
 #   docker compose up --build --wait
 #   ETCDCTL_API=3 etcdctl --endpoints=127.0.0.1:2379,127.0.0.1:22379,127.0.0.1:32379 endpoint status -w table
 
@@ -20,7 +20,7 @@ x-member: &member
     timeout: 3s
     start_period: 20s
     retries: 3
-  # Open files: LevelDB keeps its tables open.
+  # LevelDB keeps its table files open, so raise the open-file limit.
   ulimits:
     nofile: 65536
 

@@ -1,4 +1,4 @@
-# One member of three, as a configuration file: kvd --config-file /etc/hexkeep/kvd.yml
+# Configuration for one member of a three-member cluster. Run: kvd --config-file /etc/hexkeep/kvd.yml
 name: node1
 data-dir: /var/lib/hexkeep
 listen-client-urls: http://10.0.0.1:2379,http://127.0.0.1:2379
@@ -11,7 +11,7 @@ initial-cluster-state: new
 # Keep an hour of history.
 auto-compaction-mode: periodic
 auto-compaction-retention: 1h
-# With certificates (docs/guide/security.md): write https:// in all URLs above, and name the files.
+# For TLS (docs/guide/security.md), use https:// in all URLs above and uncomment these settings.
 # cert-file: /etc/hexkeep/certs/server-10.0.0.1.pem
 # key-file: /etc/hexkeep/certs/server-10.0.0.1-key.pem
 # trusted-ca-file: /etc/hexkeep/certs/ca.pem

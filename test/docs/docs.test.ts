@@ -125,11 +125,11 @@ describe('rules', () => {
 });
 
 describe('the request paths in the design overview', () => {
-  const [, text = ''] = read('docs/design/README.md').split('\n## The way of a request\n');
-  const ways = new Map<string, readonly string[]>(
-    text.split('\n### ').map((way) => {
-      const [title = ''] = way.split('\n');
-      return [title, [...way.matchAll(/^\d+\. `([^`]+)` - /gm)].map(([, path]) => path as string)] as const;
+  const [, text = ''] = read('docs/design/README.md').split('\n## Request paths\n');
+  const filesByTitle = new Map<string, readonly string[]>(
+    text.split('\n### ').map((section) => {
+      const [title = ''] = section.split('\n');
+      return [title, [...section.matchAll(/^\d+\. `([^`]+)` - /gm)].map(([, path]) => path as string)] as const;
     }),
   );
 
@@ -145,7 +145,7 @@ describe('the request paths in the design overview', () => {
     ['A lease keep-alive', 10],
     ['A transaction over two partitions', 20],
   ])('%s passes through at most %i files', (title, filesMax) => {
-    const files = ways.get(title) ?? [];
+    const files = filesByTitle.get(title) ?? [];
     expect(files).not.toEqual([]);
     expect(files.length).toBeLessThanOrEqual(filesMax);
   });
