@@ -1,4 +1,4 @@
-// A copy of the project with a mistake in it, compiled.
+// Builds a copy of the project with a planted bug.
 
 import { spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -7,17 +7,17 @@ import { join } from 'node:path';
 import { projectFolder } from '../real/project.js';
 import { type Mutant, MutantError, type Patch } from './types.js';
 
-/** What the command and everything that it imports consist of. */
+/** The files and folders needed to build the jepsen-lite command. */
 const COPIED = ['src', 'proto', 'cli', 'jepsen-lite', 'package.json', 'tsconfig.json', 'tsconfig.build.json'];
 const COMPILER = join('node_modules', '.bin', 'tsc');
-/** No check of types: that the source passes is known, and a mistake need not. */
+/** Skips type checking: the original source is known to pass, and a mutant does not have to. */
 const COMPILER_ARGUMENTS = ['-p', 'tsconfig.build.json', '--noCheck', '--declaration', 'false', '--sourceMap', 'false'];
 
-/** An empty folder for one copy; whoever makes it removes it. */
+/** Creates an empty folder for one copy of the project. The caller must remove it. */
 export const temporaryFolder = (): string => mkdtempSync(join(tmpdir(), 'jepsen-lite-mutant-'));
 export const removeFolder = (folder: string): void => rmSync(folder, { recursive: true, force: true });
 
-/** It is gone afterwards, also when this process is ended meanwhile. */
+/** Runs `work` in a temporary folder, which is removed afterwards or when the process exits. */
 export async function inTemporaryFolder<T>(work: (folder: string) => Promise<T>): Promise<T> {
   const folder = temporaryFolder();
   const remove = (): void => removeFolder(folder);
@@ -30,7 +30,7 @@ export async function inTemporaryFolder<T>(work: (folder: string) => Promise<T>)
   }
 }
 
-/** Copies the sources of the project into `folder`. Throws MutantError when this is no source tree. */
+/** Copies the project's sources into `folder`. Throws MutantError when not run from a source checkout. */
 export function copyProject(folder: string): void {
   const project = projectFolder();
   if (!existsSync(join(project, 'src')) || !existsSync(join(project, COMPILER))) {
@@ -45,17 +45,21 @@ export function copyProject(folder: string): void {
   symlinkSync(join(project, 'node_modules'), join(folder, 'node_modules'), 'dir');
 }
 
-/** Compiles the copy in `folder`; `more` goes to the compiler as it is. Throws MutantError. */
-export function compileProject(name: string, folder: string, more: readonly string[] = COMPILER_ARGUMENTS): void {
-  const { status, error, stdout } = spawnSync(COMPILER, more, { cwd: folder, encoding: 'utf8' });
+/** Compiles the copy in `folder` with the given compiler arguments. Throws MutantError on failure. */
+export function compileProject(
+  name: string,
+  folder: string,
+  compilerArguments: readonly string[] = COMPILER_ARGUMENTS,
+): void {
+  const { status, error, stdout } = spawnSync(COMPILER, compilerArguments, { cwd: folder, encoding: 'utf8' });
   if (status === 0) return;
   const why = error?.message ?? stdout.trim().split('\n').slice(0, 5).join('\n');
   throw new MutantError(`mutant ${name} does not compile: ${why}`);
 }
 
 /**
- * Builds a copy of the project with the mistake in it, and returns the path of its command. Throws
- * MutantError when the mutant does not fit the source. The folder is the caller's, to be removed.
+ * Builds the mutant in `folder` and returns the path of its jepsen-lite command. Throws MutantError if its patches do
+ * not apply or compile. The caller must remove the folder.
  */
 export function buildMutant(mutant: Pick<Mutant, 'name' | 'patches'>, folder: string): string {
   copyProject(folder);
@@ -64,18 +68,18 @@ export function buildMutant(mutant: Pick<Mutant, 'name' | 'patches'>, folder: st
   return join(folder, 'dist', 'jepsen-lite', 'main.js');
 }
 
-/** `text` after the patch. Throws MutantError unless its text occurs in it exactly once. */
+/** Returns `text` with the patch applied. Throws MutantError unless `patch.find` occurs exactly once. */
 export function patched(mutant: string, patch: Patch, text: string): string {
   const at = text.indexOf(patch.find);
   const where = `mutant ${mutant}, ${patch.file}`;
-  if (at === -1) throw new MutantError(`${where}: the text to replace is not there: ${firstLine(patch.find)}`);
+  if (at === -1) throw new MutantError(`${where}: the text to replace was not found: ${firstLine(patch.find)}`);
   if (text.indexOf(patch.find, at + 1) !== -1) {
-    throw new MutantError(`${where}: the text to replace is there more than once: ${firstLine(patch.find)}`);
+    throw new MutantError(`${where}: the text to replace occurs more than once: ${firstLine(patch.find)}`);
   }
   return text.slice(0, at) + patch.replace + text.slice(at + patch.find.length);
 }
 
-/** Changes the files of a copy of the project. */
+/** Applies the mutant's patches to the copy of the project in `folder`. */
 export function applyPatches(mutant: Pick<Mutant, 'name' | 'patches'>, folder: string): void {
   for (const patch of mutant.patches) {
     const file = join(folder, patch.file);

@@ -30,14 +30,14 @@ afterAll(() => {
   for (const made of folders) removeFolder(made);
 }, 60_000);
 
-/** Mistakes may leave something unused; anything else that the compiler finds is a slip of the list. */
+/** A mutant may leave code unused. Any other compiler error is a mistake in the list of mutants. */
 const ONLY_SOURCE = {
   extends: './tsconfig.json',
   compilerOptions: { noUnusedLocals: false, noUnusedParameters: false },
   include: ['src', 'proto'],
 };
 
-/** Sets of mutants that change different places, so that each set fits into one copy. */
+/** Groups the mutants into sets whose patches do not overlap, so that each set can be applied to one copy. */
 function compatible(): Mutant[][] {
   const sets: { mutants: Mutant[]; places: { file: string; from: number; to: number }[] }[] = [];
   for (const mutant of MUTANTS) {
@@ -58,7 +58,7 @@ function compatible(): Mutant[][] {
 }
 
 describe('the list of planted bugs', () => {
-  it('has at least 28, each with a name of its own, of every layer', () => {
+  it('has at least 28 uniquely named bugs and covers every layer', () => {
     expect(MUTANTS.length).toBeGreaterThanOrEqual(28);
     expect(new Set(MUTANTS.map((m) => m.name)).size).toBe(MUTANTS.length);
     expect(new Set(MUTANTS.map((m) => m.layer))).toEqual(new Set(LAYERS));
@@ -68,7 +68,7 @@ describe('the list of planted bugs', () => {
     }
   });
 
-  it('names workloads and faults that there are', () => {
+  it('names only workloads and faults that exist', () => {
     const workloads = new Set(ALL_WORKLOADS.map((w) => w.name));
     const faults = new Set<string>(FAULT_KINDS);
     for (const { hint } of MUTANTS) {
@@ -77,23 +77,26 @@ describe('the list of planted bugs', () => {
     }
   });
 
-  it.each(MUTANTS.map((m) => [m.name, m] as const))('%s changes what is in the source, once', (_, mutant) => {
-    expect(mutant.patches.length).toBeGreaterThan(0);
-    for (const { file, find, replace } of mutant.patches) {
-      expect(file).toMatch(/^src\/[\w/-]+\.ts$/);
-      const parts = source(file).split(find);
-      expect(parts.length, `${file}: ${find}`).toBe(2);
-      expect(replace).not.toBe(find);
-      // What the change puts in its place is nowhere in the shipped file.
-      const isNew = replace.trim() !== '' && !find.includes(replace);
-      if (isNew) expect(source(file)).not.toContain(replace);
-    }
-  });
+  it.each(MUTANTS.map((m) => [m.name, m] as const))(
+    '%s patches text that occurs exactly once in the source',
+    (_, mutant) => {
+      expect(mutant.patches.length).toBeGreaterThan(0);
+      for (const { file, find, replace } of mutant.patches) {
+        expect(file).toMatch(/^src\/[\w/-]+\.ts$/);
+        const parts = source(file).split(find);
+        expect(parts.length, `${file}: ${find}`).toBe(2);
+        expect(replace).not.toBe(find);
+        // The replacement text must not already be in the shipped file.
+        const isNew = replace.trim() !== '' && !find.includes(replace);
+        if (isNew) expect(source(file)).not.toContain(replace);
+      }
+    },
+  );
 
-  it('is known to nothing in the source', () => {
+  it('has no hooks or environment switches in the source', () => {
     for (const path of readdirSync(join(project, 'src'), { recursive: true, encoding: 'utf8' })) {
       if (!path.endsWith('.ts') || path.endsWith('.test.ts')) continue;
-      // Settings of libuv's, which is written, and of gRPC's proxies. They switch nothing here.
+      // These two uses are not switches: one sets libuv's thread pool size, and the other reads gRPC's proxy settings.
       const text = source(join('src', path))
         .replace("process.env['UV_THREADPOOL_SIZE'] ??=", '')
         .replace('env: Environment = process.env', '');
@@ -101,7 +104,7 @@ describe('the list of planted bugs', () => {
     }
   });
 
-  it('compiles, mistake by mistake, with types', { timeout: 60_000 }, () => {
+  it('type-checks with every mutant applied', { timeout: 60_000 }, () => {
     for (const mutants of compatible()) {
       const copy = folder();
       copyProject(copy);
@@ -112,8 +115,8 @@ describe('the list of planted bugs', () => {
   });
 });
 
-describe('building', () => {
-  it('compiles a copy with the mistake, and leaves the project alone', () => {
+describe('building a mutant', () => {
+  it('compiles a copy with the bug and leaves the project unchanged', () => {
     const mutant = MUTANTS.find((m) => m.name === 'read-without-quorum') as Mutant;
     const [{ file, find }] = mutant.patches as [Patch];
     const copy = folder();
@@ -128,17 +131,17 @@ describe('building', () => {
     expect(source(file)).toBe(before);
   });
 
-  it('says which mutant and which file do not fit', () => {
+  it('names the mutant and the file when a patch does not apply', () => {
     const patch = { file: 'src/a.ts', find: 'x', replace: 'y' };
     expect(patched('m', patch, 'axb')).toBe('ayb');
-    expect(() => patched('m', patch, 'ab')).toThrow(/^mutant m, src\/a\.ts: the text to replace is not there: "x"$/);
+    expect(() => patched('m', patch, 'ab')).toThrow(/^mutant m, src\/a\.ts: the text to replace was not found: "x"$/);
     expect(() => patched('m', patch, 'xax')).toThrow(/^mutant m, src\/a\.ts: .* more than once: "x"$/);
     const copy = folder();
     const lost = { name: 'm', patches: [{ ...patch, file: 'src/none.ts' }] };
     expect(() => buildMutant(lost, copy)).toThrow('mutant m: there is no file src/none.ts');
   });
 
-  it('says where the copy does not compile', () => {
+  it('names the file when the copy does not compile', () => {
     const patches = [{ file: 'src/version.ts', find: 'export', replace: 'export export' }];
     const text = source('src/version.ts');
     const once = { ...patches[0], find: text.slice(0, 40), replace: 'export export const' } as Patch;
@@ -148,8 +151,8 @@ describe('building', () => {
   });
 });
 
-describe('searching', () => {
-  it('asks for what the hint says', () => {
+describe('searching for a failing seed', () => {
+  it('builds the simulator arguments from the hint', () => {
     const hint = { workloads: ['register', 'set'], faults: ['crash', 'reset'] as const };
     const words = argumentsOf({ first: 3, seeds: 7, hint }).join(' ');
     const rest = '--workloads register,set --faults crash,reset --partitions 1';
@@ -159,7 +162,7 @@ describe('searching', () => {
     expect(argumentsOf({ first: 1, seeds: 2, hint: { partitions: 2, grows: true } }).at(-1)).toBe('--grows');
   });
 
-  it('refuses a name that there is not', () => {
+  it('rejects an unknown mutant name', () => {
     expect(() => mutantsNamed(['none'])).toThrow(MutantError);
     expect(mutantsNamed(['noop-missing', 'vote-ignores-log']).map((m) => m.name)).toEqual([
       'vote-ignores-log',
@@ -168,15 +171,15 @@ describe('searching', () => {
   });
 });
 
-describe('schedules that are kept', () => {
-  it('are run as what they are', () => {
+describe('saved schedules', () => {
+  it('replay as a plan, or as a seed of a world', () => {
     const [plan, core] = [{ path: '/a.json', was: '', mutant: 'a', plan: {} }, { world: 'core', seed: 7 } as const];
     expect(keptArguments(plan).join(' ')).toBe('replay --plan /a.json --no-shrink --no-steps');
     expect(keptArguments({ ...plan, ...core }).join(' ')).toBe('sim --world core --first 7 --seeds 1');
   });
 
-  // The one that takes no time; `mutants --kept` tries all of them.
-  it('show their bug in a copy that has it', { timeout: 120_000 }, async () => {
+  // Only the fastest schedule runs here. `mutants --kept` runs all of them.
+  it('fail in a copy that has their bug', { timeout: 120_000 }, async () => {
     const kept = keptSchedules().find(({ world }) => world === 'core') as Kept;
     expect(await stillShows(kept)).toBe(true);
   });

@@ -1,4 +1,4 @@
-// Is every planted bug found?
+// Checks that the simulation finds every planted bug.
 
 import { spawn } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
@@ -15,43 +15,45 @@ export const KEPT = 0;
 export interface MutantResult {
   readonly mutant: Mutant;
   readonly found: boolean;
-  /** Seeds that were tried, the one that shows it included. They begin with 1. KEPT: a kept schedule shows it. */
+  /** Number of seeds tried, counting from 1 and including the failing seed. KEPT if a saved schedule found the bug. */
   readonly seed: number;
-  /** What the seed showed; when nothing was found, why not. */
+  /** The anomaly that was found, or the reason why none was. */
   readonly anomaly: string;
-  /** Who saw it; empty when nobody did. */
+  /** The checker that found the anomaly. Empty if none was found. */
   readonly checker: string;
-  /** Of real time, with the build. */
+  /** Wall-clock time, including the build. */
   readonly seconds: number;
 }
 
 interface MutantsOptions {
-  /** Default: all. */
+  /** The mutants to run. Default: all. */
   readonly names?: readonly string[];
-  /** Seeds of whole clusters that are tried for one mutant, at most; of the core alone twenty times as many. */
+  /** Maximum number of whole-cluster seeds per mutant. A mutant whose hint names a world gets twenty times as many. */
   readonly seedsMax: number;
-  /** Mutants at a time. */
+  /** Number of mutants that run concurrently. */
   readonly parallel: number;
-  /** One search may take this long; default 15 minutes. */
+  /** Time limit for one search. Default: 15 minutes. */
   readonly timeoutMs?: number;
-  /** Told of each mutant when it has been dealt with. */
+  /** Called after each mutant has finished. */
   readonly onProgress?: (result: MutantResult, done: number, total: number) => void | Promise<void>;
 }
 
 const TIMEOUT_MS = 15 * 60_000;
-/** A seed of the core alone takes a hundredth of the time that a cluster takes. */
+/**
+ * Multiplies `seedsMax` for small worlds. A seed of the Raft core alone takes a hundredth of the time of a cluster's.
+ */
 const CORE_SEEDS = 20;
-/** A copy without any mistake: what a seed shows there is no planted bug. */
+/** An unmodified copy. A seed that also fails there does not count as finding a planted bug. */
 const CONTROL = { name: 'none', patches: [] };
 
-/** The mutants of these names, in the order of the list. Throws MutantError for a name that there is not. */
+/** Returns the named mutants in list order. Throws MutantError for an unknown name. */
 export function mutantsNamed(names: readonly string[]): Mutant[] {
   const unknown = names.find((name) => !MUTANTS.some((m) => m.name === name));
   if (unknown === undefined) return MUTANTS.filter(({ name }) => names.includes(name));
   throw new MutantError(`there is no mutant "${unknown}": choose from ${MUTANTS.map((m) => m.name).join(', ')}`);
 }
 
-/** Results in the order of the list. Rejects with MutantError when one can not be built or run. */
+/** Resolves to the results in list order. Rejects with MutantError if a mutant cannot be built or run. */
 export function runMutants(options: MutantsOptions): Promise<MutantResult[]> {
   const mutants = options.names === undefined ? MUTANTS : mutantsNamed(options.names);
   const results: MutantResult[] = [];
@@ -82,7 +84,7 @@ function runOne(mutant: Mutant, control: string, options: MutantsOptions): Promi
   const begin = performance.now();
   return inTemporaryFolder(async (folder) => {
     const main = buildMutant(mutant, folder);
-    const outcome = (await shown(mutant, main)) ?? (await find(mutant, main, control, options));
+    const outcome = (await trySavedSchedule(mutant, main)) ?? (await find(mutant, main, control, options));
     return { mutant, ...outcome, seconds: (performance.now() - begin) / 1_000 };
   }).catch((error: unknown) => {
     const isUnnamed = error instanceof MutantError && !error.message.startsWith('mutant ');
@@ -92,7 +94,10 @@ function runOne(mutant: Mutant, control: string, options: MutantsOptions): Promi
 
 type Outcome = Pick<MutantResult, 'found' | 'seed' | 'anomaly' | 'checker'>;
 
-/** Goes on behind seeds that fail without the mistake as well, or about which a checker can not tell. */
+/**
+ * Searches for a seed that exposes the mutant. Skips seeds that also fail in the control, or whose check is
+ * inconclusive.
+ */
 async function find(mutant: Mutant, main: string, control: string, options: MutantsOptions): Promise<Outcome> {
   const { timeoutMs = TIMEOUT_MS } = options;
   const seedsMax = options.seedsMax * (mutant.hint?.world === undefined ? 1 : CORE_SEEDS);
@@ -101,27 +106,30 @@ async function find(mutant: Mutant, main: string, control: string, options: Muta
     anomaliesOf([copy, ...argumentsOf({ first, seeds, hint: mutant.hint })], timeoutMs);
   for (let first = 1; first <= seedsMax; ) {
     const anomalies = await search(main, first, seedsMax - first + 1);
-    if (anomalies === undefined) return missed(`no end within ${Math.round(timeoutMs / 1_000)} s`);
+    if (anomalies === undefined) return missed(`timed out after ${Math.round(timeoutMs / 1_000)} s`);
     const seed = anomalies[0]?.seed;
     if (seed === undefined) break;
-    const told = telling(anomalies);
-    if (told !== undefined && (await search(control, seed, 1))?.length === 0) {
-      return { found: true, seed, anomaly: `${told.name}: ${told.message}`, checker: told.checker };
+    const best = mostInformative(anomalies);
+    if (best !== undefined && (await search(control, seed, 1))?.length === 0) {
+      return { found: true, seed, anomaly: `${best.name}: ${best.message}`, checker: best.checker };
     }
     first = seed + 1;
   }
-  return missed(`nothing in ${seedsMax} seeds`);
+  return missed(`not found in ${seedsMax} seeds`);
 }
 
-/** What a checker saw tells more than that a node or the cluster failed. */
-function telling(anomalies: readonly FoundAnomaly[]): FoundAnomaly | undefined {
+/** Picks the most informative anomaly: a checker's finding is preferred to a failure of a node or of the cluster. */
+function mostInformative(anomalies: readonly FoundAnomaly[]): FoundAnomaly | undefined {
   const known = anomalies.filter(({ name }) => name !== 'unknown');
   return known.find(({ checker }) => checker !== 'cluster') ?? known[0];
 }
 
-/** Of a copy's simulation, until a seed fails. Undefined: no end within the time. Rejects when it can not run. */
-async function anomaliesOf(words: readonly string[], timeoutMs: number): Promise<readonly FoundAnomaly[] | undefined> {
-  const { code, stdout, stderr } = await run(words, timeoutMs);
+/**
+ * Runs a copy's simulation until a seed fails. Resolves to undefined on timeout, and rejects if the simulation cannot
+ * run.
+ */
+async function anomaliesOf(args: readonly string[], timeoutMs: number): Promise<readonly FoundAnomaly[] | undefined> {
+  const { code, stdout, stderr } = await run(args, timeoutMs);
   if (code === undefined) return undefined;
   if (code !== 0 && code !== 1) {
     throw new MutantError(`the simulation could not run (exit code ${code}): ${lastLine(stderr) || lastLine(stdout)}`);
@@ -129,7 +137,7 @@ async function anomaliesOf(words: readonly string[], timeoutMs: number): Promise
   try {
     return (JSON.parse(lastLine(stdout)) as { readonly anomalies: readonly FoundAnomaly[] }).anomalies;
   } catch {
-    throw new MutantError(`the simulation did not end with a line of JSON, but with: ${lastLine(stdout)}`);
+    throw new MutantError(`the simulation did not print JSON as its last line: ${lastLine(stdout)}`);
   }
 }
 
@@ -143,32 +151,32 @@ export function argumentsOf({
   hint?: Hint | undefined;
 }): string[] {
   const { world, workloads, faults, partitions = 1, grows = false } = hint;
-  const words = ['sim', '--first', String(first), '--seeds', String(seeds), '--stop', '--json', '--jobs', '1'];
-  if (world !== undefined) return [...words, '--world', world];
-  if (workloads !== undefined) words.push('--workloads', workloads.join(','));
-  if (faults !== undefined) words.push('--faults', faults.join(','));
-  // Most mistakes are of one group, and one group is simulated fastest.
-  words.push('--partitions', String(partitions));
-  if (grows) words.push('--grows');
-  return words;
+  const args = ['sim', '--first', String(first), '--seeds', String(seeds), '--stop', '--json', '--jobs', '1'];
+  if (world !== undefined) return [...args, '--world', world];
+  if (workloads !== undefined) args.push('--workloads', workloads.join(','));
+  if (faults !== undefined) args.push('--faults', faults.join(','));
+  // The default is one partition, which is enough for most bugs and fastest to simulate.
+  args.push('--partitions', String(partitions));
+  if (grows) args.push('--grows');
+  return args;
 }
 
-interface Ended {
-  /** Undefined: it was ended because its time was over. */
+interface ProcessResult {
+  /** The exit code, or undefined if the process was killed on timeout. */
   readonly code: number | undefined;
   readonly stdout: string;
   readonly stderr: string;
 }
 
-function run(words: readonly string[], timeoutMs?: number): Promise<Ended> {
+function run(args: readonly string[], timeoutMs?: number): Promise<ProcessResult> {
   return new Promise((resolve, reject) => {
-    const child = spawn(process.execPath, words, { stdio: ['ignore', 'pipe', 'pipe'] });
+    const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'pipe'] });
     const texts = { stdout: '', stderr: '' };
-    let late = false;
+    let timedOut = false;
     const end = (): void => void child.kill('SIGKILL');
     const timer = setTimeout(
       () => {
-        late = true;
+        timedOut = true;
         end();
       },
       Math.min(timeoutMs ?? Number.POSITIVE_INFINITY, 2 ** 31 - 1),
@@ -183,24 +191,24 @@ function run(words: readonly string[], timeoutMs?: number): Promise<Ended> {
     child.on('close', (code) => {
       clearTimeout(timer);
       process.off('exit', end);
-      resolve({ code: late ? undefined : (code ?? -1), ...texts });
+      resolve({ code: timedOut ? undefined : (code ?? -1), ...texts });
     });
   });
 }
 
 const lastLine = (text: string): string => text.trimEnd().split('\n').at(-1) ?? '';
 
-// ---- schedules that failed once, as files in seeds/ ----
+// ---- Saved schedules: runs that once failed, stored in seeds/ ----
 
 export interface Kept {
   readonly path: string;
-  /** What went wrong. */
+  /** Description of the original failure. */
   readonly was: string;
-  /** The planted bug that brings the mistake back, and that this schedule shows. */
+  /** The mutant that reintroduces the bug. This schedule must fail with it. */
   readonly mutant: string;
-  /** Of a cluster. */
+  /** The plan of a whole-cluster run. */
   readonly plan?: unknown;
-  /** Instead of a plan: a part of the system alone, whose schedules are made as they run. */
+  /** Set instead of `plan` for a small world, which simulates one component and generates its schedule from `seed`. */
   readonly world?: SmallWorld;
   readonly seed?: number;
 }
@@ -223,16 +231,19 @@ async function failsIn(main: string, kept: Kept): Promise<boolean> {
   return code === 1;
 }
 
-/** Rare mistakes would need thousands of seeds again. */
-async function shown(mutant: Mutant, main: string): Promise<Outcome | undefined> {
+/**
+ * Tries the mutant's saved schedule, because a rare bug would take thousands of seeds to find again. Resolves to
+ * undefined if there is no schedule or it passes.
+ */
+async function trySavedSchedule(mutant: Mutant, main: string): Promise<Outcome | undefined> {
   const kept = keptSchedules().find((schedule) => schedule.mutant === mutant.name);
   if (kept === undefined || !(await failsIn(main, kept))) return undefined;
-  return { found: true, seed: KEPT, anomaly: kept.was, checker: 'its kept schedule' };
+  return { found: true, seed: KEPT, anomaly: kept.was, checker: 'its saved schedule' };
 }
 
 /**
- * Whether the schedule fails in a copy with its planted bug. A plan whose moments no longer meet it after a change of the
- * program would pass for ever, and guard nothing. Rejects with MutantError when it can not be tried.
+ * Whether the schedule still fails in a copy with its planted bug. After a code change, a plan's timing may miss the
+ * bug, and the plan would then pass without guarding anything. Rejects with MutantError if it cannot be run.
  */
 export function stillShows(kept: Kept): Promise<boolean> {
   const [mutant] = mutantsNamed([kept.mutant]) as [Mutant];

@@ -1,4 +1,4 @@
-// The page of the documentation that says how each planted bug is found.
+// Generates the documentation page that says how each planted bug is found.
 
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,70 +10,70 @@ export const TABLE_FILE = 'docs/mutants.md';
 
 const ABOUT = `# Planted bugs
 
-A simulation that finds nothing proves nothing unless it would find something. So mistakes that are known from
-consensus stores are planted one by one, and the simulation has to find each of them.
+A simulation that finds no bugs is evidence only if it can find them. So bugs that are known from consensus stores are
+planted one at a time, and the simulation has to find each of them.
 
-There is no switch for them in the source: a planted bug is a change of a few lines of text, made in a copy of the source,
-compiled and run there (\`jepsen-lite/mutants\`). The search tries the seeds 1, 2, 3, … with the workloads and the faults
-that suit the bug. A seed counts only if it passes in a copy without any mistake. Bugs that Hexkeep had and that need
-thousands of seeds are shown by the schedule that was kept when one was found (\`jepsen-lite/seeds\`): *kept*.
+The source has no switches for these bugs. A planted bug (a *mutant*) is a patch of a few lines, which is applied to a copy of
+the source, compiled and run (\`jepsen-lite/mutants\`). The search tries seeds 1, 2, 3, … with workloads and faults that suit
+the bug. A failing seed counts only if it passes on the unmodified source. Some real bugs of Hexkeep take thousands of seeds
+to find. These are marked *kept*, and are reproduced by the schedule that first exposed them (\`jepsen-lite/seeds\`).
 
-\`npx jepsen-lite mutants\` tries all of them; its exit code is 0 only when every one is found.
+\`npx jepsen-lite mutants\` runs all of them, and exits with 0 only if every bug is found.
 `;
 
-const COLUMNS = ['bug', 'layer', 'what it is', 'seeds to find', 'found by'] as const;
+const COLUMNS = ['bug', 'layer', 'description', 'seeds to find', 'found by'] as const;
 
-/** How a bug is shown: the last two cells of its row. */
-type Shown = readonly [seeds: string, by: string];
+/** How a bug was found: the last two cells of its row. */
+type Finding = readonly [seeds: string, by: string];
 
 const NOT_FOUND = 'not in';
 
-/** The page, in the order of the list; bugs that have not been searched for yet are left out. */
-export function mutantsPage(shown: ReadonlyMap<string, Shown>): string {
-  const known = MUTANTS.filter(({ name }) => shown.has(name));
-  const found = [...shown.values()].filter(([seeds]) => !seeds.startsWith(NOT_FOUND)).length;
+/** Renders the page in list order. Bugs without a result are omitted. */
+export function mutantsPage(findings: ReadonlyMap<string, Finding>): string {
+  const known = MUTANTS.filter(({ name }) => findings.has(name));
+  const found = [...findings.values()].filter(([seeds]) => !seeds.startsWith(NOT_FOUND)).length;
   const rows = [
     `| ${COLUMNS.join(' | ')} |`,
     `| ${COLUMNS.map((name) => (name === 'seeds to find' ? '---:' : '---')).join(' | ')} |`,
     ...known.map(({ name, layer, what }) => {
-      const cells = [`\`${name}\``, layer, what, ...(shown.get(name) as Shown)];
+      const cells = [`\`${name}\``, layer, what, ...(findings.get(name) as Finding)];
       return `| ${cells.map(escaped).join(' | ')} |`;
     }),
   ];
   return `${ABOUT}\n${found} of ${known.length} are found.\n\n${rows.join('\n')}\n`;
 }
 
-/** What a page says, of bugs that are still in the list. */
-export function readMutantsPage(page: string): Map<string, Shown> {
+/** Parses the results from a page, ignoring bugs that are no longer in the list. */
+export function readMutantsPage(page: string): Map<string, Finding> {
   const rows = page.matchAll(/^\| `([^`]+)` \|.* \| ([^|]*) \| ([^|]*) \|$/gm);
-  const shown = [...rows].map(([, name = '', seeds = '', by = '']): [string, Shown] => [name, [seeds, by]]);
-  return new Map(shown.filter(([name]) => MUTANTS.some((mutant) => mutant.name === name)));
+  const findings = [...rows].map(([, name = '', seeds = '', by = '']): [string, Finding] => [name, [seeds, by]]);
+  return new Map(findings.filter(([name]) => MUTANTS.some((mutant) => mutant.name === name)));
 }
 
-const shownBy = ({ found, seed, checker }: MutantResult): Shown => [
+const findingOf = ({ found, seed, checker }: MutantResult): Finding => [
   seed === KEPT ? 'kept' : found ? String(seed) : `${NOT_FOUND} ${seed}`,
-  seenBy(checker),
+  describeChecker(checker),
 ];
 
-const WHO: Readonly<Record<string, string>> = {
-  cluster: 'the cluster itself: a broken invariant, members that differ, or no progress',
-  core: 'the safety properties of the core',
-  quiet: 'the rules of quiet groups',
-  leases: 'a leader that has a lease beside a newer one',
-  calls: 'a call between nodes that is given the answer to another one',
+const CHECKER_DESCRIPTIONS: Readonly<Record<string, string>> = {
+  cluster: 'cluster checks: a failed assertion, diverged replicas, or no progress',
+  core: 'the safety properties of Raft',
+  quiet: 'the quiescence rules',
+  leases: 'a leader lease that overlaps a newer leader',
+  calls: 'a peer request that gets the response to another request',
 };
 
-const seenBy = (checker: string): string => WHO[checker] ?? checker;
+const describeChecker = (checker: string): string => CHECKER_DESCRIPTIONS[checker] ?? checker;
 const escaped = (text: string): string => text.replaceAll('|', '\\|').replaceAll('\n', ' ');
 
 /**
- * Writes results into the page of the project's documentation; returns the path of the file. What the page says of other
- * bugs stays, so that a few can be searched for again. In one turn: several searches end at a time.
+ * Merges results into the documentation page and returns its path. Other bugs keep their rows, so that a subset can be
+ * rerun. The update is synchronous because several searches may finish at the same time.
  */
 export function writeMutantsPage(results: readonly MutantResult[]): string {
   const file = join(projectFolder(), TABLE_FILE);
-  const shown = existsSync(file) ? readMutantsPage(readFileSync(file, 'utf8')) : new Map<string, Shown>();
-  for (const result of results) shown.set(result.mutant.name, shownBy(result));
-  writeFileSync(file, mutantsPage(shown));
+  const findings = existsSync(file) ? readMutantsPage(readFileSync(file, 'utf8')) : new Map<string, Finding>();
+  for (const result of results) findings.set(result.mutant.name, findingOf(result));
+  writeFileSync(file, mutantsPage(findings));
   return file;
 }

@@ -1,5 +1,5 @@
-// Planted bugs: each is a change of the source's text, made in a copy of the project. The source itself
-// knows nothing of them.
+// Planted bugs (mutants). Each is a textual patch that is applied to a copy of the project. The source has no hooks for
+// them.
 
 import type { FaultKind } from '../nemesis/types.js';
 import type { SmallWorld } from '../sim/pool.js';
@@ -21,38 +21,38 @@ export const LAYERS = [
 ] as const;
 type Layer = (typeof LAYERS)[number];
 
-/** One place of the source that is changed. */
+/** One text replacement in a source file. */
 export interface Patch {
-  /** From the project's folder. */
+  /** Path relative to the project root. */
   readonly file: string;
-  /** Occurs exactly once in the file. */
+  /** The text to replace. It must occur exactly once in the file. */
   readonly find: string;
   readonly replace: string;
 }
 
-/** Where the search looks, so that it need not try seeds that cannot show the mistake. */
+/** Narrows the search to configurations that can expose the bug. */
 export interface Hint {
-  /** Names of workloads that run, all at once. */
+  /** Names of the workloads to run concurrently. */
   readonly workloads?: readonly string[];
-  /** Kinds of faults that seeds pick from. */
+  /** The fault kinds that each seed chooses from. */
   readonly faults?: readonly FaultKind[];
-  /** A part of the system alone (`sim --help`); default: whole clusters. */
+  /** A small world, which simulates one component (see `sim --help`). Default: whole clusters. */
   readonly world?: SmallWorld;
-  /** Of the cluster; default 1. */
+  /** Number of partitions in the cluster. Default: 1. */
   readonly partitions?: number;
-  /** The cluster begins with one partition, and goes over to that many. */
+  /** The cluster starts with one partition and grows to `partitions`. */
   readonly grows?: boolean;
 }
 
 export interface Mutant {
-  /** Names the mistake, in the command and in the table. */
+  /** The bug's name on the command line and in docs/mutants.md. */
   readonly name: string;
   readonly layer: Layer;
-  /** One sentence: the mistake, and what it may lead to. */
+  /** One sentence that describes the bug and its possible effect. */
   readonly what: string;
   readonly patches: readonly Patch[];
   readonly hint?: Hint;
 }
 
-/** A mutant does not fit the source, or can not be built: the search could not run. */
+/** The search could not run, for example because a mutant's patch does not apply or does not compile. */
 export class MutantError extends Error {}

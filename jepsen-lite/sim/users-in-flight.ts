@@ -1,5 +1,5 @@
-// Permissions change while requests are on their way to the log, over links that are slow for a while. No request takes effect
-// without permission at its place in the log (rules U5 to U7 of docs/design/rules.md).
+// Changes permissions while requests are in flight over temporarily slow links. Checks that a request takes effect only
+// if it is permitted at its position in the log (rules U5 to U7 of docs/design/rules.md).
 
 import { type Client, op } from '../../src/client/index.js';
 import type { MvccStore } from '../../src/mvcc/state-machine.js';
@@ -9,7 +9,7 @@ import { SimCluster } from './cluster.js';
 export const IN_FLIGHT_MS = 8_000;
 const WAIT_MS = 30_000;
 const PATIENT = { timeoutMs: 15_000 };
-/** Shorter than a slow link takes: the caller gives up while the write is still on its way. */
+/** Shorter than the delay of a slow link, so the caller times out while the write is still in flight. */
 const IMPATIENT = { timeoutMs: 40 };
 const SLOWNESS_MAX = 1_500;
 const USERS = ['bob', 'eve', 'carol', 'admin'] as const;
@@ -20,14 +20,17 @@ const succeeds = (request: Promise<unknown>): Promise<boolean> =>
     () => false,
   );
 
-/** Each user may read and write the keys that begin with the user's name. `admin` has the root role at times. */
+/**
+ * Each user may read and write the keys that start with the user's name. `admin` repeatedly gains and loses the root
+ * role.
+ */
 export class InFlightWorld {
   readonly problems = new Set<string>();
-  /** What the checks had to work with. */
+  /** Counts of the events that the checks examined. */
   readonly seen = { revocations: 0, writes: 0, roles: 0, leasesRevoked: 0, leasesKept: 0 };
   readonly #cluster: SimCluster;
   readonly #random: SimRandom;
-  /** Between the two revisions of each pair, bob had no permission. */
+  /** Revision intervals (exclusive) in which bob had no write permission. */
   readonly #forbidden: (readonly [from: number, to: number])[] = [];
   #next = 0;
   #isOver = false;
@@ -81,18 +84,18 @@ export class InFlightWorld {
     return new Promise((resolve) => void this.#cluster.world.after(ms, resolve));
   }
 
-  /** A new key. Its first segment decides the partition. */
+  /** Returns a new key. Its first path segment determines the partition. */
   #keyOf(user: string): string {
     return `${user}${this.#next++}/k`;
   }
 
-  /** What shares the log with the user table is judged by that table, at the moment when it is applied. */
+  /** Checks each command in the system group's log against the user table as of the moment at which it is applied. */
   #followLog(store: MvccStore): void {
     const { users } = store;
     const has = (user: string, role: string): boolean => users.users.get(user)?.roles.includes(role) === true;
     store.onEvents(({ events }) => {
       const isBobs = events.some(({ kv }) => String(kv.key).startsWith('bob'));
-      if (isBobs && !has('bob', 'bob')) this.problems.add('a write was applied behind the loss of its permission');
+      if (isBobs && !has('bob', 'bob')) this.problems.add('a write was applied after its permission was revoked');
     });
     let before = { revision: users.revision, roles: users.roles.size };
     users.onChange(() => {
@@ -100,7 +103,7 @@ export class InFlightWorld {
       before = { revision: users.revision, roles: users.roles.size };
       if (!isAdded) return;
       this.seen.roles++;
-      if (!has('admin', 'root')) this.problems.add('a role was added behind the loss of the root role');
+      if (!has('admin', 'root')) this.problems.add('a role was added after its caller lost the root role');
     });
   }
 
@@ -130,7 +133,7 @@ export class InFlightWorld {
     }
   }
 
-  /** Eve revokes her lease, and lists its keys, while carol attaches a key to it. */
+  /** Eve revokes her lease and lists its keys while carol attaches a key to it. */
   async #raceForLeases(): Promise<void> {
     const [eve, carol] = [this.#client('eve'), this.#client('carol')];
     const soon = (request: () => Promise<unknown>): Promise<boolean> =>
@@ -174,7 +177,7 @@ export class InFlightWorld {
     }
   }
 
-  /** One direction at a time, so that a write is overtaken by what the other members exchange. */
+  /** Slows one direction of one link at a time, so that messages between the other members overtake a write. */
   async #slowLinks(): Promise<void> {
     const { names, network } = this.#cluster;
     while (!this.#isOver) {
@@ -188,7 +191,10 @@ export class InFlightWorld {
     }
   }
 
-  /** Changes of users then need not pass the slow link that a partition's writes take. */
+  /**
+   * Moves the system group's leader, so that permission changes can bypass the slow link that delays a partition's
+   * writes.
+   */
   #moveSystemLeader(name: string): void {
     const cluster = this.#cluster;
     const to = cluster.node(name)?.services.memberId ?? 0n;
@@ -201,9 +207,9 @@ export class InFlightWorld {
     }
   }
 
-  /** Revisions follow real time in all partitions, so they tell what took effect after an acknowledgement. */
+  /** Revision order matches real time across partitions, so it shows which writes followed a revocation. */
   async #checkWrites({ kv, watch }: Client): Promise<void> {
-    // Deletions show only in the history. A key that sorts just behind bob's marks its end.
+    // Deletions are visible only in the history. A put of a key just after bob's keys marks the end of that history.
     await kv.put('boc', '', PATIENT);
     const revisions: number[] = [];
     for await (const { events } of watch.prefix('bo', { startRevision: 1 })) {
@@ -213,7 +219,7 @@ export class InFlightWorld {
     this.seen.writes = revisions.length;
     this.seen.revocations = this.#forbidden.length;
     if (revisions.some((revision) => this.#forbidden.some(([from, to]) => from < revision && revision < to))) {
-      this.problems.add('a write took effect after the loss of its permission was acknowledged');
+      this.problems.add('a write took effect after the revocation of its permission was acknowledged');
     }
   }
 }

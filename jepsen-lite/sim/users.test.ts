@@ -1,11 +1,11 @@
-// Once a change of rights is acknowledged, no member answers or delivers anything by the old ones (U1 to U4), whatever happens to
-// members and to the network meanwhile.
+// Once a permission change is acknowledged, no member serves a request or delivers an event under the old permissions
+// (U1 to U4), whatever faults occur.
 
 import { expect, it } from 'vitest';
 import { SimCluster } from './cluster.js';
 import { as, runUsers, withUsers } from './users.js';
 
-it('a member that is cut off, or stands still, answers nothing by rights that were taken away', {
+it('an isolated or paused member serves no request under revoked permissions', {
   timeout: 60_000,
 }, async () => {
   const cluster = new SimCluster(3, 3);
@@ -18,17 +18,17 @@ it('a member that is cut off, or stands still, answers nothing by rights that we
   const read = () => bob.kv.get('dir/a', { serializable: true });
   expect(await world.wait(read(), 10_000)).toBeDefined();
 
-  for (const trouble of ['cut', 'frozen'] as const) {
+  for (const fault of ['cut', 'frozen'] as const) {
     const others = cluster.names.filter((name) => name !== far);
-    if (trouble === 'cut') for (const other of others) network.cut(far, other);
+    if (fault === 'cut') for (const other of others) network.cut(far, other);
     else cluster.machine(far).freeze();
     const begunMs = world.nowMs;
-    const late = trouble === 'frozen' ? read().then(() => 'read', String) : undefined;
+    const late = fault === 'frozen' ? read().then(() => 'read', String) : undefined;
     const admin = cluster.client('admin', { ...as('root'), endpoints: others.map((name) => `${name}:2379`) });
     await world.wait(admin.roles.revoke('r', { prefix: 'dir/' }, { timeoutMs: 20_000 }), 20_000);
-    // It had to be waited for until it could not answer any more.
+    // The revocation had to wait until the unreachable member's authorization lease expired.
     expect(world.nowMs - begunMs).toBeGreaterThan(1_000);
-    if (trouble === 'cut')
+    if (fault === 'cut')
       expect(
         await world.wait(
           read().then(() => 'read', String),
@@ -47,9 +47,13 @@ it('a member that is cut off, or stands still, answers nothing by rights that we
   expect(cluster.failures).toEqual([]);
 });
 
-it.each([1, 4])('rights come and go while members are in trouble: seed %i', { timeout: 120_000 }, async (seed) => {
-  const { anomalies, operations } = await runUsers(seed);
-  expect(anomalies).toEqual([]);
-  // It was put to the test.
-  expect(Math.min(...Object.values(operations['users'] ?? { ok: 0 }))).toBeGreaterThan(2);
-});
+it.each([1, 4])(
+  'permissions are enforced while they change under faults: seed %i',
+  { timeout: 120_000 },
+  async (seed) => {
+    const { anomalies, operations } = await runUsers(seed);
+    expect(anomalies).toEqual([]);
+    // Every kind of outcome occurred, so the run exercised the checks.
+    expect(Math.min(...Object.values(operations['users'] ?? { ok: 0 }))).toBeGreaterThan(2);
+  },
+);

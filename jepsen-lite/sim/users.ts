@@ -1,5 +1,5 @@
-// Users whose rights come and go, in a whole cluster whose members are cut off, stand still and lead in turn. Once a change is
-// acknowledged, nobody gets an answer, an event or a lock by the rights before it.
+// Grants and revokes permissions in a cluster whose members are isolated, paused and made leader in turn. Once a
+// revocation is acknowledged, no client may get a response, an event or a lock under the old permissions.
 
 import { type Client, RpcError } from '../../src/client/index.js';
 import type { SimRandom } from '../runtime/random.js';
@@ -10,15 +10,17 @@ import { IN_FLIGHT_MS, InFlightWorld } from './users-in-flight.js';
 const LENGTH_MS = 30_000;
 const START_MS = 20_000;
 const NODES = 3;
-/** A change waits for members that do not answer. */
+/** Timeout for a permission change, which has to wait for unresponsive members. */
 const CHANGE_MS = 15_000;
-const TURN_MS = 2_000;
+const PHASE_MS = 2_000;
 
 const PASSWORDS = { root: 'r00t', bob: 'b0b' };
 export const as = (username: keyof typeof PASSWORDS) => ({ credentials: { username, password: PASSWORDS[username] } });
 const SHARED = { prefix: 'dir/' };
 
-/** Starts the cluster. Bob may do everything below `dir/`; what is returned may do anything. */
+/**
+ * Starts the cluster with authentication enabled and returns a root client. Bob may read and write keys under `dir/`.
+ */
 export async function withUsers(cluster: SimCluster): Promise<Client> {
   await cluster.startAll(START_MS);
   const root = cluster.client('admin', as('root'));
@@ -42,10 +44,10 @@ class UsersWorld {
   readonly faults = { cut: 0, freeze: 0, moveLeader: 0 };
   readonly #random: SimRandom;
   #isOver = false;
-  /** Since when bob may do nothing, as the administrator knows. */
+  /** When the revocation of bob's permission was acknowledged. Infinity while he may have the permission. */
   #deniedSinceMs = Number.POSITIVE_INFINITY;
   #written = 0;
-  /** Numbers from here on were written while bob had no rights. */
+  /** Counter values from this one on were written while bob had no permission. */
   #hiddenFrom = Number.POSITIVE_INFINITY;
 
   constructor(seed: number) {
@@ -60,7 +62,7 @@ class UsersWorld {
       ...names.flatMap((name) => [this.#work(name), this.#watch(name)]),
       this.#write(root),
       this.#change(root),
-      this.#trouble(),
+      this.#injectFaults(),
     ];
     await world.advance(LENGTH_MS);
     this.#isOver = true;
@@ -78,7 +80,7 @@ class UsersWorld {
     return this.cluster.client(`bob-${name}`, { ...as('bob'), endpoints: [`${name}:2379`] });
   }
 
-  /** What he asks of one member. */
+  /** Sends bob's reads, writes and lock requests to one member. */
   async #work(name: string): Promise<void> {
     const bob = this.#bob(name);
     const calls = {
@@ -92,7 +94,7 @@ class UsersWorld {
       try {
         await call();
         this.counts.ok++;
-        if (nowMs > this.#deniedSinceMs) this.problems.add(`a ${what} was served after the right to it had gone`);
+        if (nowMs > this.#deniedSinceMs) this.problems.add(`a ${what} was served after its permission was revoked`);
       } catch (error) {
         const isDenied = error instanceof RpcError && error.message.includes('permission denied');
         if (isDenied) this.counts.fail++;
@@ -109,10 +111,11 @@ class UsersWorld {
         for await (const { events } of bob.watch.key('dir/n')) {
           if (this.#isOver) return;
           const isHidden = events.some(({ kv }) => Number(String(kv?.value)) >= this.#hiddenFrom);
-          if (isHidden) this.problems.add('a change was shown that was made after the right to see it had gone');
+          if (isHidden)
+            this.problems.add('a watch delivered a change that was made after its read permission was revoked');
         }
       } catch {
-        // He may not have it, or his token is void.
+        // Bob has no permission, or his token is no longer valid.
       }
       await this.#pause(100);
     }
@@ -136,15 +139,15 @@ class UsersWorld {
         this.#deniedSinceMs = this.cluster.world.nowMs;
         this.#hiddenFrom = this.#written;
       }
-      await this.#pause(TURN_MS);
+      await this.#pause(PHASE_MS);
       this.#deniedSinceMs = Number.POSITIVE_INFINITY;
       this.#hiddenFrom = Number.POSITIVE_INFINITY;
       await roles.grant('r', 'readwrite', SHARED, options).catch(() => {});
-      await this.#pause(TURN_MS);
+      await this.#pause(PHASE_MS);
     }
   }
 
-  async #trouble(): Promise<void> {
+  async #injectFaults(): Promise<void> {
     const { cluster } = this;
     const { names, network } = cluster;
     while (!this.#isOver) {
@@ -175,7 +178,7 @@ class UsersWorld {
   }
 }
 
-/** With a session of its own, which keeps a lease alive meanwhile. */
+/** Acquires and releases a lock in a new session, whose lease is kept alive meanwhile. */
 async function lock(client: Client, name: string): Promise<void> {
   const session = await client.lease.session(2);
   try {

@@ -25,19 +25,19 @@ const put = (caller: Caller | undefined): Promise<string> =>
   );
 const REFUSED = /^RESOURCE_EXHAUSTED: hexkeep: the limit "all" allows 1 requests a second: try again in \d+ ms$/;
 
-describe('limits that change while members serve', () => {
-  it('hold at every member, each of which counts by itself, and end when they are deleted', async () => {
+describe('limits that change at run time', () => {
+  it('a rate limit is enforced by each member separately until it is deleted', async () => {
     const [first, second, third] = callers;
     await first?.unary(LimitsService.set, { limit: { name: 'all', rate: 1, each: LimitEach.ADDRESS } });
     for (const caller of [second, third, first]) {
-      // It may hear of it a moment later.
+      // The member may learn of the limit slightly later.
       await expect.poll(() => put(caller), { timeout: 5_000 }).toMatch(REFUSED);
     }
     await third?.unary(LimitsService.delete, { name: 'all' });
     for (const caller of callers) await expect.poll(() => put(caller), { timeout: 5_000 }).toBe('ok');
   }, 30_000);
 
-  it('a quota counts all partitions, also at members without a copy', async () => {
+  it('a quota counts the keys of all partitions, also on members without a replica', async () => {
     const [first] = callers;
     const prefix = Buffer.from('q');
     await first?.unary(LimitsService.set, { limit: { name: 'quota', prefix, keys: 10 } });
@@ -52,12 +52,12 @@ describe('limits that change while members serve', () => {
     }
     const { kvs } = (await first?.unary(KVService.range, { key: prefix, rangeEnd: Buffer.from('r') })) ?? { kvs: [] };
     expect(kvs.length).toBeGreaterThanOrEqual(10);
-    // What was written before a member had heard of the limit, or of the others' keys.
+    // The quota is exceeded by keys that a member accepted before it learned of the limit or of other members' writes.
     expect(kvs.length).toBeLessThan(60);
     await first?.unary(LimitsService.delete, { name: 'quota' });
   }, 60_000);
 
-  it('the client library waits until there is room', async () => {
+  it('the client library waits and retries until the rate limit admits its requests', async () => {
     await callers[0]?.unary(LimitsService.set, { limit: { name: 'puts', verb: 'write', rate: 20, burst: 1 } });
     await using client = new Client({ endpoints: cluster.endpoints.slice(0, 1) });
     const startedMs = performance.now();

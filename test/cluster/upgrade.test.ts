@@ -1,5 +1,5 @@
-// A cluster of the oldest release that is still supported becomes one of today's, one member at a time and under load,
-// and goes back. That release is built from the repository's history.
+// Upgrades a cluster from the oldest supported release to the current one, member by member and under load, and
+// downgrades it again. The old release is built from the repository's history.
 
 import { execFileSync } from 'node:child_process';
 import { cpSync, renameSync, rmSync } from 'node:fs';
@@ -19,19 +19,21 @@ import { rollingUpgrade } from '../procedures/upgrades.js';
 import { problemsOf } from '../procedures/verdict.js';
 import { upgradeWithUsers } from './upgrade-with-users.js';
 
-/** Writes format 1. */
+/** The commit of the oldest supported release, which writes data format 1. */
 const OLDEST = '0f13a0c';
 const WRITERS = 8;
-/** Acknowledged writes in each mixture of releases. */
+/** Number of acknowledged writes to wait for with each mix of releases. */
 const PROGRESS = 100;
 
-/** As an operator does before a stopped member goes back to that release, which refuses its data until then. */
-function makeOld({ options }: Member): void {
+/**
+ * Converts a stopped member's data for the oldest release, as an operator would. That release refuses unconverted data.
+ */
+function downgradeData({ options }: Member): void {
   const kvctl = join(ROOT, 'dist', 'cli', 'kvctl.js');
   execFileSync(process.execPath, [kvctl, 'downgrade-data', '--data-dir', options.dataDir], { stdio: 'pipe' });
 }
 
-/** A shallow clone does not have that commit. */
+/** Skipped in a shallow clone, which lacks that commit. */
 describe.skipIf(!hasRelease(OLDEST))(`a cluster of release ${OLDEST}`, () => {
   let folder: string;
   let oldest: string;
@@ -42,7 +44,7 @@ describe.skipIf(!hasRelease(OLDEST))(`a cluster of release ${OLDEST}`, () => {
   }, 120_000);
   afterAll(() => removeFolder(folder));
 
-  it('is upgraded one member at a time under load, and goes back during the upgrade and after it', async () => {
+  it('is upgraded one member at a time under load, and can be downgraded during and after the upgrade', async () => {
     const cluster = await Cluster.create({ kind: 'hexkeep', flags: ['--partitions=8'] });
     for (const member of cluster.members) member.kvd = oldest;
     await cluster.startAll();
@@ -57,7 +59,7 @@ describe.skipIf(!hasRelease(OLDEST))(`a cluster of release ${OLDEST}`, () => {
       const restart = async (members: readonly Member[], kvd: string): Promise<void> => {
         await Promise.all(members.map((member) => member.stop()));
         for (const member of members) {
-          if (kvd === oldest) makeOld(member);
+          if (kvd === oldest) downgradeData(member);
           member.kvd = kvd;
         }
         await cluster.startAll();
@@ -66,7 +68,7 @@ describe.skipIf(!hasRelease(OLDEST))(`a cluster of release ${OLDEST}`, () => {
       await restart([first], KVD);
       await restart([first], oldest);
       for (const member of cluster.members) await restart([member], KVD);
-      // The cluster has an incarnation now, and refuses earlier releases.
+      // The cluster now has an incarnation and rejects earlier releases, so all members are downgraded together.
       await restart(cluster.members, oldest);
       await load.stop();
 
@@ -79,7 +81,7 @@ describe.skipIf(!hasRelease(OLDEST))(`a cluster of release ${OLDEST}`, () => {
     }
   }, 300_000);
 
-  it('has users once all members know of them, and then lets no other in', async () => {
+  it('allows users once all members support them, and then rejects members of the old release', async () => {
     await using cluster = await Cluster.create({ kind: 'hexkeep', flags: ['--partitions=8'] });
     const [last] = cluster.members as [Member];
     for (const member of cluster.members) member.kvd = oldest;
@@ -110,15 +112,15 @@ describe.skipIf(!hasRelease(OLDEST))(`a cluster of release ${OLDEST}`, () => {
       return (await own.users.list().catch(() => [])).length > 0;
     });
     await last.stop();
-    expect(() => makeOld(last)).toThrow('it has users or roles');
+    expect(() => downgradeData(last)).toThrow('it has users or roles');
     rmSync(dataDir, { recursive: true });
     renameSync(beforeUpgrade, dataDir);
     last.kvd = oldest;
     const before = last.log.length;
     last.start();
-    // On a busy machine a process needs as long as the refusal may take: as with those that are to serve, that counts apart.
-    await until('the old one to run', () => last.log.length > before, 30_000);
-    await until('the old one to be refused', () =>
+    // On a busy machine, startup alone can use up the timeout for the rejection, so wait for it separately.
+    await until('the old release to start', () => last.log.length > before, 30_000);
+    await until('the old release to be rejected', () =>
       /the cluster has users, limits or keys that have moved, which the release/.test(last.log),
     );
     expect(await client.users.list()).toEqual(['root']);

@@ -1,10 +1,11 @@
-// Data directories that earlier releases have written open whole.
-//
-// `alone` and `given-a-snapshot` are of the first release whose data must open: logs that name no generation of the applied state,
-// and LevelDB's files without marks of what was synced. `log-in-files` has the log in segments, `encrypted` also all of it encrypted.
-// `changes-in-blocks` has two keys that were overwritten many times between two writes of the state.
-// `created-group` has format 5: an incarnation, stamps, and a partition whose group was created by a split.
-// Each is of an only member that was killed, but `given-a-snapshot` of one of three, whose state came from the leader.
+// Checks that data directories written by earlier releases open without data loss. The fixtures are:
+// - `alone`, `given-a-snapshot`: from the oldest supported release. Their logs record no generation of the applied
+//   state, and their LevelDB files have no sync marks.
+// - `log-in-files`: has the log in segment files. `encrypted` is the same with encryption at rest.
+// - `changes-in-blocks`: has two keys that were overwritten many times between two flushes of the state.
+// - `created-group`: format 5, with an incarnation, stamps, and a partition whose group was created by a split.
+// Each comes from a single-member cluster that was killed, except `given-a-snapshot`, which comes from one of three
+// members after it received a snapshot from the leader.
 
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -106,7 +107,7 @@ it('created-group: a member keeps its incarnation, and the keys, history and lea
   expect(identity).toMatchObject({ format: 5, lineage: { incarnation: '9a35bce1d40d4905' } });
 });
 
-it('a state that a leader has sent is taken for what the log goes on from', async () => {
+it('a snapshot received from the leader is accepted as the starting point of the log', async () => {
   const disk = new RealDisk();
   const dataDir = unpacked('given-a-snapshot');
   for (const start of ['first', 'second']) {

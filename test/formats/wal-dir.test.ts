@@ -1,4 +1,4 @@
-// --wal-dir through the real programs, on volumes that hold entries of other programs.
+// Tests --wal-dir with the real kvd and kvctl, on volumes that also contain other programs' files.
 
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';

@@ -1,17 +1,17 @@
-// Writes and reads, through nodes that may route by any table that there has been
+// Writes and reads, sent through nodes that may route by any past or current table
 // (src/mvcc/tables/routing-record.ts, src/placement/routing/routing-view.ts, src/kv/reads.ts).
 #pragma once
 #include <algorithm>
 
 #include "leases.h"
 
-// I2, as the partition applies a command. Without the check it trusts the sender, whose table may be the old one.
+// I2, checked at apply time. Without the check, the partition trusts the sender, whose table may be stale.
 inline bool admits(const Cluster& cluster, Group group, Key key) {
   if (rules.checksCursor) return cluster.partitions[group].table.ownerOf(key) == group;
   return group == SOURCE || cluster.table.ownerOf(key) == TARGET;
 }
 
-// Any write may arrive at any partition at any time. One that is refused changes nothing, and so is no step.
+// Any write may arrive at any partition at any time. A rejected write changes nothing, so it is not a step.
 inline void writeSteps(const Cluster& now, const Steps& steps) {
   if (now.writes == scenario.writes) return;
   for (Group group : PARTITIONS) {
@@ -32,12 +32,12 @@ inline void writeSteps(const Cluster& now, const Steps& steps) {
   }
 }
 
-// ---- the repeated write ----
+// ---- the retried write ----
 
 inline bool isRepeatedOn(Key key) { return key == A || scenario.repeated != PUT_A; }
 inline Byte repeatedValue(Byte revision) { return scenario.repeated == DELETE_RANGE ? ABSENT : revision; }
 
-// H4: while a change is pending, a range lies in both partitions, wherever the cursor is.
+// H4: while a change is pending, a range covers both partitions, wherever the cursor is.
 inline bool isRepeatedInBoth(const Table& table) {
   if (scenario.repeated == DELETE_RANGE) return table.phase == PENDING;
   return scenario.repeated == PUT_BOTH && table.ownerOf(A) != table.ownerOf(B);
@@ -50,7 +50,7 @@ inline void repeatedTakesEffect(Cluster& cluster, Byte revision) {
   }
 }
 
-// G1: a partition that has the answer gives it, and nothing changes.
+// G1: a partition that has the idempotency record returns the stored response and changes nothing.
 inline void repeatedWriteSteps(const Cluster& now, const Steps& steps) {
   if (scenario.repeated == NO_REPEATED) return;
   for (Group group : PARTITIONS) {
@@ -64,18 +64,18 @@ inline void repeatedWriteSteps(const Cluster& now, const Steps& steps) {
     }
     next.partitions[group].answer = OWN;
     repeatedTakesEffect(next, revision);
-    steps.add(next, "%s carries out the repeated write", GROUP_NAMES[group]);
+    steps.add(next, "%s executes the retried write", GROUP_NAMES[group]);
   }
 }
 
-// ---- reads, one after another without end ----
+// ---- reads: any number, one at a time ----
 
 // H4.
 inline bool isAsked(const Read& read, Group group) {
   return read.routedBy == PENDING || group == (read.routedBy == IN_FORCE ? TARGET : SOURCE);
 }
 
-// H5: with its answer a partition tells how new its table is.
+// H5: a partition's response includes the version of its table.
 inline bool isOutdated(const Cluster& cluster, Group group) {
   return rules.routesReadsAgain && rankOf(cluster.partitions[group].table.phase) > rankOf(cluster.read.routedBy);
 }
@@ -89,7 +89,7 @@ inline void beginRead(const Cluster& now, const Steps& steps) {
   }
 }
 
-// C1: one partition answers from its current state. C3: two are read at the revision that the sequencer has told.
+// C1: a single partition responds from its current state. C3: two partitions are read at the sequencer's revision.
 inline void endRead(const Cluster& now, const Steps& steps) {
   const Read& read = now.read;
   Cluster next = now;
@@ -110,7 +110,7 @@ inline void endRead(const Cluster& now, const Steps& steps) {
     }
     if (found != now.truth.keys[key].at[header]) next.truth.wasMisread = true;
   }
-  steps.add(next, "the read is answered at revision %d", header);
+  steps.add(next, "the read is served at revision %d", header);
 }
 
 inline void readSteps(const Cluster& now, const Steps& steps) {

@@ -1,4 +1,4 @@
-// The state of a cluster in which the keys a and b move from one partition to another, and what must be true of it.
+// The state and invariants of a cluster in which the keys a and b move from one partition to another.
 // Each group is one state machine: a step applies one entry of its log.
 #pragma once
 #include "runs.h"
@@ -10,7 +10,7 @@ constexpr Key KEYS[] = {A, B};
 constexpr const char* GROUP_NAMES[] = {"the source", "the target", "a third partition"};
 constexpr const char* KEY_NAMES[] = {"a", "b", "no key"};
 
-// ---- what a run is about ----
+// ---- parameters of a run ----
 
 struct Rules {
   bool readsWhenPrepared = true;      // I1
@@ -29,16 +29,16 @@ struct Rules {
   bool routesReadsAgain = true;       // H5
 };
 
-// The one write that a client repeats, as often as it likes.
+// The one write with an idempotency key, which a client may retry any number of times.
 enum Repeated : Byte { NO_REPEATED, PUT_A, PUT_BOTH, DELETE_RANGE };
 
 struct Scenario {
   int writes = 0;
-  // Changes of the coordinator's leader, and transactions that are aborted after they have got a revision.
+  // The maximum number of coordinator changes plus aborts of transactions that already have a revision.
   int failures = 2;
   bool hasReads = false;
   Repeated repeated = NO_REPEATED;
-  // Then a hangs on a lease, and b has the ID of that lease from an earlier one.
+  // If set, key a is attached to a lease, and key b carries the same lease ID from an earlier grant.
   bool hasLease = false;
   Group home = SOURCE;
 };
@@ -56,12 +56,12 @@ inline int rankOf(Phase phase) { return phase == DROPPED ? IN_FORCE : phase; }
 struct Table {
   Phase phase;
   Byte step;
-  // Keys before it have moved.
+  // Keys before the cursor have moved.
   Key cursor;
 
   Group ownerOf(Key key) const { return phase == IN_FORCE || (phase == PENDING && key < cursor) ? TARGET : SOURCE; }
 
-  // One that comes late changes nothing.
+  // Adopts `other` if it is newer. A table that arrives late is ignored.
   void follow(Table other) {
     if (rankOf(other.phase) > rankOf(phase) || (other.phase == phase && other.step > step)) *this = other;
   }
@@ -70,7 +70,7 @@ struct Table {
 constexpr int REVISIONS = 14;
 constexpr Byte ABSENT = 0;
 
-// A key's value at each revision. The value is the revision of the put, which a move keeps.
+// A key's value at each revision. The value is the revision of the put, and a move preserves it.
 struct History {
   Byte at[REVISIONS];
 
@@ -78,17 +78,17 @@ struct History {
   void set(int revision, Byte value) { memset(at + revision, value, REVISIONS - revision); }
 };
 
-// LOOSE: the key names the lease's ID, and does not hang on it.
+// LOOSE: the key carries the lease's ID but is not attached to the lease.
 enum Hold : Byte { NO_LEASE, ATTACHED, LOOSE };
-// COPIED: it came with a page, and is not passed on.
+// The state of an idempotency record. COPIED: the record arrived with a page and is not copied again.
 enum Answer : Byte { NO_ANSWER, OWN, COPIED };
 enum Work : Byte { NO_WORK, PAGE, REPEATED_WRITE, END_OF_LEASE };
 
-// What a transaction does: in the coordinator's memory first, then in its decision.
+// A transaction's effect, held first in the coordinator's memory and then in its logged decision.
 struct Decision {
   Work work;
   Byte revision;
-  // The rest is of a page, which has one key at most.
+  // The remaining fields describe a page, which has at most one key.
   Key key;
   Byte value;
   Hold hold;
@@ -96,18 +96,19 @@ struct Decision {
   Table table;
 };
 
-// FOR_BATCH: for what the coordinator is doing. Else the outcome is certain, and not applied here yet.
+// FOR_BATCH: prepared for the coordinator's current batch. ABORTED, DECIDED: the outcome is final but not applied here
+// yet.
 enum Prepared : Byte { FREE, FOR_BATCH, ABORTED, DECIDED };
 
 struct Partition {
   Table table;
   History keys[2];
   Hold holds[2];
-  // Of its last change of a key.
+  // The revision of the partition's last change to a key.
   Byte revision;
   Answer answer;
   bool hasStub;
-  // The home has registered it, and the stub may still be logged.
+  // The lease's home has registered this partition, and the stub may still be logged.
   bool expectsStub;
   Prepared prepared;
   Decision decided;
@@ -125,7 +126,7 @@ struct Coordinator {
 
 enum LeaseState : Byte { FORGOTTEN, ALIVE, REVOKING };
 
-// At its home.
+// The state of the lease in its home partition.
 struct Lease {
   LeaseState state;
   bool isRegistered[2];
@@ -135,13 +136,13 @@ struct Lease {
 
 // A linearizable read of both keys.
 struct Read {
-  // What the sequencer has told. 0: no read is under way.
+  // The revision fetched from the sequencer, or 0 if no read is in progress.
   Byte revision;
   Phase routedBy;
   bool isClosed[2];
 };
 
-// What a store without partitions would hold. No rule looks at it.
+// The reference state: what an unpartitioned store would hold. It is used only for checking, not by any rule.
 struct Truth {
   History keys[2];
   bool isLeased[2];
@@ -150,7 +151,7 @@ struct Truth {
 };
 
 struct Cluster {
-  // Of the system group.
+  // The system group's state.
   Table table;
   bool hasAnswer;
   Byte newestRevision;
@@ -180,7 +181,7 @@ struct Cluster {
     truth.isLeased[key] = isLeased;
   }
 
-  // E4, H3: else writes and steps of a change wait, and so do reads that begin (B4).
+  // Whether the group is not prepared. If it is, writes, steps of a change (E4, H3) and new reads (B4) wait.
   bool isFree(Group group) const { return group == ELSEWHERE || partitions[group].prepared == FREE; }
 };
 
@@ -201,22 +202,22 @@ inline Cluster firstCluster() {
   return cluster;
 }
 
-// ---- what must be true ----
+// ---- invariants ----
 
 inline const char* violationIn(const Cluster& cluster) {
   const Truth& truth = cluster.truth;
-  if (truth.effectsOfRepeated > 1) return "a repeated write has taken effect twice";
-  if (truth.wasMisread) return "a linearizable read has a wrong answer";
-  // Nobody reads at the revision of a transaction before its outcome is applied.
+  if (truth.effectsOfRepeated > 1) return "a retried write has taken effect twice";
+  if (truth.wasMisread) return "a linearizable read returned a wrong value";
+  // No read is served at a transaction's revision before its outcome is applied.
   if (!cluster.isFree(SOURCE) || !cluster.isFree(TARGET)) return nullptr;
   for (Key key : KEYS) {
     for (int revision = 1; revision <= cluster.newestRevision; revision++) {
       const Byte old = cluster.partitions[SOURCE].keys[key].at[revision];
       const Byte moved = cluster.partitions[TARGET].keys[key].at[revision];
-      if (old != ABSENT && moved != ABSENT) return "two partitions show a key at one revision";
+      if (old != ABSENT && moved != ABSENT) return "two partitions have a key at one revision";
       const Byte shown = old != ABSENT ? old : moved;
       if (shown == truth.keys[key].at[revision]) continue;
-      return shown == ABSENT ? "no partition shows a key that exists" : "a write is lost";
+      return shown == ABSENT ? "no partition has a key that exists" : "a write is lost";
     }
     if (truth.isLeased[key] && cluster.lease.state == FORGOTTEN) return "a key has outlived its lease";
   }

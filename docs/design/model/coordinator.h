@@ -1,9 +1,9 @@
-// The system group's leader, which drives the change and coordinates transactions, and how partitions follow it
+// The system group's leader, which drives the change and coordinates transactions, and the partitions' reactions
 // (src/placement/migration/rule-changes.ts, src/txn/key-moves.ts, leaving-keys.ts, coordinator.ts, evaluation.ts).
 #pragma once
 #include "clients.h"
 
-// ---- the change of the table ----
+// ---- the change of the routing table ----
 
 inline void changeSteps(const Cluster& now, const Steps& steps) {
   const Table& table = now.table;
@@ -26,9 +26,9 @@ inline void changeSteps(const Cluster& now, const Steps& steps) {
   if (table.step == 0 && haveAllLogged && !now.coordinator.partitionsKnow) {
     Cluster next = now;
     next.coordinator.partitionsKnow = true;
-    steps.add(next, "the coordinator hears that both have logged the change");
+    steps.add(next, "the coordinator learns that both have logged the change");
   }
-  // I5: for want of an answer, or because of an alarm.
+  // I5: the change may be dropped because a partition does not respond, or because of an alarm.
   if ((table.step == 0 || !rules.dropsOnlyBeforePages) && now.coordinator.batch.work != PAGE) {
     Cluster next = now;
     next.table = {DROPPED, 0, A};
@@ -36,7 +36,7 @@ inline void changeSteps(const Cluster& now, const Steps& steps) {
   }
 }
 
-// ---- transactions: one after another (E3), each over both partitions ----
+// ---- transactions: one at a time (E3), each over both partitions ----
 
 inline void endBatch(Cluster& cluster, Prepared outcome) {
   for (Partition& partition : cluster.partitions) {
@@ -56,16 +56,16 @@ inline void beginBatch(const Cluster& now, const Steps& steps) {
     next.coordinator.batch.work = PAGE;
     steps.add(next, "the coordinator begins a page");
   }
-  // G2. Its sender goes by a pending table, which may be out of date.
+  // G2. The sender routes by a pending table, which may be stale.
   if (scenario.repeated >= PUT_BOTH && table.phase != OLD && !now.hasAnswer) {
     next.coordinator.batch.work = REPEATED_WRITE;
-    steps.add(next, "the coordinator begins the repeated write");
+    steps.add(next, "the coordinator begins the retried write");
   }
   if (isLeaseSpread(now.lease)) {
     next.coordinator.batch.work = END_OF_LEASE;
     // F2.
     for (Partition& partition : next.partitions) partition.expectsStub = false;
-    steps.add(next, "the coordinator begins to end the lease");
+    steps.add(next, "the coordinator begins to revoke the lease");
   }
 }
 
@@ -76,7 +76,8 @@ inline Key firstKeyFrom(const Partition& partition, int from) {
   return NO_KEY;
 }
 
-// The source tells its next key and where the one after that is. I4: all groups tell their answers.
+// The source reports its next key and the position of the following one. I4: all groups report their idempotency
+// records.
 inline void readPage(const Cluster& now, const Steps& steps) {
   const Partition& source = now.partitions[SOURCE];
   Cluster next = now;
@@ -116,12 +117,12 @@ inline void evaluateRepeatedWrite(const Cluster& now, const Steps& steps) {
   Cluster next = now;
   if (isSentBack || (isAnswered && rules.looksAtParticipants)) {
     endBatch(next, ABORTED);
-    return steps.add(next, "the repeated write is %s", isSentBack ? "sent back" : "answered as before");
+    return steps.add(next, "the retried write is %s", isSentBack ? "returned to its sender" : "served from its record");
   }
   next.coordinator.stage = HAS_CHECKED;
-  // It says which partition writes which key.
+  // The table determines which partition writes which key.
   next.coordinator.batch.table = now.table;
-  steps.add(next, "the repeated write is evaluated");
+  steps.add(next, "the retried write is evaluated");
 }
 
 inline void decide(const Cluster& now, const Steps& steps) {
@@ -155,7 +156,7 @@ inline void batchSteps(const Cluster& now, const Steps& steps) {
     next.partitions[group].prepared = FOR_BATCH;
     steps.add(next, "%s is prepared", GROUP_NAMES[group]);
   }
-  // I1, I3: only what is found while they are prepared stays as it is.
+  // I1, I3: what the coordinator reads stays valid only if the partitions are already prepared.
   const bool mayAskLease = arePrepared || !rules.asksLeaseWhenPrepared;
   const bool mayRead = arePrepared || !rules.readsWhenPrepared ||
                        (mayAskLease && now.partitions[SOURCE].prepared == FOR_BATCH);
@@ -173,7 +174,7 @@ inline void batchSteps(const Cluster& now, const Steps& steps) {
   if (stage == HAS_REVISION) decide(now, steps);
 }
 
-// E1, E6, E8: what is not decided by then is aborted, and partitions hear of that some time later.
+// E1, E6, E8: a failure aborts the undecided transaction, and the partitions learn of that later.
 inline void failureSteps(const Cluster& now, const Steps& steps) {
   const bool mayFail = now.failures < scenario.failures;
   const bool hasRevision = now.coordinator.stage == HAS_REVISION;
@@ -186,11 +187,11 @@ inline void failureSteps(const Cluster& now, const Steps& steps) {
   if (mayFail) {
     next.failures = now.failures + 1;
     next.coordinator = {};
-    steps.add(next, "the system group gets another leader");
+    steps.add(next, "the system group gets a new leader");
   }
 }
 
-// ---- outcomes, at the partitions ----
+// ---- applying outcomes in the partitions ----
 
 inline void applyPage(Cluster& cluster, Group group, const Decision& page) {
   Partition& partition = cluster.partitions[group];

@@ -1,4 +1,5 @@
-// One lease: how partitions learn of it, and how it ends (section F; src/lease, src/mvcc/apply/lease-commands.ts).
+// One lease: its registration in partitions and its revocation (section F; src/lease,
+// src/mvcc/apply/lease-commands.ts).
 #pragma once
 #include "cluster.h"
 
@@ -6,7 +7,7 @@ inline bool acceptsLease(const Cluster& cluster, Group group) {
   return group == scenario.home ? cluster.lease.state == ALIVE : cluster.partitions[group].hasStub;
 }
 
-// Whether there is a record or a stub that keys can hang on.
+// Whether the group has a lease record or stub to which keys can be attached.
 inline bool knowsLease(const Cluster& cluster, Group group) {
   return group == scenario.home ? cluster.lease.state != FORGOTTEN : cluster.partitions[group].hasStub;
 }
@@ -17,7 +18,7 @@ inline bool hasLeasedKeys(const Cluster& cluster, Group group) {
   return partition.holds[A] == ATTACHED || partition.holds[B] == ATTACHED;
 }
 
-// Its keys go, and its record or stub.
+// Deletes the lease's keys in the group, and its record or stub.
 inline void endLeaseIn(Cluster& cluster, Group group, Byte revision) {
   if (group == scenario.home) cluster.lease = {};
   if (group == ELSEWHERE) return;
@@ -27,7 +28,7 @@ inline void endLeaseIn(Cluster& cluster, Group group, Byte revision) {
   }
 }
 
-// The same by an entry of that partition alone.
+// Like endLeaseIn, but through an entry of that partition alone instead of a transaction.
 inline void endLeaseApart(Cluster& cluster, Group group) {
   if (!hasLeasedKeys(cluster, group)) return endLeaseIn(cluster, group, 0);
   const Byte revision = cluster.takeRevision();
@@ -38,12 +39,12 @@ inline void endLeaseApart(Cluster& cluster, Group group) {
   endLeaseIn(cluster, group, revision);
 }
 
-// Then a transaction may end it in both partitions.
+// Whether the lease is being revoked and may have keys in several partitions, so that a transaction may revoke it.
 inline bool isLeaseSpread(const Lease& lease) {
   return lease.state == REVOKING && lease.isRegistered[SOURCE] + lease.isRegistered[TARGET] + lease.mayHaveKeys > 1;
 }
 
-// F1. Neither entry is a write, so both may come while a partition is prepared.
+// F1. Neither entry counts as a write, so both may be logged while a partition is prepared.
 inline void registrationSteps(const Cluster& now, const Steps& steps) {
   for (Group group : PARTITIONS) {
     if (group != scenario.home && now.lease.state == ALIVE && !now.lease.isRegistered[group]) {
@@ -65,13 +66,13 @@ inline void revokeSteps(const Cluster& now, const Steps& steps) {
   const Group home = scenario.home;
   Cluster next = now;
   if (now.lease.isRegistered[SOURCE] || now.lease.isRegistered[TARGET]) {
-    // When a lease expires this is no write either. F4: what the home is prepared for may bring it a key.
+    // For an expiring lease, this entry is not a write either. F4: the home's prepared transaction may attach a key.
     next.lease.state = REVOKING;
     next.lease.mayHaveKeys = hasLeasedKeys(now, home) || !now.isFree(home);
     steps.add(next, "the home, %s, logs that it revokes the lease", GROUP_NAMES[home]);
   } else if (now.isFree(home)) {
     endLeaseApart(next, home);
-    steps.add(next, "the home, %s, ends the lease at once", GROUP_NAMES[home]);
+    steps.add(next, "the home, %s, revokes the lease in one entry", GROUP_NAMES[home]);
   }
 }
 
@@ -88,11 +89,11 @@ inline void cutSteps(const Cluster& now, const Steps& steps) {
     next.partitions[group].expectsStub = false;
     next.lease.isCut[group] = true;
     endLeaseApart(next, group);
-    steps.add(next, "%s cuts the lease off", GROUP_NAMES[group]);
+    steps.add(next, "%s cuts the lease", GROUP_NAMES[group]);
   }
   if (areAllCut && (lease.mayHaveKeys ? now.isFree(scenario.home) : !hasLeasedKeys(now, scenario.home))) {
     Cluster next = now;
     endLeaseApart(next, scenario.home);
-    steps.add(next, "the home forgets the lease");
+    steps.add(next, "the home deletes the lease");
   }
 }

@@ -1,4 +1,4 @@
-// A small model checker. It visits all states breadth first, so the trace to a violation is a shortest one.
+// A small model checker. It visits all states breadth first, so it finds a shortest trace to any violation.
 // A state is compared and hashed by its bytes: it must be trivially copyable and have no padding.
 #pragma once
 #include <cstdarg>
@@ -12,13 +12,13 @@
 
 template <class S> class MC {
  public:
-  // Takes a successor, what the step is called, and what it violates, or null.
+  // Receives a successor state, the name of the step, and the violated invariant (null if there is none).
   using Emit = std::function<void(const S&, const std::string&, const char*)>;
-  // Emits all successors of a state. Steps need their names only where the last argument is true.
+  // Emits all successors of a state. Step names are needed only if the last argument is true.
   std::function<void(const S&, const Emit&, bool)> next;
   size_t maxStates = 60000000;
 
-  // Prints the result. 0: all states were visited without a violation. 1: there is one. 2: too many states.
+  // Prints the result. Returns 0 if no state has a violation, 1 if one has, and 2 if there are too many states.
   int run(const S& first, const char* name) {
     add(first, NONE);
     const char* violation = nullptr;
@@ -43,7 +43,7 @@ template <class S> class MC {
   static constexpr uint32_t NONE = 0xffffffff;
   std::vector<S> states;
   std::vector<uint32_t> parents;
-  // Indexes of states by their hashes, with open addressing.
+  // An open-addressing hash table of indexes into `states`.
   std::vector<uint32_t> table;
 
   static bool isSame(const S& a, const S& b) { return memcmp(&a, &b, sizeof(S)) == 0; }
@@ -60,7 +60,7 @@ template <class S> class MC {
     return sum;
   }
 
-  // Where the state is in the table, or belongs.
+  // Returns the table slot that holds the state, or the empty slot where it belongs.
   uint32_t& placeOf(const S& state) {
     const size_t mask = table.size() - 1;
     size_t i = hash(state) & mask;
@@ -80,7 +80,7 @@ template <class S> class MC {
     parents.push_back(parent);
   }
 
-  // The name of the first step from `from` that leads to `to`; without `to`, of the first that violates something.
+  // Names the first step from `from` to `to`. If `to` is null, names the first step that violates an invariant.
   std::string stepBetween(const S& from, const S* to) {
     std::string found;
     next(from, [&](const S& successor, const std::string& name, const char* violated) {
@@ -100,7 +100,7 @@ template <class S> class MC {
   }
 };
 
-// As printf, into a string.
+// Formats like printf and returns the string.
 inline std::string F(const char* format, ...) {
   char text[256];
   va_list arguments;

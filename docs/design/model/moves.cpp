@@ -1,4 +1,4 @@
-// Rules I1 to I5 of docs/design/rules.md: runs with all of them, and with one part of one left out.
+// Checks rules I1 to I5 of docs/design/rules.md: runs with all rules, and runs with one part of a rule disabled.
 #include "coordinator.h"
 
 static void allSteps(const Cluster& now, const Steps& steps) {
@@ -28,9 +28,9 @@ int main(int count, char** arguments) {
   const Scenario everything{.failures = 1, .hasReads = true, .repeated = PUT_BOTH, .hasLease = true};
 
   run("all rules: writes and reads", HOLDS, reads);
-  run("all rules: a repeated put", HOLDS, repeating(PUT_A));
-  run("all rules: a repeated transaction on both keys", HOLDS, repeating(PUT_BOTH));
-  run("all rules: a repeated deletion of a range", HOLDS, repeating(DELETE_RANGE));
+  run("all rules: a retried put", HOLDS, repeating(PUT_A));
+  run("all rules: a retried transaction on both keys", HOLDS, repeating(PUT_BOTH));
+  run("all rules: a retried range deletion", HOLDS, repeating(DELETE_RANGE));
   for (Group home : {SOURCE, TARGET, ELSEWHERE}) {
     run(F("all rules: a lease whose home is %s", GROUP_NAMES[home]), HOLDS, leased(home));
   }
@@ -40,15 +40,16 @@ int main(int count, char** arguments) {
   run("I1 off: each partition takes its own revision", VIOLATED, reads, &Rules::hasOneRevision);
   run("I2 off: partitions do not check the cursor", VIOLATED, reads, &Rules::checksCursor);
   run("I3 off: the target is not asked about the lease", VIOLATED, leased(SOURCE), &Rules::needsLeaseAccepted);
-  run("I3 off: it is asked before it is prepared", VIOLATED, leased(ELSEWHERE), &Rules::asksLeaseWhenPrepared);
-  run("I3 off: a key whose lease was gone hangs on a later one", VIOLATED, leased(SOURCE), &Rules::keepsLooseKeysLoose);
-  run("I4 off: the source's answers stay", VIOLATED, repeating(PUT_A), &Rules::copiesSourceAnswers);
-  run("I4 off: the system group's answers stay", VIOLATED, repeating(PUT_BOTH), &Rules::copiesSystemAnswers);
-  run("I4 off: participants' answers are ignored", VIOLATED, repeating(PUT_BOTH), &Rules::looksAtParticipants);
-  run("I4 off: what lies in one is not sent back", VIOLATED, repeating(PUT_BOTH), &Rules::sendsBackWhatIsInOne);
-  run("I4 off: nor what may lie in one", VIOLATED, repeating(DELETE_RANGE), &Rules::sendsBackBeforePages);
+  run("I3 off: the target is asked before it is prepared", VIOLATED, leased(ELSEWHERE), &Rules::asksLeaseWhenPrepared);
+  run("I3 off: a key is attached to a reused lease ID", VIOLATED, leased(SOURCE), &Rules::keepsLooseKeysLoose);
+  run("I4 off: the source's records are not copied", VIOLATED, repeating(PUT_A), &Rules::copiesSourceAnswers);
+  run("I4 off: the system group's records stay", VIOLATED, repeating(PUT_BOTH), &Rules::copiesSystemAnswers);
+  run("I4 off: participants' records are ignored", VIOLATED, repeating(PUT_BOTH), &Rules::looksAtParticipants);
+  run("I4 off: a write in one partition is not returned", VIOLATED, repeating(PUT_BOTH), &Rules::sendsBackWhatIsInOne);
+  run("I4 off: a write possibly in one partition is not returned", VIOLATED, repeating(DELETE_RANGE),
+      &Rules::sendsBackBeforePages);
   run("I5 off: the change is dropped after a page", VIOLATED, reads, &Rules::dropsOnlyBeforePages);
-  // Both partitions take part in every page, and learn the table from it: see README.md.
+  // This holds because both partitions take part in every page and learn the table from it. See README.md.
   run("I5 off: the first page does not wait for the partitions", HOLDS, reads, &Rules::waitsForPartitions);
   run("H5 off: a read is not routed again", VIOLATED, reads, &Rules::routesReadsAgain);
   return runs.surprises > 0;

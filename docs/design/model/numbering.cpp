@@ -1,14 +1,14 @@
-// Rule I11 of docs/design/rules.md: the sequencer takes over from the first partition, which has numbered its writes
-// itself (src/placement/migration/rule-changes.ts, src/mvcc/apply/executor.ts, src/sequencer/sequencer.ts).
+// Checks rule I11 of docs/design/rules.md: the sequencer takes over from the first partition, which assigned its own
+// revisions (src/placement/migration/rule-changes.ts, src/mvcc/apply/executor.ts, src/sequencer/sequencer.ts).
 #include <algorithm>
 
 #include "runs.h"
 
 constexpr int WRITES = 5;
 constexpr int LEADER_CHANGES = 3;
-// Entries of the partition's log that are appended and not applied.
+// The maximum number of entries in the partition's log that are appended but not applied.
 constexpr int TAIL = 3;
-// By how much the sequencer raises its bound.
+// The amount by which the sequencer raises its bound.
 constexpr int STRIDE = 2;
 
 struct Rules {
@@ -25,7 +25,7 @@ enum Kind : Byte { WRITE, NUMBERS_NO_MORE };
 
 struct Entry {
   Kind kind;
-  // 0: it has none.
+  // 0 if the entry has no revision.
   Byte revision;
 };
 
@@ -36,7 +36,7 @@ struct Partition {
   Entry tail[TAIL];
 };
 
-// In the memory of the system group's leader.
+// The in-memory state of the system group's leader.
 struct Leader {
   bool wasTold, hasLoggedBound, isOpen;
   Byte told, counter, limit;
@@ -44,12 +44,12 @@ struct Leader {
 
 struct Cluster {
   Partition first;
-  // In the system group's log.
+  // The state in the system group's log.
   Numbering numbering;
   Byte bound;
   Leader leader;
   Byte writes, leaderChanges;
-  // No rule looks at these.
+  // Used only for checking, not by any rule.
   Byte highestGiven;
   bool wasGivenAgain;
 
@@ -64,7 +64,7 @@ struct Cluster {
 using Steps = StepsOf<Cluster>;
 
 static const char* violationIn(const Cluster& cluster) {
-  return cluster.wasGivenAgain ? "a revision is given twice, or after a higher one" : nullptr;
+  return cluster.wasGivenAgain ? "a revision is assigned twice, or after a higher one" : nullptr;
 }
 
 static void applyEntry(const Cluster& now, const Steps& steps) {
@@ -76,23 +76,23 @@ static void applyEntry(const Cluster& now, const Steps& steps) {
   first.length--;
   if (entry.kind == NUMBERS_NO_MORE) {
     first.numbersItself = false;
-    steps.add(next, "the partition applies that it numbers no more");
+    steps.add(next, "the partition applies the entry that stops its revision assignment");
   } else if (entry.revision > 0) {
     first.revision = std::max(first.revision, entry.revision);
     steps.add(next, "the partition applies the write with revision %d", entry.revision);
   } else if (first.numbersItself || !rules.refusesUnnumbered) {
     next.give(++first.revision);
-    steps.add(next, "the partition applies a write and numbers it %d", first.revision);
+    steps.add(next, "the partition applies a write and assigns it revision %d", first.revision);
   } else {
     next.writes--;
-    steps.add(next, "the partition refuses a write without a revision, which is sent again");
+    steps.add(next, "the partition rejects a write without a revision, which is retried");
   }
 }
 
 static void partitionSteps(const Cluster& now, const Steps& steps) {
   const Partition& first = now.first;
   if (first.length > 0) applyEntry(now, steps);
-  // Its leader goes by what it has applied, so such a write may come behind the entry that ends them.
+  // The leader decides by its applied state, so a write without a revision may follow the NUMBERS_NO_MORE entry.
   if (first.numbersItself && first.length < TAIL && now.writes < WRITES) {
     Cluster next = now;
     next.writes++;
@@ -102,7 +102,7 @@ static void partitionSteps(const Cluster& now, const Steps& steps) {
   if (first.numbersItself && first.length < TAIL && now.numbering != FIRST) {
     Cluster next = now;
     next.append({NUMBERS_NO_MORE, 0});
-    steps.add(next, "the partition appends that it numbers no more");
+    steps.add(next, "the partition appends the entry that stops its revision assignment");
   }
   if (now.leaderChanges == LEADER_CHANGES) return;
   for (int kept = 0; kept < first.length; kept++) {
@@ -110,7 +110,7 @@ static void partitionSteps(const Cluster& now, const Steps& steps) {
     next.leaderChanges++;
     next.first.length = kept;
     std::fill(next.first.tail + kept, next.first.tail + TAIL, Entry{});
-    steps.add(next, "the partition gets another leader, which has %d of the entries that are not applied", kept);
+    steps.add(next, "the partition gets a new leader, which has %d of the entries that are not applied", kept);
   }
 }
 
@@ -119,7 +119,7 @@ static void handOverSteps(const Cluster& now, const Steps& steps) {
   Cluster next = now;
   if (now.numbering == FIRST) {
     next.numbering = PASSING;
-    steps.add(next, "the system group logs that the numbering passes");
+    steps.add(next, "the system group logs the start of the takeover");
   } else if (now.numbering == SETTLED) {
     return;
   } else if (!now.leader.wasTold) {
@@ -128,14 +128,14 @@ static void handOverSteps(const Cluster& now, const Steps& steps) {
     if (first.numbersItself && (rules.tellsWhenApplied || !isAppended)) return;
     next.leader.wasTold = true;
     next.leader.told = first.revision;
-    steps.add(next, "the partition tells its highest revision, %d", first.revision);
+    steps.add(next, "the partition reports its highest revision, %d", first.revision);
   } else if (!now.leader.hasLoggedBound && rules.logsBound) {
     next.leader.hasLoggedBound = true;
     next.bound = std::max(now.bound, now.leader.told);
     steps.add(next, "the system group logs the bound %d", next.bound);
   } else {
     next.numbering = SETTLED;
-    steps.add(next, "the system group logs that the sequencer numbers");
+    steps.add(next, "the system group logs that the sequencer assigns revisions");
   }
 }
 
@@ -147,7 +147,7 @@ static void sequencerSteps(const Cluster& now, const Steps& steps) {
   if (!leader.isOpen) {
     leader.isOpen = true;
     leader.counter = leader.limit = now.bound;
-    return steps.add(next, "the sequencer begins behind %d", now.bound);
+    return steps.add(next, "the sequencer starts after %d", now.bound);
   }
   if (leader.counter == leader.limit) {
     leader.limit += STRIDE;
@@ -157,10 +157,10 @@ static void sequencerSteps(const Cluster& now, const Steps& steps) {
   if (now.writes == WRITES) return;
   next.writes++;
   next.give(++leader.counter);
-  steps.add(next, "the sequencer hands out %d for another partition", leader.counter);
+  steps.add(next, "the sequencer assigns %d for another partition", leader.counter);
   if (now.first.numbersItself || now.first.length == TAIL) return;
   next.append({WRITE, leader.counter});
-  steps.add(next, "the sequencer hands out %d, and the partition appends a write with it", leader.counter);
+  steps.add(next, "the sequencer assigns %d, and the partition appends a write with it", leader.counter);
 }
 
 static void allSteps(const Cluster& now, const Steps& steps) {
@@ -171,7 +171,7 @@ static void allSteps(const Cluster& now, const Steps& steps) {
   Cluster next = now;
   next.leaderChanges++;
   next.leader = {};
-  steps.add(next, "the system group gets another leader");
+  steps.add(next, "the system group gets a new leader");
 }
 
 int main(int count, char** arguments) {
@@ -184,8 +184,8 @@ int main(int count, char** arguments) {
     runs.check(name, expected, cluster, allSteps);
   };
   run("all rules: the sequencer takes over", HOLDS);
-  run("I11 off: writes without a revision are not refused", VIOLATED, &Rules::refusesUnnumbered);
-  run("I11 off: the revision is told before the entry is applied", VIOLATED, &Rules::tellsWhenApplied);
+  run("I11 off: writes without a revision are not rejected", VIOLATED, &Rules::refusesUnnumbered);
+  run("I11 off: the revision is reported before the entry is applied", VIOLATED, &Rules::tellsWhenApplied);
   run("I11 off: no bound is logged", VIOLATED, &Rules::logsBound);
   run("I11 off: the sequencer does not wait for the bound", VIOLATED, &Rules::waitsForBound);
   return runs.surprises > 0;

@@ -1,4 +1,4 @@
-// What the models share: how steps are told to the checker, and how runs are chosen and judged.
+// Code shared by the models: passing steps to the checker, selecting runs, and checking their results.
 #pragma once
 #include <type_traits>
 
@@ -6,7 +6,7 @@
 
 using Byte = uint8_t;
 
-// Takes the successors of one state. `violationIn(state)` is the model's invariant.
+// Collects the successors of one state. `violationIn(state)` checks the model's invariants.
 template <class State> struct StepsOf {
   const typename MC<State>::Emit& emit;
   bool areNamed;
@@ -18,7 +18,7 @@ template <class State> struct StepsOf {
 
 enum Expected { HOLDS, VIOLATED };
 
-// The runs of a program: all, or those whose names begin with its argument.
+// Executes a program's runs: all of them, or those whose names start with the command-line argument.
 struct Runs {
   std::string chosen;
   int surprises = 0;

@@ -1,11 +1,11 @@
 import type { Mutant } from '../types.js';
 
-/** Mistakes in what clients rely on: leases, locks, the client library, the services. */
+/** Bugs in leases, locks, the client library and the API services. */
 export const clientsMutants: readonly Mutant[] = [
   {
     name: 'deadlines-by-wall-clock',
     layer: 'lease',
-    what: 'Deadlines of leases follow the time of day: when the clock is set, leases end early, or never.',
+    what: 'Lease deadlines use the wall clock: when the clock is adjusted, leases expire early or never.',
     patches: [
       {
         file: 'src/lease/home.ts',
@@ -25,7 +25,7 @@ export const clientsMutants: readonly Mutant[] = [
   {
     name: 'renewal-after-a-pause',
     layer: 'lease',
-    what: 'A keep-alive is acknowledged however long ago leadership was confirmed: a leader that stood still promises what its successor has ended.',
+    what: 'A keep-alive is acknowledged without a recent confirmation of leadership: a leader that was paused renews a lease that its successor has expired.',
     patches: [
       {
         file: 'src/lease/home.ts',
@@ -43,7 +43,7 @@ export const clientsMutants: readonly Mutant[] = [
   {
     name: 'lock-without-order',
     layer: 'coordination',
-    what: 'Who waits for a lock takes it when the one before it is gone, without looking whether others are still before it.',
+    what: 'A candidate takes the lock as soon as its predecessor is gone, without checking for other candidates ahead of it.',
     patches: [
       {
         file: 'src/queue/turn.ts',
@@ -57,7 +57,7 @@ export const clientsMutants: readonly Mutant[] = [
   {
     name: 'readers-overlook-writers',
     layer: 'coordination',
-    what: 'Who shares a lock counts nobody who came before: it holds it beside one that holds it alone.',
+    what: 'A candidate for a shared lock ignores earlier candidates: it holds the lock together with an exclusive holder.',
     patches: [
       {
         file: 'src/queue/candidate.ts',
@@ -70,7 +70,7 @@ export const clientsMutants: readonly Mutant[] = [
   {
     name: 'unknown-writes-repeated',
     layer: 'client',
-    what: 'A write whose connection was lost is sent again although it may have taken effect: it is applied twice.',
+    what: 'A write is retried after a lost connection although it may have taken effect: it is applied twice.',
     patches: [
       {
         file: 'src/client/connection/connection.ts',
@@ -83,7 +83,7 @@ export const clientsMutants: readonly Mutant[] = [
   {
     name: 'lost-session-not-noticed',
     layer: 'client',
-    what: 'A session ends only when the server says so, not when it could not be renewed in time: its holder goes on while another has the lock.',
+    what: 'A session ends only when the server reports its expiry, not when a renewal is overdue: its owner keeps working while another client holds the lock.',
     patches: [
       {
         file: 'src/client/lease/session.ts',
@@ -101,7 +101,7 @@ export const clientsMutants: readonly Mutant[] = [
   {
     name: 'watch-resumes-one-too-late',
     layer: 'client',
-    what: 'A watch that goes on after a lost connection begins behind the revision that it would need next: that one is never seen.',
+    what: 'After a lost connection, a watch resumes one revision too late: the events of that revision are never delivered.',
     patches: [
       {
         file: 'src/client/watch/watcher.ts',
@@ -115,7 +115,7 @@ export const clientsMutants: readonly Mutant[] = [
   {
     name: 'ghost-of-claimed-name-kept',
     layer: 'client',
-    what: 'An attempt to enter a queue that takes effect between the removal of the place and its answer is taken for a place of the session itself: it stays, and keeps all others waiting.',
+    what: 'A delayed write re-creates a candidate between its deletion and the response to that deletion, and the session mistakes it for a live candidate: the key stays and blocks the queue.',
     patches: [
       {
         file: 'src/client/locks/late-writes.ts',
@@ -136,7 +136,7 @@ export const clientsMutants: readonly Mutant[] = [
   {
     name: 'read-transaction-not-confirmed',
     layer: 'api',
-    what: 'A transaction that only reads is answered from the state of the member that was asked: it misses what was acknowledged elsewhere.',
+    what: 'A read-only transaction is served from the local state of the member that receives it: it misses writes acknowledged elsewhere.',
     patches: [
       {
         file: 'src/kv/reads.ts',

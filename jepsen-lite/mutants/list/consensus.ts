@@ -1,11 +1,11 @@
 import type { Mutant } from '../types.js';
 
-/** Mistakes in the log and in who leads: the core, the disk, and what joins them. */
+/** Bugs in replication and elections: the Raft core, storage, and the multiraft layer that connects them. */
 export const consensusMutants: readonly Mutant[] = [
   {
     name: 'vote-not-persisted',
     layer: 'raft',
-    what: 'A vote for somebody else is not written down: after a crash the node votes again, and a term may have two leaders.',
+    what: 'A vote for another node is not persisted: after a crash the node votes again, and a term may have two leaders.',
     patches: [
       {
         file: 'src/raft/raft.ts',
@@ -19,7 +19,7 @@ export const consensusMutants: readonly Mutant[] = [
   {
     name: 'vote-ignores-log',
     layer: 'raft',
-    what: 'A vote is granted without comparing logs: a node that lacks committed entries becomes leader, and they are lost.',
+    what: 'A vote is granted without comparing logs: a node that lacks committed entries becomes leader, and those entries are lost.',
     patches: [
       {
         file: 'src/raft/raft.ts',
@@ -32,7 +32,7 @@ export const consensusMutants: readonly Mutant[] = [
   {
     name: 'read-without-quorum',
     layer: 'raft',
-    what: 'A leader answers reads without asking a quorum whether it still leads: a deposed one answers with old values.',
+    what: 'A leader serves reads without confirming its leadership with a quorum: a deposed leader returns stale values.',
     patches: [
       {
         file: 'src/raft/read-index.ts',
@@ -45,7 +45,7 @@ export const consensusMutants: readonly Mutant[] = [
   {
     name: 'noop-missing',
     layer: 'raft',
-    what: 'A new leader appends no entry of its own term and takes what it knows as committed for everything: reads miss what was acknowledged.',
+    what: 'A new leader appends no no-op entry and assumes that its commit index is current: reads miss acknowledged writes.',
     patches: [
       {
         file: 'src/raft/raft.ts',
@@ -58,7 +58,7 @@ export const consensusMutants: readonly Mutant[] = [
   {
     name: 'joint-configuration-skipped',
     layer: 'raft',
-    what: 'Several members change at once, as soon as the leader appends the change, without a joint configuration: the old and the new majority need not share a member.',
+    what: 'A change of several members takes effect as soon as the leader appends it, without a joint configuration: the old and the new quorum may not overlap.',
     patches: [
       {
         file: 'src/raft/conf-change.ts',
@@ -77,7 +77,7 @@ export const consensusMutants: readonly Mutant[] = [
   {
     name: 'stale-term-accepted',
     layer: 'raft',
-    what: 'Appends of an earlier term are obeyed: a deposed leader goes on, beside its successor.',
+    what: 'Followers accept appends from an earlier term: a deposed leader keeps leading alongside its successor.',
     patches: [
       {
         file: 'src/raft/raft.ts',
@@ -90,7 +90,7 @@ export const consensusMutants: readonly Mutant[] = [
   {
     name: 'conflicting-entries-kept',
     layer: 'raft',
-    what: 'A follower keeps its own entries where they conflict with the leader, and acknowledges those of the leader: replicas apply different commands.',
+    what: 'A follower keeps its own entries where they conflict with those of the leader, but acknowledges the append: replicas apply different commands.',
     patches: [
       {
         file: 'src/raft/raft.ts',
@@ -103,7 +103,7 @@ export const consensusMutants: readonly Mutant[] = [
   {
     name: 'heartbeat-commits-unknown-entries',
     layer: 'raft',
-    what: 'Heartbeats carry the commit index beyond what a follower is known to share: it commits entries that nobody else has.',
+    what: 'Heartbeats carry a commit index beyond the match index of the follower: the follower commits entries that no other member has.',
     patches: [
       {
         file: 'src/raft/replication.ts',
@@ -116,7 +116,7 @@ export const consensusMutants: readonly Mutant[] = [
   {
     name: 'campaign-before-change-applied',
     layer: 'raft',
-    what: 'A member campaigns although it knows of a committed change of the membership that it has not applied: it may win by votes that do not count any more.',
+    what: 'A member campaigns before it has applied a configuration change that it knows to be committed: it may win with votes that no longer count.',
     patches: [
       {
         file: 'src/raft/raft.ts',
@@ -129,7 +129,7 @@ export const consensusMutants: readonly Mutant[] = [
   {
     name: 'failed-sync-ignored',
     layer: 'storage',
-    what: 'A write of the log that fails counts as done: entries and votes are acknowledged that no disk holds.',
+    what: 'A failed log write is treated as successful: entries and votes are acknowledged although they are not on disk.',
     patches: [
       {
         file: 'src/storage/shared-log.ts',
@@ -142,7 +142,7 @@ export const consensusMutants: readonly Mutant[] = [
   {
     name: 'state-checksum-not-checked',
     layer: 'storage',
-    what: 'A record of the state is served as it is read: a flipped bit, or a record from another place, reaches clients.',
+    what: 'State records are served without verifying their checksums: a flipped bit or a misplaced record reaches clients.',
     patches: [
       {
         file: 'src/storage/shared-state.ts',
@@ -155,7 +155,7 @@ export const consensusMutants: readonly Mutant[] = [
   {
     name: 'vote-lost-with-its-segment',
     layer: 'storage',
-    what: 'A segment of the log is used again although it holds the term and the vote of a quiet group: they are gone.',
+    what: 'A log segment is reused although it holds the term and vote of a quiescent group: both are lost.',
     patches: [
       {
         file: 'src/storage/log-index.ts',
@@ -168,7 +168,7 @@ export const consensusMutants: readonly Mutant[] = [
   {
     name: 'log-not-synced',
     layer: 'multiraft',
-    what: 'Entries are acknowledged when they are written but not synced: a power failure takes acknowledged writes with it.',
+    what: 'Entries are acknowledged once written, without a sync: a power failure loses acknowledged writes.',
     patches: [
       {
         file: 'src/multiraft/replica/replicate.ts',
@@ -181,7 +181,7 @@ export const consensusMutants: readonly Mutant[] = [
   {
     name: 'log-cut-before-state-synced',
     layer: 'multiraft',
-    what: 'The log is cut although the state that holds its effect is not synced: after a crash neither has the entries.',
+    what: 'The log is truncated before the applied state is synced: after a crash, the entries are in neither.',
     patches: [
       {
         file: 'src/multiraft/replica/replicate.ts',
@@ -194,7 +194,7 @@ export const consensusMutants: readonly Mutant[] = [
   {
     name: 'proposals-repeated-too-early',
     layer: 'multiraft',
-    what: 'Commands are placed again as soon as the leader changes, not when the old ones are known to be void: some are applied twice.',
+    what: 'Commands are proposed again as soon as the leader changes, before the earlier proposals are known to be lost: some are applied twice.',
     patches: [
       {
         file: 'src/multiraft/replica/group.ts',
@@ -207,7 +207,7 @@ export const consensusMutants: readonly Mutant[] = [
   {
     name: 'read-answered-at-commit',
     layer: 'multiraft',
-    what: 'A member answers a read once the index is committed there, though not yet applied: the answer misses what was acknowledged.',
+    what: 'A member serves a read once the read index is committed locally, before it is applied: the response misses acknowledged writes.',
     patches: [
       {
         file: 'src/multiraft/replica/read.ts',
@@ -220,7 +220,7 @@ export const consensusMutants: readonly Mutant[] = [
   {
     name: 'read-joins-round-under-way',
     layer: 'multiraft',
-    what: 'A read joins a ReadIndex round that began before it: the index may have been taken before a write that is acknowledged already.',
+    what: 'A read joins a ReadIndex round that started before the read arrived: the index may precede a write that is already acknowledged.',
     patches: [
       {
         file: 'src/multiraft/replica/read.ts',
@@ -233,7 +233,7 @@ export const consensusMutants: readonly Mutant[] = [
   {
     name: 'silent-leader-not-noticed',
     layer: 'multiraft',
-    what: 'A follower that is quiet does not wake when nothing is heard of its leader any more: the group is left without one.',
+    what: 'A quiescent follower does not wake when the heartbeats of its leader stop: the group is left without a leader.',
     patches: [
       {
         file: 'src/multiraft/quiescence/liveness.ts',
@@ -246,7 +246,7 @@ export const consensusMutants: readonly Mutant[] = [
   {
     name: 'answered-on-another-stream',
     layer: 'multiraft',
-    what: 'A call between nodes is answered on whatever stream there is when the answer is known: a caller that has started anew meanwhile takes it for the answer to another call.',
+    what: 'The response to a peer request is sent on the current stream instead of the stream of the request: a caller that has restarted takes it for the response to another request.',
     patches: [
       {
         file: 'src/multiraft/transport/peer.ts',

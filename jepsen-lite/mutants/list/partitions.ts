@@ -1,11 +1,11 @@
 import type { Mutant } from '../types.js';
 
-/** Mistakes between partitions: rules of docs/design/rules.md in brackets. */
+/** Bugs in placement and across partitions. The numbers in parentheses are rules of docs/design/rules.md. */
 export const partitionsMutants: readonly Mutant[] = [
   {
     name: 'replica-votes-before-it-caught-up',
     layer: 'placement',
-    what: 'A new replica votes as soon as it is there, not when it has caught up: a majority may consist of those that have nothing.',
+    what: 'A new replica is promoted as soon as it is reachable, before it has caught up: a quorum may consist of empty replicas.',
     patches: [
       {
         file: 'src/placement/replicas/reconfigurer.ts',
@@ -22,7 +22,7 @@ export const partitionsMutants: readonly Mutant[] = [
   {
     name: 'removal-ends-too-early',
     layer: 'placement',
-    what: 'A member counts as gone while groups still count its vote: it stops, and they miss it.',
+    what: 'The removal of a member completes while groups still have it as a voter: the member stops, and those groups lack its vote.',
     patches: [
       {
         file: 'src/placement/placement.ts',
@@ -39,7 +39,7 @@ export const partitionsMutants: readonly Mutant[] = [
   {
     name: 'waits-for-a-replica-that-left',
     layer: 'placement',
-    what: 'A replica that was to come to a member that was removed meanwhile is waited for.',
+    what: 'The planner keeps waiting for a replica to move to a member that has since been removed.',
     patches: [
       {
         file: 'src/placement/replicas/planner.ts',
@@ -52,7 +52,7 @@ export const partitionsMutants: readonly Mutant[] = [
   {
     name: 'copy-discarded-unasked',
     layer: 'placement',
-    what: 'A copy that the table does not want here is removed at once, while the group may still count on it: what a majority had is lost.',
+    what: 'A replica that the placement table no longer assigns to this member is discarded at once, while the group may still depend on it: committed entries are lost.',
     patches: [
       {
         file: 'src/placement/replicas/replica-lifecycle.ts',
@@ -79,7 +79,7 @@ export const partitionsMutants: readonly Mutant[] = [
   {
     name: 'rules-not-checked-at-apply',
     layer: 'placement',
-    what: 'A partition takes in whatever it is sent (H1): a node that has not heard of a change puts a key where nobody looks for it.',
+    what: 'A partition accepts any key that it is sent (H1): a node that has not learned of a routing change writes a key to a partition where no read finds it.',
     patches: [
       {
         file: 'src/mvcc/tables/routing-record.ts',
@@ -92,7 +92,7 @@ export const partitionsMutants: readonly Mutant[] = [
   {
     name: 'history-by-present-rules',
     layer: 'placement',
-    what: 'History is looked for where keys belong now (H6): what happened to them before a change is missing.',
+    what: 'History is read from the partitions that own the keys now (H6): events from before a routing change are missing.',
     patches: [
       {
         file: 'src/placement/routing/routing-view.ts',
@@ -105,7 +105,7 @@ export const partitionsMutants: readonly Mutant[] = [
   {
     name: 'moved-keys-written-where-they-were',
     layer: 'placement',
-    what: 'Keys that have moved to another partition are still written in the old one until the whole change is over (I2): then two hold them.',
+    what: 'Keys that have moved are still written to their old partition until the whole change completes (I2): two partitions then hold them.',
     patches: [
       {
         file: 'src/placement/routing/routing-view.ts',
@@ -118,7 +118,7 @@ export const partitionsMutants: readonly Mutant[] = [
   {
     name: 'move-dropped-half-way',
     layer: 'placement',
-    what: 'A new leader drops the move that it finds, although keys have gone already (I5): they lie where nobody looks for them.',
+    what: 'A new leader drops the pending key move although some keys have already moved (I5): no read finds those keys.',
     patches: [
       {
         file: 'src/placement/migration/rule-changes.ts',
@@ -136,7 +136,7 @@ export const partitionsMutants: readonly Mutant[] = [
   {
     name: 'sequencer-begins-too-early',
     layer: 'sequencer',
-    what: 'The first partition of a cluster that grows tells its highest revision before it has logged that it numbers no more (I11): it and the sequencer give the same ones.',
+    what: 'The first partition of a growing cluster reports its highest revision before it has logged that it stops assigning revisions (I11): the partition and the sequencer assign the same revisions.',
     patches: [
       {
         file: 'src/placement/migration/rule-changes.ts',
@@ -149,7 +149,7 @@ export const partitionsMutants: readonly Mutant[] = [
   {
     name: 'promise-forgotten',
     layer: 'raft',
-    what: 'A voter that was restarted votes at once (A3), though it may have promised not to: there is another leader while the first one has a lease.',
+    what: 'A restarted voter votes at once although it may have promised not to (A3): a second leader is elected while the first holds a leader lease.',
     patches: [
       {
         file: 'src/raft/leased.ts',
@@ -162,14 +162,14 @@ export const partitionsMutants: readonly Mutant[] = [
   {
     name: 'lease-outlives-handover',
     layer: 'raft',
-    what: 'A leader keeps its lease while it hands leadership over (A3): voters are free to elect the other one.',
+    what: 'A leader keeps its leader lease during a leadership transfer (A3), although the voters are free to elect the target.',
     patches: [{ file: 'src/raft/leased.ts', find: ' || term === this.#givenUpTerm', replace: '' }],
     hint: { world: 'leases' },
   },
   {
     name: 'revisions-beyond-the-bound',
     layer: 'sequencer',
-    what: 'The sequencer hands out revisions beyond the bound that stands in the log (A1): its successor hands them out again.',
+    what: 'The sequencer assigns revisions beyond the bound in its log (A1): its successor assigns them again.',
     patches: [
       {
         file: 'src/sequencer/sequencer.ts',
@@ -192,7 +192,7 @@ export const partitionsMutants: readonly Mutant[] = [
   {
     name: 'claim-without-asks',
     layer: 'sequencer',
-    what: 'A claim does not wait for writes whose revisions are on their way (B4.2b): a snapshot lacks one that a later one shows before others.',
+    what: 'A leader closes a revision without waiting for its revision requests in flight (B4.2b): a snapshot misses a write at or below its revision.',
     patches: [
       {
         file: 'src/multiraft/replica/read.ts',
@@ -205,7 +205,7 @@ export const partitionsMutants: readonly Mutant[] = [
   {
     name: 'snapshot-at-what-is-known',
     layer: 'sequencer',
-    what: 'A range over partitions is read at the newest revision that the serving node knows, not at one asked for after the request came (C3): it misses what was acknowledged elsewhere.',
+    what: 'A cross-partition range is read at the highest revision that the serving node has seen, not at one fetched after the request arrived (C3): it misses writes acknowledged elsewhere.',
     patches: [
       {
         file: 'src/txn/read-snapshots.ts',
@@ -218,7 +218,7 @@ export const partitionsMutants: readonly Mutant[] = [
   {
     name: 'own-state-mixes-revisions',
     layer: 'sequencer',
-    what: 'A serializable range over partitions is read at the newest revision of any of them, not at one that is whole in all: it shows half of a transaction.',
+    what: 'A serializable cross-partition range is read at the highest closed revision of its partitions instead of the lowest: it shows half of a transaction.',
     patches: [
       {
         file: 'src/txn/read-snapshots.ts',
@@ -231,7 +231,7 @@ export const partitionsMutants: readonly Mutant[] = [
   {
     name: 'moved-keys-seen-as-deleted',
     layer: 'txn',
-    what: 'A key leaves its old partition with an event (I1): watches are told of a deletion that nobody made.',
+    what: 'A key emits an event when it leaves its old partition (I1): watches report a deletion that no client made.',
     patches: [
       {
         file: 'src/txn/key-moves.ts',
@@ -244,7 +244,7 @@ export const partitionsMutants: readonly Mutant[] = [
   {
     name: 'moved-keys-without-their-lease',
     layer: 'txn',
-    what: 'A key moves although its new partition does not accept its lease (I3): it stays when the lease has ended.',
+    what: 'A key moves although its new partition does not accept its lease (I3): the key outlives the lease.',
     patches: [
       {
         file: 'src/txn/key-moves.ts',
@@ -262,7 +262,7 @@ export const partitionsMutants: readonly Mutant[] = [
   {
     name: 'moved-keys-without-answers',
     layer: 'txn',
-    what: 'Answers to repeated writes stay where they are when keys move (I4): a repetition takes effect again.',
+    what: 'Idempotency records are not copied when keys move (I4): a retried write takes effect again.',
     patches: [
       {
         file: 'src/txn/key-moves.ts',
@@ -275,7 +275,7 @@ export const partitionsMutants: readonly Mutant[] = [
   {
     name: 'prepared-partition-writes',
     layer: 'txn',
-    what: 'A prepared partition goes on numbering writes (E4): the transaction was evaluated without them, and overwrites them.',
+    what: 'A prepared partition keeps assigning revisions to writes (E4): the transaction is evaluated without those writes and overwrites them.',
     patches: [
       {
         file: 'src/multiraft/replica/revision-assigner.ts',
@@ -288,7 +288,7 @@ export const partitionsMutants: readonly Mutant[] = [
   {
     name: 'abort-after-decision',
     layer: 'txn',
-    what: 'Who asks about transactions whose decision is in the log, and not applied yet, is told that there is none (E6): it aborts, and then they commit.',
+    what: 'The coordinator reports no record of a transaction whose decision is logged but not yet applied (E6): a participant aborts a transaction that then commits.',
     patches: [
       {
         file: 'src/txn/coordinator.ts',
@@ -301,7 +301,7 @@ export const partitionsMutants: readonly Mutant[] = [
   {
     name: 'claim-ignores-open-txns',
     layer: 'txn',
-    what: 'A claim does not wait for transactions that are open (B4.2c): a snapshot shows one half of a transaction and not the other.',
+    what: 'A leader closes a revision without waiting for open transactions (B4.2c): a snapshot shows half of a transaction.',
     patches: [
       {
         file: 'src/multiraft/replica/read.ts',
@@ -314,7 +314,7 @@ export const partitionsMutants: readonly Mutant[] = [
   {
     name: 'fellows-not-seen',
     layer: 'txn',
-    what: 'Transactions that are decided together are each evaluated on the state before all of them: what one read, another has changed.',
+    what: 'All transactions of a batch are evaluated on the state before the batch: one reads a value that another has already changed.',
     patches: [
       { file: 'src/txn/evaluation.ts', find: '        evaluation.add(evaluated);\n', replace: '' },
       { file: 'src/txn/evaluation.ts', find: 'revision: evaluation.revision } });', replace: 'revision: first } });' },

@@ -1,18 +1,18 @@
 import type { Mutant } from '../types.js';
 
-/** Mistakes in the state machine, and in which events a watch is given. */
+/** Bugs in the state machine and in the delivery of watch events. */
 export const stateMutants: readonly Mutant[] = [
   {
     name: 'cache-survives-snapshot',
     layer: 'mvcc',
-    what: 'Versions in memory are kept when a snapshot replaces the state: reads of this member go on with old values.',
+    what: 'Cached versions are kept when a snapshot replaces the state: the member keeps serving stale values.',
     patches: [{ file: 'src/mvcc/state/memory.ts', find: '    this.versions.clear();\n', replace: '' }],
     hint: { workloads: ['register', 'append'], faults: ['isolate', 'isolateLeader'] },
   },
   {
     name: 'key-made-again-not-known',
     layer: 'mvcc',
-    what: 'The index of keys misses one that is made again before its deletion is on disk: it is there, and nobody finds it.',
+    what: 'The key index misses a key that is re-created before its deletion is on disk: the key exists, but reads do not find it.',
     patches: [
       {
         file: 'src/mvcc/state/versions.ts',
@@ -25,7 +25,7 @@ export const stateMutants: readonly Mutant[] = [
   {
     name: 'revision-used-twice',
     layer: 'mvcc',
-    what: 'The revision counter goes to disk one write later than the changes: after a crash the member gives revisions out again.',
+    what: 'The revision counter reaches the disk one batch later than the changes: after a crash the member reuses revisions.',
     patches: [
       {
         file: 'src/mvcc/state/memory.ts',
@@ -38,7 +38,7 @@ export const stateMutants: readonly Mutant[] = [
   {
     name: 'attachments-not-restored',
     layer: 'mvcc',
-    what: 'Which keys hang on a lease is not read back after a restart: when the lease ends, they stay on this member.',
+    what: 'The keys attached to a lease are not reloaded after a restart: when the lease is revoked, they remain on this member.',
     patches: [
       {
         file: 'src/mvcc/state/memory.ts',
@@ -51,7 +51,7 @@ export const stateMutants: readonly Mutant[] = [
   {
     name: 'compaction-removes-last-version',
     layer: 'mvcc',
-    what: 'Compaction removes the change that wrote the newest version below it: what it was cannot be told any more once it is overwritten.',
+    what: 'Compaction removes the newest version of a key below the compaction revision: once the key is overwritten, that version can no longer be read.',
     patches: [
       {
         file: 'src/mvcc/state/history-compaction.ts',
@@ -64,7 +64,7 @@ export const stateMutants: readonly Mutant[] = [
   {
     name: 'hash-ignores-deletes',
     layer: 'mvcc',
-    what: 'The hash of the history leaves deletions out: members that differ in one look the same.',
+    what: 'The history hash omits deletions: members that differ by a deletion have the same hash.',
     patches: [
       {
         file: 'src/mvcc/read/history.ts',
@@ -77,7 +77,7 @@ export const stateMutants: readonly Mutant[] = [
   {
     name: 'previous-value-too-old',
     layer: 'mvcc',
-    what: 'A watch that catches up is given the version before the part of history that it reads, not the one before the change.',
+    what: 'A watch that catches up gets the value from before the page of history as the previous value, instead of the value from just before the event.',
     patches: [
       {
         file: 'src/mvcc/read/history.ts',
@@ -95,7 +95,7 @@ export const stateMutants: readonly Mutant[] = [
   {
     name: 'repetition-not-recognised',
     layer: 'mvcc',
-    what: 'A write that has taken effect takes effect again when it is repeated.',
+    what: 'A retried write takes effect again although its idempotency record exists.',
     patches: [
       {
         file: 'src/mvcc/tables/idempotency-table.ts',
@@ -112,7 +112,7 @@ export const stateMutants: readonly Mutant[] = [
   {
     name: 'watch-splits-transaction',
     layer: 'watch',
-    what: 'A part of history may end in the middle of a revision: the rest of that transaction is never delivered.',
+    what: 'A page of history may end in the middle of a revision: the rest of that transaction is never delivered.',
     patches: [
       {
         file: 'src/mvcc/read/history.ts',
@@ -125,7 +125,7 @@ export const stateMutants: readonly Mutant[] = [
   {
     name: 'watch-joins-one-too-early',
     layer: 'watch',
-    what: 'A watch that still needs the newest revision goes to the live side: it never gets that one.',
+    what: 'A watch that still needs the newest revision switches from catch-up to live events: it never gets that revision.',
     patches: [
       {
         file: 'src/watch/group-feed.ts',
@@ -143,7 +143,7 @@ export const stateMutants: readonly Mutant[] = [
   {
     name: 'merge-does-not-wait',
     layer: 'watch',
-    what: 'A watch over partitions is given a revision when one partition has resolved it: another comes behind with an older one.',
+    what: 'A cross-partition watch delivers a revision as soon as one partition has closed it: another partition then produces an older event.',
     patches: [
       {
         file: 'src/watch/merged-source.ts',
@@ -156,7 +156,7 @@ export const stateMutants: readonly Mutant[] = [
   {
     name: 'merge-begins-without-gap',
     layer: 'watch',
-    what: 'The first watch over partitions of a node takes what comes from now on for all that is missing: what one of them had applied before is never delivered.',
+    what: 'The first cross-partition watch on a node assumes that live events are all that it needs: events that a partition had already applied are never delivered.',
     patches: [
       {
         file: 'src/watch/merged-source.ts',
@@ -169,7 +169,7 @@ export const stateMutants: readonly Mutant[] = [
   {
     name: 'progress-overtakes-events',
     layer: 'watch',
-    what: 'An answer to a progress request tells the newest revision that the node knows, not one up to which everything has been delivered: a client that goes on behind it misses events.',
+    what: 'A progress response carries the newest revision that the node knows, not the revision up to which all events have been delivered: a client that resumes from it misses events.',
     patches: [
       { file: 'src/watch/watch-stream.ts', find: '    if (behind) return;\n', replace: '' },
       {

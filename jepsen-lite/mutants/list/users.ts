@@ -4,7 +4,7 @@ export const usersMutants: readonly Mutant[] = [
   {
     name: 'served-without-permit',
     layer: 'auth',
-    what: 'A member serves on although its permit has ended (U1): who is cut off, or stood still, goes on by rights that were taken away.',
+    what: 'A member keeps serving after its authorization lease has expired (U1): an isolated or paused member honours revoked permissions.',
     patches: [
       {
         file: 'src/auth/auth.ts',
@@ -22,7 +22,7 @@ export const usersMutants: readonly Mutant[] = [
   {
     name: 'change-of-rights-not-waited-for',
     layer: 'auth',
-    what: 'A change of rights is acknowledged when it is applied at one member, not when all follow it (U4): others still serve by the old ones.',
+    what: 'A permission change is acknowledged once one member has applied it, before all members enforce it (U4): the others still use the old permissions.',
     patches: [
       {
         file: 'src/auth/auth.ts',
@@ -35,7 +35,7 @@ export const usersMutants: readonly Mutant[] = [
   {
     name: 'open-watches-not-checked-again',
     layer: 'auth',
-    what: 'Only new calls are checked by new rights (U3): a watch that is open goes on to show what its caller may not see any more.',
+    what: 'Changed permissions apply only to new requests (U3): an open watch keeps delivering events that its caller may no longer read.',
     patches: [
       {
         file: 'src/server/access.ts',
@@ -61,7 +61,7 @@ export const usersMutants: readonly Mutant[] = [
   {
     name: 'fence-ignored',
     layer: 'auth',
-    what: 'A write is applied whatever its fence is (U6): one that was delayed takes effect after its permission was revoked.',
+    what: 'A write is applied regardless of its fence (U6): a delayed write takes effect after its permission was revoked.',
     patches: [
       {
         file: 'src/mvcc/apply/executor.ts',
