@@ -9,7 +9,7 @@ const ROOT = join(dirname(fileURLToPath(import.meta.url)), '..');
 const FOLDERS = ['src', 'proto', 'cli', 'examples', 'bench', 'test', 'scripts', 'jepsen-lite'];
 
 const LINES_MAX = 500;
-/** Files that were longer when the rule came, and what they may not grow beyond. Meant to get empty. */
+/** Files that exceeded LINES_MAX when the limit was introduced, each with its own limit. Do not add entries. */
 const LONGER: Readonly<Record<string, number>> = {
   'src/raft/raft.ts': 700,
   'src/watch/hub.test.ts': 650,
@@ -34,7 +34,7 @@ describe('the sources', () => {
     expect(sources.flatMap((path) => scan(read(path)).imports).length).toBeGreaterThan(300);
   });
 
-  it('keep the order of the layers, and leave effects to runtime/', () => {
+  it('respect the layer order and use side effects only where allowed', () => {
     expect(sources.flatMap((path) => check(path, read(path)))).toEqual([]);
   });
 
@@ -53,7 +53,7 @@ describe('the sources', () => {
 });
 
 describe('the rules', () => {
-  it('let a layer import only what stands before it', () => {
+  it('let a layer import only itself and the layers below it', () => {
     for (const [i, from] of LAYERS.entries()) {
       for (const [j, to] of LAYERS.entries())
         expect([from, to, forbidden(from, to) === undefined]).toEqual([from, to, j <= i]);
@@ -105,7 +105,7 @@ describe('the rules', () => {
     ['src/raft/a.ts', 'const text = `took $' + '{Date.now() - begin} ms`;', 'the clock'],
     ['src/raft/a.ts', 'const odd = /[\'"]/.test(x); const now = Date.now();', 'the clock'],
     ['src/raft/a.ts', 'const half = a / 2; const now = Date.now(); const b = c / d;', 'the clock'],
-  ])('find in %s: %s', (path, text, expected) => {
+  ])('report a violation in %s: %s', (path, text, expected) => {
     const found = check(path, text);
     expect(found).toHaveLength(1);
     expect(found[0]).toContain(expected);
@@ -126,7 +126,7 @@ describe('the rules', () => {
       "import { startTimer } from '../timer.js'; import { status } from '@grpc/grpc-js'; setImmediate(f);",
     ],
     ['src/node/node.ts', "import { Hub } from '../watch/hub.js';"],
-  ])('let pass in %s: %s', (path, text) => {
+  ])('accept in %s: %s', (path, text) => {
     expect(check(path, text)).toEqual([]);
   });
 
@@ -137,7 +137,7 @@ describe('the rules', () => {
     expect(checkErrors('src/errors/peer.ts', text)).toEqual([]);
   });
 
-  it('report the line', () => {
+  it('report the line of a violation', () => {
     expect(check('src/raft/a.ts', '/*\n\n*/\nconst x = `\n`;\nMath.random();')[0]).toMatch(/^src\/raft\/a\.ts:6: /);
     expect(check('src/raft/a.ts', "\n\nimport 'node:fs';")[0]).toMatch(/^src\/raft\/a\.ts:3: /);
   });

@@ -1,9 +1,9 @@
-// The rules of the architecture (docs/design/layers.md), and what breaks them in a source file.
+// The architecture rules (docs/design/layers.md), and a checker that finds violations in a source file.
 
 import { posix } from 'node:path';
 import { scan } from './scan.js';
 
-/** Layers of src/, from the bottom. A layer imports itself and what stands before it. */
+/** The layers of src/, from the bottom up. A layer may import itself and the layers listed before it. */
 export const LAYERS = [
   'runtime',
   'rpc',
@@ -29,7 +29,7 @@ export const LAYERS = [
   'node',
 ] as const;
 
-/** Files beside the layers that every layer may import. They import only each other. */
+/** Files outside the stack that every layer may import. They import only each other. */
 export const COMMON = [
   'errors',
   'limits',
@@ -41,18 +41,20 @@ export const COMMON = [
   'text-file',
 ] as const;
 
-/** Beside the layers: the server's locks and elections queue by it, and the client library's. */
+/** Outside the stack: the candidate queue for locks and elections, shared by the server and the client library. */
 const QUEUE = 'queue';
 
-/** Beside the layers: PEM files and certificate verification, shared by net/ and the client library. */
+/** Outside the stack: PEM files and certificate verification, shared by net/ and the client library. */
 const X509 = 'x509';
 
-/** The client library is a program's edge like cli/, but is to stand alone: it knows nothing of the server. */
+/** The client library runs in the user's program, so it must not depend on the server. */
 const CLIENT_MAY_IMPORT = ['proto', 'errors', QUEUE];
 
-/** Modules that compute only; everything else from outside is a dependency that a rule must name. */
+/**
+ * External modules without side effects, which any layer may import. Other modules must be allowed explicitly below.
+ */
 const PURE_MODULES = new Set(['node:zlib', 'node:util', 'node:buffer', 'node:assert']);
-/** What is pure of a module that is not. */
+/** Exports without side effects from modules that otherwise have them. */
 const PURE_NAMES: Readonly<Record<string, ReadonlySet<string>>> = {
   'node:crypto': new Set(['createHash', 'createHmac', 'timingSafeEqual']),
 };
@@ -64,7 +66,7 @@ const LAYER_MODULES: Readonly<Record<string, ReadonlySet<string>>> = {
   observability: new Set(['prom-client']),
 };
 
-/** Makes the timers of the two units that may have them; nobody else imports it. */
+/** src/timer.ts creates the timers of the layers in WITH_EFFECTS. No other layer may import it. */
 const TIMER = 'timer';
 
 /** The layers that implement the ports. They may import any module. */
@@ -85,10 +87,10 @@ const EFFECTS: readonly (readonly [name: string, pattern: RegExp])[] = [
   ['a way around the ports (globalThis)', /\bglobalThis\b/g],
 ];
 
-/** Those of Node fire at once when the delay is long. */
+/** Node's own timers fire almost immediately if the delay exceeds 2³¹ − 1 ms, so src/timer.ts must be used instead. */
 const EFFECTS_OF_TIMER: typeof EFFECTS = [['a timer of Node', /(?<![.\w$#])set(?:Timeout|Interval)\b(?!\s*\??\s*:)/g]];
 
-/** What `unit` may not touch, and who may. */
+/** Returns the side effects that are forbidden in `unit`, and the advice to print for a violation. */
 function effectsFor(unit: string): readonly [effects: typeof EFFECTS, instead: string] {
   if (unit === TIMER) return [[], ''];
   if (WITH_EFFECTS.has(unit)) return [EFFECTS_OF_TIMER, 'only src/timer.ts may, use it instead'];
@@ -107,7 +109,7 @@ export function unitOf(path: string): string {
 
 const isOneOf = (list: readonly string[], name: string): boolean => list.includes(name);
 
-/** Why `from` may not import `to`; undefined when it may. */
+/** Returns the reason why `from` may not import `to`, or undefined if it may. */
 export function forbidden(from: string, to: string): string | undefined {
   if (to === 'outside') return 'programs and tests import the sources, never the reverse';
   if (from === to) return undefined;
@@ -148,7 +150,9 @@ export function checkErrors(path: string, text: string): string[] {
   });
 }
 
-/** Every breach of the rules in one file, `path:line: what`. Path from the root, with `/`. */
+/**
+ * Returns all violations in one file, as `path:line: message`. `path` is relative to the repository root and uses `/`.
+ */
 export function check(path: string, text: string): string[] {
   const unit = unitOf(path);
   const { code, imports } = scan(text);
