@@ -2,8 +2,8 @@
 import { main } from './kvctl/main.js';
 
 const code = await main(process.argv.slice(2), process.env);
-// A pipe takes no more than 64 KiB until somebody reads: what is left waits here, and would be lost.
+// A pipe buffers only 64 KiB. Wait until all output is flushed, or the rest would be lost on exit.
 const isWritten = (stream: NodeJS.WriteStream): Promise<void> => new Promise((done) => stream.write('', () => done()));
 await Promise.all([process.stdout, process.stderr].map(isWritten));
-// What still hangs on the event loop (connections that are closing) is not worth waiting for.
+// Exit now instead of waiting for connections that are still closing.
 process.exit(code);

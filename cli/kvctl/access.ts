@@ -1,11 +1,14 @@
-// What commands about users and roles have in common: one call, and its answer in one of the formats.
+// Shared by the user and role commands: sends one request and prints the response.
 
 import type { MethodDescriptor } from '../../proto/wire.js';
 import type { CallKind } from '../../src/client/connection/options.js';
 import type { Context } from './context.js';
 import type { AccessOutput } from './printers/printer.js';
 
-/** `textOf`: the answer for people, a byte string. `hasNoFields`: etcdctl has no words for it in that format. */
+/**
+ * `textOf` returns the output of the simple format, as a byte string. `hasNoFields` is true if etcdctl does not support
+ * `-w fields` for the command.
+ */
 export async function askAndPrint<Req, ReqInit, Res extends AccessOutput['response'], ResInit>(
   context: Context,
   method: MethodDescriptor<Req, ReqInit, Res, ResInit>,
@@ -15,7 +18,7 @@ export async function askAndPrint<Req, ReqInit, Res extends AccessOutput['respon
   hasNoFields = false,
 ): Promise<void> {
   const response = await context.ask(method, request, kind);
-  // What was decoded is also what the encoder takes.
+  // A decoded response is also valid input for the encoder.
   const encoded = method.response.encode(response as unknown as ResInit);
   (await context.printer()).access({ text: textOf(response), response, encoded, hasNoFields });
 }

@@ -1,4 +1,4 @@
-// Words of a line that was typed into `txn` or `watch -i`.
+// Splits an input line of `txn` or `watch -i` into words.
 
 import { Exit, ExitError } from './exit.js';
 import { unquote } from './go-format.js';
@@ -7,8 +7,8 @@ import type { Warn } from './text.js';
 const WORD = /"(?:[^"\\]|\\[^\n])*"|'[^']*'|[^'"\t\n\f\r ][^\t\n\f\r ]*[^'"\t\n\f\r ]?/g;
 
 /**
- * Splits a line. A word in double quotes is unquoted as Go does it; one in single quotes is taken as
- * it is (etcdctl 3.4 cuts such words at a wrong place). Throws ExitError.
+ * Splits a line into words. Double-quoted words are unquoted as in Go; single-quoted words are taken literally (etcdctl
+ * 3.4 truncates those incorrectly). Throws ExitError.
  */
 export function argify(line: string, warn: Warn = () => undefined): string[] {
   if (/['"]/.test(line.replace(WORD, ''))) warn('a quote is never closed; it is ignored, as in etcdctl');

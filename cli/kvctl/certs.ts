@@ -1,5 +1,5 @@
-// kvctl certs: a CA in a folder, and the certificates that it signs. One that is made again replaces the one before: running
-// servers reload it. The replaced certificate stays valid, so it is kept for a later revocation.
+// `kvctl certs`: manages a CA in a directory and the certificates that it signs. A reissued certificate overwrites the
+// old file, and running servers reload it. The old certificate stays valid, so a copy is kept for revoking it later.
 
 import { X509Certificate } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
@@ -14,17 +14,17 @@ import { noArguments, onlyArgument, refuse } from './exit.js';
 import { fromUtf8, toUtf8, write } from './text.js';
 
 const DAY_MS = 86_400_000;
-/** Inside --dir. It holds certificates only, never their keys. */
+/** Subdirectory of --dir for replaced certificates. Their private keys are not kept. */
 const REPLACED_FOLDER = 'replaced';
-/** Clocks differ a little. */
-const EARLIER_MS = 3_600_000;
+/** Certificates are backdated by this much to allow for clock skew. */
+const BACKDATE_MS = 3_600_000;
 
 interface Options {
   readonly dir: string;
   readonly days: number;
 }
 
-/** Members have a CA of their own: else a client's certificate would open their port, too. */
+/** Peers have a separate CA; otherwise a client certificate would also give access to the peer port. */
 type Authority = 'ca' | 'peer-ca';
 
 function optionsOf(context: Context): Options {
@@ -40,10 +40,10 @@ const day = (date: Date): string => date.toISOString().slice(0, 10);
 
 function validity(days: number): Pick<CertificateRequest, 'notBefore' | 'notAfter'> {
   const nowMs = Date.now();
-  return { notBefore: new Date(nowMs - EARLIER_MS), notAfter: new Date(nowMs + days * DAY_MS) };
+  return { notBefore: new Date(nowMs - BACKDATE_MS), notAfter: new Date(nowMs + days * DAY_MS) };
 }
 
-/** Whole at any time, also for who reads it meanwhile. */
+/** Replaces a file atomically, so that a concurrent reader never sees partial content. */
 function replace(path: string, text: string, mode: number): void {
   writeFileSync(`${path}.new`, text, { mode });
   renameSync(`${path}.new`, path);
@@ -62,14 +62,14 @@ function authorityIn(folder: string, name: Authority): Issued {
     const key = privateKeyIn(readFileSync(join(folder, `${name}-key.pem`)));
     if (cert !== undefined && typeof key === 'object') return { cert, key: key.pem };
   } catch {
-    throw new Error(`there is no CA in ${folder}: make one with "kvctl certs ca", or name its folder with --dir`);
+    throw new Error(`there is no CA in ${folder}: create one with "kvctl certs ca", or name its folder with --dir`);
   }
   throw new Error(
     `${name}.pem and ${name}-key.pem in ${folder} must hold a certificate and its unencrypted key in PEM`,
   );
 }
 
-/** In PEM or DER. Undefined if the file holds none; throws if it cannot be read. */
+/** Reads a certificate in PEM or DER. Returns undefined if the file contains none; throws if it cannot be read. */
 function certificateAt(path: string): Certificate | undefined {
   const file = readFileSync(path);
   try {
@@ -89,11 +89,11 @@ function keepReplaced(folder: string, name: string): void {
   replace(copy, certificate.x509.toString(), 0o644);
 }
 
-const listOf = (folder: string, name: Authority): string =>
+const revocationListPath = (folder: string, name: Authority): string =>
   join(folder, name === 'peer-ca' ? 'peer-revoked.pem' : 'revoked.pem');
 
 function revocationsOf(folder: string, name: Authority): Revocations {
-  const list = listOf(folder, name);
+  const list = revocationListPath(folder, name);
   try {
     return existsSync(list) ? Revocations.parse(readFileSync(list)) : new Revocations();
   } catch (error) {
@@ -116,7 +116,9 @@ function stillValid(folder: string, like: Certificate, revoked: Revocations): st
     });
 }
 
-/** Printed to the standard error, because scripts read the standard output. */
+/**
+ * Warns about replaced certificates that are still valid. Uses standard error, because scripts read standard output.
+ */
 function warnStillValid(folder: string, like: Certificate, revoked: Revocations): void {
   for (const path of stillValid(folder, like, revoked))
     process.stderr.write(
@@ -124,16 +126,17 @@ function warnStillValid(folder: string, like: Certificate, revoked: Revocations)
     );
 }
 
-const say = (text: string): void => write(fromUtf8(text));
+const print = (text: string): void => write(fromUtf8(text));
 
-/** Signs, saves and tells of one. Its first name is that of its files. */
-async function make(
+/** Issues a certificate, saves it and prints its path. The first of `names` is the common name and names the files. */
+async function issueCertificate(
   kind: 'server' | 'peer' | 'client',
   names: readonly string[],
   { dir, days }: Options,
 ): Promise<{ readonly cert: string; readonly key: string }> {
   const [commonName = ''] = names;
-  if (!/^[^/\\\s]+$/.test(commonName)) throw new Error(`"${commonName}" can be no name of a file: choose another`);
+  if (!/^[^/\\\s]+$/.test(commonName))
+    throw new Error(`"${commonName}" is not valid in a file name; choose another name`);
   const { issue } = await import('../../src/net/tls/issue.js');
   const hosts = kind === 'client' ? [] : names;
   const usages = ({ server: ['server'], peer: ['server', 'client'], client: ['client'] } as const)[kind];
@@ -143,7 +146,7 @@ async function make(
   const revoked = revocationsOf(dir, authority);
   keepReplaced(dir, `${kind}-${commonName}`);
   const files = save(dir, `${kind}-${commonName}`, made);
-  say(`${files.cert}, valid until ${day(request.notAfter)}${hosts.length > 0 ? `, for ${hosts.join(', ')}` : ''}\n`);
+  print(`${files.cert}, valid until ${day(request.notAfter)}${hosts.length > 0 ? `, for ${hosts.join(', ')}` : ''}\n`);
   warnStillValid(dir, new Certificate(new X509Certificate(made.cert).raw), revoked);
   return files;
 }
@@ -153,7 +156,9 @@ export const ca: Run = async (context, args) => {
   const { dir, days } = optionsOf(context);
   const { issue } = await import('../../src/net/tls/issue.js');
   if (existsSync(join(dir, 'ca.pem'))) {
-    throw new Error(`${dir} has a CA already: what it has signed would count no more; name another folder with --dir`);
+    throw new Error(
+      `${dir} already has a CA, and replacing it would invalidate its certificates; choose another --dir`,
+    );
   }
   mkdirSync(dir, { recursive: true, mode: 0o700 });
   for (const [name, commonName] of [
@@ -161,33 +166,35 @@ export const ca: Run = async (context, args) => {
     ['ca', 'Hexkeep CA'],
   ] as const) {
     const { cert } = save(dir, name, issue({ commonName, usages: ['ca'], ...validity(days) }));
-    say(`${cert}\n`);
+    print(`${cert}\n`);
   }
 };
 
 export const server: Run = async (context, args) => {
   const hosts = someArguments(args, 'certs server needs at least one host');
   const options = optionsOf(context);
-  const { cert, key } = await make('server', hosts, options);
+  const { cert, key } = await issueCertificate('server', hosts, options);
   const ca = join(options.dir, 'ca.pem');
-  say(`\nkvd --cert-file ${cert} --key-file ${key} --client-cert-auth --trusted-ca-file ${ca}\n`);
+  print(`\nkvd --cert-file ${cert} --key-file ${key} --client-cert-auth --trusted-ca-file ${ca}\n`);
 };
 
 export const peer: Run = async (context, args) => {
   const hosts = someArguments(args, 'certs peer needs at least one host');
   const options = optionsOf(context);
-  const { cert, key } = await make('peer', hosts, options);
+  const { cert, key } = await issueCertificate('peer', hosts, options);
   const ca = join(options.dir, 'peer-ca.pem');
-  say(`\nkvd --peer-cert-file ${cert} --peer-key-file ${key} --peer-client-cert-auth --peer-trusted-ca-file ${ca}\n`);
+  print(`\nkvd --peer-cert-file ${cert} --peer-key-file ${key} --peer-client-cert-auth --peer-trusted-ca-file ${ca}\n`);
 };
 
 export const client: Run = async (context, args) => {
   const name = toUtf8(onlyArgument(args, 'certs client needs one argument: the name of the client'));
   const options = optionsOf(context);
-  const { cert, key } = await make('client', [name], options);
+  const { cert, key } = await issueCertificate('client', [name], options);
   const ca = join(options.dir, 'ca.pem');
   for (const prefix of ['KVCTL', 'ETCDCTL'])
-    say(`${prefix === 'KVCTL' ? '\n' : ''}export ${prefix}_CACERT=${ca} ${prefix}_CERT=${cert} ${prefix}_KEY=${key}\n`);
+    print(
+      `${prefix === 'KVCTL' ? '\n' : ''}export ${prefix}_CACERT=${ca} ${prefix}_CERT=${cert} ${prefix}_KEY=${key}\n`,
+    );
 };
 
 export const revokeFiles: Run = async (context, args) => {
@@ -201,12 +208,14 @@ export const revokeFiles: Run = async (context, args) => {
     const name = (['ca', 'peer-ca'] as const).find((each) =>
       certificate.x509.verify(new X509Certificate(authorityIn(dir, each).cert).publicKey),
     );
-    if (name === undefined) throw new Error(`${basename(file)} was signed by no CA in ${dir}`);
-    const list = listOf(dir, name);
+    if (name === undefined) throw new Error(`${basename(file)} was not signed by a CA in ${dir}`);
+    const list = revocationListPath(dir, name);
     const { notBefore, notAfter } = validity(days);
     const serials = new Set([...revocationsOf(dir, name).serialNumbers, certificate.serialNumber]);
     replace(list, revoke(serials, authorityIn(dir, name), notBefore, notAfter), 0o644);
-    say(`${file} is revoked where ${name === 'peer-ca' ? '--peer-crl-file' : '--client-crl-file'} is ${list}\n`);
+    print(
+      `${file} is revoked on servers that run with ${name === 'peer-ca' ? '--peer-crl-file' : '--client-crl-file'} ${list}\n`,
+    );
     done.set(`${name} ${certificate.title}`, [name, certificate]);
   }
   for (const [name, certificate] of done.values()) warnStillValid(dir, certificate, revocationsOf(dir, name));

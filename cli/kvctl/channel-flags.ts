@@ -6,7 +6,7 @@ import type { GlobalOptions } from './flag.js';
 
 export type ChannelFlags = Pick<GlobalOptions, 'authJwtToken' | 'maxRecvBytes' | 'maxRequestBytes'>;
 
-/** Returns the error of Go's gRPC library if `message` is too large; a limit of 0 means none. */
+/** Returns the error that Go's gRPC library would give if `message` is too large. A limit of 0 means unlimited. */
 function sizeError(action: string, message: Uint8Array, bytesMax: number): RpcError | undefined {
   if (bytesMax === 0 || message.length <= bytesMax) return undefined;
   return clientErrors.messageTooLarge(action, message.length, bytesMax);
@@ -50,7 +50,7 @@ function wrapChannel(
       const onEnd = (error: RpcError | undefined): void => {
         if (hasEnded) return;
         hasEnded = true;
-        // Unlike a token from a login, the token of the flag cannot be renewed.
+        // A token from --auth-jwt-token cannot be renewed, unlike one from a login, so its rejection is fatal.
         if (error?.code === Code.unauthenticated && flags.authJwtToken !== '') onFatal(error);
         handlers.onEnd(error);
       };

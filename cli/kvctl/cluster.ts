@@ -1,4 +1,4 @@
-// kvctl cluster: a local cluster of real processes, for trying things out and for demos.
+// `kvctl cluster`: a local cluster of kvd processes, for experiments and demos.
 
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
@@ -30,7 +30,7 @@ const dirOption = (context: Context): DirOption => ({ dir: toUtf8(context.option
 const open = (context: Context): LocalCluster => LocalCluster.open(resolve(dirOption(context).dir));
 const memberName = (args: readonly string[], command: string): string =>
   toUtf8(onlyArgument(args, `cluster ${command} needs one argument: the name of a member`));
-const say = (text: string): void => write(fromUtf8(text));
+const print = (text: string): void => write(fromUtf8(text));
 
 export const up: Run = async (context, args) => {
   noArguments(args, 'cluster up');
@@ -38,7 +38,7 @@ export const up: Run = async (context, args) => {
   const options = { ...dirOption(context), nodes, basePort };
   const running = await LocalCluster.up(resolve(options.dir), options);
   printMembers(running);
-  for (const { name } of running.removed) say(`${name}  not started: it was removed from the cluster\n`);
+  for (const { name } of running.removed) print(`${name}  not started: it was removed from the cluster\n`);
   const given = [...context.commandLine.given.keys()].map(({ property }) => property);
   const ignored = ignoredFlags(running, options, (name) => given.includes(name));
   if (ignored.length > 0) {
@@ -60,7 +60,7 @@ export const down: Run = async (context, args) => {
   noArguments(args, 'cluster down');
   const { remove } = context.options<{ remove: boolean }>();
   await open(context).down(remove);
-  say(
+  print(
     remove ? 'stopped and removed\n' : `stopped; start it again with "kvctl cluster up${dirOf(dirOption(context))}"\n`,
   );
 };
@@ -73,13 +73,13 @@ export const status: Run = async (context, args) => {
     const state = cluster.runs(member) ? ((await isHealthy(member.clientUrl)) ? 'serving' : 'not healthy') : 'stopped';
     rows.push([member.name, member.clientUrl, member.peerUrl, member.pid === 0 ? '-' : String(member.pid), state]);
   }
-  say(formatTable(['member', 'clients', 'peers', 'pid', 'state'], rows));
+  print(formatTable(['member', 'clients', 'peers', 'pid', 'state'], rows));
 };
 
 export const logs: Run = async (context, args) => {
   const name = memberName(args, 'logs');
   const lines = readFileSync(open(context).member(name).logFile, 'utf8').trimEnd().split('\n');
-  say(`${lines.slice(-context.options<{ lines: number }>().lines).join('\n')}\n`);
+  print(`${lines.slice(-context.options<{ lines: number }>().lines).join('\n')}\n`);
 };
 
 export const kill: Run = async (context, args) => {
@@ -88,19 +88,19 @@ export const kill: Run = async (context, args) => {
   const member = running.member(name);
   running.kill(member);
   await running.ended(member);
-  say(`killed ${name}; start it again with "kvctl cluster restart ${name}${dirOf(dirOption(context))}"\n`);
+  print(`killed ${name}; start it again with "kvctl cluster restart ${name}${dirOf(dirOption(context))}"\n`);
 };
 
 export const restart: Run = async (context, args) => {
   const name = memberName(args, 'restart');
   const running = open(context);
   await running.restart(running.member(name));
-  say(`${name} is back\n`);
+  print(`${name} is back\n`);
 };
 
 const count = (members: number): string => (members === 1 ? 'one member' : `${members} members`);
 
-/** What was asked for and does not hold: a cluster keeps its number of members, and their ports. */
+/** Returns the given flags that have no effect, because an existing cluster keeps its size and ports. */
 function ignoredFlags(
   { members }: LocalCluster,
   { nodes, basePort }: { readonly nodes: number; readonly basePort: number },
@@ -113,7 +113,7 @@ function ignoredFlags(
   ];
 }
 
-/** Adds a member to the list of the cluster. */
+/** Registers a new member with the cluster (MemberAdd). */
 async function admit(endpoints: readonly string[], peerUrl: string): Promise<void> {
   const { Client } = await import('../../src/client/index.js');
   const client = new Client({ endpoints });
@@ -124,7 +124,7 @@ async function admit(endpoints: readonly string[], peerUrl: string): Promise<voi
         await client.cluster.add([peerUrl]);
         return;
       } catch (error) {
-        // So it is for some seconds after a member has started.
+        // The cluster reports itself unhealthy for a few seconds after a member starts, so that error is retried.
         if (!errors.unhealthy.is(error) || performance.now() > end) throw error;
         await pause(ADMIT_RETRY_MS);
       }
@@ -136,9 +136,9 @@ async function admit(endpoints: readonly string[], peerUrl: string): Promise<voi
 
 function printEndpoints(cluster: LocalCluster): void {
   const endpoints = cluster.endpoints.join(',');
-  say(`\nexport KVCTL_ENDPOINTS=${endpoints}\nexport ETCDCTL_ENDPOINTS=${endpoints}\n`);
+  print(`\nexport KVCTL_ENDPOINTS=${endpoints}\nexport ETCDCTL_ENDPOINTS=${endpoints}\n`);
 }
 
 function printMembers(cluster: LocalCluster): void {
-  for (const member of cluster.members) say(`${member.name}  ${member.clientUrl}  pid ${member.pid}\n`);
+  for (const member of cluster.members) print(`${member.name}  ${member.clientUrl}  pid ${member.pid}\n`);
 }

@@ -15,7 +15,7 @@ function parse(...args: string[]): string {
   return [...[...given].map(([flag, value]) => `--${flag.title}=${value}`), '--', ...positionals].join(' ');
 }
 
-describe('what counts as a flag', () => {
+describe('flag parsing', () => {
   test.each([
     [['a', '--hex', 'b'], '--hex=true -- a b'],
     [['--rev', '5', 'a', '--rev=7'], '--rev=7 -- a'],
@@ -30,11 +30,11 @@ describe('what counts as a flag', () => {
     [['a', '--', '--hex', '--', '-x'], '-- a --hex -- -x'],
     [['-'], '-- -'],
     [['--endpoints=a,b', '--endpoints', 'c', '--endpoints='], '--endpoints=a,b,c --'],
-  ] as const)('%j', (args, expected) => {
+  ] as const)('parses %j', (args, expected) => {
     expect(parse(...args)).toBe(expected);
   });
 
-  test('how many words stand before --', () => {
+  test('counts the positional arguments before --', () => {
     expect(parseFlags(FLAGS, ['a', 'b', '--', 'c']).beforeDash).toBe(2);
     expect(parseFlags(FLAGS, ['a', 'b']).beforeDash).toBeUndefined();
     expect(parseFlags(FLAGS, ['a', '--help']).help).toBe(true);
@@ -42,7 +42,7 @@ describe('what counts as a flag', () => {
   });
 });
 
-describe('what is refused', () => {
+describe('invalid command lines', () => {
   test.each([
     [['--nope'], 'unknown flag: --nope'],
     [['-ix'], "unknown shorthand flag: 'x' in -x"],
@@ -52,7 +52,7 @@ describe('what is refused', () => {
     [['---x'], 'bad flag syntax: ---x'],
     [['--rev=x'], 'invalid argument "x" for "--rev" flag: strconv.ParseInt: parsing "x": invalid syntax'],
     [['-i=x'], 'invalid argument "x" for "-i, --interactive" flag: strconv.ParseBool: parsing "x": invalid syntax'],
-  ] as const)('%j', (args, message) => {
+  ] as const)('rejects %j', (args, message) => {
     expect(() => parse(...args)).toThrow(message);
   });
 });

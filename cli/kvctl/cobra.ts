@@ -1,20 +1,20 @@
-// Command lines as etcdctl reads them (cobra and pflag): flags anywhere, `--flag=value`, switches with
-// a value, short flags in one word, `--` ends them.
+// Parses command lines as etcdctl does (cobra and pflag): flags may appear anywhere, booleans may have `=value`, short
+// flags can be combined in one word, and `--` ends the flags.
 
 import { Flag } from './flag.js';
 import { parseBool, type SyntaxProblem } from './go-format.js';
 
-/** The command line is wrong. `usage`: the command's help belongs to the message. */
+/** An invalid command line. The command's help is printed with the message. */
 export class UsageError extends Error {
   override readonly name = 'UsageError';
 }
 
 export interface ParsedFlags {
-  /** In the order in which they were given, each with its value as text. */
+  /** The given flags in command-line order, each with its unparsed value. */
   readonly given: ReadonlyMap<Flag, string>;
   readonly help: boolean;
   readonly positionals: readonly string[];
-  /** How many positionals stood before `--`; undefined without one. */
+  /** Number of positional arguments before `--`; undefined if there is no `--`. */
   readonly beforeDash: number | undefined;
 }
 
@@ -95,7 +95,7 @@ class Parser {
       throw new UsageError(`invalid argument "${value}" for "${names}" flag: ${(error as SyntaxProblem).message}`);
     }
     const before = this.#given.get(flag);
-    // A list that is given twice goes on; of everything else the last one counts.
+    // A repeated list flag appends to the list. For other flags the last value wins.
     this.#given.set(flag, flag.kind === 'list' ? [before ?? '', value].filter((part) => part !== '').join(',') : value);
   }
 }

@@ -1,4 +1,4 @@
-// What a command gets to work with: its flags, clients, and a printer.
+// The context in which a command runs: its flags, its clients and its printer.
 
 import type { MethodDescriptor } from '../../proto/wire.js';
 import type { Connection } from '../../src/client/connection/connection.js';
@@ -17,18 +17,21 @@ import { errorText, isLate } from './rpc-error.js';
 import { anyAbort } from './signals.js';
 import { fromUtf8, inline, warn, writeError } from './text.js';
 
-/** Waiting without end, as far as a timer can: 24 days. */
+/** The longest delay that a timer supports, 24 days. Used in place of no timeout. */
 const FOREVER_MS = 2 ** 31 - 1;
-/** How long somebody who pressed Ctrl-C waits for a server. */
-const HURRIED_MS = 1_000;
-/** Of a server that is well, and did not answer. */
-const SLOW = 'it runs, and did not answer this in time: --command-timeout gives it longer';
-/** Servers cut off clients that probe more often (etcd's --grpc-keepalive-min-time); Go's client keeps to 10 s. */
+/** How long to wait for a session's lease to be revoked after Ctrl-C. */
+const INTERRUPTED_TIMEOUT_MS = 1_000;
+/** The explanation for a timeout at an endpoint that is healthy. */
+const SLOW = 'the server is healthy but did not respond in time; raise --command-timeout';
+/**
+ * Minimum keepalive interval, as in Go's client. etcd disconnects clients that ping too often
+ * (--grpc-keepalive-min-time).
+ */
 const KEEPALIVE_MS_MIN = 10_000;
 
 interface CallSettings {
   readonly metadata?: CallMetadata | undefined;
-  /** What a failure ends the program with. */
+  /** The exit code if the request fails. */
   readonly exit?: number;
   readonly text?: (reason: string) => string;
 }
@@ -39,12 +42,12 @@ export class Context {
   readonly env: NodeJS.ProcessEnv;
   readonly #options: Readonly<Record<string, unknown>>;
   readonly #open: { close(): void }[] = [];
-  /** Aborted with the RpcError that keeps watches from working for good. */
+  /** Aborted with an RpcError after which no watch can work, such as a failed login. */
   readonly #fatal = new AbortController();
   #printer: Printer | undefined;
-  #asked: Promise<Connection> | undefined;
+  #defaultConnection: Promise<Connection> | undefined;
   #discovered: Promise<readonly string[]> | undefined;
-  /** Asked for once. */
+  /** Cached, so that the user is prompted for a password only once. */
   #credentials: Promise<Credentials | undefined> | undefined;
 
   constructor(options: Readonly<Record<string, unknown>>, env: NodeJS.ProcessEnv, commandLine: ParsedFlags) {
@@ -54,7 +57,7 @@ export class Context {
     this.env = env;
   }
 
-  /** The command's own flags, by their names in camel case. */
+  /** Returns the values of the command's flags, under their names in camel case. */
   options<T>(): T {
     return this.#options as T;
   }
@@ -71,7 +74,7 @@ export class Context {
     return this.#discovered;
   }
 
-  /** Throws ExitError for a format that does not exist. */
+  /** Returns the printer for --write-out. Throws ExitError for an unknown format. */
   async printer(): Promise<Printer> {
     if (this.#printer === undefined) {
       const { createPrinter } = await import('./printers/create-printer.js');
@@ -81,7 +84,7 @@ export class Context {
     return this.#printer;
   }
 
-  /** For unary calls: of these endpoints, by default those of `--endpoints`. Throws ExitError. */
+  /** Opens a connection for unary requests to `endpoints`, by default the configured ones. Throws ExitError. */
   async connection(endpoints?: readonly string[]): Promise<Connection> {
     await this.#check();
     const { EndpointsConnection } = await import('../../src/client/connection/connection.js');
@@ -89,13 +92,13 @@ export class Context {
     return this.#keep(() => new EndpointsConnection(settings));
   }
 
-  /** The whole client library. Throws ExitError. */
+  /** Creates a full client, whose requests time out after --command-timeout. Throws ExitError. */
   async client(options: Pick<ConnectionOptions, 'pipelining'> = {}): Promise<Client> {
     await this.#check();
     return this.#client(this.global.commandTimeout, options);
   }
 
-  /** One that waits as long as it takes. */
+  /** Creates a client whose requests do not time out. */
   async patientClient(): Promise<Client> {
     await this.#check();
     return this.#client(FOREVER_MS);
@@ -126,7 +129,7 @@ export class Context {
       endpoints,
       environment: withChannelFlags(grpcEnvironment, this.global, (error) => this.#fatal.abort(error)),
       callTimeoutMs,
-      // A command makes few calls, mostly one.
+      // Most commands send a single request, so a pipeline would not help.
       pipelining: false,
       connectTimeoutMs: Math.max(callTimeoutMs, dialTimeout),
       keepaliveTimeMs: Math.max(KEEPALIVE_MS_MIN, keepaliveTime),
@@ -164,18 +167,18 @@ export class Context {
     return Promise.race([work, failed]);
   }
 
-  /** One call to any of `--endpoints`. */
+  /** Sends one request to any of the configured endpoints. Throws ExitError. */
   async ask<Req, ReqInit, Res, ResInit>(
     method: MethodDescriptor<Req, ReqInit, Res, ResInit>,
     request: ReqInit,
     kind: CallKind,
     options?: CallSettings,
   ): Promise<Res> {
-    this.#asked ??= this.connection();
-    return this.call(await this.#asked, method, request, kind, options);
+    this.#defaultConnection ??= this.connection();
+    return this.call(await this.#defaultConnection, method, request, kind, options);
   }
 
-  /** One call with `--command-timeout`. A failure ends the program with etcdctl's text for it. */
+  /** Sends one request on `connection`. Throws ExitError with etcdctl's message if it fails. */
   async call<Req, ReqInit, Res, ResInit>(
     connection: Connection,
     method: MethodDescriptor<Req, ReqInit, Res, ResInit>,
@@ -187,36 +190,39 @@ export class Context {
       return await connection.unary(method, request, kind, { metadata: options.metadata });
     } catch (error) {
       const reason = await this.reason(error);
-      // etcdctl logs in before it does anything else.
+      // etcdctl logs in while connecting, so a failed login has the exit code of a failed connection.
       if (errors.authFailed.is(error)) throw new ExitError(Exit.badConnection, reason, { cause: error });
       throw new ExitError(options.exit ?? Exit.error, options.text?.(reason) ?? reason, { cause: error });
     }
   }
 
-  /** Why a call failed, as a byte string; where nobody has answered, with each address and what is wrong with it. */
+  /**
+   * Returns the error message as a byte string. After a timeout it probes the endpoints and adds what is wrong with
+   * each.
+   */
   async reason(error: unknown): Promise<string> {
-    const cause = isLate(error) ? `: ${fromUtf8((await this.#look()).text)}` : '';
+    const cause = isLate(error) ? `: ${fromUtf8((await this.#probeEndpoints()).text)}` : '';
     return inline(errorText(error) + cause, process.stderr);
   }
 
-  /** As `reason`, of a call to this endpoint alone. */
+  /** Like `reason`, for a request that was sent to one endpoint. */
   async reasonAt(endpoint: string, error: unknown): Promise<string> {
     return isLate(error)
       ? `${errorText(error)}: ${fromUtf8((await this.#troubleAt(endpoint)) ?? SLOW)}`
       : errorText(error);
   }
 
-  async #look(): Promise<{ readonly text: string; readonly isHopeless: boolean }> {
+  async #probeEndpoints(): Promise<{ readonly text: string; readonly isHopeless: boolean }> {
     const all = (await this.endpoints()).map(async (endpoint) => ({
       endpoint,
       trouble: await this.#troubleAt(endpoint),
     }));
-    const looked = await Promise.all(all);
-    const troubled = looked.filter(({ trouble }) => trouble !== undefined);
-    const told = troubled.length > 0 ? troubled : looked;
+    const probed = await Promise.all(all);
+    const troubled = probed.filter(({ trouble }) => trouble !== undefined);
+    const reported = troubled.length > 0 ? troubled : probed;
     return {
-      text: told.map(({ endpoint, trouble }) => `${endpoint}: ${trouble ?? SLOW}`).join('; '),
-      isHopeless: troubled.length === looked.length,
+      text: reported.map(({ endpoint, trouble }) => `${endpoint}: ${trouble ?? SLOW}`).join('; '),
+      isHopeless: troubled.length === probed.length,
     };
   }
 
@@ -226,14 +232,14 @@ export class Context {
   }
 
   /**
-   * For commands that wait as long as it takes: says once why, if nobody can be asked after `--dial-timeout`. To be called off when
-   * somebody has answered.
+   * For commands without a timeout: prints one warning if no endpoint is usable after `--dial-timeout`. The caller
+   * cancels it once a server has responded.
    */
   tellWhileAlone(): { cancel(): void } {
     let isOver = false;
     const timer = startTimer(this.global.dialTimeout, async () => {
-      const { text, isHopeless } = await this.#look();
-      if (isHopeless && !isOver) writeError(fromUtf8(`Warning: nobody answers yet: ${text}\n`));
+      const { text, isHopeless } = await this.#probeEndpoints();
+      if (isHopeless && !isOver) writeError(fromUtf8(`Warning: no endpoint is available yet: ${text}\n`));
     });
     const cancel = (): void => {
       isOver = true;
@@ -243,19 +249,25 @@ export class Context {
     return { cancel };
   }
 
-  /** Gives up what a session holds. Where nobody answers that is not waited for: its lease ends by itself. */
-  async leave(session: Session | undefined, isHurried: boolean): Promise<void> {
+  /**
+   * Closes a session, which releases its locks. If no server responds in time, it warns and leaves the lease to expire.
+   */
+  async leave(session: Session | undefined, isInterrupted: boolean): Promise<void> {
     if (session?.alive !== true) return;
-    const isLeft = await new Promise<boolean>((resolve) => {
-      const timer = startTimer(isHurried ? HURRIED_MS : this.global.commandTimeout, () => resolve(false));
+    const isClosed = await new Promise<boolean>((resolve) => {
+      const timer = startTimer(isInterrupted ? INTERRUPTED_TIMEOUT_MS : this.global.commandTimeout, () =>
+        resolve(false),
+      );
       const end = (left: boolean) => (): void => {
         timer.cancel();
         resolve(left);
       };
       session.close().then(end(true), end(false));
     });
-    if (!isLeft)
-      writeError(`Warning: nobody has answered in time: what was held is free in ${Math.ceil(session.ttlSeconds)} s\n`);
+    if (!isClosed)
+      writeError(
+        `Warning: the session could not be closed; its lock or leadership is released in ${Math.ceil(session.ttlSeconds)} s\n`,
+      );
   }
 
   close(): void {

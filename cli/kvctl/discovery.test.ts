@@ -23,7 +23,7 @@ test.each([
   expect(warn).toHaveBeenCalledTimes(warnings);
 });
 
-test('a domain without records is an error that names them', async () => {
+test('a domain without SRV records gives an error that names the records', async () => {
   const options = { discoverySrv: 'other.test', discoverySrvName: '', insecureDiscovery: true };
   await expect(discoverEndpoints(options, vi.fn(), resolve)).rejects.toThrow('_etcd-client._tcp.other.test: ENOTFOUND');
 });

@@ -1,4 +1,4 @@
-// Global flags from the environment: `KVCTL_WRITE_OUT`, else `ETCDCTL_WRITE_OUT`.
+// Reads global flags from the environment, such as `KVCTL_WRITE_OUT` or, if that is unset, `ETCDCTL_WRITE_OUT`.
 
 import type { ParsedFlags } from './cobra.js';
 import { refuse } from './exit.js';
@@ -7,12 +7,12 @@ import type { SyntaxProblem } from './go-format.js';
 import { fromUtf8, writeError } from './text.js';
 
 const PREFIXES = ['KVCTL', 'ETCDCTL'] as const;
-/** Read by the commands themselves, or of no meaning here. */
+/** Variables that are not flags but cause no warning: `watch` reads two of them, and API is ignored. */
 const OTHERS = new Set(['API', 'WATCH_KEY', 'WATCH_RANGE_END']);
 
 const variable = (prefix: string, flag: Flag): string => `${prefix}_${flag.title.toUpperCase().replaceAll('-', '_')}`;
 
-/** `2026-11-24 11:24:14.889695`, local time: how etcdctl stamps these two messages. */
+/** Returns the local time in the format of etcdctl's log lines: `2026-11-24 11:24:14.889695`. */
 function timestamp(): string {
   const now = new Date();
   const two = (n: number): string => String(n).padStart(2, '0');
@@ -21,7 +21,7 @@ function timestamp(): string {
   return `${date} ${two(now.getHours())}:${two(now.getMinutes())}:${two(now.getSeconds())}.${micros}`;
 }
 
-/** Its message is the whole line. */
+/** A flag is also set by an environment variable. The message is a complete log line, printed without a prefix. */
 export class EnvironmentConflict extends Error {
   override readonly name = 'EnvironmentConflict';
 }
@@ -38,8 +38,8 @@ function fromVariable(name: string, flag: Flag, value: string): string {
 }
 
 /**
- * Adds what the environment says. As with etcdctl a variable and a flag for the same thing are a
- * conflict (EnvironmentConflict); variables that mean nothing are warned of.
+ * Adds the global flags that environment variables set. As in etcdctl, setting both a flag and its variable throws
+ * EnvironmentConflict, and unknown variables cause a warning.
  */
 export function withEnvironment(parsed: ParsedFlags, env: NodeJS.ProcessEnv): ParsedFlags {
   const given = new Map(parsed.given);

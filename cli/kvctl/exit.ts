@@ -1,11 +1,11 @@
-// How the program ends.
+// Exit codes, and the errors that end the program.
 
 /** etcdctl's exit codes. */
 export const Exit = {
   ok: 0,
   error: 1,
   badConnection: 2,
-  /** For txn and watch: what was read from the standard input is wrong. */
+  /** The standard input of `txn` or `watch` is invalid. */
   invalidInput: 3,
   /** A flag has a value that is not supported. */
   badFeature: 4,
@@ -14,7 +14,7 @@ export const Exit = {
 } as const;
 export type Exit = (typeof Exit)[keyof typeof Exit];
 
-/** Ends the program with `Error: message` on the standard error. */
+/** Ends the program with `Error: message` on standard error. */
 export class ExitError extends Error {
   override readonly name = 'ExitError';
   readonly exit: number;
@@ -25,7 +25,7 @@ export class ExitError extends Error {
   }
 }
 
-/** Ends the program without another word: what went wrong was told already. */
+/** Ends the program without a message, because the failure has already been reported. */
 export class SilentExit extends Error {
   override readonly name = 'SilentExit';
   readonly exit: number;
@@ -36,7 +36,7 @@ export class SilentExit extends Error {
   }
 }
 
-/** Ends the program: that is no way to call it. */
+/** Ends the program with the exit code for invalid arguments. */
 export function refuse(message: string): never {
   throw new ExitError(Exit.badArguments, message);
 }
@@ -45,7 +45,7 @@ export function refuseFormat(format: string): never {
   throw new ExitError(Exit.badFeature, `${format} not supported as output format`);
 }
 
-/** The one argument that a command takes. Throws ExitError with `missing` unless there is exactly one. */
+/** Returns a command's only argument. Throws ExitError with the message `missing` unless there is exactly one. */
 export function onlyArgument(args: readonly string[], missing: string): string {
   const [argument] = args;
   if (argument === undefined || args.length !== 1) refuse(missing);

@@ -1,17 +1,17 @@
-// A process and those that it has started, as Linux tells of them in /proc. Elsewhere only the process itself is known.
+// Tracks a process and its descendants through Linux's /proc. On other systems only the process itself is tracked.
 
 import { readdirSync, readFileSync } from 'node:fs';
 
 interface Stat {
   readonly parent: number;
   readonly group: number;
-  /** Group in the foreground of its terminal; -1 without a terminal. */
+  /** The foreground process group of the process's terminal; -1 without a terminal. */
   readonly foreground: number;
-  /** With the pid it names a process for good: pids are used again. */
+  /** Start time. PIDs are reused, so only the PID and start time together identify a process. */
   readonly started: string;
 }
 
-/** Undefined for one that has ended. */
+/** Reads /proc/PID/stat. Returns undefined if the process has exited. */
 function statOf(pid: number | 'self'): Stat | undefined {
   let text: string;
   try {
@@ -19,7 +19,7 @@ function statOf(pid: number | 'self'): Stat | undefined {
   } catch {
     return undefined;
   }
-  // proc(5): what follows the name, which is in parentheses and may have some of its own.
+  // Parse the fields after the command name, which is in parentheses and may itself contain parentheses (see proc(5)).
   const fields = text.slice(text.lastIndexOf(')') + 2).split(' ');
   const [state = '', parent, group, , , foreground] = fields;
   if ('ZX'.includes(state)) return undefined;
@@ -31,7 +31,7 @@ function statOf(pid: number | 'self'): Stat | undefined {
   };
 }
 
-/** Whether Ctrl-C reaches this process and what it has started without anybody's help. */
+/** Whether this process is in the terminal's foreground group, in which case its children receive Ctrl-C directly. */
 export function isInForeground(): boolean {
   const own = statOf('self');
   return own === undefined ? process.stdin.isTTY : own.foreground === own.group;
@@ -48,14 +48,14 @@ function isAlive(pid: number): boolean {
 
 export class Family {
   readonly #root: number;
-  /** By pid, when each was started. Also those whose parent has ended since. */
+  /** Start times of the known processes, by PID. Includes descendants whose parent has exited. */
   readonly #known = new Map<number, string>();
 
   constructor(root: number) {
     this.#root = root;
   }
 
-  /** Those that run now. */
+  /** Returns the PIDs of the root process and its descendants that are still running. */
   #members(): readonly number[] {
     const all = new Map<number, Stat>();
     for (const name of procNames()) {
@@ -66,7 +66,7 @@ export class Family {
     const root = all.get(this.#root);
     if (root !== undefined && this.#known.size === 0) this.#known.set(this.#root, root.started);
     for (const [pid, started] of this.#known) if (all.get(pid)?.started !== started) this.#known.delete(pid);
-    // A map takes new entries while it is gone through: so children's children come, too.
+    // Iterating a Map also visits entries added meanwhile, so this finds descendants at every depth.
     for (const [pid] of this.#known)
       for (const [child, { parent, started }] of all) if (parent === pid) this.#known.set(child, started);
     return [...this.#known.keys()];
@@ -82,7 +82,7 @@ export class Family {
         try {
           process.kill(pid, signal);
         } catch {
-          // It has ended since.
+          // The process has already exited.
         }
       }
     }

@@ -24,7 +24,7 @@ describe('numbers', () => {
     ['0o17', 0, 15n],
     ['017', 0, 15n],
     ['1_000', 0, 1000n],
-  ] as const)('%s in base %i', (text, base, value) => {
+  ] as const)('parses %s in base %i', (text, base, value) => {
     expect(parseInt64(text, base)).toBe(value);
   });
 
@@ -39,19 +39,19 @@ describe('numbers', () => {
     expect(() => parseInt64(text, base)).toThrow(`strconv.ParseInt: ${reason}`);
   });
 
-  test('unsigned', () => {
+  test('parses unsigned integers', () => {
     expect(parseUint64('ffffffffffffffff', 16)).toBe(2n ** 64n - 1n);
     expect(() => parseUint64('-1', 16)).toThrow('strconv.ParseUint: parsing "-1": invalid syntax');
     expect(() => parseUint64('10000000000000000', 16)).toThrow('value out of range');
   });
 
-  test('booleans', () => {
+  test("parses Go's spellings of booleans", () => {
     expect(['1', 't', 'T', 'TRUE', 'true', 'True'].map(parseBool)).not.toContain(false);
     expect(['0', 'f', 'F', 'FALSE', 'false', 'False'].map(parseBool)).not.toContain(true);
     expect(() => parseBool('yes')).toThrow('strconv.ParseBool: parsing "yes": invalid syntax');
   });
 
-  test('lease and member IDs', () => {
+  test('formats lease and member IDs as 16 hexadecimal characters', () => {
     expect([hex16(1n), hex16(2n ** 63n - 1n), hex16(-1n)]).toEqual([
       '0000000000000001',
       '7fffffffffffffff',
@@ -69,7 +69,7 @@ describe('durations', () => {
     ['100ms', 100],
     ['-2s', -2_000],
     [fromUtf8('5µs'), 0.005],
-  ])('%s', (text, ms) => {
+  ])('parses %s', (text, ms) => {
     expect(durationMs(text)).toBeCloseTo(ms, 9);
   });
 
@@ -92,7 +92,7 @@ describe('durations', () => {
     [10_000, '10s'],
     [61_500, '1m1.5s'],
     [3_600_000, '1h0m0s'],
-  ])('%d ms', (ms, text) => {
+  ])('formats %d ms', (ms, text) => {
     expect(formatDuration(ms)).toBe(text);
   });
 });
@@ -106,7 +106,7 @@ test.each([
   [21_500, '22 kB'],
   [32_768, '33 kB'],
   [2_500_000, '2.5 MB'],
-])('%d bytes', (bytes, text) => {
+])('formats %d bytes', (bytes, text) => {
   expect(formatBytes(bytes)).toBe(text);
 });
 
@@ -120,7 +120,7 @@ describe('quoting', () => {
     [fromUtf8('é☃😀'), fromUtf8('"é☃😀"')],
     [fromUtf8('\u00a0\u200b\u{e0001}'), '"\\u00a0\\u200b\\U000e0001"'],
     [fromUtf8('\ufffd'), fromUtf8('"\ufffd"')],
-  ])('%j', (text, quoted) => {
+  ])('quotes and unquotes %j', (text, quoted) => {
     expect(quote(text)).toBe(quoted);
     expect(unquote(quoted.slice(1, -1))).toBe(text);
   });

@@ -1,4 +1,4 @@
-// Help in etcdctl's layout.
+// Formats help texts in etcdctl's layout.
 
 import { HELP } from './cobra.js';
 import type { CommandSpec, GroupSpec } from './command-spec.js';
@@ -9,7 +9,7 @@ import { API_VERSION, VERSION } from './version.js';
 
 const TAB = 8;
 
-/** Two columns with tabs between, as wide as the longest of the first asks for. */
+/** Aligns two columns with tabs. The first is as wide as its longest entry. */
 function columns(rows: readonly (readonly [string, string])[]): string {
   const width = Math.ceil((Math.max(...rows.map(([left]) => left.length)) + 1) / TAB) * TAB;
   return rows
@@ -32,7 +32,7 @@ function flagLines(flags: readonly Flag[]): string {
 
 const section = (title: string, body: string): string => `${title}:\n${body}\n`;
 const byTitle = (a: Flag, b: Flag): number => (a.title < b.title ? -1 : 1);
-/** A group's flags count as global for its commands. */
+/** A group's flags are listed among the global options of its commands. */
 const globalOptions = (inherited: readonly Flag[]): string =>
   section('GLOBAL OPTIONS', columns([...GLOBAL_FLAGS, ...inherited].sort(byTitle).map(flagLine)));
 const lastWord = (path: string): string => path.slice(path.lastIndexOf(' ') + 1);
@@ -63,7 +63,7 @@ export function groupHelp(group: GroupSpec): string {
   return fromUtf8(parts.join(''));
 }
 
-/** The tab before a name is a column of its own. */
+/** Aligns the command list. The leading tab of each name is not counted in the column width. */
 const commandColumns = (rows: readonly (readonly [string, string])[]): string =>
   columns(rows.map(([left, right]) => [left.slice(1), right] as const)).replace(/^(?=.)/gm, '\t');
 

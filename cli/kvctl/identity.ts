@@ -1,4 +1,4 @@
-// Who calls, and how connections are encrypted: from the global flags, as etcdctl takes them.
+// Derives the credentials and TLS options from the global flags, as etcdctl does.
 
 import { readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline/promises';
@@ -9,8 +9,8 @@ import type { GlobalOptions } from './flag.js';
 import { fromUtf8, toUtf8, writeError } from './text.js';
 
 /**
- * Undefined: only endpoints that begin with `https://` are encrypted. As with etcdctl the flag that skips the verification does not
- * ask for encryption. Throws ExitError for a file that can not be read.
+ * Returns undefined if no flag enables TLS; then only `https://` endpoints use it. As in etcdctl,
+ * --insecure-skip-tls-verify alone does not enable TLS. Throws ExitError if a file cannot be read.
  */
 export function tlsOptions(options: GlobalOptions, endpoints: readonly string[]): TlsOptions | undefined {
   const { cacert, cert, key, insecureSkipTlsVerify, insecureTransport } = options;
@@ -33,7 +33,10 @@ function read(flag: string, file: string): Buffer {
   }
 }
 
-/** Undefined: nobody in particular. Asks for a password that is not given, at a terminal; throws ExitError elsewhere. */
+/**
+ * Returns undefined without --user. Prompts for a missing password on a terminal, and throws ExitError if there is no
+ * terminal.
+ */
 export async function credentials(options: GlobalOptions): Promise<Credentials | undefined> {
   const [user, password] = [toUtf8(options.user), toUtf8(options.password)];
   if (user === '') {
@@ -47,7 +50,7 @@ export async function credentials(options: GlobalOptions): Promise<Credentials |
   return { username: user, password: await askPassword('Password: ') };
 }
 
-/** Typed twice. `name`: a byte string. Throws ExitError. */
+/** Prompts twice for a new password. `name` is a byte string. Throws ExitError. */
 export async function askNewPassword(name: string): Promise<string> {
   if (!process.stdin.isTTY)
     refuse('there is no terminal to ask for a password: --interactive=false reads it from the standard input');
@@ -58,7 +61,7 @@ export async function askNewPassword(name: string): Promise<string> {
 }
 
 async function askPassword(prompt: string): Promise<string> {
-  // What is typed must not be seen.
+  // Discard the echo, so that the password is not displayed.
   const nowhere = new Writable({ write: (_chunk, _encoding, done) => done() });
   const terminal = createInterface({ input: process.stdin, output: nowhere, terminal: true });
   writeError(fromUtf8(prompt));

@@ -34,7 +34,7 @@ describe.each(Object.entries(ENCODINGS))('%s', (name, encode) => {
     await expect(password(encode(text))).rejects.toThrow('has no password');
   });
 
-  test('a script means the same, whole or byte by byte', async () => {
+  test('a script is parsed the same whether it arrives at once or byte by byte', async () => {
     const bytes = encode('value("é") = "😀"\n\nput k voilà\n\n\n');
     const result = {
       compare: [{ key: Buffer.from('é'), value: Buffer.from('😀') }],

@@ -6,7 +6,7 @@ import { decodeTextFile, detectEncoding, hasBomOrUtf16 } from '../../src/text-fi
 import { refuse } from './exit.js';
 import { fromBytes, fromUtf8, type Warn } from './text.js';
 
-/** UTF-8, UTF-16LE and UTF-16BE, as byte strings. */
+/** The byte-order marks of UTF-8, UTF-16LE and UTF-16BE, as byte strings. */
 const UTF8_BOM = '\xef\xbb\xbf';
 const BOMS = [UTF8_BOM, '\xff\xfe', '\xfe\xff'];
 

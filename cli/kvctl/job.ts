@@ -1,21 +1,23 @@
-// A program that may run only while something is held.
+// A child process that may run only while a lock is held.
 
 import { pause } from '../../src/timer.js';
 import { Family, isInForeground } from './family.js';
 import { type ProgramFailure, startProgram } from './spawn.js';
 
-const LOOK_MS = 50;
+const POLL_MS = 50;
 const FORWARDED = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
-/** States: runs; told to end, from the first `end` or interrupt on; ended. */
+/** States: running; terminating, after the first `end` call or interrupt; exited. */
 export class Job {
   readonly #family: Family | undefined;
   readonly #program: Promise<ProgramFailure | undefined>;
   readonly #killAfterMs: number;
-  #leaving: Promise<void> | undefined;
+  #terminating: Promise<void> | undefined;
   #isOver = false;
 
-  /** From now on an interrupt of this process ends the job, and not this process. */
+  /**
+   * Starts the command. From now on, signals to this process are forwarded to the job instead of ending this process.
+   */
   constructor(command: readonly string[], env: NodeJS.ProcessEnv, killAfterMs: number) {
     const { pid, ended } = startProgram(command, env);
     this.#family = pid === undefined ? undefined : new Family(pid);
@@ -25,33 +27,37 @@ export class Job {
   }
 
   readonly #interrupted = (signal: NodeJS.Signals): void => {
-    // Programs take a second Ctrl-C for impatience: those in the foreground of a terminal had it already.
-    this.#tell(signal === 'SIGINT' && isInForeground() ? [] : [signal, 'SIGCONT']);
+    // A foreground job has already received Ctrl-C from the terminal. Do not forward it, because many programs exit
+    // abruptly on a second one.
+    this.#terminate(signal === 'SIGINT' && isInForeground() ? [] : [signal, 'SIGCONT']);
   };
 
-  /** Sends SIGTERM to the program and to all that it has started, and SIGKILL to those that still run after `killAfterMs`. */
+  /** Sends SIGTERM to the program and its descendants, and SIGKILL to those that still run after `killAfterMs`. */
   end(): void {
-    this.#tell(['SIGTERM', 'SIGCONT']);
+    this.#terminate(['SIGTERM', 'SIGCONT']);
   }
 
-  #tell(signals: readonly NodeJS.Signals[]): void {
+  #terminate(signals: readonly NodeJS.Signals[]): void {
     if (this.#family === undefined || this.#isOver) return;
     this.#family.signal(...signals);
-    this.#leaving ??= this.#seeOff(this.#family);
+    this.#terminating ??= this.#awaitExit(this.#family);
   }
 
-  async #seeOff(family: Family): Promise<void> {
+  async #awaitExit(family: Family): Promise<void> {
     const killAtMs = performance.now() + this.#killAfterMs;
     while (family.isRunning) {
       if (performance.now() >= killAtMs) family.signal('SIGKILL');
-      await pause(LOOK_MS);
+      await pause(POLL_MS);
     }
   }
 
-  /** Resolves when the program has ended; if it was told to, when all that it has started has, too. Undefined: it succeeded. */
+  /**
+   * Resolves when the program has exited and, if it was signalled, its descendants have too. Undefined means that it
+   * succeeded.
+   */
   async ended(): Promise<ProgramFailure | undefined> {
     const failure = await this.#program;
-    await this.#leaving;
+    await this.#terminating;
     this.#isOver = true;
     for (const signal of FORWARDED) process.removeListener(signal, this.#interrupted);
     return failure;

@@ -1,4 +1,4 @@
-// Keys and ranges of get, del and watch as byte strings.
+// Builds the key ranges of get, del and watch from byte strings.
 
 import { prefixEnd } from '../../src/client/bytes.js';
 import { toBytes } from './text.js';
@@ -10,7 +10,7 @@ export interface KeyRange {
 
 const ZERO = Buffer.of(0);
 
-/** `key` alone, [key, end), all that begin with `key`, or all from `key` on. */
+/** Selects `key` alone, the range [key, end), all keys with the prefix `key`, or all keys from `key` on. */
 export function keyRange(key: string, end: string | undefined, how: { prefix: boolean; fromKey: boolean }): KeyRange {
   if (key === '' && (how.prefix || how.fromKey)) return { key: ZERO, rangeEnd: ZERO };
   const bytes = toBytes(key);

@@ -1,4 +1,4 @@
-// The program: finds the command, reads its flags as etcdctl does, runs it, ends with etcdctl's codes.
+// The kvctl program: finds the command, parses its flags and runs it. Syntax and exit codes are etcdctl's.
 
 import { RpcError } from '../../src/errors.js';
 import { optionsOf, type ParsedFlags, parseFlags, takesNext, UsageError } from './cobra.js';
@@ -14,10 +14,10 @@ import { unknownCommand } from './suggest.js';
 import { fromUtf8, rawArguments, write, writeError } from './text.js';
 
 interface Found {
-  /** Undefined: the program itself. */
+  /** Undefined if the arguments name only a group, or nothing. */
   readonly spec: CommandSpec | undefined;
   readonly group: GroupSpec | undefined;
-  /** All words but those that name the command. */
+  /** The arguments without the words that name the command. */
   readonly rest: readonly string[];
 }
 
@@ -27,7 +27,9 @@ const FIRST_WORDS: ReadonlySet<string> = new Set([
   'help',
 ]);
 
-/** The words that may name a command: those that are neither flags nor their values, up to `--`. */
+/**
+ * Returns the indexes of the words that may name a command: those before `--` that are neither flags nor flag values.
+ */
 function nameIndexes(args: readonly string[]): number[] {
   const indexes: number[] = [];
   for (let i = 0; i < args.length && args[i] !== '--'; i++) {
@@ -38,7 +40,9 @@ function nameIndexes(args: readonly string[]): number[] {
   return indexes;
 }
 
-/** Throws UsageError for a command that does not exist, ExitError for one that is refused. */
+/**
+ * Finds the command that `args` name. Throws UnknownCommand if it does not exist, and ExitError if it is unsupported.
+ */
 function find(args: readonly string[]): Found {
   const [first, second] = nameIndexes(args);
   const without = (...indexes: readonly (number | undefined)[]): string[] =>
@@ -71,7 +75,7 @@ const flagsOf = ({ spec, group }: Found): Flag[] => [
   ...(group?.isLocal === true ? [] : GLOBAL_FLAGS),
 ];
 
-/** `help lease grant` is `lease grant --help`. */
+/** Runs the `help` command: `help lease grant` is the same as `lease grant --help`. */
 function help(words: readonly string[]): void {
   let found: Found;
   try {
@@ -108,7 +112,7 @@ async function run(found: Found, env: NodeJS.ProcessEnv): Promise<void> {
   }
 }
 
-/** `KVCTL_ENDPOINTS=…` for every global flag. */
+/** The output of --debug: a line such as `KVCTL_ENDPOINTS=…` for every global flag. */
 const settings = ({ given }: ParsedFlags): string =>
   GLOBAL_FLAGS.map((flag) => {
     const name = `KVCTL_${flag.title.toUpperCase().replaceAll('-', '_')}`;
@@ -133,19 +137,25 @@ function report(error: unknown, found: Found | undefined): number {
     writeError(`Error: ${error.message}\n`);
     write(helpOf(found ?? { spec: undefined, group: undefined, rest: [] }));
     writeError(`\nError: ${error.message}\n`);
-    // Commands that etcdctl has too use its exit code.
+    // Commands that also exist in etcdctl use etcdctl's exit code for usage errors.
     return found?.group?.isLocal === true ? Exit.badArguments : Exit.error;
   }
   writeError(`Error: ${fromUtf8(error instanceof Error ? error.message : String(error))}\n`);
   return Exit.error;
 }
 
-/** Messages hold byte strings from the command line, or text of a library: only that can have wide characters. */
+/**
+ * Converts a message to a byte string. Most already are; one with characters above 0xff is ordinary text from a
+ * library.
+ */
 function fromUtf8IfWide(message: string): string {
   return /[^\0-\xff]/.test(message) ? fromUtf8(message) : message;
 }
 
-/** A background request that the server refuses ends the program like any other. Other rejections are bugs and keep their stack. */
+/**
+ * An RpcError from a background request is reported like any other failure. Other rejections are bugs and keep their
+ * stack trace.
+ */
 function onUnhandledRejection(error: unknown): void {
   if (!(error instanceof RpcError)) throw error;
   process.exit(report(new ExitError(Exit.error, errorText(error)), undefined));
@@ -154,7 +164,7 @@ function onUnhandledRejection(error: unknown): void {
 /** Runs the program; resolves with its exit code. */
 export async function main(argv: readonly string[], env: NodeJS.ProcessEnv): Promise<number> {
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-    // Whoever read the output has seen enough.
+    // EPIPE means that the reader closed the pipe, as `head` does, which is not a failure.
     process.exit(error.code === 'EPIPE' ? Exit.ok : Exit.error);
   });
   process.off('unhandledRejection', onUnhandledRejection).on('unhandledRejection', onUnhandledRejection);

@@ -1,4 +1,4 @@
-// What get, put and del ask for, from their arguments and flags; txn takes its operations from here too.
+// Builds the requests of get, put and del from their arguments and flags. `txn` uses it for its operations too.
 
 import {
   type DeleteRangeRequestInit,
@@ -22,7 +22,7 @@ export interface GetOptions {
   readonly maxModRev: number;
   readonly minCreateRev: number;
   readonly minModRev: number;
-  /** In ms. */
+  /** Milliseconds. */
   readonly maxStaleness: number;
   readonly order: string;
   readonly prefix: boolean;
@@ -76,7 +76,7 @@ function warnOfExtraArguments(args: readonly string[], warn: Warn): void {
   warn(`${count} ignored, as in etcdctl; put quotes around a key or value that contains spaces`);
 }
 
-/** Throws ExitError. */
+/** Builds the request of `get`. Throws ExitError. */
 export function getRequest(args: readonly string[], options: GetOptions, warn: Warn): RangeRequestInit {
   const [key, end] = args;
   if (key === undefined) refuse('get command needs one argument as key and an optional argument as range_end');
@@ -95,7 +95,7 @@ export function getRequest(args: readonly string[], options: GetOptions, warn: W
     ...keyRange(key, end, options),
     limit: options.limit,
     revision: Math.max(0, options.rev),
-    // This is the order that answers come in anyway; asked for, it would cost the server a sort.
+    // Results are in ascending key order anyway. Requesting that order explicitly would make the server sort them.
     sortOrder: plain ? SortOrder.NONE : sortOrder,
     sortTarget,
     serializable,
@@ -108,7 +108,7 @@ export function getRequest(args: readonly string[], options: GetOptions, warn: W
   };
 }
 
-/** Reads the value from the standard input if it is not among the arguments. Throws ExitError. */
+/** Builds the request of `put`. A missing value is read from standard input. Throws ExitError. */
 export function putRequest(
   args: readonly string[],
   options: PutOptions,
@@ -133,7 +133,7 @@ export function putRequest(
   };
 }
 
-/** Throws ExitError. */
+/** Builds the request of `del`. Throws ExitError. */
 export function delRequest(args: readonly string[], options: DelOptions): DeleteRangeRequestInit {
   const [key, end] = args;
   if (key === undefined || args.length > 2)
@@ -143,7 +143,7 @@ export function delRequest(args: readonly string[], options: DelOptions): Delete
   return { ...keyRange(key, end, options), prevKv: options.prevKv };
 }
 
-/** A lease ID in hexadecimal. Throws ExitError with the reason between `before` and `after`. */
+/** Parses a hexadecimal lease ID. Throws ExitError, whose message is the parse error between `before` and `after`. */
 export function leaseId(text: string, before: string, after: string): bigint {
   try {
     return parseInt64(text, 16);

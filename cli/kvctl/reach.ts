@@ -1,4 +1,4 @@
-// Why a server can not be asked, for people: gRPC tells no more than that the time is over.
+// Probes an endpoint over HTTP to explain a failed request, for which gRPC reports only a timeout.
 
 import * as http from 'node:http';
 import { connect } from 'node:net';
@@ -8,43 +8,46 @@ import type { TlsOptions } from '../../src/client/index.js';
 import { socketHostOf } from '../../src/config.js';
 import { tlsTrouble } from '../../src/errors.js';
 
-/** Added to the time that a command takes that has failed anyway. */
-const LOOK_MS = 1_000;
-const ANSWER_BYTES_MAX = 10_000;
-/** A TLS record that holds an alert: the answer to whoever does not encrypt. */
+/** Timeout of one probe. It adds to the run time of a command that has already failed. */
+const PROBE_TIMEOUT_MS = 1_000;
+const RESPONSE_BYTES_MAX = 10_000;
+/** The content type of a TLS alert record, with which a TLS server responds to plaintext. */
 const TLS_ALERT = 0x15;
 
-const NO_SERVER = 'what answers there is no etcd or Hexkeep server: is the port right?';
+const NO_SERVER = 'not an etcd or Hexkeep server; check the port';
 
 const CONNECTION: Readonly<Record<string, string>> = {
   ECONNREFUSED: 'connection refused: nothing listens there',
   ENOENT: 'there is no such socket file',
-  ENOTFOUND: 'there is no host of that name',
-  EAI_AGAIN: 'the name could not be looked up: the name server does not answer',
+  ENOTFOUND: 'unknown host',
+  EAI_AGAIN: 'DNS lookup failed: the name server does not respond',
   EHOSTUNREACH: 'no route to that host',
   ENETUNREACH: 'no route to that network',
-  ETIMEDOUT: 'the host does not answer',
-  ECONNRESET: `the connection was cut: ${NO_SERVER}`,
+  ETIMEDOUT: 'the host does not respond',
+  ECONNRESET: `connection reset: ${NO_SERVER}`,
 };
-const TLS_WANTED = 'it wants an encrypted connection: write https:// before the address';
+const TLS_REQUIRED = 'the server requires TLS: write https:// before the address';
 const FLAGS = { ca: '--cacert', own: '--cert and --key' };
 const FORBIDDEN = 403;
 
-interface Answer {
+interface HttpResult {
   readonly status: number | undefined;
   readonly body: string;
 }
 
-type Ask = (path: string) => Promise<Answer>;
+type HttpGet = (path: string) => Promise<HttpResult>;
 
 function failureText(error: NodeJS.ErrnoException & { readonly rawPacket?: Buffer }): string {
   const { code = '', message, rawPacket } = error;
-  if (rawPacket !== undefined) return rawPacket[0] === TLS_ALERT ? TLS_WANTED : NO_SERVER;
+  if (rawPacket !== undefined) return rawPacket[0] === TLS_ALERT ? TLS_REQUIRED : NO_SERVER;
   return tlsTrouble(message, FLAGS) ?? CONNECTION[code] ?? message.trim();
 }
 
-/** Rejects with an Error whose message is the reason. */
-export function asker(address: string, tls: TlsOptions | undefined, bodyBytesMax = ANSWER_BYTES_MAX): Ask {
+/**
+ * Returns a function that sends an HTTP GET for a path to `address`. It rejects with an Error whose message explains
+ * the failure.
+ */
+export function asker(address: string, tls: TlsOptions | undefined, bodyBytesMax = RESPONSE_BYTES_MAX): HttpGet {
   const [, host = '', port = ''] = /^\[?(.*?)\]?:(\d+)$/.exec(address) ?? [];
   const socketPath = address.startsWith('unix:') ? address.slice('unix:'.length) : undefined;
   const target = socketPath === undefined ? { host, port: Number(port) } : { path: socketPath };
@@ -52,11 +55,11 @@ export function asker(address: string, tls: TlsOptions | undefined, bodyBytesMax
   return (path) =>
     new Promise((resolve, reject) => {
       let connected = false;
-      const signal = AbortSignal.timeout(LOOK_MS);
+      const signal = AbortSignal.timeout(PROBE_TIMEOUT_MS);
       const fail = (error: Error): void => {
         const late = connected
-          ? 'it takes connections, and answers nothing: it hangs, or is no etcd or Hexkeep server'
-          : 'the host does not answer';
+          ? 'the server accepts connections but does not respond: it hangs, or is not an etcd or Hexkeep server'
+          : 'the host does not respond';
         reject(new Error(signal.aborted ? late : failureText(error)));
       };
       const secure = tls && createSecurer(tls, tls.serverName ?? name, ['http/1.1']);
@@ -83,19 +86,19 @@ export function asker(address: string, tls: TlsOptions | undefined, bodyBytesMax
     });
 }
 
-/** What is wrong with an endpoint; undefined when it answers, and says that it is well. */
+/** Returns what is wrong with an endpoint, or undefined if it responds and reports itself healthy. */
 export async function troubleAt(endpoint: string, tls: TlsOptions | undefined): Promise<string | undefined> {
   const { address, tls: used } = parseEndpoint(endpoint, tls);
-  const ask = asker(address, used);
+  const get = asker(address, used);
   try {
-    const version = await ask('/version');
-    if (/to an HTTPS server/.test(version.body)) return TLS_WANTED;
+    const version = await get('/version');
+    if (/to an HTTPS server/.test(version.body)) return TLS_REQUIRED;
     if (version.status === FORBIDDEN) return version.body.trim();
     if (!version.body.includes('"etcdserver"')) return NO_SERVER;
-    const { body } = await ask('/health');
+    const { body } = await get('/health');
     if (!/"health":\s*"false"/.test(body)) return undefined;
     const reason = /"reason":\s*"([^"]+)"/.exec(body)?.[1];
-    return `it runs, and is not healthy${reason === undefined ? '' : ` (${reason})`}: do most of the members run?`;
+    return `the server is running but unhealthy${reason === undefined ? '' : ` (${reason})`}: check that a quorum of members is running`;
   } catch (error) {
     return (error as Error).message;
   }

@@ -1,23 +1,23 @@
-// The ring of partitions for a terminal, with who holds what beside it.
+// Draws the ring of partitions for a terminal, beside a matrix of which members hold which replicas.
 
 import type { PartitionRingResponse, RingPartition } from '../../proto/gen/hexkeep.js';
 import { escapeControlCharacters } from '../../src/terminal-text.js';
 
 const WIDTH = 33;
 const HEIGHT = 15;
-/** More than that can not be told apart on the circle. */
+/** With more partitions than this the circle is unreadable, and is omitted. */
 const DRAWN_MAX = 48;
 const FULL = 2 ** 32;
 
-/** Marks of the matrix: what a member is to a partition. */
+/** Symbols of the matrix, for a member's role in a partition. */
 const LEADS = '◆';
 const VOTES = '●';
-const COMES = '+';
-const GOES = '−';
-const NOT = '·';
+const JOINS = '+';
+const LEAVES = '−';
+const NO_REPLICA = '·';
 
 export function ringPicture(ring: PartitionRingResponse): string {
-  // A cluster that grows has some in reserve.
+  // Hide the spare partitions of a growing cluster, which own no slots.
   const filled = ring.partitions.filter(({ slots }) => slots > 0);
   const partitions = filled.length === 0 ? ring.partitions : filled;
   const empty = ring.partitions.length - partitions.length;
@@ -33,14 +33,15 @@ export function ringPicture(ring: PartitionRingResponse): string {
   const count = partitions.length === 1 ? '1 partition, in which' : `${partitions.length} partitions, in each of which`;
   const rest = empty === 0 ? '' : `; ${empty} more ${empty === 1 ? 'owns' : 'own'} no keys`;
   const heading = `${count} ${factor}, on ${members}${rest}`;
-  const legend = `${LEADS} leads  ${VOTES} votes  ${COMES} is to vote  ${GOES} is to go  ${NOT} holds nothing of it`;
+  const legend = `${LEADS} leads  ${VOTES} votes  ${JOINS} will vote  ${LEAVES} is leaving  ${NO_REPLICA} no replica`;
   return `${heading}\n\n${joined.join('\n')}\n\n${legend}\n`;
 }
 
 function drawCircle(partitions: readonly RingPartition[]): string[] {
   const grid = Array.from({ length: HEIGHT }, () => Array.from({ length: WIDTH }, () => ' '));
   const put = (turn: number, text: string): void => {
-    // Clockwise from the top; a character is twice as high as wide.
+    // Positions run clockwise from the top. The grid is about twice as wide as high, because characters are twice as
+    // high as wide.
     const angle = turn * 2 * Math.PI;
     const x = Math.round((WIDTH - 3) / 2 + ((WIDTH - 3) / 2) * Math.sin(angle));
     const y = Math.round((HEIGHT - 1) / 2 - ((HEIGHT - 1) / 2) * Math.cos(angle));
@@ -97,7 +98,7 @@ function matrix({ members, partitions }: PartitionRingResponse): string[] {
 
 function mark(p: RingPartition, id: bigint): string {
   const stays = p.target.includes(id) && p.wanted.includes(id);
-  if (!p.voters.includes(id)) return p.target.includes(id) || p.wanted.includes(id) ? COMES : NOT;
-  if (!stays) return GOES;
+  if (!p.voters.includes(id)) return p.target.includes(id) || p.wanted.includes(id) ? JOINS : NO_REPLICA;
+  if (!stays) return LEAVES;
   return p.leaderMemberId === id ? LEADS : VOTES;
 }

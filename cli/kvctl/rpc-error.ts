@@ -1,4 +1,4 @@
-// Failures of calls in etcdctl's words.
+// Formats RPC errors as etcdctl does.
 
 import { Code, RpcError } from '../../src/errors.js';
 import { fromUtf8 } from './text.js';
@@ -22,7 +22,7 @@ const NAMES = new Map<Code, string>([
   [Code.unauthenticated, 'Unauthenticated'],
 ]);
 
-/** A call that had no answer in time, most often since there was nobody to talk to. */
+/** Whether a request got no response in time, usually because no server was reachable. */
 export const isLate = (error: unknown): boolean =>
   error instanceof RpcError &&
   (error.code === Code.deadlineExceeded ||
@@ -33,16 +33,19 @@ export const isRefusal = (error: unknown): boolean =>
   error instanceof RpcError &&
   [Code.permissionDenied, Code.unauthenticated, Code.invalidArgument].some((code) => code === error.code);
 
-/** What servers say that do not know a method, and what that means. */
+/** Hints for an Unimplemented error, by the service that its message names. */
 const MISSING: readonly (readonly [RegExp, string])[] = [
-  [/hexkeep\.v1/, 'only Hexkeep can do that, and this server is another one, or older'],
-  [/etcdserverpb/, 'is that the port for other members? Clients have a port of their own'],
+  [/hexkeep\.v1/, 'this command needs Hexkeep, and the server is etcd or an older release'],
+  [/etcdserverpb/, 'this may be the peer port; use the client port'],
 ];
 
-/** As a byte string, ready to be written. For a late call etcdctl's words; `Context.reason` adds why. */
-export const errorText = (error: unknown): string => fromUtf8(wordsOf(error));
+/**
+ * Returns the error's message as a byte string. A timeout gets etcdctl's wording, to which `Context.reason` adds the
+ * cause.
+ */
+export const errorText = (error: unknown): string => fromUtf8(messageOf(error));
 
-function wordsOf(error: unknown): string {
+function messageOf(error: unknown): string {
   if (!(error instanceof RpcError)) return error instanceof Error ? error.message : String(error);
   if (isLate(error)) return 'context deadline exceeded';
   if (/^(etcdserver|mvcc|auth|election|mutex): /.test(error.message)) return error.message;

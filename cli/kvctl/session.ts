@@ -1,4 +1,4 @@
-// What is held until the program is interrupted: a lock, or a leadership.
+// Holds a lock or a leadership until the program is interrupted.
 
 import { KVService } from '../../proto/gen/rpc.js';
 import type { Client, Held, Session } from '../../src/client/index.js';
@@ -12,40 +12,46 @@ import { fromUtf8, writeError } from './text.js';
 export const onBlocked = (_kv: unknown, explanation: string): void =>
   writeError(fromUtf8(`Warning: ${escapeControlCharacters(explanation)}\n`));
 
-/** Waits as long as it takes, for servers too, and says so. Throws ExitError for whatever `action` fails with. */
+/**
+ * Runs `action` with a client that has no timeout, and warns if no server is reachable. Any failure is thrown as
+ * ExitError.
+ */
 export async function untilInterrupt(
   context: Context,
-  action: (client: Client, interrupted: AbortSignal, alone: { cancel(): void }) => Promise<void>,
+  action: (client: Client, interrupted: AbortSignal, unreachableWarning: { cancel(): void }) => Promise<void>,
 ): Promise<void> {
   const client = await context.patientClient();
-  const alone = context.tellWhileAlone();
+  const unreachableWarning = context.tellWhileAlone();
   const interrupted = untilInterrupted();
   try {
-    await action(client, interrupted, alone);
+    await action(client, interrupted, unreachableWarning);
   } catch (error) {
     if (error instanceof ExitError) throw error;
     throw new ExitError(Exit.error, interrupted.aborted ? 'context canceled' : await context.reason(error));
   }
 }
 
-/** As `untilInterrupt`, under a session that is given up in the end. */
+/** Like `untilInterrupt`, but with a session that is closed afterwards. */
 export const underSession = (
   context: Context,
   ttlSeconds: number,
   action: (client: Client, session: Session, interrupted: AbortSignal) => Promise<void>,
 ): Promise<void> =>
-  untilInterrupt(context, async (client, interrupted, alone) => {
+  untilInterrupt(context, async (client, interrupted, unreachableWarning) => {
     let session: Session | undefined;
     try {
       session = await client.lease.session(ttlSeconds, { signal: interrupted });
-      alone.cancel();
+      unreachableWarning.cancel();
       await action(client, session, interrupted);
     } finally {
       await context.leave(session, interrupted.aborted);
     }
   });
 
-/** Prints the key, and waits. Throws ExitError with `lost` when it is held no more; with `gone` when there is no key to print. */
+/**
+ * Prints the held key and waits for an interrupt. Throws ExitError with the message `lost` if the lock or leadership is
+ * lost, and with `gone` if the key is already missing.
+ */
 export async function showHeld(
   context: Context,
   held: Held,

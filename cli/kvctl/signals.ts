@@ -1,6 +1,6 @@
 // SIGINT and SIGTERM as an abort signal.
 
-/** Aborts at the first of them; the second ends the process as usual. */
+/** Aborts on the first SIGINT or SIGTERM. A second signal ends the process as usual. */
 export function untilInterrupted(): AbortSignal {
   const interrupted = new AbortController();
   const stop = (): void => {
@@ -13,7 +13,7 @@ export function untilInterrupted(): AbortSignal {
   return interrupted.signal;
 }
 
-/** Resolves when any of them aborts. */
+/** Resolves when any of `signals` aborts. */
 export function anyAbort(...signals: readonly AbortSignal[]): Promise<void> {
   return new Promise((resolve) => {
     const signal = AbortSignal.any([...signals]);

@@ -1,4 +1,4 @@
-// Reading a file that `snapshot save` has written.
+// Reads files written by `snapshot save`.
 
 import { createReadStream } from 'node:fs';
 import { SnapshotReader } from '../../src/backup/snapshot-file.js';
@@ -11,12 +11,12 @@ import { fromUtf8, toUtf8, writeError } from './text.js';
 
 const READ_BYTES = 1024 * 1024;
 
-/** Of the commands that read or write one. */
+/** The key flag of the commands that read or write a snapshot. */
 export interface KeyFlag {
   readonly encryptionKeyFile: string;
 }
 
-/** Undefined: there is none. Rejects with ConfigError. */
+/** Returns the keys in --encryption-key-file, or undefined if the flag is not set. Rejects with ConfigError. */
 export async function keysOf({ encryptionKeyFile }: KeyFlag): Promise<readonly Uint8Array[] | undefined> {
   return encryptionKeyFile === '' ? undefined : keysInFile(toUtf8(encryptionKeyFile));
 }
@@ -31,12 +31,12 @@ export async function openSnapshot(argument: string, flag: KeyFlag): Promise<Sna
   return new SnapshotReader(path, openFile(path, piecesOf(path), keys, realRandom, onPlain));
 }
 
-/** Opens it when the first piece is asked for: an error before that would have nobody to hear of it. */
+/** Opens the file only when the first chunk is requested. An earlier error would have no listener. */
 async function* piecesOf(path: string): AsyncGenerator<Uint8Array> {
   yield* createReadStream(path, { highWaterMark: READ_BYTES });
 }
 
-/** What went wrong with a file or with a command line, as the program's end; anything else as it is. */
+/** Converts a file, configuration or corruption error to an ExitError. Other errors are returned unchanged. */
 export function asExit(error: unknown): unknown {
   const { code, path, syscall } = error as NodeJS.ErrnoException;
   if (code === 'ENOENT' && syscall === 'open' && path !== undefined) {

@@ -1,4 +1,4 @@
-// Running a program for lock and watch, and telling of its failure as Go does.
+// Runs the command of `lock` or `watch`, and describes its failure in Go's words.
 
 import { spawn } from 'node:child_process';
 import { constants } from 'node:os';
@@ -6,16 +6,16 @@ import { Exit } from './exit.js';
 import { fromUtf8, toUtf8 } from './text.js';
 
 export interface ProgramFailure {
-  /** `exit status 3`, `signal: killed`, `exec: "x": executable file not found in $PATH`. */
+  /** The message, such as `exit status 3`, `signal: killed` or `exec: "x": executable file not found in $PATH`. */
   readonly text: string;
-  /** The program's own code; as in a shell 128 and its number for a signal. */
+  /** The program's exit code or, as in a shell, 128 plus the number of the signal that killed it. */
   readonly exit: number;
 }
 
 export interface StartedProgram {
-  /** Undefined when it could not be started. */
+  /** Undefined if the program could not be started. */
   readonly pid: number | undefined;
-  /** Resolves when it has ended; undefined when it succeeded. */
+  /** Resolves when the program exits; with undefined if it succeeded. */
   readonly ended: Promise<ProgramFailure | undefined>;
 }
 
@@ -34,7 +34,7 @@ const SIGNAL_NAMES: Readonly<Record<string, string>> = {
   SIGTERM: 'terminated',
 };
 
-/** Its input is empty, its output is this program's. */
+/** Starts a program with empty standard input. It inherits kvctl's standard output and error. */
 export function startProgram(command: readonly string[], env: NodeJS.ProcessEnv): StartedProgram {
   const [file = '', ...args] = command.map((word) => toUtf8(word));
   const child = spawn(file, args, { stdio: ['ignore', 'inherit', 'inherit'], env });

@@ -1,4 +1,4 @@
-// "Did you mean this?"
+// The error message for an unknown command, with suggestions of similar names.
 
 import { editDistance } from '../../src/client/arguments.js';
 

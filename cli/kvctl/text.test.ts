@@ -1,4 +1,4 @@
-// What reaches a terminal, and what reaches a pipe.
+// Output is escaped on a terminal and unchanged in a pipe.
 
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { Limit } from '../../proto/gen/hexkeep.js';

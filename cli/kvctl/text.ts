@@ -1,5 +1,5 @@
-// Text inside the program is byte strings: one character a byte (latin1). Keys and values need not be
-// UTF-8, and so come through unchanged.
+// kvctl keeps text in byte strings, with one character per byte (latin1). Keys and values thus pass through unchanged
+// even if they are not valid UTF-8.
 
 import { isUtf8 } from 'node:buffer';
 import { readFileSync } from 'node:fs';
@@ -10,22 +10,22 @@ export const toBytes = (text: string): Buffer => Buffer.from(text, 'latin1');
 export const fromBytes = (bytes: Uint8Array): string =>
   Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('latin1');
 
-/** As `--hex` shows them. */
+/** Formats bytes as `--hex` shows them. */
 export const hexOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex').replace(/../g, '\\x$&');
 
-/** What the bytes mean, for those who take text: paths, and names in JSON. */
+/** Decodes a byte string as UTF-8, for APIs that need ordinary text, such as paths and JSON names. */
 export const toUtf8 = (text: string): string => toBytes(text).toString('utf8');
 
 const REPLACEMENT = '\ufffd';
 
-/** The program's arguments as byte strings, also where they are not valid UTF-8 (Linux). */
+/** Returns the program's arguments as byte strings. On Linux this preserves bytes that are not valid UTF-8. */
 export function rawArguments(argv: readonly string[]): string[] {
   if (argv.some((argument) => argument.includes(REPLACEMENT))) {
     try {
       const all = readFileSync('/proc/self/cmdline', 'latin1').split('\0').slice(0, -1);
       return argv.length === 0 ? [] : all.slice(-argv.length);
     } catch {
-      // Elsewhere than on Linux there is no way to them.
+      // Only Linux exposes the raw arguments.
     }
   }
   return argv.map(fromUtf8);
@@ -41,7 +41,7 @@ export function escapeBytes(text: string): string {
   return text.replace(UTF8_PIECE, (piece) => (isUtf8(toBytes(piece)) ? escapeBytes(piece) : hexOf(toBytes(piece))));
 }
 
-/** For a key or a name inside a line of output: on a terminal it cannot start a new line or column either. */
+/** Escapes a key or name for use inside a line, so that on a terminal it cannot start a new line or column. */
 export const inline = (text: string, stream: NodeJS.WriteStream = process.stdout): string =>
   stream.isTTY ? escapeBytes(text) : text;
 

@@ -5,7 +5,7 @@ import { parseComparison, parseOperation } from './txn-input.js';
 
 const bytes = (text: string): Buffer => Buffer.from(text, 'latin1');
 
-describe('words of a line', () => {
+describe('splitting a line into words', () => {
   test.each([
     ['put a b', ['put', 'a', 'b']],
     ['  put\ta   b  ', ['put', 'a', 'b']],
@@ -13,7 +13,7 @@ describe('words of a line', () => {
     ["put 'a b' 'c\\n'", ['put', 'a b', 'c\\n']],
     ['""', ['']],
     ['', []],
-  ])('%j', (line, words) => {
+  ])('splits %j', (line, words) => {
     expect(argify(line)).toEqual(words);
   });
 
@@ -23,7 +23,7 @@ describe('words of a line', () => {
 });
 
 describe('comparisons', () => {
-  test('every target', () => {
+  test('parses every comparison target', () => {
     expect(parseComparison('val("k\\x00") != "v"')).toEqual({
       key: bytes('k\0'),
       result: CompareResult.NOT_EQUAL,
@@ -33,7 +33,7 @@ describe('comparisons', () => {
     expect(parseComparison('ver("k") > "3"')).toMatchObject({ target: CompareTarget.VERSION, version: 3 });
     expect(parseComparison('c("k") < "3"')).toMatchObject({ target: CompareTarget.CREATE, createRevision: 3 });
     expect(parseComparison('mod("k") = "3"')).toMatchObject({ target: CompareTarget.MOD, modRevision: 3 });
-    // etcdctl 3.4 dies of this one.
+    // etcdctl 3.4 crashes on a lease comparison.
     expect(parseComparison('lease("k") = "1f"')).toMatchObject({ target: CompareTarget.LEASE, lease: 31n });
   });
 
@@ -46,7 +46,7 @@ describe('comparisons', () => {
   });
 });
 
-test('operations with flags anywhere', () => {
+test('operations accept flags in any position', () => {
   expect(() => parseOperation('get k --max-staleness=1s')).toThrow('--max-staleness is for whole requests');
   expect(parseOperation('get --limit=2 k --sort-by VERSION --prefix')).toMatchObject({
     requestRange: { key: bytes('k'), rangeEnd: bytes('l'), limit: 2, sortTarget: SortTarget.VERSION },

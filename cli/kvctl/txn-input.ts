@@ -1,4 +1,4 @@
-// The lines that describe a transaction.
+// Parses the script that `kvctl txn` reads.
 
 import {
   type CompareInit,
@@ -52,10 +52,10 @@ const TARGETS: Readonly<Record<string, Target>> = {
 
 const QUOTED = '"((?:[^"\\\\\\n]|\\\\.)*)"';
 const SPACE = '[ \\t\\r]';
-/** As far as it goes, like Go's Sscanf of `%q) %s %q`: what is missing stays empty. */
+/** Matches as much as it can, like Go's Sscanf with `%q) %s %q`. Missing parts stay undefined. */
 const COMPARISON = new RegExp(`^${SPACE}*${QUOTED}(?:\\)${SPACE}+([^ \\t\\r\\n]+)(?:${SPACE}+${QUOTED})?)?`);
 
-/** `mod("key") > "0"`. Throws ExitError. */
+/** Parses a comparison such as `mod("key") > "0"`. Throws ExitError. */
 export function parseComparison(line: string, warn: Warn = () => undefined): CompareInit {
   const at = line.indexOf('(');
   if (at < 0) throw invalid(`malformed comparison: ${excerpt(line)}`);
@@ -93,7 +93,7 @@ function isUnbalanced(word: string): boolean {
   return count(/[[{(]/g) > count(/[\]})]/g) || count(/"/g) % 2 === 1;
 }
 
-/** `get KEY`, `put KEY VALUE` or `del KEY` with their flags. Throws ExitError. */
+/** Parses `get KEY`, `put KEY VALUE` or `del KEY` with their flags. Throws ExitError. */
 export function parseOperation(line: string, warn: Warn = () => undefined): RequestOpInit {
   const words = argify(line, warn);
   const [name, ...rest] = words;
@@ -111,7 +111,7 @@ export function parseOperation(line: string, warn: Warn = () => undefined): Requ
       throw invalid(
         `invalid txn request: ${excerpt(line)} (the value would end at its first space; put single quotes around it)`,
       );
-    // The standard input is where the transaction itself comes from.
+    // Standard input holds the script itself, so a missing value cannot be read from it.
     return { requestPut: putRequest(positionals, options as PutOptions, () => '', warn) };
   } catch (error) {
     if (error instanceof UsageError) throw invalid(`invalid txn request: ${excerpt(line)}`);

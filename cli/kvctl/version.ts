@@ -1,6 +1,6 @@
-// What `kvctl version` says.
+// The versions that `kvctl version` prints.
 
 export { VERSION } from '../../src/version.js';
 
-/** Of the API that is spoken: etcd's. */
+/** The version of the etcd API that kvctl reports. */
 export const API_VERSION = '3.4';

@@ -1,4 +1,4 @@
-// What `watch` is to watch and to run, from the command line, a typed line, and the environment.
+// Determines the keys and the command of `watch`, from its arguments or an interactive line, and from the environment.
 
 import type { ParsedFlags } from './cobra.js';
 import { quote } from './go-format.js';
@@ -7,22 +7,22 @@ import { fromUtf8 } from './text.js';
 export interface WatchTarget {
   /** The key, and the range's end if there is one. */
   readonly watched: readonly string[];
-  /** Empty: nothing. */
+  /** The command to run for each event; empty if there is none. */
   readonly command: readonly string[];
 }
 
 export interface WatchEnvironment {
-  /** Empty: not given. */
+  /** Empty if not set. */
   readonly key: string;
   readonly rangeEnd: string;
 }
 
-/** The arguments do not fit together. */
+/** The arguments of `watch` are invalid or conflict. */
 export class WatchArgumentsError extends Error {
   override readonly name = 'WatchArgumentsError';
 }
 
-/** `KVCTL_WATCH_KEY` and `…_RANGE_END`, or etcdctl's. Throws WatchArgumentsError. */
+/** Reads `KVCTL_WATCH_KEY` and `KVCTL_WATCH_RANGE_END`, or their `ETCDCTL_` equivalents. Throws WatchArgumentsError. */
 export function watchEnvironment(env: NodeJS.ProcessEnv): WatchEnvironment {
   const read = (name: string): string => fromUtf8(env[`KVCTL_${name}`] || env[`ETCDCTL_${name}`] || '');
   const found = { key: read('WATCH_KEY'), rangeEnd: read('WATCH_RANGE_END') };
@@ -35,7 +35,7 @@ export function watchEnvironment(env: NodeJS.ProcessEnv): WatchEnvironment {
   return found;
 }
 
-/** Throws WatchArgumentsError with etcdctl's words. */
+/** Splits the arguments into the watched range and the command. Throws WatchArgumentsError with etcdctl's messages. */
 export function watchTarget(
   { positionals, beforeDash }: Pick<ParsedFlags, 'positionals' | 'beforeDash'>,
   env: WatchEnvironment,

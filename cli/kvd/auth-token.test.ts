@@ -47,7 +47,7 @@ describe('--auth-token', () => {
     ]);
   });
 
-  it('simple lasts as long as it is told', () => {
+  it('simple tokens use the given TTL', () => {
     expect(authToken('simple', 7)).toEqual({ ttlSeconds: 7 });
   });
 
@@ -57,7 +57,7 @@ describe('--auth-token', () => {
     ['PS256', 'priv-key=@rsa.key'],
     ['ES256', 'pub-key=@ec.pub,priv-key=@ec.key'],
     ['EdDSA', 'pub-key=@ed.pub,priv-key=@ed.key'],
-  ])('%s signs, and finds what was changed', (method, keys) => {
+  ])('%s signs tokens and detects tampering', (method, keys) => {
     const { ttlSeconds, jwt } = authToken(at(`jwt,sign-method=${method},ttl=2m,${keys}`), 300);
     const signature = jwt?.sign?.('a.b') ?? Buffer.alloc(0);
     expect([ttlSeconds, jwt?.algorithm, jwt?.verify('a.b', signature)]).toEqual([120, method, true]);
@@ -114,7 +114,7 @@ describe('--auth-token', () => {
     expect([verify('a.b', signature), verify('a.b', signature.subarray(1))]).toEqual([true, false]);
   });
 
-  it('only checks tokens without a private key', () => {
+  it('without a private key, verifies tokens but cannot sign them', () => {
     expect(authToken(at('jwt,sign-method=RS256,pub-key=@rsa.pub'), 300).jwt?.sign).toBeUndefined();
   });
 

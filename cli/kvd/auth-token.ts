@@ -64,7 +64,7 @@ export function authToken(
     if (rest.length > 0) note('"simple" takes no options, so they are ignored; its lifetime is --auth-token-ttl');
     return { ttlSeconds };
   }
-  if (kind !== 'jwt') return fail(`"${kind}" is no kind of token: write simple, or jwt and its options`);
+  if (kind !== 'jwt') return fail(`"${kind}" is not a token type: write simple, or jwt and its options`);
   const options = new Map<string, string>();
   for (const option of rest) {
     const [, name = '', value = ''] =
@@ -84,7 +84,7 @@ export function authToken(
 function signerOf(options: ReadonlyMap<string, string>, warn: Warn): JwtSigner {
   const name = options.get('sign-method') ?? fail('jwt needs a sign-method, such as RS256');
   const algorithm =
-    ALGORITHMS.get(name) ?? fail(`"${name}" is no sign-method: there are ${[...ALGORITHMS.keys()].join(', ')}`);
+    ALGORITHMS.get(name) ?? fail(`"${name}" is not a sign-method: use one of ${[...ALGORITHMS.keys()].join(', ')}`);
   const read = (option: string): Buffer | undefined => {
     const file = options.get(option);
     if (file === undefined) return undefined;
@@ -147,14 +147,14 @@ function keySigner(name: string, { key, hash }: Algorithm, warn: Warn, secret?: 
     try {
       made = make();
     } catch (error) {
-      return fail(`${option}: no key in PEM: ${(error as Error).message}`);
+      return fail(`${option}: not a key in PEM format: ${(error as Error).message}`);
     }
-    return made.asymmetricKeyType === key ? made : fail(`${option}: ${name} needs a key of another kind: ${key}`);
+    return made.asymmetricKeyType === key ? made : fail(`${option}: ${name} needs a key of type ${key}`);
   };
   const privateKey = secret && load('priv-key', () => createPrivateKey(secret));
   const publicKey =
     publicPem === undefined
-      ? createPublicKey(privateKey ?? fail(`${name} needs a priv-key, or a pub-key where others make the tokens`))
+      ? createPublicKey(privateKey ?? fail(`${name} needs a priv-key, or a pub-key if tokens are issued elsewhere`))
       : load('pub-key', () => createPublicKey(publicPem));
   checkStrength(name, publicKey, warn);
   if (privateKey !== undefined && !createPublicKey(privateKey).equals(publicKey))

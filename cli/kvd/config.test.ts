@@ -51,7 +51,7 @@ describe('toNodeConfig', () => {
     });
   });
 
-  it('takes a usual three-member command line', () => {
+  it('accepts a typical command line for a three-member cluster', () => {
     const made = config(
       ...[
         '--name',
@@ -73,12 +73,12 @@ describe('toNodeConfig', () => {
     ]);
   });
 
-  it('names a member alone after itself when no cluster is given', () => {
+  it('defaults to a cluster of this member alone when --initial-cluster is not given', () => {
     const made = config('--name=x', '--initial-advertise-peer-urls=http://1.2.3.4:5,http://1.2.3.5:5');
     expect(made.initialCluster).toEqual([{ name: 'x', peerUrls: ['http://1.2.3.4:5', 'http://1.2.3.5:5'] }]);
   });
 
-  it('takes --initial-cluster for what it says only where there is no data yet', () => {
+  it('validates --initial-cluster only if the member has no data yet', () => {
     const { settings } = parseArguments(['--name=n1', '--initial-cluster=other=http://1.1.1.1:1']);
     expect(() => toNodeConfig(settings)).toThrow("couldn't find local name");
     const own = [{ name: 'n1', peerUrls: ['http://localhost:2380'] }];
@@ -95,14 +95,14 @@ describe('toNodeConfig', () => {
     ['--reported-version=3.6.7', { reportedVersion: '3.6.7' }],
     ['--partitions=auto', { partitions: 0, grows: true }],
     ['--partitions=3', { partitions: 3 }],
-  ])('%s', (flag, expected) => expect(config(flag)).toMatchObject(expected));
+  ])('applies %s', (flag, expected) => expect(config(flag)).toMatchObject(expected));
 
   it.each([
     ['cells/ +1', ['cells/ +1']],
     ['fleet/ +2, cells/ +1', ['cells/ +1', 'fleet/ +2']],
     ['a,b/ +1,c/ +1', ['a,b/ +1', 'c/ +1']],
     ['', []],
-  ])('routing rules "%s"', (text, expected) => {
+  ])('parses the routing rules "%s"', (text, expected) => {
     expect(config(`--routing-rules=${text}`).routingRules).toEqual(expected);
     expect(config().routingRules).toBeUndefined();
   });
@@ -204,7 +204,7 @@ describe('toLogSettings', () => {
 
 describe('toAuditSettings', () => {
   const audit = (...args: string[]) => toAuditSettings(parseArguments(args).settings);
-  it('reads the file and how long it gets', () => {
+  it('reads the path and the rotation limits', () => {
     expect(audit()).toBeUndefined();
     expect(audit('--audit-log=a')).toEqual({ path: 'a', bytesMax: 100 * 2 ** 20, formerMax: 10 });
     expect(() => audit('--audit-log=a', '--audit-log-max-size=0')).toThrow('it must be at least 1');
@@ -219,8 +219,9 @@ describe('durationFlagMs', () => {
     ['1.5s', 1_500],
     ['500ms', 500],
     ['2us', 0.002],
-  ])('%s', (text, ms) => expect(durationFlagMs('f', text)).toBeCloseTo(ms));
-  it.each(['', '5', 'm', '5x', '1h 2m', '-1s'])('refuses %j', (text) => {
+    ['2\u00b5s', 0.002],
+  ])('parses %s', (text, ms) => expect(durationFlagMs('f', text)).toBeCloseTo(ms));
+  it.each(['', '5', 'm', '5x', '1h 2m', '-1s', '+1s', '5\u03bcs'])('refuses %j', (text) => {
     expect(() => durationFlagMs('f', text)).toThrow(`--f: "${text}" is not a duration`);
   });
 });
@@ -231,7 +232,9 @@ describe('nearest', () => {
     ['data', undefined],
     ['datadir', 'data-dir'],
     ['election-timout', 'election-timeout'],
-  ])('%s', (name, expected) => expect(nearest(name, ['name', 'data-dir', 'election-timeout'])).toBe(expected));
+  ])('finds the closest name to %s, if any', (name, expected) =>
+    expect(nearest(name, ['name', 'data-dir', 'election-timeout'])).toBe(expected),
+  );
 });
 
 describe('fatalLine', () => {
@@ -248,7 +251,7 @@ describe('fatalLine', () => {
     [system('EACCES'), 'kvd: write failed: permission denied; run as the owner'],
     [new Error('a\n  b'), 'kvd: stopped by an internal error: a b; start it again with --log-level=debug for more\n'],
     ['text', 'kvd: stopped by an internal error: text;'],
-  ])('%s', (error, expected) => {
+  ])('describes %s in one line', (error, expected) => {
     const line = fatalLine(error, false);
     expect(line).toContain(expected);
     expect(line.split('\n')).toHaveLength(2);

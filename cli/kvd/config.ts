@@ -186,7 +186,9 @@ function replicationFactor(read: Reader, members: number): Pick<NodeConfig, 'rep
   const factor = read.atLeast('replication-factor', 1);
   const isBootstrap = read.text('initial-cluster-state') === 'new';
   if (isBootstrap && factor > members) {
-    throw new ConfigError(`--replication-factor: ${factor} needs as many members: --initial-cluster has ${members}`);
+    throw new ConfigError(
+      `--replication-factor: ${factor} needs at least that many members, but --initial-cluster has ${members}`,
+    );
   }
   return { replicationFactor: factor };
 }
@@ -255,7 +257,9 @@ function callsMax(read: Reader): number | undefined {
 function release(text: string): string {
   const [, minor] = /^3\.(\d+)\.\d+$/.exec(text) ?? [];
   if (Number(minor) >= MINOR_MIN) return text;
-  throw new ConfigError(`--reported-version: "${text}" is no release of etcd from 3.${MINOR_MIN} on, as 3.5.24 is`);
+  throw new ConfigError(
+    `--reported-version: "${text}" is not an etcd version of 3.${MINOR_MIN} or later, such as 3.5.24`,
+  );
 }
 
 function timing(read: Reader): { heartbeatMs: number; electionMs: number } {
@@ -393,12 +397,12 @@ export function securityWarnings(settings: Settings, config: NodeConfig): string
   const open = listenPeerUrls.filter(
     (url) => socketPathOf(url) === undefined && (!isSecure(url) || !requiresPeerCertificates(config)),
   );
-  const danger = `whoever reaches ${open.join(', ')} can read and change everything: give members certificates (--peer-cert-file, --peer-trusted-ca-file), or let only members reach it`;
+  const danger = `anyone who can reach ${open.join(', ')} can read and change everything: give members certificates (--peer-cert-file, --peer-trusted-ca-file), or restrict network access to members`;
   const unserved = listenClientUrls.every(isSecure)
     ? config.advertiseClientUrls.filter((url) => url.startsWith('http:'))
     : [];
   const plain = unserved.map(
-    (url) => `--advertise-client-urls: ${url} is where clients are served with TLS only: write https://`,
+    (url) => `--advertise-client-urls: ${url} uses http, but clients are served only with TLS: write https://`,
   );
   const unchecked = ports.flatMap(({ prefix, urls }) =>
     urls

@@ -17,7 +17,7 @@ const flags = (values: Record<string, string>) => ({
 
 describe('an encryption key', () => {
   it.each([
-    ['as it is', KEY],
+    ['as raw bytes', KEY],
     ['with a line end', Buffer.concat([KEY, Buffer.from('\n')])],
     ['in hex', HEX],
     ['in capital hex, with a line end', `${HEX.toUpperCase()}\r\n`],
@@ -27,23 +27,26 @@ describe('an encryption key', () => {
     ['in big-endian UTF-16', Buffer.from(HEX, 'utf16le').swap16()],
     ['between empty lines', `\n${HEX}\r\r`],
     ['in base64 for URLs', KEY.toString('base64url')],
-  ])('is taken %s', (_form, content) => {
+  ])('is accepted %s', (_form, content) => {
     expect(read(content)).toEqual([KEY]);
   });
 
-  it.each([[[0xef, 0xbb, 0xbf]], [[0xff, 0xfe]], [[65, 0]]])('of raw bytes that start with %j keeps them', (start) => {
-    const key = Buffer.concat([Buffer.from(start), KEY]).subarray(0, 32);
-    expect(read(key)).toEqual([key]);
-  });
+  it.each([[[0xef, 0xbb, 0xbf]], [[0xff, 0xfe]], [[65, 0]]])(
+    'of raw bytes that start with %j is used unchanged',
+    (start) => {
+      const key = Buffer.concat([Buffer.from(start), KEY]).subarray(0, 32);
+      expect(read(key)).toEqual([key]);
+    },
+  );
 
-  it('that is named by an empty value causes a warning', () => {
+  it('flag with an empty value causes a warning', () => {
     const empty = { 'encryption-key-file': '' };
     expect(encryptionWarnings(flags(empty), 'data')).toEqual([expect.stringContaining('NOT encrypted')]);
     expect(encryptionWarnings(flags({ ...empty, 'encryption-key-command': 'cat key' }), 'data')).toEqual([]);
     expect(encryptionWarnings(flags({}), 'data')).toEqual([]);
   });
 
-  it('comes before former ones', () => {
+  it('is listed before the previous keys', () => {
     expect(read(`${BASE64}\n${'00'.repeat(32)}\n`)).toEqual([KEY, Buffer.alloc(32)]);
   });
 
@@ -57,17 +60,17 @@ describe('an encryption key', () => {
     ['my password!', 'FILE: it holds 12 characters that are neither hex nor base64, and a key has 32'],
     [`${HEX}\nold\n`, 'FILE, line 2: it holds 2 bytes in base64 (or 3 as they are), and a key has 32'],
     [KEY.subarray(1), 'FILE: it holds 31 bytes, and a key has 32'],
-  ])('is not %j', (content, message) => {
+  ])('is rejected if the file contains %j', (content, message) => {
     expect(() => read(content)).toThrow(message);
   });
 
-  it('that lies beside the data, or that others can read, is warned of', () => {
+  it('file inside the data directory, or readable by others, causes a warning', () => {
     const folder = mkdtempSync(join(tmpdir(), 'hexkeep-key-'));
     try {
       const file = join(folder, 'key');
       writeFileSync(file, HEX, { mode: 0o644 });
       const warnings = encryptionWarnings(flags({ 'encryption-key-file': file }), folder);
-      expect(warnings.join('\n')).toMatch(/lies beside the data.*\n.*is not for its owner alone: chmod 400/);
+      expect(warnings.join('\n')).toMatch(/lies beside the data.*\n.*is accessible to other users: chmod 400/);
       expect(encryptionWarnings(flags({ 'encryption-key-file': folder }), join(folder, 'data'))).toEqual([]);
       chmodSync(file, 0o400);
       expect(encryptionWarnings(flags({ 'encryption-key-file': file }), join(folder, 'data'))).toEqual([]);
@@ -76,7 +79,7 @@ describe('an encryption key', () => {
     }
   });
 
-  it('comes from a file or from a command', async () => {
+  it('is read from either a file or a command', async () => {
     expect(encryptionOf(flags({}))).toBeUndefined();
     expect(await encryptionOf(flags({ 'encryption-key-command': `echo ${HEX}` }))?.keys()).toEqual([KEY]);
     const refused: [Record<string, string>, string][] = [

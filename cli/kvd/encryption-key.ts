@@ -31,7 +31,7 @@ function whyInvalid(text: string): string {
   if (/^[0-9a-f]+$/i.test(text)) return `it holds ${text.length} hex digits, and a key has ${2 * KEY_BYTES}`;
   if (/^[A-Za-z0-9+/_-]+={0,2}$/.test(text)) {
     const { length } = Buffer.from(text, 'base64');
-    return `it holds ${length} bytes in base64 (or ${text.length} as they are), and a key has ${KEY_BYTES}`;
+    return `it holds ${length} bytes in base64 (or ${text.length} raw bytes), and a key has ${KEY_BYTES}`;
   }
   return `it holds ${text.length} characters that are neither hex nor base64, and a key has ${KEY_BYTES}`;
 }
@@ -65,7 +65,7 @@ export async function keysInFile(path: string): Promise<readonly Buffer[]> {
   try {
     content = await readFile(resolve(path));
   } catch (error) {
-    throw new ConfigError(`encryption key file ${path} can not be read: ${(error as Error).message}`);
+    throw new ConfigError(`encryption key file ${path} cannot be read: ${(error as Error).message}`);
   }
   return keysIn(content, `encryption key file ${path}`);
 }
@@ -75,7 +75,7 @@ async function fromCommand(command: string): Promise<readonly Buffer[]> {
   const run = promisify(exec)(command, options).catch((error) => {
     const { code, killed, stderr } = error as { code?: unknown; killed?: boolean; stderr?: Buffer };
     const [lastErrorLine = ''] = (stderr?.toString() ?? '').trim().split('\n').slice(-1);
-    const why = killed === true ? `gave no answer in ${COMMAND_TIMEOUT_MS / 1_000} s` : `failed (exit code ${code})`;
+    const why = killed === true ? `timed out after ${COMMAND_TIMEOUT_MS / 1_000} s` : `failed (exit code ${code})`;
     throw new ConfigError(`--encryption-key-command ${why}${lastErrorLine === '' ? '' : `: ${lastErrorLine}`}`);
   });
   return keysIn((await run).stdout, 'output of --encryption-key-command');
@@ -119,11 +119,13 @@ export function encryptionWarnings(
   }
   const warnings: string[] = [];
   if (!relative(dataDir, file).startsWith('..')) {
-    warnings.push(`--encryption-key-file: ${file} lies beside the data: who gets hold of that has the key, too`);
+    warnings.push(
+      `--encryption-key-file: ${file} is inside the data directory, so anyone who obtains the data also has the key`,
+    );
   }
   const found = statSync(file, { throwIfNoEntry: false });
   // Do not suggest chmod 400 if the path is a directory, which was given by mistake.
   const isOpenToOthers = found?.isDirectory() === false && (found.mode & 0o077) !== 0;
-  if (isOpenToOthers) warnings.push(`--encryption-key-file: ${file} is not for its owner alone: chmod 400 ${file}`);
+  if (isOpenToOthers) warnings.push(`--encryption-key-file: ${file} is accessible to other users: chmod 400 ${file}`);
   return warnings;
 }

@@ -1,4 +1,4 @@
-// Settings that etcd starts with: kvd starts too, and warns wherever the result may surprise.
+// kvd must start with any settings that etcd starts with, and warn where the result may be unexpected.
 
 import { describe, expect, it } from 'vitest';
 import { securityWarnings, toLogSettings, toNodeConfig } from './config.js';
@@ -51,7 +51,7 @@ describe('a command line', () => {
     ['--host-whitelist=A,[::1],::2', { hostWhitelist: ['a', '::1', '::2'] }],
     ['--host-whitelist=a:2379', {}, 'without scheme and port'],
     ['--host-whitelist=*.example', {}, 'patterns are not supported'],
-  ])('%s', (line, expected, warning = undefined) => {
+  ])('starts with %s', (line, expected, warning = undefined) => {
     expect(flags(line)).toMatchObject({ config: expected, warnings: only(warning) });
   });
 
@@ -70,7 +70,7 @@ describe('a command line', () => {
       'the key "x" is ignored',
     ],
     ['--enable-log-rotation', {}, 'names no file'],
-  ])('%s', (line, expected, warning = undefined) => {
+  ])('starts with %s', (line, expected, warning = undefined) => {
     expect(flags(line)).toMatchObject({ log: expected, warnings: only(warning) });
   });
 
@@ -122,7 +122,7 @@ describe('a configuration file', () => {
     ['name: "1.10"', { name: '1.10' }],
     ['replace-after: 300', {}, '300 is read as nanoseconds'],
     ['watch-progress-notify-interval: 5000000000', { watchProgressIntervalMs: 5_000 }],
-  ])('%j', (text, expected, warning = undefined) => {
+  ])('starts with %j', (text, expected, warning = undefined) => {
     expect(file(text)).toMatchObject({ config: expected, warnings: only(warning) });
   });
 

@@ -6,13 +6,31 @@ import { FLAGS, type Flag, GROUPS } from './flags.js';
 const INTRO = `Usage:
 
   kvd [flags]
-    Start a server. Flags are written --flag=value, --flag value or -flag value; each has an
-    environment variable: ETCD_ and its name, as ETCD_DATA_DIR for --data-dir.
+    Start a server. Flags are written --flag=value, --flag value or -flag value; each also has an
+    environment variable, such as ETCD_DATA_DIR for --data-dir.
   kvd --config-file FILE
     Start with a YAML file whose keys are the names of flags. Other flags and environment
     variables are then ignored.
   kvd --version
   kvd -h | --help
+
+Examples:
+
+  A single member for development, serving clients at http://localhost:2379:
+    kvd --data-dir=./data
+
+  The first of three members. Start the others with their own name and addresses:
+    kvd --name=node1 --data-dir=/var/lib/hexkeep \\
+      --listen-client-urls=http://10.0.0.1:2379 --advertise-client-urls=http://10.0.0.1:2379 \\
+      --listen-peer-urls=http://10.0.0.1:2380 --initial-advertise-peer-urls=http://10.0.0.1:2380 \\
+      --initial-cluster=node1=http://10.0.0.1:2380,node2=http://10.0.0.2:2380,node3=http://10.0.0.3:2380
+
+  TLS for clients, with certificates from "kvctl certs ca" and "kvctl certs server localhost":
+    kvd --listen-client-urls=https://localhost:2379 --advertise-client-urls=https://localhost:2379 \\
+      --cert-file=certs/server-localhost.pem --key-file=certs/server-localhost-key.pem
+
+  Keep only the last hour of history:
+    kvd --auto-compaction-retention=1h
 `;
 
 function row(flag: Flag): string {

@@ -34,7 +34,7 @@ it.each([
   ['http://short:2', 'http://10.0.0.1:1', 'but missing from'],
   ['https://short:1', 'http://10.0.0.1:1', 'but missing from'],
   ['unix://short:1', 'unix://10.0.0.1:1', 'but missing from'],
-])('%s and %s are not', async (listed, advertised, message) => {
+])('%s and %s are different members', async (listed, advertised, message) => {
   await expect(check(listed, advertised)).rejects.toThrow(message);
 });
 

@@ -26,17 +26,17 @@ describe('parseArguments', () => {
     [['--name', 'a', '--name', 'b'], { name: 'b' }],
     [['--quota-backend-bytes=-1'], { 'quota-backend-bytes': '-1' }],
     [['--experimental-watch-progress-notify-interval=1s'], { 'watch-progress-notify-interval': '1s' }],
-    // Refused flags that ask for nothing.
+    // Values that leave a feature at its default are accepted.
     [
       ['--client-cert-auth=false', '--cert-file=', '--auth-token=simple', '--cors=*'],
       { 'client-cert-auth': 'false', 'cert-file': '', 'auth-token': 'simple', cors: '*' },
     ],
     [['--max-wals=0', '--logger=zap', '--enable-pprof'], { 'max-wals': '0', logger: 'zap', 'enable-pprof': 'true' }],
-    // Of etcd's first releases.
+    // Obsolete flags of early etcd releases.
     [['--force', '--snapshot=5', '-v', '--name=a'], { name: 'a' }],
     [['--debug', '--name=a'], { 'log-level': 'debug', name: 'a' }],
     [[], {}],
-  ])('%j', (args, expected) => expect(given(args)).toEqual(expected));
+  ])('parses %j', (args, expected) => expect(given(args)).toEqual(expected));
 
   it.each([
     [['--data-dri=x'], 'unknown flag --data-dri; did you mean --data-dir?'],
@@ -68,7 +68,7 @@ describe('parseArguments', () => {
 });
 
 describe('parseEnvironment', () => {
-  it('reads ETCD_ variables and warns of those that no flag has', () => {
+  it('reads ETCD_ variables and warns about unknown ones', () => {
     const warnings: string[] = [];
     const settings = parseEnvironment(
       {
@@ -90,14 +90,14 @@ describe('parseEnvironment', () => {
     expect(warnings).toEqual(['unrecognized environment variable ETCD_NO_SUCH_FLAG']);
   });
 
-  it('names the variable that is wrong', () => {
+  it('names the invalid variable in its error', () => {
     expect(() => parseEnvironment({ ETCD_PRE_VOTE: 'si' }, () => {})).toThrow('ETCD_PRE_VOTE: "si" is not a boolean');
     expect(() => parseEnvironment({ ETCD_FORCE_NEW_CLUSTER: 'true' }, () => {})).toThrow(/^ETCD_FORCE_NEW_CLUSTER: /);
   });
 });
 
 describe('parseConfigFile', () => {
-  it('reads flags, empty values, lists and sections of etcd', () => {
+  it("reads flags, empty values, lists and etcd's sections", () => {
     const text = `
 name: n1
 data-dir:
@@ -149,7 +149,7 @@ describe("etcd's flags", () => {
     expect(names.split(' ').filter((name) => findFlag(name) === undefined)).toEqual([]);
   });
 
-  it("start the server with the values of etcd's own example", () => {
+  it("accept the values of etcd's sample configuration file", () => {
     const settings = parseConfigFile('etcd.conf.yml', EXAMPLE);
     expect(toNodeConfig(settings)).toMatchObject({ name: 'default', autoCompaction: { retentionMs: 3_600_000 } });
     expect(toLogSettings(settings)).toEqual({ level: 'debug', outputs: ['stderr'], format: 'json' });
@@ -167,8 +167,8 @@ describe('textOf', () => {
     ['UTF-16, big end first', bytes('utf16le', `\uFEFF${text}`).swap16()],
     ['UTF-16, big end first, without a mark', bytes('utf16le').swap16()],
     ['line ends of Windows', bytes('utf8', text.replaceAll('\n', '\r\n'))],
-    ['line ends of old', bytes('utf8', text.replaceAll('\n', '\r'))],
-  ])('%s', (_, file) => expect(textOf('k.yml', file)).toBe(text));
+    ['CR line endings', bytes('utf8', text.replaceAll('\n', '\r'))],
+  ])('decodes %s', (_, file) => expect(textOf('k.yml', file)).toBe(text));
 
   it.each([
     ['Latin-1', Buffer.from(text, 'latin1')],
@@ -186,6 +186,13 @@ describe('help and version', () => {
       expect(help.split('\n').filter((line) => new RegExp(`^  --${flag.name}(:| )`).test(line))).toHaveLength(1);
     }
     expect(new Set(FLAGS.map((flag) => flag.name)).size).toBe(FLAGS.length);
+  });
+
+  it('has examples that are valid command lines', () => {
+    const text = helpText().replaceAll('\\\n', '');
+    const examples = text.match(/(?<=^ {4}kvd ).*/gm) ?? [];
+    expect(examples).toHaveLength(4);
+    for (const line of examples) expect(() => toNodeConfig(parseArguments(line.split(/ +/)).settings)).not.toThrow();
   });
 
   it("gives the version in etcd's form", () => {

@@ -13,8 +13,8 @@ const PEER_CERT = ['--peer-cert-file=c', '--peer-key-file=k'];
 const settings = (...args: string[]) => parseArguments(args).settings;
 const config = (...args: string[]) => toNodeConfig(settings(...args));
 
-describe('the flags of TLS', () => {
-  it("are etcd's, for clients and for members", () => {
+describe('the TLS flags', () => {
+  it('are read as in etcd, for clients and for peers', () => {
     const { clientTls, peerTls } = config(
       ...CLIENTS,
       PEERS,
@@ -64,12 +64,12 @@ describe('the flags of TLS', () => {
     });
   });
 
-  it('may let members come from anywhere', () => {
+  it("can disable the check of a peer's source address", () => {
     const { peerTls } = config(PEERS, ...PEER_CERT, '--peer-skip-client-san-verification');
     expect(peerTls?.checksOrigin).toBe(false);
   });
 
-  it('have a certificate made, for the hosts that are listened on', () => {
+  it('request a self-signed certificate for the listen hosts with --auto-tls', () => {
     const { clientTls, peerTls } = config(...CLIENTS, '--auto-tls', '--self-signed-cert-validity=2', '--data-dir=d');
     expect(clientTls).toEqual({
       minVersion: 'TLSv1.2',
@@ -96,14 +96,14 @@ describe('the flags of TLS', () => {
     expect(() => config(...args)).toThrow(ConfigError);
   });
 
-  it('warn of what is given and has no effect, and of a port that anybody may use', () => {
+  it('warn about settings without effect and about an unprotected peer port', () => {
     const warnings = (...args: string[]) => securityWarnings(settings(...args), config(...args));
     expect(warnings()).toEqual([
-      'whoever reaches http://localhost:2380 can read and change everything: give members certificates (--peer-cert-file, --peer-trusted-ca-file), or let only members reach it',
+      'anyone who can reach http://localhost:2380 can read and change everything: give members certificates (--peer-cert-file, --peer-trusted-ca-file), or restrict network access to members',
     ]);
     expect(warnings(PEERS, ...PEER_CERT)).toHaveLength(1);
     expect(warnings(PEERS, ...PEER_CERT, '--peer-client-cert-auth')).toEqual([
-      '--peer-client-cert-auth without --peer-trusted-ca-file lets in whoever has a certificate of any public CA: name yours',
+      '--peer-client-cert-auth without --peer-trusted-ca-file accepts certificates from any public CA: specify your own CA',
     ]);
     const safe = [PEERS, ...PEER_CERT, '--peer-client-cert-auth', '--peer-trusted-ca-file=ca'];
     expect(warnings(...safe)).toEqual([]);
@@ -115,15 +115,15 @@ describe('the flags of TLS', () => {
     ];
     allowed.push('--client-cert-allowed-hostname=a');
     expect(warnings(...allowed)).toEqual([
-      '--client-cert-allowed-hostname keeps nobody out: callers are asked for certificates only with --trusted-ca-file',
+      '--client-cert-allowed-hostname has no effect: certificates are required only with --trusted-ca-file',
     ]);
     expect(warnings(...allowed, '--trusted-ca-file=ca')).toEqual([]);
     expect(
       warnings(...safe, ...CERT, '--listen-client-urls=https://127.0.0.1:1', '--advertise-client-urls=http://a:1'),
-    ).toEqual(['--advertise-client-urls: http://a:1 is where clients are served with TLS only: write https://']);
+    ).toEqual(['--advertise-client-urls: http://a:1 uses http, but clients are served only with TLS: write https://']);
     expect(warnings(...safe, ...CLIENTS, ...CERT, '--auto-tls', '--client-cert-auth', '--trusted-ca-file=ca')).toEqual([
-      '--auto-tls is ignored: there are certificates',
-      'http://[::1]:2 is not encrypted, although there are certificates: write https://',
+      '--auto-tls is ignored, because certificate files are given',
+      'http://[::1]:2 is not encrypted, although certificates are configured: write https://',
       '--client-cert-auth is ignored for http://[::1]:2, which is not encrypted: write https://',
     ]);
   });

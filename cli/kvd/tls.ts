@@ -45,14 +45,16 @@ function ciphers(read: Reader): readonly string[] | undefined {
     .filter((name) => name !== '');
   if (names.length === 0) return undefined;
   if (version(read, 'tls-min-version') === 'TLSv1.3') {
-    throw new ConfigError('--cipher-suites: those of TLS 1.3 can not be chosen: leave this away, or allow TLS1.2');
+    throw new ConfigError(
+      '--cipher-suites: TLS 1.3 cipher suites are not configurable: remove this flag, or allow TLS1.2',
+    );
   }
   const known = new Set(getCiphers());
   return names.map((name) => {
     const found = openSslName(name);
     if (known.has(found.toLowerCase())) return found;
     throw new ConfigError(
-      `--cipher-suites: unexpected TLS cipher suite "${name}": write such as TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384`,
+      `--cipher-suites: unexpected TLS cipher suite "${name}": use a name such as TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384`,
     );
   });
 }
@@ -112,7 +114,7 @@ export function tlsOf(read: Reader, { prefix, urls, advertised, dataDir }: Port)
     }
     if (clientCertAuth || trustedCaFile !== undefined) {
       throw new ConfigError(
-        `--${prefix}auto-tls: callers can be asked for certificates only where this server has one from a CA: give --${prefix}cert-file and --${prefix}key-file`,
+        `--${prefix}auto-tls: client certificates can be required only if the server has a certificate from a CA: give --${prefix}cert-file and --${prefix}key-file`,
       );
     }
     const folder = join(dataDir, 'fixtures', prefix === '' ? 'client' : 'peer');
@@ -151,10 +153,10 @@ export function tlsWarnings(read: Reader, { prefix, urls }: Pick<Port, 'prefix' 
   const hasFiles = read.text(`${prefix}cert-file`) !== '';
   const warnings: string[] = [];
   if (hasFiles && read.bool(`${prefix}auto-tls`))
-    warnings.push(`--${prefix}auto-tls is ignored: there are certificates`);
+    warnings.push(`--${prefix}auto-tls is ignored, because certificate files are given`);
   if (hasFiles && read.bool(`${prefix}client-cert-auth`) && read.text(`${prefix}trusted-ca-file`) === '') {
     warnings.push(
-      `--${prefix}client-cert-auth without --${prefix}trusted-ca-file lets in whoever has a certificate of any public CA: name yours`,
+      `--${prefix}client-cert-auth without --${prefix}trusted-ca-file accepts certificates from any public CA: specify your own CA`,
     );
   }
   const requiresCertificates = read.bool(`${prefix}client-cert-auth`) || read.text(`${prefix}trusted-ca-file`) !== '';
@@ -164,12 +166,10 @@ export function tlsWarnings(read: Reader, { prefix, urls }: Pick<Port, 'prefix' 
       : ['peer-cert-allowed-cn', 'peer-cert-allowed-hostname'];
   for (const flag of allowed) {
     if (hasFiles && !requiresCertificates && read.text(flag) !== '')
-      warnings.push(
-        `--${flag} keeps nobody out: callers are asked for certificates only with --${prefix}trusted-ca-file`,
-      );
+      warnings.push(`--${flag} has no effect: certificates are required only with --${prefix}trusted-ca-file`);
   }
   for (const url of plain) {
-    if (hasFiles) warnings.push(`${url} is not encrypted, although there are certificates: write https://`);
+    if (hasFiles) warnings.push(`${url} is not encrypted, although certificates are configured: write https://`);
     if (read.bool(`${prefix}client-cert-auth`))
       warnings.push(`--${prefix}client-cert-auth is ignored for ${url}, which is not encrypted: write https://`);
   }

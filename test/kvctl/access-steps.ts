@@ -1,4 +1,4 @@
-// Users and roles, see steps.ts. At the end there are none.
+// Steps for the user and role commands (see steps.ts). They leave no users or roles behind.
 
 import type { Step } from './step.js';
 

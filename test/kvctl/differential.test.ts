@@ -1,4 +1,4 @@
-// kvctl against etcdctl: the same command lines, the same output, the same exit codes.
+// Compares kvctl with etcdctl: the same command lines must give the same output and exit codes.
 // Needs: etcd, etcdctl
 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -9,18 +9,18 @@ import { comparable, messages, type Outcome, ResidentKvctl, requireKvctl, run, t
 import type { Step } from './step.js';
 import { SAME_BYTES, STEPS, UNREACHABLE } from './steps.js';
 
-/** An etcd for each, so that both see the same history. */
+/** One etcd per tool, so that both tools see the same history. */
 const clusters: Partial<Record<Tool, Cluster>> = {};
 const captured: Record<Tool, Map<string, string>> = { etcdctl: new Map(), kvctl: new Map() };
 
 let resident: ResidentKvctl;
-let nobody: Refusing;
+let closedPort: Refusing;
 
 beforeAll(async () => {
   requireKvctl();
   resident = new ResidentKvctl();
-  nobody = await refusing();
-  for (const tool of ['etcdctl', 'kvctl'] as const) captured[tool].set('nobody', nobody.address);
+  closedPort = await refusing();
+  for (const tool of ['etcdctl', 'kvctl'] as const) captured[tool].set('nobody', closedPort.address);
   requireProgram('etcd');
   requireProgram('etcdctl');
   const start = (): Promise<Cluster> => Cluster.start({ kind: 'etcd', size: 1, flags: ['--unsafe-no-fsync'] });
@@ -29,11 +29,14 @@ beforeAll(async () => {
 
 afterAll(async () => {
   resident.close();
-  nobody.close();
+  closedPort.close();
   await Promise.all(Object.values(clusters).map((cluster) => cluster.close()));
 });
 
-/** What such a command starts writes to the output itself; and these are ended by signals. */
+/**
+ * Commands that need their own process: their child processes write to the output directly, and they are ended by
+ * signals.
+ */
 const RUNS_PROGRAMS = /\b(lock|elect|watch)\b/;
 
 async function runStep(tool: Tool, { args, capture, ...options }: Step): Promise<Outcome> {
@@ -41,7 +44,7 @@ async function runStep(tool: Tool, { args, capture, ...options }: Step): Promise
   const filled = args.map((word) => word.replace(/\{(\w+)\}/g, (_, name: string) => variables.get(name) ?? '?'));
   const address = clusters[tool]?.endpoints.join(',') ?? '';
   const endpoints = args.some((word) => word.startsWith('--endpoints=')) ? [] : [`--endpoints=${address}`];
-  // Words of the table are byte strings, command lines are text.
+  // The steps hold byte strings, but command lines are ordinary text.
   const utf8 = filled.map((word) => Buffer.from(word, 'latin1').toString('utf8'));
   const line = [...endpoints, ...utf8];
   const isPlain = options.stdin === undefined && options.until === undefined && !RUNS_PROGRAMS.test(args.join(' '));
@@ -72,7 +75,7 @@ describe.each(Object.entries(STEPS))('%s', (_name, steps) => {
   });
 });
 
-describe('one cluster of three members, to the byte', () => {
+describe('output is byte-identical on one three-member cluster', () => {
   let cluster: Cluster;
   let lease = '';
 
@@ -92,24 +95,25 @@ describe('one cluster of three members, to the byte', () => {
     const until = line.startsWith('watch') ? /again|value of a/ : undefined;
     const theirs = await run('etcdctl', args, { ...(until && { until }) });
     const ours = await (until ? run('kvctl', args, { until }) : resident.run(args));
-    // A lease's remaining seconds go on.
-    const still = (text: string): string => text.replace(/remaining\(\d+s\)|"ttl":\d+|"TTL" : \d+/g, '<remaining>');
-    expect({ code: ours.code, stdout: still(ours.stdout) }).toEqual({
+    // A lease's remaining TTL changes between the two runs.
+    const withoutTtl = (text: string): string =>
+      text.replace(/remaining\(\d+s\)|"ttl":\d+|"TTL" : \d+/g, '<remaining>');
+    expect({ code: ours.code, stdout: withoutTtl(ours.stdout) }).toEqual({
       code: theirs.code,
-      stdout: still(theirs.stdout),
+      stdout: withoutTtl(theirs.stdout),
     });
   });
 
-  test('several endpoints: one of them is not there', async () => {
+  test('behaves like etcdctl when one of several endpoints is down', async () => {
     for (const line of ['endpoint status', 'endpoint hashkv', 'defrag', 'get a']) {
-      const endpoints = `--endpoints=${cluster.endpoints[1]},${nobody.address}`;
+      const endpoints = `--endpoints=${cluster.endpoints[1]},${closedPort.address}`;
       const args = [endpoints, '--command-timeout=500ms', ...line.split(' ')];
       const [theirs, ours] = await Promise.all([run('etcdctl', args), resident.run(args)]);
       expect(shown(ours)).toEqual(shown(theirs));
     }
   });
 
-  test('move-leader: at the leader, elsewhere, to nobody', async () => {
+  test('move-leader behaves like etcdctl at the leader, at a follower and with an unknown target', async () => {
     const all = `--endpoints=${cluster.endpoints.join(',')}`;
     const status = await run('etcdctl', [all, 'endpoint', 'status']);
     const rows = status.stdout.trim().split('\n');
@@ -135,9 +139,9 @@ describe('one cluster of three members, to the byte', () => {
   });
 });
 
-describe('nobody at the address', () => {
+describe('with no server at the address', () => {
   test.each(UNREACHABLE)('%s', async (line) => {
-    const args = [`--endpoints=${nobody.address}`, ...line.split(' ')];
+    const args = [`--endpoints=${closedPort.address}`, ...line.split(' ')];
     const [theirs, ours] = await Promise.all([run('etcdctl', args), resident.run(args)]);
     expect(shown(ours)).toEqual(shown(theirs));
   });

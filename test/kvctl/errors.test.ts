@@ -1,4 +1,4 @@
-// What kvctl says when it cannot ask anybody: which address, and why.
+// When no endpoint is usable, kvctl's error names each address and its problem.
 
 import { once } from 'node:events';
 import { createServer as createWebServer } from 'node:http';
@@ -12,7 +12,7 @@ const sockets = new Set<Socket>();
 let nobody: Refusing;
 let resident: ResidentKvctl;
 
-/** A server that does `onConnection`, or nothing. */
+/** Starts `server` on a free port and returns its address. */
 async function serve(server: Server): Promise<string> {
   servers.push(server);
   server.on('connection', (socket: Socket) => {
@@ -37,10 +37,10 @@ const KINDS = {
       ),
     ),
 } as const;
-/** Fatal, unexpected message. */
+/** A fatal TLS alert: unexpected_message. */
 const TLS_ALERT = Buffer.from('1503010002020a', 'hex');
 
-const NO_SERVER = 'what answers there is no etcd or Hexkeep server: is the port right?';
+const NO_SERVER = 'not an etcd or Hexkeep server; check the port';
 
 beforeAll(async () => {
   requireKvctl();
@@ -55,28 +55,28 @@ afterAll(() => {
   for (const server of servers) server.close();
 });
 
-describe('an endpoint that cannot be asked', () => {
+describe('an unusable endpoint', () => {
   test.each([
     ['nobody', 'connection refused: nothing listens there'],
-    ['silent', 'it takes connections, and answers nothing: it hangs, or is no etcd or Hexkeep server'],
+    ['silent', 'the server accepts connections but does not respond: it hangs, or is not an etcd or Hexkeep server'],
     ['web', NO_SERVER],
-    ['secure', 'it wants an encrypted connection: write https:// before the address'],
+    ['secure', 'the server requires TLS: write https:// before the address'],
     ['other', NO_SERVER],
-    ['sick', 'it runs, and is not healthy (no leader): do most of the members run?'],
-  ] as const)('%s', async (kind, reason) => {
+    ['sick', 'the server is running but unhealthy (no leader): check that a quorum of members is running'],
+  ] as const)('is explained: %s', async (kind, reason) => {
     const address = await KINDS[kind]();
     const { code, stderr } = await resident.run([`--endpoints=${address}`, '--command-timeout=200ms', 'get', 'a']);
     expect(stderr).toBe(`Error: context deadline exceeded: ${address}: ${reason}\n`);
     expect(code).toBe(1);
   });
 
-  test('one that is asked for encryption, and has none', async () => {
+  test('an https:// endpoint without TLS is explained', async () => {
     const address = `https://${await KINDS.web()}`;
     const { stderr } = await resident.run([`--endpoints=${address}`, '--command-timeout=200ms', 'get', 'a']);
     expect(stderr).toContain(`${address}: what answers there does not speak TLS: write http:// before the address`);
   });
 
-  test('every one that is in trouble is told', async () => {
+  test('the error lists every failing endpoint', async () => {
     const web = await KINDS.web();
     const line = [`--endpoints=${nobody.address},${web}`, '--command-timeout=200ms', 'member', 'list'];
     expect((await resident.run(line)).stderr).toBe(
@@ -84,12 +84,12 @@ describe('an endpoint that cannot be asked', () => {
     );
   });
 
-  test('a command that waits says so, and one interrupt ends it', async () => {
+  test('a command without a timeout prints a warning, and one interrupt ends it', async () => {
     const line = [`--endpoints=${nobody.address}`, '--dial-timeout=100ms', 'lock', 'name', 'true'];
     expect(await run('kvctl', line, { untilError: /Warning.*\n/ })).toEqual({
       code: 1,
       stdout: '',
-      stderr: `Warning: nobody answers yet: ${nobody.address}: connection refused: nothing listens there\nError: context canceled\n`,
+      stderr: `Warning: no endpoint is available yet: ${nobody.address}: connection refused: nothing listens there\nError: context canceled\n`,
     });
   });
 });

@@ -1,4 +1,5 @@
-// The flags and commands that etcdctl gained after 3.4, which differential.test.ts cannot compare, and refused requests.
+// Tests refused requests, and the flags and commands that etcdctl gained after 3.4, which differential.test.ts cannot
+// compare.
 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { COMMANDS } from '../../cli/kvctl/commands.js';
@@ -9,12 +10,12 @@ import { type Outcome, ResidentKvctl, type RunOptions, requireKvctl, run } from 
 
 let cluster: Cluster;
 let resident: ResidentKvctl;
-let nobody: Refusing;
+let closedPort: Refusing;
 
 const wordsOf = (line: string): string[] =>
   `--endpoints={endpoint} ${line}`
     .replaceAll('{endpoint}', cluster.endpoints[0] ?? '')
-    .replaceAll('{nobody}', nobody.address)
+    .replaceAll('{nobody}', closedPort.address)
     .replaceAll('{folder}', cluster.folder)
     .split(' ');
 const kvctl = (line: string): Promise<Outcome> => resident.run(wordsOf(line));
@@ -24,7 +25,7 @@ const kvctlAlone = (line: string, options?: RunOptions): Promise<Outcome> => run
 beforeAll(async () => {
   requireKvctl();
   resident = new ResidentKvctl();
-  nobody = await refusing();
+  closedPort = await refusing();
   const flags = ['--watch-progress-notify-interval=200ms'];
   cluster = await Cluster.start({ kind: 'hexkeep', size: 1, flags });
   // Revisions 2 to 5.
@@ -33,7 +34,7 @@ beforeAll(async () => {
 
 afterAll(async () => {
   resident.close();
-  nobody.close();
+  closedPort.close();
   await cluster.close();
 });
 

@@ -1,4 +1,4 @@
-// What kvctl does that etcdctl does not.
+// Tests the features of kvctl that etcdctl lacks.
 
 import { execFile } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -32,13 +32,13 @@ afterAll(async () => {
 });
 
 const environment = (): Record<string, string> => ({ KVCTL_ENDPOINTS: cluster.endpoints[0] ?? '' });
-/** All in one process: one for each takes far longer. */
+/** Runs a command in the shared kvctl process, which is much faster than a process per command. */
 const kvctl = (line: string, env: Record<string, string> = {}): Promise<Outcome> =>
   resident.run(line.split(' '), { env: { ...environment(), ...env } });
-/** For a command that starts a program, which writes to the output itself. */
+/** Runs a command in its own process. Needed if it starts a program, which writes to the output directly. */
 const kvctlAlone = (line: string): Promise<Outcome> => run('kvctl', line.split(' '), { env: environment() });
 
-describe('what is not in this version is refused with one line', () => {
+describe('invalid connection flags are rejected with a one-line error', () => {
   test.each([
     ['--cacert=x get a', "Error: --cacert: ENOENT: no such file or directory, open 'x'\n"],
     ['--user=root get a', 'Error: --user: give its password with --password\n'],
@@ -49,7 +49,7 @@ describe('what is not in this version is refused with one line', () => {
 });
 
 describe('environment', () => {
-  test('KVCTL_ comes before ETCDCTL_, and either conflicts with a flag', async () => {
+  test('KVCTL_ variables override ETCDCTL_ variables, and both conflict with a flag', async () => {
     await kvctl('put env 1');
     const json = await kvctl('get env', { KVCTL_WRITE_OUT: 'json', ETCDCTL_WRITE_OUT: 'fields' });
     expect(json.stdout).toMatch(/^\{"header"/);
@@ -58,20 +58,20 @@ describe('environment', () => {
     expect(conflict.stderr).toContain('conflicting environment variable "KVCTL_HEX" is shadowed');
   });
 
-  test('a value that is none is refused by name', async () => {
+  test("an invalid value is rejected with the variable's name", async () => {
     expect((await kvctl('get env', { KVCTL_DIAL_TIMEOUT: 'soon' })).stderr).toBe(
       'Error: invalid value "soon" of environment variable KVCTL_DIAL_TIMEOUT: time: invalid duration "soon"\n',
     );
   });
 
-  test('the key of a watch', async () => {
+  test('KVCTL_WATCH_KEY sets the key of a watch', async () => {
     const env = { KVCTL_ENDPOINTS: cluster.endpoints[0] ?? '', KVCTL_WATCH_KEY: 'env' };
     const outcome = await run('kvctl', ['watch', '--rev=1'], { env, until: /PUT\nenv\n1\n/ });
     expect(outcome.stdout).toBe('PUT\nenv\n1\n');
   });
 });
 
-test('whoever reads the output late gets all of it', async () => {
+test('a slow reader receives all of the output', async () => {
   await run('kvctl', ['put', 'large'], { env: environment(), stdin: 'x'.repeat(300_000) });
   const script = '"$0" "$1" get large --print-value-only | (sleep 1; wc -c)';
   const env = { ...process.env, ...environment() };
@@ -79,20 +79,20 @@ test('whoever reads the output late gets all of it', async () => {
   expect(stdout.trim()).toBe('300001');
 });
 
-test('"top" tells of partitions in JSON, too, and counts the system group among what a member leads', async () => {
+test('"top -w json" includes partitions, and counts the system group among the groups that a member leads', async () => {
   const { members, partitions } = JSON.parse((await kvctl('top --interval=100ms -w json')).stdout);
   expect(members).toEqual([expect.objectContaining({ leads: 2 })]);
   expect(partitions).toEqual([{ leader: members[0].member }, expect.objectContaining({ partition: 1 })]);
 });
 
-test('the audit log has who wrote, and who opened the dashboard', async () => {
+test('the audit log records writes and dashboard requests', async () => {
   await kvctl('put audited 1');
   expect((await fetch(`http://${cluster.endpoints[0]}/ui`)).status).toBe(200);
   const records = (): string => readFileSync(join(folder, 'audit.log'), 'utf8');
   await until('both are recorded', () => /"audited"/.test(records()) && /"method":"\/ui"/.test(records()));
 });
 
-describe('what the cluster refuses is told', () => {
+describe("the server's refusals are printed", () => {
   test.each([
     ['routing remove tür/中/', 'there is no routing rule for "tür/中/": the rules are none'],
     ['partition split 99', 'there is no partition for keys with that number: see "kvctl partition list"'],
@@ -100,8 +100,8 @@ describe('what the cluster refuses is told', () => {
     ['partition merge 1 --into=1', 'a partition can not give keys to itself: name another one to take them'],
   ])('%s', async (line, message) => {
     const { code, stderr } = await kvctl(line);
-    const told = Buffer.from(stderr, 'latin1').toString();
-    expect([code, told.replace(/.* desc = hexkeep: /, '')]).toEqual([1, `${message}\n`]);
+    const text = Buffer.from(stderr, 'latin1').toString();
+    expect([code, text.replace(/.* desc = hexkeep: /, '')]).toEqual([1, `${message}\n`]);
   });
 });
 
@@ -117,7 +117,7 @@ describe('get --max-staleness', () => {
 });
 
 describe('snapshots', () => {
-  test('are saved, told about, and found out when they are damaged', async () => {
+  test('are saved and summarised, and damage is detected', async () => {
     const file = join(folder, 's.db');
     await kvctl('put s 1');
     expect((await kvctl(`snapshot save ${file}`)).stdout).toBe(`Snapshot saved at ${file}\n`);
@@ -146,7 +146,7 @@ describe('snapshots', () => {
   });
 });
 
-test('a lock that is shared, one with permits, and one that is not waited for', async () => {
+test('lock supports --shared, --permits and --try', async () => {
   const done = join(folder, 'done');
   const hold = (...lock: string[]): Promise<Outcome> =>
     run(
@@ -172,7 +172,7 @@ test('a lock that is shared, one with permits, and one that is not waited for', 
   expect((await berth).code).toBe(0);
 });
 
-test('a lock is lost to nobody while its program runs, and is free right after', async () => {
+test('a lock is held for as long as its program runs, and is released immediately afterwards', async () => {
   const slow = kvctlAlone('lock turn --ttl=3 -- sleep 4');
   await new Promise((resolve) => setTimeout(resolve, 800));
   const startedMs = Date.now();
@@ -192,7 +192,7 @@ test('completion scripts name every command', async () => {
   }
 });
 
-test('a reader that has seen enough is no error', async () => {
+test('a reader that closes the pipe early does not cause an error', async () => {
   const line = `KVCTL_ENDPOINTS=${cluster.endpoints[0]} "$0" "$1" get "" --prefix | true; echo "\${PIPESTATUS[0]}"`;
   const { spawnSync } = await import('node:child_process');
   const program = join(process.env['HEXKEEP_DIST'] ?? 'dist', 'cli', 'kvctl.js');
@@ -200,14 +200,14 @@ test('a reader that has seen enough is no error', async () => {
   expect([stdout, stderr]).toEqual(['0\n', '']);
 });
 
-test('limit: what is set is listed as it was written, and deleted', async () => {
+test('limits can be set, listed in the syntax of "limit set", and deleted', async () => {
   const one = 'crawler user=crawler verb=read rate=100 burst=20\n';
   expect(await kvctl(`limit set ${one.trim()}`)).toMatchObject({ code: 0, stdout: one });
   const other = await kvctl('limit set cells prefix=cells/ keys=10 bytes=2KiB');
   expect(other.stdout).toBe('cells prefix=cells/ keys=10 bytes=2048\n');
   expect([other.stderr, (await kvctl('put cells/1 x')).code]).toEqual(['', 0]);
   const full = await kvctl('limit set cells prefix=cells/ keys=1');
-  expect(full.stderr).toBe('There are 1 keys already: none can be added\n');
+  expect(full.stderr).toBe('There are 1 keys already, so the quota allows no more\n');
   await kvctl('limit set cells prefix=cells/ keys=10 bytes=2KiB');
   expect((await kvctl('limit list')).stdout).toBe(`${other.stdout.trim()}  # used: keys=1 bytes=8 history=37\n${one}`);
   expect((await kvctl('limit get crawler')).stdout).toBe(one);
@@ -218,7 +218,10 @@ test('limit: what is set is listed as it was written, and deleted', async () => 
   expect((await kvctl('limit set x rat=1')).stderr).toContain("there is no 'rat'");
   for (const line of ['user add root:pw', 'auth enable']) expect((await kvctl(line)).code).toBe(0);
   const typo = await kvctl('limit set typo user=rot rate=1 --user=root:pw');
-  expect(typo).toMatchObject({ code: 0, stderr: 'There is no user rot yet: the limit holds once there is\n' });
+  expect(typo).toMatchObject({
+    code: 0,
+    stderr: 'There is no user rot yet; the limit applies once that user is created\n',
+  });
   expect((await kvctl('limit set typo user=root rate=1 --user=root:pw')).stderr).toBe('');
   for (const line of ['limit delete typo', 'auth disable']) {
     expect((await kvctl(`${line} --user=root:pw`)).code).toBe(0);

@@ -1,12 +1,12 @@
-// kvctl as a process that runs one command line after another, as its parent asks: starting Node for each takes far longer
-// than most commands do. Argument: the module of its `main`.
+// A long-lived kvctl process that runs the command lines its parent sends, because starting Node takes far longer than most
+// commands. Its argument is the path of the module that exports `main`.
 import { pathToFileURL } from 'node:url';
 
 const { main } = await import(pathToFileURL(process.argv[2]).href);
-// Each command listens for errors of the output.
+// Each command adds an error listener to standard output.
 process.stdout.setMaxListeners(0);
 
-/** Collects what is written to a stream, as text of byte strings, until the function that it returns is called. */
+/** Captures a stream's output as a byte string, until the returned function is called. */
 function collect(stream) {
   const { write } = stream;
   const written = [];

@@ -1,4 +1,4 @@
-// Runs etcdctl and the compiled kvctl, and makes what they write comparable.
+// Runs etcdctl and the compiled kvctl, and normalises their output for comparison.
 
 import { fork, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -6,7 +6,7 @@ import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { cleanEnvironment } from '../harness/programs.js';
 
-/** The compiled program: in `dist`, or where HEXKEEP_DIST says. */
+/** Path of the compiled kvctl, in `dist` or in HEXKEEP_DIST. */
 export const KVCTL = resolve(join(process.env['HEXKEEP_DIST'] ?? 'dist', 'cli', 'kvctl.js'));
 
 const RESIDENT = resolve('test', 'kvctl', 'resident.mjs');
@@ -16,13 +16,13 @@ export type Tool = 'etcdctl' | 'kvctl';
 export interface RunOptions {
   readonly stdin?: string;
   readonly env?: Readonly<Record<string, string>>;
-  /** For a command that goes on: it gets SIGINT once it has written this much. */
+  /** For a long-running command: sends SIGINT once standard output matches this pattern. */
   readonly until?: RegExp;
-  /** As `until`, on the standard error. */
+  /** Like `until`, but for standard error. */
   readonly untilError?: RegExp;
   /** The command gets SIGINT when this aborts. */
   readonly signal?: AbortSignal;
-  /** For a command that runs as long as the test that started it. */
+  /** Exempts the command from RUN_MS_MAX, so that it can run as long as the test. */
   readonly isLasting?: boolean;
 }
 
@@ -32,14 +32,16 @@ export interface Outcome {
   readonly stderr: string;
 }
 
-/** Longer than any command takes; what still runs then is ended and fails the comparison by its code. */
+/**
+ * Longer than any command should take. A command still running then is killed, and its exit code fails the comparison.
+ */
 const RUN_MS_MAX = 15_000;
 
 export function requireKvctl(): void {
   if (!existsSync(KVCTL)) throw new Error(`${KVCTL} is missing: run "npm run build" first, or set HEXKEEP_DIST`);
 }
 
-/** Runs one command line; text is byte strings (latin1). */
+/** Runs one command line. Input and output are byte strings (latin1). */
 export function run(tool: Tool, args: readonly string[], options: RunOptions = {}): Promise<Outcome> {
   const [file, before] = tool === 'etcdctl' ? ['etcdctl', []] : [process.execPath, [KVCTL]];
   return new Promise((done, reject) => {
@@ -65,7 +67,7 @@ export function run(tool: Tool, args: readonly string[], options: RunOptions = {
       stderr += chunk.toString('latin1');
       interruptAt(options.untilError, stderr);
     });
-    // A command that does not read its input is gone when it comes.
+    // A command that does not read its input may exit before the input is written.
     child.stdin.on('error', () => undefined);
     child.stdin.end(Buffer.from(options.stdin ?? '', 'latin1'));
     child.once('error', reject);
@@ -82,7 +84,7 @@ const LOG_LINE = /^(\{"level":"|WARNING: |INFO: )/;
 const INPUT_WARNING = /^Warning: .*, as in etcdctl/;
 const STAMP = /^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d\.\d{6} /;
 
-/** The messages for people: without log lines, times, and the program's name. */
+/** Returns the error messages without log lines, timestamps and the program's name. */
 export function messages(stderr: string): string {
   return stderr
     .split('\n')
@@ -92,7 +94,7 @@ export function messages(stderr: string): string {
     .replaceAll('etcdctl', 'kvctl');
 }
 
-/** What differs between two clusters or two moments: addresses, identifiers, times, sizes, hashes, log positions. */
+/** Masks what differs between two clusters or runs: addresses, IDs, times, sizes, hashes and log positions. */
 export function comparable(text: string): string {
   return (
     text
@@ -112,7 +114,7 @@ export function comparable(text: string): string {
       .replace(/, \d+, \d+, $/gm, ', <n>, <n>, ')
       .replace(/\| +\d+ +\| +\d+ +\| +\|$/gm, '| <n> | <n> | |')
       .replace(/(<address>(?:, | +\| +))\d{5,10}\b/g, '$1<hash>')
-      // Keys of locks and elections end in the lease.
+      // Keys of locks and elections end in a lease ID.
       .replace(/"key":"([\w+/=]+)"/g, (_, key: string) => `"key":${Buffer.from(key, 'base64').toString('latin1')}`)
       .replace(/\b[0-9a-f]{12,16}\b/g, '<id>')
       .replace(/remaining\(\d+s\)/g, 'remaining(<n>s)')
@@ -129,7 +131,7 @@ export class ResidentKvctl {
     env: cleanEnvironment(),
     stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
   });
-  /** Done with what it was asked for last. */
+  /** Resolves when the previous command has finished. */
   #last: Promise<unknown> = once(this.#child, 'message');
 
   run(args: readonly string[], { env = {} }: Pick<RunOptions, 'env'> = {}): Promise<Outcome> {

@@ -1,16 +1,16 @@
-// Command lines that etcdctl and kvctl run side by side, each against an etcd of its own. They are
-// one story: later steps see what earlier ones have written.
+// Command lines that etcdctl and kvctl both run, each against its own etcd. They run in order, and later steps depend
+// on earlier writes.
 
 import { accessSteps } from './access-steps.js';
 import type { Step } from './step.js';
 
 const words = (line: string): string[] => (line === '' ? [] : line.split(' '));
 
-/** A command line without spaces inside its words. */
+/** Builds a step from a command line whose arguments contain no spaces. */
 const step = (line: string, options: Omit<Step, 'args'> = {}): Step => ({ args: words(line), ...options });
 
 const FORMATS = ['simple', 'json', 'fields', 'table', 'protobuf', 'bogus', ''];
-/** Of the protobuf format only what has no identifiers in it is comparable between two clusters. */
+/** Protobuf output contains IDs, which cannot be masked to compare two clusters. */
 const TEXT_FORMATS = FORMATS.filter((format) => format !== 'protobuf');
 const inFormats = (line: string): Step[] => TEXT_FORMATS.map((format) => step(`${line} --write-out=${format}`));
 
@@ -331,7 +331,7 @@ const usage: Step[] = [
   ...['lease grant', 'lease keep-alive', 'lease list', 'lease revoke', 'lease timetolive'].map((name) =>
     step(`${name} -h`),
   ),
-  // Those of snapshots have a flag of ours.
+  // The snapshot commands are omitted, because kvctl gives them an extra flag.
   ...['endpoint status', 'endpoint health', 'endpoint hashkv', 'member list'].map((name) => step(`help ${name}`)),
   step('get k1 --help --bogus'),
   step('get k1 --help=false'),
@@ -359,7 +359,10 @@ export const STEPS: Readonly<Record<string, readonly Step[]>> = {
   'users and roles': accessSteps,
 };
 
-/** With nobody at the address. (etcdctl waits for ever in some commands of leases; kvctl in none.) */
+/**
+ * Commands to run with no server at the address. Some lease commands are omitted, because etcdctl waits for ever in
+ * them.
+ */
 export const UNREACHABLE: readonly string[] = [
   'get a',
   'put a b',
@@ -381,7 +384,7 @@ export const UNREACHABLE: readonly string[] = [
   'move-leader 5',
 ].map((line) => `--command-timeout=300ms ${line}`);
 
-/** Read-only, so that both can be asked of the same cluster, and must then agree to the byte. */
+/** Read-only commands. Both tools run them against the same cluster, and their output must be byte-identical. */
 export const SAME_BYTES: readonly string[] = [
   ...FORMATS.flatMap((format) => [
     `get a --write-out=${format}`,
@@ -390,7 +393,7 @@ export const SAME_BYTES: readonly string[] = [
     `lease list --write-out=${format}`,
     `lease timetolive {lease} --write-out=${format}`,
     `lease keep-alive --once {lease} --write-out=${format}`,
-    // etcdctl dies of a missing header in the format `fields`.
+    // etcdctl crashes on the missing header with `-w fields`.
     ...(format === 'fields' ? [] : [`alarm disarm --write-out=${format}`]),
     `endpoint hashkv --write-out=${format}`,
     `endpoint hashkv --cluster --write-out=${format}`,

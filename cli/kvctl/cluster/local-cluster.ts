@@ -1,5 +1,5 @@
-// A local cluster of real kvd processes in a folder of its own. What is running is recorded in
-// `cluster.json` there, so that each command finds the cluster that another one started.
+// A local cluster of kvd processes in one directory. `cluster.json` in that directory records the members, so that
+// later commands can find the cluster.
 
 import { spawn } from 'node:child_process';
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -17,11 +17,11 @@ export interface LocalMember {
   readonly peerUrl: string;
   readonly dataDir: string;
   readonly logFile: string;
-  /** It came to a cluster that others had begun. */
+  /** True if the member was added to an existing cluster. */
   readonly joined?: boolean;
-  /** The cluster has it no more: it can not run. */
+  /** True if the member was removed from the cluster; it cannot be started again. */
   removed?: boolean;
-  /** 0 when it was stopped. */
+  /** Process ID; 0 if the member is stopped. */
   pid: number;
 }
 
@@ -32,7 +32,7 @@ interface Record {
   readonly members: LocalMember[];
 }
 
-/** `number`: from 1. */
+/** Describes a new member. `number` starts at 1. */
 function newMember(folder: string, number: number, [clientPort, peerPort]: readonly number[]): LocalMember {
   const name = `node${number}`;
   return {
@@ -46,11 +46,11 @@ function newMember(folder: string, number: number, [clientPort, peerPort]: reado
 }
 
 export interface UpOptions {
-  /** 1 to 9. */
+  /** Number of members, from 1 to 9. */
   readonly nodes: number;
-  /** Member i gets basePort + 10 i for clients and the next one for peers; 0: free ports. */
+  /** Member i (from 0) uses basePort + 10 * i for clients and the next port for peers. 0 picks free ports. */
   readonly basePort: number;
-  /** More flags for every kvd. */
+  /** Extra flags for every kvd process. */
   readonly flags?: readonly string[];
 }
 
@@ -60,7 +60,7 @@ const READY_TIMEOUT_MS = 20_000;
 const STOP_TIMEOUT_MS = 10_000;
 const POLL_MS = 50;
 
-/** The server's program, beside this one in the build. */
+/** Path of the kvd executable in the build output. */
 const kvdPath = (): string => join(dirname(fileURLToPath(import.meta.url)), '..', '..', 'kvd.cjs');
 
 function isAlive(pid: number): boolean {
@@ -73,24 +73,27 @@ function isAlive(pid: number): boolean {
   }
 }
 
-/** A pid may have been given to another process since: only a kvd of this folder counts. */
+/**
+ * Whether the member's process is running. PIDs are reused, so the process must also have the member's data directory
+ * in its command line.
+ */
 function runs(member: LocalMember): boolean {
   if (!isAlive(member.pid)) return false;
   try {
     return readFileSync(`/proc/${member.pid}/cmdline`, 'utf8').includes(member.dataDir);
   } catch {
-    return true; // no /proc here: trust the record
+    return true; // without /proc, trust the recorded PID
   }
 }
 
-/** A client and a peer port for each member; none may be in use. */
+/** Returns a client port and a peer port for each member. Throws ConfigError if any is in use. */
 async function portsFrom(basePort: number, nodes: number): Promise<number[]> {
   const ports = Array.from({ length: nodes * 2 }, (_, i) => basePort + 10 * (i >> 1) + (i & 1));
   const last = ports.at(-1) as number;
   if (last > PORT_MAX) throw new ConfigError(`--base-port: ${nodes} nodes would need ports up to ${last}`);
   for (const port of ports)
     if (!(await isFree(port)))
-      throw new ConfigError(`--base-port: port ${port} is in use; write another, or 0 for free ones`);
+      throw new ConfigError(`--base-port: port ${port} is in use; choose another, or 0 to pick free ports`);
   return ports;
 }
 
@@ -105,11 +108,11 @@ function readRecord(file: string): Record {
   throw new ConfigError(`${file} is not the record of a local cluster of this version`);
 }
 
-/** Its methods throw ConfigError, with a text for the user, where something is not as it has to be. */
+/** Controls a local cluster. Its methods report failures as ConfigError, with a message for the user. */
 export class LocalCluster {
   readonly folder: string;
   readonly #record: Record;
-  /** What is in the environment of members that are started from now on, beside that of this process. */
+  /** Returns extra environment variables for a member. Applies to members started from now on. */
   environmentOf: (member: LocalMember) => NodeJS.ProcessEnv = () => ({});
   #closing = false;
 
@@ -118,7 +121,7 @@ export class LocalCluster {
     this.#record = record;
   }
 
-  /** The cluster of a folder. Throws ConfigError when there is none. */
+  /** Opens the cluster in a directory. Throws ConfigError if there is none. */
   static open(folder: string): LocalCluster {
     const file = join(folder, 'cluster.json');
     if (!existsSync(file)) {
@@ -131,7 +134,7 @@ export class LocalCluster {
     return cluster;
   }
 
-  /** Starts a cluster, or the members of an existing one that do not run, and waits until it serves. */
+  /** Starts a new cluster, or the stopped members of an existing one, and waits until it is healthy. */
   static async up(folder: string, options: UpOptions): Promise<LocalCluster> {
     const exists = existsSync(join(folder, 'cluster.json'));
     const cluster = exists ? LocalCluster.open(folder) : await LocalCluster.create(folder, options);
@@ -139,7 +142,7 @@ export class LocalCluster {
     return cluster;
   }
 
-  /** Starts the members that do not run, and waits until they serve. */
+  /** Starts the stopped members and waits until all are healthy. */
   async start(): Promise<void> {
     for (const member of this.members) if (!runs(member)) this.#spawn(member);
     this.#save();
@@ -147,21 +150,21 @@ export class LocalCluster {
       try {
         return await this.waitUntilHealthy();
       } catch (error) {
-        // Removed while it was stopped: the others have told it now.
+        // A member that was removed while stopped learns this from its peers and exits. Wait again without it.
         if (!this.#noticeRemoved()) throw error;
         this.#save();
       }
     }
   }
 
-  /** By what they said last. Returns whether there are more than were known. */
+  /** Marks stopped members as removed if their last log line says so. Returns whether any were newly marked. */
   #noticeRemoved(): boolean {
     const found = this.members.filter((member) => !runs(member) && lastLine(member.logFile).includes(REMOVED));
     for (const member of found) member.removed = true;
     return found.length > 0;
   }
 
-  /** A new cluster, none of which runs. */
+  /** Creates a cluster without starting its members. */
   static async create(folder: string, options: UpOptions): Promise<LocalCluster> {
     const { nodes, basePort } = options;
     if (!Number.isInteger(nodes) || nodes < 1 || nodes > NODES_MAX)
@@ -177,7 +180,9 @@ export class LocalCluster {
     });
   }
 
-  /** Starts a member more, once `admit` has added it to the cluster that runs. Resolves when it serves. */
+  /**
+   * Adds a member: `admit` registers it with the running cluster, and then it is started. Resolves when it is healthy.
+   */
   async join(admit: (member: LocalMember) => Promise<void>, timeoutMs = READY_TIMEOUT_MS): Promise<LocalMember> {
     const ports = await freePorts(2);
     const member = { ...newMember(this.folder, this.#record.members.length + 1, ports), joined: true };
@@ -193,7 +198,7 @@ export class LocalCluster {
     return this.#record.members.filter(({ removed }) => removed !== true);
   }
 
-  /** Those that were members once. */
+  /** Members that were removed from the cluster. */
   get removed(): readonly LocalMember[] {
     return this.#record.members.filter(({ removed }) => removed === true);
   }
@@ -206,7 +211,7 @@ export class LocalCluster {
     return runs(member);
   }
 
-  /** Throws ConfigError for a name that is none of the members'. */
+  /** Looks up a member by name. Throws ConfigError for an unknown name. */
   member(name: string): LocalMember {
     const found = this.members.find((m) => m.name === name);
     if (found !== undefined) return found;
@@ -218,7 +223,7 @@ export class LocalCluster {
   }
 
   #spawn(member: LocalMember): void {
-    // A restart that was under way when everything was told to end.
+    // A restart may still be in progress when `down` is called.
     if (this.#closing) throw new ConfigError('the cluster is being stopped');
     const initial = this.members.map((m) => `${m.name}=${m.peerUrl}`).join(',');
     const args = [
@@ -246,13 +251,15 @@ export class LocalCluster {
     member.pid = child.pid ?? 0;
   }
 
-  /** Rejects with ConfigError that quotes the log of a member that ended or does not come up. */
+  /**
+   * Waits until `members` are healthy. Rejects with ConfigError if one exits (quoting its last log line) or times out.
+   */
   async waitUntilHealthy(timeoutMs = READY_TIMEOUT_MS, members = this.members): Promise<void> {
     const deadline = Date.now() + timeoutMs;
     for (const member of members) {
       if (member.pid === 0) continue;
       while (!(await isHealthy(member.clientUrl))) {
-        if (!runs(member)) throw new ConfigError(`${member.name} ended: ${lastLine(member.logFile)}`);
+        if (!runs(member)) throw new ConfigError(`${member.name} exited: ${lastLine(member.logFile)}`);
         if (Date.now() > deadline)
           throw new ConfigError(`${member.name} is not healthy after ${timeoutMs / 1000} s: see ${member.logFile}`);
         await pause(POLL_MS);
@@ -261,11 +268,11 @@ export class LocalCluster {
   }
 
   kill(member: LocalMember, signal: NodeJS.Signals = 'SIGKILL'): void {
-    if (!runs(member)) throw new ConfigError(`${member.name} does not run`);
+    if (!runs(member)) throw new ConfigError(`${member.name} is not running`);
     process.kill(member.pid, signal);
   }
 
-  /** Waits until a member that was told to end has ended; kills it when it takes too long. */
+  /** Waits for a signalled member to exit, and sends SIGKILL if that takes too long. */
   async ended(member: LocalMember): Promise<void> {
     const deadline = Date.now() + STOP_TIMEOUT_MS;
     while (runs(member)) {
@@ -284,12 +291,12 @@ export class LocalCluster {
     await this.waitUntilHealthy(READY_TIMEOUT_MS, [member]);
   }
 
-  /** Ends every member; `remove` deletes the folder with all data. */
+  /** Stops every member. With `remove`, also deletes the directory with all data. */
   async down(remove: boolean): Promise<void> {
     this.#closing = true;
     for (const member of this.members) {
       if (!runs(member)) continue;
-      // A paused process would sleep through it.
+      // A suspended process does not handle SIGTERM, so resume it first.
       process.kill(member.pid, 'SIGCONT');
       process.kill(member.pid, 'SIGTERM');
     }

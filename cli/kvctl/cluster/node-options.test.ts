@@ -6,6 +6,6 @@ it.each([
   [2, 1],
   [4, 3],
   [64, 4],
-])('on %d cores V8 has %d helper threads', (cores, helpers) => {
+])('on %d cores V8 gets %d helper threads', (cores, helpers) => {
   expect(nodeOptionsFor(cores)).toEqual([`--v8-pool-size=${helpers}`]);
 });

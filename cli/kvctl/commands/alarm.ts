@@ -13,7 +13,7 @@ export const list: Run = async (context, args) => {
   (await context.printer()).alarms({ header: undefined, alarms });
 };
 
-/** One request for each alarm of each member: the server takes no other. */
+/** Sends one request per alarm and member, because the API cannot clear several at once. */
 export const disarm: Run = async (context, args) => {
   checkNone('disarm', args);
   const active = await context.ask(MaintenanceService.alarm, { action: AlarmAction.GET }, 'read');

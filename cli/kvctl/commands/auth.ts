@@ -12,8 +12,8 @@ function checkNone(command: string, args: readonly string[]): void {
 
 const ROOT = 'root';
 
-/** As etcdctl does: the user root gets the role root if he lacks it. */
-async function giveRootItsRole(context: Context): Promise<void> {
+/** Grants the root role to the root user, creating the role if needed, as etcdctl does. */
+async function grantRootRole(context: Context): Promise<void> {
   const { roles } = await context.ask(AuthService.roleList, {}, 'read');
   if (!roles.includes(ROOT)) await context.ask(AuthService.roleAdd, { name: ROOT }, 'write');
   await context.ask(AuthService.userGrantRole, { user: ROOT, role: ROOT }, 'write');
@@ -25,7 +25,7 @@ export const enable: Run = async (context, args) => {
     await context.ask(AuthService.authEnable, {}, 'write');
   } catch (error) {
     if (!(error instanceof ExitError) || !errors.rootRoleMissing.is(error.cause)) throw error;
-    await giveRootItsRole(context);
+    await grantRootRole(context);
     await context.ask(AuthService.authEnable, {}, 'write');
   }
   write('Authentication Enabled\n');

@@ -1,4 +1,4 @@
-// Keys that are no UTF-8, in what tells where they belong: as "get" prints them.
+// The routing and partition commands print keys that are not UTF-8 in the same way as "get".
 
 import { afterEach, expect, it, vi } from 'vitest';
 import type { Context } from '../context.js';
@@ -13,7 +13,7 @@ const rule = { prefix: Buffer.from('bin\xff/', 'latin1'), segments: 1 };
 const routingPart = Buffer.from(KEY, 'latin1');
 const answer = { rules: [rule], rule, extent: routingPart, routingPart, slot: 7, partition: 2, leaderMemberId: 10n };
 
-/** What the command prints, one character a byte. */
+/** Returns the command's output as a byte string. */
 async function printed(run: typeof list, args: readonly string[], format: string, hex = false): Promise<string> {
   let out = '';
   vi.spyOn(process.stdout, 'write').mockImplementation((chunk) => {
@@ -27,7 +27,7 @@ async function printed(run: typeof list, args: readonly string[], format: string
 
 const HEX = '\\x62\\x69\\x6e\\xff\\x2f';
 
-it('come through unchanged, and in hexadecimal with --hex', async () => {
+it('binary keys are printed unchanged, or in hexadecimal with --hex', async () => {
   expect(await printed(check, [KEY], 'simple')).toBe(`${KEY}, ${KEY}, bin\xff/ +1, ${KEY}, 7, 2\n`);
   expect(await printed(check, [KEY], 'simple', true)).toBe(`${HEX}\\x78, ${HEX}\\x78, ${HEX} +1, ${HEX}\\x78, 7, 2\n`);
   expect(await printed(list, [], 'simple')).toBe('bin\xff/ +1\n');
@@ -35,7 +35,7 @@ it('come through unchanged, and in hexadecimal with --hex', async () => {
   expect(await printed(where, [KEY], 'simple', true)).toBe(`${HEX}\\x78, 2, 7, ${HEX}\\x78, a\n`);
 });
 
-it('are quoted among fields, and base64 in JSON', async () => {
+it('binary keys are quoted with -w fields and base64-encoded with -w json', async () => {
   expect(await printed(list, [], 'fields')).toContain('"Prefix" : "bin\\xff/"\n');
   expect(JSON.parse(await printed(check, [KEY], 'json')).keys[0]).toMatchObject({
     key_base64: routingPart.toString('base64'),

@@ -1,11 +1,11 @@
-// Completion scripts, written from the table of commands.
+// Generates shell completion scripts from the table of commands.
 
 import { type CommandSpec, findGroup, type GroupSpec, type Run } from '../command-spec.js';
 import { type Flag, GLOBAL_FLAGS } from '../flag.js';
 import { fromUtf8, write } from '../text.js';
 
 interface Level {
-  /** Words that lead here: '' or a group's or command's path. */
+  /** The path of a group or command; '' for the top level. */
   readonly path: string;
   readonly words: readonly string[];
   readonly flags: readonly Flag[];
@@ -37,7 +37,10 @@ const flagWords = ({ flags, isLocal }: Level): string =>
     .concat('--help')
     .join(' ');
 
-/** Finds the level by the words before the cursor that are no flags; the longest known path wins. */
+/**
+ * The bash script. It matches the non-flag words before the cursor against the known paths, and completes for the
+ * longest match.
+ */
 function bash(levels: readonly Level[]): string {
   const cases = levels
     .map((level) => `    "${level.path}") words="${level.words.join(' ')}"; flags="${flagWords(level)}";;`)
@@ -65,7 +68,7 @@ complete -o default -F _kvctl kvctl
 `;
 }
 
-/** zsh runs bash's way of completing. */
+/** The zsh script reuses the bash script through bashcompinit. */
 const zsh = (levels: readonly Level[]): string => `#compdef kvctl
 autoload -U +X bashcompinit && bashcompinit
 ${bash(levels)}`;

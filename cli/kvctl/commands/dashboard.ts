@@ -5,7 +5,7 @@ import { tlsOptions } from '../identity.js';
 import { asker } from '../reach.js';
 import { write } from '../text.js';
 
-/** Where the first member that answers has its dashboard. */
+/** Prints the dashboard URL of the first endpoint that serves one. */
 export const dashboard: Run = async (context) => {
   const { global } = context;
   let reason = '';
@@ -14,9 +14,9 @@ export const dashboard: Run = async (context) => {
     try {
       const { status } = await asker(address, tls)('/ui');
       if (status === 200) return write(`${tls === undefined ? 'http' : 'https'}://${address}/ui\n`);
-      reason = `${endpoint} has none: it is served by members of Hexkeep since 0.1`;
+      reason = `${endpoint} does not serve one; it needs Hexkeep 0.1 or later`;
     } catch (error) {
-      reason ||= `${endpoint} does not answer: ${(error as Error).message}`;
+      reason ||= `${endpoint} does not respond: ${(error as Error).message}`;
     }
   }
   throw new ExitError(Exit.error, `no dashboard: ${reason}`);

@@ -1,4 +1,4 @@
-// `downgrade-data`: makes a data directory one that an earlier release reads.
+// `downgrade-data`: converts a data directory to a format that an earlier release can read.
 
 import { writeEarlierFormat } from '../../../src/data-directory/downgrade-data.js';
 import { createRealRuntime } from '../../../src/node/real-runtime.js';

@@ -5,7 +5,7 @@ import { Exit, ExitError, refuse } from '../exit.js';
 import { onBlocked, showHeld, underSession, untilInterrupt } from '../session.js';
 import { toBytes } from '../text.js';
 
-/** Of a candidate's lease (etcd's default for sessions). */
+/** TTL of a candidate's lease; etcd's default for sessions. */
 const SESSION_TTL_SECONDS = 60;
 
 export const elect: Run = async (context, args) => {

@@ -17,7 +17,7 @@ async function healthOf(context: Context, endpoint: string): Promise<EndpointHea
   });
   const connection = await context.connection([endpoint]);
   try {
-    // Any key will do: what counts is that a quorum answers.
+    // The key is arbitrary: a linearizable read succeeds only if a quorum responds.
     await connection.unary(KVService.range, { key: Buffer.from('health') }, 'read');
   } catch (error) {
     const denied = error instanceof RpcError && error.code === Code.permissionDenied;

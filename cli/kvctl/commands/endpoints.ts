@@ -1,10 +1,10 @@
-// The endpoints that a command concerns, one by one.
+// Selects the endpoints for commands that contact each one separately.
 
 import { ClusterService } from '../../../proto/gen/rpc.js';
 import type { Context } from '../context.js';
 import { Exit, ExitError } from '../exit.js';
 
-/** Those of `--endpoints`; with `--cluster` the client URLs of every member. */
+/** Returns the configured endpoints or, with `--cluster`, the client URLs of all members. */
 export async function endpointsOf(context: Context): Promise<readonly string[]> {
   if (!context.options<{ cluster: boolean }>().cluster) return context.endpoints();
   const { members } = await context.ask(ClusterService.memberList, {}, 'read', {

@@ -6,7 +6,7 @@ import { isRefusal } from '../rpc-error.js';
 import { write } from '../text.js';
 import { leaseArgument } from './lease.js';
 
-/** Renewals per TTL, as etcd's client does it. */
+/** Renewals per TTL, as in etcd's client. */
 const RENEWALS_PER_TTL = 3;
 
 export const keepAlive: Run = async (context, args) => {
@@ -15,25 +15,25 @@ export const keepAlive: Run = async (context, args) => {
   const client = await context.client();
   const printer = await context.printer();
   const { commandTimeout } = context.global;
-  /** When the lease ends if it can not be renewed. */
-  let endsAtMs = performance.now() + commandTimeout;
-  /** Before that nothing is known of the lease. */
+  /** Deadline for retrying a failed renewal: the lease's expiry, or the command timeout before the first renewal. */
+  let deadlineMs = performance.now() + commandTimeout;
+  /** Whether any renewal has succeeded. Until then, a timeout does not show that the lease has expired. */
   let isRenewed = false;
   for (;;) {
     const startedMs = performance.now();
     try {
-      const response = await client.lease.renew(id, Math.max(1, Math.min(commandTimeout, endsAtMs - startedMs)));
+      const response = await client.lease.renew(id, Math.max(1, Math.min(commandTimeout, deadlineMs - startedMs)));
       if (response.TTL <= 0) break;
       printer.keepAlive(response);
       if (once) return;
       isRenewed = true;
-      endsAtMs = startedMs + response.TTL * 1_000;
+      deadlineMs = startedMs + response.TTL * 1_000;
       await pause((response.TTL * 1_000) / RENEWALS_PER_TTL);
     } catch (error) {
       if (error instanceof ExitError) throw error;
       if (once) throw new ExitError(Exit.badConnection, await context.reason(error));
       if (isRefusal(error)) throw new ExitError(Exit.error, await context.reason(error));
-      if (performance.now() < endsAtMs) continue;
+      if (performance.now() < deadlineMs) continue;
       if (!isRenewed) throw new ExitError(Exit.error, await context.reason(error));
       break;
     }

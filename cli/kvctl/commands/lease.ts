@@ -4,7 +4,10 @@ import { Exit, onlyArgument, refuse } from '../exit.js';
 import { parseInt64, type SyntaxProblem } from '../go-format.js';
 import { leaseId } from '../operations.js';
 
-/** The one argument that is a lease ID. Throws ExitError with `missing` if there is not exactly one. */
+/**
+ * Parses the only argument as a lease ID. Throws ExitError with the message `missing` unless there is exactly one
+ * argument.
+ */
 export function leaseArgument(args: readonly string[], missing: string): bigint {
   return leaseId(onlyArgument(args, missing), 'bad lease ID arg (', '), expecting ID in Hex');
 }

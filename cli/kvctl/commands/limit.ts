@@ -11,7 +11,7 @@ import { fromUtf8, inline, toBytes, toUtf8, writeError } from '../text.js';
 const EACH: Readonly<Record<string, LimitEach>> = { user: LimitEach.USER, address: LimitEach.ADDRESS };
 const EXAMPLE = "as in 'limit set crawler user=crawler verb=read rate=100'";
 
-/** Terms with a number, and the fields for them. */
+/** Maps the numeric terms of `limit set` to the fields of a Limit. */
 const NUMBERS = {
   rate: 'rate',
   burst: 'burst',
@@ -24,18 +24,19 @@ const NUMBERS = {
 const isNumber = (term: string): term is keyof typeof NUMBERS => Object.hasOwn(NUMBERS, term);
 const UNITS: Readonly<Record<string, number>> = { KiB: 2 ** 10, MiB: 2 ** 20, GiB: 2 ** 30 };
 
-/** `term=value`, in bytes. */
+/** Parses one `term=value` argument, which is a byte string. */
 function termOf(written: string): Partial<Limit> {
   const at = written.indexOf('=');
   const [term, value] = [written.slice(0, at), written.slice(at + 1)];
-  if (at <= 0 || value === '') return refuse(`limit set: '${written}' is no term: write NAME=VALUE, ${EXAMPLE}`);
+  if (at <= 0 || value === '')
+    return refuse(`limit set: '${written}' is not a valid term: write NAME=VALUE, ${EXAMPLE}`);
   if (term === 'prefix') return { prefix: toBytes(value) };
   if (term === 'user' || term === 'address' || term === 'verb') return { [term]: toUtf8(value) };
   if (term === 'each')
     return { each: EACH[value] ?? refuse(`limit set: each=${value}: write each=user or each=address`) };
   if (!isNumber(term))
     return refuse(
-      `limit set: there is no '${term}': a limit has user, address, verb, prefix, each, ${Object.keys(NUMBERS).join(', ')}`,
+      `limit set: unknown term '${term}'; the terms are user, address, verb, prefix, each, ${Object.keys(NUMBERS).join(', ')}`,
     );
   const [, digits, unit = ''] = /^(\d{1,12})([KMG]iB)?$/.exec(value) ?? [];
   const isSize = term === 'bytes' || term === 'history';
@@ -44,7 +45,7 @@ function termOf(written: string): Partial<Limit> {
   return { [NUMBERS[term]]: Number(digits) * (UNITS[unit] ?? 1) };
 }
 
-/** The terms as `limit set` takes them. */
+/** Returns a limit's terms under the names that `limit set` accepts. */
 function termsOf(limit: Limit): ReportRecord {
   const { name, user, address, verb, prefix, each } = limit;
   const eachName = Object.keys(EACH).find((known) => EACH[known] === each) ?? '';
@@ -59,7 +60,7 @@ function termsOf(limit: Limit): ReportRecord {
   ];
 }
 
-/** A shell comment, so that the line can still be pasted behind `limit set`. */
+/** Formats the usage as a shell comment, so that the line can still be pasted after `limit set`. */
 function usageComment(limit: Limit, usage: LimitUsage | undefined): string {
   if (usage === undefined) return '';
   const figures = [
@@ -90,10 +91,10 @@ const usageFields = (usage: LimitUsage | undefined): ReportRecord =>
         ['incomplete', usage.incomplete],
       ];
 
-/** Keeps a name on one line of a terminal. */
+/** Escapes a name so that it stays on one line of a terminal. */
 const line = (text: string): string => toUtf8(inline(fromUtf8(text)));
 
-/** `usage` is in the order of `limits`. Earlier releases send none. */
+/** Prints limits. `usage` has the same order as `limits`; servers of earlier releases send no usage. */
 async function print(context: Context, limits: readonly Limit[], usage: readonly LimitUsage[] = []): Promise<void> {
   const records = limits.map((limit, i) => [...termsOf(limit), ...usageFields(usage[i])]);
   const parts = limits.flatMap((limit, i) => {
@@ -116,28 +117,29 @@ export const set: Run = async (context, args) => {
   await context.ask(LimitsService.set, { limit }, 'write');
   if (limit.historyBytes > 0) await checkHistoryKept(context, limit);
   await print(context, [limit]);
-  if (limit.user !== '') await warnOfStranger(context, limit.user);
-  if (limit.keys > 0) await warnOfFull(context, limit);
+  if (limit.user !== '') await warnIfUnknownUser(context, limit.user);
+  if (limit.keys > 0) await warnIfQuotaReached(context, limit);
 };
 
-/** A server of an earlier release silently drops the term. */
+/** Fails if the server is of an earlier release, which silently drops the `history` term. */
 async function checkHistoryKept(context: Context, { name }: Limit): Promise<void> {
   const { usage } = await context.ask(LimitsService.get, { name }, 'read');
-  if (usage === undefined) refuse('limit set: this server does not know history=, and has set the limit without it');
+  if (usage === undefined) refuse('limit set: this server does not support history=, and has set the limit without it');
 }
 
-/** Whoever adds a key would be the first to notice. */
-async function warnOfFull(context: Context, { prefix, keys }: Limit): Promise<void> {
+/** Warns if the prefix is already at its key quota. Otherwise nobody would notice until a write fails. */
+async function warnIfQuotaReached(context: Context, { prefix, keys }: Limit): Promise<void> {
   const below = { key: prefix, rangeEnd: prefixEnd(prefix) ?? Buffer.of(0), countOnly: true };
   const { count } = await context.ask(KVService.range, below, 'read');
-  if (count >= keys) writeError(`There are ${count} keys already: none can be added\n`);
+  if (count >= keys) writeError(`There are ${count} keys already, so the quota allows no more\n`);
 }
 
-/** A limit for a name with a typo would limit nobody, and look as if it did. */
-async function warnOfStranger(context: Context, user: string): Promise<void> {
+/** Warns if the user does not exist. A limit with a misspelt user name would silently have no effect. */
+async function warnIfUnknownUser(context: Context, user: string): Promise<void> {
   if (!(await context.ask(AuthService.authStatus, {}, 'read')).enabled) return;
   const { users } = await context.ask(AuthService.userList, {}, 'read');
-  if (!users.includes(user)) writeError(`There is no user ${fromUtf8(user)} yet: the limit holds once there is\n`);
+  if (!users.includes(user))
+    writeError(`There is no user ${fromUtf8(user)} yet; the limit applies once that user is created\n`);
 }
 
 export const get: Run = async (context, args) => {

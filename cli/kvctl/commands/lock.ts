@@ -23,7 +23,7 @@ export const lock: Run = async (context, args) => {
   const options = context.options<Options>();
   if (options.permits < 1) refuse('--permits must be 1 or more');
   if (options.shared && options.permits > 1)
-    refuse('--shared and --permits exclude each other: any number may share a lock');
+    refuse('--shared and --permits are mutually exclusive: a shared lock has no limit on its holders');
   if (options.killAfter < 0) refuse('--kill-after is negative');
   await underSession(context, options.ttl, async (client, session, interrupted) => {
     const held = await acquire(client, toBytes(name), session, options, interrupted);
@@ -45,14 +45,14 @@ function acquire(
   return client.lock[how](name, session, { signal, shared, onBlocked });
 }
 
-/** While the program runs, which ends when the lock is lost. */
+/** Runs the command while the lock is held, and terminates it if the lock is lost. */
 async function hold(context: Context, name: string, held: HeldLock, command: readonly string[]): Promise<void> {
   const key = Buffer.from(held.key).toString('utf8');
   const env = { ...context.env, ETCD_LOCK_KEY: key, ETCD_LOCK_REV: String(held.token) };
   const job = new Job(command, env, context.options<Options>().killAfter);
   const lose = (): void => {
     const reason = errorText(held.signal.reason);
-    writeError(`Error: the lock ${name} is lost (${reason}): its command is told to end\n`);
+    writeError(`Error: the lock ${name} is lost (${reason}): terminating the command\n`);
     job.end();
   };
   held.signal.addEventListener('abort', lose, { once: true });

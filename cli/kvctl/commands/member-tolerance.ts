@@ -1,9 +1,9 @@
-// What `member add` says about the failures that the cluster tolerates.
+// The message of `member add` about how many failures the cluster tolerates.
 
 export interface AfterAddition {
   /** Voting members, the new one included. */
   readonly voters: number;
-  /** 0: every member votes. */
+  /** 0 means that every member votes. */
   readonly replicationFactor: number;
   readonly isLearner: boolean;
 }

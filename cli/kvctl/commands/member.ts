@@ -27,7 +27,7 @@ function peerUrlsOf(context: Context): string[] {
   return urls;
 }
 
-/** As etcd's client library does, before it asks the server. */
+/** Validates a peer URL before it is sent, as etcd's client library does. */
 function checkPeerUrl(url: string): void {
   const fail = (what: string): never => {
     throw new ExitError(Exit.error, `${what}: ${fromUtf8(url)}`);
@@ -65,17 +65,17 @@ export const add: Run = async (context, args) => {
   (await context.printer()).memberChange({ change: 'add', id, response });
   if (context.global.writeOut !== 'simple') return;
   await printStart(context, toUtf8(name), id, peerURLs);
-  // The member is added either way, and etcd has no such service.
+  // Errors are ignored: the member is already added, and etcd has no Partitions service.
   const ring = await context.ask(PartitionsService.ring, {}, 'read').catch(() => undefined);
   if (ring === undefined) return;
   const voters = response.members.filter((member) => !member.isLearner).length;
-  // Scripts evaluate the standard output.
+  // The note goes to standard error, because scripts evaluate standard output.
   process.stderr.write(toleranceText({ voters, replicationFactor: ring.replicationFactor, isLearner }));
 };
 
-/** What the new member is to be started with. */
+/** Prints the environment variables with which to start the new member. */
 async function printStart(context: Context, name: string, id: bigint, peerURLs: readonly string[]): Promise<void> {
-  // A linearizable read first: whoever answers then knows the new member.
+  // A linearizable read ensures that the contacted server has applied the addition before it lists the members.
   await context.ask(KVService.range, { key: Buffer.from('_') }, 'read');
   const { members } = await context.ask(ClusterService.memberList, {}, 'read');
   const cluster = members.flatMap((m) => m.peerURLs.map((url) => `${m.ID === id ? name : m.name}=${url}`));
@@ -89,10 +89,10 @@ async function printStart(context: Context, name: string, id: bigint, peerURLs: 
 
 export const remove: Run = async (context, args) => {
   const ID = await memberIdOf(context, args);
-  // What it holds moves to others first, and goes on to move when nobody waits.
+  // The member's replicas move to other members first. That continues after a timeout, so the error explains it.
   const text = (reason: string): string =>
     /deadline exceeded|timed out/.test(reason)
-      ? `${reason}\nIt may be leaving: "member list" shows it until it is gone`
+      ? `${reason}\nThe removal may still be in progress; "member list" shows the member until it is complete`
       : reason;
   const response = await context.ask(ClusterService.memberRemove, { ID }, 'write', { text });
   (await context.printer()).memberChange({ change: 'remove', id: ID, response });

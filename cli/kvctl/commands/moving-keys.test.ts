@@ -21,8 +21,8 @@ it.each([
     { partition: 2, share: 1 / 2 },
     '100 of about 150 keys have moved\n200 keys have moved\n',
   ],
-  ['as far as it is known where a rule changes', undefined, '100 keys have moved\n200 keys have moved\n'],
-])('it is told how many keys have moved, %s', async (_, giver, told) => {
+  ['without a total after a rule change', undefined, '100 keys have moved\n200 keys have moved\n'],
+])('reports how many keys have moved, %s', async (_, giver, expected) => {
   vi.useFakeTimers();
   let written = '';
   vi.spyOn(process.stderr, 'write').mockImplementation((chunk) => {
@@ -38,10 +38,10 @@ it.each([
   const moved = untilMoved({ ask, options: () => ({ wait: true }) } as unknown as Context, giver);
   await vi.advanceTimersByTimeAsync(5_000);
   await moved;
-  expect(written).toBe(told);
+  expect(written).toBe(expected);
 });
 
-it('who presses Ctrl-C is told that the move goes on, and the command ends by that signal', async () => {
+it('Ctrl-C reports that the move continues, and ends the command with SIGINT', async () => {
   const written = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
   const killed = vi.spyOn(process, 'kill').mockReturnValue(true);
   const exited = vi.spyOn(process, 'exit').mockReturnValue(undefined as never);
@@ -51,7 +51,9 @@ it('who presses Ctrl-C is told that the move goes on, and the command ends by th
     return { pending: false };
   };
   await untilMoved({ ask, options: () => ({ wait: true }) } as unknown as Context);
-  expect(written.mock.calls.join('')).toBe('Interrupted; the keys go on moving, as "kvctl partition list" tells\n');
+  expect(written.mock.calls.join('')).toBe(
+    'Interrupted; the key move continues; "kvctl partition list" shows its progress\n',
+  );
   expect(killed).toHaveBeenCalledWith(process.pid, 'SIGINT');
   expect(exited).toHaveBeenCalledWith(130);
   expect(process.listeners('SIGINT')).toEqual(before);
@@ -65,20 +67,20 @@ describe.each([
     [undefined, ''],
     [
       { from: 1, to: 3, all: false },
-      'Partition 1 is being split, half of it goes to partition 3; keys moved so far: 7\n',
+      'Partition 1 is being split, and half of it is moving to partition 3; keys moved so far: 7\n',
     ],
     [{ from: 2, to: 1, all: true }, 'Partition 2 is being merged into partition 1; keys moved so far: 7\n'],
     [{ from: 0, to: 0, all: false }, 'Keys are moving between partitions: 7 so far\n'],
-  ])('tells of the move %j', async (move, told) => {
+  ])('reports the key move %j', async (move, expected) => {
     const written = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
     const ask = async () => ({ members: [], partitions: [], keyMove: move && { ...move, keysMoved: 7 } });
     const printer = async () => ({ partitionList: vi.fn(), report: vi.fn() });
     await run({ ask, printer, global: { writeOut: 'json' } } as unknown as Context, []);
-    expect(written.mock.calls.map(([text]) => text).join('')).toBe(told);
+    expect(written.mock.calls.map(([text]) => text).join('')).toBe(expected);
   });
 });
 
-it('"partition list" tells scripts of a move as JSON', async () => {
+it('"partition list -w json" includes the key move', async () => {
   vi.spyOn(process.stderr, 'write').mockReturnValue(true);
   const written = vi.spyOn(process.stdout, 'write').mockReturnValue(true);
   const ask = async () => ({ partitions: [], keyMove: { from: 2, to: 1, all: true, keysMoved: 7 } });

@@ -1,69 +1,71 @@
-// Commands that move keys between partitions wait until that is done, and say how far it is.
+// Waits for a key move between partitions and reports its progress.
 
 import { type KeyMove, PartitionsService, RoutingService } from '../../../proto/gen/hexkeep.js';
 import { pause } from '../../../src/timer.js';
 import type { Context } from '../context.js';
 import { writeError } from '../text.js';
 
-const ASK_MS = 200;
-const TELL_EVERY = 10;
+const POLL_MS = 200;
+const POLLS_PER_REPORT = 10;
 const EXIT_BY_SIGINT = 130;
 
-/** For whoever did not wait: scripts read the output itself. */
+/** Reports a key move in progress. Uses standard error, because scripts read standard output. */
 export const tellMoving = (keysMoved: number): void =>
   writeError(`Keys are moving between partitions: ${keysMoved} so far\n`);
 
-/** The same, with what is done. Undefined: nothing. */
+/** Like `tellMoving`, but also names the split or merge. Prints nothing if `move` is undefined. */
 export function tellMove(move: KeyMove | undefined): void {
   if (move === undefined) return;
   const { from, to, all, keysMoved } = move;
   if (from === 0) return tellMoving(keysMoved);
-  const what = all ? `is being merged into partition ${to}` : `is being split, half of it goes to partition ${to}`;
+  const what = all
+    ? `is being merged into partition ${to}`
+    : `is being split, and half of it is moving to partition ${to}`;
   writeError(`Partition ${from} ${what}; keys moved so far: ${keysMoved}\n`);
 }
 
-const GOES_ON = 'the keys go on moving, as "kvctl partition list" tells';
-const GO_ON = { text: (reason: string) => `${reason}; ${GOES_ON}` };
+const MOVE_CONTINUES = 'the key move continues; "kvctl partition list" shows its progress';
+const WITH_MOVE_HINT = { text: (reason: string) => `${reason}; ${MOVE_CONTINUES}` };
 
-/** A partition that keys leave, and about which share of them. */
-interface Giver {
+/** The partition that keys are leaving, and the approximate fraction of its keys that will move. */
+interface MoveSource {
   readonly partition: number;
   readonly share: number;
 }
 
-/** Resolves when no change of routing moves keys any more; at once, and to false, with --wait=false. */
-export async function untilMoved(context: Context, giver?: Giver): Promise<boolean> {
+/** Waits until no keys are moving and resolves to true. With --wait=false it resolves to false immediately. */
+export async function untilMoved(context: Context, source?: MoveSource): Promise<boolean> {
   if (!context.options<{ readonly wait: boolean }>().wait) return false;
   const interrupted = (): void => {
-    writeError(`Interrupted; ${GOES_ON}\n`);
+    writeError(`Interrupted; ${MOVE_CONTINUES}\n`);
     process.kill(process.pid, 'SIGINT');
-    // The first process of a container does not end by that.
+    // PID 1 of a container is not killed by that signal, so exit explicitly.
     process.exit(EXIT_BY_SIGINT);
   };
   process.once('SIGINT', interrupted);
-  await follow(context, giver).finally(() => process.removeListener('SIGINT', interrupted));
+  await follow(context, source).finally(() => process.removeListener('SIGINT', interrupted));
   return true;
 }
 
-async function follow(context: Context, giver: Giver | undefined): Promise<void> {
-  /** 0: not known. */
+async function follow(context: Context, source: MoveSource | undefined): Promise<void> {
+  /** Estimated number of keys to move; 0 if unknown. */
   let total = 0;
-  for (let asked = 0; ; asked++) {
-    const { pending, keysMoved } = await context.ask(RoutingService.list, {}, 'read', GO_ON);
+  for (let polls = 0; ; polls++) {
+    const { pending, keysMoved } = await context.ask(RoutingService.list, {}, 'read', WITH_MOVE_HINT);
     if (!pending) return;
-    if (asked % TELL_EVERY === TELL_EVERY - 1) {
-      if (giver !== undefined && total === 0) {
-        const left = await keysIn(context, giver.partition);
-        if (left > 0) total = Math.round((keysMoved + left) * giver.share);
+    if (polls % POLLS_PER_REPORT === POLLS_PER_REPORT - 1) {
+      if (source !== undefined && total === 0) {
+        const left = await keysIn(context, source.partition);
+        if (left > 0) total = Math.round((keysMoved + left) * source.share);
       }
       writeError(`${keysMoved} ${total > keysMoved ? `of about ${total} ` : ''}keys have moved\n`);
     }
-    await pause(ASK_MS);
+    await pause(POLL_MS);
   }
 }
 
-/** 0 also where nobody tells. */
+/** Returns the number of keys in a partition, or 0 if it is not reported. */
 async function keysIn(context: Context, partition: number): Promise<number> {
-  const { partitions } = await context.ask(PartitionsService.list, {}, 'read', GO_ON);
+  const { partitions } = await context.ask(PartitionsService.list, {}, 'read', WITH_MOVE_HINT);
   return partitions.find(({ number }) => number === partition)?.keys ?? 0;
 }

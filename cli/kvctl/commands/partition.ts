@@ -8,7 +8,7 @@ import { ringPicture } from '../ring-picture.js';
 import { toBytes, write } from '../text.js';
 import { tellMove, untilMoved } from './moving-keys.js';
 
-/** A partition that is getting its first keys has some before it owns slots. */
+/** Whether a partition holds data. The target of a key move has keys before it owns slots. */
 export const isInUse = ({ number, slots, keys }: Pick<Partition, 'number' | 'slots' | 'keys'>): boolean =>
   number === SYSTEM_GROUP || slots > 0 || keys > 0;
 
@@ -21,7 +21,7 @@ export const list: Run = async (context) => {
 async function printList(context: Context, response: PartitionListResponse): Promise<void> {
   const { writeOut } = context.global;
   const isTable = writeOut === 'table' || (writeOut === 'simple' && process.stdout.isTTY);
-  // Scripts read the others, whose order is promised.
+  // The other formats are read by scripts and have a stable layout, so they list every partition.
   if (!isTable) return (await context.printer()).partitionList(response);
   const { TablePrinter } = await import('../printers/table.js');
   const { all } = context.options<{ readonly all?: boolean }>();
@@ -29,7 +29,11 @@ async function printList(context: Context, response: PartitionListResponse): Pro
   new TablePrinter().partitionList({ ...response, partitions });
   const spare = response.partitions.length - partitions.length;
   if (spare > 0)
-    write(spare === 1 ? '1 more owns no keys: --all shows it\n' : `${spare} more own no keys: --all shows them\n`);
+    write(
+      spare === 1
+        ? '1 empty partition is hidden; --all shows it\n'
+        : `${spare} empty partitions are hidden; --all shows them\n`,
+    );
 }
 
 export const where: Run = async (context, positionals) => {
@@ -44,7 +48,7 @@ export const where: Run = async (context, positionals) => {
 function numberOf(command: string, args: readonly string[]): number {
   const [text, ...others] = args;
   if (text === undefined || others.length > 0) return refuse(`${command} command needs one argument: the partition`);
-  if (!/^\d{1,9}$/.test(text)) return refuse(`${command}: "${text}" is no partition: write its number`);
+  if (!/^\d{1,9}$/.test(text)) return refuse(`${command}: "${text}" is not a partition number`);
   return Number(text);
 }
 
@@ -103,28 +107,28 @@ export const move: Run = async (context, args) => {
     ] as const,
   ];
   const [from, to] = [fromMember.toString(16), toMember.toString(16)];
-  const picture = `The vote in partition ${partition} moves from ${from} to ${to}: "partition show ${partition}" tells how far it is\n`;
+  const picture = `The voting replica of partition ${partition} is moving from ${from} to ${to}: "partition show ${partition}" shows the progress\n`;
   (await context.printer()).report({ header: response.header, title: 'partitions', records, picture });
 };
 
-/** The number in a flag. */
-function otherOf(command: string, flag: string, text: string): number {
+/** Parses a flag's value as a partition number. */
+function partitionFlag(command: string, flag: string, text: string): number {
   if (!/^\d{1,9}$/.test(text)) return refuse(`${command}: --${flag} needs the number of a partition`);
   return Number(text);
 }
 
-async function emptyOne(context: Context): Promise<number> {
+async function findEmptyPartition(context: Context): Promise<number> {
   const { partitions } = await context.ask(PartitionsService.list, {}, 'read');
-  // The cluster says why it has no other.
+  // There is no other partition. Send the request anyway, so that the server's error explains why.
   if (partitions.length === 1) return SYSTEM_GROUP;
   const empty = partitions.find(({ number, slots }) => number !== SYSTEM_GROUP && slots === 0);
-  return empty?.number ?? refuse('partition split: all partitions own keys: --to names the one that gets more');
+  return empty?.number ?? refuse('partition split: no partition is empty; choose the target with --to');
 }
 
 export const split: Run = async (context, args) => {
   const from = numberOf('partition split', args);
   const { to: given } = context.options<{ readonly to: string }>();
-  const to = given === '' ? await emptyOne(context) : otherOf('partition split', 'to', given);
+  const to = given === '' ? await findEmptyPartition(context) : partitionFlag('partition split', 'to', given);
   await context.ask(PartitionsService.split, { from, to, noWait: true }, 'write');
   await untilMoved(context, { partition: from, share: 1 / 2 });
   await list(context, []);
@@ -132,7 +136,7 @@ export const split: Run = async (context, args) => {
 
 export const merge: Run = async (context, args) => {
   const from = numberOf('partition merge', args);
-  const into = otherOf('partition merge', 'into', context.options<{ readonly into: string }>().into);
+  const into = partitionFlag('partition merge', 'into', context.options<{ readonly into: string }>().into);
   await context.ask(PartitionsService.merge, { from, into, noWait: true }, 'write');
   await untilMoved(context, { partition: from, share: 1 });
   await list(context, []);

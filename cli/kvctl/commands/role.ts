@@ -46,7 +46,7 @@ function keysIn({ key, rangeEnd }: Permission): string {
   return Buffer.compare(prefixEnd(key), rangeEnd) === 0 ? `${range} (prefix ${fromBytes(key)})` : range;
 }
 
-/** For `role get`, and `user get --detail`. `role`: as its name is. */
+/** Prints a role's permissions, for `role get` and `user get --detail`. `role` is ordinary text, not a byte string. */
 export const printRole = (context: Context, role: string): Promise<void> =>
   askAndPrint(context, AuthService.roleGet, { role }, 'read', ({ perm }) => {
     const without = (type: PermissionType): string =>

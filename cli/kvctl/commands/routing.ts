@@ -14,7 +14,7 @@ import { KeyText, type ReportRecord } from '../printers/report.js';
 import { toBytes, writeError } from '../text.js';
 import { tellMoving, untilMoved } from './moving-keys.js';
 
-/** Written with or without quotes: `'cells/ +1'` or `cells/ +1`. */
+/** Parses a rule given as one argument or two: `'cells/ +1'` or `cells/ +1`. */
 function ruleOf(command: string, args: readonly string[]): RoutingRule {
   const written = args.join(' ');
   if (args.length > 0) {
@@ -48,41 +48,44 @@ export const list: Run = async (context, args) => {
   if (response.pending) tellMoving(response.keysMoved);
 };
 
-/** Not several with commas, as `--routing-rules` takes them: they would pass for one with a long prefix. */
+/**
+ * Like `ruleOf`, but rejects a comma-separated list in the style of `--routing-rules`, which would be misread as one
+ * rule with a long prefix.
+ */
 function oneRuleOf(command: string, args: readonly string[]): RoutingRule {
-  if (/\/ \+\d+\s*,/.test(args.join(' '))) refuse(`${command} command takes one rule at a time, and these are several`);
+  if (/\/ \+\d+\s*,/.test(args.join(' '))) refuse(`${command} command takes one rule at a time, not a list`);
   return ruleOf(command, args);
 }
 
 export const add: Run = async (context, args) => {
   const rule = oneRuleOf('routing add', args);
-  await changed(context, await context.ask(RoutingService.add, { rule, noWait: true }, 'write'));
+  await finishChange(context, await context.ask(RoutingService.add, { rule, noWait: true }, 'write'));
 };
 
-/** Prints the rules that there are when the keys have moved. */
-async function changed(context: Context, response: RoutingAddResponse | RoutingRemoveResponse): Promise<void> {
+/** Waits for the key move, unless --wait=false is given, and prints the resulting rules. */
+async function finishChange(context: Context, response: RoutingAddResponse | RoutingRemoveResponse): Promise<void> {
   if (!response.pending) return printRules(context, response);
   const hasWaited = await untilMoved(context);
   const now = await context.ask(RoutingService.list, {}, 'read');
   await printRules(context, now);
   if (now.pending && !hasWaited)
-    writeError('The change has begun, and counts once its keys have moved: "routing list" tells when\n');
+    writeError('The change has begun and takes effect once its keys have moved; "routing list" shows the progress\n');
 }
 
 export const remove: Run = async (context, args) => {
   const written = args.join(' ');
   if (written === '') refuse('routing remove command needs one argument: the prefix of the rule');
   const prefix = isRule(written) ? ruleOf('routing remove', args).prefix : toBytes(written);
-  await changed(context, await context.ask(RoutingService.remove, { prefix, noWait: true }, 'write'));
+  await finishChange(context, await context.ask(RoutingService.remove, { prefix, noWait: true }, 'write'));
 };
 
 export const check: Run = async (context, args) => {
   const written = args.join(' ');
   if (written === '') refuse('routing check command needs one argument: a key, or a rule as in "cells/ +1"');
   if (isRule(written)) await checkRule(context, oneRuleOf('routing check', args));
-  else if (args.length > 1) refuse('routing check command needs one argument: put quotes around a key with blanks');
+  else if (args.length > 1) refuse('routing check command needs one argument: put quotes around a key with spaces');
   else {
-    if (/\+\d+$/.test(written)) writeError('This is taken for a key: a rule is written as in "cells/ +1"\n');
+    if (/\+\d+$/.test(written)) writeError('The argument is treated as a key; a rule looks like "cells/ +1"\n');
     await checkKey(context, toBytes(written));
   }
 };
@@ -101,7 +104,7 @@ async function checkKey(context: Context, key: Buffer): Promise<void> {
   (await context.printer()).report({ header, title: 'keys', records: [record] });
 }
 
-/** Ends with 1 when the rule could not be added. */
+/** Reports what adding the rule would move. Exits with 1 if the rule cannot be added. */
 async function checkRule(context: Context, rule: RoutingRule): Promise<void> {
   const { header, refused, keys, example, more } = await context.ask(RoutingService.check, { rule }, 'read');
   const record: ReportRecord = [
@@ -116,6 +119,6 @@ async function checkRule(context: Context, rule: RoutingRule): Promise<void> {
   const possible = ['the rule "', ...partsOf(rule), '" can be added', ...moves];
   const picture = new KeyText(...(refused === '' ? possible : [refused]));
   (await context.printer()).report({ header, title: 'rules', records: [record], picture, isMessage: true });
-  if (more) writeError('There was no time to look at all keys: --command-timeout gives it longer\n');
+  if (more) writeError('The check timed out before it saw all keys; raise --command-timeout for a full count\n');
   if (refused !== '') throw new SilentExit(Exit.error);
 }

@@ -1,4 +1,4 @@
-// `snapshot restore`: makes the data directory of a member of a new cluster.
+// `snapshot restore`: creates the data directory for a member of a new cluster.
 
 import { restore as restoreInto } from '../../../src/backup/restore.js';
 import { ConfigError } from '../../../src/errors.js';
@@ -25,18 +25,21 @@ interface RestoreFlags extends KeyFlag {
   readonly skipHashCheck: boolean;
 }
 
-/** What no file could make right. Throws ExitError. */
+/** Validates the command line before the snapshot is read. Throws ExitError. */
 function check(flags: RestoreFlags, args: readonly string[]): void {
   const { bumpRevision, markCompacted } = flags;
   if (args.length !== 1) refuse('snapshot restore requires exactly one argument');
-  if (bumpRevision < 0) refuse(`--bump-revision=${bumpRevision}: revisions never go back: write 0 or more`);
+  if (bumpRevision < 0) refuse(`--bump-revision=${bumpRevision}: the revision cannot be lowered; use 0 or more`);
   if (bumpRevision > 0 && !markCompacted) refuse('--mark-compacted required if --bump-revision > 0');
   if (bumpRevision === 0 && markCompacted) refuse('--mark-compacted is only for use with --bump-revision > 0');
-  if (flags.skipHashCheck) refuse('--skip-hash-check: a snapshot is only restored if all of it is whole');
+  if (flags.skipHashCheck) refuse('--skip-hash-check: not supported, because a damaged snapshot is never restored');
 }
 
-/** The server's own judgement of the same flags: what is restored can be started with them. Throws ConfigError. */
-function foundingOf(flags: RestoreFlags): ReturnType<typeof toNodeConfig> {
+/**
+ * Validates the flags with kvd's own code, so that the restored member can be started with the same flags. Throws
+ * ConfigError.
+ */
+function bootstrapConfigOf(flags: RestoreFlags): ReturnType<typeof toNodeConfig> {
   const given: readonly (readonly [string, string])[] = [
     ['name', flags.name],
     ['data-dir', flags.dataDir],
@@ -59,7 +62,7 @@ export const restore: Run = async (context, args) => {
   try {
     const partitions = flags.partitions === 'auto' ? 0 : flags.partitions;
     if (partitions < 0) throw new ConfigError(`--partitions: ${partitions} is too small: write 1 or more`);
-    const config = foundingOf(flags);
+    const config = bootstrapConfigOf(flags);
     const { bumpRevision, markCompacted } = flags;
     const grows = flags.partitions === 'auto' ? { grows: true } : {};
     const keys = await keysOf({ encryptionKeyFile: flags.dataEncryptionKeyFile });

@@ -10,7 +10,7 @@ import { asExit, type KeyFlag, keysOf, openSnapshot } from '../snapshot-file.js'
 import { fromUtf8, toUtf8, write, writeError } from '../text.js';
 
 const SHA256_BYTES = 32;
-/** What the server sends before the checksum fills whole blocks. */
+/** The snapshot data before the checksum is a multiple of this size. */
 const BLOCK_BYTES = 512;
 
 const goReason = (error: NodeJS.ErrnoException): string =>
@@ -21,13 +21,13 @@ const goReason = (error: NodeJS.ErrnoException): string =>
     ENOSPC: 'no space left on device',
   })[error.code ?? ''] ?? error.message;
 
-/** Keeps the last 32 bytes apart: they must be the checksum of all that came before. */
-class Verified {
+/** Verifies a snapshot stream, whose last 32 bytes must be the SHA-256 of all bytes before them. */
+class ChecksumVerifier {
   readonly #sha = createHash('sha256');
   #tail: Buffer = Buffer.alloc(0);
   #bytes = 0;
 
-  /** Passes everything on. */
+  /** Hashes the chunks and yields them unchanged. */
   async *watch(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
     for await (const piece of pieces) {
       this.#add(piece);
@@ -72,13 +72,13 @@ export const save: Run = async (context, args) => {
     const reason = goReason(error as NodeJS.ErrnoException);
     throw new ExitError(Exit.interrupted, `could not open ${part} (open ${part}: ${reason})`);
   }
-  const checksum = new Verified();
+  const checksum = new ChecksumVerifier();
   try {
     const pieces = checksum.watch(client.maintenance.snapshot());
     for await (const piece of key === undefined ? pieces : sealFile(pieces, key, realRandom)) {
       for (let at = 0; at < piece.length; ) at += writeSync(file, piece, at);
     }
-    if (!checksum.isWhole()) throw new Error('the snapshot is incomplete: its checksum does not fit; take it again');
+    if (!checksum.isWhole()) throw new Error('the snapshot is incomplete: its checksum does not match; save it again');
     fsyncSync(file);
     closeSync(file);
     renameSync(part, path);
@@ -91,19 +91,19 @@ export const save: Run = async (context, args) => {
   const head = await headOf(name, flag);
   if (head?.unconfirmed === true) {
     writeError(
-      `Warning: the member has no majority: the snapshot is of revision ${head.revision}, and lacks any later writes, also acknowledged ones\n`,
+      `Warning: the member has no quorum: the snapshot is of revision ${head.revision}, and lacks any later writes, even acknowledged ones\n`,
     );
   }
 };
 
-/** The name is on the disk, too. */
+/** Syncs a directory, which makes a rename in it durable. */
 function syncFolder(path: string): void {
   const folder = openSync(path, 'r');
   fsyncSync(folder);
   closeSync(folder);
 }
 
-/** What the file says of itself; etcd's says nothing. */
+/** Returns the header of a snapshot file; undefined for an etcd snapshot, which has none. */
 async function headOf(name: string, flag: KeyFlag): Promise<SnapshotHead | undefined> {
   const file = await openSnapshot(name, flag);
   const first = await file

@@ -1,4 +1,4 @@
-// `snapshot status`: checks a file that `snapshot save` has written, and tells what is in it.
+// `snapshot status`: verifies a file written by `snapshot save` and summarises its contents.
 
 import type { Run } from '../command-spec.js';
 import { refuse } from '../exit.js';
@@ -15,7 +15,7 @@ export const status: Run = async (context, args) => {
   printer.snapshotStatus(summary);
 };
 
-/** `totalKeys` counts versions, as etcd's does. */
+/** Reads the whole file. As in etcd, `totalKeys` counts every version of a key. */
 async function summarize(name: string, flag: KeyFlag): Promise<SnapshotSummary> {
   const file = await openSnapshot(name, flag);
   let revision = 0;

@@ -19,11 +19,14 @@ interface Flags {
   readonly prefixes: boolean;
 }
 
-/** Ctrl-C and Escape among them: the terminal makes no signal of the former now. */
+/** Keys that quit, including Escape and Ctrl-C. In raw mode the terminal does not turn Ctrl-C into a signal. */
 const QUIT = ['q', 'Q', '\x03', '\x1b'];
 const PREFIXES_MAX = 8;
 const INTERVAL_MS_MIN = 100;
-/** Another screen without a cursor, and back; from the top, and nothing below. */
+/**
+ * Terminal sequences. ENTER switches to the alternate screen and hides the cursor, LEAVE undoes that, and REDRAW clears
+ * the screen.
+ */
 const ENTER = '\x1b[?1049h\x1b[?25l';
 const LEAVE = '\x1b[?25h\x1b[?1049l';
 const REDRAW = '\x1b[H\x1b[J';
@@ -31,7 +34,7 @@ const REDRAW = '\x1b[H\x1b[J';
 /** Sends one of the sequences above, which `write` would escape. */
 const control = (sequence: string): void => void process.stdout.write(sequence);
 
-/** How the cluster is, again and again, until `q`; once where the output is no terminal. */
+/** Redraws the cluster's statistics until `q` is pressed. Prints them once if the output is not a terminal. */
 export const top: Run = async (context, args) => {
   if (args.length > 0) refuse('top command accepts no arguments');
   const { interval: everyMs, prefixes: wantsPrefixes } = context.options<Flags>();
@@ -83,7 +86,7 @@ const recordOf = (row: object): ReportRecord =>
     typeof value === 'number' ? Math.round(value * 10) / 10 : value,
   ]);
 
-/** At a signal, and where there is a keyboard at `q`, Escape and Ctrl-C. */
+/** Aborts on SIGINT or SIGTERM and, on a terminal, when `q`, Escape or Ctrl-C is pressed. */
 function untilQuit(): AbortSignal {
   const { stdin } = process;
   if (!stdin.isTTY || !process.stdout.isTTY) return untilInterrupted();
@@ -98,7 +101,7 @@ function untilQuit(): AbortSignal {
   return AbortSignal.any([quit.signal, untilInterrupted()]);
 }
 
-/** Shorter when `signal` aborts. */
+/** Waits for `ms`, or until `signal` aborts. */
 const pause = (ms: number, signal: AbortSignal): Promise<void> =>
   new Promise((resolve) => {
     const end = (): void => {
@@ -128,7 +131,7 @@ class View {
     this.#prefixes = wantsPrefixes ? new Prefixes(performance.now()) : undefined;
   }
 
-  /** What the first look is compared with. Throws ExitError when nobody answers. */
+  /** Takes the baseline sample for the first `look`. Throws ExitError if no member responds. */
   async begin(): Promise<void> {
     this.#before = await this.#sample(await this.#members());
     this.#partitionsBefore = await this.#partitions();
@@ -154,7 +157,7 @@ class View {
     });
   }
 
-  /** None where the server knows no such thing: etcd. */
+  /** Returns the partitions in use; an empty list for etcd, which has no Partitions service. */
   async #partitions(): Promise<readonly Partition[]> {
     try {
       const { partitions } = await this.#client.call(PartitionsService.list, {}, 'read');

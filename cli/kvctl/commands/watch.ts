@@ -37,9 +37,9 @@ export const watch: Run = async (context) => {
     }
     const target = watchTarget(context.commandLine, env);
     const client = await context.client();
-    const alone = context.tellWhileAlone();
+    const unreachableWarning = context.tellWhileAlone();
     const watcher = open(client, target, flags);
-    void watcher.ready.then(alone.cancel, () => undefined);
+    void watcher.ready.then(unreachableWarning.cancel, () => undefined);
     await context.whileWatching(print(context, watcher, target.command));
   } catch (error) {
     if (error instanceof WatchArgumentsError) refuse(error.message);
@@ -48,7 +48,7 @@ export const watch: Run = async (context) => {
   throw new ExitError(Exit.interrupted, 'watch is canceled by the server');
 };
 
-/** Throws WatchArgumentsError. */
+/** Opens the watch for a target. Throws WatchArgumentsError. */
 function open(client: Client, { watched }: WatchTarget, flags: WatchFlags): Watcher {
   const [key = '', end] = watched;
   if (watched.length === 2 && flags.prefix)
@@ -62,7 +62,7 @@ function open(client: Client, { watched }: WatchTarget, flags: WatchFlags): Watc
     : client.watch.range(range.key, range.rangeEnd, options);
 }
 
-/** Until the server ends the watch; then what it said is told too. */
+/** Prints events until the server cancels the watch, and then prints the reason. */
 async function print(context: Context, watcher: Watcher, command: readonly string[]): Promise<void> {
   const printer = await context.printer();
   try {
@@ -97,7 +97,7 @@ async function runForEach(context: Context, batch: WatchBatch, command: readonly
   }
 }
 
-/** A typed `watch …`. Throws WatchArgumentsError. */
+/** Parses a `watch …` line of interactive mode. Throws WatchArgumentsError. */
 function typedWatch(words: readonly string[], env: WatchEnvironment): { target: WatchTarget; flags: WatchFlags } {
   try {
     const parsed = parseFlags(WATCH_FLAGS, words);
@@ -108,7 +108,7 @@ function typedWatch(words: readonly string[], env: WatchEnvironment): { target: 
   }
 }
 
-/** Reads `watch …` and `progress` from the standard input; watches go on side by side. */
+/** Reads `watch …` and `progress` lines from standard input. The watches run concurrently. */
 async function interactive(context: Context, env: WatchEnvironment): Promise<void> {
   const client = await context.client();
   let last: Watcher | undefined;

@@ -2,7 +2,7 @@
 
 import type { Printer } from './printer.js';
 
-/** Undefined when there is no such format. */
+/** Returns undefined for an unknown format. */
 export async function createPrinter(format: string, hex: boolean): Promise<Printer | undefined> {
   switch (format) {
     case 'simple':

@@ -1,4 +1,4 @@
-// -w fields: one `"Name" : value` a line.
+// -w fields: one `"Name" : value` pair per line.
 
 import type { LocateResponse, PartitionListResponse } from '../../../proto/gen/hexkeep.js';
 import { EventType, type KeyValue } from '../../../proto/gen/kv.js';
@@ -125,7 +125,7 @@ export class FieldsPrinter extends Unsupported {
     for (const { ID } of response.leases) line('ID', ID);
   }
 
-  /** etcdctl 3.4 dies of a missing header here. */
+  /** The header may be missing, in which case etcdctl 3.4 crashes. */
   override alarms(response: AlarmResponse): void {
     if (response.header !== undefined) header(response.header);
     for (const { memberID, alarm } of response.alarms) {

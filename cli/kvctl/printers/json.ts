@@ -1,5 +1,5 @@
-// -w json: the responses as Go writes them. Numbers are whole 64 bits, so they are written here and
-// not by JSON.stringify; zero values of a response are left out.
+// -w json: prints responses as Go's encoding/json does, omitting zero values. JSON.stringify is not used for them,
+// because it cannot write 64-bit integers.
 
 import { isUtf8 } from 'node:buffer';
 import type { LocateResponse, PartitionListResponse } from '../../../proto/gen/hexkeep.js';
@@ -43,13 +43,16 @@ const object = (...members: readonly Member[]): Json =>
   `{${members.flatMap(([name, value]) => (value === undefined ? [] : [`"${name}":${value}`])).join(',')}}`;
 const array = (items: readonly Json[]): Json => `[${items.join(',')}]`;
 
-/** encoding/json also escapes what HTML could stumble over. `text` is proper UTF-16. */
+/**
+ * Quotes a string like encoding/json, which also escapes HTML's special characters. `text` is ordinary text, not a byte
+ * string.
+ */
 const string = (text: string): Json =>
   JSON.stringify(text).replace(/[<>&\u2028\u2029\b\f]/g, (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, '0')}`);
 const ofByteString = (text: string): Json => string(toUtf8(text));
 const base64 = (bytes: Uint8Array): Json => `"${Buffer.from(bytes).toString('base64')}"`;
 
-// What is zero is left out (`omitempty`).
+// These return undefined for zero values, which are then omitted (`omitempty`).
 const number = (value: number | bigint): Json | undefined => (value === 0 || value === 0n ? undefined : String(value));
 const flag = (value: boolean): Json | undefined => (value ? 'true' : undefined);
 const bytes = (value: Uint8Array): Json | undefined => (value.length === 0 ? undefined : base64(value));
@@ -66,7 +69,10 @@ const header = (h: ResponseHeader | undefined): Member => [
   h === undefined ? undefined : object(...headerMembers(h)),
 ];
 
-/** A key that is no text has another name: whoever reads the text gets no other bytes. */
+/**
+ * A key that is not valid UTF-8 is printed as `<name>_base64`, so that a reader of the text field never gets altered
+ * bytes.
+ */
 function reportMember([name, value]: ReportRecord[number]): Member {
   if (value instanceof KeyText) {
     const shown = toBytes(value.show());

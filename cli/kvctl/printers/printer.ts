@@ -1,4 +1,4 @@
-// What commands print, in one of etcdctl's formats.
+// The interface of the printers, one for each of etcdctl's output formats.
 
 import type { LocateResponse, PartitionListResponse } from '../../../proto/gen/hexkeep.js';
 import type { Event } from '../../../proto/gen/kv.js';
@@ -60,9 +60,9 @@ export interface WatchOutput {
   readonly canceled: boolean;
 }
 
-/** Of a command about users and roles. */
+/** The result of a user or role command. */
 export interface AccessOutput {
-  /** For people: a byte string. */
+  /** The output of the simple format, as a byte string. */
   readonly text: string;
   readonly response: {
     readonly header: ResponseHeader | undefined;
@@ -74,7 +74,7 @@ export interface AccessOutput {
     readonly version?: string;
   };
   readonly encoded: Uint8Array;
-  /** etcdctl has no words for it in that format. */
+  /** True if etcdctl does not support `-w fields` for the command. */
   readonly hasNoFields?: boolean;
 }
 
@@ -103,7 +103,7 @@ export interface Printer {
   endpointStatus(list: readonly EndpointStatus[]): void;
   endpointHashKv(list: readonly EndpointHash[]): void;
   partitionList(response: PartitionListResponse): void;
-  /** `key`: a byte string. */
+  /** `key` is a byte string. */
   partitionWhere(key: string, response: LocateResponse): void;
   report(report: Report): void;
   access(output: AccessOutput): void;
@@ -111,7 +111,7 @@ export interface Printer {
   snapshotStatus(summary: SnapshotSummary): void;
 }
 
-/** The printer of a format that has no words for anything; formats override what they can print. */
+/** A base printer that rejects every output as unsupported. Each format overrides what it can print. */
 export class Unsupported implements Printer {
   readonly #format: string;
 

@@ -1,4 +1,4 @@
-// -w protobuf: the response's bytes. What etcdctl shows of lease commands is their header only.
+// -w protobuf: prints the encoded response. For most lease commands etcdctl prints only the header, and so does kvctl.
 
 import {
   AlarmResponse,

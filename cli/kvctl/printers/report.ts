@@ -1,9 +1,9 @@
-// What has no format of etcdctl's: a list of records, which every format can print.
+// Output of commands that etcdctl does not have: lists of records, independent of the output format.
 
 import type { ResponseHeader } from '../../../proto/gen/rpc.js';
 import { fromBytes, fromUtf8 } from '../text.js';
 
-/** Text with keys in it, or a key alone: they need not be UTF-8. */
+/** Text that contains keys, or a single key. Keys need not be valid UTF-8. */
 export class KeyText {
   readonly #parts: readonly (string | Uint8Array)[];
 
@@ -11,7 +11,7 @@ export class KeyText {
     this.#parts = parts;
   }
 
-  /** As a byte string; `show` makes one of a key. */
+  /** Returns the text as a byte string. The `show` argument formats each key. */
   show(show: (key: Uint8Array) => string = fromBytes): string {
     return this.#parts.map((part) => (typeof part === 'string' ? fromUtf8(part) : show(part))).join('');
   }
@@ -19,26 +19,26 @@ export class KeyText {
 
 export type ReportValue = string | number | bigint | boolean | readonly bigint[] | KeyText;
 
-/** Names and values of one record, in order; IDs are bigints. */
+/** The field names and values of one record, in order. IDs are bigints. */
 export type ReportRecord = readonly (readonly [name: string, value: ReportValue])[];
 
 export interface ReportList {
-  /** In JSON. */
+  /** The list's field name in JSON output. */
   readonly title: string;
   readonly records: readonly ReportRecord[];
 }
 
 export interface Report extends ReportList {
   readonly header: ResponseHeader | undefined;
-  /** Lists behind the first one. */
+  /** Further lists, printed after the first. */
   readonly more?: readonly ReportList[];
-  /** What the simple format prints instead. */
+  /** Text that the simple format prints instead of the records. */
   readonly picture?: string | KeyText;
-  /** `picture` is one sentence without a newline. It is no data for scripts, so it is escaped in a pipe too. */
+  /** True if `picture` is one sentence without a newline. It is meant for people, so it is escaped even in a pipe. */
   readonly isMessage?: boolean;
 }
 
-/** As in a row of a table, as a byte string: IDs in hexadecimal. */
+/** Formats a value as a table cell (a byte string). IDs are hexadecimal. */
 export function cell(value: ReportValue, show?: (key: Uint8Array) => string): string {
   if (value instanceof KeyText) return value.show(show);
   if (typeof value === 'bigint') return value.toString(16);

@@ -1,4 +1,4 @@
-// The same rows stand in the simple and in the table format.
+// Rows shared by the simple and the table format.
 
 import type { LocateResponse, PartitionListResponse } from '../../../proto/gen/hexkeep.js';
 import type { MemberListResponse } from '../../../proto/gen/rpc.js';
@@ -15,7 +15,7 @@ export const memberRows = ({ members }: MemberListResponse): Rows => ({
   head: ['ID', 'Status', 'Name', 'Peer Addrs', 'Client Addrs', 'Is Learner'],
   rows: members.map((member) => [
     member.ID.toString(16),
-    // Only a member that has started knows its name.
+    // A member publishes its name when it first starts.
     member.name === '' ? 'unstarted' : 'started',
     fromUtf8(member.name),
     fromUtf8(member.peerURLs.join(',')),
@@ -61,13 +61,13 @@ export const hashRows = (list: readonly EndpointHash[]): Rows => ({
   rows: list.map(({ endpoint, response }) => [endpoint, String(response.hash)]),
 });
 
-const nobodyOr = (member: bigint): string => (member === 0n ? 'none' : member.toString(16));
+const memberOrNone = (member: bigint): string => (member === 0n ? 'none' : member.toString(16));
 
 export const partitionRows = ({ partitions }: PartitionListResponse): Rows => ({
   head: ['number', 'leader', 'raft term', 'applied index', 'revision', 'keys', 'size', 'slots', 'voters'],
   rows: partitions.map((p) => [
     p.number === 0 ? '0 (system)' : String(p.number),
-    nobodyOr(p.leaderMemberId),
+    memberOrNone(p.leaderMemberId),
     String(p.term),
     String(p.appliedIndex),
     String(p.revision),
@@ -78,7 +78,7 @@ export const partitionRows = ({ partitions }: PartitionListResponse): Rows => ({
   ]),
 });
 
-/** `key`: a byte string. `show` makes one of a key. */
+/** The row of `partition where`. `key` is a byte string, and `show` formats a key as one. */
 export const whereRows = (key: string, response: LocateResponse, show: (key: Uint8Array) => string): Rows => ({
   head: ['key', 'partition', 'slot', 'routing part', 'leader'],
   rows: [
@@ -87,7 +87,7 @@ export const whereRows = (key: string, response: LocateResponse, show: (key: Uin
       String(response.partition),
       String(response.slot),
       show(response.routingPart),
-      nobodyOr(response.leaderMemberId),
+      memberOrNone(response.leaderMemberId),
     ],
   ],
 });

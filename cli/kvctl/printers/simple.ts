@@ -33,7 +33,7 @@ import { cell, type Report } from './report.js';
 import { hashRows, memberRows, partitionRows, type Rows, snapshotRows, statusRows, whereRows } from './rows.js';
 
 export class SimplePrinter implements Printer {
-  /** `--print-value-only` of get. */
+  /** Set by `get --print-value-only`. */
   valueOnly = false;
   readonly #hex: boolean;
 
@@ -133,13 +133,13 @@ export class SimplePrinter implements Printer {
   }
 
   memberChange({ change, id, response }: MemberChangeOutput): void {
-    // Go's %16x: not filled up with zeros.
+    // Like Go's %16x: padded with spaces, not zeros.
     const hex = (value: bigint): string => value.toString(16).padStart(16);
     const done = { add: 'added to', remove: 'removed from', update: 'updated in', promote: 'promoted in' };
     write(`Member ${hex(id)} ${done[change]} cluster ${hex(response.header?.clusterId ?? 0n)}\n`);
   }
 
-  /** etcdctl writes these to the standard error, whatever the health. */
+  /** etcdctl writes these lines to standard error, even for healthy endpoints. */
   endpointHealth(list: readonly EndpointHealth[]): void {
     for (const { endpoint, tookMs, error } of list) {
       writeError(

@@ -1,4 +1,4 @@
-// -w table: only lists of members and endpoints have one.
+// -w table: supported only for lists, such as members, endpoints and partitions.
 
 import { isUtf8 } from 'node:buffer';
 import type { LocateResponse, PartitionListResponse } from '../../../proto/gen/hexkeep.js';
@@ -24,7 +24,7 @@ import {
   whereRows,
 } from './rows.js';
 
-/** The columns of a table have text. */
+/** Table cells must be text, so a key that is not valid UTF-8 is shown in hexadecimal. */
 const textOrHex = (key: Uint8Array): string => (isUtf8(key) ? fromBytes(key) : hexOf(key));
 
 function print({ head, rows }: Rows): void {

@@ -1,4 +1,4 @@
-// What is seen of it.
+// Renders the screen of `kvctl top`.
 
 import { escapeControlCharacters } from '../../../src/terminal-text.js';
 import { formatTable } from '../format-table.js';
@@ -11,7 +11,7 @@ export interface PartitionRow {
   readonly leader: string;
   readonly keys: number;
   readonly sizeMb: number;
-  /** Applied log entries, a second. */
+  /** Log entries applied per second. */
   readonly entries: number;
 }
 
@@ -22,7 +22,7 @@ export interface Seen {
 }
 
 const whole = (value: number): string => Math.round(value).toLocaleString('en-US');
-const fine = (value: number): string => (value >= 100 ? whole(value) : value.toFixed(1));
+const withDecimal = (value: number): string => (value >= 100 ? whole(value) : value.toFixed(1));
 
 const table = (head: readonly string[], rows: readonly (readonly string[])[]): string =>
   formatTable(
@@ -30,7 +30,7 @@ const table = (head: readonly string[], rows: readonly (readonly string[])[]): s
     rows.map((row) => row.map(escapeControlCharacters)),
   ).trimEnd();
 
-/** `rows`: of the terminal; partitions that do not fit are left out, the idlest first. */
+/** `rows` is the terminal's height. Partitions that do not fit are omitted, the least busy first. */
 export function picture({ members, partitions, prefixes }: Seen, rows: number): string {
   const parts = [
     table(
@@ -40,11 +40,11 @@ export function picture({ members, partitions, prefixes }: Seen, rows: number): 
           ? [
               m.member,
               whole(m.leads),
-              fine(m.cpuPercent),
+              withDecimal(m.cpuPercent),
               whole(m.memoryMb),
               whole(m.requests),
               whole(m.changes),
-              fine(m.fsyncMs),
+              withDecimal(m.fsyncMs),
               whole(m.watchers),
               whole(m.leases),
             ]
@@ -53,17 +53,25 @@ export function picture({ members, partitions, prefixes }: Seen, rows: number): 
     ),
   ];
   if (prefixes !== undefined) {
-    const shown = prefixes.map(([prefix, rate]) => [toUtf8(quote(prefix)), fine(rate)]);
+    const shown = prefixes.map(([prefix, rate]) => [toUtf8(quote(prefix)), withDecimal(rate)]);
     parts.push(table(['prefix', 'changes/s'], shown.length > 0 ? shown : [['(none changed)', '']]));
   }
   if (partitions.length > 0) {
     const used = parts.join('\n').split('\n').length;
-    const room = Math.max(1, rows - used - 5);
-    const busiest = [...partitions].sort((a, b) => b.entries - a.entries || a.partition - b.partition).slice(0, room);
-    const shown = busiest.map((p) => [`${p.partition}`, p.leader, whole(p.keys), fine(p.sizeMb), fine(p.entries)]);
+    const rowsLeft = Math.max(1, rows - used - 5);
+    const busiest = [...partitions]
+      .sort((a, b) => b.entries - a.entries || a.partition - b.partition)
+      .slice(0, rowsLeft);
+    const shown = busiest.map((p) => [
+      `${p.partition}`,
+      p.leader,
+      whole(p.keys),
+      withDecimal(p.sizeMb),
+      withDecimal(p.entries),
+    ]);
     parts.push(table(['partition', 'leader', 'keys', 'size MB', 'entries/s'], shown));
     const hidden = partitions.length - busiest.length;
-    if (hidden > 0) parts.push(`${hidden} more, which do less`);
+    if (hidden > 0) parts.push(`${hidden} less busy partitions are hidden`);
   }
   return parts.join('\n');
 }

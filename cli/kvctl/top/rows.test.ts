@@ -14,7 +14,7 @@ odd NaN
 `;
 
 describe('metrics', () => {
-  it('are added up over their labels', () => {
+  it('are summed over their labels', () => {
     const sums = parseMetrics(METRICS);
     expect([...sums]).toEqual([
       ['grpc_server_handled_total', 15],
@@ -24,7 +24,7 @@ describe('metrics', () => {
     ]);
   });
 
-  it('of two moments become rates; a member that began anew has none below zero', () => {
+  it('of two samples give rates, which are never negative after a restart', () => {
     const now = parseMetrics(METRICS);
     const before = parseMetrics('grpc_server_handled_total 5\nprocess_cpu_seconds_total 1\n');
     const old = parseMetrics('grpc_server_handled_total 900\n');
@@ -55,7 +55,7 @@ describe('metrics', () => {
 });
 
 describe('prefixes', () => {
-  it('are told by how much changes, once', () => {
+  it('are ranked by their rate of changes, and reset after each report', () => {
     const prefixes = new Prefixes(0);
     for (const key of ['a/1', 'a/2', '/b/c', 'x', 'a/3']) prefixes.add(key);
     expect(prefixes.take(1_000, 2)).toEqual([
@@ -66,7 +66,7 @@ describe('prefixes', () => {
   });
 });
 
-describe('the picture', () => {
+describe('the screen', () => {
   it('shows the busiest partitions that fit', () => {
     const members = memberRows(
       { atMs: 0, members: [] },
@@ -83,6 +83,6 @@ describe('the picture', () => {
     const lines = picture({ members, partitions, prefixes: [] }, 24).split('\n');
     expect(lines.length).toBeLessThanOrEqual(24);
     expect(lines.join('\n')).toMatch(/\| +29 .*\| +28 /s);
-    expect(lines.at(-1)).toMatch(/^\d+ more, which do less$/);
+    expect(lines.at(-1)).toMatch(/^\d+ less busy partitions are hidden$/);
   });
 });

@@ -1,26 +1,26 @@
-// Two samples as rows: what a member does in a second, and what it has.
+// Computes each member's rates and current values from two samples of its metrics.
 
 import type { Counters, Sample } from './sample.js';
 
 export interface MemberRow {
   readonly member: string;
   readonly up: boolean;
-  /** Partitions that it leads, and the system group; with etcd 1 or 0. */
+  /** Number of partitions that the member leads, including the system group; 1 or 0 for etcd. */
   readonly leads: number;
-  /** Of one core. */
+  /** CPU usage as a percentage of one core. */
   readonly cpuPercent: number;
   readonly memoryMb: number;
-  /** RPCs that ended, a second. */
+  /** RPCs completed per second. */
   readonly requests: number;
-  /** Puts and deletions that it applied, a second: also those that others were asked for. */
+  /** Puts and deletes applied per second, including those that were sent to other members. */
   readonly changes: number;
-  /** Mean of a synced write of the log, ms. */
+  /** Mean duration of a WAL fsync, in milliseconds. */
   readonly fsyncMs: number;
   readonly watchers: number;
   readonly leases: number;
 }
 
-/** Names with the same meaning: ours, and etcd's. */
+/** The metrics for the number of leases: Hexkeep's, then etcd's. */
 const LEASES = ['hexkeep_leases', 'etcd_debugging_lease_granted_total'];
 
 const first = (counters: Counters, names: readonly string[]): number => {
@@ -28,7 +28,7 @@ const first = (counters: Counters, names: readonly string[]): number => {
   return name === undefined ? 0 : (counters?.get(name) ?? 0);
 };
 
-/** `partitions`: none with etcd. */
+/** Returns one row per member. `partitions` is empty for etcd. */
 export function memberRows(
   before: Sample,
   after: Sample,
@@ -38,9 +38,9 @@ export function memberRows(
   return after.members.map(({ name, counters }) => {
     const earlier = before.members.find((member) => member.name === name)?.counters;
     const value = (metric: string): number => counters?.get(metric) ?? 0;
-    // One that was started again begins at 0.
-    const grown = (metric: string): number => Math.max(0, value(metric) - (earlier?.get(metric) ?? value(metric)));
-    const synced = grown('etcd_disk_wal_fsync_duration_seconds_count');
+    // A restarted member's counters begin again at 0, so a negative difference counts as 0.
+    const increase = (metric: string): number => Math.max(0, value(metric) - (earlier?.get(metric) ?? value(metric)));
+    const synced = increase('etcd_disk_wal_fsync_duration_seconds_count');
     return {
       member: name,
       up: counters !== undefined,
@@ -48,18 +48,18 @@ export function memberRows(
         partitions.length === 0
           ? value('etcd_server_is_leader')
           : partitions.filter(({ leader }) => leader === name).length,
-      cpuPercent: (100 * grown('process_cpu_seconds_total')) / seconds,
+      cpuPercent: (100 * increase('process_cpu_seconds_total')) / seconds,
       memoryMb: value('process_resident_memory_bytes') / 2 ** 20,
-      requests: grown('grpc_server_handled_total') / seconds,
-      changes: (grown('etcd_mvcc_put_total') + grown('etcd_mvcc_delete_total')) / seconds,
-      fsyncMs: synced === 0 ? 0 : (1_000 * grown('etcd_disk_wal_fsync_duration_seconds_sum')) / synced,
+      requests: increase('grpc_server_handled_total') / seconds,
+      changes: (increase('etcd_mvcc_put_total') + increase('etcd_mvcc_delete_total')) / seconds,
+      fsyncMs: synced === 0 ? 0 : (1_000 * increase('etcd_disk_wal_fsync_duration_seconds_sum')) / synced,
       watchers: value('etcd_debugging_mvcc_watcher_total'),
       leases: first(counters, LEASES),
     };
   });
 }
 
-/** Counts changes by the first part of their keys, up to a `/` that is not at the beginning. */
+/** Counts changes by key prefix. The prefix ends at the first `/` that is not the key's first character. */
 export class Prefixes {
   #counts = new Map<string, number>();
   #sinceMs: number;
@@ -74,7 +74,7 @@ export class Prefixes {
     this.#counts.set(prefix, (this.#counts.get(prefix) ?? 0) + 1);
   }
 
-  /** The busiest ones since the last call, with their changes a second. */
+  /** Returns the `most` busiest prefixes since the last call, with their changes per second. */
   take(nowMs: number, most: number): readonly (readonly [prefix: string, rate: number])[] {
     const seconds = Math.max(1e-3, (nowMs - this.#sinceMs) / 1_000);
     const rates = [...this.#counts].map(([prefix, count]) => [prefix, count / seconds] as const);

@@ -1,4 +1,4 @@
-// What members say of themselves, from their metrics: those of etcd have most of it, too.
+// Samples the members' Prometheus metrics. etcd exports most of the same metrics.
 
 import { parseEndpoint } from '../../../src/client/connection/endpoints.js';
 import type { TlsOptions } from '../../../src/client/index.js';
@@ -6,11 +6,11 @@ import { asker } from '../reach.js';
 
 export interface Polled {
   readonly name: string;
-  /** `http://host:port` of its client port; undefined: it has not told. */
+  /** The member's client URL; undefined if it has not published one yet. */
   readonly url: string | undefined;
 }
 
-/** One member at one moment: sums over all labels, by name of the metric. Undefined: no answer. */
+/** One member's metrics by name, each summed over all labels. Undefined if the member did not respond. */
 export type Counters = ReadonlyMap<string, number> | undefined;
 
 export interface Sample {
@@ -23,7 +23,7 @@ const METRICS_BYTES_MAX = 64 << 20;
 /** The TLS options for a member's URL. */
 type TlsFor = (url: string) => TlsOptions | undefined;
 
-/** Prometheus' text format; `name` with all of its labels' series added up. */
+/** Parses Prometheus' text format, and sums all series of each metric. */
 export function parseMetrics(text: string): ReadonlyMap<string, number> {
   const sums = new Map<string, number>();
   for (const [, name = '', value] of text.matchAll(/^(\w+)(?:\{.*\})? (\S+)/gm)) {
@@ -33,7 +33,7 @@ export function parseMetrics(text: string): ReadonlyMap<string, number> {
   return sums;
 }
 
-async function ask(url: string | undefined, tlsFor: TlsFor): Promise<Counters> {
+async function fetchCounters(url: string | undefined, tlsFor: TlsFor): Promise<Counters> {
   if (url === undefined) return undefined;
   try {
     const { address, tls } = parseEndpoint(url, tlsFor(url));
@@ -45,6 +45,6 @@ async function ask(url: string | undefined, tlsFor: TlsFor): Promise<Counters> {
 }
 
 export async function sample(members: readonly Polled[], tlsFor: TlsFor): Promise<Sample> {
-  const counters = await Promise.all(members.map(({ url }) => ask(url, tlsFor)));
+  const counters = await Promise.all(members.map(({ url }) => fetchCounters(url, tlsFor)));
   return { atMs: performance.now(), members: members.map(({ name }, i) => ({ name, counters: counters[i] })) };
 }
