@@ -9,7 +9,7 @@ import type { AccessOutput } from './printers/printer.js';
  * `textOf` returns the output of the simple format, as a byte string. `hasNoFields` is true if etcdctl does not support
  * `-w fields` for the command.
  */
-export async function askAndPrint<Req, ReqInit, Res extends AccessOutput['response'], ResInit>(
+export async function requestAndPrint<Req, ReqInit, Res extends AccessOutput['response'], ResInit>(
   context: Context,
   method: MethodDescriptor<Req, ReqInit, Res, ResInit>,
   request: ReqInit,

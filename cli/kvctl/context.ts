@@ -99,7 +99,7 @@ export class Context {
   }
 
   /** Creates a client whose requests do not time out. */
-  async patientClient(): Promise<Client> {
+  async clientWithoutTimeout(): Promise<Client> {
     await this.#check();
     return this.#client(FOREVER_MS);
   }
@@ -208,14 +208,14 @@ export class Context {
   /** Like `reason`, for a request that was sent to one endpoint. */
   async reasonAt(endpoint: string, error: unknown): Promise<string> {
     return isLate(error)
-      ? `${errorText(error)}: ${fromUtf8((await this.#troubleAt(endpoint)) ?? SLOW)}`
+      ? `${errorText(error)}: ${fromUtf8((await this.#diagnoseEndpoint(endpoint)) ?? SLOW)}`
       : errorText(error);
   }
 
   async #probeEndpoints(): Promise<{ readonly text: string; readonly isHopeless: boolean }> {
     const all = (await this.endpoints()).map(async (endpoint) => ({
       endpoint,
-      trouble: await this.#troubleAt(endpoint),
+      trouble: await this.#diagnoseEndpoint(endpoint),
     }));
     const probed = await Promise.all(all);
     const troubled = probed.filter(({ trouble }) => trouble !== undefined);
@@ -226,16 +226,16 @@ export class Context {
     };
   }
 
-  async #troubleAt(endpoint: string): Promise<string | undefined> {
-    const { troubleAt } = await import('./reach.js');
-    return troubleAt(endpoint, tlsOptions(this.global, [endpoint]));
+  async #diagnoseEndpoint(endpoint: string): Promise<string | undefined> {
+    const { diagnoseEndpoint } = await import('./reach.js');
+    return diagnoseEndpoint(endpoint, tlsOptions(this.global, [endpoint]));
   }
 
   /**
    * For commands without a timeout: prints one warning if no endpoint is usable after `--dial-timeout`. The caller
    * cancels it once a server has responded.
    */
-  tellWhileAlone(): { cancel(): void } {
+  warnIfUnreachable(): { cancel(): void } {
     let isOver = false;
     const timer = startTimer(this.global.dialTimeout, async () => {
       const { text, isHopeless } = await this.#probeEndpoints();

@@ -47,7 +47,7 @@ function failureText(error: NodeJS.ErrnoException & { readonly rawPacket?: Buffe
  * Returns a function that sends an HTTP GET for a path to `address`. It rejects with an Error whose message explains
  * the failure.
  */
-export function asker(address: string, tls: TlsOptions | undefined, bodyBytesMax = RESPONSE_BYTES_MAX): HttpGet {
+export function httpGetter(address: string, tls: TlsOptions | undefined, bodyBytesMax = RESPONSE_BYTES_MAX): HttpGet {
   const [, host = '', port = ''] = /^\[?(.*?)\]?:(\d+)$/.exec(address) ?? [];
   const socketPath = address.startsWith('unix:') ? address.slice('unix:'.length) : undefined;
   const target = socketPath === undefined ? { host, port: Number(port) } : { path: socketPath };
@@ -87,9 +87,9 @@ export function asker(address: string, tls: TlsOptions | undefined, bodyBytesMax
 }
 
 /** Returns what is wrong with an endpoint, or undefined if it responds and reports itself healthy. */
-export async function troubleAt(endpoint: string, tls: TlsOptions | undefined): Promise<string | undefined> {
+export async function diagnoseEndpoint(endpoint: string, tls: TlsOptions | undefined): Promise<string | undefined> {
   const { address, tls: used } = parseEndpoint(endpoint, tls);
-  const get = asker(address, used);
+  const get = httpGetter(address, used);
   try {
     const version = await get('/version');
     if (/to an HTTPS server/.test(version.body)) return TLS_REQUIRED;

@@ -20,8 +20,8 @@ export async function untilInterrupt(
   context: Context,
   action: (client: Client, interrupted: AbortSignal, unreachableWarning: { cancel(): void }) => Promise<void>,
 ): Promise<void> {
-  const client = await context.patientClient();
-  const unreachableWarning = context.tellWhileAlone();
+  const client = await context.clientWithoutTimeout();
+  const unreachableWarning = context.warnIfUnreachable();
   const interrupted = untilInterrupted();
   try {
     await action(client, interrupted, unreachableWarning);

@@ -119,13 +119,13 @@ describe('--auth-token', () => {
   });
 
   it.each([
-    ['odd', '"odd" is no kind of token'],
+    ['odd', '"odd" is not a token type'],
     ['jwt', 'jwt needs a sign-method'],
-    ['jwt,sign-method=none', '"none" is no sign-method'],
+    ['jwt,sign-method=none', '"none" is not a sign-method'],
     ['jwt,sign-method=RS256', 'needs a priv-key'],
     ['jwt,sign-method=RS256,priv-key=@none', 'ENOENT'],
-    ['jwt,sign-method=RS256,priv-key=@secret', 'no key in PEM'],
-    ['jwt,sign-method=RS256,priv-key=@ec.key', 'needs a key of another kind: rsa'],
+    ['jwt,sign-method=RS256,priv-key=@secret', 'not a key in PEM'],
+    ['jwt,sign-method=RS256,priv-key=@ec.key', 'needs a key of type rsa'],
     ['jwt,sign-method=RS256,priv-key=@rsa.key,ttl=0', 'ttl must be positive'],
     ['jwt,bits', '"bits" is not of the form name=value'],
     ['jwt,sign-method=HS256,priv-key=@long.key,aud=', 'aud is empty'],

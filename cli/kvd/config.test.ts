@@ -150,8 +150,8 @@ describe('toNodeConfig', () => {
     [['--listen-peer-urls=unixs://x:1'], 'cannot listen on unixs://x:1: there is no certificate'],
     [['--listen-peer-urls='], '--listen-peer-urls needs at least one URL'],
     [['--listen-metrics-urls=http://m:1'], '--listen-metrics-urls: expected IP'],
-    [['--reported-version=3.3.1'], '--reported-version: "3.3.1" is no release of etcd from 3.4 on'],
-    [['--reported-version=v3.5'], '--reported-version: "v3.5" is no release'],
+    [['--reported-version=3.3.1'], '--reported-version: "3.3.1" is not an etcd version of 3.4 or later'],
+    [['--reported-version=v3.5'], '--reported-version: "v3.5" is not an etcd version'],
     [
       ['--heartbeat-interval=300'],
       '--election-timeout[1000ms] should be at least as 5 times as --heartbeat-interval[300ms]',

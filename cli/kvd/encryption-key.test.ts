@@ -55,10 +55,10 @@ describe('an encryption key', () => {
     ['\n', 'FILE: it is empty'],
     [HEX.slice(0, 32), 'FILE: it holds 32 hex digits, and a key has 64'],
     [`${HEX}0\n`, 'FILE: it holds 65 hex digits, and a key has 64'],
-    ['c2hvcnQga2V5', 'FILE: it holds 9 bytes in base64 (or 12 as they are), and a key has 32'],
+    ['c2hvcnQga2V5', 'FILE: it holds 9 bytes in base64 (or 12 raw bytes), and a key has 32'],
     ['-----BEGIN PRIVATE KEY-----', 'FILE: it holds a key or certificate in PEM'],
     ['my password!', 'FILE: it holds 12 characters that are neither hex nor base64, and a key has 32'],
-    [`${HEX}\nold\n`, 'FILE, line 2: it holds 2 bytes in base64 (or 3 as they are), and a key has 32'],
+    [`${HEX}\nold\n`, 'FILE, line 2: it holds 2 bytes in base64 (or 3 raw bytes), and a key has 32'],
     [KEY.subarray(1), 'FILE: it holds 31 bytes, and a key has 32'],
   ])('is rejected if the file contains %j', (content, message) => {
     expect(() => read(content)).toThrow(message);
@@ -70,7 +70,7 @@ describe('an encryption key', () => {
       const file = join(folder, 'key');
       writeFileSync(file, HEX, { mode: 0o644 });
       const warnings = encryptionWarnings(flags({ 'encryption-key-file': file }), folder);
-      expect(warnings.join('\n')).toMatch(/lies beside the data.*\n.*is accessible to other users: chmod 400/);
+      expect(warnings.join('\n')).toMatch(/is inside the data directory.*\n.*is accessible to other users: chmod 400/);
       expect(encryptionWarnings(flags({ 'encryption-key-file': folder }), join(folder, 'data'))).toEqual([]);
       chmodSync(file, 0o400);
       expect(encryptionWarnings(flags({ 'encryption-key-file': file }), join(folder, 'data'))).toEqual([]);
@@ -88,7 +88,7 @@ describe('an encryption key', () => {
     ];
     for (const [values, message] of refused) expect(() => encryptionOf(flags(values))).toThrow(message);
     const troubles: [string, string, string][] = [
-      ['encryption-key-file', '/nowhere/key', 'encryption key file /nowhere/key can not be read: ENOENT'],
+      ['encryption-key-file', '/nowhere/key', 'encryption key file /nowhere/key cannot be read: ENOENT'],
       ['encryption-key-command', 'echo vault is sealed >&2; exit 3', 'failed (exit code 3): vault is sealed'],
     ];
     for (const [name, value, message] of troubles) {

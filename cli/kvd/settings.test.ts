@@ -51,10 +51,7 @@ describe('parseArguments', () => {
       ['--discovery=http://d'],
       '--discovery: discovery is not supported in this version: list the members in --initial-cluster',
     ],
-    [
-      ['--force-new-cluster'],
-      '--force-new-cluster: a majority that is lost can not be replaced by force in this version',
-    ],
+    [['--force-new-cluster'], '--force-new-cluster: this version cannot force a new cluster after a loss of quorum'],
     [['--proxy=on'], '--proxy: the v2 API and its proxy are not part of this server'],
     [['--bcrypt-cost=x'], '--bcrypt-cost: "x" is not a whole number'],
   ])('refuses %j', (args, message) => expect(() => given(args)).toThrow(new ConfigError(message)));

@@ -84,12 +84,15 @@ describe('the TLS flags', () => {
     [[...CLIENTS], 'cannot listen on https://127.0.0.1:1: there is no certificate: give --cert-file and --key-file'],
     [['--cert-file=c'], '--cert-file needs --key-file, too'],
     [['--peer-key-file=k'], '--peer-key-file needs --peer-cert-file, too'],
-    [['--auto-tls', '--client-cert-auth', ...CLIENTS], '--auto-tls: callers can be asked for certificates only where'],
+    [['--auto-tls', '--client-cert-auth', ...CLIENTS], '--auto-tls: client certificates can be required only if'],
     [[...CLIENTS, '--auto-tls', '--self-signed-cert-validity=0'], '--self-signed-cert-validity: 0 is too small'],
     [[...CERT, '--tls-min-version=TLS1.1'], '--tls-min-version: unexpected TLS version "TLS1.1"'],
     [[...CERT, '--tls-min-version=TLS1.3', '--tls-max-version=TLS1.2'], 'is greater than --tls-max-version (TLS1.2)'],
     [[...CERT, '--cipher-suites=NONE'], '--cipher-suites: unexpected TLS cipher suite "NONE"'],
-    [[...CERT, '--cipher-suites=x', '--tls-min-version=TLS1.3'], '--cipher-suites: those of TLS 1.3 can not be chosen'],
+    [
+      [...CERT, '--cipher-suites=x', '--tls-min-version=TLS1.3'],
+      '--cipher-suites: TLS 1.3 cipher suites are not configurable',
+    ],
     [[...PEER_CERT, '--peer-cert-allowed-cn=a', '--peer-cert-allowed-hostname=b'], 'are mutually exclusive'],
   ])('refuses %j', (args, message) => {
     expect(() => config(...args)).toThrow(message);

@@ -215,7 +215,7 @@ test('limits can be set, listed in the syntax of "limit set", and deleted', asyn
   expect((await kvctl('limit list')).stdout).toBe('');
   expect((await kvctl('limit get cells')).stderr).toContain('there is no limit of that name');
   expect((await kvctl('limit set x keys=1')).stderr).toContain('needs a prefix');
-  expect((await kvctl('limit set x rat=1')).stderr).toContain("there is no 'rat'");
+  expect((await kvctl('limit set x rat=1')).stderr).toContain("unknown term 'rat'");
   for (const line of ['user add root:pw', 'auth enable']) expect((await kvctl(line)).code).toBe(0);
   const typo = await kvctl('limit set typo user=rot rate=1 --user=root:pw');
   expect(typo).toMatchObject({

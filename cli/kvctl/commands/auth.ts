@@ -1,6 +1,6 @@
 import { AuthService, type AuthStatusResponse } from '../../../proto/gen/auth.js';
 import { errors } from '../../../src/errors.js';
-import { askAndPrint } from '../access.js';
+import { requestAndPrint } from '../access.js';
 import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
 import { ExitError, refuse } from '../exit.js';
@@ -41,5 +41,5 @@ export const status: Run = async (context, args) => {
   checkNone('status', args);
   const text = ({ enabled, authRevision }: AuthStatusResponse): string =>
     `Authentication Status: ${enabled}\nAuthRevision: ${authRevision}\n`;
-  await askAndPrint(context, AuthService.authStatus, {}, 'read', text);
+  await requestAndPrint(context, AuthService.authStatus, {}, 'read', text);
 };

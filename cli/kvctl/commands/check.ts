@@ -10,7 +10,7 @@ import { Exit, ExitError, refuse, SilentExit } from '../exit.js';
 import { quote } from '../go-format.js';
 import { tlsOptions } from '../identity.js';
 import { keyRange } from '../key-range.js';
-import { asker } from '../reach.js';
+import { httpGetter } from '../reach.js';
 import { untilInterrupted } from '../signals.js';
 import { toBytes, write } from '../text.js';
 import { parseMetrics } from '../top/sample.js';
@@ -151,7 +151,7 @@ export const perf: Run = async (context) => {
 
 async function residentBytes(context: Context, endpoint: string): Promise<number> {
   const { address, tls } = parseEndpoint(endpoint, tlsOptions(context.global, [endpoint]));
-  const { body } = await asker(address, tls, METRICS_BYTES_MAX)('/metrics');
+  const { body } = await httpGetter(address, tls, METRICS_BYTES_MAX)('/metrics');
   const bytes = parseMetrics(body).get('process_resident_memory_bytes');
   if (bytes === undefined) throw new ExitError(Exit.error, `${endpoint} does not report its memory in /metrics`);
   return bytes;

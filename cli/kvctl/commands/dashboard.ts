@@ -2,7 +2,7 @@ import { parseEndpoint } from '../../../src/client/connection/endpoints.js';
 import type { Run } from '../command-spec.js';
 import { Exit, ExitError } from '../exit.js';
 import { tlsOptions } from '../identity.js';
-import { asker } from '../reach.js';
+import { httpGetter } from '../reach.js';
 import { write } from '../text.js';
 
 /** Prints the dashboard URL of the first endpoint that serves one. */
@@ -12,7 +12,7 @@ export const dashboard: Run = async (context) => {
   for (const endpoint of await context.endpoints()) {
     const { address, tls } = parseEndpoint(endpoint, tlsOptions(global, [endpoint]));
     try {
-      const { status } = await asker(address, tls)('/ui');
+      const { status } = await httpGetter(address, tls)('/ui');
       if (status === 200) return write(`${tls === undefined ? 'http' : 'https'}://${address}/ui\n`);
       reason = `${endpoint} does not serve one; it needs Hexkeep 0.1 or later`;
     } catch (error) {

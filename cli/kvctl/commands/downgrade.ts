@@ -1,7 +1,7 @@
 // `downgrade validate|enable|cancel`: etcd's procedure for returning a cluster to its previous minor version.
 
 import { DowngradeAction, MaintenanceService } from '../../../proto/gen/rpc.js';
-import { askAndPrint } from '../access.js';
+import { requestAndPrint } from '../access.js';
 import type { Run } from '../command-spec.js';
 import { refuse } from '../exit.js';
 import { fromUtf8, toUtf8 } from '../text.js';
@@ -18,7 +18,7 @@ export const downgrade =
     const [target = ''] = args;
     if (args.length > (step === 'cancel' ? 0 : 1)) refuse('too many arguments');
     if (step !== 'cancel' && target === '') refuse(`downgrade ${step} needs the target version, such as 3.5`);
-    await askAndPrint(
+    await requestAndPrint(
       context,
       MaintenanceService.downgrade,
       { action: ACTIONS[step], version: toUtf8(target) },

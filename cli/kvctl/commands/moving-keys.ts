@@ -10,14 +10,14 @@ const POLLS_PER_REPORT = 10;
 const EXIT_BY_SIGINT = 130;
 
 /** Reports a key move in progress. Uses standard error, because scripts read standard output. */
-export const tellMoving = (keysMoved: number): void =>
+export const reportKeysMoving = (keysMoved: number): void =>
   writeError(`Keys are moving between partitions: ${keysMoved} so far\n`);
 
-/** Like `tellMoving`, but also names the split or merge. Prints nothing if `move` is undefined. */
-export function tellMove(move: KeyMove | undefined): void {
+/** Like `reportKeysMoving`, but also names the split or merge. Prints nothing if `move` is undefined. */
+export function reportKeyMove(move: KeyMove | undefined): void {
   if (move === undefined) return;
   const { from, to, all, keysMoved } = move;
-  if (from === 0) return tellMoving(keysMoved);
+  if (from === 0) return reportKeysMoving(keysMoved);
   const what = all
     ? `is being merged into partition ${to}`
     : `is being split, and half of it is moving to partition ${to}`;

@@ -6,7 +6,7 @@ import { noArguments, refuse } from '../exit.js';
 import { resolveMemberId } from '../member-id.js';
 import { ringPicture } from '../ring-picture.js';
 import { toBytes, write } from '../text.js';
-import { tellMove, untilMoved } from './moving-keys.js';
+import { reportKeyMove, untilMoved } from './moving-keys.js';
 
 /** Whether a partition holds data. The target of a key move has keys before it owns slots. */
 export const isInUse = ({ number, slots, keys }: Pick<Partition, 'number' | 'slots' | 'keys'>): boolean =>
@@ -15,7 +15,7 @@ export const isInUse = ({ number, slots, keys }: Pick<Partition, 'number' | 'slo
 export const list: Run = async (context) => {
   const response = await context.ask(PartitionsService.list, {}, 'read');
   await printList(context, response);
-  tellMove(response.keyMove);
+  reportKeyMove(response.keyMove);
 };
 
 async function printList(context: Context, response: PartitionListResponse): Promise<void> {
@@ -88,7 +88,7 @@ export const ring: Run = async (context, args) => {
   );
   const picture = ringPicture(response);
   (await context.printer()).report({ header: response.header, title: 'partitions', records, picture });
-  tellMove(response.keyMove);
+  reportKeyMove(response.keyMove);
 };
 
 export const move: Run = async (context, args) => {

@@ -1,7 +1,7 @@
 import { type AuthRoleListResponse, AuthService } from '../../../proto/gen/auth.js';
 import { type Permission, Type as PermissionType } from '../../../proto/gen/permission.js';
 import { prefixEnd } from '../../../src/client/bytes.js';
-import { askAndPrint } from '../access.js';
+import { requestAndPrint } from '../access.js';
 import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
 import { onlyArgument, refuse } from '../exit.js';
@@ -24,19 +24,19 @@ const nameOf = (args: readonly string[], command: string): string =>
 
 export const add: Run = async (context, args) => {
   const name = nameOf(args, 'add');
-  await askAndPrint(context, AuthService.roleAdd, { name }, 'write', () => `Role ${fromUtf8(name)} created\n`);
+  await requestAndPrint(context, AuthService.roleAdd, { name }, 'write', () => `Role ${fromUtf8(name)} created\n`);
 };
 
 export const remove: Run = async (context, args) => {
   const role = nameOf(args, 'delete');
-  await askAndPrint(context, AuthService.roleDelete, { role }, 'write', () => `Role ${fromUtf8(role)} deleted\n`);
+  await requestAndPrint(context, AuthService.roleDelete, { role }, 'write', () => `Role ${fromUtf8(role)} deleted\n`);
 };
 
 export const list: Run = async (context, args) => {
   if (args.length > 0) refuse('role list command requires no arguments');
   const lines = ({ roles }: AuthRoleListResponse): string =>
     roles.map((role) => `${inline(fromUtf8(role))}\n`).join('');
-  await askAndPrint(context, AuthService.roleList, {}, 'read', lines);
+  await requestAndPrint(context, AuthService.roleList, {}, 'read', lines);
 };
 
 function keysIn({ key, rangeEnd }: Permission): string {
@@ -48,7 +48,7 @@ function keysIn({ key, rangeEnd }: Permission): string {
 
 /** Prints a role's permissions, for `role get` and `user get --detail`. `role` is ordinary text, not a byte string. */
 export const printRole = (context: Context, role: string): Promise<void> =>
-  askAndPrint(context, AuthService.roleGet, { role }, 'read', ({ perm }) => {
+  requestAndPrint(context, AuthService.roleGet, { role }, 'read', ({ perm }) => {
     const without = (type: PermissionType): string =>
       perm
         .filter(({ permType }) => permType !== type)
@@ -73,7 +73,7 @@ export const grant: Run = async (context, [name, type, key, end]) => {
     refuse('role grant command requires role name, permission type, and key [endkey] as its argument');
   const permType = TYPES.get(type.toUpperCase()) ?? refuse(`invalid permission type: ${type}`);
   const request = { name: toUtf8(name), perm: { permType, ...rangeOf(context, key, end) } };
-  await askAndPrint(context, AuthService.roleGrantPermission, request, 'write', () => `Role ${name} updated\n`);
+  await requestAndPrint(context, AuthService.roleGrantPermission, request, 'write', () => `Role ${name} updated\n`);
 };
 
 export const revoke: Run = async (context, [role, key, end]) => {
@@ -85,5 +85,5 @@ export const revoke: Run = async (context, [role, key, end]) => {
   const last = fromBytes(rangeEnd) === '\0' ? '<open ended>' : `${fromBytes(rangeEnd)})`;
   const what = rangeEnd.length === 0 ? `key ${key}` : `range [${fromBytes(range.key)}, ${last}`;
   const text = `Permission of ${what} is revoked from role ${role}\n`;
-  await askAndPrint(context, AuthService.roleRevokePermission, request, 'write', () => text);
+  await requestAndPrint(context, AuthService.roleRevokePermission, request, 'write', () => text);
 };

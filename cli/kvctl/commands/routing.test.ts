@@ -60,5 +60,5 @@ it('"routing check" warns when it treats a mistyped rule as a key', async () => 
   const written = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
   const ask = async () => ({ extent: Buffer.alloc(0), routingPart: Buffer.alloc(0) });
   await check({ ask, printer: async () => ({ report: vi.fn() }) } as unknown as Context, ['cells/+1']);
-  expect(String(written.mock.calls[0]?.[0])).toContain('taken for a key');
+  expect(String(written.mock.calls[0]?.[0])).toContain('treated as a key');
 });

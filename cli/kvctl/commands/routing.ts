@@ -12,7 +12,7 @@ import type { Context } from '../context.js';
 import { Exit, refuse, SilentExit } from '../exit.js';
 import { KeyText, type ReportRecord } from '../printers/report.js';
 import { toBytes, writeError } from '../text.js';
-import { tellMoving, untilMoved } from './moving-keys.js';
+import { reportKeysMoving, untilMoved } from './moving-keys.js';
 
 /** Parses a rule given as one argument or two: `'cells/ +1'` or `cells/ +1`. */
 function ruleOf(command: string, args: readonly string[]): RoutingRule {
@@ -45,7 +45,7 @@ export const list: Run = async (context, args) => {
   if (args.length > 0) refuse('routing list command accepts no arguments');
   const response = await context.ask(RoutingService.list, {}, 'read');
   await printRules(context, response);
-  if (response.pending) tellMoving(response.keysMoved);
+  if (response.pending) reportKeysMoving(response.keysMoved);
 };
 
 /**

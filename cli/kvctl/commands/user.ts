@@ -1,5 +1,5 @@
 import { AuthService, type AuthUserListResponse } from '../../../proto/gen/auth.js';
-import { askAndPrint } from '../access.js';
+import { requestAndPrint } from '../access.js';
 import type { Run } from '../command-spec.js';
 import { onlyArgument, refuse } from '../exit.js';
 import { askNewPassword } from '../identity.js';
@@ -39,12 +39,18 @@ export const add: Run = async (context, args) => {
   }
   password ??= await passwordOf(name, options);
   const request = { name: toUtf8(name), password, options: { noPassword } };
-  await askAndPrint(context, AuthService.userAdd, request, 'write', () => `User ${name} created\n`);
+  await requestAndPrint(context, AuthService.userAdd, request, 'write', () => `User ${name} created\n`);
 };
 
 export const remove: Run = async (context, args) => {
   const name = argumentOf(args, 'delete');
-  await askAndPrint(context, AuthService.userDelete, { name: toUtf8(name) }, 'write', () => `User ${name} deleted\n`);
+  await requestAndPrint(
+    context,
+    AuthService.userDelete,
+    { name: toUtf8(name) },
+    'write',
+    () => `User ${name} deleted\n`,
+  );
 };
 
 export const get: Run = async (context, args) => {
@@ -59,7 +65,7 @@ export const get: Run = async (context, args) => {
     }
     return;
   }
-  await askAndPrint(
+  await requestAndPrint(
     context,
     AuthService.userGet,
     request,
@@ -73,13 +79,13 @@ export const list: Run = async (context, args) => {
   if (args.length > 0) refuse('user list command requires no arguments');
   const lines = ({ users }: AuthUserListResponse): string =>
     users.map((user) => `${inline(fromUtf8(user))}\n`).join('');
-  await askAndPrint(context, AuthService.userList, {}, 'read', lines, true);
+  await requestAndPrint(context, AuthService.userList, {}, 'read', lines, true);
 };
 
 export const passwd: Run = async (context, args) => {
   const name = argumentOf(args, 'passwd');
   const password = await passwordOf(name, context.options<PasswordOptions>());
-  await askAndPrint(
+  await requestAndPrint(
     context,
     AuthService.userChangePassword,
     { name: toUtf8(name), password },
@@ -92,7 +98,7 @@ export const grant: Run = async (context, [user, role, ...more]) => {
   if (user === undefined || role === undefined || more.length > 0)
     refuse('user grant command requires user name and role name as its argument');
   const request = { user: toUtf8(user), role: toUtf8(role) };
-  await askAndPrint(
+  await requestAndPrint(
     context,
     AuthService.userGrantRole,
     request,
@@ -105,7 +111,7 @@ export const revoke: Run = async (context, [name, role, ...more]) => {
   if (name === undefined || role === undefined || more.length > 0)
     refuse('user revoke-role requires user name and role name as its argument');
   const request = { name: toUtf8(name), role: toUtf8(role) };
-  await askAndPrint(
+  await requestAndPrint(
     context,
     AuthService.userRevokeRole,
     request,

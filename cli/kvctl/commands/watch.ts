@@ -37,7 +37,7 @@ export const watch: Run = async (context) => {
     }
     const target = watchTarget(context.commandLine, env);
     const client = await context.client();
-    const unreachableWarning = context.tellWhileAlone();
+    const unreachableWarning = context.warnIfUnreachable();
     const watcher = open(client, target, flags);
     void watcher.ready.then(unreachableWarning.cancel, () => undefined);
     await context.whileWatching(print(context, watcher, target.command));

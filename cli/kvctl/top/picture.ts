@@ -48,7 +48,7 @@ export function picture({ members, partitions, prefixes }: Seen, rows: number): 
               whole(m.watchers),
               whole(m.leases),
             ]
-          : [m.member, 'no answer', ...Array<string>(7).fill('')],
+          : [m.member, 'no response', ...Array<string>(7).fill('')],
       ),
     ),
   ];

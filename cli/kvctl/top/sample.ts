@@ -2,7 +2,7 @@
 
 import { parseEndpoint } from '../../../src/client/connection/endpoints.js';
 import type { TlsOptions } from '../../../src/client/index.js';
-import { asker } from '../reach.js';
+import { httpGetter } from '../reach.js';
 
 export interface Polled {
   readonly name: string;
@@ -37,7 +37,7 @@ async function fetchCounters(url: string | undefined, tlsFor: TlsFor): Promise<C
   if (url === undefined) return undefined;
   try {
     const { address, tls } = parseEndpoint(url, tlsFor(url));
-    const { status, body } = await asker(address, tls, METRICS_BYTES_MAX)('/metrics');
+    const { status, body } = await httpGetter(address, tls, METRICS_BYTES_MAX)('/metrics');
     return status === 200 ? parseMetrics(body) : undefined;
   } catch {
     return undefined;
