@@ -114,7 +114,7 @@ describe('a cluster of three', { timeout: 60_000 }, () => {
     await kvctl('cluster', 'kill', 'node2');
     const dead = await kvctl('cluster', 'kill', 'node2');
     expect(dead.code).not.toBe(0);
-    expect(dead.err).toContain('node2 does not run');
+    expect(dead.err).toContain('node2 is not running');
   });
 
   it('starts without a removed member, and reports that', async () => {
@@ -188,7 +188,7 @@ describe('without a cluster', { timeout: 30_000 }, () => {
       pid: 0,
     };
     writeFileSync(join(dir, 'cluster.json'), JSON.stringify({ format: 1, token: 't', flags: [], members: [member] }));
-    await refused('node1 ended: ', 'up', '--dir', dir);
+    await refused('node1 exited: ', 'up', '--dir', dir);
     removeFolder(dir);
   });
 });

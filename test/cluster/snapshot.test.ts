@@ -250,7 +250,7 @@ describe('an invalid restore is refused', () => {
       'a negative revision bump',
       () => [file('bank-1'), '--bump-revision=-5', '--mark-compacted'],
       128,
-      /revisions never go back/,
+      /the revision cannot be lowered/,
     ],
     [
       'a WAL directory inside the state directory',
@@ -287,7 +287,7 @@ describe('a cluster that has lost its quorum', () => {
       });
       await Promise.all(dead.map((member) => member.kill()));
       expect((await save('kvctl', `lost-${partitions}`, left)).stderr).toBe(
-        `Warning: the member has no majority: the snapshot is of revision ${header?.revision}, and lacks any later writes, also acknowledged ones\n`,
+        `Warning: the member has no quorum: the snapshot is of revision ${header?.revision}, and lacks any later writes, even acknowledged ones\n`,
       );
       const [found] = (await restored(`lost-${partitions}`, 1)).members as [Member];
       using reader = new Client({ endpoints: [found.endpoint] });

@@ -32,7 +32,7 @@ beforeAll(async () => {
   await certs('ca');
   const flags = [...flagsIn(await certs('server', '127.0.0.1')), ...flagsIn(await certs('peer', '127.0.0.1'))];
   const { stdout } = await certs('revoke', file('server-127.0.0.1.pem'));
-  expect(stdout).toContain('is revoked where --client-crl-file is');
+  expect(stdout).toContain('is revoked on servers that run with --client-crl-file');
   cluster = await Cluster.start({
     kind: 'hexkeep',
     scheme: 'https',
@@ -140,11 +140,11 @@ it("without --cacert, kvctl trusts the system's store", async () => {
 
 it('makes keys readable only by their owner, and allows one CA per folder', async () => {
   expect(statSync(file('ca-key.pem')).mode & 0o777).toBe(0o600);
-  expect((await certs('ca')).stderr).toMatch(/^Error: .* has a CA already/);
-  expect((await certs('client', 'a/b')).stderr).toBe('Error: "a/b" can be no name of a file: choose another\n');
+  expect((await certs('ca')).stderr).toMatch(/^Error: .* already has a CA/);
+  expect((await certs('client', 'a/b')).stderr).toBe('Error: "a/b" is not valid in a file name; choose another name\n');
   const other = file('other');
   const { code, stderr } = await run('kvctl', ['certs', 'client', 'x', '--dir', other]);
-  expect([code, stderr]).toEqual([1, expect.stringContaining('make one with "kvctl certs ca"')]);
+  expect([code, stderr]).toEqual([1, expect.stringContaining('create one with "kvctl certs ca"')]);
   expect(existsSync(other)).toBe(false);
   rmSync(file('ca.pem'));
   expect((await certs('revoke', file('client-bob.pem'))).code).toBe(1);
