@@ -92,6 +92,8 @@ export async function runRow(row: Row, floodMs: number): Promise<string> {
     other.close();
   }
 
+  // A flood without any outcome has stalled, unless its caller reads no responses.
+  if (row.reads) expect(outcomes.length).toBeGreaterThan(0);
   const broken: readonly number[] = [-1, Code.internal, Code.unauthenticated];
   expect(outcomes.filter(({ code }) => broken.includes(code)).slice(0, 3)).toEqual([]);
   const closedStream = errors.streamOutOfMemory().message;
