@@ -1,174 +1,202 @@
-// Every bound of the server, with its unit in its name. A bound that a user can set has its
-// default here.
+// All limits and timeouts of the server, each with its unit in its name. For those that users can configure, the value here is
+// the default.
 
 const KiB = 1024;
 const MiB = 1024 * KiB;
 
 export const limits = {
-  /** etcd's --max-request-bytes: a larger request is refused with `request is too large`. */
+  /** Default of --max-request-bytes, as in etcd. A larger request is rejected with `request is too large`. */
   requestBytesMax: 1.5 * MiB,
-  /** What one transaction may read, unless the member holds more data than this. */
+  /** Bytes that one transaction may read. A read-only transaction may read more if the member stores more than this. */
   longAnswersBytesMax: 512 * MiB,
-  /** The default of --memory-budget-bytes follows the memory of the process, up to this. */
+  /** Upper bound for the default of --memory-budget-bytes, which is derived from the memory available to the process. */
   memoryBudgetBytesDefaultMax: 768 * MiB,
-  /** The smallest value of that flag. */
+  /** The smallest allowed value of --memory-budget-bytes. */
   memoryBudgetBytesMin: 16 * MiB,
-  /** Requests that wait for memory are refused when their caller's queue has not moved for this long. */
+  /** Requests that wait for memory are rejected when their caller's queue has made no progress for this long. */
   memoryStallMs: 2_000,
-  /** The retry delay of such a refusal. */
+  /** The retry delay for a request that the memory budget rejected. */
   memoryRetryMs: 500,
-  /** What a call, an open stream and a watch are charged beyond their messages. */
+  /** Memory charged for each unary request, open stream and watch, in addition to its messages. */
   callOverheadBytes: 4 * KiB,
   streamOverheadBytes: 8 * KiB,
   watchOverheadBytes: 1 * KiB,
-  /** A call that holds no more than this does not queue behind the large ones of its caller. */
+  /** A request that holds at most this much memory does not queue behind large requests of the same caller. */
   smallCallBytes: 128 * KiB,
-  /** A longer request is checked before it is received or decoded; a longer response is charged before it is encoded. */
+  /**
+   * A larger request is checked before it is received or decoded; a larger response is charged to the memory budget before it is
+   * encoded.
+   */
   largeMessageBytes: 16 * KiB,
-  /** Large writes that one member works on at a time. More would delay heartbeats and the writes of other callers. */
+  /** Total bytes of large writes that a member processes concurrently. More would delay heartbeats and other callers' writes. */
   largeWritesBytesMax: 8 * MiB,
-  /** A large write that goes on to wait, as for a lock, counts among them for this long. */
+  /** A large write that can block, such as a lock request, counts against `largeWritesBytesMax` for at most this long. */
   largeWriteWaitingMs: 200,
-  /** Calls in flight on one client connection. */
+  /** Requests in flight on one client connection. */
   callsPerConnectionMax: 100_000,
-  /** Calls of a connection that are worked on while there is too much to do; more are refused at once. */
+  /** Requests in flight on one connection while the member is overloaded; further requests are rejected immediately. */
   overloadedCallsMax: 1_000,
-  /** Connections with much to read are read for so long in one turn of the event loop, but each once at least. */
+  /** Minimum time budget per event-loop iteration for reading from busy connections. Each connection is read at least once. */
   readingTurnMs: 10,
-  /** Calls in flight on one pipeline; its caller is slowed down meanwhile. */
+  /** Requests in flight on one pipeline; at this number the server applies backpressure. */
   pipelinedCallsMax: 20_000,
-  /** A pipeline that takes calls for so long lets others have their turn. */
+  /** A pipeline yields to the event loop after starting requests for this long. */
   pipelineTurnMs: 20,
-  /** Answers of a pipeline that share a message; a longer one has its own. */
+  /** Bytes of pipelined responses that are batched into one message; a larger response gets its own message. */
   pipelineMessageBytes: 64 * KiB,
-  /** How often the deadlines of pipelined calls are looked at. Callers keep their own time. */
+  /** How often the server checks the deadlines of pipelined requests. Clients enforce their deadlines themselves. */
   pipelineExpireMs: 500,
-  /** What the transport accepts beyond requestBytesMax before it refuses by itself (etcd's figure). */
+  /** The transport accepts messages this much larger than the maximum request size before it rejects them (etcd's value). */
   requestOverheadBytes: 512 * KiB,
-  /** A request as JSON may be so many times as long: base64 takes a third more, and there are line breaks and escapes. */
+  /** A JSON request may be this many times larger than a protobuf request, to allow for base64, whitespace and escapes. */
   jsonBytesPerByte: 2,
-  /** etcd's --max-txn-ops. */
+  /** Default of --max-txn-ops, as in etcd. */
   txnOpsMax: 128,
-  /** etcd's --quota-backend-bytes default. */
+  /** Default of --quota-backend-bytes, as in etcd. */
   quotaBytesDefault: 2 * 1024 * MiB,
-  /** A read or a write that will wait, or has waited, for this share of its caller's time would come too late: it is refused at once... */
+  /** Load shedding: a request is rejected immediately if it has waited, or is expected to wait, for this fraction of its timeout. */
   lateShare: 0.5,
-  /** ...but no write before so many others wait for consensus in its partition. */
+  /** Load shedding rejects a write only if at least this many proposals are pending in its partition. */
   proposalsQueueMin: 256,
-  /** Writes of clients that one node has in the log of a partition and not answered; more wait until they are, unless the other members are far. */
+  /**
+   * Client writes that one node may have appended to a partition's log and not yet completed; further writes wait. The window
+   * grows beyond this when the latency between members is high.
+   */
   proposalsPlacedMax: 1_000,
-  /** With several partitions and a busy leader: the longest that a client's write waits for others, before each of two steps. */
+  /**
+   * With several partitions and a busy leader, client writes are batched in rounds. This is the longest wait for a round, before
+   * each of a write's two steps.
+   */
   writeRoundMsMax: 200,
-  /** Requests of one node that wait for consensus; more are refused with `too many requests`. */
+  /** Proposals and reads of one node that wait for consensus; further ones are rejected with `too many requests`. */
   proposalsPendingMax: 20_000,
   readsPendingMax: 100_000,
-  /** A request without a deadline of its own fails after this: 5 s plus two election timeouts (etcd). */
+  /** The timeout of a request that has no deadline: 5 s plus two election timeouts, as in etcd. */
   requestTimeoutMs: 7_000,
 
-  /** By how much the clock of a node may be too slow or too fast, as a share of the time that passes. */
+  /** The maximum assumed drift of a node's clock, as a fraction of the elapsed time. */
   clockRateErrorMax: 0.02,
 
   /**
-   * The sequencer's lease (A3), from the moment at which a quorum was asked, and for how long who answered elects nobody else. They
-   * are constants: members that differed in them could not rely on each other.
+   * The duration of the sequencer's leader lease (A3), counted from when the quorum was contacted, and how long a member that
+   * acknowledged the lease refuses to vote for another. They are not configurable, because the lease is safe only if all members
+   * use the same values.
    */
   leaseHeldMs: 100,
   leasePromisedMs: 110,
 
-  /** A leader that gets no revisions for so long asks again; reads of its partition may wait for that. */
+  /**
+   * A partition leader repeats its request for revisions after this long without a response. Reads of the partition may wait
+   * meanwhile.
+   */
   revisionAskTimeoutMs: 200,
-  /** One message to the sequencer is given up after this; a new one then goes to whoever leads. */
+  /** The timeout of one request to the sequencer; the retry goes to the current leader. */
   revisionCallTimeoutMs: 2_000,
-  /** Readers wait so long for the next sequencer when one is lost; then their headers are what their partition knows. */
+  /**
+   * How long reads wait for a new sequencer after one is lost. After that, response headers carry the latest revision that the
+   * partition knows.
+   */
   sequencerAwaitedMs: 1_000,
-  /** Pause between two looks whether there is one again. */
+  /** The interval between probes for an available sequencer. */
   sequencerProbeMs: 100,
-  /** Revisions that one entry of the system group's log allows to hand out. */
+  /** Revisions that the sequencer reserves with one entry in the system group's log. */
   revisionStride: 100_000,
-  /** Asks for revisions of one node that wait for their answer. */
+  /** Pending requests for revisions on one node. */
   revisionAsksPendingMax: 10_000,
 
-  /** Transactions over partitions that wait for their turn at the coordinator, and their requests; more are refused. */
+  /** Count and request bytes of the cross-partition transactions queued at the coordinator; further ones are rejected. */
   txnsWaitingMax: 20_000,
   txnsWaitingBytesMax: 64 * MiB,
-  /** Of them, those that are decided together. */
+  /** Cross-partition transactions that are decided in one batch. */
   txnsTogetherMax: 500,
-  /** A partition that is not prepared after this holds nobody up any more: it is left out until it answers. */
+  /**
+   * The initial prepare timeout. A partition that misses it is excluded until it responds, so that it does not delay other
+   * transactions.
+   */
   txnPatienceMs: 500,
-  /** The same where it was left out before, and is only slow: doubled each time, up to this. */
+  /** The maximum prepare timeout. The timeout doubles each time an excluded partition turns out to be merely slow. */
   txnPrepareTimeoutMs: 3_000,
-  /** The coordinator waits so long for its own copy of what is prepared; then it asks that partition's leader. */
+  /**
+   * How long the coordinator waits for its local replica to apply the prepare entry before it reads from the partition's leader
+   * instead.
+   */
   txnCopyWaitMs: 100,
-  /** A transaction without a revision after this is aborted: its partitions serve no reads meanwhile. */
+  /** A transaction that gets no revision within this time is aborted, because its partitions serve no reads while it waits. */
   txnRevisionTimeoutMs: 1_000,
-  /** A partition prepared for so long asks the coordinator what became of it, and goes on asking. */
+  /** A partition that has been prepared for this long starts polling the coordinator for the outcome. */
   txnOutcomeAskMs: 500,
-  /** One message about an outcome is given up after this; it is sent again after a pause. */
+  /** The timeout for sending a transaction's outcome to a partition, and the delay before the retry. */
   txnTellTimeoutMs: 2_000,
   txnTellPauseMs: 50,
-  /** Keys and values that transactions change that are decided together: they are one log entry. */
+  /** Bytes of keys and values that one batch of cross-partition transactions may write. The batch is a single log entry. */
   txnChangesBytesMax: 8 * MiB,
-  /** An answer is a message between nodes. */
+  /** Bytes of the responses of such a batch, which must fit in a message between nodes. */
   txnAnswerBytesMax: 32 * MiB,
 
-  /** Answers to writes with idempotency keys that one partition keeps; beyond it such writes are refused. */
+  /** Bytes of idempotency records in one partition; beyond this, writes with idempotency keys are rejected. */
   answersBytesMax: 64 * MiB,
-  /** Each user may keep this much of them, whatever other users keep. Replicas must agree on this value and the next. */
+  /**
+   * Bytes of idempotency records guaranteed to each user, whatever other users store. Replicas must agree on this value and the
+   * next.
+   */
   answersPerUserBytesMin: 256 * 1024,
   /** A response up to this size is always stored with its idempotency key; a larger one only if the user's share has space. */
   answerSmallBytesMax: 1024,
-  /** They are kept for so long at least, and about twice as long at most. Clients repeat a write for less than that. */
+  /** Idempotency records are retained for at least this long, and at most about twice as long. Clients stop retrying a write sooner. */
   answersKeptMs: 60_000,
 
-  /** Raft: entries of one append message, together. */
+  /** Raft: total bytes of the entries in one append message. */
   appendBytesMax: 1 * MiB,
   /** Raft: append messages in flight to one follower. */
   inflightAppendsMax: 256,
   inflightAppendBytesMax: 16 * MiB,
-  /** Raft: proposed and not yet committed; beyond it proposals are dropped. */
+  /** Raft: bytes of uncommitted entries; beyond this, proposals are dropped. */
   uncommittedBytesMax: 64 * MiB,
-  /** Raft: committed entries handed out in one Ready. */
+  /** Raft: bytes of committed entries in one Ready. */
   committedBytesPerReadyMax: 4 * MiB,
   /** Raft: ReadIndex rounds that wait for their quorum. */
   readIndexPendingMax: 4_096,
 
   /** Log entries kept for slow followers after a snapshot point (etcd: 5,000 catch-up entries). */
   logCatchUpEntries: 5_000,
-  /** A log that others still need is held for this many times as long: who can not keep up at all fills no disk. */
+  /**
+   * Log entries that are still needed are retained up to this multiple of the normal retention, so that a reader that never
+   * catches up cannot fill the disk.
+   */
   logHeldTimes: 10,
-  /** Recent log entries kept in memory, all groups of a node together. */
+  /** Bytes of recent log entries cached in memory, in total for all groups of a node. */
   logCacheBytesMax: 16 * MiB,
 
   snapshotChunkBytes: 256 * KiB,
-  /** Snapshots that one node sends another at a time: a member that joins needs one of every group. */
+  /** Snapshots that a node sends to one peer concurrently. A joining member needs a snapshot of every group. */
   snapshotsPerPeerMax: 4,
   /** Snapshot chunks sent and not yet acknowledged by the transport. */
   snapshotChunksInFlightMax: 8,
-  /** Snapshots of the cluster that one node sends to clients at a time: each keeps a view of the disk open. */
+  /** Cluster snapshots that one node streams to clients concurrently. Each holds a storage snapshot open. */
   snapshotsForClientsMax: 4,
-  /** Leases or changes in one block of such a snapshot; a block ends at snapshotChunkBytes, too. */
+  /** Leases or key changes in one block of a cluster snapshot. A block also ends at `snapshotChunkBytes`. */
   snapshotBlockRecords: 500,
 
-  /** A member that is to be removed takes part for so long, so that its clients can go elsewhere. */
+  /** A member that is being removed keeps participating for this long, so that its clients can switch to other members. */
   leaverDrainMs: 300,
-  /** A node that joins asks the members for so long before it gives up. */
+  /** How long a joining node keeps contacting the existing members before it gives up. */
   joinTimeoutMs: 10_000,
-  /** etcd's HealthInterval: a member counts as connected when it has been for so long. */
+  /** etcd's HealthInterval: a member counts as healthy once it has been connected for this long. */
   healthyAfterMs: 5_000,
-  /** etcd's --max-learners. */
+  /** Default of --max-learners, as in etcd. */
   learnersMax: 1,
 
-  /** Users, roles and permissions of a cluster: one record, which every change of them writes. */
+  /** Total bytes of a cluster's users, roles and permissions. They form one record, which every auth change rewrites. */
   usersBytesMax: 8 * MiB,
-  /** Passwords that a node hashes at the same time, each on a thread and with 16 MiB; and those that wait for it. */
+  /** Password hashes that a node computes concurrently (each takes a thread and 16 MiB), and hashes that may be queued. */
   passwordHashesMax: 2,
   passwordHashesWaitingMax: 1_000,
-  /** Leases that are known to be their caller's on one stream; beyond it each is looked at again. */
+  /** Leases whose ownership check is cached on one stream; at this size the cache is cleared. */
   leasesCheckedMax: 100_000,
-  /** Tokens that a node remembers, so that it checks their signatures once. */
+  /** Verified auth tokens that a node caches, so that it checks each signature only once. */
   tokensKnownMax: 10_000,
 
-  /** Limits on what callers may ask for, of a cluster; callers that one of them counts apart. */
+  /** Named limits (rate limits and quotas) in a cluster. */
   callLimitsMax: 256,
   /** A lock or election request reserves quota until its key is seen, and at most for this long. */
   quotaReservationMsMax: 1_000,
@@ -176,11 +204,12 @@ export const limits = {
   quotaRetryMs: 50,
   /** `Limits.List` and `Limits.Get` wait this long for counts that are still running. */
   quotaUsageWaitMs: 1_000,
+  /** Callers that one limit tracks separately; beyond this, the oldest is evicted. */
   callersCountedMax: 10_000,
 
-  /** Records of the audit log that wait for the disk; more are lost. */
+  /** Bytes of audit records waiting to be written; further records are dropped. */
   auditWaitingBytesMax: 16 * MiB,
-  /** Ranges that one record names, and characters of each key: it tells how many more there are. */
+  /** Key ranges listed in one audit record, and characters of each key. The record states how many were omitted. */
   auditRangesMax: 128,
   auditKeyCharactersMax: 1_024,
   /** Characters of a user name, common name or other name in a record. */
@@ -200,44 +229,51 @@ export const limits = {
   /** Combinations of method, code and login name that one summary lists. */
   auditSummaryKindsMax: 16,
 
-  /** Routing rules of a cluster, and what the prefix of one may have. */
+  /** Routing rules in a cluster, and bytes of one rule's prefix. */
   routingRulesMax: 256,
   routingPrefixBytesMax: 1_024,
-  /** Prefixes whose rules have changed since history was compacted; beyond it rules can not change. */
+  /** Prefixes whose routing rule has changed since the last compaction; beyond this, rule changes are rejected. */
   routingPastMax: 1_024,
-  /** Changes of the rules that wait for each other. */
+  /** Routing rule changes that may be queued. */
   routingChangesWaitingMax: 16,
-  /** All partitions must have looked for keys in the way of a change by then; else nothing is changed. */
+  /** The time for all partitions to report keys that conflict with a rule change; after it the change is aborted. */
   routingAnswersTimeoutMs: 3_000,
-  /** Keys in the way of a change are counted up to here, in each partition: one is enough to refuse it, and time is short. */
+  /** Each partition stops counting conflicting keys at this number: one key is enough to reject the change, and time is limited. */
   routingKeysCountedMax: 10_000,
-  /** The same for whoever only asks how many there are: a partition looks at so many keys, and bytes of them, at a time, about. */
+  /** For a request that only counts conflicting keys: the approximate number of keys and bytes that a partition scans per page. */
   routingPageKeys: 5_000,
   routingPageBytes: 16 * MiB,
-  /** One message about a change to a partition is given up after this; it is sent again after a pause. */
+  /** The timeout for notifying a partition of a routing change, and the delay before the retry. */
   routingTellTimeoutMs: 2_000,
   routingTellPauseMs: 50,
-  /** Calls that wait for a change of the rules, and the longest pause before they try again without news of it. */
+  /** Requests that may wait for a routing change, and the longest delay before they retry without having been notified. */
   reroutedWaitingMax: 20_000,
   reroutePauseMs: 100,
-  /** Keys, and bytes of them, that go to other partitions at a time, and keys that are looked at for it: writers wait meanwhile. */
+  /** Keys in one page of a key move. Writes wait while a page moves. */
   movePageKeys: 100,
-  /** Where members are close a page has fewer keys, so many at least: there the work on them is what writers wait for. */
+  /**
+   * The minimum page size. Pages are smaller when the latency between members is low, because processing the keys then dominates
+   * the delay for writes.
+   */
   movePageKeysMin: 32,
+  /** Bytes moved for one page, and keys scanned for one page. */
   movePageBytes: 256 * 1024,
   movePageLooked: 1_000,
-  /** Partitions that get keys are made to accept their leases first; what takes longer is left for the next page. */
+  /**
+   * The time allowed for registering a page's leases in the target partitions first; keys whose leases take longer are left for
+   * the next page.
+   */
   moveLeasesMs: 500,
-  /** Answers to repeated writes that go with them, about. */
+  /** Approximate bytes of idempotency records that move with one page. */
   movePageAnswersBytes: 1024 * 1024,
   /**
-   * Between two pages: so many times as long as the page took, but no longer than writes that have waited take to be done; and so
-   * many times longer, at most, while pages take longer than usual.
+   * The pause between two pages is `movePauseOfPage` times the duration of the page, capped at `movePauseMsMax`, which is enough
+   * for the delayed writes to finish. While pages are slower than usual, the pause is multiplied by up to `movePauseStretchMax`.
    */
   movePauseOfPage: 6,
   movePauseMsMax: 80,
   movePauseStretchMax: 8,
-  /** Before a page is tried again that could not move. */
+  /** The delay before retrying a page that failed to move. */
   moveRetryMs: 100,
   /** A move that is this far behind the writers throttles writes to the keys that still have to move. */
   moveDebtBytesMax: 4 * MiB,
@@ -248,113 +284,126 @@ export const limits = {
   moveThrottleMs: 2_000,
   /** Keys that a page scans in addition to `movePageLooked`, to pass those that were created since the previous page. */
   movePageLookedExtraMax: 64_000,
-  /** Partitions that a cluster may come to have which grows by itself. */
+  /** The maximum number of partitions in a cluster that splits partitions automatically. */
   partitionsGrownMax: 24,
-  /** It splits a partition whose leader works for this share of the time and writes so many log entries a second, or that has become so big... */
+  /**
+   * A partition is split automatically if its leader is busy for this fraction of the time and it writes `partitionSplitWrites`
+   * log entries per second, or if its size reaches `partitionSplitBytes`.
+   */
   partitionSplitBusy: 0.6,
   partitionSplitWrites: 100,
   partitionSplitBytes: 1024 ** 3,
-  /** ...and joins two that together write no more than this, in log entries a second. */
+  /** Two partitions may be merged automatically if together they write at most this many log entries per second. */
   partitionMergeWrites: 5,
-  /** How often it looks, and for how many looks in a row it must have wanted the same. */
+  /** The interval at which partition load is sampled, and the consecutive samples that must call for the same split or merge. */
   growthLookMs: 5_000,
   growthLooksToSplit: 3,
   growthLooksToMerge: 120,
-  /** A partition whose keys a split would not divide is not looked at again for so long. */
+  /** A partition whose keys a split would not divide is not considered for splitting again for this long. */
   growthWholeMs: 10 * 60_000,
-  /** Voters of a partition unless an operator has set their number: every member, up to this many. */
+  /** Voters per partition unless an operator sets the replication factor. In a smaller cluster every member is a voter. */
   replicationFactorDefault: 5,
-  /** Partitions whose replicas move at the same time. */
+  /** Partitions whose replicas may be moved concurrently. */
   replicaMovesMax: 16,
-  /** A replica that has not become a voter after this goes back to where it was... */
+  /** A replica move is rolled back if the new replica has not become a voter within this time. */
   replicaMoveTimeoutMs: 120_000,
-  /** ...and is not tried there again for so long. */
+  /** After a rollback, the partition is not moved to the same member again for this long. */
   replicaQuarantineMs: 600_000,
-  /** A replica that gave its vote back learns on for so long, so that what it has begun comes to its end. */
+  /** A demoted voter remains a learner for this long, so that its requests in flight can finish. */
   replicaLingerMs: 1_000,
-  /** A copy that is not wanted any more is kept for so long at least... */
+  /** The minimum time for which a replica is kept after it is no longer needed. */
   replicaKeepMs: 3_000,
-  /** ...and takes nothing in for so long before it goes: nothing that it said may still be under way. */
+  /** A replica ignores all messages for this long before it is deleted, so that none of its own messages are still in flight. */
   replicaDormantMs: 1_000,
-  /** How long the system group's leader believes what it heard of a partition that it holds no copy of: while that may change, and else. */
+  /**
+   * How long the system group's leader caches the status of a partition of which it has no replica: `standingFreshMs` while the
+   * status may be changing, otherwise `standingOldMs`.
+   */
   standingFreshMs: 150,
   standingOldMs: 5_000,
+  /** The timeout for querying that status. */
   standingAskMs: 1_000,
-  /** A member that is down for longer has its replicas replaced. */
+  /** The replicas of a member that is down for longer than this are recreated on other members. */
   replaceAfterMsDefault: 300_000,
 
-  /** Bytes queued for one peer; beyond it Raft messages to the peer are dropped (Raft repeats them). */
+  /** Bytes queued for one peer; beyond this, Raft messages to the peer are dropped (Raft retransmits them). */
   peerQueueBytesMax: 64 * MiB,
-  /** Frames of peers that have come in part, together; who goes beyond it is cut off. */
+  /** Total bytes of partially received frames from all peers; a peer whose frame exceeds this is disconnected. */
   peerFramesAssemblingBytesMax: 512 * MiB,
-  /** Calls to one peer (forwarded requests) without an answer. */
+  /** Requests to one peer, such as forwarded client requests, that await a response. */
   peerCallsPendingMax: 50_000,
 
-  /** Keys and values in one answer to a node that holds no copy; longer ones go in parts, so many at a time. */
+  /**
+   * Bytes of keys and values in one response to a node that has no replica. Larger responses are sent in parts, and at most
+   * `remoteAnswersOpenMax` of them may be unfinished.
+   */
   remoteAnswerBytesMax: 4 * MiB,
   remoteAnswersOpenMax: 64,
-  /** Such a node is answered after this also when nothing has happened that it follows. */
+  /** A long poll for events from a node without a replica gets a response after this time even if there are no events. */
   remoteFollowMs: 2_000,
 
-  /** Current values kept in memory by one group. */
+  /** Bytes of current values that one group caches in memory. */
   mvccCacheBytesMax: 32 * MiB,
-  /** The index of a group's keys, which takes some bytes for each; a larger one is not kept. */
+  /** Bytes of a group's in-memory key index; a larger index is discarded. */
   keyIndexBytesMax: 64 * MiB,
-  /** Keys of a range that is answered from it at once, where their values are in memory. */
+  /** A range of up to this many keys is served synchronously from the key index if all the values are cached. */
   rangeAtOnceKeys: 1_000,
-  /** Keys read from disk at a time by a range. */
+  /** Keys that a range request reads from disk per batch. */
   rangeBatchKeys: 1_000,
 
   watchesPerStreamMax: 10_000,
-  /** Bytes of undelivered watch responses of one stream; beyond it its watches fall back to history. */
+  /** Bytes of undelivered watch responses on one stream; beyond this, its watches catch up from history instead. */
   watchStreamBufferBytesMax: 4 * MiB,
-  /** The same while the transport is full. */
+  /** Replaces `watchStreamBufferBytesMax` while the transport applies backpressure. */
   watchBlockedStreamBufferBytesMax: 256 * KiB,
-  /** Responses without events that wait on one stream; beyond it the stream is ended. */
+  /** Queued watch responses without events on one stream; beyond this, the stream is closed. */
   watchStreamControlsMax: 20_000,
-  /** Events read from history at a time, for one group of lagging watches. */
+  /** Events read from history per batch, for one group of lagging watches. */
   watchCatchUpEvents: 1_000,
   /**
-   * Of those a longer one counts as several, one for each so many bytes: together they are what a stream takes that has room.
-   * What is read beyond that is read again.
+   * In a catch-up batch, a large event counts as one more event for each multiple of this size, so that a batch fits in a
+   * stream's free buffer. Events that do not fit must be read again.
    */
   watchCatchUpEventBytes: 2 * KiB,
-  /** Events that wait until every partition has resolved their revision; beyond it watches fall back to history. */
+  /** Bytes of events buffered until every partition has resolved their revision; beyond this, watches catch up from history instead. */
   watchMergeBufferBytesMax: 64 * MiB,
-  /** After a partition could not resolve what watches wait for. */
+  /** The retry delay after a partition failed to resolve a revision that watches are waiting for. */
   watchClaimRetryMs: 30,
   watchProgressIntervalMs: 600_000,
-  /** Watches that read what happened under former routing rules: how often is looked whether they are through. */
+  /** How often to check whether the watches that replay history from earlier routing rules have caught up. */
   watchHomingMs: 500,
 
   leaseTtlSecondsMax: 9_000_000_000,
-  /** Of leases that are granted in milliseconds (hexkeep.v1.Sessions). */
+  /** The minimum TTL of a lease that is granted in milliseconds (hexkeep.v1.Sessions). */
   leaseTtlMsMin: 100,
-  /** A lease's home that does not hear for so long that the holder is gone lets it last for its TTL. */
+  /**
+   * The timeout for telling a lease's home partition that the holder has disconnected. If that fails, the lease lasts for its
+   * full TTL.
+   */
   leaseAbandonTimeoutMs: 1_000,
   /** Lease revocations that the leader proposes per second (etcd's figure). */
   leaseRevocationsPerSecondMax: 1_000,
   leasesMax: 2_000_000,
-  /** Keep-alives (and, apart from them, time-to-live requests) of one node that wait for the leader's answer. */
+  /** Keep-alive requests on one node that await the leader's response. Time-to-live requests have a separate limit of the same size. */
   leaseCallsPendingMax: 100_000,
-  /** Callers on one node that wait for a lock or a leadership, each kind. */
+  /** Requests on one node that wait for a lock. Election campaigns have a separate limit of the same size. */
   turnWaitersMax: 100_000,
   /** The Lock and Election services each log at most one key that blocks a queue in this time. */
   foreignKeyLogIntervalMs: 60_000,
-  /** Values of a leader that wait for one observer; older ones are passed over. */
+  /** Leader values queued for one election observer; beyond this, the oldest is dropped. */
   observedEventsMax: 256,
-  /** Lease IDs in one message to the leader, and such messages without an answer. */
+  /** Lease IDs batched into one message to the leader, and such messages in flight. */
   leaseCallsPerMessageMax: 4_096,
   leaseMessagesInFlightMax: 16,
-  /** Leases with another home that one partition may hold keys with. */
+  /** Lease stubs in one partition: records of leases that have keys in it but another home partition. */
   leaseStubsMax: 2_000_000,
-  /** How often a partition's leader asks whether those leases still exist. */
+  /** How often a partition's leader checks whether the leases of its stubs still exist. */
   leaseStubCheckIntervalMs: 10_000,
-  /** Partitions that can not be reached for so long do not keep others from ending a lease. */
+  /** A lease revocation waits this long for an unreachable partition, and then proceeds in the other partitions. */
   leaseSettleTimeoutMs: 1_000,
-  /** Longest pause before another attempt to end a lease in a partition that could not be reached. */
+  /** The maximum backoff between attempts to revoke a lease in an unreachable partition. */
   leaseRetryPauseMsMax: 2_000,
-  /** Keep-alives of one stream that wait for their answer; beyond it the stream is not read. */
+  /** Pending keep-alive requests on one stream; at this number the server stops reading from the stream. */
   keepAlivesPerStreamPendingMax: 1_024,
 
   /** A quorum read that takes longer makes the member unhealthy (etcd's figure). */
@@ -381,21 +430,21 @@ export const limits = {
   hashResponseTimeoutMs: 3_600_000,
   /** Hash requests that wait on one member. */
   hashRequestsPendingMax: 1_024,
-  /** A state is hashed in slices of about this size, each from a view of its own. */
+  /** A replica's state is hashed in slices of about this size, each read from its own storage snapshot. */
   hashSliceRecords: 2_000,
   hashSliceBytes: 2 * MiB,
   /** The pause after a slice, as a multiple of the time that the slice took, and its maximum. */
   hashPauseFactor: 9,
   hashPauseMsMax: 2_000,
 
-  /** The scrub of the state's tables runs a round this often. A round reads whole tables until it has read this much. */
+  /** The interval between scrub rounds. A round verifies whole table files until it has read `scrubRoundBytes`. */
   scrubRoundMs: 2_000,
   scrubRoundBytes: 8 * MiB,
   /** Rounds before a table that is in use is verified again. */
   scrubRestRounds: 30,
 
-  /** Of encrypted data: a node of the tree. More is decrypted for one key, less makes more nodes. */
+  /** Encrypted store: the size of a tree page. Larger pages mean more decryption per key; smaller pages mean more pages. */
   encryptedPageBytes: 8 * KiB,
-  /** Of encrypted data: changes that are collected in memory before they are brought into the tree. */
+  /** Encrypted store: bytes of changes buffered in memory before they are merged into the tree. */
   encryptedTableBytes: 8 * MiB,
 } as const;
