@@ -37,13 +37,13 @@ describe('Lock', () => {
     expect((await done(locks.lock(b('m'), -5n, never))).value?.key).toEqual(b('m/-5'));
   });
 
-  it('is given again to the lease that has it', async () => {
+  it('is granted again to the lease that already holds it', async () => {
     await done(locks.lock(NAME, 1n, never));
     expect((await done(locks.lock(NAME, 1n, never))).value).toEqual({ key: b('n/1'), revision: 2 });
     expect(store.revision).toBe(2);
   });
 
-  it('is not lost to a call that its caller has given up for another one', async () => {
+  it('is not lost when a canceled request for the same lease cleans up late', async () => {
     const first = (await done(locks.lock(NAME, 1n, never))).value!;
     const gone = new AbortController();
     track(locks.lock(NAME, 2n, gone.signal));
@@ -51,7 +51,7 @@ describe('Lock', () => {
     const third = track(locks.lock(NAME, 3n, never));
     const now = track(locks.lock(NAME, 2n, never));
     await settle();
-    // What the first call still does is long on its way.
+    // Delay the first request's cleanup.
     const group = cluster.leader.group as { propose: (typeof cluster.leader.group)['propose'] };
     const real = group.propose;
     let arrive = (): void => {};
@@ -69,7 +69,7 @@ describe('Lock', () => {
     expect([store.current.has('n/2'), third.settled]).toEqual([true, false]);
   });
 
-  it('keeps the place of a caller that has come back', async () => {
+  it('keeps the queue position of a caller that retries', async () => {
     const first = (await done(locks.lock(NAME, 1n, never))).value!;
     const gone = new AbortController();
     track(locks.lock(NAME, 2n, gone.signal));
@@ -82,7 +82,7 @@ describe('Lock', () => {
     expect(now.value?.key).toEqual(b('n/2'));
   });
 
-  it('does not take the place of a call that came after its own was lost', async () => {
+  it('does not delete the key of a later request after its own key was lost', async () => {
     await done(locks.lock(NAME, 1n, never));
     track(locks.lock(NAME, 2n, never));
     await settle();
@@ -93,7 +93,7 @@ describe('Lock', () => {
       arrive = resolve;
     });
     let proposed = 0;
-    // It finds the place; that it is this call's now is long on its way.
+    // The request finds the existing key; delay the write by which it takes ownership.
     group.propose = (...command) => (++proposed === 2 ? held.then(() => real(...command)) : real(...command));
     const late = track(locks.lock(NAME, 2n, never));
     await settle();
@@ -108,7 +108,7 @@ describe('Lock', () => {
     expect(store.current.has('n/2')).toBe(true);
   });
 
-  it('is not given up by another call of its holder', async () => {
+  it('is not released when the holder cancels a second Lock request', async () => {
     await done(locks.lock(NAME, 1n, never));
     const gone = new AbortController();
     const again = track(locks.lock(NAME, 1n, gone.signal));
@@ -118,11 +118,11 @@ describe('Lock', () => {
     expect(store.current.has('n/1')).toBe(true);
   });
 
-  it('is not given up by another call of its holder that fails', async () => {
+  it('is not released when a second Lock request of the holder fails', async () => {
     await done(locks.lock(NAME, 1n, never));
     const { range } = store;
     store.range = () => Promise.reject(errors.timeout());
-    // It has to read who else is there.
+    // Disable the fast path, so that the request must read the other candidates.
     store.only = () => undefined;
     const again = await done(locks.lock(NAME, 1n, never));
     store.range = range;
@@ -130,13 +130,13 @@ describe('Lock', () => {
     expect(store.current.has('n/1')).toBe(true);
   });
 
-  it('without a lease gets one of 60 s', async () => {
+  it('grants a 60 s lease if the request has none', async () => {
     const { value } = await done(locks.lock(NAME, 0n, never));
     const lease = BigInt(`0x${value!.key.toString().slice(2)}`);
     expect(store.lease(lease)?.ttlSeconds).toBe(60);
   });
 
-  it("refuses an unknown lease with etcd's text and code", async () => {
+  it("rejects an unknown lease with etcd's text and code", async () => {
     const { error } = await done(locks.lock(NAME, 99n, never));
     expect(error).toMatchObject({ message: 'etcdserver: requested lease not found', code: Code.unknown });
     expect((await done(locks.unlock(b('')))).error).toMatchObject({
@@ -148,7 +148,7 @@ describe('Lock', () => {
     });
   });
 
-  it('goes on in the order of arrival, one waiter woken by each release', async () => {
+  it('is granted in arrival order, and each release wakes one waiter', async () => {
     const first = (await done(locks.lock(NAME, 1n, never))).value!;
     const second = track(locks.lock(NAME, 2n, never));
     await settle();
@@ -163,7 +163,7 @@ describe('Lock', () => {
     expect(subscriptions()).toBe(0);
   });
 
-  it('passes over a waiter that gave up', async () => {
+  it('skips a waiter that canceled', async () => {
     const first = (await done(locks.lock(NAME, 1n, never))).value!;
     const abort = new AbortController();
     const second = track(locks.lock(NAME, 2n, abort.signal));
@@ -180,14 +180,14 @@ describe('Lock', () => {
     expect(subscriptions()).toBe(0);
   });
 
-  it('of a caller gone before its key was written leaves nothing', async () => {
+  it('leaves no key behind if the caller cancels before the key is written', async () => {
     const abort = new AbortController();
     abort.abort();
     expect((await done(locks.lock(NAME, 1n, abort.signal))).error).toMatchObject({ code: Code.canceled });
     expect(store.current.size).toBe(0);
   });
 
-  it('is not given to a waiter whose lease ended', async () => {
+  it('is not granted to a waiter whose lease was revoked', async () => {
     const first = (await done(locks.lock(NAME, 1n, never))).value!;
     const second = track(locks.lock(NAME, 2n, never));
     await settle();
@@ -199,7 +199,7 @@ describe('Lock', () => {
     expect(store.current.size).toBe(0);
   });
 
-  it('is not taken for held when the waiter came back under the same lease, behind another', async () => {
+  it('is not granted to a waiter whose key was recreated behind another candidate', async () => {
     const first = (await done(locks.lock(NAME, 1n, never))).value!;
     const second = track(locks.lock(NAME, 2n, never));
     await settle();
@@ -212,11 +212,11 @@ describe('Lock', () => {
     expect(store.current.has('n/2')).toBe(true);
   });
 
-  it('is not given by a node that is behind to a waiter whose lease has ended', async () => {
+  it('is not granted by a lagging node to a waiter whose lease was revoked', async () => {
     const first = (await done(locks.lock(NAME, 1n, never))).value!;
     const second = track(locks.lock(NAME, 2n, never));
     await settle();
-    // This node has applied the release, not yet the end of the waiter's lease.
+    // This node has applied the release, but not yet the revocation of the waiter's lease.
     cluster.leader.applyPaused = true;
     cluster.log.push({ kind: CommandKind.leaseRevoke, payload: LeaseRevokeRequest.encode({ ID: 2n }), term: 1 });
     store.del(first.key.toString());
@@ -227,7 +227,7 @@ describe('Lock', () => {
     expect(second.error).toMatchObject({ message: 'mutex: session is expired' });
   });
 
-  it('sees a release between finding the one before and watching it', async () => {
+  it('notices a release between reading the predecessor and watching it', async () => {
     await done(locks.lock(NAME, 1n, never));
     const real = store.range.bind(store);
     store.range = async (request) => {
@@ -238,14 +238,14 @@ describe('Lock', () => {
     expect((await done(locks.lock(NAME, 2n, never))).value?.key).toEqual(b('n/2'));
   });
 
-  it('does not mind keys of longer names and other prefixes', async () => {
+  it('ignores keys outside the prefix of the lock', async () => {
     store.put('n', '');
     store.put('n0', '');
     store.put('m/1', '');
     expect((await done(locks.lock(NAME, 1n, never))).settled).toBe(true);
   });
 
-  it('waits for keys that clients made by themselves', async () => {
+  it('waits for candidate keys that clients wrote directly', async () => {
     store.put('n/abc');
     const mine = track(locks.lock(NAME, 1n, never));
     await settle();
@@ -255,7 +255,7 @@ describe('Lock', () => {
     expect(mine.value?.key).toEqual(b('n/1'));
   });
 
-  it('is never held by two, whoever dies, releases or gives up', async () => {
+  it('never has two holders under random expiries, releases and cancellations', async () => {
     for (let seed = 1; seed <= 20; seed++) {
       const random = seeded(seed);
       const name = b(`lock${seed}`);
@@ -298,7 +298,7 @@ describe('Lock', () => {
 });
 
 describe('Election', () => {
-  it('elects the first, then the next', async () => {
+  it('elects candidates in arrival order', async () => {
     const first = (await done(elections.campaign(NAME, 1n, b('v1'), never))).value!;
     expect(first).toEqual({ leader: { name: NAME, key: b('n/1'), rev: 2, lease: 1n }, revision: 2 });
     const second = track(elections.campaign(NAME, 2n, b('v2'), never));
@@ -306,12 +306,12 @@ describe('Election', () => {
     expect(second.settled).toBe(false);
     expect((await done(elections.leader(NAME))).value?.kv).toMatchObject({ key: b('n/1'), value: b('v1') });
     await done(elections.resign(first.leader));
-    // The revision is that of the candidature, as etcd tells it.
+    // As in etcd, the revision is the one at which the candidate joined.
     expect(second.value).toEqual({ leader: { name: NAME, key: b('n/2'), rev: 3, lease: 2n }, revision: 3 });
     expect((await done(elections.leader(NAME))).value?.kv).toMatchObject({ key: b('n/2'), value: b('v2') });
   });
 
-  it('a second campaign of the leader proclaims another value, and only then', async () => {
+  it('proclaims on a second campaign by the leader only if the value differs', async () => {
     await done(elections.campaign(NAME, 1n, b('v1'), never));
     const same = (await done(elections.campaign(NAME, 1n, b('v1'), never))).value!;
     expect([same.revision, store.revision]).toEqual([2, 2]);
@@ -320,7 +320,7 @@ describe('Election', () => {
     expect(store.current.get('n/1')).toMatchObject({ value: b('v2'), createRevision: 2, modRevision: 3, lease: 1n });
   });
 
-  it("answers with etcd's errors", async () => {
+  it("returns etcd's errors", async () => {
     const unknown = (message: string) => ({ code: Code.unknown, message });
     expect((await done(elections.leader(NAME))).error).toMatchObject(unknown('election: no leader'));
     const missing = unknown('"leader" field must be provided');
@@ -334,7 +334,7 @@ describe('Election', () => {
     );
   });
 
-  it('a proclamation changes the value, not the leadership', async () => {
+  it('keeps the leader when it proclaims a new value', async () => {
     const { leader } = (await done(elections.campaign(NAME, 1n, b('v1'), never))).value!;
     expect((await done(elections.proclaim(leader, b('v2')))).value).toEqual({ revision: 3 });
     expect(store.current.get('n/1')).toMatchObject({ value: b('v2'), createRevision: 2, lease: 1n });
@@ -343,7 +343,7 @@ describe('Election', () => {
     expect(store.current.size).toBe(0);
   });
 
-  it('a campaign given up leaves no candidate', async () => {
+  it('removes the candidate of a canceled campaign', async () => {
     await done(elections.campaign(NAME, 1n, b('v1'), never));
     const abort = new AbortController();
     const second = track(elections.campaign(NAME, 2n, b('v2'), abort.signal));
@@ -355,7 +355,7 @@ describe('Election', () => {
     expect([...store.current.keys()]).toEqual(['n/1']);
   });
 
-  it('does not tell a candidate whose key is gone that it leads', async () => {
+  it('fails the campaign of a candidate whose key was deleted', async () => {
     await done(elections.campaign(NAME, 1n, b('v1'), never));
     const second = track(elections.campaign(NAME, 2n, b('v2'), never));
     await settle();
@@ -378,7 +378,7 @@ describe('Observe', () => {
     abort = new AbortController();
   });
 
-  it('tells the leader that is there, each of its values, and its successors (as seen on etcd)', async () => {
+  it('reports the current leader, each of its values and its successors, as etcd does', async () => {
     observing = track(elections.observe(b('ZZ'), sink, abort.signal));
     await settle();
     for (const step of [
@@ -401,7 +401,7 @@ describe('Observe', () => {
     expect(subscriptions()).toBe(0);
   });
 
-  it('loses no value between the first look and the watch', async () => {
+  it('loses no value between the initial read and the watch', async () => {
     store.put('n/1', '1');
     const real = store.range.bind(store);
     store.range = async (request) => {
@@ -434,7 +434,7 @@ describe('Observe', () => {
     expect(seen.at(-1)).toBe(`n/1=${3 * limits.observedEventsMax - 1}@${store.revision}`);
   });
 
-  it('does not follow a key that left and came back while the observer was slow', async () => {
+  it('does not report a key that was deleted and recreated while the observer lagged', async () => {
     let go: (() => void) | undefined;
     const slow = (kv: { key: Uint8Array; value: Uint8Array }, revision: number): Promise<void> => {
       sink(kv, revision);
@@ -453,7 +453,7 @@ describe('Observe', () => {
     expect(seen).toEqual(['n/1=first@3', `n/2=second@${store.revision}`]);
   });
 
-  it('leaves no watch behind where nobody leads', async () => {
+  it('closes its watch when canceled while there is no leader', async () => {
     const gone = track(elections.observe(NAME, sink, abort.signal));
     await settle();
     expect(subscriptions()).toBe(1);
@@ -462,7 +462,7 @@ describe('Observe', () => {
     expect([gone.settled, subscriptions()]).toEqual([true, 0]);
   });
 
-  it('goes on past a compaction', async () => {
+  it('continues after a compaction', async () => {
     track(elections.observe(NAME, sink, abort.signal));
     await settle();
     let go: (() => void) | undefined;

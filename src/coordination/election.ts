@@ -1,4 +1,4 @@
-// v3electionpb.Election: the leader is the candidate key under `<name>/` that was created first.
+// The v3electionpb.Election service. The leader is the candidate key under `<name>/` with the lowest create revision.
 
 import type { KeyValue } from '../../proto/gen/kv.js';
 import type { LeaderKey } from '../../proto/gen/v3election.js';
@@ -13,7 +13,10 @@ import { Queue, sessionLease } from './queue.js';
 import { commit, firstCreated, newestUnder } from './queue-store.js';
 import { asEtcdFails, type CallerSignal, type CoordinationServices } from './services.js';
 
-/** Takes a leader's key-value and the revision it belongs to; the next one waits for the promise. */
+/**
+ * Receives the leader's key-value and the revision at which it was seen. A returned promise delays the next call
+ * (backpressure).
+ */
 export type ObserverSink = (kv: KeyValue, revision: number) => Promise<void> | void;
 
 export type ElectionService = ReturnType<typeof createElectionService>;
@@ -22,25 +25,26 @@ export function createElectionService(services: CoordinationServices) {
   const queue = new Queue(services, 'election');
   return asEtcdFails({
     /**
-     * Waits until the caller leads. A lease that is a candidate already keeps its place, and proclaims `value` if it is another.
-     * `revision` is that of the entry as a candidate (etcd). When `signal` is aborted the caller's key is removed. Throws
-     * RpcError: canceled, electionNotLeader when the key vanished meanwhile.
+     * Waits until the caller is the leader. If the lease is already a candidate, it keeps its position and proclaims
+     * `value` if that differs. As in etcd, `revision` is the revision at which the caller joined the queue. Aborting
+     * `signal` removes the caller's key. Throws RpcError: canceled, or electionNotLeader if the key was deleted during
+     * the wait.
      */
     async campaign(
       name: Uint8Array,
-      leaseAsked: bigint,
+      requestedLease: bigint,
       value: Uint8Array,
       signal: CallerSignal,
       requester = SERVER,
     ): Promise<{ leader: LeaderKey; revision: number }> {
       await services.admit(name.length + value.length);
-      const place = await queue.enter({ name, lease: leaseAsked, admission: exclusive, value, requester });
+      const place = await queue.enter({ name, lease: requestedLease, admission: exclusive, value, requester });
       await place.turn(signal);
       const { key, lease, createRevision: rev, revision } = place;
       return { leader: { name, key, rev, lease }, revision };
     },
 
-    /** A new value without a new election. Throws electionNotLeader, electionLeaderMissing. */
+    /** Updates the leader's value without a new election. Throws electionNotLeader or electionLeaderMissing. */
     async proclaim(
       leader: LeaderKey | undefined,
       value: Uint8Array,
@@ -55,7 +59,7 @@ export function createElectionService(services: CoordinationServices) {
       return { revision };
     },
 
-    /** Throws electionNoLeader. */
+    /** Returns the current leader. Throws electionNoLeader if there is none. */
     async leader(name: Uint8Array): Promise<{ kv: KeyValue; revision: number }> {
       const prefix = candidatePrefix(name);
       const snapshot = await newestUnder(services, prefix);
@@ -65,7 +69,7 @@ export function createElectionService(services: CoordinationServices) {
       return { kv, revision: snapshot.revision };
     },
 
-    /** The current leader, if there is one, and each change, until `signal` is aborted; then it resolves. */
+    /** Sends the current leader, if any, and each later change to `sink`. Resolves when `signal` is aborted. */
     async observe(name: Uint8Array, sink: ObserverSink, signal: CallerSignal): Promise<void> {
       const prefix = candidatePrefix(name);
       for await (const { kv, revision } of observe(storeFor(services, signal), prefix, signal)) {
@@ -74,7 +78,10 @@ export function createElectionService(services: CoordinationServices) {
       }
     },
 
-    /** Gives the leadership, or the candidature, up; one that is gone is no error. Throws electionLeaderMissing. */
+    /**
+     * Gives up the leadership or the candidacy. It is not an error if the key is already gone. Throws
+     * electionLeaderMissing.
+     */
     async resign(leader: LeaderKey | undefined, requester = SERVER): Promise<{ revision: number }> {
       if (leader === undefined) throw errors.electionLeaderMissing();
       const { key, rev } = leader;
@@ -92,7 +99,7 @@ const storeFor = (services: CoordinationServices, signal: CallerSignal): Observe
       const kv = await firstCreated(snapshot, prefix);
       return kv === undefined ? revision : { kv, revision };
     } catch (error) {
-      // Compacted while it was read: there is a newer revision to read at.
+      // The revision was compacted during the read. The caller retries at a newer one.
       if (error instanceof RpcError && error.code === Code.outOfRange) return undefined;
       throw error;
     }
@@ -101,11 +108,11 @@ const storeFor = (services: CoordinationServices, signal: CallerSignal): Observe
     new Events(services, { key: Buffer.from(key), rangeEnd, startRevision }, signal),
 });
 
-/** Events of a watch inside the node, for a reader that takes them one at a time. */
+/** An in-process watch as an async iterator. A delete event is yielded as undefined. */
 class Events implements AsyncIterableIterator<Sighting | undefined> {
   readonly #subscription: Subscription;
   readonly #signal: CallerSignal;
-  #waiting: (Sighting | undefined)[] = [];
+  #buffered: (Sighting | undefined)[] = [];
   #ended = false;
   #wake: (() => void) | undefined;
 
@@ -114,9 +121,9 @@ class Events implements AsyncIterableIterator<Sighting | undefined> {
     signal.addEventListener('abort', this.#end);
     this.#subscription = watch.subscribe(range, {
       event: (revision, { type, kv }) => {
-        // A reader that is slower misses older ones.
-        if (this.#waiting.length === limits.observedEventsMax) this.#waiting.shift();
-        this.#waiting.push(type === 'delete' ? undefined : { kv, revision });
+        // If the consumer falls behind, the oldest events are dropped.
+        if (this.#buffered.length === limits.observedEventsMax) this.#buffered.shift();
+        this.#buffered.push(type === 'delete' ? undefined : { kv, revision });
         this.#wake?.();
       },
       compacted: () => this.#end(),
@@ -125,14 +132,14 @@ class Events implements AsyncIterableIterator<Sighting | undefined> {
   }
 
   async next(): Promise<IteratorResult<Sighting | undefined, undefined>> {
-    while (this.#waiting.length === 0 && !this.#ended) {
+    while (this.#buffered.length === 0 && !this.#ended) {
       await new Promise<void>((resolve) => {
         this.#wake = resolve;
       });
     }
-    // Whoever reads to the end does not call `return`.
-    if (this.#waiting.length === 0 || this.#signal.aborted) return this.return();
-    return { done: false, value: this.#waiting.shift() };
+    // Clean up here, because a consumer that iterates to the end does not call `return`.
+    if (this.#buffered.length === 0 || this.#signal.aborted) return this.return();
+    return { done: false, value: this.#buffered.shift() };
   }
 
   async return(): Promise<IteratorResult<Sighting | undefined, undefined>> {

@@ -12,7 +12,7 @@ beforeEach(() => {
   node = new Coordinated([1n, 2n, 3n, 4n, 5n, 6n]);
 });
 
-describe('a lock that others share', () => {
+describe('read-write locks and semaphores', () => {
   const acquire = (lease: bigint, admission: Admission, signal = never, onlyTry = false) =>
     track(node.kinds.acquire({ name: NAME, lease, admission, onlyTry }, signal));
   const isHeld = (...all: Watched<unknown>[]): boolean[] => all.map((one) => one.value !== undefined);
@@ -20,7 +20,7 @@ describe('a lock that others share', () => {
     await node.done(node.kinds.release(one.value?.key as Buffer, one.value?.token as number));
   };
 
-  it('has readers together, and writers alone, in the order of arrival', async () => {
+  it('admits readers together and writers alone, in arrival order', async () => {
     const all: Watched<Awaited<ReturnType<Locks['acquire']>>>[] = [];
     for (const [i, kind] of [shared, shared, exclusive, shared].entries()) {
       all.push(acquire(BigInt(i + 1), kind));
@@ -37,7 +37,7 @@ describe('a lock that others share', () => {
     expect(node.subscriptions()).toBe(0);
   });
 
-  it('is a semaphore: as many hold it as there are permits, and each release admits one', async () => {
+  it('admits as many semaphore holders as there are permits, and one more per release', async () => {
     const all: Watched<Awaited<ReturnType<Locks['acquire']>>>[] = [];
     for (let lease = 1n; lease <= 6n; lease++) {
       all.push(acquire(lease, permits(2)));
@@ -53,13 +53,13 @@ describe('a lock that others share', () => {
     expect(() => permits(0)).toThrow('between 1 and 10000');
   });
 
-  it('is waited for by who names fewer permits than others', async () => {
+  it('makes a candidate wait if it specifies fewer permits than the holders did', async () => {
     const all: Watched<Awaited<ReturnType<Locks['acquire']>>>[] = [];
     for (let lease = 1n; lease <= 4n; lease++) {
       all.push(acquire(lease, permits(3)));
       await node.settle();
     }
-    // The fourth has waited, and written its key again when it was admitted.
+    // The fourth candidate waits, and rewrites its key when it is admitted.
     await release(all[0] as (typeof all)[0]);
     expect(isHeld(...all)).toEqual([true, true, true, true]);
     const modest = acquire(5n, permits(2));
@@ -71,7 +71,7 @@ describe('a lock that others share', () => {
     expect(node.subscriptions()).toBe(0);
   });
 
-  it('is not waited for by who only tries, and leaves nothing', async () => {
+  it('fails a try-lock without waiting or leaving a key behind', async () => {
     acquire(1n, shared);
     await node.settle();
     expect(
@@ -84,7 +84,7 @@ describe('a lock that others share', () => {
     expect(isHeld(other)).toEqual([true]);
   });
 
-  it('is given up by its holder only', async () => {
+  it('rejects a release with the wrong token', async () => {
     const one = acquire(1n, exclusive);
     await node.settle();
     const { key, token } = one.value as { key: Buffer; token: number };
@@ -96,7 +96,7 @@ describe('a lock that others share', () => {
     expect(node.store.current.size).toBe(0);
   });
 
-  it('is not held by one lease in two ways', async () => {
+  it('does not let one lease hold a lock in both shared and exclusive mode', async () => {
     acquire(1n, shared);
     await node.settle();
     const alone = acquire(1n, exclusive);

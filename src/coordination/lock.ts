@@ -1,4 +1,4 @@
-// Locks of every kind: the holders are the keys under `<name>/` that were created first.
+// Mutexes, read-write locks and semaphores. The holders are the keys under `<name>/` with the lowest create revisions.
 
 import { DeleteRangeRequest, RangeRequest } from '../../proto/gen/rpc.js';
 import { errors } from '../errors.js';
@@ -12,14 +12,14 @@ import { asEtcdFails, type CallerSignal, type CoordinationServices } from './ser
 
 export interface LockWish {
   readonly name: Uint8Array;
-  /** 0n: a new one of 60 s. */
+  /** 0n grants a new lease with a TTL of 60 s. */
   readonly lease: bigint;
   readonly admission: Admission;
-  /** Who would have to wait gets nothing. */
+  /** Try-lock: give up instead of waiting if the lock is not available. */
   readonly onlyTry: boolean;
 }
 
-/** `key` exists exactly while the lock is held; `token`, its create revision, is the fencing token. */
+/** `key` exists for exactly as long as the lock is held. `token`, the key's create revision, is the fencing token. */
 export interface HeldLock {
   readonly key: Buffer;
   readonly token: number;
@@ -37,20 +37,21 @@ export class Locks {
   }
 
   /**
-   * Waits until the caller holds the lock. When `signal` is aborted its key is removed. Undefined: it was only tried, and is taken.
-   * Throws RpcError: leaseNotFound, sessionExpired when the key vanished meanwhile, heldOtherwise, canceled.
+   * Waits until the caller holds the lock. Aborting `signal` removes the caller's key. Resolves to undefined if
+   * `onlyTry` is set and the lock is taken. Throws RpcError: leaseNotFound, heldOtherwise, canceled, or sessionExpired
+   * if the key was deleted during the wait.
    */
-  async acquire(wish: LockWish, signal: CallerSignal, requester = SERVER): Promise<HeldLock | undefined> {
-    const { name, admission, onlyTry } = wish;
+  async acquire(request: LockWish, signal: CallerSignal, requester = SERVER): Promise<HeldLock | undefined> {
+    const { name, admission, onlyTry } = request;
     await this.#services.admit(name.length);
-    if (onlyTry && (await this.#isTaken(wish))) return undefined;
-    const place = await this.#queue.enter({ ...wish, value: admission.value, requester });
+    if (onlyTry && (await this.#isTaken(request))) return undefined;
+    const place = await this.#queue.enter({ ...request, value: admission.value, requester });
     const revision = await place.turn(signal, !onlyTry);
     if (revision === undefined) return undefined;
     return { key: place.key, token: place.createRevision, lease: place.lease, revision };
   }
 
-  /** With everything that was acknowledged: whoever finds it taken need not write anything. */
+  /** Checks with a linearizable read whether the lock is taken, so that a try-lock that would fail writes nothing. */
   async #isTaken({ name, lease, admission }: LockWish): Promise<boolean> {
     const prefix = candidatePrefix(name);
     const own = candidateKey(prefix, admission, lease);
@@ -59,14 +60,17 @@ export class Locks {
     return kvs.filter(({ key }) => Buffer.compare(key, own) !== 0).length > admission.beside;
   }
 
-  /** Removes the key; one that is not there is no error. Throws RpcError: notHolder where somebody else's is there. */
+  /**
+   * Deletes the lock key; a missing key is not an error. Throws notHolder if the key exists with a create revision
+   * other than `token`.
+   */
   async release(key: Uint8Array, token: number, requester = SERVER): Promise<{ revision: number }> {
     const { found, revision } = await commit(this.#services, key, leave(key, createdAt(token)), requester);
     if (found !== undefined) throw errors.notHolder();
     return { revision };
   }
 
-  /** Whoever holds it (etcd). */
+  /** Deletes the lock key regardless of who holds the lock, as etcd does. */
   async unlock(key: Uint8Array, requester = SERVER): Promise<{ revision: number }> {
     if (key.length === 0) throw errors.emptyKey();
     const { router, rerouting } = this.#services;
@@ -83,7 +87,7 @@ export class Locks {
 
 export type LockService = ReturnType<typeof createLockService>;
 
-/** v3lockpb.Lock. */
+/** The v3lockpb.Lock service. */
 export const createLockService = (locks: Locks) =>
   asEtcdFails({
     async lock(

@@ -14,20 +14,23 @@ const router = createRouter(groups);
 const under = (routes: typeof router, name: string) =>
   groupsUnder(routes.routes, candidatePrefix(Buffer.from(name, 'latin1')));
 
-describe('the partitions of all candidates of a name', () => {
-  it.each(['a', 'cells/8928308280fffff', '/locks/a/b', '/', '{tag}a', 'a{tag}', '\xff', 'a/'])('%j: one', (name) => {
-    const found = under(router, name);
-    expect(found).toHaveLength(1);
-    for (const lease of ['1', 'beef', '7fffffffffffffff']) {
-      expect(router.forKey(Buffer.from(`${name}/${lease}`, 'latin1'))).toBe(found[0]);
-    }
-  });
+describe('the partitions that hold the candidates of a name', () => {
+  it.each(['a', 'cells/8928308280fffff', '/locks/a/b', '/', '{tag}a', 'a{tag}', '\xff', 'a/'])(
+    'are a single partition for %j',
+    (name) => {
+      const found = under(router, name);
+      expect(found).toHaveLength(1);
+      for (const lease of ['1', 'beef', '7fffffffffffffff']) {
+        expect(router.forKey(Buffer.from(`${name}/${lease}`, 'latin1'))).toBe(found[0]);
+      }
+    },
+  );
 
-  it('are all of them for the empty name', () => {
+  it('are all partitions for the empty name', () => {
     expect(under(router, '')).toEqual(groups);
   });
 
-  it('are all of them for a name that a routing rule splits, from the moment on from which it may', () => {
+  it('are all partitions for a name that a routing rule splits, as soon as the rule is pending', () => {
     const stores = newGroups();
     const changing = createRouter(stores as unknown as GroupHandle[]);
     const change = (version: number, pending: boolean): void => {
@@ -45,7 +48,7 @@ describe('the partitions of all candidates of a name', () => {
   });
 });
 
-it('candidates are looked for at the leader while the replica here may lack some', async () => {
+it('candidates are read from the leader while the local replica may lack some', async () => {
   const [here, there] = ['here', 'there'].map((name) => ({ ...KeyValue.empty(), key: Buffer.from(name) }));
   const stores = newGroups().map(({ id, store }) => ({
     id,
@@ -65,7 +68,7 @@ it('candidates are looked for at the leader while the replica here may lack some
   expect(await seen()).toEqual([undefined, there]);
   apply(2);
   expect(await seen()).toEqual([here, here]);
-  // The entry was answered by the leader, and the replica has come here before it applied that.
+  // The leader acknowledged the candidate's entry, and the new local replica has not applied it yet.
   const after = (entered: number) => candidatesNow(services, prefix, false, entered);
   expect([await after(5), await after(6)]).toEqual([[here], [there]]);
 });

@@ -1,4 +1,4 @@
-// Reads and conditional writes of locks and elections, on the groups that hold the keys.
+// The reads and conditional writes that locks and elections need, routed to the groups that hold the keys.
 
 import type { KeyValue } from '../../proto/gen/kv.js';
 import type { TxnRequestInit } from '../../proto/gen/rpc.js';
@@ -15,20 +15,26 @@ import { throttleWrite } from '../txn/move-throttle.js';
 import { newestSnapshot, type ReadSnapshot } from '../txn/read-snapshots.js';
 import type { CoordinationServices } from './services.js';
 
-/** Where all keys under `prefix` lie: in one group, but for the empty name and names that a routing rule splits further. */
+/**
+ * The groups that hold keys under `prefix`. This is a single group, except for the empty name and names that a routing
+ * rule splits further.
+ */
 export function groupsUnder(routes: Pick<Routes, 'forRange'>, prefix: Uint8Array): readonly GroupHandle[] {
   const { key, rangeEnd } = candidatesUnder(prefix);
   return routes.forRange(key, rangeEnd);
 }
 
 /**
- * This node's replica, if it shows all candidates at `revision`. It may lack those that have just moved here, if this node knows
- * of the move from another group.
+ * The local replica, if it has all candidates as of `revision`. A replica may lack keys that have just moved to its
+ * group, if this node learned of the move from another group.
  */
-const showingAll = (group: GroupHandle, { view }: Routes, revision = 0): ReplicaView | undefined =>
+const upToDateReplica = (group: GroupHandle, { view }: Routes, revision = 0): ReplicaView | undefined =>
   ReplicaView.of(group, { routingRank: view.rank, revision });
 
-/** Runs `read` on those groups. H5: of one group, too: it has applied a candidate's own entry, and what other rules there were before. */
+/**
+ * Runs `read` on the groups that hold keys under `prefix`, and retries if the routing changed meanwhile (H5). The check
+ * is needed even for a single group, which may have applied a routing change before the candidate's own entry.
+ */
 function readUnder<T>(
   { router, rerouting }: CoordinationServices,
   prefix: Uint8Array,
@@ -42,13 +48,14 @@ function readUnder<T>(
   });
 }
 
-/** All keys under `prefix`, with everything that was acknowledged before this call. Rejects with RpcError. */
+/** A linearizable snapshot of the groups that hold keys under `prefix`. Rejects with RpcError. */
 export const newestUnder = (services: CoordinationServices, prefix: Uint8Array): Promise<ReadSnapshot> =>
   readUnder(services, prefix, (groups) => newestSnapshot(groups, services.revisions));
 
 /**
- * All candidates, as applied on this node, or at the leaders. `entered`: the revision of the asking one's entry, which a replica that
- * has come here since may not have applied. Rejects with RpcError.
+ * Reads all candidates from the local replica if possible, otherwise from the leaders. `entered` is the revision at
+ * which the caller joined the queue; a replica that was added to this node since then may not have applied it yet.
+ * Rejects with RpcError.
  */
 export function candidatesNow(
   services: CoordinationServices,
@@ -59,12 +66,12 @@ export function candidatesNow(
   const request = { ...RangeRequest.empty(), ...candidatesUnder(prefix), keysOnly };
   return readUnder(services, prefix, async (groups, routes) => {
     const [group, ...others] = groups;
-    // Revisions are the cluster's: they tell who is the first in whichever partitions the candidates lie.
+    // Revisions are cluster-wide, so they order the candidates even across partitions.
     const { kvs }: RangeResponse =
       group === undefined || others.length > 0
         ? await (await newestSnapshot(groups, services.revisions)).range(request)
         : await localOrRemote(
-            showingAll(group, routes, entered),
+            upToDateReplica(group, routes, entered),
             (store) => store.range(request),
             async () => (await group.reader.range(request)).response,
           );
@@ -72,7 +79,10 @@ export function candidatesNow(
   });
 }
 
-/** The one candidate under `prefix`, as applied on this node; undefined: there are others, or it takes a read to know. */
+/**
+ * The sole candidate under `prefix` in the local replica. Undefined if there is not exactly one, or if a full read is
+ * needed to know.
+ */
 export function onlyCandidate(
   { router }: Pick<CoordinationServices, 'router'>,
   prefix: Uint8Array,
@@ -80,12 +90,12 @@ export function onlyCandidate(
   const { routes } = router;
   const { key, rangeEnd } = candidatesUnder(prefix);
   const [group, ...others] = routes.forRange(key, rangeEnd);
-  // H5: it may have applied other rules with the candidate's own entry.
+  // H5: the group may have applied a routing change together with the candidate's own entry.
   if (group === undefined || others.length > 0 || !router.isCurrent(routes)) return undefined;
-  return showingAll(group, routes)?.store.only(key, rangeEnd);
+  return upToDateReplica(group, routes)?.store.only(key, rangeEnd);
 }
 
-/** The key under `prefix` that was created first: the holder. */
+/** The key under `prefix` with the lowest create revision, which is the holder. */
 export async function firstCreated(snapshot: ReadSnapshot, prefix: Uint8Array): Promise<KeyValue | undefined> {
   const { kvs } = await snapshot.range({
     ...RangeRequest.empty(),
@@ -100,11 +110,11 @@ export async function firstCreated(snapshot: ReadSnapshot, prefix: Uint8Array): 
 export interface Committed {
   readonly succeeded: boolean;
   readonly revision: number;
-  /** What `key` was when it was not as it had to be. */
+  /** The current key-value if the condition failed and the key exists. */
   readonly found: KeyValue | undefined;
 }
 
-/** A transaction about one key. Throws RpcError. */
+/** Commits a transaction on a single key. Throws RpcError. */
 export const commit = (
   services: CoordinationServices,
   key: Uint8Array,
@@ -113,7 +123,7 @@ export const commit = (
 ): Promise<Committed> =>
   services.rerouting.run(() => commitIn(services, services.router.forKey(key), key, request, requester));
 
-/** The same in a group that may not be the key's any more: then it throws misrouted, and nothing has happened. */
+/** Like `commit`, but in the given group. Throws misrouted, without any effect, if the group no longer owns the key. */
 export async function commitIn(
   { config, lessor, router, runtime }: Pick<CoordinationServices, 'config' | 'lessor' | 'router' | 'runtime'>,
   group: GroupHandle,
@@ -131,6 +141,6 @@ export async function commitIn(
     lessor.propose(group, CommandKind.txn, payload, lease === 0n ? [] : [lease], undefined, fence),
   );
   if (error !== undefined) throw error;
-  invariant(response.kind === 'txn', `coordination: a transaction was answered as ${response.kind}`);
+  invariant(response.kind === 'txn', `coordination: expected a txn response, got ${response.kind}`);
   return { succeeded: response.txn.succeeded, revision, found: foundBy(response.txn) };
 }

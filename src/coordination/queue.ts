@@ -1,4 +1,4 @@
-// The queue of candidates (queue/) as calls of the Lock and Election services stand in it.
+// The server side of the candidate queue (src/queue), used by requests to the Lock and Election services.
 
 import type { KeyValue } from '../../proto/gen/kv.js';
 import { errors } from '../errors.js';
@@ -11,10 +11,10 @@ import { ForeignKeyLog } from './foreign-keys.js';
 import { candidatesNow, commit, commitIn, newestUnder, onlyCandidate } from './queue-store.js';
 import type { CallerSignal, CoordinationServices } from './services.js';
 
-/** TTL of the lease that a call without one gets (etcd's session default). Seconds. */
+/** TTL of the lease that is granted for a request without one (etcd's default for sessions). */
 const SESSION_TTL_SECONDS = 60;
 
-/** `lease`, or a fresh one nobody keeps alive when the caller named none (etcd). */
+/** Returns `lease`. If it is 0n, grants a new lease that nobody keeps alive, as etcd does. */
 export async function sessionLease(
   { lessor }: CoordinationServices,
   lease: bigint,
@@ -25,14 +25,14 @@ export async function sessionLease(
 
 export interface Wish {
   readonly name: Uint8Array;
-  /** 0n: a new one of 60 s. */
+  /** 0n grants a new lease with a TTL of 60 s. */
   readonly lease: bigint;
   readonly admission: Admission;
   readonly value: Uint8Array;
   readonly requester: Requester;
 }
 
-/** Of all locks of a node, or of all its elections. */
+/** State shared by all lock requests on a node, or by all election requests. */
 export class Queue {
   readonly services: CoordinationServices;
   readonly kind: 'lock' | 'election';
@@ -45,7 +45,10 @@ export class Queue {
     this.foreignKeys = new ForeignKeyLog(services.runtime);
   }
 
-  /** The first step: a key of one's own among the candidates. A lease that has one keeps its place. Rejects with RpcError. */
+  /**
+   * Joins the queue by creating the caller's candidate key. A lease that already has a key keeps its position. Rejects
+   * with RpcError.
+   */
   enter(wish: Wish): Promise<Place> {
     const { router, rerouting } = this.services;
     let { lease } = wish;
@@ -68,30 +71,34 @@ export class Queue {
 const isSame = (a: Uint8Array, b: Uint8Array): boolean => Buffer.compare(a, b) === 0;
 
 /**
- * The place of a lease, as one call has it. Its caller may have given up another call for the same lease, at a member that
- * learns of it late: that one must not take the place away. So it goes only with who has written the key last.
+ * A lease's position in the queue, as seen by one request. The client may have canceled an earlier request for the same
+ * lease on a member that notices the cancellation late, and that request must not delete the key. So only the request
+ * that last wrote the key may delete it.
  */
 export class Place implements QueueStore {
   readonly key: Buffer;
   readonly createRevision: number;
-  /** Of the attempt to enter. */
+  /** Revision of the transaction that tried to create the key. */
   readonly revision: number;
   readonly #queue: Queue;
-  readonly #wish: Wish;
+  readonly #request: Wish;
   readonly #prefix: Buffer;
-  /** The value of a lease that was a candidate before, maybe by another call. */
+  /** The key's previous value, if the lease was already a candidate (possibly through another request). */
   readonly #valueBefore: Uint8Array | undefined;
-  /** This call has written the key. */
+  /** Whether this request has written the key. */
   #isOwn: boolean;
-  /** The place was found, and has not been seen to wait: another call may hold what it stands for. */
+  /**
+   * The key already existed and has not been seen waiting, so another request may hold the lock or leadership through
+   * it.
+   */
   #mayBeHeld: boolean;
-  /** As this call knows the key; undefined: whether it has written it again is open. */
+  /** The key's mod revision as last known to this request. Undefined while the outcome of a rewrite is unknown. */
   #writtenAt: number | undefined;
   #signal: CallerSignal | undefined;
 
   constructor(queue: Queue, wish: Wish, key: Buffer, revision: number, found: KeyValue | undefined) {
     this.#queue = queue;
-    this.#wish = wish;
+    this.#request = wish;
     this.#prefix = candidatePrefix(wish.name);
     this.key = key;
     this.revision = revision;
@@ -103,21 +110,24 @@ export class Place implements QueueStore {
   }
 
   get lease(): bigint {
-    return this.#wish.lease;
+    return this.#request.lease;
   }
 
   /**
-   * Resolves when the candidate is admitted: with the revision of its entry if it was so at once, else with the one at which it was
-   * seen; undefined: it would have to wait and may not. The place is left then, and when it rejects with RpcError: canceled when
-   * `signal` is aborted, tooManyRequests when limits.turnWaitersMax wait on this node, heldOtherwise, and when the key is gone.
+   * Waits until the candidate is admitted. Resolves to the revision at which it joined if it was admitted immediately,
+   * otherwise to the revision at which its admission was confirmed. Resolves to undefined if it would have to wait and
+   * `mayWait` is false.
+   * Rejects with RpcError: canceled if `signal` is aborted, tooManyRequests if limits.turnWaitersMax requests already
+   * wait on this node, heldOtherwise, or the error of `#lost` if the key is gone. A candidate that is not admitted
+   * leaves the queue.
    */
   async turn(signal: CallerSignal, mayWait = true): Promise<number | undefined> {
     this.#signal = signal;
-    const { value, admission } = this.#wish;
+    const { value, admission } = this.#request;
     const before = this.#valueBefore;
     try {
-      const isNews = this.#queue.kind === 'election' && before !== undefined && !isSame(before, value);
-      if (isNews) await this.#write();
+      const proclaimsNewValue = this.#queue.kind === 'election' && before !== undefined && !isSame(before, value);
+      if (proclaimsNewValue) await this.#write();
       const turn = this.#isAlone ? { revision: undefined } : await takeTurn(this, this.#prefix, admission, mayWait);
       const isAdmitted = typeof turn === 'object';
       if (!isAdmitted) this.#mayBeHeld = false;
@@ -125,8 +135,8 @@ export class Place implements QueueStore {
       if (isAdmitted) return turn.revision ?? this.revision;
       if (mayWait) throw this.#lost();
     } catch (error) {
-      // Else a caller that is gone would have the name until its lease ends. If that fails it has. What another call was given is
-      // not for this one to give up.
+      // Delete the key, or a departed caller would block the name until its lease expires (which still happens if the
+      // delete fails). Keep the key if another request may hold the lock through it.
       if (!this.#mayBeHeld) await this.#leave().catch(() => undefined);
       throw error;
     }
@@ -134,23 +144,27 @@ export class Place implements QueueStore {
     return undefined;
   }
 
-  /** Then it has its turn, whatever it asks for. */
+  /** Whether this is the only candidate. If so, it is admitted whatever the kind of lock. */
   get #isAlone(): boolean {
     const only = onlyCandidate(this.#queue.services, this.#prefix);
     return only?.createRevision === this.createRevision && isSame(only.key, this.key);
   }
 
-  /** etcd tells a candidate that it leads even if its key was removed while it waited; here it is told that it does not. */
+  /**
+   * The error for a candidate whose key was deleted while it waited. etcd's Campaign reports success in that case;
+   * Hexkeep does not.
+   */
   #lost(): Error {
     return this.#queue.kind === 'lock' ? errors.sessionExpired() : errors.electionNotLeader();
   }
 
   async #write(): Promise<number> {
-    const { value, lease, requester } = this.#wish;
+    const { value, lease, requester } = this.#request;
     this.#writtenAt = undefined;
     const request = write(this.key, this.createRevision, value, lease);
     const { succeeded, revision } = await commit(this.#queue.services, this.key, request, requester);
-    // Whoever is there now may have come at this very revision: it is not this call's to remove.
+    // The key is gone or was recreated by another request, possibly at this very revision. This request must not delete
+    // it.
     if (!succeeded) throw this.#lost();
     this.#writtenAt = revision;
     this.#isOwn = true;
@@ -159,14 +173,14 @@ export class Place implements QueueStore {
 
   async #leave(): Promise<void> {
     const state = this.#writtenAt === undefined ? createdAt(this.createRevision) : writtenAt(this.#writtenAt);
-    // Also if the caller has lost its permission: its key would block the others.
+    // Delete as the server, even if the caller has lost its permission, because the key would block other candidates.
     await commit(this.#queue.services, this.key, leave(this.key, state), SERVER);
   }
 
   async look(): Promise<View> {
-    const { admission, lease } = this.#wish;
+    const { admission, lease } = this.#request;
     const all = await candidatesNow(this.#queue.services, this.#prefix, admission.beside === 0, this.createRevision);
-    // It would wait for itself.
+    // A lease that queues for the same lock in both shared and exclusive mode would wait for itself.
     const otherKey = candidateKey(this.#prefix, admission === shared ? exclusive : shared, lease);
     if (this.#queue.kind === 'lock' && all.some(({ key }) => isSame(key, otherKey))) throw errors.heldOtherwise();
     const { rangeEnd } = admission.counts(this.#prefix);
@@ -179,7 +193,10 @@ export class Place implements QueueStore {
     };
   }
 
-  /** The wait may have been long, and this node behind: the lease may be gone already. */
+  /**
+   * Checks with a write or a linearizable read that the key still exists. After a long wait on a lagging node, the
+   * lease may have expired.
+   */
   async confirm(writes: boolean): Promise<number | undefined> {
     if (writes) return this.#write();
     const { revision } = await newestUnder(this.#queue.services, this.#prefix);
@@ -190,7 +207,7 @@ export class Place implements QueueStore {
     this.#mayBeHeld = false;
     // Only the oldest key is inspected, because a foreign key ends up there and a queue can be long.
     this.#queue.foreignKeys.inspect(this.#prefix, seen.ahead.slice(-1));
-    // Makes the place this call's.
+    // Rewriting the key makes this request its owner.
     if (!this.#isOwn) await this.#write();
     if (this.#queue.waiting >= limits.turnWaitersMax) throw errors.tooManyRequests();
     this.#queue.waiting++;
@@ -221,7 +238,8 @@ export class Place implements QueueStore {
       );
       signal.addEventListener('abort', aborted);
       if (signal.aborted) return aborted();
-      // Subscribed first, looked second: a change in between is seen by one or the other.
+      // Read the queue again after subscribing, so that either the watch or the read sees any change since the previous
+      // read.
       this.look().then(
         (now) => {
           const isSameQueue = now.ahead.length === ahead.length && now.ahead[0]?.modRevision === ahead[0]?.modRevision;

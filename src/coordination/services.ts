@@ -1,4 +1,4 @@
-// What locks and elections are built on, and their errors as etcd's services give them.
+// The dependencies of the Lock and Election services, and the mapping of their errors to etcd's status codes.
 
 import type { NodeConfig } from '../config.js';
 import { Code, errors, RpcError } from '../errors.js';
@@ -9,21 +9,27 @@ import type { Runtime } from '../runtime/ports.js';
 import type { CurrentRevision } from '../txn/read-snapshots.js';
 import type { WatchHub } from '../watch/hub.js';
 
-/** NodeServices (kv/) has all of it. */
+/** A subset of NodeServices. */
 export interface CoordinationServices {
   readonly config: Pick<NodeConfig, 'maxRequestBytes'>;
   readonly router: Router;
   readonly runtime: Pick<Runtime, 'clock' | 'logger'>;
   readonly rerouting: Pick<Rerouting, 'run'>;
-  /** Undefined with one partition. */
+  /** Undefined if the cluster has a single partition. */
   readonly revisions: CurrentRevision | undefined;
-  /** Rejects where a write that adds so many bytes is to be refused; undefined: it may go ahead. */
+  /**
+   * Admission control for a write that adds `bytes`. The promise rejects if the write is refused; undefined means it
+   * may proceed at once.
+   */
   readonly admit: (bytes: number) => Promise<void> | undefined;
   readonly lessor: Pick<Lessor, 'grant' | 'propose'>;
   readonly watch: Pick<WatchHub, 'subscribe'>;
 }
 
-/** As much of an AbortSignal as it takes to notice that a caller has gone: a whole one is dear to make, and most locks are free. */
+/**
+ * The part of AbortSignal needed to detect a canceled request. A real AbortSignal is expensive to create, and most
+ * locks are uncontended.
+ */
 export interface CallerSignal {
   readonly aborted: boolean;
   addEventListener(type: 'abort', fn: () => void): void;
@@ -31,8 +37,9 @@ export interface CallerSignal {
 }
 
 /**
- * etcd's services speak to the store through a client of their own, and its errors arrive with
- * their text but as Unknown. Kept as they are: those that say "not now" or "you gave up".
+ * etcd's Lock and Election services reach the store through an internal client, so store errors keep their text but get
+ * the code Unknown. This does the same, except for transient errors, cancellations and deadlines, which keep their
+ * codes.
  */
 function rethrow(error: unknown): never {
   if (!(error instanceof RpcError)) throw error;
@@ -43,17 +50,17 @@ function rethrow(error: unknown): never {
     case Code.deadlineExceeded:
       throw error;
     case Code.resourceExhausted:
-      // One of two: "too many requests" is for now, a full member is not.
+      // "Too many requests" is transient and keeps its code; "no space" is not, and becomes Unknown.
       throw errors.noSpace.is(error) ? errors.asUnknown(error) : error;
     default:
       throw errors.asUnknown(error);
   }
 }
 
-/** The same calls, which reject with errors as etcd's services give them. */
-export const asEtcdFails = <Calls extends Record<string, (...given: never[]) => Promise<unknown>>>(
+/** Wraps each method so that it rejects with the status code that etcd's service would return. */
+export const asEtcdFails = <Calls extends Record<string, (...args: never[]) => Promise<unknown>>>(
   calls: Calls,
 ): Calls =>
   Object.fromEntries(
-    Object.entries(calls).map(([name, call]) => [name, (...given: never[]) => call(...given).catch(rethrow)]),
+    Object.entries(calls).map(([name, call]) => [name, (...args: never[]) => call(...args).catch(rethrow)]),
   ) as Calls;

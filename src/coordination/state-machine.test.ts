@@ -29,7 +29,7 @@ beforeEach(async () => {
 });
 
 describe('Watch', () => {
-  it('gives live and late watches the same', async () => {
+  it('delivers the same events to live and catching-up watches', async () => {
     const client = new WatchClient(node.services.watch);
     client.create('a', { end: 'c', prevKv: true, watchId: 1 });
     await put('a', '1');
@@ -46,12 +46,12 @@ describe('Watch', () => {
     await node.scheduler.advance(10);
     const received = (id: number): string[] =>
       client.received.filter((r) => r.watchId === id && r.events.length > 0).map((r) => short(r).slice(1));
-    // A live watch is told at once, one that reads history of all together.
+    // A live watch gets one response per revision; a watch that replays history gets all events in one.
     expect(received(1)).toEqual(['@2 +a=1', '@3 +b=2', '@5 +a=4<1 -b<2 +bb=5', '@6 -a<4 -bb<5']);
     expect(received(2)).toEqual(['@6 +a=1 +b=2 +a=4<1 -b<2 +bb=5 -a<4 -bb<5']);
   });
 
-  it('gives the version before unless it is compacted away, and cancels what is', async () => {
+  it('returns the previous key-value unless it is compacted, and cancels a watch at a compacted revision', async () => {
     for (const value of ['1', '2', '3', '4']) await put('a', value);
     await node.group.propose(CommandKind.compact, CompactionRequest.encode({ revision: 3, physical: true }));
     await node.scheduler.advance(10);
@@ -62,7 +62,7 @@ describe('Watch', () => {
     expect(client.take()).toEqual(['0@5 created', '0@0 canceled compacted:3', '1@5 created', '1@5 +a=3<2 +a=4<3']);
   });
 
-  it('sees the keys of an expired lease go in one revision', async () => {
+  it('reports the deletion of all keys of an expired lease in one revision', async () => {
     await grant(7n);
     for (const key of ['a', 'b']) {
       await node.group.propose(CommandKind.put, PutRequest.encode({ key: b(key), lease: 7n }));
@@ -79,7 +79,7 @@ describe('Watch', () => {
 describe('Lock and Election', () => {
   const admit = () => undefined;
 
-  it('hand over when a lease ends', async () => {
+  it('pass to the next waiter when a lease ends', async () => {
     for (const id of [1n, 2n, 3n]) await grant(id);
     const locks = createLockService(new Locks({ ...node.services, admit }));
     const order: string[] = [];
@@ -99,7 +99,7 @@ describe('Lock and Election', () => {
     expect(node.services.watch.watchers).toBe(0);
   });
 
-  it('campaign, proclaim, observe, resign', async () => {
+  it('support campaign, proclaim, observe and resign', async () => {
     for (const id of [1n, 2n]) await grant(id);
     const elections = createElectionService({ ...node.services, admit });
     const abort = new AbortController();

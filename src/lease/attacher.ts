@@ -1,5 +1,6 @@
-// Writes that attach keys to leases, on the node that serves them: whatever the home of a lease, the partition that
-// gets the write has been made to accept it (rule F1). What is home already, or known here to be attached, costs nothing.
+// Runs writes that attach keys to leases, on the node that serves the request. The target partition is first made to
+// accept each lease, whatever its home partition (rule F1). This costs nothing if the target is the home, or the local
+// replica already has the stub.
 
 import { errors, type RpcError } from '../errors.js';
 import { limits } from '../limits.js';
@@ -10,13 +11,13 @@ import type { Runtime } from '../runtime/ports.js';
 import { HomeCalls, LeaderCalls, pauseBeforeAsking } from './calls.js';
 import { ATTACHED, GONE } from './wire.js';
 
-/** Keys of a group that may be attached to leases. */
+/** A group, and the leases that a write may attach its keys to. */
 interface Attachment {
   readonly group: GroupHandle;
   readonly leases: readonly bigint[];
 }
 
-/** What a write came to; `error`: it was refused, and has changed nothing. */
+/** The result of a write. If `error` is set, the write was rejected and changed nothing. */
 interface Attempted {
   readonly error: RpcError | undefined;
 }
@@ -32,8 +33,8 @@ export class Attacher {
   }
 
   /**
-   * As GroupHandle.propose, for every command that may attach keys of `group` to `leases`, whatever their home. It
-   * fails with leaseNotFound only when one of them is gone.
+   * Like GroupHandle.propose, for any command that may attach keys of `group` to `leases`, whatever their home
+   * partitions. Fails with leaseNotFound only if one of the leases really no longer exists.
    */
   readonly propose = (
     group: GroupHandle,
@@ -48,23 +49,25 @@ export class Attacher {
     return this.attempt([{ group, leases }], timeoutMs, propose);
   };
 
-  /** The same for what is written to several groups, each with leases of its own. `write` may be called again. */
+  /** Like `propose`, for a write to several groups, each with its own leases. `write` may be called more than once. */
   readonly attempt = async <T extends Attempted>(
     wanted: readonly Attachment[],
     timeoutMs: number,
     write: (timeoutMs: number) => Promise<T>,
   ): Promise<T> => {
     if (wanted.every(({ leases }) => leases.length === 0)) return write(timeoutMs);
-    const giveUpMs = this.#nowMs() + timeoutMs;
+    const deadlineMs = this.#nowMs() + timeoutMs;
     for (;;) {
-      // A lease that is gone may stand in a branch that is not taken: apply decides.
-      const attached = await Promise.all(wanted.map((one) => this.#attach(one, giveUpMs)));
-      const result = await write(Math.max(1, giveUpMs - this.#nowMs()));
+      // Write even if a lease is missing: it may be used only in a transaction branch that is not taken, so the state
+      // machine decides.
+      const attached = await Promise.all(wanted.map((one) => this.#attach(one, deadlineMs)));
+      const result = await write(Math.max(1, deadlineMs - this.#nowMs()));
       if (attached.includes(false) || !errors.leaseNotFound.is(result.error)) return result;
-      // F5: refused because it is ending, here or at its home. It is not "not found" before the home has forgotten it.
+      // F5: the write was rejected because a lease is being revoked. Report "not found" only once the home partition
+      // has deleted the lease.
       const atHome = wanted.flatMap(({ group, leases }) => leases.map((id) => this.#isGoneAtHome(group, id)));
       if ((await Promise.all(atHome)).includes(true)) return result;
-      await pauseBeforeAsking(this.#runtime, giveUpMs);
+      await pauseBeforeAsking(this.#runtime, deadlineMs);
     }
   };
 
@@ -73,20 +76,21 @@ export class Attacher {
     return (group.isHere ? group.store.lease(id) : await group.reader.lease(id))?.incarnation === undefined;
   }
 
-  /** Resolves when the group accepts keys with these leases; false: some of them do not exist. */
-  async #attach({ group, leases }: Attachment, giveUpMs: number): Promise<boolean> {
-    const found = await Promise.all(leases.map((id) => this.#attachOne(group, id, giveUpMs)));
+  /** Resolves when the group accepts keys with these leases, or to false if any of them does not exist. */
+  async #attach({ group, leases }: Attachment, deadlineMs: number): Promise<boolean> {
+    const found = await Promise.all(leases.map((id) => this.#attachOne(group, id, deadlineMs)));
     return !found.includes(false);
   }
 
-  async #attachOne(group: GroupHandle, id: bigint, giveUpMs: number): Promise<boolean> {
+  async #attachOne(group: GroupHandle, id: bigint, deadlineMs: number): Promise<boolean> {
     const home = this.#router.forLease(id);
-    // The stub may be about to be cut: the write is checked when it is applied.
+    // The stub may be removed right after this check. That is safe, because the write is checked again when it is
+    // applied.
     while (home !== group && (!group.isHere || !group.store.acceptsLease(id))) {
-      const answer = await this.#callsOf(group).ask(home, id);
-      if (answer === ATTACHED) return true;
-      if (answer === GONE) return false;
-      await pauseBeforeAsking(this.#runtime, giveUpMs);
+      const status = await this.#callsOf(group).ask(home, id);
+      if (status === ATTACHED) return true;
+      if (status === GONE) return false;
+      await pauseBeforeAsking(this.#runtime, deadlineMs);
     }
     return true;
   }

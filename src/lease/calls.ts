@@ -1,4 +1,4 @@
-// Calls about leases share messages: all of a turn go together.
+// Batches lease requests to group leaders: all requests of one event-loop tick share a message.
 
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
@@ -9,7 +9,7 @@ import type { Router } from '../placement/types.js';
 import type { Runtime, Timers } from '../runtime/ports.js';
 import { sleep } from '../runtime/sleep.js';
 
-/** Sends what is added in batches, some at the same time. */
+/** Collects items and sends them in batches, with up to `inFlightMax` batches in flight. */
 export class Batches<T> {
   readonly #timers: Pick<Timers, 'defer'>;
   readonly #inFlightMax: number;
@@ -18,7 +18,7 @@ export class Batches<T> {
   #isScheduled = false;
   #inFlight = 0;
 
-  /** `send` never rejects. */
+  /** `send` must not reject. */
   constructor(timers: Pick<Timers, 'defer'>, inFlightMax: number, send: (batch: readonly T[]) => Promise<void>) {
     this.#timers = timers;
     this.#inFlightMax = inFlightMax;
@@ -49,18 +49,18 @@ export class Batches<T> {
   }
 }
 
-interface Question {
+interface PendingRequest {
   readonly id: bigint;
   readonly resolve: (figures: readonly number[]) => void;
   readonly reject: (error: unknown) => void;
 }
 
-/** Questions about leases to a group's leader. */
+/** Batched per-lease requests of one method to a group's leader. */
 export class LeaderCalls {
-  readonly #questions: Batches<Question>;
+  readonly #requests: Batches<PendingRequest>;
   #pending = 0;
 
-  /** `figures`: how many numbers answer one ID. */
+  /** `figures` is the count of numbers per lease ID in the response. */
   constructor(
     group: GroupHandle,
     method: PeerMethod,
@@ -68,12 +68,12 @@ export class LeaderCalls {
     timers: Pick<Timers, 'defer'>,
     encode: (ids: readonly bigint[]) => Uint8Array = encodeLeaseIds,
   ) {
-    this.#questions = new Batches(timers, limits.leaseMessagesInFlightMax, async (batch) => {
+    this.#requests = new Batches(timers, limits.leaseMessagesInFlightMax, async (batch) => {
       try {
         const body = await group.callLeader(method, encode(batch.map(({ id }) => id)));
-        const answer = unpackNumbers(body, batch.length * figures);
+        const numbers = unpackNumbers(body, batch.length * figures);
         batch.forEach(({ resolve }, i) => {
-          resolve(answer.slice(i * figures, (i + 1) * figures));
+          resolve(numbers.slice(i * figures, (i + 1) * figures));
         });
       } catch (error) {
         for (const { reject } of batch) reject(error);
@@ -82,17 +82,19 @@ export class LeaderCalls {
     });
   }
 
-  /** Rejects with RpcError: tooManyRequests, or what callLeader rejects with. */
+  /**
+   * Resolves to the response's numbers for this lease. Rejects with tooManyRequests or with the RpcError of callLeader.
+   */
   ask(id: bigint): Promise<readonly number[]> {
     if (this.#pending >= limits.leaseCallsPendingMax) return Promise.reject(errors.tooManyRequests());
     this.#pending++;
-    return new Promise((resolve, reject) => this.#questions.add({ id, resolve, reject }));
+    return new Promise((resolve, reject) => this.#requests.add({ id, resolve, reject }));
   }
 }
 
 /**
- * The same about leases of several homes, apart: a home that has no leader delays the answers about its own leases only.
- * One figure answers a question.
+ * One LeaderCalls per home partition, so that a home without a leader delays only the requests for its own leases. The
+ * response has one number per lease.
  */
 export class HomeCalls {
   readonly #callsOf: (home: GroupHandle) => LeaderCalls;
@@ -113,7 +115,7 @@ export class HomeCalls {
   }
 }
 
-/** Leases, apart by their home. */
+/** Groups leases by home partition. */
 export function byHome<T extends { readonly id: bigint }>(
   router: Pick<Router, 'forLease'>,
   leases: Iterable<T>,
@@ -128,11 +130,11 @@ export function byHome<T extends { readonly id: bigint }>(
   return homes;
 }
 
-/** Before a lease that is being revoked, or whose attachment was broken off, is asked about again. */
-const ASK_AGAIN_MS = 20;
+/** Delay before retrying a request for a lease that is being revoked, or whose attachment was interrupted. */
+const RETRY_DELAY_MS = 20;
 
-/** Rejects with timeout when `giveUpMs` has come. */
-export async function pauseBeforeAsking({ clock, timers }: Pick<Runtime, 'clock' | 'timers'>, giveUpMs: number) {
-  if (clock.monotonicMs() >= giveUpMs) throw errors.timeout();
-  await sleep(timers, ASK_AGAIN_MS);
+/** Waits before a retry. Rejects with timeout once the deadline has passed. */
+export async function pauseBeforeAsking({ clock, timers }: Pick<Runtime, 'clock' | 'timers'>, deadlineMs: number) {
+  if (clock.monotonicMs() >= deadlineMs) throw errors.timeout();
+  await sleep(timers, RETRY_DELAY_MS);
 }

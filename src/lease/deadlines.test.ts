@@ -30,7 +30,7 @@ describe('DeadlineHeap', () => {
     expect(wrong).toEqual([]);
   });
 
-  it('refuses an item twice', () => {
+  it('rejects an item that is already in the heap', () => {
     const heap = new DeadlineHeap<HeapItem>();
     const item = { lookMs: 1, place: -1 };
     heap.push(item);

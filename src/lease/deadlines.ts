@@ -1,16 +1,16 @@
-// The leader's clock for the leases of one group, in one term: another leadership gets a new one.
+// The leader's in-memory lease deadlines for one group. Each leader term starts with a new set.
 
 import { invariant } from '../errors.js';
 import type { Clock } from '../runtime/ports.js';
 
 export interface HeapItem {
-  /** Changed by the heap's owner through `update` only. */
+  /** The heap key: when to check the item next. While the item is in the heap, change it only through `update`. */
   lookMs: number;
-  /** Place in the heap; -1 when it is not in it. Kept by the heap. */
+  /** Index in the heap, or -1 if the item is not in it. Maintained by the heap. */
   place: number;
 }
 
-/** Leases by the moment at which they are to be looked at: a binary heap that knows each element's place. */
+/** An indexed binary min-heap of leases, ordered by the time of their next check. */
 export class DeadlineHeap<T extends HeapItem> {
   readonly #items: T[] = [];
 
@@ -24,7 +24,7 @@ export class DeadlineHeap<T extends HeapItem> {
   }
 
   push(item: T): void {
-    invariant(item.place === -1, 'lease heap: item is already in it');
+    invariant(item.place === -1, 'lease heap: the item is already in the heap');
     item.place = this.#items.length;
     this.#items.push(item);
     this.#up(item);
@@ -77,32 +77,41 @@ export class DeadlineHeap<T extends HeapItem> {
   }
 }
 
-/** One lease at the leader. */
+/** The leader's state for one lease. */
 export interface LeaseDeadline extends HeapItem {
   readonly id: bigint;
   readonly ttlMs: number;
-  /** Monotonic time before which the lease must not end. */
+  /** Monotonic time before which the lease must not expire. */
   deadlineMs: number;
-  /** Keep-alives that wait for the leadership to be confirmed. */
+  /** Number of keep-alives that are waiting for leadership confirmation. */
   renewals: number;
-  /** The number of the newest acknowledged one: they grow, over all leaderships. */
+  /** Sequence number of the latest acknowledged keep-alive. It increases across leader terms. */
   renewed: number;
-  /** What that was when the lease was granted; undefined: an earlier leadership may have renewed it. */
+  /**
+   * The value of `renewed` when the lease was granted. Undefined if it was granted in an earlier term, whose leader may
+   * have renewed it.
+   */
   readonly grantedAt: number | undefined;
-  /** Its end has been proposed and may commit at any time: invariant: never unset, no more renewals. */
+  /**
+   * The lease's expiry or revocation has been proposed and may commit at any time. Never reset; no further renewals are
+   * accepted.
+   */
   ending: boolean;
-  /** The beginning of its end is applied: the clock has no more to do with it. Invariant: then `ending`. */
+  /** The first entry of the revocation is applied, so the deadline no longer matters. Implies `ending`. */
   revoking: boolean;
 }
 
-/** Numbers of one lease's renewals; a lease that is renewed a hundred times a second has them for a year. */
+/** Sequence numbers available per term: enough to renew a lease 100 times a second for a year. */
 const RENEWALS_PER_TERM = 2 ** 32;
 
 export class Deadlines {
   readonly #clock: Clock;
   readonly #byId = new Map<bigint, LeaseDeadline>();
   readonly #heap = new DeadlineHeap<LeaseDeadline>();
-  /** Invariant: above the number of every renewal of a lease that is gone: its ID may be granted again (F6). */
+  /**
+   * Initial sequence number for new leases. It exceeds that of every renewal of a deleted lease, whose ID may be
+   * granted again (F6).
+   */
   #firstNumber: number;
 
   constructor(term: number, clock: Clock) {
@@ -114,7 +123,10 @@ export class Deadlines {
     return this.#byId.get(id);
   }
 
-  /** A full TTL from now. `isNew`: it was granted just now. */
+  /**
+   * Starts tracking a lease, with a full TTL from now. `isNew` is true for a fresh grant, false for a lease from an
+   * earlier term.
+   */
   add(id: bigint, ttlSeconds: number, isNew: boolean): void {
     this.remove(id);
     const ttlMs = ttlSeconds * 1000;
@@ -151,13 +163,13 @@ export class Deadlines {
     this.#firstNumber = Math.max(this.#firstNumber, lease.renewed + 1);
   }
 
-  /** The heap learns of it when the old deadline comes: a renewal costs O(1). */
+  /** Extends the deadline in O(1). The heap is updated lazily, when the old deadline is reached. */
   renew(lease: LeaseDeadline, nowMs: number): void {
     lease.deadlineMs = nowMs + lease.ttlMs;
     lease.renewed++;
   }
 
-  /** Its holder is gone since its last renewal: nothing is waited for but `graceMs`. */
+  /** Shortens the deadline to `graceMs` from now, because the holder disconnected after its last renewal. */
   shorten(lease: LeaseDeadline, graceMs: number): void {
     const deadlineMs = this.#clock.monotonicMs() + graceMs;
     if (deadlineMs >= lease.deadlineMs || lease.ending) return;
@@ -174,7 +186,10 @@ export class Deadlines {
     return this.#heap.peek()?.lookMs;
   }
 
-  /** Takes up to `max` leases whose deadline has passed out of the heap; each must be ended or put back. */
+  /**
+   * Removes and returns up to `max` leases whose deadline has passed. The caller must expire each of them or put it
+   * back.
+   */
   takeDue(nowMs: number, max: number): LeaseDeadline[] {
     const due: LeaseDeadline[] = [];
     while (due.length < max) {

@@ -1,7 +1,6 @@
-// Ends leases whose time is up. A deadline alone proves nothing: this node may have been deposed, or
-// have stood still while another leader renewed the lease. So a due lease is ended only after the
-// leadership was confirmed by a round that began when it was due already, and the command that ends
-// it takes effect in that leadership's term only.
+// Expires leases. A passed deadline is not enough: this node may have been deposed, or paused while another leader
+// renewed the lease. So a lease expires only after a leadership confirmation that started after its deadline, and the
+// expiry command takes effect only in the same term.
 
 import type { LeaderTerm } from '../multiraft/leadership/leader-term.js';
 import type { GroupHandle } from '../multiraft/types.js';
@@ -10,29 +9,29 @@ import { CommandKind } from '../mvcc/types.js';
 import type { Clock, Runtime, Timer } from '../runtime/ports.js';
 import type { Deadlines, LeaseDeadline } from './deadlines.js';
 
-/** Pause before another attempt when a confirmation or a proposal failed. */
+/** Delay before a retry after a failed confirmation or proposal. */
 const RETRY_MS = 100;
-/** How soon a due lease with a keep-alive under way is looked at again. */
+/** Delay before rechecking an overdue lease that has a keep-alive in flight. */
 const RENEWING_MS = 10;
-/** Timers of hosts count in 32 bits. */
+/** The longest timer delay: Node's timers use a signed 32-bit integer. */
 const SLEEP_MS_MAX = 2 ** 31 - 1;
 
 export interface ExpiryParts {
   readonly group: GroupHandle;
   readonly term: LeaderTerm;
   readonly deadlines: Deadlines;
-  /** Over all terms. */
+  /** Limits expirations per second. Shared across terms. */
   readonly rate: RateLimit;
   readonly runtime: Pick<Runtime, 'clock' | 'timers' | 'logger'>;
 }
 
-/** Of one term. */
+/** Expires the leases of one group during one leader term. */
 export class Expiry {
   readonly #parts: ExpiryParts;
   #timer: Timer | undefined;
   #wakeAtMs = Number.POSITIVE_INFINITY;
-  /** A confirmation is under way: the next look comes after it. */
-  #looking = false;
+  /** A leadership confirmation is in flight. The next check is scheduled when it completes. */
+  #confirming = false;
 
   constructor(parts: ExpiryParts) {
     this.#parts = parts;
@@ -40,7 +39,7 @@ export class Expiry {
     this.wake();
   }
 
-  /** Something changed that may have to be looked at sooner. */
+  /** Reschedules the timer. Call it after a change that may need an earlier check. */
   wake(): void {
     const lookMs = this.#parts.deadlines.nextLookMs;
     if (lookMs !== undefined) this.#arm(lookMs);
@@ -48,15 +47,15 @@ export class Expiry {
 
   #arm(atMs: number): void {
     const { term, runtime, group } = this.#parts;
-    if (term.isOver || this.#looking || atMs >= this.#wakeAtMs) return;
+    if (term.isOver || this.#confirming || atMs >= this.#wakeAtMs) return;
     this.#disarm();
     this.#wakeAtMs = atMs;
     const delayMs = Math.min(SLEEP_MS_MAX, Math.max(0, Math.ceil(atMs - this.#nowMs())));
     this.#timer = runtime.timers.after(delayMs, () => {
       this.#disarm();
-      this.#look().catch((error: unknown) => {
+      this.#checkDeadlines().catch((error: unknown) => {
         runtime.logger.error({ err: error, group: group.id }, 'lease: expiry failed');
-        this.#looking = false;
+        this.#confirming = false;
         this.#arm(this.#nowMs() + RETRY_MS);
       });
     });
@@ -72,25 +71,25 @@ export class Expiry {
     return this.#parts.runtime.clock.monotonicMs();
   }
 
-  async #look(): Promise<void> {
+  async #checkDeadlines(): Promise<void> {
     const { group, term, deadlines, rate } = this.#parts;
     const allowed = rate.available();
     if (allowed === 0) return this.#arm(this.#nowMs() + rate.waitMs());
     const due = deadlines.takeDue(this.#nowMs(), allowed);
     if (due.length === 0) return this.wake();
-    this.#looking = true;
+    this.#confirming = true;
     const confirmed = await group.confirmLeadership().then(
       () => true,
       () => false,
     );
-    this.#looking = false;
-    // Deposed meanwhile: whoever leads now counts a full TTL of its own.
+    this.#confirming = false;
+    // This node was deposed meanwhile. The new leader gives every lease a full TTL.
     if (term.isOver) return;
-    this.#end(this.#decide(due, confirmed));
+    this.#expire(this.#decide(due, confirmed));
     this.wake();
   }
 
-  /** Which of the due leases end now; the others go back into the heap. */
+  /** Returns the overdue leases that expire now, and puts the others back into the heap. */
   #decide(due: readonly LeaseDeadline[], confirmed: boolean): LeaseDeadline[] {
     const { deadlines } = this.#parts;
     const nowMs = this.#nowMs();
@@ -109,42 +108,50 @@ export class Expiry {
     return ending;
   }
 
-  #end(ending: readonly LeaseDeadline[]): void {
+  #expire(ending: readonly LeaseDeadline[]): void {
     this.#parts.rate.take(ending.length);
-    // F3: what other partitions hold keys with ends in steps. A registration on its way is met when this is applied.
+    // F3: a lease with keys in other partitions is revoked in several steps. A registration still in flight is handled
+    // when the entry is applied.
     const isSpread = ({ id }: LeaseDeadline): boolean =>
       (this.#parts.group.store.lease(id)?.partitions.length ?? 0) > 0;
-    this.#log(ending.filter(isSpread), CommandKind.leaseRevoking);
-    this.#log(
+    this.#propose(ending.filter(isSpread), CommandKind.leaseRevoking);
+    this.#propose(
       ending.filter((lease) => !isSpread(lease)),
       CommandKind.leaseExpireLives,
     );
   }
 
-  #log(ending: readonly LeaseDeadline[], kind: CommandKind): void {
+  #propose(ending: readonly LeaseDeadline[], kind: CommandKind): void {
     if (ending.length === 0) return;
     const { group, term } = this.#parts;
-    // F6: in place of a lease its ID may be granted again before the command is applied.
-    const lives = ending.map(({ id }) => group.store.lease(id)).filter((lease) => lease !== undefined);
-    // The term matters: placed by a later leader, the command would end leases which that leader renewed.
-    term.log(kind, encodeLives(lives)).then(
-      () => this.#again(ending, undefined),
-      (error: unknown) => this.#again(ending, error),
+    // F6: name each lease by its incarnation, because its ID may be granted again before the command is applied.
+    const incarnations = ending.map(({ id }) => group.store.lease(id)).filter((lease) => lease !== undefined);
+    // The command is bound to this term. If a later leader appended it, it could expire leases that this later leader
+    // has renewed.
+    term.log(kind, encodeLives(incarnations)).then(
+      () => this.#retryRemaining(ending, undefined),
+      (error: unknown) => this.#retryRemaining(ending, error),
     );
   }
 
-  /** The command may still take effect later, so the leases stay `ending`; ending one twice is harmless. */
-  #again(ending: readonly LeaseDeadline[], error: unknown): void {
+  /**
+   * Schedules a retry for the leases that still exist. They stay `ending`, because the command may yet commit; expiring
+   * a lease twice is harmless.
+   */
+  #retryRemaining(ending: readonly LeaseDeadline[], error: unknown): void {
     const { group, term, deadlines, runtime } = this.#parts;
     const left = ending.filter((lease) => deadlines.holds(lease) && !lease.revoking);
     if (term.isOver || left.length === 0) return;
-    runtime.logger.warn({ err: error, group: group.id, leases: left.length }, 'lease: expiry is retried');
+    runtime.logger.warn(
+      { err: error, group: group.id, leases: left.length },
+      'lease: expiry did not complete; retrying',
+    );
     for (const lease of left) deadlines.putBack(lease, this.#nowMs() + RETRY_MS);
     this.wake();
   }
 }
 
-/** How many may go now, at a mean rate, with a burst of a tenth of a second's worth. */
+/** A token bucket. The burst size is a tenth of the per-second rate. */
 export class RateLimit {
   readonly #perSecond: number;
   readonly #burst: number;
@@ -160,7 +167,7 @@ export class RateLimit {
     this.#filledMs = clock.monotonicMs();
   }
 
-  /** Whole units that may be taken now. */
+  /** Number of whole tokens available now. */
   available(): number {
     const nowMs = this.#clock.monotonicMs();
     this.#tokens = Math.min(this.#burst, this.#tokens + ((nowMs - this.#filledMs) * this.#perSecond) / 1000);
@@ -172,7 +179,9 @@ export class RateLimit {
     this.#tokens -= count;
   }
 
-  /** Milliseconds until half a burst is there: batches instead of single ones. */
+  /**
+   * Milliseconds until the bucket is half full. Waiting that long lets leases expire in batches rather than one by one.
+   */
   waitMs(): number {
     return Math.max(1, ((this.#burst / 2 - this.#tokens) * 1000) / this.#perSecond);
   }

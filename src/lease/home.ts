@@ -1,4 +1,5 @@
-// What the leader of a lease's home does for it: renew, tell the time left, register partitions that hold keys with it, end.
+// The work of the leader of a lease's home partition: keep-alives, time-to-live requests, registration of other
+// partitions that hold keys attached to the lease, expiry and revocation.
 
 import { invariant } from '../errors.js';
 import { limits } from '../limits.js';
@@ -21,7 +22,7 @@ export interface LeaseHomeOptions extends RevocationsOptions {
   readonly runtime: Pick<Runtime, 'clock' | 'timers' | 'logger'>;
 }
 
-/** What one term of the leadership knows, and has begun. */
+/** State that lasts for one leader term. */
 interface HomeTerm {
   readonly term: LeaderTerm;
   readonly deadlines: Deadlines;
@@ -60,7 +61,7 @@ export class LeaseHome {
         this.#leading.now?.deadlines.remove(id);
         this.#leading.now?.revocations.ended(id);
       },
-      // Not while this node leads: only a follower's state is replaced.
+      // Only a follower's state is replaced by a snapshot, so there is no leader state to rebuild.
       reset: () => this.#recount(),
     });
     const handlers: readonly (readonly [PeerMethod, LeaderHandler])[] = [
@@ -74,7 +75,7 @@ export class LeaseHome {
     for (const [method, handler] of handlers) group.setLeaderHandler(method, handler);
   }
 
-  /** Leases of the group, as applied on this node. */
+  /** Number of leases in the local replica of the group. */
   get count(): number {
     return this.#count;
   }
@@ -88,7 +89,7 @@ export class LeaseHome {
     for (const _ of this.#group.store.leases()) this.#count++;
   }
 
-  /** F8: a full TTL for every lease; what was left of it was known to the last leader only. */
+  /** F8: a new leader gives every lease a full TTL, because only the previous leader knew the remaining time. */
   #begin(term: LeaderTerm): HomeTerm {
     const { runtime } = this.#options;
     const deadlines = new Deadlines(term.number, this.#clock);
@@ -100,7 +101,7 @@ export class LeaseHome {
     return { term, deadlines, expiry, revocations: new Revocations(term, this.#options) };
   }
 
-  // ---- time ----
+  // ---- keep-alive and time to live ----
 
   async #keepAlive(body: Uint8Array): Promise<Uint8Array> {
     const { term, deadlines } = this.#leading.get();
@@ -125,23 +126,28 @@ export class LeaseHome {
 
   #renew(deadlines: Deadlines, lease: LeaseDeadline | undefined, arrivedMs: number, nowMs: number): number[] {
     if (lease === undefined) return [GONE, 0];
-    // F7: no renewal once the end is in the log, applied or not; F5: and not "gone" before it is.
+    // F7: do not renew once the revocation is proposed, even if it is not applied yet. F5: do not report the lease as
+    // gone until it is.
     if (lease.ending) return [UNDECIDED, 0];
-    // The confirmation is only as young as its beginning. If this node stood still since then, another
-    // leader may have let the lease end meanwhile: no sooner, though, than a full TTL after it.
+    // The confirmation only proves leadership at the time it started. If this node was paused since then, another
+    // leader may have expired the lease, though no sooner than a full TTL after that time.
     if ((nowMs - arrivedMs) * 2 > lease.ttlMs) return [UNDECIDED, 0];
     deadlines.renew(lease, nowMs); // F7: the full TTL counts from the acknowledgement
     return [lease.ttlMs / 1000, lease.renewed];
   }
 
-  /** Nothing is lost if this message is: then they last for their TTL. */
+  /**
+   * Shortens the deadlines of leases whose holders have disconnected. If this message is lost, the leases just run out
+   * their TTL.
+   */
   #abandon(body: Uint8Array): Uint8Array {
     const { deadlines, expiry } = this.#leading.get();
     for (const { id, renewal, graceMs, run } of decodeAbandoned(body)) {
       const lease = deadlines.get(id);
-      // One that was renewed since, or is about to be, has a holder who came another way.
+      // A later or pending renewal means that the holder has reconnected.
       if (lease === undefined || lease.renewed !== renewal || lease.renewals > 0) continue;
-      // Nor does it take anything from who renewed it before, maybe another holder: he was promised a full TTL.
+      // Another holder may have renewed the lease before this stream did, and was promised a full TTL. Do not cut that
+      // short.
       const isOnlyHolder = run === undefined || renewal - run.count === lease.grantedAt;
       deadlines.shorten(lease, isOnlyHolder ? graceMs : Math.max(graceMs, lease.ttlMs - run.ms));
     }
@@ -155,46 +161,53 @@ export class LeaseHome {
     await this.#group.confirmState();
     term.check();
     const nowMs = this.#clock.monotonicMs();
-    const figures: number[] = [];
+    const numbers: number[] = [];
     for (const id of ids) {
       const lease = deadlines.get(id);
       invariant(
         (lease === undefined) === (this.#group.store.lease(id) === undefined),
         `lease ${id.toString(16)}: the leader's clock and the applied state disagree`,
       );
-      if (lease === undefined) figures.push(-1, 0);
-      // F5: a lease that is being ended has no time left, but is not gone.
-      else figures.push(lease.ending ? 0 : Math.max(0, lease.deadlineMs - nowMs) / 1000, lease.ttlMs / 1000);
+      if (lease === undefined) numbers.push(-1, 0);
+      // F5: a lease that is being revoked has no time left, but still exists.
+      else numbers.push(lease.ending ? 0 : Math.max(0, lease.deadlineMs - nowMs) / 1000, lease.ttlMs / 1000);
     }
-    return packNumbers(...figures);
+    return packNumbers(...numbers);
   }
 
-  // ---- other partitions, which hold keys with leases of this home (F1 and F9) ----
+  // ---- requests from other partitions that hold keys attached to this home's leases (F1 and F9) ----
 
-  /** Per lease: its incarnation, with which the partition is registered; GONE; or UNDECIDED, while it is ending. */
+  /**
+   * Registers a partition. Returns per lease the registered incarnation, GONE, or UNDECIDED while the lease is being
+   * revoked.
+   */
   async #register(body: Uint8Array): Promise<Uint8Array> {
     const { term, deadlines } = this.#leading.get();
     const { store } = this.#group;
     const { partition, ids } = decodePartitionIds(body);
     const isOpen = ({ id, revoking }: LeaseRecord): boolean => !revoking && deadlines.get(id)?.ending !== true;
-    const lives = ids.map((id) => store.lease(id)).filter((lease) => lease !== undefined);
-    const fresh = lives.filter((lease) => isOpen(lease) && !lease.partitions.includes(partition));
+    const leases = ids.map((id) => store.lease(id)).filter((lease) => lease !== undefined);
+    const fresh = leases.filter((lease) => isOpen(lease) && !lease.partitions.includes(partition));
     const steps: Promise<unknown>[] = [];
-    // A commit in this term confirms the leadership as well: only who needs no entry has to ask a quorum.
+    // A commit in this term also confirms leadership, so a separate confirmation is needed only for leases that need no
+    // log entry.
     if (fresh.length < ids.length) steps.push(this.#group.confirmState());
     if (fresh.length > 0) steps.push(term.log(CommandKind.leaseRegister, encodeRegistration(partition, fresh)));
     await Promise.all(steps);
     term.check();
     const outcome = (lease: LeaseRecord | undefined): number => {
       if (lease === undefined) return GONE;
-      // F5: not gone before it is forgotten.
+      // F5: a lease that is being revoked is not reported as GONE until it is deleted.
       return isOpen(lease) && lease.partitions.includes(partition) ? lease.incarnation : UNDECIDED;
     };
-    // F1: what is answered is what came of it when it was applied.
+    // F1: respond from the applied state, because the registration is checked when it is applied.
     return packNumbers(...ids.map((id) => outcome(store.lease(id))));
   }
 
-  /** U7: a version above that of every revocation so far; GONE; or UNDECIDED, while the lease is ending. */
+  /**
+   * U7: raises the lease's version above that of every revocation so far. Returns the new version, GONE, or UNDECIDED
+   * while the lease is being revoked.
+   */
   async #reopen(body: Uint8Array): Promise<Uint8Array> {
     const { term } = this.#leading.get();
     const { id, incarnation } = decodeCheck(body);
@@ -204,7 +217,7 @@ export class LeaseHome {
     return packNumbers(lease.revoking ? UNDECIDED : versionOf(lease));
   }
 
-  /** Per lease its incarnation, or GONE: confirmed after the question came. */
+  /** Returns per lease its incarnation or GONE. The read is linearizable. */
   async #incarnations(body: Uint8Array): Promise<Uint8Array> {
     const { term } = this.#leading.get();
     const ids = decodeLeaseIds(body);

@@ -4,9 +4,9 @@ import type { GroupHandle } from '../multiraft/types.js';
 import { createKeyMover } from './key-mover.js';
 
 it.each([
-  ['when they are known there', true],
-  ['also when that can not be told', false],
-])('a page of keys comes after the leases of their new partition, %s', async (_, isKnown) => {
+  ['when attaching succeeds', true],
+  ['even if attaching fails', false],
+])('attaches leases to the destination partition before moving a page, %s', async (_, isKnown) => {
   const done: string[] = [];
   const ahead = [{ group: { id: 3 } as GroupHandle, leases: [9n] }];
   const mover = createKeyMover({

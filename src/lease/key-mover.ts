@@ -1,4 +1,5 @@
-// Moves the keys of a change of routing, with what they need first: partitions accept a key only if they know its lease (F1).
+// Moves keys after a routing change. Before each page it attaches the keys' leases to their destination partitions,
+// because a partition accepts a key only if it knows the key's lease (F1).
 
 import { limits } from '../limits.js';
 import type { KeyMover } from '../placement/migration/rule-changes.js';
@@ -17,7 +18,8 @@ export const createKeyMover = ({ transactions, lessor, isPossible, supportsHolde
   supportsHolders,
   movePage: async (plan) => {
     const ahead = await transactions.leasesToMove(plan);
-    // Of a lease that is ending nobody can tell: its keys go soon, and the page ends before them.
+    // Attaching fails for a lease that is being revoked. That is ignored: the page stops before that lease's keys,
+    // which will soon be deleted.
     if (ahead.length > 0) await lessor.attempt(ahead, limits.moveLeasesMs, done).catch(() => {});
     return transactions.movePage(plan);
   },

@@ -1,4 +1,4 @@
-// What a user may do with a lease, whose keys may lie in several partitions (rule U7 of docs/design/rules.md).
+// Permission checks for leases, whose keys may be in several partitions (rule U7 of docs/design/rules.md).
 
 import { toName } from '../bytes.js';
 import { errors } from '../errors.js';
@@ -16,14 +16,14 @@ import type { Attacher } from './attacher.js';
 import { pauseBeforeAsking } from './calls.js';
 
 export interface Inspection {
-  /** Whether all attached keys lie in the intervals that were given. True for a lease that does not exist. */
+  /** Whether all attached keys are within the permitted intervals. True for a lease that does not exist. */
   readonly isPermitted: boolean;
   readonly owner: LeaseOwner | undefined;
   /** True if the lease does not exist. */
   readonly isMissing?: boolean;
 }
 
-/** The owner of a lease that this user grants now. */
+/** The owner record for a lease that this user grants now. */
 export const asOwner = ({ user }: Permissions): LeaseOwner => ({
   name: user.name,
   revision: Math.max(user.since, user.restrictedAt),
@@ -55,7 +55,10 @@ export class LeasePermissions {
     this.#parts = parts;
   }
 
-  /** What the home holds of a lease, then what the other partitions do. `permitted`: as for ReplicaReader.lease. */
+  /**
+   * Reads the lease and its keys from the home partition (first in the result), then from the other partitions. For
+   * `permitted`, see ReplicaReader.lease.
+   */
   async read(id: bigint, permitted?: readonly Interval[]): Promise<readonly LeaseAttachments[]> {
     const first = await this.#readOnce(id, permitted);
     // A key may have moved meanwhile to a partition that had already responded. The second pass finds it there.
@@ -69,13 +72,13 @@ export class LeasePermissions {
     return [home, ...others.filter(({ incarnation }) => incarnation === home.incarnation)];
   }
 
-  /** Sees every key that was acknowledged before this call. */
+  /** Checks the lease's keys against `permitted`. Sees every key whose write was acknowledged before this call. */
   readonly inspect = async (id: bigint, permitted: readonly Interval[]): Promise<Inspection> =>
     inspectionOf(await this.read(id, permitted), permitted);
 
   /**
-   * The same from this member's replicas, which may lag. Undefined: they do not know the lease, one is missing, or keys may be on
-   * their way between two of them.
+   * Like `inspect`, but from this member's replicas, which may lag. Undefined if they do not know the lease, a replica
+   * is missing, or keys may be moving between two of them.
    */
   readonly inspectHere = (id: bigint, permitted: readonly Interval[]): Inspection | undefined => {
     const home = this.#parts.router.forLease(id);
@@ -91,13 +94,13 @@ export class LeasePermissions {
   };
 
   /**
-   * Revokes the lease if all its keys lie in `permitted` at that place in the log. Resolves to the result of the home's entry, or to
-   * that of the entry which refused.
+   * Revokes the lease if all its keys are within `permitted` when the revocation is applied. Resolves to the result of
+   * the home partition's entry, or of the entry that rejected the revocation.
    */
   async revoke(id: bigint, permitted: readonly Interval[], fence: number): Promise<ApplyResult> {
     const { router, runtime, partition } = this.#parts;
     const home = router.forLease(id);
-    const giveUpMs = runtime.clock.monotonicMs() + limits.requestTimeoutMs;
+    const deadlineMs = runtime.clock.monotonicMs() + limits.requestTimeoutMs;
     for (;;) {
       const { incarnation = 0, version, partitions } = await home.reader.lease(id, permitted);
       const check = encodeCheck({ id, incarnation, version, permitted });
@@ -108,11 +111,14 @@ export class LeasePermissions {
         const result = await home.propose(CommandKind.leaseRevokeChecked, check, undefined, 0, { fence });
         if (!errors.leaseChanged.is(result.error)) return result;
       }
-      await pauseBeforeAsking(runtime, giveUpMs);
+      await pauseBeforeAsking(runtime, deadlineMs);
     }
   }
 
-  /** F1: a registered partition may lack its stub, and only a stub can be closed. It gets one for the next attempt. */
+  /**
+   * F1: a registered partition may not have its stub yet, and only an existing stub can be closed. In that case the
+   * stub is created for the next attempt.
+   */
   async #closeStub(group: GroupHandle, id: bigint, check: Uint8Array, fence: number): Promise<ApplyResult> {
     const result = await group.propose(CommandKind.leaseCloseStub, check, undefined, 0, { fence });
     if (errors.leaseNotFound.is(result.error)) {

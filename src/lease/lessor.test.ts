@@ -16,7 +16,7 @@ function start(size = 1): { cluster: FakeCluster; lessors: Lessor[] } {
   return { cluster, lessors };
 }
 
-/** The value of a promise once everything that can run has run. */
+/** Runs all work that is ready, then returns the promise's result. */
 async function now<T>(cluster: FakeCluster, promise: Promise<T>): Promise<T> {
   let settled = false;
   promise.then(
@@ -47,7 +47,7 @@ describe('grant, revoke, time to live', () => {
     expect(await now(cluster, lessors[0]!.grant(7n, asked))).toEqual({ id: 7n, ttlSeconds: granted, revision: 1 });
   });
 
-  it('refuses what etcd refuses', async () => {
+  it('rejects the same requests as etcd', async () => {
     const { cluster, lessors } = start();
     const [lessor] = lessors as [Lessor];
     await expect(now(cluster, lessor.grant(7n, 9_000_000_001))).rejects.toThrow('etcdserver: too large lease TTL');
@@ -67,7 +67,7 @@ describe('grant, revoke, time to live', () => {
     expect((await now(cluster, lessors[0]!.list())).length).toBe(51);
   });
 
-  it('tells the time left by the leader, and the keys, through any member', async () => {
+  it('returns the remaining TTL from the leader, and the keys, through any member', async () => {
     const { cluster, lessors } = start(3);
     await now(cluster, lessors[1]!.grant(7n, 10));
     for (const m of cluster.members) m.store.put('k', '', 7n);
@@ -77,7 +77,7 @@ describe('grant, revoke, time to live', () => {
     expect((await now(cluster, lessors[2]!.timeToLive(7n, false))).keys).toEqual([]);
   });
 
-  it('knows a dead lease by -1 and 0, without an error', async () => {
+  it('reports a missing lease with TTLs of -1 and 0, not with an error', async () => {
     const { cluster, lessors } = start();
     expect(await now(cluster, lessors[0]!.timeToLive(7n, true))).toEqual({
       ttlSeconds: -1,
@@ -87,7 +87,7 @@ describe('grant, revoke, time to live', () => {
     expect(await now(cluster, lessors[0]!.keepAlive(7n))).toBe(0);
   });
 
-  it('refuses a malformed call', async () => {
+  it('rejects a malformed request', async () => {
     const { cluster } = start();
     await expect(now(cluster, cluster.leader.callHere(PeerMethod.leaseKeepAlive, Buffer.alloc(9)))).rejects.toThrow(
       'malformed',
@@ -96,7 +96,7 @@ describe('grant, revoke, time to live', () => {
 });
 
 describe('expiry', () => {
-  it('deletes the lease and its keys in one revision, not early, and soon', async () => {
+  it('deletes the lease and its keys in one revision, promptly but not early', async () => {
     const { cluster, lessors } = start();
     const { store } = cluster.leader;
     await now(cluster, lessors[0]!.grant(7n, 5));
@@ -123,7 +123,7 @@ describe('expiry', () => {
     expect(alive(cluster.leader, 7n)).toBe(false);
   });
 
-  it('holds to the rate of revocations', async () => {
+  it('respects the rate limit for revocations', async () => {
     const { cluster } = start();
     for (let i = 1; i <= 3_000; i++) cluster.leader.store.grantLease(BigInt(i), 5);
     await cluster.scheduler.advance(6_000);
@@ -134,7 +134,7 @@ describe('expiry', () => {
     expect([...cluster.leader.store.leases()].length).toBe(0);
   });
 
-  it('happens at the leader only', async () => {
+  it('happens only on the leader', async () => {
     const { cluster, lessors } = start(3);
     await now(cluster, lessors[1]!.grant(7n, 5));
     cluster.leader.host.frozen = true;
@@ -142,7 +142,7 @@ describe('expiry', () => {
     for (const member of cluster.members) expect(alive(member, 7n)).toBe(true);
   });
 
-  it('waits for a confirmation, and goes on after one that failed', async () => {
+  it('waits for leadership confirmation, and retries a failed one', async () => {
     const { cluster, lessors } = start();
     await now(cluster, lessors[0]!.grant(7n, 5));
     let reachable = false;
@@ -154,7 +154,7 @@ describe('expiry', () => {
     expect(alive(cluster.leader, 7n)).toBe(false);
   });
 
-  it('proposes again when a proposal failed, and renews nothing meanwhile', async () => {
+  it('retries a failed proposal, and accepts no renewal meanwhile', async () => {
     const { cluster, lessors } = start();
     const { leader } = cluster;
     await now(cluster, lessors[0]!.grant(7n, 5));
@@ -189,7 +189,7 @@ describe('changes of leadership', () => {
     expect(alive(cluster.leader, 7n)).toBe(false);
   });
 
-  it('a deposed leader that does not know expires nothing and renews nothing', async () => {
+  it('a leader that is unaware of being deposed neither expires nor renews leases', async () => {
     const { cluster, lessors } = start(3);
     const [old, next] = cluster.members as [FakeMember, FakeMember, FakeMember];
     await now(cluster, lessors[0]!.grant(7n, 5));
@@ -206,7 +206,7 @@ describe('changes of leadership', () => {
     expect(alive(next, 7n)).toBe(true);
   });
 
-  it('an expiry decided just before the deposition does not reach the log of the next leader', async () => {
+  it('an expiry decided just before a leader change does not reach the log of the next leader', async () => {
     const { cluster, lessors } = start(3);
     const [old, next] = cluster.members as [FakeMember, FakeMember, FakeMember];
     await now(cluster, lessors[0]!.grant(7n, 5));
@@ -227,7 +227,7 @@ describe('changes of leadership', () => {
     expect(alive(next, 7n)).toBe(true);
   });
 
-  it('a frozen leader that wakes late expires nothing that another renewed', async () => {
+  it('a paused leader that resumes does not expire a lease that another leader renewed', async () => {
     const { cluster, lessors } = start(3);
     const [old, next] = cluster.members as [FakeMember, FakeMember, FakeMember];
     await now(cluster, lessors[0]!.grant(7n, 5));
@@ -248,7 +248,7 @@ describe('changes of leadership', () => {
     expect(alive(next, 7n)).toBe(false);
   });
 
-  it('a leader that stood still between confirmation and answer does not promise a full TTL', async () => {
+  it('a leader that was paused between confirmation and response does not promise a full TTL', async () => {
     const { cluster, lessors } = start();
     const { leader } = cluster;
     await now(cluster, lessors[0]!.grant(7n, 5));
@@ -258,7 +258,7 @@ describe('changes of leadership', () => {
     expect(unpackNumbers(await now(cluster, answer), KEEP_ALIVE_FIGURES)[0]).toBe(UNDECIDED);
   });
 
-  it('refuses calls until the leader is ready', async () => {
+  it('rejects requests until the leader is ready', async () => {
     const { cluster } = start(3);
     await expect(
       now(cluster, cluster.members[2]!.callHere(PeerMethod.leaseKeepAlive, encodeLeaseIds([7n]))),
@@ -267,7 +267,7 @@ describe('changes of leadership', () => {
 });
 
 describe('keep-alives', () => {
-  it('share one message a turn, which needs one confirmation', async () => {
+  it('share one message and one confirmation per event-loop tick', async () => {
     const { cluster, lessors } = start(3);
     for (let i = 1n; i <= 100n; i++) await now(cluster, lessors[0]!.grant(i, 5));
     const follower = cluster.members[1]!;
@@ -295,7 +295,7 @@ describe('keep-alives', () => {
     expect(await now(cluster, answer)).toBe(0);
   });
 
-  it('that arrived before the expiry was decided win over it', async () => {
+  it('prevent an expiry if they arrive before it is decided', async () => {
     const { cluster, lessors } = start();
     const { leader } = cluster;
     await now(cluster, lessors[0]!.grant(7n, 5));
@@ -310,7 +310,7 @@ describe('keep-alives', () => {
     expect(alive(leader, 7n)).toBe(false);
   });
 
-  it('that arrive while the expiry is being confirmed win over it', async () => {
+  it('prevent an expiry if they arrive while it is being confirmed', async () => {
     const { cluster, lessors } = start();
     const { leader } = cluster;
     await now(cluster, lessors[0]!.grant(7n, 5));
@@ -322,7 +322,7 @@ describe('keep-alives', () => {
     expect(alive(leader, 7n)).toBe(true);
   });
 
-  it('are not answered by a leader that was deposed after its confirmation', async () => {
+  it('are not acknowledged by a leader that was deposed after its confirmation', async () => {
     const { cluster, lessors } = start(3);
     const [old, next] = cluster.members as [FakeMember, FakeMember, FakeMember];
     await now(cluster, lessors[0]!.grant(7n, 5));
@@ -336,7 +336,7 @@ describe('keep-alives', () => {
     expect(await now(cluster, answer)).toBe('etcdserver: leader changed');
   });
 
-  it('and expiry never contradict each other, whatever the timing', async () => {
+  it('are never acknowledged for a lease that then expires early, whatever the timing', async () => {
     for (let offset = -30; offset <= 60; offset++) {
       const { cluster, lessors } = start(3);
       const { leader } = cluster;
@@ -354,7 +354,7 @@ describe('keep-alives', () => {
   });
 });
 
-describe('a lease whose holder is gone', () => {
+describe('a lease whose holder has disconnected', () => {
   const granted = async () => {
     const { cluster, lessors } = start(3);
     const [, lessor] = lessors as [Lessor, Lessor];
@@ -363,7 +363,7 @@ describe('a lease whose holder is gone', () => {
     return { cluster, lessor, renewal };
   };
 
-  it('ends after its grace', async () => {
+  it('expires after its grace period', async () => {
     const { cluster, lessor, renewal } = await granted();
     lessor.abandon([{ id: 7n, renewal, graceMs: 150 }]);
     await cluster.scheduler.advance(149);
@@ -372,7 +372,7 @@ describe('a lease whose holder is gone', () => {
     expect(alive(cluster.leader, 7n)).toBe(false);
   });
 
-  it('lasts for its TTL where it was renewed by another way since, also when the word of its end comes late', async () => {
+  it('keeps its TTL if it was renewed elsewhere since, even if the disconnect notice arrives late', async () => {
     const { cluster, lessor, renewal } = await granted();
     lessor.abandon([{ id: 7n, renewal, graceMs: 150 }]);
     await cluster.scheduler.advance(100);
@@ -384,7 +384,7 @@ describe('a lease whose holder is gone', () => {
     expect(alive(cluster.leader, 7n)).toBe(false);
   });
 
-  it('lasts for its TTL under another leader, who does not know which renewal was the last', async () => {
+  it('keeps its TTL under a new leader, which does not know the last renewal', async () => {
     const { cluster, lessor, renewal } = await granted();
     const next = cluster.members.find((member) => member !== cluster.leader) as FakeMember;
     cluster.elect(next);
@@ -394,7 +394,7 @@ describe('a lease whose holder is gone', () => {
     expect(alive(next, 7n)).toBe(true);
   });
 
-  it('lasts for the TTL of another who holds it, too, and renewed it before', async () => {
+  it('keeps the TTL promised to another holder that renewed it earlier', async () => {
     const { cluster, lessor } = await granted();
     await cluster.scheduler.advance(1_000);
     const { renewal } = await now(cluster, lessor.renew(7n));
@@ -406,7 +406,7 @@ describe('a lease whose holder is gone', () => {
     expect(alive(cluster.leader, 7n)).toBe(false);
   });
 
-  it('ends after its grace where nobody else has renewed it since it was granted, or for a TTL', async () => {
+  it('expires after its grace period if no other holder has renewed it since the grant, or within a TTL', async () => {
     for (const run of [
       { count: 2, ms: 0 },
       { count: 1, ms: 5_000 },
@@ -421,7 +421,7 @@ describe('a lease whose holder is gone', () => {
     }
   });
 
-  it('is not kept longer than its TTL by a long grace', async () => {
+  it('does not outlive its TTL because of a long grace period', async () => {
     const { cluster, lessor, renewal } = await granted();
     lessor.abandon([{ id: 7n, renewal, graceMs: 60_000 }]);
     await cluster.scheduler.advance(5_020);

@@ -1,4 +1,5 @@
-// Leases as the services of a node use them. Granting and revoking go through the log; time is the leader's.
+// The lease API that a node's services use. Grants and revocations go through the log; only the leader tracks
+// deadlines.
 
 import { LeaseGrantRequest, LeaseRevokeRequest } from '../../proto/gen/rpc.js';
 import { toName } from '../bytes.js';
@@ -23,31 +24,31 @@ import { type Abandoned, encodeAbandoned, KEEP_ALIVE_FIGURES, TIME_TO_LIVE_FIGUR
 export interface LessorOptions {
   readonly router: Router;
   readonly runtime: Pick<Runtime, 'clock' | 'timers' | 'random' | 'logger'>;
-  /** Shorter TTLs are raised to this (etcd: 1.5 election timeouts, rounded up). Seconds. */
+  /** Shorter TTLs are raised to this value. etcd uses 1.5 election timeouts, rounded up. */
   readonly minTtlSeconds: number;
-  /** With several partitions. */
+  /** Set only if the cluster has several partitions. */
   readonly transactions?: Pick<Transactions, 'endLeases'> | undefined;
   readonly revisions?: CurrentRevision | undefined;
 }
 
 const NO_TRANSACTIONS: Pick<Transactions, 'endLeases'> = {
-  endLeases: () => Promise.reject(new Error('there are no transactions over partitions')),
+  endLeases: () => Promise.reject(new Error('cross-partition transactions are not available')),
 };
 
-/** Tests have others. */
+/** The public members of NodeLessor, so that tests can supply fakes. */
 export type Lessor = Pick<NodeLessor, keyof NodeLessor>;
 
-/** Create it before the groups start: it answers for each group that this node comes to lead. */
+/** Call this before the groups start: it registers the handlers for every group that this node may come to lead. */
 export function createLessor(options: LessorOptions): Lessor {
   return new NodeLessor(options);
 }
 
-/** How long a caller waits for a lease that is being revoked before it looks again. */
+/** Polling interval while waiting for a revocation to complete. */
 const UNDECIDED_RETRY_MS = 20;
 const POSITIVE = (1n << 63n) - 1n;
 
 export interface LeaseTimes {
-  /** -1 when the lease does not exist. Seconds. */
+  /** Remaining time, or -1 if the lease does not exist. */
   readonly ttlSeconds: number;
   readonly grantedTtlSeconds: number;
   readonly keys: readonly Uint8Array[];
@@ -70,7 +71,7 @@ class NodeLessor {
   readonly minTtlSeconds: number;
   readonly #router: Router;
   readonly #runtime: LessorOptions['runtime'];
-  /** By group: each is the home of some leases. */
+  /** By group ID. Every group is the home of some leases. */
   readonly #homes: ReadonlyMap<number, Home>;
   readonly #revisions: CurrentRevision | undefined;
   readonly #ends: LeaseEndWaiters;
@@ -92,7 +93,7 @@ class NodeLessor {
     const { propose, attempt } = new Attacher(router, runtime);
     this.propose = propose;
     this.attempt = attempt;
-    const partition = (id: number): GroupHandle => this.#homeNumbered(id).group;
+    const partition = (id: number): GroupHandle => this.#homeById(id).group;
     this.#permissions = new LeasePermissions({ router, runtime, partition, attempt });
     this.inspect = this.#permissions.inspect;
     this.inspectHere = this.#permissions.inspectHere;
@@ -104,12 +105,15 @@ class NodeLessor {
     });
     this.#homes = new Map(router.groups.map((group) => [group.id, homeIn(group)]));
     for (const group of router.groups) this.#ends.listenTo(group);
-    // With one partition every lease is at home.
+    // With a single partition, no lease needs a stub.
     const others = router.groups.length > 1 ? router.groups : [];
     this.#partitions = others.map((group) => new LeasePartition(group, router, runtime));
   }
 
-  /** ID 0n: the server picks. TTL below the minimum is raised to it. The requester's user becomes the owner. */
+  /**
+   * Grants a lease. With ID 0n, the server picks an ID. A TTL below the minimum is raised to it. The requester's user
+   * becomes the owner.
+   */
   async grant(
     id: bigint,
     ttlSeconds: number,
@@ -120,14 +124,17 @@ class NodeLessor {
     return { ...(await this.#grant(id, TTL, CommandKind.leaseGrant, requester)), ttlSeconds: TTL };
   }
 
-  /** As `grant`, with a TTL in milliseconds that is not raised. Rejects with leaseTtlTooShort. */
+  /**
+   * Like `grant`, but the TTL is in milliseconds and is never raised. Rejects with leaseTtlTooShort or
+   * leaseTtlTooLarge.
+   */
   grantExactly(id: bigint, ttlMs: number, requester = SERVER): Promise<{ id: bigint; revision: number }> {
     if (ttlMs < limits.leaseTtlMsMin) return Promise.reject(errors.leaseTtlTooShort());
     if (ttlMs > limits.leaseTtlSecondsMax * 1_000) return Promise.reject(errors.leaseTtlTooLarge());
     return this.#grant(id, ttlMs / 1_000, CommandKind.leaseGrantExact, requester);
   }
 
-  /** `kind`: of the entry if the lease has no owner. */
+  /** `kind` is the command to propose if the lease gets no owner. */
   async #grant(
     id: bigint,
     TTL: number,
@@ -175,60 +182,67 @@ class NodeLessor {
     });
     if (result.error !== undefined) throw result.error;
     const { response } = result;
-    invariant(response.kind === 'leaseRevoke', 'a revocation was answered by something else');
+    invariant(response.kind === 'leaseRevoke', 'expected a leaseRevoke response');
     if (response.revoking === undefined) return { revision: result.revision };
-    await this.#forgotten(group, response.revoking, result.index);
+    await this.#waitUntilDeleted(group, response.revoking, result.index);
     return { revision: await this.#newest(result.revision) };
   }
 
-  /** C2: at least that at which other partitions have deleted their keys, which the home need not know. */
+  /**
+   * C2: returns a revision no lower than those at which other partitions deleted the lease's keys. The home partition
+   * may not know them.
+   */
   async #newest(revision: number): Promise<number> {
     const revisions = this.#revisions;
     if (revisions === undefined) return revision;
-    // It is done, whoever can not be asked now.
+    // The revocation has succeeded, so fall back to the highest known revision rather than fail.
     return newestRevision(this.#router.inUse, revisions).catch(() => revisions.known);
   }
 
   /**
-   * F5: a revocation is answered when the lease is forgotten, as applied here, or at the leader. `index`: of the entry
-   * that began it; a replica that has come here since, and is behind it, may not know of the lease yet.
+   * F5: waits until the home partition has deleted the lease, according to the local replica or else the leader.
+   * `index` is that of the entry that started the revocation. A newly added local replica that is behind `index` is not
+   * used, as it may not know the lease yet.
    */
-  async #forgotten(group: GroupHandle, { id, incarnation }: LeaseLife, index: number): Promise<void> {
-    const giveUpMs = this.#runtime.clock.monotonicMs() + limits.requestTimeoutMs;
+  async #waitUntilDeleted(group: GroupHandle, { id, incarnation }: LeaseLife, index: number): Promise<void> {
+    const deadlineMs = this.#runtime.clock.monotonicMs() + limits.requestTimeoutMs;
     const now = async () => {
       const replica = ReplicaView.of(group, { index });
       return replica === undefined ? group.reader.lease(id) : replica.store.lease(id);
     };
     while ((await now())?.incarnation === incarnation) {
       if (this.#closed) throw errors.stopped();
-      if (this.#runtime.clock.monotonicMs() >= giveUpMs) throw errors.timeout();
-      // Not a moment later than it has to be: others may see the keys gone by now.
+      if (this.#runtime.clock.monotonicMs() >= deadlineMs) throw errors.timeout();
+      // Wake up as soon as the lease is deleted, because other clients may already see that its keys are gone.
       await this.#ends.wait(id, UNDECIDED_RETRY_MS);
     }
   }
 
-  /** From any member. 0 when the lease does not exist; else the full TTL in seconds. */
+  /** Renews the lease; works on any member. Resolves to the full TTL in seconds, or 0 if the lease does not exist. */
   async keepAlive(id: bigint): Promise<number> {
     return (await this.renew(id)).ttlSeconds;
   }
 
-  /** The same; `renewal` tells this one from others. */
+  /** Like `keepAlive`, but also returns the renewal's sequence number. */
   async renew(id: bigint): Promise<Renewal> {
     const { keepAlives } = this.#homeOf(id);
-    const giveUpMs = this.#runtime.clock.monotonicMs() + limits.requestTimeoutMs;
+    const deadlineMs = this.#runtime.clock.monotonicMs() + limits.requestTimeoutMs;
     for (;;) {
       if (this.#closed) throw errors.stopped();
       const [ttlSeconds = 0, renewal = 0] = await keepAlives.ask(id);
       if (ttlSeconds !== UNDECIDED) return { ttlSeconds, renewal };
-      await pauseBeforeAsking(this.#runtime, giveUpMs);
+      await pauseBeforeAsking(this.#runtime, deadlineMs);
     }
   }
 
-  /** Their holders are gone since these renewals: unless renewed meanwhile they end after their grace. */
+  /**
+   * Reports that the holders of these leases disconnected. Each lease expires after its grace period unless it has been
+   * renewed since.
+   */
   abandon(leases: readonly Abandoned[]): void {
     if (this.#closed) return;
     for (const [group, list] of byHome(this.#router, leases)) {
-      // Without it they last for their TTL.
+      // Best effort: if the message is lost, the leases run out their TTL.
       group.callLeader(PeerMethod.leaseAbandon, encodeAbandoned(list), limits.leaseAbandonTimeoutMs).catch(() => {});
     }
   }
@@ -237,12 +251,12 @@ class NodeLessor {
     const { timesToLive } = this.#homeOf(id);
     const [left = -1, granted = 0] = await timesToLive.ask(id);
     if (left < 0) return { ttlSeconds: -1, grantedTtlSeconds: 0, keys: [] };
-    // Whole seconds, rounded down, as etcd tells them.
+    // Rounded down to whole seconds, as in etcd.
     const times = { ttlSeconds: Math.floor(left), grantedTtlSeconds: granted };
     return { ...times, keys: withKeys ? await this.keys(id) : [] };
   }
 
-  /** That hang on a lease; none when it does not exist. */
+  /** The keys attached to the lease. Empty if the lease does not exist. */
   async keys(id: bigint): Promise<readonly Uint8Array[]> {
     const parts = await this.#permissions.read(id);
     const keys = parts.flatMap((part) => part.keys);
@@ -265,10 +279,10 @@ class NodeLessor {
 
   #homeOf(id: bigint): Home {
     if (this.#closed) throw errors.stopped();
-    return this.#homeNumbered(this.#router.forLease(id).id);
+    return this.#homeById(this.#router.forLease(id).id);
   }
 
-  #homeNumbered(id: number): Home {
+  #homeById(id: number): Home {
     const home = this.#homes.get(id);
     invariant(home !== undefined, `leases: there is no partition ${id}`);
     return home;
@@ -283,29 +297,29 @@ class NodeLessor {
   }
 }
 
-/** Who waits at this node for the end of a lease. */
+/** Lets requests on this node wait for a lease to be deleted. */
 class LeaseEndWaiters {
   readonly #timers: Pick<Timers, 'after'>;
-  /** By lease. */
+  /** Wake-up callbacks by lease ID. */
   readonly #waiting = new Map<bigint, Set<() => void>>();
 
   constructor(timers: Pick<Timers, 'after'>) {
     this.#timers = timers;
   }
 
-  /** Of leases whose home this is, as long as there is a replica here. */
+  /** Wakes waiters when the local replica of this group, if there is one, deletes a lease. */
   listenTo({ store }: Pick<GroupHandle, 'store'>): void {
     store.observeLeases({
       granted: () => {},
       revoking: () => {},
-      revoked: (id) => this.#tell(id),
+      revoked: (id) => this.#notify(id),
       reset: () => {
-        for (const id of [...this.#waiting.keys()]) this.#tell(id);
+        for (const id of [...this.#waiting.keys()]) this.#notify(id);
       },
     });
   }
 
-  /** Resolves when the lease may have ended, at the latest after `ms`: look again. */
+  /** Resolves when the lease may have been deleted, or after `ms` at the latest. The caller must check again. */
   wait(id: bigint, ms: number): Promise<void> {
     return new Promise((resolve) => {
       const waiting = this.#waiting.get(id) ?? new Set();
@@ -321,7 +335,7 @@ class LeaseEndWaiters {
     });
   }
 
-  #tell(id: bigint): void {
+  #notify(id: bigint): void {
     for (const done of [...(this.#waiting.get(id) ?? [])]) done();
   }
 }

@@ -1,5 +1,6 @@
-// What a partition's leader does about leases with another home: before keys are attached to one, the home knows of
-// it, and then it has a stub in this partition's log (rule F1); a cut ends that, whatever is under way (F2, F3).
+// How a partition's leader handles leases whose home is another partition. Before keys can be attached to such a lease,
+// the partition registers with the home and then logs a stub (rule F1). A "cut" entry deletes the stub and its keys,
+// and cancels any registration in progress (F2, F3).
 
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
@@ -15,11 +16,11 @@ import { sleep } from '../runtime/sleep.js';
 import { byHome, HomeCalls, LeaderCalls } from './calls.js';
 import { ATTACHED, encodePartitionIds, GONE, UNDECIDED } from './wire.js';
 
-/** A registration under way. */
+/** A registration in progress. */
 interface Registering {
-  /** Whatever the home answers to it is of no use any more. */
+  /** Set when the lease is being revoked. The home's response must then be ignored. */
   cancelled: boolean;
-  /** The stub is proposed. Settled: it is in the log, or never will be. */
+  /** The stub's proposal, once made. When it settles, the stub is either in the log or never will be. */
   stub: Promise<unknown> | undefined;
 }
 
@@ -28,7 +29,7 @@ interface Attempt {
   readonly outcome: Promise<number>;
 }
 
-/** F2: what one leadership has begun ends with it. */
+/** F2: the registrations of one leader term. They do not outlive it. */
 interface Attempts {
   readonly term: LeaderTerm;
   readonly byLease: Map<bigint, Attempt>;
@@ -44,7 +45,7 @@ export class LeasePartition {
   readonly #homes: HomeCalls;
   readonly #leading: WhileLeading<Attempts>;
   #checking = false;
-  #round: Iterator<LeaseLife> | undefined;
+  #stubCursor: Iterator<LeaseLife> | undefined;
   readonly #timer: { cancel(): void };
 
   constructor(group: GroupHandle, router: Router, runtime: Pick<Runtime, 'timers' | 'logger'>) {
@@ -74,7 +75,7 @@ export class LeasePartition {
 
   // ---- attaching ----
 
-  /** Per lease: ATTACHED, when its stub is applied here; GONE; or UNDECIDED: ask again. */
+  /** Returns per lease ATTACHED once its stub is applied here, GONE, or UNDECIDED if the caller should retry. */
   async #attach(body: Uint8Array): Promise<Uint8Array> {
     const attempts = this.#leading.get();
     return packNumbers(...(await Promise.all(decodeLeaseIds(body).map((id) => this.#attachOne(attempts, id)))));
@@ -83,8 +84,8 @@ export class LeasePartition {
   #attachOne({ term, byLease }: Attempts, id: bigint): Promise<number> {
     const { store } = this.#group;
     if (store.acceptsLease(id)) return Promise.resolve(ATTACHED);
-    const underWay = byLease.get(id);
-    if (underWay !== undefined) return underWay.outcome;
+    const inFlight = byLease.get(id);
+    if (inFlight !== undefined) return inFlight.outcome;
     if (store.leaseStubCount + byLease.size >= limits.leaseStubsMax) return Promise.reject(errors.tooManyRequests());
     const state: Registering = { cancelled: false, stub: undefined };
     const closed = store.leaseStub(id);
@@ -96,18 +97,21 @@ export class LeasePartition {
   }
 
   async #register(term: LeaderTerm, id: bigint, state: Registering): Promise<number> {
-    // F1: the home first. Its answer comes when the registration is committed and applied there.
+    // F1: register with the home first. It responds once it has committed and applied the registration.
     const incarnation = await this.#homes.ask(this.#router.forLease(id), id);
     if (incarnation === GONE || incarnation === UNDECIDED) return incarnation;
-    // F2: a cut came meanwhile, and may be in the log: the stub must not follow it.
+    // F2: a cut arrived meanwhile and may already be in the log. The stub must not be appended after it.
     if (state.cancelled || term.isOver) return UNDECIDED;
     state.stub = term.log(CommandKind.leaseStub, encodeLives([{ id, incarnation }]));
     await state.stub;
-    // Cut off again, perhaps.
+    // A cut may already have removed the stub.
     return this.#group.store.leaseStub(id) === incarnation ? ATTACHED : UNDECIDED;
   }
 
-  /** U7: the revocation that closed the stub may have failed. If it is still under way, it has to check this partition again. */
+  /**
+   * U7: reopens a closed stub, since the revocation that closed it may have failed. A revocation still in progress must
+   * then check this partition again.
+   */
   async #reopen(term: LeaderTerm, life: LeaseLife): Promise<number> {
     const { store } = this.#group;
     // Without the pause, a steady flow of puts could keep a revocation from ever succeeding.
@@ -117,15 +121,18 @@ export class LeasePartition {
     const response = await this.#router.forLease(life.id).callLeader(PeerMethod.leaseReopen, body);
     const [version = UNDECIDED] = unpackNumbers(response, 1);
     if (version === UNDECIDED || term.isOver) return UNDECIDED;
-    // F9: the home has forgotten this life. The next attempt finds out whether the ID was granted again.
+    // F9: the home has deleted this incarnation. The next attempt finds out whether the ID was granted again.
     if (version === GONE) await term.log(CommandKind.leaseCut, encodeLives([life]));
     else await term.log(CommandKind.leaseReopenStub, encodeCheck({ ...life, version, permitted: [] }));
     return store.acceptsLease(life.id) ? ATTACHED : UNDECIDED;
   }
 
-  // ---- cutting ----
+  // ---- removing stubs ----
 
-  /** F2: resolves when no stub of theirs can follow in the log. Attempts that begin later find the lease revoking. */
+  /**
+   * F2: cancels pending registrations, and resolves once no stub of these leases can still be appended. Later attempts
+   * find that the lease is being revoked.
+   */
   async #settle({ term, byLease }: Attempts, lives: readonly LeaseLife[]): Promise<void> {
     const stubs: Promise<unknown>[] = [];
     for (const { id } of lives) {
@@ -134,19 +141,20 @@ export class LeasePartition {
       state.cancelled = true;
       if (state.stub !== undefined) stubs.push(state.stub);
     }
-    // One that is proposed may be put off, and then follow: what is waited for is that it is in the log or void.
+    // A proposed stub may be delayed and land after the cut, so wait until each proposal is in the log or has failed
+    // for good.
     await Promise.allSettled(stubs);
     term.check();
   }
 
-  /** Resolves when the cut is applied: in this leadership, where nothing pending is left behind it. */
+  /** Logs the cut and resolves once it is applied in this term. No pending stub can follow it. */
   async #cut(attempts: Attempts, lives: readonly LeaseLife[]): Promise<void> {
     await this.#settle(attempts, lives);
-    // F3: logged without a stub as well, since one may be in the log that is not applied.
+    // F3: log the cut even if there is no stub, because one may be in the log but not yet applied.
     await attempts.term.log(CommandKind.leaseCut, encodeLives(lives));
   }
 
-  // ---- F9: leases that are gone, whatever the reason why this partition was not told ----
+  // ---- F9: periodic cleanup of stubs whose lease was deleted without this partition being notified ----
 
   async #checkStubs(): Promise<void> {
     const attempts = this.#leading.now;
@@ -156,19 +164,22 @@ export class LeasePartition {
     const checks = [...stubs].map(([home, lives]) => this.#checkHome(attempts, home, lives));
     for (const outcome of await Promise.allSettled(checks)) {
       if (outcome.status === 'fulfilled') continue;
-      this.#runtime.logger.warn({ err: outcome.reason, group: this.#group.id }, 'lease: stubs were not checked');
+      this.#runtime.logger.warn(
+        { err: outcome.reason, group: this.#group.id },
+        'lease: failed to check stubs against their home partition',
+      );
     }
     this.#checking = false;
   }
 
-  /** A message's worth at a time, round after round, however many there are. */
+  /** The next stubs to check, at most one message's worth. Successive calls cycle through all stubs. */
   #nextStubs(): LeaseLife[] {
     const part: LeaseLife[] = [];
     while (part.length < limits.leaseCallsPerMessageMax) {
-      this.#round ??= this.#group.store.leaseStubs()[Symbol.iterator]();
-      const next = this.#round.next();
+      this.#stubCursor ??= this.#group.store.leaseStubs()[Symbol.iterator]();
+      const next = this.#stubCursor.next();
       if (next.done === true) {
-        this.#round = undefined;
+        this.#stubCursor = undefined;
         break;
       }
       part.push(next.value);

@@ -1,4 +1,4 @@
-// Leases whose keys lie in several partitions: the races of rules F1 to F9, each at the step where it can be lost.
+// Leases with keys in several partitions. Each test forces one of the races that rules F1 to F9 prevent.
 
 import { beforeEach, describe, expect, it } from 'vitest';
 import { RoutingTable } from '../../proto/gen/routing.js';
@@ -15,7 +15,7 @@ import type { Transactions } from '../txn/coordinator.js';
 import { createLessor, type Lessor } from './lessor.js';
 import { KEEP_ALIVE_FIGURES, UNDECIDED } from './wire.js';
 
-/** Its home is the first of three partitions. */
+/** A lease ID whose home is the first of the three partitions. */
 const LEASE = 3n;
 const HOME = 1;
 
@@ -63,7 +63,10 @@ function put(key: string, lease = LEASE, node = 1): Promise<string> {
 
 const NOT_FOUND = 'etcdserver: requested lease not found';
 
-/** Calls of a method to a group's leader, from either node, wait until they are let go; then they arrive. */
+/**
+ * Holds requests of `method` to a partition's leader, before or after they are handled, until the returned function is
+ * called.
+ */
 function holdCalls(partition: number, method: PeerMethod, when: 'before' | 'after' = 'before'): () => void {
   let open = (): void => {};
   const gate = new Promise<void>((resolve) => {
@@ -83,7 +86,7 @@ function holdCalls(partition: number, method: PeerMethod, when: 'before' | 'afte
   return open;
 }
 
-/** Cuts asked of a partition's leader: `next` lets the oldest of them through. */
+/** Queues the cut requests to a partition's leader. `next` lets the oldest one through. */
 function queueCuts(partition: number): { readonly cuts: readonly unknown[]; next(): void } {
   const cuts: unknown[] = [];
   const waiting: (() => void)[] = [];
@@ -101,7 +104,7 @@ function queueCuts(partition: number): { readonly cuts: readonly unknown[]; next
   return { cuts, next: () => waiting.shift()?.() };
 }
 
-/** Proposals of a kind wait before they get into the log of a partition. */
+/** Keeps proposals of `kind` out of a partition's log until the returned function is called. */
 function holdProposals(partition: number, kind: CommandKind): () => void {
   let open = (): void => {};
   const gate = new Promise<void>((resolve) => {
@@ -117,7 +120,7 @@ function holdProposals(partition: number, kind: CommandKind): () => void {
 }
 
 describe('attaching', () => {
-  it('F1: the home logs the registration, then the partition its stub, then the put', async () => {
+  it('F1: logs the registration in the home, then the stub in the partition, then the put', async () => {
     await now(lessors[0]!.grant(LEASE, 5));
     const release = holdProposals(HOME, CommandKind.leaseRegister);
     const answer = track(put('2/a'));
@@ -133,7 +136,7 @@ describe('attaching', () => {
     expect(leader(2).store.leaseStub(LEASE)).toBe(incarnation);
   });
 
-  it('asks once, for all that come meanwhile; later puts, and those at home, cost nothing', async () => {
+  it('registers once for concurrent puts, and not at all for later puts or puts in the home', async () => {
     await now(lessors[0]!.grant(LEASE, 5));
     expect(await now(Promise.all([put('2/a'), put('2/b', LEASE, 0), put('1/a')]))).toEqual({
       value: ['ok', 'ok', 'ok'],
@@ -145,13 +148,13 @@ describe('attaching', () => {
     expect(calls()).toBe(before);
   });
 
-  it('refuses an unknown lease, and logs nothing for it', async () => {
+  it('rejects an unknown lease without logging a registration or a stub', async () => {
     expect(await now(put('2/a', 6n))).toEqual({ value: NOT_FOUND });
     expect(kinds(HOME)).toEqual([]);
     expect(kinds(2)).toEqual([CommandKind.put]);
   });
 
-  it('with one partition registers nothing', async () => {
+  it('registers nothing with a single partition', async () => {
     build(1, 1);
     await now(lessors[0]!.grant(LEASE, 5));
     expect(await now(put('1/a', LEASE, 0))).toEqual({ value: 'ok' });
@@ -159,7 +162,7 @@ describe('attaching', () => {
     expect(leader(1).calls).toBe(0);
   });
 
-  it('F1: a registration that is in the log behind the end is refused as it is applied', async () => {
+  it('F1: rejects a registration that is applied after the revocation', async () => {
     await now(lessors[0]!.grant(LEASE, 5));
     const release = holdProposals(HOME, CommandKind.leaseRegister);
     const answer = track(put('2/a'));
@@ -172,13 +175,13 @@ describe('attaching', () => {
   });
 });
 
-describe('ending', () => {
+describe('revocation and expiry', () => {
   beforeEach(async () => {
     await now(lessors[0]!.grant(LEASE, 5));
     await now(Promise.all([put('1/a'), put('2/a'), put('3/a')]));
   });
 
-  it('takes the keys of all partitions, and forgets the lease last', async () => {
+  it('deletes the keys in all partitions first, and the lease last', async () => {
     expect((await now(lessors[0]!.timeToLive(LEASE, true))).value?.keys.map(String)).toEqual(['1/a', '2/a', '3/a']);
     await world.scheduler.advance(5_000);
     expect(['1/a', '2/a', '3/a'].filter(has)).toEqual([]);
@@ -187,7 +190,7 @@ describe('ending', () => {
     expect(kinds(HOME).slice(-2)).toEqual([CommandKind.leaseRevoking, CommandKind.leaseForget]);
   });
 
-  it('tells a key that goes to a partition which has answered, when another one is asked', async () => {
+  it('lists a key that moves to an already queried partition while another is being queried', async () => {
     const { groups } = world.nodes[0]!.router;
     const [two, three] = [groups[1]!.reader, groups[2]!.reader];
     const [first, second] = [two.lease.bind(two), three.lease.bind(three)];
@@ -205,7 +208,7 @@ describe('ending', () => {
     expect(value?.map(String).sort()).toEqual(['1/a', '2/a', '3/a', 'moved']);
   });
 
-  it('tells keys without asking only where no replica is ahead of another one by keys that move', () => {
+  it('inspects keys locally only if all replicas are at the same step of a key move', () => {
     const table = { ...RoutingTable.empty(), version: 1, pending: true, moving: true, step: 1 };
     const { groups } = world.nodes[0]!.router;
     const known = (steps: readonly number[]): boolean | undefined => {
@@ -217,7 +220,7 @@ describe('ending', () => {
     expect(known([1, 2, 1])).toBeUndefined();
   });
 
-  it('F3, F5: nobody is told that it is gone before the last partition has cut it off', async () => {
+  it('F3, F5: does not report the lease as gone until the last partition has logged the cut', async () => {
     const release = holdCalls(3, PeerMethod.leaseCut);
     const revoked = track(lessors[1]!.revoke(LEASE));
     await world.scheduler.advance(200);
@@ -228,12 +231,12 @@ describe('ending', () => {
     const elsewhere = track(put('3/b'));
     await world.scheduler.advance(200);
     expect([revoked, kept, late, atHome, elsewhere]).toEqual([{}, {}, {}, {}, { value: 'ok' }]);
-    // F7.
+    // F7: keep-alives are not acknowledged meanwhile.
     const asked = await now(leader(HOME).callHere(PeerMethod.leaseKeepAlive, encodeLeaseIds([LEASE])));
     expect(unpackNumbers(asked.value!, KEEP_ALIVE_FIGURES)[0]).toBe(UNDECIDED);
     expect((await now(lessors[0]!.timeToLive(LEASE, false))).value?.ttlSeconds).toBe(0);
     expect((await now(lessors[0]!.list())).value).toEqual([LEASE]);
-    // F6.
+    // F6: the ID cannot be granted again yet.
     expect((await now(lessors[0]!.grant(LEASE, 5))).error).toBe('etcdserver: lease already exists');
     release();
     await world.scheduler.advance(200);
@@ -242,7 +245,7 @@ describe('ending', () => {
     expect(['1/a', '1/b', '2/a', '2/b', '3/a', '3/b'].filter(has)).toEqual([]);
   });
 
-  it('F5: nor is a transaction over partitions that is refused because of it', async () => {
+  it('F5: does not report the lease as gone to a cross-partition transaction that it made fail', async () => {
     const release = holdCalls(3, PeerMethod.leaseCut);
     track(lessors[1]!.revoke(LEASE));
     await world.scheduler.advance(100);
@@ -255,7 +258,7 @@ describe('ending', () => {
     expect(evaluated.value?.error.message).toBe(NOT_FOUND);
   });
 
-  it('is repeated where it fails, and another leader of the home goes on with it', async () => {
+  it('is retried after a failure, and resumed by a new leader of the home', async () => {
     const second = world.cluster(HOME).members[1]!;
     const release = holdCalls(2, PeerMethod.leaseCut);
     const revoked = track(lessors[1]!.revoke(LEASE));
@@ -270,7 +273,7 @@ describe('ending', () => {
     expect(['1/a', '2/a', '3/a'].filter(has)).toEqual([]);
   });
 
-  it('F6: what was meant for an earlier life does nothing to the ID granted again', async () => {
+  it('F6: ignores messages for an earlier incarnation after the ID is granted again', async () => {
     const old = { id: LEASE, incarnation: leader(2).store.leaseStub(LEASE)! };
     await now(lessors[0]!.revoke(LEASE));
     await now(lessors[0]!.grant(LEASE, 60));
@@ -283,7 +286,7 @@ describe('ending', () => {
     expect(leader(HOME).store.lease(LEASE)?.revoking).toBe(false);
   });
 
-  it('F9: a stub of a lease that is gone is cut all the same', async () => {
+  it('F9: removes a stale stub whose lease no longer exists', async () => {
     await now(leader(2).group.propose(CommandKind.leaseStub, encodeLives([{ id: 6n, incarnation: 77 }])));
     leader(2).store.put('2/left', '', 6n);
     await world.scheduler.advance(limits.leaseStubCheckIntervalMs + 100);
@@ -293,7 +296,7 @@ describe('ending', () => {
 });
 
 describe('a lease with keys in several partitions', () => {
-  /** Transactions over partitions that were asked for. */
+  /** The partitions of each cross-partition transaction that was requested. */
   let asked: number[][];
   let failure: Error | undefined;
 
@@ -313,27 +316,27 @@ describe('a lease with keys in several partitions', () => {
     await now(lessors[0]!.grant(LEASE, 5));
   });
 
-  it('is ended by one transaction over them', async () => {
+  it('is revoked by one transaction over those partitions', async () => {
     await now(Promise.all([put('3/a'), put('2/a')]));
     expect((await now(lessors[1]!.revoke(LEASE))).value).toBeDefined();
     expect(asked).toEqual([[1, 2, 3]]);
     expect(['2/a', '3/a'].filter(has)).toEqual([]);
   });
 
-  it('counts its home, too, if there are keys', async () => {
+  it('includes its home in the transaction if the home has keys', async () => {
     await now(Promise.all([put('1/a'), put('2/a')]));
     await world.scheduler.advance(6_000);
     expect(asked).toEqual([[1, 2]]);
     expect(['1/a', '2/a'].filter(has)).toEqual([]);
   });
 
-  it('needs none where one partition has them all', async () => {
+  it('needs no transaction if one partition has all the keys', async () => {
     await now(put('2/a'));
     expect((await now(lessors[1]!.revoke(LEASE))).value).toBeDefined();
     expect([asked, has('2/a')]).toEqual([[], false]);
   });
 
-  it('F2: the transaction waits until no stub can follow', async () => {
+  it('F2: starts the transaction only when no stub can still be appended', async () => {
     await now(put('3/a'));
     const release = holdProposals(2, CommandKind.leaseStub);
     track(put('2/a'));
@@ -348,7 +351,7 @@ describe('a lease with keys in several partitions', () => {
     expect(revoked.value).toBeDefined();
   });
 
-  it('is ended in each by itself if that fails', async () => {
+  it('is revoked per partition if the transaction fails', async () => {
     failure = new Error('a partition has no leader');
     await now(Promise.all([put('1/a'), put('2/a'), put('3/a')]));
     expect((await now(lessors[1]!.revoke(LEASE))).value).toBeDefined();
@@ -357,14 +360,15 @@ describe('a lease with keys in several partitions', () => {
   });
 });
 
-describe('a lease that is ending', () => {
+describe('a lease that is being revoked', () => {
   beforeEach(async () => {
     await now(lessors[0]!.grant(LEASE, 60));
   });
 
-  it('F4: waits at home for a transaction that may attach keys to it', async () => {
+  it('F4: waits in its home for a prepared transaction that may attach keys to it', async () => {
     await now(put('2/a'));
-    // Its changes have a revision before that of the lease's end, which the leader of a prepared group holds back.
+    // The transaction's revision is below the revocation's, so the leader of a prepared group holds the revocation
+    // back.
     leader(HOME).store.txns.prepared = { name: { term: 1, number: 1 }, index: 1 };
     const release = holdProposals(HOME, CommandKind.leaseForget);
     const revoked = track(lessors[0]!.revoke(LEASE));
@@ -376,14 +380,14 @@ describe('a lease that is ending', () => {
     expect([revoked.value !== undefined, has('1/a')]).toEqual([true, false]);
   });
 
-  it('F6: is not forgotten because a partition has cut off an earlier life', async () => {
+  it('F6: is not deleted because a partition acknowledges the cut of an earlier incarnation', async () => {
     await now(Promise.all([put('2/a'), put('3/a')]));
     const [second, third] = [queueCuts(2), queueCuts(3)];
     const life = leader(HOME).store.lease(LEASE)!;
     track(lessors[0]!.revoke(LEASE));
     await world.scheduler.advance(100);
     second.next();
-    // A transaction ends it that was taken for failed, and the ID is granted again.
+    // A transaction that was presumed failed revokes the lease after all, and the ID is granted again.
     await now(leader(3).group.propose(CommandKind.leaseCut, encodeLives([life])));
     await now(leader(HOME).group.propose(CommandKind.leaseForget, encodeLives([life])));
     await now(lessors[0]!.grant(LEASE, 60));
@@ -401,12 +405,12 @@ describe('a lease that is ending', () => {
   });
 });
 
-describe('a revocation that meets a registration under way', () => {
+describe('a revocation that races with a registration', () => {
   beforeEach(async () => {
     await now(lessors[0]!.grant(LEASE, 60));
   });
 
-  it('F2, F3: the cut is logged without a stub, and the answer that comes late logs none', async () => {
+  it('F2, F3: logs the cut without a stub, and a late registration response logs no stub', async () => {
     const answerComes = holdCalls(HOME, PeerMethod.leaseRegister, 'after');
     const answer = track(put('2/a'));
     await world.scheduler.advance(50);
@@ -421,7 +425,7 @@ describe('a revocation that meets a registration under way', () => {
     expect(kinds(2)).not.toContain(CommandKind.leaseStub);
   });
 
-  it('F2: a stub that is proposed and not in the log goes there before the cut', async () => {
+  it('F2: appends an already proposed stub before the cut', async () => {
     const release = holdProposals(2, CommandKind.leaseStub);
     const answer = track(put('2/a'));
     await world.scheduler.advance(50);
@@ -435,7 +439,7 @@ describe('a revocation that meets a registration under way', () => {
     expect(revoked.value).toBeDefined();
   });
 
-  it('F2: the answer to a leader of before is of no use to the next one', async () => {
+  it('F2: ignores a registration response that was meant for the previous leader', async () => {
     const answerComes = holdCalls(HOME, PeerMethod.leaseRegister, 'after');
     const answer = track(put('2/a'));
     await world.scheduler.advance(50);
@@ -448,7 +452,7 @@ describe('a revocation that meets a registration under way', () => {
     expect(kinds(2)).not.toContain(CommandKind.leaseStub);
   });
 
-  it('F2: an attempt that a cut of an earlier life breaks off is made again', async () => {
+  it('F2: retries a registration that was canceled by the cut of an earlier incarnation', async () => {
     const release = holdCalls(HOME, PeerMethod.leaseRegister, 'after');
     const answer = track(put('2/a'));
     await world.scheduler.advance(50);

@@ -1,9 +1,10 @@
-// Ends leases that other partitions hold keys with, at their home's leader (rule F3): the leader of every registered
-// partition cuts the lease off; when all have, the lease is forgotten. What is left to do stands in the home's state,
-// so that another leader goes on with it.
+// Revokes leases that have keys in other partitions. Runs on the leader of the home partition (rule F3): each
+// registered partition logs a "cut" entry, which deletes its keys and its stub, and then the home deletes the lease.
+// The pending revocations are part of the home's replicated state, so a new leader resumes them.
 //
-// Where several partitions hold keys, all go in one revision, as in etcd: a transaction over these partitions ends the lease.
-// If that can not be had soon, each partition goes ahead by itself: what one of them lacks must not keep locks in the others.
+// If several partitions hold keys, a cross-partition transaction deletes them all in one revision, as etcd does. If
+// that does not succeed quickly, each partition proceeds on its own, so that one unavailable partition does not keep
+// locks held in the others.
 
 import { limits } from '../limits.js';
 import type { LeaderTerm } from '../multiraft/leadership/leader-term.js';
@@ -17,35 +18,38 @@ import { Batches } from './calls.js';
 
 export interface RevocationsOptions {
   readonly home: GroupHandle;
-  /** The group of that ID, which may hold keys with leases of this home. */
+  /** Looks up a partition's group by ID. */
   readonly partition: (id: number) => GroupHandle;
   readonly runtime: Pick<Runtime, 'timers' | 'logger'>;
   readonly transactions: Pick<Transactions, 'endLeases'>;
 }
 
-/** A lease on its way to be forgotten. */
+/** A revocation in progress. */
 interface Ending {
-  /** F6: what is heard about another life of the same ID is nothing to this one. */
+  /** F6: responses about another incarnation of the same ID are ignored. */
   readonly incarnation: number;
-  /** Registered partitions that have not acknowledged its cut. */
+  /** Registered partitions that have not yet acknowledged the cut. */
   readonly left: Set<number>;
-  /** Invariant: while false, no key of the home hangs on it, and none ever will. */
+  /** If false, no key in the home partition is attached to the lease, and none ever will be. */
   readonly mayHaveKeys: boolean;
 }
 
 const FIRST_PAUSE_MS = 50;
 
-/** In one term of the home's leadership. */
+/** The revocations in progress during one leader term of the home partition. */
 export class Revocations {
   readonly #options: RevocationsOptions;
   readonly #term: LeaderTerm;
   readonly #ending = new Map<bigint, Ending>();
-  /** By partition: one that has no leader delays its own leases only. */
+  /** Pending cuts, batched per partition so that a partition without a leader delays only its own leases. */
   readonly #cuts = new Map<number, Batches<LeaseLife>>();
-  /** Of leases that may have keys at home: they wait for a revision, and for a transaction that the home is prepared for. */
+  /**
+   * Deletions of leases that may have keys in the home partition. Unlike `#drops`, they wait for a revision and for any
+   * prepared transaction.
+   */
   readonly #forgets: Batches<LeaseLife>;
   readonly #drops: Batches<LeaseLife>;
-  /** Those of this turn that have keys in several partitions. */
+  /** Leases added in this event-loop tick that have keys in several partitions. */
   #spread: LeaseRecord[] = [];
 
   constructor(term: LeaderTerm, options: RevocationsOptions) {
@@ -56,50 +60,56 @@ export class Revocations {
     for (const lease of options.home.store.leases()) if (lease.revoking) this.add(lease);
   }
 
-  /** `revoking` is applied for this lease: the set of its partitions grows no more. */
+  /**
+   * Starts revoking a lease whose `revoking` entry is applied. From then on, no more partitions can register for it.
+   */
   add(lease: LeaseRecord): void {
     const { id, incarnation, partitions } = lease;
     if (this.#ending.has(id)) return;
     const mayHaveKeys = this.#mayHaveKeys(id);
     this.#ending.set(id, { incarnation, left: new Set(partitions), mayHaveKeys });
     const isSpread = partitions.length > (mayHaveKeys ? 0 : 1);
-    if (!isSpread) return this.#endApart(lease);
-    // All of this turn go together.
-    if (this.#spread.push(lease) === 1) this.#options.runtime.timers.defer(() => this.#endSpread());
+    if (!isSpread) return this.#revokePerPartition(lease);
+    // All leases of this event-loop tick share one transaction.
+    if (this.#spread.push(lease) === 1) this.#options.runtime.timers.defer(() => this.#flushSpread());
   }
 
-  /** It is forgotten. */
+  /** Called when the home partition has deleted the lease. */
   ended(id: bigint): void {
     this.#ending.delete(id);
   }
 
   /**
-   * F4: once it is revoking nothing new is attached to it, but a transaction that the home is prepared for may have been
-   * evaluated before.
+   * F4: no new keys are attached to a lease that is being revoked, except by a transaction that the home is already
+   * prepared for, which may have been evaluated earlier.
    */
   #mayHaveKeys(id: bigint): boolean {
     const { store } = this.#options.home;
     return store.leaseKeys(id).length > 0 || store.txns.prepared !== undefined;
   }
 
-  #endSpread(): void {
+  #flushSpread(): void {
     while (this.#spread.length > 0 && !this.#term.isOver) {
       const leases = this.#spread.splice(0, limits.leaseCallsPerMessageMax);
-      this.#endTogether(leases).catch((error: unknown) => {
+      this.#revokeAtomically(leases).catch((error: unknown) => {
         if (this.#term.isOver) return;
         const { home, runtime } = this.#options;
-        runtime.logger.warn({ err: error, group: home.id, leases: leases.length }, 'lease: partitions end it apart');
-        // It may have happened, or may still happen: what is done twice does no harm.
-        for (const lease of leases) this.#endApart(lease);
+        runtime.logger.warn(
+          { err: error, group: home.id, leases: leases.length },
+          'lease: atomic revocation failed; revoking per partition',
+        );
+        // The transaction may have committed, or may still commit. Revoking twice is harmless.
+        for (const lease of leases) this.#revokePerPartition(lease);
       });
     }
   }
 
-  async #endTogether(leases: readonly LeaseRecord[]): Promise<void> {
+  async #revokeAtomically(leases: readonly LeaseRecord[]): Promise<void> {
     const { home, partition, transactions } = this.#options;
     const others = [...new Set(leases.flatMap(({ partitions }) => partitions))].map(partition);
     const lives = encodeLives(leases);
-    // F2; and no partition is kept waiting for one that has no leader.
+    // F2: cancel pending registrations first. This also avoids locking partitions for a transaction while one of them
+    // has no leader.
     const settled = others.map((group) => group.callLeader(PeerMethod.leaseSettle, lives, limits.leaseSettleTimeoutMs));
     await Promise.all(settled);
     await transactions.endLeases(
@@ -108,7 +118,7 @@ export class Revocations {
     );
   }
 
-  #endApart({ id, incarnation, partitions }: LeaseRecord): void {
+  #revokePerPartition({ id, incarnation, partitions }: LeaseRecord): void {
     if (partitions.length === 0) this.#forget({ id, incarnation });
     for (const partition of partitions) this.#cutsIn(partition).add({ id, incarnation });
   }
@@ -127,7 +137,7 @@ export class Revocations {
     let cuts = this.#cuts.get(partition);
     if (cuts === undefined) {
       const group = this.#options.partition(partition);
-      cuts = this.#untilTaken(
+      cuts = this.#retryingBatches(
         (lives) => group.callLeader(PeerMethod.leaseCut, encodeLives(lives)),
         (lives) => this.#acknowledged(partition, lives),
       );
@@ -140,22 +150,25 @@ export class Revocations {
     for (const life of lives) {
       const left = this.#endingOf(life)?.left;
       left?.delete(partition);
-      // F3: forgotten after all acknowledgements.
+      // F3: the lease is deleted only after all partitions have acknowledged.
       if (left?.size === 0) this.#forget(life);
     }
   }
 
   #logged(kind: CommandKind): Batches<LeaseLife> {
-    return this.#untilTaken(
+    return this.#retryingBatches(
       (lives) => this.#term.log(kind, encodeLives(lives)),
       () => {},
     );
   }
 
-  /** One batch at a time, each again and again until it is taken; some of it may have been taken before. */
-  #untilTaken(
+  /**
+   * Sends one batch at a time, and retries it with backoff until it succeeds or the term ends. `send` must be
+   * idempotent.
+   */
+  #retryingBatches(
     send: (lives: readonly LeaseLife[]) => Promise<unknown>,
-    taken: (lives: readonly LeaseLife[]) => void,
+    onSuccess: (lives: readonly LeaseLife[]) => void,
   ): Batches<LeaseLife> {
     const { home, runtime } = this.#options;
     return new Batches(runtime.timers, 1, async (lives) => {
@@ -169,11 +182,14 @@ export class Revocations {
           break;
         } catch (error) {
           if (this.#term.isOver) return;
-          runtime.logger.warn({ err: error, group: home.id, leases: lives.length }, 'lease: ending is retried');
+          runtime.logger.warn(
+            { err: error, group: home.id, leases: lives.length },
+            'lease: revocation failed; retrying',
+          );
           await sleep(runtime.timers, pauseMs);
         }
       }
-      if (!this.#term.isOver) taken(lives);
+      if (!this.#term.isOver) onSuccess(lives);
     });
   }
 }

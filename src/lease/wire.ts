@@ -1,53 +1,67 @@
-// Bodies of the lease calls to a group's leader: IDs there, a fixed number of figures per ID back (packNumbers).
+// Encoding of lease requests to a group's leader. A request carries lease IDs; its response has a fixed count of
+// numbers per ID (packNumbers).
 
 import { asBuffer } from '../bytes.js';
 import { errors } from '../errors.js';
 import { decodeLeaseIds, encodeLeaseIds } from '../mvcc/format/command.js';
 
-/** Figures per ID in the answer to a keep-alive: seconds granted, or one of the two below; and which renewal this is. */
+/**
+ * Numbers per ID in a keep-alive response: the TTL in seconds (or GONE or UNDECIDED), and the renewal's sequence
+ * number.
+ */
 export const KEEP_ALIVE_FIGURES = 2;
 /** The lease does not exist. */
 export const GONE = 0;
-/** The lease is being revoked, or the answer came too late to be true: ask again. */
+/** The lease is being revoked, or the result is too old to be trusted. The caller should retry. */
 export const UNDECIDED = -1;
 
-/** Answer to an attachment, beside those two: the partition accepts keys with the lease. */
+/**
+ * The response to an attach request when the partition accepts keys with the lease. The alternatives are GONE and
+ * UNDECIDED.
+ */
 export const ATTACHED = 1;
 
-/** Figures per ID in the answer to a time-to-live: seconds left (-1: no such lease), seconds granted. */
+/**
+ * Numbers per ID in a time-to-live response: the remaining seconds (-1 if the lease does not exist), and the granted
+ * TTL in seconds.
+ */
 export const TIME_TO_LIVE_FIGURES = 2;
 
-/** Leases that a partition asks about: its number, and the IDs. */
+/** Encodes a registration request: the sender's partition number, followed by the lease IDs. */
 export const encodePartitionIds = (partition: number, ids: readonly bigint[]): Buffer =>
   encodeLeaseIds([BigInt(partition), ...ids]);
 
-/** Throws RpcError. */
+/** Throws RpcError if the body is malformed. */
 export function decodePartitionIds(body: Uint8Array): { partition: number; ids: bigint[] } {
   const [partition, ...ids] = decodeLeaseIds(body);
   if (partition === undefined) throw errors.malformedLeaseBody();
   return { partition: Number(partition), ids };
 }
 
-/** A lease whose holder is gone, as far as whoever asked for that renewal can tell. */
+/** A lease whose holder has disconnected from the member that forwarded its renewals. */
 export interface Abandoned {
   readonly id: bigint;
-  /** The last one that came from there: a later one proves that the holder lives. */
+  /** Sequence number of the last renewal on the broken stream. A later renewal proves that the holder is alive. */
   readonly renewal: number;
   readonly graceMs: number;
-  /** Undefined: from a member of an earlier version. */
+  /** Undefined if the sender runs an earlier release. */
   readonly run?: Run | undefined;
 }
 
-/** Renewals that came from one place, the last one included, without any from elsewhere in between. */
+/**
+ * The consecutive renewals from one stream, up to and including its last, with no renewal from elsewhere in between.
+ */
 export interface Run {
   readonly count: number;
-  /** Since the first of them was answered, at least. */
+  /** A lower bound on the time since the first renewal of the run was acknowledged. */
   readonly ms: number;
 }
 
 const ABANDONED_BYTES = 24;
 
-/** A run follows its lease as another one, with a number that no renewal has: earlier versions pass over it. */
+/**
+ * A run is encoded as a second record for the same lease with a negative renewal number, which earlier releases ignore.
+ */
 export function encodeAbandoned(leases: readonly Abandoned[]): Buffer {
   const records = leases.flatMap(({ id, renewal, graceMs, run }) => {
     const record = [id, renewal, graceMs] as const;
@@ -62,7 +76,7 @@ export function encodeAbandoned(leases: readonly Abandoned[]): Buffer {
   return out;
 }
 
-/** Throws RpcError. */
+/** Throws RpcError if the body is malformed. */
 export function decodeAbandoned(body: Uint8Array): Abandoned[] {
   if (body.length % ABANDONED_BYTES !== 0) throw errors.malformedLeaseBody();
   const view = asBuffer(body);

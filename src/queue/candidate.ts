@@ -1,18 +1,20 @@
-// Who of the candidates for a lock, a semaphore or a leadership may have it at the same time, and the keys that they have:
-// `<name>/<lease ID in hex>`, those of etcd's own client and services, so that all of them compete with each other.
+// Which candidates may hold a lock, semaphore or leadership at the same time, and how their keys are named. Keys are
+// `<name>/<lease ID in hex>`, as in etcd's client and services, so all of these compete in the same queue.
 
 import { prefixEnd } from '../../proto/slots.js';
 import { EMPTY } from '../../proto/wire.js';
 import { errors } from '../errors.js';
 
-/** A candidate is admitted when no more than `beside` of those that count for it came before. */
+/**
+ * The rule for one kind of lock: a candidate is admitted when at most `beside` conflicting candidates are ahead of it.
+ */
 export interface Admission {
-  /** Begins the last part of its key, before the lease. */
+  /** Inserted in the candidate's key before the lease ID. */
   readonly mark: string;
-  /** What its key holds, unless the caller says more. */
+  /** The default value of the candidate's key. */
   readonly value: Uint8Array;
   readonly beside: number;
-  /** The keys that count for it, of all that begin with `prefix`. */
+  /** The range of keys under `prefix` that conflict with this kind of candidate. */
   counts(prefix: Uint8Array): KeyRange;
 }
 
@@ -21,12 +23,12 @@ export interface KeyRange {
   readonly rangeEnd: Uint8Array;
 }
 
-/** Without an end: one key. */
+/** A key range, or a single key if `rangeEnd` is absent. */
 export type Watched = Pick<KeyRange, 'key'> & Partial<KeyRange>;
 
 const SLASH = 0x2f;
 
-/** What all candidates for `name` begin with. */
+/** The prefix of all candidate keys for `name`. */
 export const candidatePrefix = (name: Uint8Array): Buffer => Buffer.concat([name, Buffer.of(SLASH)]);
 
 /** All keys that begin with `prefix`, which ends with `/`. */
@@ -35,17 +37,17 @@ export const candidatesUnder = (prefix: Uint8Array): KeyRange => ({
   rangeEnd: prefixEnd(prefix) as Buffer,
 });
 
-/** Lower-case hex without leading zeros; a negative ID has a minus sign (Go's %x). */
+/** The lease ID is written like Go's %x: lower-case hex without leading zeros, with a minus sign if it is negative. */
 export const candidateKey = (prefix: Uint8Array, { mark }: Admission, lease: bigint): Buffer =>
   Buffer.concat([prefix, Buffer.from(`${mark}${lease.toString(16)}`, 'latin1')]);
 
-/** Sorts behind every lease in hex: readers' keys lie behind all others of a name. */
+/** Sorts after every hex digit, so readers' keys come after all other candidate keys of a name. */
 const SHARED = 'r';
 
-/** Alone: mutexes and leaderships, of etcd's clients too. */
+/** One holder at a time: mutexes and elections, including those of etcd's clients. */
 export const exclusive: Admission = { mark: '', value: EMPTY, beside: 0, counts: candidatesUnder };
 
-/** Beside others of this kind: readers. Whoever comes alone waits for them, and they for it. */
+/** Read locks. Readers do not wait for each other, but readers and exclusive candidates do. */
 export const shared: Admission = {
   mark: SHARED,
   value: EMPTY,
@@ -53,14 +55,14 @@ export const shared: Admission = {
   counts: (prefix) => ({ key: prefix, rangeEnd: Buffer.concat([prefix, Buffer.from(SHARED)]) }),
 };
 
-/** Whoever waits for a permit reads the keys of all who hold one. */
+/** The largest semaphore. It is limited because every waiter reads the keys of all holders. */
 export const PERMITS_MAX = 10_000;
 
-/** At most so many at once. Throws badPermits. */
+/** A semaphore with at most `count` holders. Throws badPermits if `count` is out of range. */
 export function permits(count: number): Admission {
   if (count < 1 || count > PERMITS_MAX) throw errors.badPermits();
   return { ...exclusive, value: Buffer.from(String(count)), beside: count - 1 };
 }
 
-/** How many a candidate asked for, by the value of its key. */
+/** The semaphore size that a candidate specified, parsed from its key's value. Defaults to 1. */
 export const permitsIn = (value: Uint8Array): number => Number(Buffer.from(value).toString('latin1')) || 1;

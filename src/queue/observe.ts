@@ -1,5 +1,5 @@
-// Who leads, as others see it: as etcd's observers, every value of each leader that they come to see, and always the newest; a
-// leadership that begins and ends between two looks may be passed over.
+// Observes an election. As in etcd, an observer gets the values of each leader that it sees, and always the latest one.
+// It may miss a leadership that starts and ends between two reads.
 
 import type { KeyValue } from '../../proto/gen/kv.js';
 import { candidatesUnder, type Watched } from './candidate.js';
@@ -12,13 +12,19 @@ export interface Sighting {
 
 /** What an observer needs of the store. */
 export interface ObservedStore<Seen extends Sighting> {
-  /** The candidate that was created first; where there was none, the revision at which this was so. Undefined: look again. */
+  /**
+   * The oldest candidate, or the revision of the read if there is no candidate. Undefined means the caller should
+   * retry.
+   */
   first(prefix: Uint8Array): Promise<Seen | number | undefined>;
-  /** From `startRevision` on; undefined: a deletion. Ends when history is compacted away, and when the observer is gone. */
+  /**
+   * Watches `range` from `startRevision`, yielding undefined for a deletion. Ends on compaction, or when the observer
+   * is canceled.
+   */
   events(range: Watched, startRevision: number): AsyncIterableIterator<Seen | undefined>;
 }
 
-/** Until `signal` aborts. */
+/** Yields the current leader and each change until `signal` is aborted. */
 export async function* observe<Seen extends Sighting>(
   store: ObservedStore<Seen>,
   prefix: Uint8Array,
@@ -36,14 +42,15 @@ async function firstPut<Seen>(events: AsyncIterable<Seen | undefined>): Promise<
   return undefined;
 }
 
-/** Until the leader's key is deleted. */
+/** Yields the leader's values until its key is deleted. */
 async function* valuesOf<Seen extends Sighting>(store: ObservedStore<Seen>, leader: Seen): AsyncGenerator<Seen> {
   const { key, createRevision } = leader.kv;
   const events = store.events({ key }, leader.revision + 1);
   try {
     yield leader;
     for await (const seen of events) {
-      // Its deletion may have been passed over, and the key made anew: it may not be the first any more.
+      // Also stop if the key was recreated and its delete event was dropped: the new key may not be the oldest
+      // candidate.
       if (seen?.kv.createRevision !== createRevision) return;
       yield seen;
     }

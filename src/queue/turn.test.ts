@@ -18,7 +18,7 @@ interface Written {
   readonly isPut: boolean;
 }
 
-/** One queue, for candidates that see it late. */
+/** An in-memory queue whose candidates can be made to read it late. */
 class Queue {
   #revision = 1;
   readonly #keys = new Map<bigint, KeyValue>();
@@ -41,7 +41,10 @@ class Queue {
     this.#happened(candidateKey(PREFIX, TWO, lease), false);
   }
 
-  /** Whether the lease is admitted, as time passes. `mayLook`: the first look takes that long. */
+  /**
+   * Starts waiting, and returns a live view of whether the lease is admitted. The first read is delayed until `mayLook`
+   * resolves.
+   */
   wait(lease: bigint, mayLook: Promise<void> = Promise.resolve()): { isAdmitted: boolean } {
     const own = this.#keys.get(lease) as KeyValue;
     const store: QueueStore<Seen> = {
@@ -65,7 +68,7 @@ class Queue {
   }
 }
 
-it('a free permit is not left to a candidate that has been admitted when it first looked', async () => {
+it('a semaphore candidate that is admitted on its first read still wakes its successor', async () => {
   const queue = new Queue();
   for (const lease of [1n, 2n, 3n, 4n]) queue.enter(lease);
   let look = (): void => {};

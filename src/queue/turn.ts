@@ -1,42 +1,46 @@
-// Waiting for one's turn among the candidates for a name. Each waits for one other only, so that a release wakes one.
+// Waits until a candidate is admitted. A waiter normally watches only its predecessor, so that a release wakes only one
+// waiter.
 
 import type { KeyValue } from '../../proto/gen/kv.js';
 import { type Admission, candidatesUnder, permitsIn, type Watched } from './candidate.js';
 
 /** The queue as a candidate sees it. */
 export interface View {
-  /** Those that count for it and came before it, newest first; of more than matter, the newest. */
+  /**
+   * The conflicting candidates ahead of this one, newest first. The oldest may be omitted if there are more than
+   * needed.
+   */
   readonly ahead: readonly KeyValue[];
-  /** Its own key was seen together with them; undefined: nobody has looked for it. */
+  /** Whether the same read saw the candidate's own key. Undefined if that was not checked. */
   readonly isThere?: boolean;
-  /** Others have come after it; undefined: nobody has looked for them. */
+  /** Whether there are later candidates. Undefined if that was not checked. */
   readonly isFollowed?: boolean;
 }
 
 export interface Change {
   readonly range: Watched;
-  /** Deletions only. */
+  /** If true, only deletions count as a change. */
   readonly ignorePuts: boolean;
 }
 
-/** What a candidate needs of the store that its queue lies in. */
+/** The store operations that a waiting candidate needs. */
 export interface QueueStore<Seen extends View = View> {
   look(): Promise<Seen>;
-  /** Resolves at such a change since `seen`; maybe at another one, too. */
+  /** Resolves once `change` has happened since `seen` was read. May also resolve on other changes. */
   change(change: Change, seen: Seen): Promise<void>;
   /**
-   * Resolves to the revision at which the candidate's key was there, with everything that was acknowledged before; undefined: it is
-   * gone. `writes`: the key is written again.
+   * Checks linearizably that the candidate's key exists. Resolves to the revision of the check, or to undefined if the
+   * key is gone. If `writes` is true, the check rewrites the key.
    */
   confirm(writes: boolean): Promise<number | undefined>;
 }
 
-/** `revision` undefined: it was admitted as soon as it had entered. */
+/** `revision` is undefined if the candidate was admitted immediately on joining the queue. */
 export type Turn = { readonly revision: number | undefined } | 'has to wait' | 'gone';
 
 /**
- * Resolves when the candidate is admitted, or its key is gone; without `mayWait` also where it would have to wait. None can come
- * before it any more: later keys have later create revisions.
+ * Resolves when the candidate is admitted or its key is gone, or, if `mayWait` is false, when it would have to wait. No
+ * new candidate can get ahead of it, because later keys have higher create revisions.
  */
 export async function takeTurn<Seen extends View>(
   store: QueueStore<Seen>,
@@ -47,11 +51,12 @@ export async function takeTurn<Seen extends View>(
   for (let waited = false; ; waited = true) {
     const seen = await store.look();
     if (seen.ahead.length <= beside) {
-      // Who waits behind a candidate for a permit waits for its key to change: it may be the first of those that wait now. It may
-      // have seen this one wait before this one has looked.
-      const tells = beside > 0 && (waited || seen.isFollowed !== false);
-      if (!waited && !tells && seen.isThere === true) return { revision: undefined };
-      const revision = await store.confirm(tells);
+      // In a semaphore, the next candidate watches this one's key to learn that it is now the first waiter, so rewrite
+      // the key to wake it. This can be needed even without a wait: the successor may have seen this candidate waiting
+      // before this candidate read the queue.
+      const wakesSuccessor = beside > 0 && (waited || seen.isFollowed !== false);
+      if (!waited && !wakesSuccessor && seen.isThere === true) return { revision: undefined };
+      const revision = await store.confirm(wakesSuccessor);
       return revision === undefined ? 'gone' : { revision };
     }
     if (!mayWait) return 'has to wait';
@@ -59,12 +64,12 @@ export async function takeTurn<Seen extends View>(
   }
 }
 
-/** Somebody ahead has gone, or the one right before has been admitted. */
+/** The change to wait for: a candidate ahead leaves, or the immediate predecessor is admitted. */
 function nextChange(prefix: Uint8Array, beside: number, ahead: readonly KeyValue[]): Change {
   const { key, value } = ahead[0] as KeyValue;
   if (beside === 0) return { range: { key }, ignorePuts: true };
-  // The first of those that wait is admitted when anybody goes; the others when it is their turn to be the first. One that
-  // named more permits may be admitted long since.
+  // The first waiter watches the whole queue, because any release admits it. The others watch their predecessor until
+  // they become first, unless the predecessor specified more permits and so may have been admitted long ago.
   if (ahead.length > beside + 1 && permitsIn(value) <= beside + 1) return { range: { key }, ignorePuts: false };
   return { range: candidatesUnder(prefix), ignorePuts: true };
 }

@@ -6,7 +6,7 @@ import { Attempts } from './waiting-txns.js';
 
 const OTHERS = 'stands for another write';
 
-it('users with the same idempotency key run their transactions side by side', () => {
+it('users with the same idempotency key run their transactions independently', () => {
   const attempts = new Attempts(new AnswerTable());
   const run = (user: string, isolated = true) => {
     const asked = { ...TxnExecute.empty(), once: { name: 'a', number: 1, settled: 0, user, isolated } };
@@ -19,7 +19,7 @@ it('users with the same idempotency key run their transactions side by side', ()
   expect(run('bob')).toBe(bob);
 });
 
-it('an attempt that is under way is joined by the user who has begun it', () => {
+it('only the user who started an attempt in flight can join it', () => {
   const answers = new AnswerTable();
   const attempts = new Attempts(answers);
   const run = (user: string, name = 'a', number = 1) => {
@@ -28,7 +28,7 @@ it('an attempt that is under way is joined by the user who has begun it', () => 
   };
   expect(run('anna')).toBe(run('anna'));
   expect(() => run('bob')).toThrow(OTHERS);
-  // The name stays that user's.
+  // The idempotency key still belongs to that user.
   const response = Buffer.alloc(0);
   const answer = {
     number: 1,

@@ -1,7 +1,7 @@
-// Transactions over partitions: any node asks the system group's leader for them, which coordinates them (E1 to E8 of
-// docs/design/rules.md). Those that have come meanwhile are carried out together: it prepares their partitions, asks for
-// revisions, evaluates one transaction after another on states that nothing changes, and logs the decision. Only that entry
-// makes them happen; until it is appended, everything here is volatile.
+// Cross-partition transactions (rules E1 to E8 of docs/design/rules.md). Any node sends them to the system group's
+// leader, which is the coordinator. It runs all waiting transactions as one batch: it prepares their partitions, gets
+// revisions, evaluates the transactions in order against the locked state, and logs the decision. That entry is the
+// commit point; until it is appended, all state here is in memory only.
 
 import type { DecidedAnswer, WriteId } from '../../proto/gen/answers.js';
 import { TxnResponse } from '../../proto/gen/rpc.js';
@@ -10,9 +10,8 @@ import {
   TxnDecision,
   TxnExecute,
   type TxnExecuteInit,
-  TxnName,
+  type TxnName,
   TxnOutcome,
-  type TxnPart,
   TxnPrepare,
   TxnPrepared,
   TxnQuery,
@@ -29,25 +28,26 @@ import { nameIn, txnId } from '../mvcc/tables/txn-table.js';
 import { CommandKind } from '../mvcc/types.js';
 import type { PageOutcome, PagePlan } from '../placement/migration/key-move.js';
 import type { Router, Routes } from '../placement/types.js';
-import { sleep } from '../runtime/sleep.js';
 import { within } from '../runtime/within.js';
 import type { Revisions } from '../sequencer/sequencer.js';
+import type { Decided, WaitingTxn, Work } from './batch-types.js';
+import { Delivery, outcomeFor } from './decision-delivery.js';
 import { Evaluation, evaluateTogether, type FrozenGroup, freezeStates, type Together } from './evaluation.js';
 import { KeyMoves, type LeasesAhead } from './key-moves.js';
 import { dependsOnMove } from './move-throttle.js';
 import { participateIn, type TxnGroup, type TxnRuntime, UNTIL_LEADERSHIP_ENDS } from './participant.js';
-import { Attempts, type Decided, type WaitingTxn, WaitingTxns, type Work } from './waiting-txns.js';
+import { Attempts, WaitingTxns } from './waiting-txns.js';
 
 const NOTHING = Buffer.alloc(0);
-/** A partition may take this many times as long to be prepared as all of them took before. */
-const PATIENCE_OF_USUAL = 4;
+/** The prepare timeout is this multiple of the time that the previous batch took to prepare. */
+const PREPARE_TIMEOUT_FACTOR = 4;
 
 export interface TransactionsOptions {
-  /** Of the partitions. Create this before they start. */
+  /** The partitions' groups. `Transactions` must be created before they start. */
   readonly groups: readonly TxnGroup[];
   readonly system: GroupHandle;
   readonly router: Pick<Router, 'routes'>;
-  /** Where commit revisions come from. */
+  /** The source of commit revisions. */
   readonly revisions: Pick<Revisions, 'take' | 'current'>;
   readonly runtime: TxnRuntime;
 }
@@ -57,8 +57,8 @@ export class Transactions {
   readonly #timers: TxnRuntime['timers'];
   readonly #revisions: TransactionsOptions['revisions'];
   readonly #leading: WhileLeading<Coordinator>;
-  /** What this node does for them while it leads a group. */
-  readonly #duties: readonly { close(): void }[];
+  /** The participant and coordinator roles, which are active while this node leads the respective group. */
+  readonly #roles: readonly { close(): void }[];
 
   constructor(options: TransactionsOptions) {
     const { groups, system, runtime, revisions } = options;
@@ -76,24 +76,25 @@ export class Transactions {
       TxnAnswer.encode(await leading.get().execute(TxnExecute.decode(body))),
     );
     system.setLeaderHandler(PeerMethod.txnQuery, async (body) => leading.get().query(TxnQuery.decode(body)));
-    this.#duties = [...participants, leading];
+    this.#roles = [...participants, leading];
     this.#leading = leading;
   }
 
-  /** Of a pending change of routing, at the leader that decides on it. As KeyMover.movePage. */
+  /** Moves one page of keys for a pending routing change. Runs on the system group's leader. See KeyMover.movePage. */
   movePage(plan: PagePlan): Promise<PageOutcome> {
     return this.#leading.get().moves.page(plan);
   }
 
-  /** Leases that the partitions which the next keys go to have to know before. */
+  /** The leases that each destination partition must accept before the next page of keys can move. */
   leasesToMove(plan: PagePlan): Promise<readonly LeasesAhead[]> {
     return this.#leading.get().moves.leases(plan);
   }
 
   /**
-   * Executes an encoded TxnRequest that touches `groups`, several: all of it in one revision, or nothing. With `once`, a
-   * repetition gets the first answer. Rejects with RpcError: `timeout` and the like where it may have happened.
-   * `routingRank`: of the table by which the caller has attached the request's leases. `fence`: see rule U6.
+   * Executes an encoded TxnRequest that spans several `groups`, atomically and in one revision. With the idempotency
+   * key `once`, a retry gets the original response. Rejects with RpcError; after `timeout` or a similar error the
+   * transaction may have committed. `routingRank` identifies the routing table that the caller used to attach the
+   * request's leases. For `fence`, see rule U6.
    */
   async execute(
     groups: readonly GroupHandle[],
@@ -103,7 +104,7 @@ export class Transactions {
     routingRank = 0,
     fence = 0,
   ): Promise<{ response: TxnResponse; revision: number }> {
-    invariant(groups.length > 1, 'a transaction of one partition was to be coordinated');
+    invariant(groups.length > 1, 'a coordinated transaction must span several partitions');
     const waitMs = Math.max(1, Math.floor(timeoutMs));
     const answer = await this.#call(
       { request, groups: groups.map(({ id }) => id), waitMs, once, routingRank, fence },
@@ -113,12 +114,14 @@ export class Transactions {
   }
 
   /**
-   * Ends leases, encoded as lives, that `groups`, several, hold keys with: all their keys go in one revision, and at their
-   * home the leases. Rejects with RpcError: it may have happened all the same.
+   * Revokes leases that have keys in several `groups`: deletes all their keys in one revision, and the leases in their
+   * home partition. `leases` is the output of `encodeLives`. Rejects with RpcError, in which case the revocation may
+   * still have committed.
    */
   async endLeases(groups: readonly GroupHandle[], leases: Uint8Array): Promise<void> {
-    invariant(groups.length > 1, 'leases of one partition were to be ended in several');
-    // Nobody waits for this: without revisions the partitions had better go on.
+    invariant(groups.length > 1, 'a coordinated lease revocation must span several partitions');
+    // Fail early if the sequencer is unavailable, rather than lock the partitions for a revocation that cannot get a
+    // revision.
     await within(this.#revisions.current(), limits.txnRevisionTimeoutMs, this.#timers);
     const waitMs = limits.txnPrepareTimeoutMs;
     await this.#call({ leases, groups: groups.map(({ id }) => id), waitMs }, limits.requestTimeoutMs);
@@ -130,7 +133,7 @@ export class Transactions {
   }
 
   close(): void {
-    for (const duty of this.#duties) duty.close();
+    for (const role of this.#roles) role.close();
   }
 }
 
@@ -138,41 +141,36 @@ interface CoordinatorParts extends TransactionsOptions {
   groupOf(id: number): TxnGroup;
 }
 
-/** Transactions that are decided together. */
+/** Transactions that share one two-phase commit. */
 interface Batch {
   readonly name: TxnName;
   readonly groups: readonly TxnGroup[];
-  /** E6: the decision may be in the log. From then on there is no way back. */
+  /** E6: the decision may be in the log, so the batch must no longer be aborted. */
   mayBeDecided: boolean;
 }
 
-/** G1: known as soon as the decision is. */
-function answersTo(outcomes: Together['outcomes'], { view }: Routes): DecidedAnswer[] {
+/** G1: the idempotency records to store in the decision entry. */
+function idempotencyRecordsOf(outcomes: Together['outcomes'], { view }: Routes): DecidedAnswer[] {
   return outcomes.flatMap(({ txn: { once, request }, outcome }) => {
     if (once === undefined || outcome instanceof Error) return [];
     const { id, fingerprint } = once;
-    // I4: a retry will come here throughout the pending move, which therefore need not copy the record.
+    // I4: if a retry reaches the coordinator at every stage of the pending key move, the move need not copy the record.
     const copied = view.table.moving && !dependsOnMove(view, spansOf(request)) ? view.table.version : 0;
     const answer = { number: id.number, fingerprint, kind: CommandKind.txn, copied, responseDropped: false };
     return [{ id, answer: { ...answer, ...outcome } }];
   });
 }
 
-/** What a participant is told. */
-function outcomeFor(
-  { parts: _, answers: __, plannedOn: ___, ...decided }: TxnDecision,
-  part: TxnPart | undefined,
-): Uint8Array {
-  return TxnOutcome.encode({ ...decided, state: TxnState.COMMITTED, changes: part?.changes ?? [] });
-}
-
-/** Each once: a home that did not hear the answer asks again. */
-function livesOf(txns: readonly WaitingTxn[]): Uint8Array {
+/**
+ * The leases that `txns` revoke, without duplicates. Duplicates occur when a home partition retries after a lost
+ * response.
+ */
+function leasesToRevoke(txns: readonly WaitingTxn[]): Uint8Array {
   const lives = txns.flatMap(({ leases }) => decodeLives(leases));
   return encodeLives([...new Map(lives.map((life) => [`${life.id} ${life.incarnation}`, life])).values()]);
 }
 
-/** In one term of the system group's leadership. */
+/** The coordinator for one leader term of the system group. */
 class Coordinator {
   readonly #term: LeaderTerm;
   readonly #parts: CoordinatorParts;
@@ -180,11 +178,11 @@ class Coordinator {
   readonly #waiting: WaitingTxns;
   readonly #attempts: Attempts;
   readonly moves: KeyMoves;
-  /** Until the decision is applied or they are aborted. */
+  /** IDs of the batches in progress. A batch is removed when its decision is applied or it is aborted. */
   readonly #active = new Set<string>();
-  /** Partitions that were not prepared in time, until they answer. */
-  readonly #leftOut = new Set<number>();
-  #patienceMs: number = limits.txnPatienceMs;
+  /** Partitions that failed to prepare in time. They are excluded from batches until they respond. */
+  readonly #excluded = new Set<number>();
+  #prepareTimeoutMs: number = limits.txnPatienceMs;
   #next = 1;
   #isBusy = false;
 
@@ -195,11 +193,14 @@ class Coordinator {
     this.#attempts = new Attempts(parts.system.store.answers);
     this.#delivery = new Delivery(term, parts);
     this.moves = new KeyMoves(parts, term.number, (groups, work) => this.carryOut(groups, work));
-    // Nothing has begun: whoever leads now may begin.
+    // Waiting transactions have not started, so they can safely be retried on the new leader.
     term.onEnd(() => this.#waiting.clear(errors.notLeader()));
   }
 
-  /** E8: a linearizable answer, which is why "no record" means that it never happened and never will. */
+  /**
+   * E8: returns a transaction's outcome to a participant. The read is linearizable, so "no record" means that it never
+   * committed and never will.
+   */
   async query(query: TxnQuery): Promise<Uint8Array> {
     const { system } = this.#parts;
     const name = nameIn(query);
@@ -212,18 +213,21 @@ class Coordinator {
         decision.parts.find(({ group }) => group === query.group),
       );
     }
-    // An entry that is in this log and not applied is of this term: then it is active.
+    // A decision that is in the log but not yet applied belongs to this term, so its batch is still in `#active`.
     return TxnOutcome.encode({ name, state: this.#active.has(txnId(name)) ? TxnState.ACTIVE : TxnState.ABORTED });
   }
 
-  /** Alone, when these partitions are prepared. Rejects as `execute`. */
+  /** Runs `work` in a batch of its own, once `groups` are prepared. Rejects like `execute`. */
   async carryOut(groups: readonly number[], work: Work): Promise<void> {
     const done = this.#waiting.addWork(groups, work, limits.txnPrepareTimeoutMs);
     this.#start();
     await done;
   }
 
-  /** Rejects with `timeout` where the outcome is open, and with errors that say so where nothing has happened. */
+  /**
+   * Rejects with `timeout` if the outcome is unknown, and with a specific error if the transaction definitely had no
+   * effect.
+   */
   execute(asked: TxnExecute): Promise<TxnAnswer> {
     return this.#attempts.run(asked, () => {
       const answer = this.#waiting.add(asked);
@@ -235,21 +239,21 @@ class Coordinator {
   #start(): void {
     if (this.#isBusy || this.#term.isOver) return;
     this.#isBusy = true;
-    // All that come in this turn go together.
+    // Defer, so that all transactions of this event-loop tick share a batch.
     this.#parts.runtime.timers.defer(() => void this.#run());
   }
 
-  /** E3: one batch after another, so that none waits for a partition that another one holds. */
+  /** E3: runs one batch at a time, so that no batch waits for a partition that another has locked. */
   async #run(): Promise<void> {
     while (!this.#term.isOver) {
-      const txns = this.#waiting.take((group) => this.#leftOut.has(group));
+      const txns = this.#waiting.take((group) => this.#excluded.has(group));
       if (txns.length === 0) break;
-      await this.#carryOut(txns);
+      await this.#executeBatch(txns);
     }
     this.#isBusy = false;
   }
 
-  async #carryOut(txns: readonly WaitingTxn[]): Promise<void> {
+  async #executeBatch(txns: readonly WaitingTxn[]): Promise<void> {
     const ids = new Set(txns.flatMap(({ groups }) => groups));
     const batch: Batch = {
       name: { term: this.#term.number, number: this.#next++ },
@@ -261,10 +265,10 @@ class Coordinator {
       await this.#runBatch(batch, txns);
     } catch (error) {
       if (!batch.mayBeDecided) this.#abort(batch);
-      // The local replica of a participant went during the evaluation. The next attempt reads from its leader.
+      // A participant's local replica was removed during the evaluation. The retry reads from that partition's leader.
       if (!batch.mayBeDecided && errors.replicaGone.is(error)) return this.#putBack(txns);
-      const told = this.#term.isOver ? errors.timeout() : (error as Error);
-      for (const txn of txns) txn.fail(told);
+      const failure = this.#term.isOver ? errors.timeout() : (error as Error);
+      for (const txn of txns) txn.fail(failure);
     }
   }
 
@@ -274,7 +278,7 @@ class Coordinator {
       this.#abort(batch);
       return this.#putBack(txns);
     }
-    // E5: only after all have acknowledged.
+    // E5: request revisions only after all partitions have acknowledged the prepare.
     const asked = this.#takeRevisions(txns.length);
     const alone = txns.find(({ work }) => work !== undefined);
     if (alone?.work !== undefined) return this.#work(batch, alone, alone.work, asked);
@@ -282,11 +286,11 @@ class Coordinator {
     if (txns.some(({ leases }) => leases.length > 0)) return this.#endLeases(batch, txns, first);
     const { routes } = this.#parts.router;
     const { fence } = this.#parts.system.store.users;
-    const here = await this.#atHand(batch, prepared);
+    const here = await this.#localReplicas(batch, prepared);
     const frozen = await freezeStates(batch.name, txns, here, routes);
     if (first <= frozen.revision) throw errors.timeout();
-    // C2: everything in these partitions is below the first, and what comes later will be asked for later. C4: so is
-    // every revision that a client may name.
+    // C2: every write in these partitions is below `first`, and later writes will get higher revisions. C4: every
+    // revision that a client may validly request is below `first` too.
     const evaluation = new Evaluation(frozen.partitions, frozen.states, first - 1);
     const { outcomes, rest, changes, revision } = await evaluateTogether(
       txns,
@@ -296,8 +300,9 @@ class Coordinator {
       first,
       fence,
     );
-    const answers = answersTo(outcomes, routes);
-    // G1: what changed nothing may be repeated as well. A decision without changes comes behind all that was read, too.
+    const answers = idempotencyRecordsOf(outcomes, routes);
+    // G1: a transaction that changed nothing may be retried too, so its response is logged. A decision without changes
+    // still gets a revision above everything that was read.
     if (changes.size > 0 || answers.length > 0) {
       await this.#decide(batch, {
         parts: changes,
@@ -306,7 +311,7 @@ class Coordinator {
         fenceBelow: fence + 1,
       });
     } else {
-      await this.#stillLeads();
+      await this.#confirmLeadership();
       this.#abort(batch);
     }
     for (const { txn, outcome } of outcomes) {
@@ -328,9 +333,12 @@ class Coordinator {
     txn.answer({ response: NOTHING, revision });
   }
 
-  /** Which keys go with them each partition knows by itself, and it is the same on all of its replicas. */
+  /**
+   * The decision names only the leases. Each partition knows which keys are attached to them, and all its replicas
+   * agree.
+   */
   async #endLeases(batch: Batch, txns: readonly WaitingTxn[], revision: number): Promise<void> {
-    await this.#decide(batch, { parts: new Map(), revision, leases: livesOf(txns) });
+    await this.#decide(batch, { parts: new Map(), revision, leases: leasesToRevoke(txns) });
     for (const txn of txns) txn.answer({ response: NOTHING, revision });
   }
 
@@ -339,18 +347,22 @@ class Coordinator {
     return within(revisions.take(count), limits.txnRevisionTimeoutMs, runtime.timers);
   }
 
-  /** Undefined: not all of them are. Those are left out from now on, until they answer. */
+  /**
+   * Prepares the batch's partitions. Undefined if any of them fails; those are excluded from batches until they
+   * respond.
+   */
   async #prepare(batch: Batch): Promise<TxnPrepared[] | undefined> {
-    const patienceMs = this.#patienceMs;
+    const patienceMs = this.#prepareTimeoutMs;
     const { clock } = this.#parts.runtime;
     const beganMs = clock.monotonicMs();
     const answers = await Promise.all(batch.groups.map((group) => this.#prepareOne(group, batch.name, patienceMs)));
     const prepared = answers.filter((answer) => answer !== undefined);
-    const isWhole = prepared.length === batch.groups.length;
-    // One that is only slow must get its turn some time; and where all are, giving up makes them slower.
-    const nextMs = isWhole ? PATIENCE_OF_USUAL * (clock.monotonicMs() - beganMs) : 2 * patienceMs;
-    this.#patienceMs = Math.min(Math.max(nextMs, limits.txnPatienceMs), limits.txnPrepareTimeoutMs);
-    return isWhole ? prepared : undefined;
+    const allPrepared = prepared.length === batch.groups.length;
+    // Adapt the timeout, so that a slow partition succeeds eventually. If all partitions are slow, aborting would only
+    // add load.
+    const nextMs = allPrepared ? PREPARE_TIMEOUT_FACTOR * (clock.monotonicMs() - beganMs) : 2 * patienceMs;
+    this.#prepareTimeoutMs = Math.min(Math.max(nextMs, limits.txnPatienceMs), limits.txnPrepareTimeoutMs);
+    return allPrepared ? prepared : undefined;
   }
 
   async #prepareOne(group: TxnGroup, name: TxnName, patienceMs: number): Promise<TxnPrepared | undefined> {
@@ -359,13 +371,16 @@ class Coordinator {
       const call = group.callLeader(PeerMethod.txnPrepare, body, patienceMs);
       return TxnPrepared.decode(await within(call, patienceMs, this.#parts.runtime.timers));
     } catch {
-      this.#leftOut.add(group.id);
+      this.#excluded.add(group.id);
       return undefined;
     }
   }
 
-  /** Where this node lags behind, the partition's leader is asked instead. */
-  #atHand({ groups }: Batch, prepared: readonly TxnPrepared[]): Promise<FrozenGroup[]> {
+  /**
+   * Finds the local replicas that have applied their prepare entry, waiting briefly for lagging ones. The other
+   * partitions are read through their leaders.
+   */
+  #localReplicas({ groups }: Batch, prepared: readonly TxnPrepared[]): Promise<FrozenGroup[]> {
     const { timers } = this.#parts.runtime;
     const reached = async (group: TxnGroup, index: number): Promise<ReplicaView | undefined> => {
       if (ReplicaView.of(group) !== undefined && group.store.appliedIndex < index) {
@@ -378,97 +393,49 @@ class Coordinator {
     );
   }
 
-  /** What was evaluated is true only if nobody could tell the participants meanwhile that it is all over. */
-  async #stillLeads(): Promise<void> {
+  /**
+   * A read-only result is valid only if this node is still the leader. A new leader could have told the participants to
+   * abort and unlock.
+   */
+  async #confirmLeadership(): Promise<void> {
     await this.#parts.system.confirmLeadership();
     if (this.#term.isOver) throw errors.timeout();
   }
 
   async #decide(batch: Batch, { parts: changes, ...decided }: Decided): Promise<void> {
     const { name, groups } = batch;
-    // Who changes nothing is told as well: it is prepared.
+    // Include partitions without changes, because they are prepared and must be unlocked.
     const parts = groups.map(({ id }) => ({ group: id, changes: changes.get(id) ?? [] }));
     const payload = TxnDecision.encode({ name, parts, ...decided });
-    // E1: only this leadership may. E6: from here on it is not aborted.
+    // E1: only this term may propose the decision. E6: from here on, the batch must not be aborted.
     batch.mayBeDecided = true;
     await this.#term.log(CommandKind.txnDecide, payload, UNTIL_LEADERSHIP_ENDS).catch((error: Error) => {
-      // While the leadership lasts, refusals are certain. That includes a stale page, which apply rejects (H9).
+      // While this node is still the leader, an error means that the decision did not take effect. That includes a
+      // stale page rejected on apply (H9).
       batch.mayBeDecided = this.#term.isOver;
       throw error;
     });
     this.#active.delete(txnId(name));
-    // Of a leadership that has ended meanwhile it is the next one's.
+    // If the term has ended meanwhile, the next leader delivers the decision.
     if (!this.#term.isOver) this.#delivery.deliver();
   }
 
-  /** E6: forgotten first, then told. Who does not hear of it asks. */
+  /**
+   * E6: forgets the batch first, then notifies the participants. A participant that misses the message queries the
+   * coordinator.
+   */
   #abort({ name, groups }: Batch): void {
     this.#active.delete(txnId(name));
     const body = TxnOutcome.encode({ name, state: TxnState.ABORTED });
     for (const group of groups) {
-      if (this.#leftOut.has(group.id)) void this.#untilItAnswers(group, body);
+      if (this.#excluded.has(group.id)) void this.#abortAndReadmit(group, body);
       else group.callLeader(PeerMethod.txnOutcome, body, limits.txnTellTimeoutMs).catch(() => {});
     }
   }
 
-  async #untilItAnswers(group: TxnGroup, body: Uint8Array): Promise<void> {
-    await this.#delivery.tell(group, body);
-    this.#leftOut.delete(group.id);
+  async #abortAndReadmit(group: TxnGroup, body: Uint8Array): Promise<void> {
+    await this.#delivery.sendOutcome(group, body);
+    this.#excluded.delete(group.id);
     this.#start();
-  }
-}
-
-/**
- * Tells participants what was decided, until each has applied it (E5, E9). What is decided stands in the coordinator's
- * replicated state: the next leader goes on where this one was.
- */
-class Delivery {
-  readonly #term: LeaderTerm;
-  readonly #parts: CoordinatorParts;
-  /** By name: not more than one for each partition, which is prepared for one at a time. */
-  readonly #delivering = new Set<string>();
-
-  constructor(term: LeaderTerm, parts: CoordinatorParts) {
-    this.#term = term;
-    this.#parts = parts;
-    this.deliver();
-  }
-
-  /** Whatever is decided and not under way yet. */
-  deliver(): void {
-    for (const decision of this.#parts.system.store.txns.decisions()) {
-      const id = txnId(nameIn(decision));
-      if (this.#delivering.has(id)) continue;
-      this.#delivering.add(id);
-      void this.#deliver(decision);
-    }
-  }
-
-  async #deliver(decision: TxnDecision): Promise<void> {
-    const { system } = this.#parts;
-    const name = nameIn(decision);
-    const tell = (part: TxnPart) => this.tell(this.#parts.groupOf(part.group), outcomeFor(decision, part));
-    await Promise.all(decision.parts.map(tell));
-    await this.#repeat(() =>
-      system.propose(CommandKind.txnForget, TxnName.encode(name), UNTIL_LEADERSHIP_ENDS, this.#term.number),
-    );
-  }
-
-  /** Again and again, until the leader of `group` has answered, or the term is over. */
-  tell(group: TxnGroup, outcome: Uint8Array): Promise<void> {
-    return this.#repeat(() => group.callLeader(PeerMethod.txnOutcome, outcome, limits.txnTellTimeoutMs));
-  }
-
-  async #repeat(attempt: () => Promise<unknown>): Promise<void> {
-    const { timers } = this.#parts.runtime;
-    while (!this.#term.isOver) {
-      try {
-        await attempt();
-        return;
-      } catch {
-        // Whatever it was: it is decided, and must come to pass.
-        await sleep(timers, limits.txnTellPauseMs);
-      }
-    }
   }
 }

@@ -1,4 +1,5 @@
-// Random transactions on several states and on one that holds all keys: the same answers, the same changes.
+// Runs random transactions on several partitions and on a single store with all keys, and expects the same responses
+// and changes.
 
 import { describe, expect, it } from 'vitest';
 import { SimRandom } from '../../jepsen-lite/runtime/random.js';
@@ -136,8 +137,8 @@ const isValid = (request: TxnRequest): boolean => {
   }
 };
 
-describe('a transaction over several partitions', () => {
-  it('answers and changes what it would in one: random transactions, some of them decided together', async () => {
+describe('a cross-partition transaction', () => {
+  it('has the same responses and changes as in one partition, for random transactions and batches', async () => {
     let effects = 0;
     let refusals = 0;
     for (let seed = 1; seed <= 5; seed++) {
@@ -153,7 +154,7 @@ describe('a transaction over several partitions', () => {
         const first = begin + 1 + random.below(3);
         const count = 1 + random.below(4);
         for (let i = 0; i < count; i++) {
-          // Of those that are decided together none names a revision.
+          // A transaction that shares a batch never reads at an explicit revision.
           const request = TxnRequest.decode(TxnRequest.encode(generator.txn(begin, 0, count === 1)));
           if (!isValid(request)) continue;
           const revision = first + decided.length;
@@ -192,7 +193,7 @@ describe('a transaction over several partitions', () => {
           expect(here?.kv, `seed ${seed}, batch ${number}: ${key}`).toEqual(whole.store.current(key)?.kv);
         }
       }
-      // The parts of a transaction fit together to what one partition would tell of it, in its order.
+      // The partitions' events, merged, equal those of the single store, in the same order.
       const parts = await Promise.all(states.map(eventsOf));
       const all = parts.flat().sort((a, b) => a.revision - b.revision || a.sub - b.sub);
       expect(all, `seed ${seed}`).toEqual(await eventsOf(whole));

@@ -1,6 +1,6 @@
-// Evaluates transactions, one after another, on the states of several partitions, as if they were one: each sees what those
-// before it did, and has a revision of its own. All of the partitions are prepared: none changes. The coordinator reads the
-// replicas of its node where they are at hand, else what the participants' leaders tell.
+// Evaluates a batch of transactions in order against several partitions, as if they were one store. Each transaction
+// sees the changes of the earlier ones and gets its own revision. All the partitions are prepared, so their state
+// cannot change. The coordinator reads from local replicas where it can, and otherwise from the participants' leaders.
 
 import type { KeyValue } from '../../proto/gen/kv.js';
 import { RangeRequest, type RangeResponse, type RequestOp, type TxnRequest, TxnResponse } from '../../proto/gen/rpc.js';
@@ -16,7 +16,7 @@ import { fromName, toName } from '../bytes.js';
 import { errors, invariant, RpcError } from '../errors.js';
 import { limits } from '../limits.js';
 import type { ReplicaView } from '../multiraft/remote/replica-view.js';
-import { PeerMethod } from '../multiraft/types.js';
+import { type GroupHandle, PeerMethod } from '../multiraft/types.js';
 import { evaluateTxn, finish } from '../mvcc/eval/evaluate.js';
 import { leasesOfPut, putsOf, spansOf } from '../mvcc/eval/request-checks.js';
 import { type BaseState, type Scan, WriteTxn } from '../mvcc/eval/write-txn.js';
@@ -27,8 +27,7 @@ import { nameIn } from '../mvcc/tables/txn-table.js';
 import { CommandKind } from '../mvcc/types.js';
 import { groupsOf } from '../placement/routing/router.js';
 import type { Routes } from '../placement/types.js';
-import type { TxnGroup } from './participant.js';
-import type { WaitingTxn } from './waiting-txns.js';
+import type { WaitingTxn } from './batch-types.js';
 
 export interface PartitionState {
   readonly id: number;
@@ -37,7 +36,7 @@ export interface PartitionState {
   };
 }
 
-/** Which states hold which keys; see Routes. */
+/** Maps keys and ranges to partition states; see Routes. */
 export interface Partitions {
   forKey(key: Uint8Array): PartitionState;
   forRange(key: Uint8Array, rangeEnd: Uint8Array, revision?: number): readonly PartitionState[];
@@ -45,23 +44,23 @@ export interface Partitions {
 
 export interface Evaluated {
   readonly response: TxnResponse;
-  /** By partition, in the order in which they were made. */
+  /** The changes by partition, in execution order. */
   readonly changes: ReadonlyMap<number, readonly TxnChange[]>;
   readonly txn: WriteTxn;
 }
 
-/** Reads what is newest. */
+/** The revision to pass in order to read the latest state. */
 export const NEWEST = Number.MAX_SAFE_INTEGER;
 
 export class Evaluation {
   readonly #partitions: Partitions;
-  /** What took effect so far, the oldest first, and what that left of each key. */
+  /** The transactions added so far, oldest first. `#latest` has the resulting state of each key that they changed. */
   readonly #txns: WriteTxn[] = [];
   readonly #latest = new Map<string, Current | null>();
   readonly #base: BaseState;
   #revision: number;
 
-  /** `revision`: what reads see before the first change. */
+  /** `revision` is the revision that reads see before the first change. */
   constructor(partitions: Partitions, participants: readonly PartitionState[], revision: number) {
     this.#partitions = partitions;
     this.#revision = revision;
@@ -79,14 +78,14 @@ export class Evaluation {
     };
   }
 
-  /** That of the newest change which the next transaction sees. */
+  /** The revision of the latest change that the next transaction sees. */
   get revision(): number {
     return this.#revision;
   }
 
   /**
-   * What a transaction would do, with `revision` for its changes. Throws RpcError as the state machine of one partition
-   * would.
+   * Evaluates a transaction without applying it, giving its changes `revision`. Throws the same RpcErrors as a single
+   * partition's state machine.
    */
   async run(request: TxnRequest, revision: number): Promise<Evaluated> {
     const txn = new WriteTxn(this.#base, revision);
@@ -95,7 +94,7 @@ export class Evaluation {
     return { response, changes: this.#changesOf(txn), txn };
   }
 
-  /** It takes effect: the next transaction sees its changes. */
+  /** Makes the transaction's changes visible to the transactions evaluated after it. */
   add({ txn }: Evaluated): void {
     this.#txns.push(txn);
     this.#revision = txn.revision;
@@ -132,18 +131,21 @@ export class Evaluation {
 }
 
 export interface Together {
-  /** What those that were evaluated are told once it is certain. */
+  /** The response or error of each evaluated transaction, to be sent once the batch's outcome is certain. */
   readonly outcomes: readonly { readonly txn: WaitingTxn; readonly outcome: TxnAnswer | RpcError }[];
-  /** Those whose changes, or answers, were too much for one decision: they are the next. */
+  /** Transactions left for the next batch, because this batch reached the size limit for changes or responses. */
   readonly rest: readonly WaitingTxn[];
-  /** By partition, in the order of their revisions. Empty: nothing changes. */
+  /** The changes by partition, in revision order. Empty if the batch changes nothing. */
   readonly changes: ReadonlyMap<number, readonly TxnChange[]>;
-  /** Of the last change; without one, what was read. */
+  /** The revision of the last change, or the read revision if nothing changes. */
   readonly revision: number;
 }
 
-/** I4: what one of the partitions has answered before keys moved. Throws idempotencyKeyReused. */
-function answered({ once }: WaitingTxn, states: readonly PartitionState[]): TxnAnswer | undefined {
+/**
+ * I4: the response that a participant stored for this idempotency key before the keys moved, if any. Throws
+ * idempotencyKeyReused.
+ */
+function storedResponse({ once }: WaitingTxn, states: readonly PartitionState[]): TxnAnswer | undefined {
   if (once === undefined) return undefined;
   for (const { store } of states) {
     const known = store.answers.find(once.id, CommandKind.txn, once.request);
@@ -153,16 +155,19 @@ function answered({ once }: WaitingTxn, states: readonly PartitionState[]): TxnA
 }
 
 /**
- * Keys are about to move, and not every partition knows yet: an attempt that went to the partition which the keys have been in
- * may still be carried out there.
+ * Whether an earlier attempt may still run in a single partition. That is possible if a key move is about to start, not
+ * all partitions know of it yet, and the old routing puts all the request's keys in one partition.
  */
-function mayBeInOne({ view }: Routes, request: TxnRequest): boolean {
+function mayRunInOnePartition({ view }: Routes, request: TxnRequest): boolean {
   if (!view.table.moving || view.table.step > 0) return false;
   const found = new Set([...spansOf(request)].map(({ key, rangeEnd }) => view.slots.partitionOfRange(key, rangeEnd)));
   return found.size === 1 && !found.has(undefined);
 }
 
-/** `states`: of all participants. `first`: the revision of the first change. `fence`: the system group's. */
+/**
+ * `states` covers all participants, `first` is the revision for the first change, and `fence` is the system group's
+ * current fence (U6).
+ */
 export async function evaluateTogether(
   txns: readonly WaitingTxn[],
   evaluation: Evaluation,
@@ -177,12 +182,15 @@ export async function evaluateTogether(
   for (const [at, txn] of txns.entries()) {
     try {
       if ((txn.fence ?? 0) < fence) throw errors.authRevisionOld();
-      // H7: whoever sent it went by older rules. No partition has newer ones than the system group's leader.
+      // H7: if the request touches other partitions than listed, the sender used an older routing table. The
+      // coordinator's is never older than a partition's.
       const groups = groupsOf(routes, txn.request, true);
       if (!groups.every(({ id }) => txn.groups.includes(id))) throw errors.misrouted();
-      // I4: repeated, it would go to that partition, which has to know the answer.
-      if (txn.once !== undefined && (groups.length === 1 || mayBeInOne(routes, txn.request))) throw errors.misrouted();
-      const known = answered(txn, states);
+      // I4: a retry would go to a single partition, which must therefore hold the idempotency record. Send the request
+      // there.
+      if (txn.once !== undefined && (groups.length === 1 || mayRunInOnePartition(routes, txn.request)))
+        throw errors.misrouted();
+      const known = storedResponse(txn, states);
       if (known !== undefined) {
         outcomes.push({ txn, outcome: known });
         continue;
@@ -203,7 +211,8 @@ export async function evaluateTogether(
       outcomes.push({ txn, outcome: { response, revision: evaluation.revision } });
     } catch (error) {
       if (!(error instanceof RpcError) || errors.replicaGone.is(error)) throw error;
-      // H9: under another table the sender attached the lease to other partitions, so it may well exist.
+      // H9: a sender with a different routing table attached the lease to other partitions, so the lease may well
+      // exist.
       const { routingRank = 0 } = txn;
       const isStale = errors.leaseNotFound.is(error) && routingRank > 0 && routingRank !== routes.view.rank;
       outcomes.push({ txn, outcome: isStale ? errors.misrouted() : error });
@@ -223,9 +232,9 @@ function merged(effects: readonly Evaluated[]): Map<number, TxnChange[]> {
   for (const [at, { changes }] of effects.entries()) {
     const earlier = effects.length - 1 - at;
     for (const [group, list] of changes) {
-      const told = all.get(group) ?? [];
-      for (const change of list) told.push({ ...change, earlier });
-      all.set(group, told);
+      const combined = all.get(group) ?? [];
+      for (const change of list) combined.push({ ...change, earlier });
+      all.set(group, combined);
     }
   }
   return all;
@@ -240,31 +249,31 @@ export function revisionNamed(request: TxnRequest): number {
 
 interface Frozen {
   readonly states: readonly PartitionState[];
-  /** Where keys lie among them. */
+  /** Maps keys to `states`. */
   readonly partitions: Partitions;
-  /** Everything in the partitions is at or below it. */
+  /** The highest revision of any of the partitions. */
   readonly revision: number;
 }
 
 export interface FrozenGroup {
-  readonly group: TxnGroup;
-  /** This node's replica, if that has applied the entry by which the partition is prepared. */
+  readonly group: GroupHandle;
+  /** The local replica, if it has applied the partition's prepare entry. */
   readonly replica: ReplicaView | undefined;
 }
 
-type Asked = Pick<WaitingTxn, 'request' | 'once'>;
+type BatchRequest = Pick<WaitingTxn, 'request' | 'once'>;
 
-/** Resolves when every state can be read. Rejects with RpcError. */
+/** Makes the state of each prepared partition readable, locally or through its leader. Rejects with RpcError. */
 export async function freezeStates(
   name: TxnName,
-  txns: readonly Asked[],
+  txns: readonly BatchRequest[],
   groups: readonly FrozenGroup[],
   all: Partitions,
 ): Promise<Frozen> {
   const states = await Promise.all(
     groups.map(async ({ group, replica }): Promise<PartitionState> => {
       if (replica !== undefined) return { id: group.id, store: localState(replica) };
-      const state = new FarState(name, group);
+      const state = new RemoteState(name, group);
       await state.load(txns, all);
       return { id: group.id, store: state };
     }),
@@ -272,7 +281,7 @@ export async function freezeStates(
   const byId = new Map(states.map((state) => [state.id, state]));
   const stateOf = ({ id }: { readonly id: number }): PartitionState => {
     const state = byId.get(id);
-    invariant(state !== undefined, `partition ${id} is read, which is not prepared`);
+    invariant(state !== undefined, `a transaction reads partition ${id}, which is not prepared`);
     return state;
   };
   return {
@@ -285,7 +294,7 @@ export async function freezeStates(
   };
 }
 
-/** Every access throws replicaGone once the replica is gone. */
+/** A partition's state in a local replica. Every method throws replicaGone once the replica is removed. */
 const localState = (replica: ReplicaView): PartitionState['store'] => ({
   revision: replica.store.revision,
   compactRevision: replica.store.compactRevision,
@@ -295,22 +304,25 @@ const localState = (replica: ReplicaView): PartitionState['store'] => ({
   rangeAt: (range, revision) => replica.read((store) => store.rangeAt(range, revision)),
 });
 
-/** What is read at once is fetched before; ranges are fetched when the evaluation comes to them. */
-class FarState {
+/**
+ * A partition's state, read from its leader. `load` prefetches everything that is accessed synchronously; ranges are
+ * fetched on demand.
+ */
+class RemoteState {
   readonly #name: TxnName;
-  readonly #group: TxnGroup;
+  readonly #group: GroupHandle;
   readonly #current = new Map<string, Current | null>();
   readonly answers = new AnswerTable();
   #leases: ReadonlySet<bigint> = new Set();
   revision = 0;
   compactRevision = -1;
 
-  constructor(name: TxnName, group: TxnGroup) {
+  constructor(name: TxnName, group: GroupHandle) {
     this.#name = name;
     this.#group = group;
   }
 
-  async load(txns: readonly Asked[], partitions: Partitions): Promise<void> {
+  async load(txns: readonly BatchRequest[], partitions: Partitions): Promise<void> {
     const isMine = (key: Uint8Array): boolean => partitions.forKey(key).id === this.#group.id;
     const names = new Set<string>();
     const leases = new Set<bigint>();
@@ -321,16 +333,16 @@ class FarState {
       for (const put of putsOf(request)) if (isMine(put.key)) for (const lease of leasesOfPut(put)) leases.add(lease);
     }
     const writes = txns.flatMap(({ once }) => once?.id ?? []);
-    const answer = await this.#ask({ keys: [...names].map(fromName), leases: [...leases], writes });
-    this.answers.keepCopied(answer.answers, 0);
+    const fetched = await this.#fetch({ keys: [...names].map(fromName), leases: [...leases], writes });
+    this.answers.keepCopied(fetched.answers, 0);
     for (const name of names) this.#current.set(name, null);
-    this.#remember(answer.kvs);
-    this.#leases = new Set(answer.leases);
-    this.revision = answer.revision;
-    this.compactRevision = answer.compactRevision;
+    this.#remember(fetched.kvs);
+    this.#leases = new Set(fetched.leases);
+    this.revision = fetched.revision;
+    this.compactRevision = fetched.compactRevision;
   }
 
-  async #ask(what: Partial<TxnRead>): Promise<TxnFrozen> {
+  async #fetch(what: Partial<TxnRead>): Promise<TxnFrozen> {
     const body = TxnRead.encode({ name: this.#name, ...what });
     return TxnFrozen.decode(await this.#group.callLeader(PeerMethod.txnRead, body, limits.txnPrepareTimeoutMs));
   }
@@ -351,15 +363,18 @@ class FarState {
 
   async rangeAt(range: RangeRequest, revision: number): Promise<RangeResponse> {
     const isNewest = revision === NEWEST;
-    const { kvs } = await this.#ask({ range, at: isNewest ? 0 : revision });
-    // What is found may be deleted next.
+    const { kvs } = await this.#fetch({ range, at: isNewest ? 0 : revision });
+    // Cache the keys, because the transaction may delete them next.
     if (isNewest) this.#remember(kvs);
     return { header: undefined, kvs, more: false, count: kvs.length };
   }
 }
 
-/** At a participant's leader, which has applied everything that leaderships before it decided. */
-export async function readFrozen({ store }: TxnGroup, body: Uint8Array): Promise<TxnFrozenInit> {
+/**
+ * Serves a coordinator's read of a prepared partition. Runs on the partition's leader, which has applied all entries of
+ * earlier terms.
+ */
+export async function readFrozen({ store }: GroupHandle, body: Uint8Array): Promise<TxnFrozenInit> {
   const read = TxnRead.decode(body);
   const isPrepared = (): boolean => store.txns.isPrepared(nameIn(read));
   if (!isPrepared()) throw errors.txnOver();
@@ -367,13 +382,13 @@ export async function readFrozen({ store }: TxnGroup, body: Uint8Array): Promise
   const { range, at, keys, leases } = read;
   if (range === undefined) {
     const kvs = keys.map((key) => store.current(toName(key))?.kv).filter((kv) => kv !== undefined);
-    // A put may keep the lease that its key has.
+    // Include the keys' current leases, because a put may keep them (`ignoreLease`).
     const named = new Set([...leases, ...kvs.map(({ lease }) => lease)]);
     const answers = read.writes.flatMap((id) => store.answers.known(id) ?? []);
     return { kvs, leases: [...named].filter((id) => store.acceptsLease(id)), revision, compactRevision, answers };
   }
   const { kvs } = await store.rangeAt(range, at === 0 ? NEWEST : at);
-  // Its outcome may have come while this read.
+  // The transaction may have committed or aborted during the read.
   if (!isPrepared()) throw errors.txnOver();
   if (kvs.reduce((sum, kv) => sum + kv.key.length + kv.value.length, 0) > limits.txnAnswerBytesMax) {
     throw errors.txnTooLarge();

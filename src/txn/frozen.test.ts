@@ -13,7 +13,7 @@ import type { TxnGroup } from './participant.js';
 
 const name = { term: 1, number: 1 };
 
-/** A partition that is prepared after these commands, of which the coordinator has no copy. */
+/** A partition that applies these commands and is then prepared. The coordinator has no replica of it. */
 async function frozenAfter(commands: readonly [CommandKind, Uint8Array, number][]) {
   const store = await openMvcc({ self: 1n, state: new MemoryState(), quotaBytes: 0, sequenced: true });
   const all = [...commands, [CommandKind.txnPrepare, TxnName.encode(name), 0] as const];
@@ -29,7 +29,7 @@ async function frozenAfter(commands: readonly [CommandKind, Uint8Array, number][
     freezeStates(name, asked, [{ group, replica: undefined }], partitions);
 }
 
-it('a put that keeps the lease of its key does so where the coordinator has no copy', async () => {
+it('a put with ignoreLease keeps the lease when the coordinator has no replica', async () => {
   const key = Buffer.from('k');
   const freeze = await frozenAfter([
     [CommandKind.leaseGrant, LeaseGrantRequest.encode({ ID: 7n, TTL: 60 }), 0],
@@ -43,7 +43,7 @@ it('a put that keeps the lease of its key does so where the coordinator has no c
   expect(changes.get(1)).toMatchObject([{ key, value: Buffer.from('b'), lease: 7n }]);
 });
 
-it('I4: what another user was told there is not for whoever writes under the same name', async () => {
+it('I4: the stored response of another user is not returned for the same idempotency key', async () => {
   const request = TxnRequest.encode({ success: [{ requestPut: { key: Buffer.from('k') } }] });
   const id = { name: 'a', number: 1, settled: 0, user: 'anna', isolated: false };
   const freeze = await frozenAfter([[CommandKind.once, OnceWrite.encode({ id, kind: CommandKind.txn, request }), 5]]);

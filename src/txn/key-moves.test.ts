@@ -1,4 +1,4 @@
-// Keys move between partitions, page by page, while others write them (section I of docs/design/rules.md).
+// Key moves between partitions, with concurrent writes (section I of docs/design/rules.md).
 
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import {
@@ -28,7 +28,9 @@ const LONG_MS = 60_000;
 let cluster: MovingCluster;
 afterEach(() => cluster.close());
 
-/** With keys of partition 1 that have values; each is its own extent. */
+/**
+ * Starts a cluster and writes `count` keys to partition 1. Each key is hashed in full, so they can move independently.
+ */
 async function start(count: number): Promise<string[]> {
   cluster = await MovingCluster.start();
   return cluster.fill(count);
@@ -38,7 +40,7 @@ const ownerOf = (key: string): number =>
   new SlotMap(PARTITIONS, [], cluster.system.store.routing.table.slots).partitionOf(bytes(key));
 
 describe('a split', () => {
-  it('takes half of the slots, with their keys as they are, to another partition', async () => {
+  it('moves half of the slots to another partition, with their keys unchanged', async () => {
     const keys = await start(1_200);
     const before = keys.map((key) => cluster.partition(1).store.current(key)?.kv);
     const split = cluster.edit({ slots: { from: 1, to: 3 } });
@@ -59,7 +61,7 @@ describe('a split', () => {
     expect(cluster.partition(3).store.current(moved[0] as string)?.kv).toMatchObject({ version: 2 });
   });
 
-  it('goes in small pages between members that are close', async () => {
+  it('uses small pages when the latency between members is low', async () => {
     await start(1_200);
     const moved: number[] = [];
     const { routing } = cluster.system.store;
@@ -69,7 +71,7 @@ describe('a split', () => {
     expect(Math.max(...moved.map((keys, i) => keys - (moved[i - 1] ?? 0)))).toBe(limits.movePageKeysMin);
   });
 
-  it('I2: a key is written at its old place until it has moved, and at its new one from then on', async () => {
+  it('I2: writes a key to its old partition until it has moved, and to its new one afterwards', async () => {
     const keys = await start(1_200);
     cluster.edit({ slots: { from: 1, to: 3, all: true } });
     await cluster.scheduler.settle();
@@ -85,7 +87,7 @@ describe('a split', () => {
     expect(cluster.partition(1).store.keyCount).toBe(0);
   });
 
-  it('I5: has a way back only before the first key has gone', async () => {
+  it('I5: can be dropped only before the first key has moved', async () => {
     const keys = await start(10);
     cluster.partition(2).cutOff = true;
     const split = cluster.edit({ slots: { from: 1, to: 3, all: true } });
@@ -98,12 +100,12 @@ describe('a split', () => {
     expect(await cluster.put(1, keys[0] as string)).toBeUndefined();
   });
 
-  it('I5: neither has one that follows another at once', async () => {
+  it('I5: is dropped if a partition does not log it, even right after another split', async () => {
     const keys = await start(10);
     cluster.edit({ slots: { from: 1, to: 3, all: true } });
     await cluster.scheduler.settle();
     expect(cluster.system.store.routing.table).toMatchObject({ pending: false, version: 1 });
-    // It tells what is in the way, and does not hear that the change has begun.
+    // This partition reports its conflicting keys, but never learns that the change has started.
     const silent = cluster.partition(2);
     const callLeader = silent.callLeader.bind(silent);
     let asked = 0;
@@ -116,7 +118,7 @@ describe('a split', () => {
     expect(keys.map(ownerOf)).toEqual(keys.map(() => 3));
   });
 
-  it('H6: tells where keys were for as long as that can be read, and then only who had any', async () => {
+  it('H6: records past slot assignments until they are compacted, and then only the partitions that had keys', async () => {
     await start(1);
     const move = async (from: number, to: number) => {
       cluster.edit({ slots: { from, to, all: true } });
@@ -135,13 +137,13 @@ describe('a split', () => {
     const past = await move(2, 3);
     expect(past).toMatchObject([{ until, slots: [], partitions: first?.partitions }, {}, {}]);
     expect(first?.slots).not.toEqual([]);
-    // Those that are gone are one, until the last of them.
+    // Compacted assignments are merged into one entry, which lasts until the latest of them ended.
     const last = past.at(-1)?.until ?? 0;
     await compact(last + 1);
     expect(await move(3, 1)).toMatchObject([{ until: last, slots: [], partitions: [1, 3, 2] }, {}]);
   });
 
-  it('is refused while a member may not know how', async () => {
+  it('is rejected while a member may not support key moves', async () => {
     await start(1);
     cluster.canMove = false;
     const split = cluster.edit({ slots: { from: 1, to: 3 } });
@@ -149,7 +151,7 @@ describe('a split', () => {
     expect(split.error).toBe(errors.movesUnknown().message);
   });
 
-  it('does not begin while there is an alarm, and ends without a page where one comes before the first', async () => {
+  it('does not start during an alarm, and is dropped if an alarm is raised before the first page', async () => {
     const keys = await start(10);
     const alarm = (action: AlarmAction) =>
       cluster.system.propose(
@@ -173,7 +175,7 @@ describe('a split', () => {
     expect(keys.map((key) => cluster.placesOf(key))).toEqual(keys.map(() => [1]));
   });
 
-  it('waits for the end of an alarm that comes behind the first page', async () => {
+  it('waits for an alarm to clear if it is raised after the first page', async () => {
     const keys = await start(300);
     cluster.edit({ slots: { from: 1, to: 3, all: true } });
     await cluster.scheduler.settle();
@@ -187,7 +189,7 @@ describe('a split', () => {
     expect(keys.map((key) => cluster.placesOf(key))).toEqual(keys.map(() => [3]));
   });
 
-  it('I5: goes on under the next leader, also where a partition does not answer that one', async () => {
+  it('I5: continues under the next leader, even if a partition does not respond to that leader', async () => {
     const keys = await start(1_200);
     cluster.edit({ slots: { from: 1, to: 3, all: true } });
     await cluster.scheduler.settle();
@@ -204,7 +206,7 @@ describe('a split', () => {
 });
 
 describe('a rule', () => {
-  it('moves the keys that are in its way, and so does its removal', async () => {
+  it('moves the affected keys when it is added and when it is removed', async () => {
     await start(0);
     const home = even.partitionOf(bytes('cells/x'));
     const keys = Array.from({ length: 20 }, (_, i) => `cells/c${i}/x`);
@@ -219,7 +221,7 @@ describe('a rule', () => {
   });
 });
 
-it('a page is no larger than one page of a single partition, and one value, however many partitions give keys', async () => {
+it('limits a page to the page size plus one value, however many source partitions there are', async () => {
   await start(0);
   const size = 200 * 1024;
   const rule = parseRule('cells/ +1');
@@ -242,7 +244,7 @@ it('a page is no larger than one page of a single partition, and one value, howe
 });
 
 describe('leases', () => {
-  it('I3: a page ends before the first of several keys whose lease is not known', async () => {
+  it('I3: a page stops before the first of several keys whose lease the destination does not know', async () => {
     const keys = await start(3);
     await cluster.partition(1).propose(CommandKind.leaseGrant, LeaseGrantRequest.encode({ ID: 9n, TTL: 60 }));
     for (const key of keys.slice(1)) await cluster.put(1, key, 'leased', 9n);
@@ -272,7 +274,7 @@ describe('leases', () => {
   });
 });
 
-it('I3: a key whose lease was gone hangs on no later one of that ID, however often it moves', async () => {
+it('I3: a key whose lease is gone is not attached to a later lease with that ID, however often it moves', async () => {
   await start(0);
   const key = Array.from({ length: 20 }, (_, i) => `loose${i}`).find((k) => even.partitionOf(bytes(k)) === 1) ?? '';
   const [ID, name] = [9n, { term: 0, number: 1 }];
@@ -289,8 +291,8 @@ it('I3: a key whose lease was gone hangs on no later one of that ID, however oft
   expect([cluster.placesOf(key), cluster.partition(3).store.leaseKeys(ID)]).toEqual([[3], []]);
 });
 
-describe('keys are read before writers have to wait', () => {
-  /** What happens between the look at the next keys and their page, once. */
+describe('reading keys ahead, before writers are blocked', () => {
+  /** Runs `work` once, between the read-ahead and its page. */
   function afterLook(work: () => Promise<unknown>): void {
     const { transactions } = cluster;
     const look = transactions.leasesToMove.bind(transactions);
@@ -303,7 +305,7 @@ describe('keys are read before writers have to wait', () => {
     };
   }
 
-  it('and those that come, change or go before the partition is prepared move as they are then', async () => {
+  it('picks up keys that are created, changed or deleted before the partition is prepared', async () => {
     const keys = await start(600);
     const [home, next] = [cluster.partition(1), cluster.partition(3)];
     const [changed, gone] = [keys[3], keys[5]] as [string, string];
@@ -331,7 +333,7 @@ describe('keys are read before writers have to wait', () => {
     expect(whilePrepared).toBe(0);
   });
 
-  it('and one that stays is left alone when it changes', async () => {
+  it('does not move a staying key that changes', async () => {
     const keys = await start(100);
     afterLook(async () => {
       for (const key of keys) await cluster.put(1, key, 'new');
@@ -341,7 +343,7 @@ describe('keys are read before writers have to wait', () => {
     expect(cluster.system.store.routing.table.keysMoved).toBe(cluster.partition(3).store.keyCount);
   });
 
-  it('and the one at the cursor moves as it is then, too', async () => {
+  it('picks up a change to the key at the cursor', async () => {
     await start(40);
     cluster.edit({ slots: { from: 1, to: 3, all: true } });
     await cluster.scheduler.settle();
@@ -351,7 +353,7 @@ describe('keys are read before writers have to wait', () => {
     expect(`${cluster.partition(3).store.current(key)?.kv.value}`).toBe('new');
   });
 
-  it('and not again where much has changed that is not among them', async () => {
+  it('is not repeated after many changes to keys outside the page', async () => {
     const keys = await start(600);
     const { store } = cluster.partition(1);
     const others = keys.slice(-20);
@@ -375,7 +377,7 @@ describe('keys are read before writers have to wait', () => {
     expect([whilePrepared, cluster.placesOf(keys[0] as string)]).toEqual([0, [3]]);
   });
 
-  it('and those that stay are looked at once, however many they are', async () => {
+  it('scans staying keys only once, however many there are', async () => {
     const keys = await start(200);
     const { movePageLooked } = limits;
     Object.assign(limits, { movePageLooked: 10 });
@@ -389,7 +391,7 @@ describe('keys are read before writers have to wait', () => {
     expect(keys.filter((key) => `${cluster.placesOf(key)}` !== `${ownerOf(key)}`)).toEqual([]);
   });
 
-  it('and again where too much has changed since', async () => {
+  it('is repeated if too many keys have changed since', async () => {
     const keys = await start(10);
     const { movePageLooked } = limits;
     Object.assign(limits, { movePageLooked: 2 });
@@ -406,7 +408,7 @@ describe('keys are read before writers have to wait', () => {
   });
 });
 
-it('B3: a page whose revision is not above all in its partitions changes nothing, and is tried again', async () => {
+it('B3: a page whose revision is not above all revisions in its partitions has no effect and is retried', async () => {
   const keys = await start(10);
   const take = cluster.take.bind(cluster);
   cluster.take = async (count) => {
@@ -421,7 +423,7 @@ it('B3: a page whose revision is not above all in its partitions changes nothing
   expect(keys.map((key) => cluster.placesOf(key))).toEqual(keys.map(() => [3]));
 });
 
-it('a page that does not come to its decision changes nothing, and is tried again', async () => {
+it('a page that fails before its decision has no effect and is retried', async () => {
   const keys = await start(10);
   cluster.partition(3).lost.add(PeerMethod.txnMove);
   cluster.edit({ slots: { from: 1, to: 3, all: true } });

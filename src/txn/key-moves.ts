@@ -1,6 +1,6 @@
-// Keys that a change of routing moves, at the coordinator: a page at a time, each by a transaction over the partitions that lose
-// or get some (section I of docs/design/rules.md). One revision divides before from after: below it a key is in its old
-// partition, from it on in the new one, with its revisions, version and lease as they were.
+// The coordinator's side of a key move (section I of docs/design/rules.md). Keys move page by page, and each page is a
+// transaction over the source and destination partitions. Below the page's revision a key is in its old partition; from
+// that revision on it is in the new one, with its revisions, version and lease unchanged.
 
 import type { KeyValue } from '../../proto/gen/kv.js';
 import {
@@ -28,10 +28,10 @@ import {
   tableAfterPage,
 } from '../placement/migration/key-move.js';
 import { RoutingView } from '../placement/routing/routing-view.js';
+import type { Decided, Work } from './batch-types.js';
 import { MoveBacklog, weightOf } from './move-backlog.js';
-import type { Decided, Work } from './waiting-txns.js';
 
-/** Leases that a partition will get keys of. */
+/** A destination partition, and the leases of the keys that it will receive. */
 export interface LeasesAhead {
   readonly group: GroupHandle;
   readonly leases: readonly bigint[];
@@ -43,35 +43,35 @@ interface KeyMovesParts {
   groupOf(id: number): GroupHandle;
 }
 
-/** What the partitions give away together. */
+/** The keys that move in one page, from all source partitions. */
 interface Page {
   readonly keys: readonly Leaving[];
-  /** All keys before it are among them, or stay. Undefined: nothing is behind them. */
+  /** The next cursor: every key before it has moved, is in `keys`, or stays. Undefined on the last page. */
   readonly end: Uint8Array | undefined;
-  /** I3: it ends before a key whose lease is not accepted. */
+  /** I3: the page stops before a key whose lease the destination does not accept. */
   readonly endsAtLease?: boolean;
 }
 
-/** What a group has reported for the last page. It is valid only while the group is led in that term. */
+/** What a group reported for the previous page. Valid only while the group's leader term is `term`. */
 interface Position {
   readonly term: number;
-  /** Its idempotency records up to this log entry are copied. */
+  /** The group's idempotency records have been copied up to this log index. */
   readonly answersIndex: number;
-  /** As TxnMoving.addedBytes. Undefined: growth up to the next page is not counted. */
+  /** See TxnMoving.addedBytes. If undefined, growth until the next page is not counted. */
   readonly addedBytes?: number;
 }
 
-/** Of one change of routing. */
+/** The progress of one routing change. */
 interface Progress {
   readonly version: number;
   readonly backlog: MoveBacklog;
-  /** By group. */
+  /** By group ID. */
   positions: ReadonlyMap<number, Position>;
 }
 
-/** What a page comes to, if its decision is applied. */
+/** The result of a page, valid once its decision is applied. */
 interface Planned {
-  /** Undefined: there is nothing to decide. */
+  /** Undefined if the page makes no progress, so there is nothing to log. */
   readonly decided: Decided | undefined;
   readonly positions: ReadonlyMap<number, Position>;
   readonly outcome: PageOutcome;
@@ -82,10 +82,13 @@ interface Leaving extends TxnLeaving {
   readonly from: number;
 }
 
-/** Of the first page of a term, and how much more each one after it may have: what members do for the first time takes them long. */
-const BYTES_AT_FIRST = 512;
+/**
+ * Size limit of a term's first page, and the increment for each later page. Pages start small because members are slow
+ * until the code is warm.
+ */
+const RAMP_UP_BYTES = 512;
 
-/** In one term of the coordinator. */
+/** Runs key moves during one term of the coordinator. */
 export class KeyMoves {
   readonly #parts: KeyMovesParts;
   readonly #term: number;
@@ -93,18 +96,18 @@ export class KeyMoves {
   #progress: Progress | undefined;
   #pages = 0;
 
-  /** `carryOut`: does something alone, when those partitions are prepared. */
+  /** `carryOut` runs `work` in a batch of its own, once `groups` are prepared. */
   constructor(parts: KeyMovesParts, term: number, carryOut: (groups: readonly number[], work: Work) => Promise<void>) {
     this.#parts = parts;
     this.#term = term;
     this.#carryOut = carryOut;
   }
 
-  /** H9: throws stalePlan unless the table and the term are the planned ones. */
+  /** H9: returns the current routing. Throws stalePlan if the table or the term differs from the plan's. */
   #viewOf({ stamp }: PagePlan): RoutingView {
     const { table } = this.#parts.system.store.routing;
     checkStamp(stamp, table, this.#term);
-    invariant(table.moving, 'a page was planned while no keys move');
+    invariant(table.moving, 'a page was planned, but no key move is in progress');
     return new RoutingView(this.#parts.groups.length, table);
   }
 
@@ -118,7 +121,7 @@ export class KeyMoves {
     return this.#progressOf(plan).backlog.isBehind ? limits.movePageKeys : plan.keysMax;
   }
 
-  /** As KeyMover.movePage. */
+  /** Moves one page. See KeyMover.movePage. */
   async page(plan: PagePlan): Promise<PageOutcome> {
     const { table, slots, next } = this.#viewOf(plan);
     const progress = this.#progressOf(plan);
@@ -130,12 +133,12 @@ export class KeyMoves {
         return planned.decided;
       });
     } catch (error) {
-      // What is written during an outage is not for the writers to make up.
+      // Drop `addedBytes`, so that writes made during an outage do not count towards throttling the writers.
       const kept = [...progress.positions].map(([id, { term, answersIndex }]) => [id, { term, answersIndex }] as const);
       progress.positions = new Map(kept);
       throw error;
     }
-    invariant(planned !== undefined, 'a page was carried out without being planned');
+    invariant(planned !== undefined, 'a page was executed without a plan');
     progress.positions = planned.positions;
     this.#pages++;
     return planned.outcome;
@@ -145,37 +148,43 @@ export class KeyMoves {
     const { table, slots, next } = this.#viewOf(plan);
     const found = new Map<number, Set<bigint>>();
     const look = { plannedOn: plan.stamp, keysMax: this.#keysMaxOf(plan) };
-    const answers = await Promise.all(sourcePartitions(table, slots, next).map((id) => this.#ask(id, look)));
+    const answers = await Promise.all(sourcePartitions(table, slots, next).map((id) => this.#request(id, look)));
     for (const { kv, to } of answers.flatMap(({ keys }) => keys)) {
       if (kv !== undefined) found.set(to, (found.get(to) ?? new Set()).add(kv.lease));
     }
     return [...found].map(([to, leases]) => ({ group: this.#parts.groupOf(to), leases: [...leases] }));
   }
 
-  async #ask(id: number, request: TxnMoveInit): Promise<TxnMoving> {
+  async #request(id: number, request: TxnMoveInit): Promise<TxnMoving> {
     const call = this.#parts
       .groupOf(id)
       .callLeader(PeerMethod.txnMove, TxnMove.encode(request), limits.txnPrepareTimeoutMs);
     return TxnMoving.decode(await call);
   }
 
-  /** I1: nothing changes in these partitions meanwhile. */
-  async #move(groups: readonly number[], plan: PagePlan, name: TxnName, asked: Promise<number>): Promise<Planned> {
+  /** Builds the page's decision. I1: the partitions are prepared, so they do not change meanwhile. */
+  async #move(
+    groups: readonly number[],
+    plan: PagePlan,
+    name: TxnName,
+    pendingRevision: Promise<number>,
+  ): Promise<Planned> {
     const view = this.#viewOf(plan);
     const { table, slots, next } = view;
     const { backlog, positions: before } = this.#progressOf(plan);
     const { store } = this.#parts.system;
-    const [revision, answers] = await Promise.all([asked, this.#collect(groups, view, plan, name)]);
-    if (answers.some((answer) => revision <= answer.revision)) throw errors.timeout();
+    const [revision, answers] = await Promise.all([pendingRevision, this.#collect(groups, view, plan, name)]);
+    if (answers.some((response) => revision <= response.revision)) throw errors.timeout();
     const after = before.get(SYSTEM_GROUP)?.answersIndex ?? 0;
     const own = store.answers.since(after, table.version, limits.movePageAnswersBytes);
-    // I4: no key goes before all that was answered about it. Leaders of earlier releases do not say how much is left.
+    // I4: no key moves until all idempotency records are copied. Leaders of earlier releases report only whether
+    // records are left, not their size.
     const recordsLeftBytes = answers.reduce(
       (sum, { answersLeftBytes, moreAnswers }) => sum + (answersLeftBytes || Number(moreAnswers)),
       own.leftBytes,
     );
     const page: Page =
-      recordsLeftBytes === 0 ? await this.#accepted(name, together(groups, answers)) : { keys: [], end: table.moved };
+      recordsLeftBytes === 0 ? await this.#accepted(name, mergePage(groups, answers)) : { keys: [], end: table.moved };
     const positions = new Map(groups.map((id, i) => [id, positionOf(answers[i] as TxnMoving)]));
     positions.set(SYSTEM_GROUP, { term: this.#term, answersIndex: own.index });
     const waitsForLease = page.endsAtLease === true && page.keys.length === 0;
@@ -186,16 +195,20 @@ export class KeyMoves {
       page.end === undefined
         ? tableAfterChange(table, pastOf(table, slots, next, revision))
         : { ...tableAfterPage(table, page.end, page.keys.length), throttled };
-    const copied = [...own.answers, ...answers.flatMap((answer) => answer.answers)];
-    const isStill = page.end !== undefined && Buffer.compare(page.end, table.moved) <= 0 && page.keys.length === 0;
-    if (isStill && copied.length === 0 && throttled === table.throttled) {
+    const copied = [...own.answers, ...answers.flatMap((response) => response.answers)];
+    const noProgress = page.end !== undefined && Buffer.compare(page.end, table.moved) <= 0 && page.keys.length === 0;
+    if (noProgress && copied.length === 0 && throttled === table.throttled) {
       return { decided: undefined, positions, outcome: 'stuck' };
     }
     const plannedOn = stampForLog(plan.stamp, store.memberTable);
     const decided = { plannedOn, parts: changesOf(page.keys), revision, route, copied };
-    // Writers wait from the start of a throttle, so its first page comes at once.
+    // Writers are blocked as soon as throttling starts, so request the next page immediately.
     if (throttled && !table.throttled) return { decided, positions, outcome: 'behind' };
-    return { decided, positions, outcome: isStill && waitsForLease ? 'stuck' : backlog.isBehind ? 'behind' : 'moved' };
+    return {
+      decided,
+      positions,
+      outcome: noProgress && waitsForLease ? 'stuck' : backlog.isBehind ? 'behind' : 'moved',
+    };
   }
 
   /** The responses of the prepared partitions, in the order of `groups`. */
@@ -203,24 +216,28 @@ export class KeyMoves {
     const { backlog, positions } = this.#progressOf(plan);
     const { stamp } = plan;
     const keysMax = this.#keysMaxOf(plan);
-    const rampBytes = backlog.isBehind ? limits.movePageBytes : BYTES_AT_FIRST * (this.#pages + 1);
-    // All together stay below what one page may be.
+    const rampBytes = backlog.isBehind ? limits.movePageBytes : RAMP_UP_BYTES * (this.#pages + 1);
+    // The source partitions share the page's size limit equally.
     const share =
       Math.min(limits.movePageBytes, rampBytes) / sourcePartitions(view.table, view.slots, view.next).length;
     const ask = (id: number, bytesMax: number): Promise<TxnMoving> => {
       const { term: answersTerm = 0, answersIndex: answersAfter = 0 } = positions.get(id) ?? {};
-      return this.#ask(id, { name, plannedOn: stamp, answersAfter, answersTerm, bytesMax, keysMax });
+      return this.#request(id, { name, plannedOn: stamp, answersAfter, answersTerm, bytesMax, keysMax });
     };
     const answers = await Promise.all(groups.map((id) => ask(id, Math.ceil(share))));
     const larger = largerAtEnd(answers);
-    // Its turn has come: the page holds this key, and what fits beside it.
+    // The next key to move exceeds its partition's share. Request it again without a share limit, along with whatever
+    // else fits in the page.
     if (larger !== undefined) answers[larger] = await ask(groups[larger] as number, 0);
-    // H9. Leaders of earlier releases send no stamp.
-    if (answers.some((answer) => !isSameTable(answer.stamp ?? stamp, stamp))) throw errors.stalePlan();
+    // H9: all partitions must have used the planned table. Leaders of earlier releases send no stamp.
+    if (answers.some((response) => !isSameTable(response.stamp ?? stamp, stamp))) throw errors.stalePlan();
     return answers;
   }
 
-  /** I3: a page ends before a key whose lease its new partition does not accept, now that this can not change. */
+  /**
+   * I3: truncates the page before the first key whose lease its destination does not accept. The destinations are
+   * prepared, so this cannot change.
+   */
   async #accepted(name: TxnName, page: Page): Promise<Page> {
     const wanted = new Map<number, Set<bigint>>();
     for (const { kv, to, isLoose } of page.keys) {
@@ -230,8 +247,8 @@ export class KeyMoves {
     await Promise.all(
       [...wanted].map(async ([to, leases]) => {
         const body = TxnRead.encode({ name, leases: [...leases] });
-        const answer = await this.#parts.groupOf(to).callLeader(PeerMethod.txnRead, body, limits.txnPrepareTimeoutMs);
-        accepted.set(to, new Set(TxnFrozen.decode(answer).leases));
+        const response = await this.#parts.groupOf(to).callLeader(PeerMethod.txnRead, body, limits.txnPrepareTimeoutMs);
+        accepted.set(to, new Set(TxnFrozen.decode(response).leases));
       }),
     );
     const refused = page.keys.findIndex(
@@ -259,14 +276,17 @@ function addedBetween(before: ReadonlyMap<number, Position>, now: ReadonlyMap<nu
   return bytes;
 }
 
-/** The weight of its keys. A page that has scanned as many staying keys as it may counts as a full one. */
+/** The total weight of the page's keys. A page that hit the limit for scanning keys that stay counts as a full page. */
 function passedBy({ keys, end }: Page, answers: readonly TxnMoving[]): number {
   const bytes = keys.reduce((sum, { kv }) => sum + weightOf(kv), 0);
   const isScanLimit = end !== undefined && answers.some((one) => one.isScanLimit && Buffer.compare(one.end, end) === 0);
   return isScanLimit ? Math.max(bytes, limits.movePageBytes) : bytes;
 }
 
-/** Whose next key comes before those of all others, and is too large for its share of a page. */
+/**
+ * The index of the response whose next key is first in key order, if that key exceeds the partition's share of the
+ * page.
+ */
 function largerAtEnd(answers: readonly TxnMoving[]): number | undefined {
   const [first] = answers
     .flatMap(({ keys, isLast, end }, i) => (isLast && keys.length === 0 ? [] : [{ key: keys[0]?.kv?.key ?? end, i }]))
@@ -274,21 +294,21 @@ function largerAtEnd(answers: readonly TxnMoving[]): number | undefined {
   return first !== undefined && answers[first.i]?.isLarger === true ? first.i : undefined;
 }
 
-/** In the order of keys, as far as all partitions have told theirs. */
-function together(groups: readonly number[], answers: readonly TxnMoving[]): Page {
+/** Merges the partitions' keys in key order, up to the point that all of them have scanned. */
+function mergePage(groups: readonly number[], answers: readonly TxnMoving[]): Page {
   const ends = answers.flatMap(({ isLast, end }) => (isLast ? [] : [end]));
   const end = ends.sort(Buffer.compare)[0];
   const keys = answers
     .flatMap(({ keys: some }, i) =>
-      some.map(({ kv, ...rest }) => ({ kv: given(kv), ...rest, from: groups[i] as number })),
+      some.map(({ kv, ...rest }) => ({ kv: requireKeyValue(kv), ...rest, from: groups[i] as number })),
     )
     .filter(({ kv }) => end === undefined || Buffer.compare(kv.key, end) < 0)
     .sort((a, b) => Buffer.compare(a.kv.key, b.kv.key));
   return { keys, end };
 }
 
-function given(kv: KeyValue | undefined): KeyValue {
-  invariant(kv !== undefined, 'a partition gives a key away without telling it');
+function requireKeyValue(kv: KeyValue | undefined): KeyValue {
+  invariant(kv !== undefined, 'a source partition reported a moving key without its key-value');
   return kv;
 }
 

@@ -1,5 +1,6 @@
-// At a partition's leader, while a change of routing moves keys: the next ones that leave it (txn/key-moves.ts asks). They are read
-// before the partition is prepared, so that writers wait only for what has changed since.
+// The source side of a key move: a partition's leader finds the next keys that leave it, at the request of
+// txn/key-moves.ts. The keys are read ahead, before the partition is prepared, so that writers are blocked only while
+// the keys changed since then are reread.
 
 import type { KeyValue } from '../../proto/gen/kv.js';
 import type { RoutingTable } from '../../proto/gen/routing.js';
@@ -21,27 +22,29 @@ import type { Timers } from '../runtime/ports.js';
 import { weightOf } from './move-backlog.js';
 import { dependsOnMove, type Touched } from './move-throttle.js';
 
-/** The next keys that leave, as they were when they were read, or later. */
+/** The next keys to leave the partition, as of the time of the scan or later. */
 interface Found {
   readonly kvs: readonly KeyValue[];
-  /** All that leave and lie before it are here. Undefined: no key is behind them. */
+  /** `kvs` contains all leaving keys before this key. Undefined if the scan reached the end. */
   readonly end: Uint8Array | undefined;
-  /** The scan ended at `end` because it had passed as many keys as it may. */
+  /** The scan stopped at `end` because it hit the limit on scanned keys. */
   readonly isScanLimit?: boolean;
 }
 
 /** The pending move, at the step that this replica has applied. */
 interface Move {
   readonly view: RoutingView;
-  /** Where keys of this partition may still have to leave. Empty: it gives none away. */
+  /** The ranges that may still contain keys that must leave. Empty if this partition is not a source. */
   readonly ranges: readonly KeyRange[];
 }
 
 const SCAN_BYTES_PER_KEY = 16 * 1024;
 const NO_RECORDS: AnswersSince = { answers: [], index: 0, isWhole: true, leftBytes: 0 };
 
-interface Ahead extends Found {
-  /** Keys come and go with another one only. */
+interface ReadAhead extends Found {
+  /**
+   * The routing table at the time of the scan. Keys move in or out only with a new table, which invalidates the scan.
+   */
   readonly table: RoutingTable;
   readonly changed: ReadonlySet<string>;
 }
@@ -50,19 +53,22 @@ export class LeavingKeys {
   readonly #group: Pick<GroupHandle, 'id' | 'store' | 'leadership'>;
   readonly #partitions: number;
   readonly #timers: Pick<Timers, 'after'>;
-  #ahead: Ahead | undefined;
-  /** Names of those keys that have changed since the last reading began. Undefined: nobody needs to know. */
+  #ahead: ReadAhead | undefined;
+  /** Keys that have changed since the last read-ahead started. Undefined while changes are not tracked. */
   #changed: Set<string> | undefined;
   #move: Move | undefined;
-  /** Called at the next change of the table. */
+  /** Callbacks for the next change of the routing table. */
   readonly #waiting = new Set<() => void>();
-  /** I6: by how much writes have changed the weight of the leaving keys since the last response, and the growth before that. */
+  /**
+   * I6: net weight that writes have added to the leaving keys since the last response. `#addedBytes` is the total
+   * growth before that.
+   */
   #grownBytes = 0;
   #addedBytes = 0;
   /** I6: scan cost of the staying keys that were written ahead of the cursor since the last response. */
   #scanExtra = 0;
 
-  /** `partitions`: how many there are. */
+  /** `partitions` is the number of partitions in the cluster. */
   constructor(
     group: Pick<GroupHandle, 'id' | 'store' | 'leadership'>,
     partitions: number,
@@ -72,19 +78,19 @@ export class LeavingKeys {
     this.#partitions = partitions;
     this.#timers = timers;
     const { store } = group;
-    store.onEvents((events) => this.#follow(events));
-    store.routing.onChange(() => this.#routed());
+    store.onEvents((events) => this.#onEvents(events));
+    store.routing.onChange(() => this.#onRoutingChange());
     store.answers.exemptWith((kind, request) => {
       const view = this.#move?.view;
       return view === undefined || dependsOnMove(view, touchedBy(kind, request)) ? 0 : view.table.version;
     });
-    this.#routed();
+    this.#onRoutingChange();
   }
 
-  #routed(): void {
+  #onRoutingChange(): void {
     const { id, store } = this.#group;
     const { table } = store.routing;
-    this.#forget();
+    this.#discardReadAhead();
     this.#move = undefined;
     if (table.moving) {
       const view = new RoutingView(this.#partitions, table);
@@ -96,13 +102,13 @@ export class LeavingKeys {
     for (const wake of [...this.#waiting]) wake();
   }
 
-  #follow({ events }: RevisionEvents): void {
+  #onEvents({ events }: RevisionEvents): void {
     const [move, changed, ahead] = [this.#move, this.#changed, this.#ahead];
     if (move === undefined) return;
     if (this.#group.leadership.isLeader) for (const event of events) this.#weigh(move, event);
     if (changed === undefined) return;
     for (const { kv } of events) if (ahead === undefined || isWithin(ahead, kv.key)) changed.add(toName(kv.key));
-    if (changed.size > limits.movePageLooked) this.#forget();
+    if (changed.size > limits.movePageLooked) this.#discardReadAhead();
   }
 
   #weigh({ view, ranges }: Move, { type, kv, prev }: MvccEvent): void {
@@ -113,22 +119,28 @@ export class LeavingKeys {
     else this.#grownBytes += growth(weightOf);
   }
 
-  #forget(): void {
+  #discardReadAhead(): void {
     this.#changed = undefined;
     this.#ahead = undefined;
   }
 
-  /** Under a name the partition is prepared, so that what is found stays as it is. Without: only what leases the keys have. */
+  /**
+   * Handles a TxnMove request. With a transaction name, the partition is prepared and the response is a page of keys.
+   * Without one, this reads ahead and returns only the leases of those keys.
+   */
   async answer(body: Uint8Array): Promise<TxnMovingInit> {
-    const asked = TxnMove.decode(body);
-    if (asked.name === undefined) await this.#reach(asked.plannedOn?.step ?? 0);
+    const query = TxnMove.decode(body);
+    if (query.name === undefined) await this.#waitForStep(query.plannedOn?.step ?? 0);
     const move = this.#move;
     if (move === undefined) throw errors.txnOver();
-    return asked.name === undefined ? this.#lookAhead(move, asked) : this.#prepared(move, asked);
+    return query.name === undefined ? this.#readAhead(move, query) : this.#prepared(move, query);
   }
 
-  /** Without a pause between pages the previous one may not be applied here yet, and its keys would be read again. */
-  async #reach(step: number): Promise<void> {
+  /**
+   * Waits briefly for this replica to apply `step`. With back-to-back pages the previous one may not be applied yet,
+   * and its keys would be read again.
+   */
+  async #waitForStep(step: number): Promise<void> {
     if ((this.#move?.view.table.step ?? step) >= step) return;
     await new Promise<void>((resolve) => {
       const wake = (): void => {
@@ -141,13 +153,13 @@ export class LeavingKeys {
     });
   }
 
-  async #lookAhead(move: Move, asked: TxnMove): Promise<TxnMovingInit> {
+  async #readAhead(move: Move, query: TxnMove): Promise<TxnMovingInit> {
     const { view } = move;
     const { store } = this.#group;
     const changed = new Set<string>();
     this.#ahead = undefined;
     this.#changed = changed;
-    const found = await this.#read(move, asked);
+    const found = await this.#read(move, query);
     if (this.#changed === changed) this.#ahead = { ...found, table: view.table, changed };
     const keys = found.kvs.flatMap(({ key, lease }) =>
       lease !== 0n && store.hasLeaseKey(lease, key) ? [{ kv: { lease }, to: view.next.partitionOf(key) }] : [],
@@ -155,20 +167,20 @@ export class LeavingKeys {
     return { keys, isLast: true };
   }
 
-  async #prepared(move: Move, asked: TxnMove): Promise<TxnMovingInit> {
+  async #prepared(move: Move, query: TxnMove): Promise<TxnMovingInit> {
     const { view } = move;
     const { store } = this.#group;
     const { term } = this.#group.leadership;
-    const isPrepared = (): boolean => store.txns.isPrepared(nameIn(asked));
+    const isPrepared = (): boolean => store.txns.isPrepared(nameIn(query));
     if (!isPrepared()) throw errors.txnOver();
-    const { answers, index, isWhole, leftBytes } = this.#records(move, asked, term);
-    const found = await this.#find(move, asked);
-    // The outcome may have come while this read.
+    const { answers, index, isWhole, leftBytes } = this.#records(move, query, term);
+    const found = await this.#find(move, query);
+    // The transaction may have committed or aborted during the read.
     if (!isPrepared()) throw errors.txnOver();
     this.#addedBytes += Math.max(0, Math.ceil(this.#grownBytes));
     this.#grownBytes = 0;
     return {
-      ...this.#page(view, found, asked),
+      ...this.#page(view, found, query),
       stamp: stampOf(view.table, term),
       revision: store.revision,
       addedBytes: this.#addedBytes,
@@ -179,34 +191,40 @@ export class LeavingKeys {
     };
   }
 
-  /** I6: if writers create staying keys about as fast as pages scan them, the scan passes twice as many, while the writers wait. */
-  async #find(move: Move, asked: TxnMove): Promise<Found> {
+  /**
+   * Uses the read-ahead if possible. I6: if writers create staying keys about as fast as pages scan them, rescans past
+   * twice that many while the writers are blocked.
+   */
+  async #find(move: Move, query: TxnMove): Promise<Found> {
     const [ahead, extra] = [this.#ahead, Math.min(2 * this.#scanExtra, limits.movePageLookedExtraMax)];
     this.#scanExtra = 0;
     const isEnough = ahead?.isScanLimit !== true || extra <= limits.movePageLooked;
-    return ahead?.table === move.view.table && isEnough ? this.#current(move, ahead) : this.#read(move, asked, extra);
+    return ahead?.table === move.view.table && isEnough ? this.#current(move, ahead) : this.#read(move, query, extra);
   }
 
-  /** I4. A position among the records is valid only in the term in which this replica reported it. */
-  #records({ view, ranges }: Move, asked: TxnMove, term: number): AnswersSince {
+  /**
+   * I4: the next idempotency records to copy. The caller's position in them is valid only in the term in which this
+   * replica reported it.
+   */
+  #records({ view, ranges }: Move, query: TxnMove, term: number): AnswersSince {
     if (ranges.length === 0) return NO_RECORDS;
     const { table, slots, next } = view;
     const bytesMax = limits.movePageAnswersBytes / sourcePartitions(table, slots, next).length;
-    const byCaller = asked.plannedOn === undefined;
-    const after = byCaller || asked.answersTerm === term ? asked.answersAfter : 0;
+    const byCaller = query.plannedOn === undefined;
+    const after = byCaller || query.answersTerm === term ? query.answersAfter : 0;
     return this.#group.store.answers.since(after, table.version, bytesMax, byCaller);
   }
 
-  async #read({ view, ranges }: Move, asked: TxnMove, extra = 0): Promise<Found> {
+  async #read({ view, ranges }: Move, query: TxnMove, extra = 0): Promise<Found> {
     const { id, store } = this.#group;
     const kvs: KeyValue[] = [];
     const costMax = limits.movePageLooked + extra;
     let [cost, bytes] = [0, 0];
     for (const range of ranges) {
-      // Of a split every other key stays.
-      for await (const batch of store.keys(range.key, range.end, 2 * keysMaxOf(asked))) {
+      // Read twice the page's key limit at a time, because about half of the keys stay in a split.
+      for await (const batch of store.keys(range.key, range.end, 2 * keysMaxOf(query))) {
         for (const kv of batch) {
-          if (isFull(asked, kvs.length, bytes)) return { kvs, end: kv.key };
+          if (isFull(query, kvs.length, bytes)) return { kvs, end: kv.key };
           if (cost >= costMax) return { kvs, end: kv.key, isScanLimit: true };
           cost += scanCostOf(kv);
           if (view.next.partitionOf(kv.key) === id) continue;
@@ -218,8 +236,8 @@ export class LeavingKeys {
     return { kvs, end: undefined };
   }
 
-  /** What was read ahead, as it is now. */
-  #current({ view, ranges }: Move, ahead: Ahead): Found {
+  /** Updates the read-ahead with the keys that have changed since. */
+  #current({ view, ranges }: Move, ahead: ReadAhead): Found {
     const { kvs, end, changed } = ahead;
     if (changed.size === 0) return ahead;
     const { id, store } = this.#group;
@@ -233,14 +251,14 @@ export class LeavingKeys {
     return { ...ahead, kvs: all.sort((a, b) => Buffer.compare(a.key, b.key)) };
   }
 
-  #page({ next }: RoutingView, { kvs, end, isScanLimit = false }: Found, asked: TxnMove): TxnMovingInit {
+  #page({ next }: RoutingView, { kvs, end, isScanLimit = false }: Found, query: TxnMove): TxnMovingInit {
     const { store } = this.#group;
-    const { bytesMax } = asked;
+    const { bytesMax } = query;
     const keys: TxnLeavingInit[] = [];
     let bytes = 0;
     for (const kv of kvs) {
       const size = sizeOf(kv);
-      if (isFull(asked, keys.length, bytes)) return { keys, end: kv.key };
+      if (isFull(query, keys.length, bytes)) return { keys, end: kv.key };
       if (bytesMax > 0 && bytes + size > bytesMax) return { keys, end: kv.key, isLarger: keys.length === 0 };
       const { key, lease } = kv;
       keys.push({ kv, to: next.partitionOf(key), isLoose: lease !== 0n && !store.hasLeaseKey(lease, key) });
@@ -250,8 +268,8 @@ export class LeavingKeys {
   }
 }
 
-/** Others may change as often as they like. */
-const isWithin = ({ table, end }: Ahead, key: Uint8Array): boolean =>
+/** Whether `key` is in the range that was read ahead. Changes to other keys need not be tracked. */
+const isWithin = ({ table, end }: ReadAhead, key: Uint8Array): boolean =>
   Buffer.compare(key, table.moved) >= 0 && (end === undefined || Buffer.compare(key, end) < 0);
 
 const sizeOf = ({ key, value }: KeyValue): number => key.length + value.length;
@@ -267,8 +285,8 @@ function touchedBy(kind: CommandKind, request: Uint8Array): readonly Touched[] {
   return kind === CommandKind.txn ? spansOf(TxnRequest.decode(request)) : [DeleteRangeRequest.decode(request)];
 }
 
-/** Coordinators of earlier releases do not tell. */
+/** The page's key limit. Coordinators of earlier releases do not send one. */
 const keysMaxOf = ({ keysMax }: TxnMove): number => Math.min(keysMax || limits.movePageKeys, limits.movePageKeys);
 
-const isFull = (asked: TxnMove, keys: number, bytes: number): boolean =>
-  keys >= keysMaxOf(asked) || bytes >= limits.movePageBytes;
+const isFull = (query: TxnMove, keys: number, bytes: number): boolean =>
+  keys >= keysMaxOf(query) || bytes >= limits.movePageBytes;

@@ -9,7 +9,7 @@ import { throttleWrite } from './move-throttle.js';
 const PAGE = limits.movePageBytes;
 const IDLE: PageReport = { addedBytes: 0, passedBytes: 0, recordsLeftBytes: 0, waitsForLease: false };
 
-/** After each page: `.` paced, `b` behind, `T` throttled. */
+/** The state after each page: `.` is paced, `b` is behind, `T` is throttled. */
 function states(reports: readonly Partial<PageReport>[]): string {
   const backlog = new MoveBacklog();
   const after = (report: Partial<PageReport>): string => {
@@ -19,11 +19,11 @@ function states(reports: readonly Partial<PageReport>[]): string {
   return reports.map(after).join('');
 }
 
-it('keeps its pauses while it moves twice what writers add', () => {
+it('keeps pausing between pages while it moves twice as much as writers add', () => {
   expect(states([PAGE / 2, PAGE, 0].map((addedBytes) => ({ addedBytes, passedBytes: PAGE })))).toBe('.b.');
 });
 
-it('throttles from the limit of its debt until all of it is repaid', () => {
+it('throttles once its debt exceeds the limit, until the debt is fully repaid', () => {
   const passedBytes = limits.moveDebtBytesMax / 2;
   expect(states([{ addedBytes: limits.moveDebtBytesMax }, ...Array(4).fill({ passedBytes })])).toBe('TTTT.');
 });

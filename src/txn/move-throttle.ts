@@ -1,6 +1,7 @@
-// Backpressure on the writes that add work to a key move, while that move is behind them (rule I6 of docs/design/rules.md).
+// Backpressure on writes that add work to a key move that has fallen behind (rule I6 of docs/design/rules.md).
 //
-// The member that serves a write delays it; the state machine knows nothing of this. Only progress depends on it, never safety.
+// The member that serves a write delays it; the state machine is not involved. Only progress depends on this, never
+// safety.
 
 import type { RoutingTable } from '../../proto/gen/routing.js';
 import { errors } from '../errors.js';
@@ -9,7 +10,10 @@ import type { Span } from '../mvcc/eval/request-checks.js';
 import type { Routes } from '../placement/types.js';
 import type { Clock } from '../runtime/ports.js';
 
-/** Without `rangeEnd` a single key; without `revision` its newest version. */
+/**
+ * The keys that a request touches: a single key if `rangeEnd` is absent, at the latest revision if `revision` is
+ * absent.
+ */
 export type Touched = Pick<Span, 'key'> & Partial<Pick<Span, 'rangeEnd' | 'revision'>>;
 
 const SINGLE = Buffer.alloc(0);
@@ -24,10 +28,10 @@ export function dependsOnMove(view: Routes['view'], spans: readonly Touched[]): 
   });
 }
 
-/** When each throttled table first delayed a write, by the clock of the member that has decoded it. */
+/** When each throttled routing table first delayed a write, by the clock of the member that decoded the table. */
 const throttledSinceMs = new WeakMap<RoutingTable, number>();
 
-/** Throws misrouted if the write has to wait: it is routed again after the next page. */
+/** Throws misrouted if the write must wait. The write is then routed again after the next page. */
 export function throttleWrite(
   view: Routes['view'],
   spans: readonly Touched[],

@@ -1,4 +1,4 @@
-// I4 of docs/design/rules.md: with the keys that move go the answers to repeated writes.
+// Rule I4 of docs/design/rules.md: idempotency records are copied along with the keys that move.
 
 import { afterEach, expect, it } from 'vitest';
 import { OnceWrite } from '../../proto/gen/answers.js';
@@ -18,7 +18,7 @@ const LONG_MS = 60_000;
 let cluster: MovingCluster;
 afterEach(() => cluster.close());
 
-/** With keys of partition 1 that have values. */
+/** Starts a cluster and writes `count` keys to partition 1. */
 async function start(count: number): Promise<string[]> {
   cluster = await MovingCluster.start();
   return cluster.fill(count);
@@ -30,7 +30,7 @@ const once = (partition: number, name: string, request: Uint8Array, kind: Comman
   return cluster.partition(partition).propose(CommandKind.once, write);
 };
 
-it('answers to repeated writes go with the keys, for the user who has written', async () => {
+it('idempotency records move with the keys, and still belong to the same user', async () => {
   const [key = ''] = await start(1);
   const first = await once(1, 'a', put(key), CommandKind.put, 'anna');
   cluster.edit({ slots: { from: 1, to: 3, all: true } });
@@ -43,22 +43,25 @@ it('answers to repeated writes go with the keys, for the user who has written', 
 });
 
 it.each([
-  ['taken along', 1, false],
-  ['brought', 3, true],
-])('answers to repeated writes go with every change, also those that an earlier one has %s', async (_, from, all) => {
-  const keys = await start(20);
-  const first = new Map<string, number>();
-  for (const key of keys) first.set(key, (await once(1, key, put(key))).revision);
-  cluster.edit({ slots: { from: 1, to: 3, all } });
-  await cluster.scheduler.advance(LONG_MS);
-  cluster.edit({ slots: { from, to: 2, all: true } });
-  await cluster.scheduler.advance(LONG_MS);
-  const moved = keys.filter((key) => `${cluster.placesOf(key)}` === '2');
-  expect(moved.length).toBeGreaterThan(5);
-  for (const key of moved) expect((await once(2, key, put(key))).revision).toBe(first.get(key));
-});
+  ['copied elsewhere', 1, false],
+  ['copied here', 3, true],
+])(
+  'idempotency records move with every routing change, including those that an earlier change has %s',
+  async (_, from, all) => {
+    const keys = await start(20);
+    const first = new Map<string, number>();
+    for (const key of keys) first.set(key, (await once(1, key, put(key))).revision);
+    cluster.edit({ slots: { from: 1, to: 3, all } });
+    await cluster.scheduler.advance(LONG_MS);
+    cluster.edit({ slots: { from, to: 2, all: true } });
+    await cluster.scheduler.advance(LONG_MS);
+    const moved = keys.filter((key) => `${cluster.placesOf(key)}` === '2');
+    expect(moved.length).toBeGreaterThan(5);
+    for (const key of moved) expect((await once(2, key, put(key))).revision).toBe(first.get(key));
+  },
+);
 
-it('answers to repeated writes take none from another user, who writes under the same name elsewhere', async () => {
+it('copied idempotency records do not replace those of another user with the same idempotency key', async () => {
   const [key = ''] = await start(1);
   const numbered = (partition: number, user: string, number: number, settled: number, request: Uint8Array) => {
     const write = OnceWrite.encode({
@@ -108,7 +111,7 @@ it('a late duplicate of a write that was settled by a write to a staying key is 
   ).toBeUndefined();
 });
 
-it("a caller's records go in several pages, and each one once", async () => {
+it("a caller's records are copied over several pages, each exactly once", async () => {
   const [key = ''] = await start(1);
   for (let number = 1; number <= 6; number++) {
     const write = OnceWrite.encode({ id: { name: 'a', number }, kind: CommandKind.put, request: put(key) });
@@ -122,7 +125,7 @@ it("a caller's records go in several pages, and each one once", async () => {
   expect(answers.since(0, 1, 300, true).answers).toHaveLength(6);
 });
 
-it('answers to repeated writes go before the keys, also where there are more than go at once', async () => {
+it('idempotency records are copied before the keys, even if they need several pages', async () => {
   const [key = ''] = await start(1);
   const names = ['a', 'b', 'c', 'd'];
   const first: number[] = [];
@@ -140,7 +143,7 @@ it('answers to repeated writes go before the keys, also where there are more tha
   expect(again).toEqual(first);
 });
 
-it('answers to repeated writes go before the keys, also those that the coordinator has given', async () => {
+it('the idempotency records of the coordinator are also copied before the keys', async () => {
   const [a = ''] = await start(1);
   const b = Array.from({ length: 20 }, (_, i) => `b${i}`).find((key) => even.partitionOf(bytes(key)) === 2) ?? '';
   const request = TxnRequest.encode({ success: [a, b].map((key) => ({ requestPut: { key: bytes(key) } })) });
@@ -166,7 +169,7 @@ it('answers to repeated writes go before the keys, also those that the coordinat
   expect(again).toEqual(first);
 });
 
-it('answers to repeated writes are known to the coordinator, whose own go with the keys, too', async () => {
+it('the coordinator finds the idempotency records of partitions, and its own move with the keys', async () => {
   const [a = '', b = ''] = await start(2);
   const request = TxnRequest.encode({ success: [a, b].map((key) => ({ requestPut: { key: bytes(key) } })) });
   await once(1, 't', request, CommandKind.txn);
@@ -181,12 +184,12 @@ it('answers to repeated writes are known to the coordinator, whose own go with t
         isolated: false,
       }),
     );
-  // While keys move it may touch two partitions.
+  // During the move, the transaction may touch two partitions.
   const split = cluster.edit({ slots: { from: 1, to: 3, all: true } });
   await cluster.scheduler.settle();
   expect(split.error).toBeUndefined();
   await cluster.scheduler.advance(LONG_MS);
-  // In one partition by now, where it is known: nobody else carries it out.
+  // The keys are now in one partition, which has the record, so the coordinator must not execute the retry.
   const late = execute();
   await cluster.scheduler.settle();
   expect(late.error).toBe(MISROUTED);

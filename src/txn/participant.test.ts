@@ -1,14 +1,16 @@
 import { describe, expect, it } from 'vitest';
 import { OpenTxns } from './participant.js';
 
-/** What a claim is told: the index that it must wait for, or undefined when it can not be made. */
+/**
+ * Simulates closing a revision. `told` collects the callback's results: the index to wait for, or undefined on failure.
+ */
 function claim(open: OpenTxns): { readonly waits: boolean; told: (number | undefined)[] } {
   const told: (number | undefined)[] = [];
   return { waits: open.whenFinished((index) => told.push(index)), told };
 }
 
 describe('open transactions of a group', () => {
-  it('hold up claims until the last of them has ended, at the highest index', () => {
+  it('delay closing a revision until the last one ends, and report the highest index', () => {
     const open = new OpenTxns(() => undefined);
     open.lead(2);
     open.begins(2, 'a');
@@ -21,7 +23,7 @@ describe('open transactions of a group', () => {
     expect(told).toEqual([9]);
   });
 
-  it('are those of the applied state as well', () => {
+  it('include the transaction that is prepared in the applied state', () => {
     const open = new OpenTxns(() => 'prepared');
     open.lead(3);
     const { waits, told } = claim(open);
@@ -29,7 +31,7 @@ describe('open transactions of a group', () => {
     expect([waits, told]).toEqual([true, [4]]);
   });
 
-  it('fail claims when the leadership ends', () => {
+  it('fail their waiters when the leader term ends', () => {
     const open = new OpenTxns(() => undefined);
     open.lead(2);
     open.begins(2, 'a');
@@ -38,7 +40,7 @@ describe('open transactions of a group', () => {
     expect(told).toEqual([undefined]);
   });
 
-  it('know nothing of what an earlier leadership still begins: nobody would end it', () => {
+  it('ignore a late begin from an earlier term, which would never be ended', () => {
     const open = new OpenTxns(() => undefined);
     open.lead(2);
     open.lead(4);
@@ -46,7 +48,7 @@ describe('open transactions of a group', () => {
     expect(claim(open).waits).toBe(false);
   });
 
-  it('do not end because an earlier leadership gives up: the log may hold its prepare', () => {
+  it('ignore a late end from an earlier term, because the log may contain the prepare', () => {
     const open = new OpenTxns(() => 'prepared');
     open.lead(2);
     open.begins(2, 'prepared');

@@ -1,4 +1,5 @@
-// A partition's leader as participant of transactions over several (E4, E7 to E9 of docs/design/rules.md).
+// A partition's leader as a participant in cross-partition transactions (rules E4 and E7 to E9 of
+// docs/design/rules.md).
 
 import {
   TxnFrozen,
@@ -25,28 +26,31 @@ import { LeavingKeys } from './leaving-keys.js';
 /** A partition's group. */
 export interface TxnGroup extends GroupHandle {
   readonly assigner: Pick<RevisionAssigner, 'hold' | 'release'> | undefined;
-  /** Resolves when this node's replica has applied that entry. Rejects when another node leads first. */
+  /** Resolves when the local replica has applied the entry at `index`. Rejects if another node becomes leader first. */
   whenApplied(index: number): Promise<void>;
   closingWaitsFor(work: OpenWork): void;
 }
 
 export type TxnRuntime = Pick<Runtime, 'clock' | 'timers' | 'logger'>;
 
-/** Of a proposal that ends with its leadership: there is nothing to be done about its outcome before. */
+/**
+ * The timeout for a proposal that must wait until it commits or the leader term ends, because giving up earlier would
+ * leave its outcome unknown.
+ */
 export const UNTIL_LEADERSHIP_ENDS = Number.POSITIVE_INFINITY;
 
 export interface ParticipantParts {
   readonly group: TxnGroup;
   readonly runtime: TxnRuntime;
-  /** Its leader coordinates. */
+  /** The system group, whose leader is the coordinator. */
   readonly system: Pick<GroupHandle, 'callLeader'>;
-  /** How many there are. */
+  /** The number of partitions in the cluster. */
   readonly partitions: number;
 }
 
 const NOTHING = Buffer.alloc(0);
 
-/** Answers the coordinator while this node leads the partition. Create it before the group starts. */
+/** Serves the coordinator's requests while this node leads the partition. Call it before the group starts. */
 export function participateIn(parts: ParticipantParts): { close(): void } {
   const { group } = parts;
   const { txns } = group.store;
@@ -77,18 +81,18 @@ export function participateIn(parts: ParticipantParts): { close(): void } {
 
 interface Attempt {
   readonly ticket: Ticket;
-  /** The index of the log entry. */
+  /** Resolves to the log index of the prepare entry. */
   readonly done: Promise<number>;
 }
 
-/** What became of a transaction, as far as this partition is concerned. */
+/** This partition's part of a transaction's outcome. */
 interface Outcome {
   readonly name: TxnName;
-  /** Undefined: aborted. */
+  /** Undefined if the transaction was aborted. */
   readonly commit: Omit<TxnOutcome, 'name' | 'state'> | undefined;
 }
 
-/** Undefined: there is none yet. */
+/** Decodes an outcome. Undefined if the transaction is still active. */
 function outcomeOf(body: Uint8Array): Outcome | undefined {
   const message = TxnOutcome.decode(body);
   const { name: _, state, ...commit } = message;
@@ -96,18 +100,18 @@ function outcomeOf(body: Uint8Array): Outcome | undefined {
   return { name: nameIn(message), commit: state === TxnState.COMMITTED ? commit : undefined };
 }
 
-/** In one term of the partition's leadership. */
+/** The participant for one leader term of the partition. */
 class Participant {
   readonly #term: LeaderTerm;
   readonly #parts: ParticipantParts;
   readonly #open: OpenTxns;
   readonly #lock: PartitionLock;
-  /** Waiting for the partition, or for the log entry to be applied. */
+  /** Prepares that are waiting for the partition lock, or for their log entry to be applied. */
   readonly #preparing = new Map<string, Attempt>();
-  /** Outcomes on their way through the log. */
+  /** Commits and aborts that are proposed but not yet applied. */
   readonly #ending = new Map<string, Promise<void>>();
-  /** About the newest one that is prepared. */
-  #asking: { readonly id: string; readonly timer: Timer } | undefined;
+  /** The timer that queries the coordinator for the outcome of the most recently prepared transaction. */
+  #outcomePoll: { readonly id: string; readonly timer: Timer } | undefined;
 
   constructor(term: LeaderTerm, parts: ParticipantParts, open: OpenTxns) {
     const { prepared } = parts.group.store.txns;
@@ -119,19 +123,22 @@ class Participant {
     term.onEnd(() => {
       open.lead(0);
       this.#lock.end();
-      this.#asking?.timer.cancel();
+      this.#outcomePoll?.timer.cancel();
     });
-    if (prepared !== undefined) this.#askLater(prepared.name);
+    if (prepared !== undefined) this.#scheduleQuery(prepared.name);
   }
 
-  /** Resolves to the index of an entry that is committed: from there on, nothing but the outcome changes this partition. */
+  /**
+   * Resolves to the index of the committed prepare entry. After that entry, only the transaction's outcome can change
+   * this partition.
+   */
   async prepare(name: TxnName, waitMs: number): Promise<number> {
     const { txns } = this.#parts.group.store;
     const id = txnId(name);
     if (txns.prepared !== undefined && txnId(txns.prepared.name) === id) return txns.prepared.index;
     const found = this.#preparing.get(id);
     if (found !== undefined) return found.done;
-    // E9: a repeated message may come after the end.
+    // E9: a duplicate prepare may arrive after the transaction has ended.
     if (txns.hasSeen(name)) throw errors.txnOver();
     const ticket = this.#lock.acquire(waitMs);
     const done = this.#prepare(name, ticket).finally(() => this.#preparing.delete(id));
@@ -141,23 +148,24 @@ class Participant {
 
   async #prepare(name: TxnName, ticket: Ticket): Promise<number> {
     await ticket.granted;
-    // E4: nothing is asked for any more, and writes queue. B4.2c: open from the moment of appending.
+    // E4: the partition requests no more revisions, and writes queue. B4.2c: the transaction counts as open from the
+    // moment its entry is appended.
     const term = this.#term;
     const id = txnId(name);
     this.#open.begins(term.number, id);
     try {
       const { index } = await term.log(CommandKind.txnPrepare, TxnName.encode(name), UNTIL_LEADERSHIP_ENDS);
-      this.#askLater(name);
+      this.#scheduleQuery(name);
       return index;
     } catch (error) {
-      // Not in the log for certain; or the leadership is over, and these two do nothing.
+      // Either the entry is definitely not in the log, or the term is over and these two calls do nothing.
       this.#open.ended(term.number, id, 0);
       this.#lock.release(0);
       throw error;
     }
   }
 
-  /** Resolves when the outcome is applied here, now or before. Repeating does no harm. */
+  /** Commits or aborts the transaction, and resolves once the outcome is applied here. Idempotent. */
   async end(outcome: Outcome): Promise<void> {
     const id = txnId(outcome.name);
     const attempt = this.#preparing.get(id);
@@ -180,33 +188,35 @@ class Participant {
     const revision = commit?.revision ?? 0;
     const state = commit === undefined ? TxnState.ABORTED : TxnState.COMMITTED;
     const kind = commit === undefined ? CommandKind.txnAbort : CommandKind.txnCommit;
-    // I4: nobody writes here meanwhile, so that no name gets another user before this is applied.
+    // I4: the partition is locked, so no other user can claim one of these idempotency keys before the entry is
+    // applied.
     const copied = group.store.answers.ofSameUsers(commit?.copied ?? []);
     const payload = commit === undefined ? TxnName.encode(name) : TxnOutcome.encode({ name, state, ...commit, copied });
-    // E7: for writes it ends when its outcome is in the log, for reads and closed revisions when that is applied.
+    // E7: writes resume once the outcome is appended; reads and closed revisions wait until it is applied.
     const onAppended = (): void => this.#lock.release(revision);
     const { index, error } = await group.propose(kind, payload, UNTIL_LEADERSHIP_ENDS, term, { revision, onAppended });
-    if (error !== undefined) runtime.logger.error({ error: error.message }, 'the outcome of a transaction was refused');
-    // The next one may be prepared already.
-    if (this.#asking?.id === txnId(name)) this.#asking.timer.cancel();
+    if (error !== undefined)
+      runtime.logger.error({ error: error.message }, 'failed to apply the outcome of a cross-partition transaction');
+    // Check the ID, because the timer may already belong to the next prepared transaction.
+    if (this.#outcomePoll?.id === txnId(name)) this.#outcomePoll.timer.cancel();
     this.#open.ended(term, txnId(name), index);
   }
 
-  /** E8: whoever should tell the outcome may be gone. */
-  #askLater(name: TxnName): void {
+  /** E8: polls the coordinator for the outcome, because the leader that should send it may have failed. */
+  #scheduleQuery(name: TxnName): void {
     if (this.#term.isOver) return;
-    this.#asking?.timer.cancel();
+    this.#outcomePoll?.timer.cancel();
     const timer = this.#parts.runtime.timers.after(limits.txnOutcomeAskMs, () => {
-      this.#ask(name)
-        .catch(() => {}) // Asked again.
+      this.#queryOutcome(name)
+        .catch(() => {}) // Retried below.
         .finally(() => {
-          if (this.#parts.group.store.txns.isPrepared(name)) this.#askLater(name);
+          if (this.#parts.group.store.txns.isPrepared(name)) this.#scheduleQuery(name);
         });
     });
-    this.#asking = { id: txnId(name), timer };
+    this.#outcomePoll = { id: txnId(name), timer };
   }
 
-  async #ask(name: TxnName): Promise<void> {
+  async #queryOutcome(name: TxnName): Promise<void> {
     const { group, system } = this.#parts;
     const query = TxnQuery.encode({ name, group: group.id });
     const body = await system.callLeader(PeerMethod.txnQuery, query, limits.txnTellTimeoutMs);
@@ -216,35 +226,37 @@ class Participant {
   }
 }
 
-/** Of a closed revision. */
-interface Claimant {
+/** A caller that waits for open transactions to finish before it closes a revision. */
+interface CloseWaiter {
   readonly ids: Set<string>;
   index: number;
   readonly fn: (index: number | undefined) => void;
 }
 
 /**
- * The transactions of one partition that closing a revision must wait for (B4.2c): those that are prepared, from the moment of appending,
- * and have no applied outcome.
+ * The transactions that a partition must wait for before it closes a revision (B4.2c): those whose prepare entry is
+ * appended and whose outcome is not yet applied.
  */
 export class OpenTxns implements OpenWork {
-  /** What the applied state says to be prepared: under a new leader this set knows nothing of it yet (E7). */
+  /**
+   * The ID of the transaction that is prepared in the applied state. After a leader change it is not in `#ids` (E7).
+   */
   readonly #prepared: () => string | undefined;
-  /** Of the leadership that the rest belongs to; 0: none. */
+  /** The leader term that `#ids` and `#waiters` belong to, or 0 if this node is not the leader. */
   #term = 0;
   readonly #ids = new Set<string>();
-  #waiters: Claimant[] = [];
+  #waiters: CloseWaiter[] = [];
 
   constructor(prepared: () => string | undefined) {
     this.#prepared = prepared;
   }
 
-  /** `term`: of the leadership that runs it. What an earlier one still does, after a wait, is nothing to this one. */
+  /** Marks a transaction as open. Late calls from an earlier leader term are ignored. */
   begins(term: number, id: string): void {
     if (term === this.#term) this.#ids.add(id);
   }
 
-  /** `index`: of the entry that ended it, which is applied here; 0: there is none. */
+  /** Marks a transaction as finished. `index` is that of its applied outcome entry, or 0 if there is none. */
   ended(term: number, id: string, index: number): void {
     if (term !== this.#term) return;
     this.#ids.delete(id);
@@ -256,7 +268,10 @@ export class OpenTxns implements OpenWork {
     for (const waiter of waiters) if (waiter.ids.size === 0) waiter.fn(waiter.index);
   }
 
-  /** A leadership begins, or (0) ends: what becomes of the transactions of the one before is for the next to know. */
+  /**
+   * Starts a leader term, or ends it if `term` is 0. Waiters get undefined, since only the next leader learns the
+   * outcome of the open transactions.
+   */
   lead(term: number): void {
     this.#term = term;
     this.#ids.clear();
@@ -276,9 +291,9 @@ export class OpenTxns implements OpenWork {
 }
 
 interface Ticket {
-  /** Resolves when the partition is the holder's: no write of it is on its way. Rejects with RpcError. */
+  /** Resolves when the lock is acquired and the partition has no write in flight. Rejects with RpcError. */
   readonly granted: Promise<void>;
-  /** Gives up waiting; nothing happens when it is granted already. */
+  /** Stops waiting. Has no effect once the lock is granted. */
   cancel(): void;
 }
 
@@ -288,18 +303,18 @@ interface Waiter {
 }
 
 /**
- * Who writes to a partition next: one transaction over partitions at a time, first come, first served, and between two of
- * them the partition's own writes. In memory, and of one term: what must outlive that stands in the log.
+ * A partition's write lock. Cross-partition transactions hold it one at a time in FIFO order, and the partition's own
+ * writes run between them. It is in memory and lasts one term; the log holds whatever must survive a leader change.
  */
 class PartitionLock {
   readonly #term: LeaderTerm;
   readonly #assigner: TxnGroup['assigner'];
   readonly #timers: Pick<Timers, 'after'>;
-  /** Invariant: while true, at most the holder appends entries that carry a revision. */
+  /** Invariant: while true, only the holder may append entries that carry a revision. */
   #held: boolean;
   #queue: Waiter[] = [];
 
-  /** `held`: the log says that the partition is prepared (E7). */
+  /** `held` is true if the log shows that the partition is already prepared (E7). */
   constructor(term: LeaderTerm, assigner: TxnGroup['assigner'], timers: Pick<Timers, 'after'>, held: boolean) {
     this.#term = term;
     this.#assigner = assigner;
@@ -307,7 +322,7 @@ class PartitionLock {
     this.#held = held;
   }
 
-  /** With its term. */
+  /** Fails all waiters. Called when the leader term ends. */
   end(): void {
     for (const waiter of this.#queue.splice(0)) waiter.fail(errors.leaderChanged());
   }
@@ -342,16 +357,20 @@ class PartitionLock {
     return { granted, cancel: () => leave(errors.txnOver()) };
   }
 
-  /** `revision`: of the holder's entry in this log; 0: it left none. */
+  /** `revision` is that of the holder's commit entry, or 0 if it did not commit. */
   release(revision: number): void {
     if (this.#term.isOver) return;
     this.#held = false;
-    // Before the next transaction: what has queued up is asked for now, and that transaction waits for it.
+    // Release the queued writes first, so that they request their revisions now and the next transaction waits for
+    // them.
     this.#assigner?.release(this.#term.number, revision);
     this.#next();
   }
 
-  /** The first in the queue stays there until its turn has come whole: it may still give up. */
+  /**
+   * Grants the lock to the first waiter once in-flight writes have drained. Until then the waiter stays in the queue,
+   * so it can still cancel.
+   */
   #next(): void {
     if (this.#held || this.#queue.length === 0) return;
     this.#held = true;

@@ -22,20 +22,20 @@ import {
 
 const ALL = RangeRequest.decode(RangeRequest.encode({ key: Buffer.from('\0'), rangeEnd: Buffer.from('\0') }));
 
-/** One partition on this node: its leader answers when the test says so. */
+/** A local replica of one partition. The test controls when its leader responds. */
 class Partition {
   readonly closed: ClosedRevisionTracker;
   readonly group: GroupHandle;
   readonly store: MvccStore;
   readonly #cluster: Cluster;
   #index = 0;
-  /** Rounds that were begun. */
+  /** Number of queries sent to the leader. */
   asked = 0;
-  /** What its leader knows. */
+  /** The highest revision that the partition's leader knows. */
   leaderKnows = 0;
   hasLeader = true;
   #answers: (() => void)[] = [];
-  /** While true, answers of the leader wait. */
+  /** While true, the leader's responses are held back. */
   isSlow = false;
 
   constructor(cluster: Cluster, store: MvccStore) {
@@ -67,7 +67,7 @@ class Partition {
     for (const answer of this.#answers.splice(0)) answer();
   }
 
-  /** Applied here. */
+  /** Applies a put to the local replica. */
   put(key: string, revision: number): Promise<void> {
     const put = PutRequest.encode({ key: Buffer.from(key), value: Buffer.from(String(revision)) });
     return this.#apply(CommandKind.put, put, revision);
@@ -130,7 +130,7 @@ class Cluster {
   }
 }
 
-/** `revision: key@modRevision …` */
+/** Formats a snapshot as `revision: key@modRevision …`. */
 async function shown(snapshot: ReadSnapshot): Promise<string> {
   const { kvs } = await snapshot.range(ALL);
   return `${snapshot.revision}: ${kvs.map((kv) => `${Buffer.from(kv.key)}@${kv.modRevision}`).join(' ')}`;
@@ -149,7 +149,7 @@ beforeEach(async () => {
 });
 
 describe('a serializable read over partitions', () => {
-  it('shows the newest snapshot that is whole here, and asks nobody', async () => {
+  it('returns the newest complete local snapshot without contacting any leader', async () => {
     a.hasLeader = b.hasLeader = false;
     cluster.sequencer = errors.noLeader();
     expect(await cluster.of(SERIALIZABLE)).toBe('6: a@5 b@6');
@@ -160,20 +160,20 @@ describe('a serializable read over partitions', () => {
 
   it('never shows half a transaction', async () => {
     b.closed.told(1, 19);
-    await a.put('a', 20); // And in b, where it is not applied yet.
+    await a.put('a', 20); // The same transaction writes to b, which has not applied it yet.
     expect(await cluster.of(SERIALIZABLE)).toBe('19: a@10 b@6');
     await b.put('b', 20);
     expect(await cluster.of(SERIALIZABLE)).toBe('20: a@20 b@20');
   });
 
-  it('asks the leaders when that snapshot is compacted away', async () => {
+  it('queries the leaders when the local snapshot is compacted', async () => {
     await a.compact(10);
     cluster.newest = 12;
     expect(await cluster.of(SERIALIZABLE)).toBe('12: a@10 b@6');
     expect(cluster.questions).toBe(3);
   });
 
-  it('does not mind a compaction of what has not changed since', async () => {
+  it('is unaffected by the compaction of a partition that has not changed since', async () => {
     await b.compact(20);
     expect(await cluster.of(SERIALIZABLE, [b.group])).toBe('6: b@6');
     await a.compact(6);
@@ -181,7 +181,7 @@ describe('a serializable read over partitions', () => {
     expect(cluster.questions).toBe(0);
   });
 
-  it('refuses a revision that is compacted, wherever the keys are', async () => {
+  it('rejects a compacted revision, wherever the keys are', async () => {
     await a.put('a', 20);
     await a.compact(15);
     await b.compact(15);
@@ -191,7 +191,7 @@ describe('a serializable read over partitions', () => {
     expect((await snapshot.range({ ...ALL, revision: 15 })).count).toBe(1);
   });
 
-  it('asks the leaders for a revision that is not whole here, and only then', async () => {
+  it('queries the leaders only for a revision that is not complete locally', async () => {
     cluster.newest = 12;
     expect(await cluster.of(SERIALIZABLE, cluster.both, 6)).toBe('6: a@5 b@6');
     expect(cluster.questions).toBe(0);
@@ -200,8 +200,8 @@ describe('a serializable read over partitions', () => {
   });
 });
 
-describe('a partition that this node holds no copy of', () => {
-  it.each([SERIALIZABLE, 500])('is read at its leader, at whatever age: %i', async (ageMsMax) => {
+describe('a partition without a local replica', () => {
+  it.each([SERIALIZABLE, 500])('is read from its leader, whatever the allowed staleness: %i', async (ageMsMax) => {
     await cluster.of(LINEARIZABLE);
     const before = cluster.questions;
     Object.assign(b.group, { isHere: false, callLeader: async () => Promise.reject(errors.timeout()) });
@@ -210,7 +210,7 @@ describe('a partition that this node holds no copy of', () => {
     await cluster.of(ageMsMax, [a.group]);
   });
 
-  it('is read there as well when a copy has come that is behind what the leader claimed', async () => {
+  it('is also read from its leader if a new local replica is behind the closed revision', async () => {
     const shown = { key: Buffer.from('b'), modRevision: 19 };
     const callLeader = async (method: PeerMethod) =>
       method === PeerMethod.closedRevision
@@ -231,11 +231,11 @@ describe('a linearizable read of one partition', () => {
   });
 
   it.each([
-    ['asked before the partition is', false, 1],
-    ['while nothing is written, asked together with the partition, which is asked again if it knew of less', true, 2],
-  ])('C1: is at the revision that the sequencer tells: %s', async (_, isStill, claims) => {
+    ['queried before the partition', false, 1],
+    ['when idle, queried along with the partition, which is read again if it was behind', true, 2],
+  ])('C1: reads at the revision that the sequencer reports: %s', async (_, isStill, claims) => {
     Object.assign(cluster.revisions, { isStill });
-    // Of a write to another partition, which nobody here has heard of.
+    // The revision of a write to another partition, which this node has not seen.
     cluster.newest = 20;
     expect(await cluster.of(LINEARIZABLE, [a.group])).toBe('20: a@10');
     expect([cluster.asked, a.asked]).toEqual([1, claims]);
@@ -243,7 +243,7 @@ describe('a linearizable read of one partition', () => {
     expect([cluster.asked, a.asked]).toEqual([2, claims + 1]);
   });
 
-  it('goes on without a sequencer, at what the partition knows', async () => {
+  it('reads at the highest revision that the partition knows if there is no sequencer', async () => {
     cluster.revisions.hasSequencer = false;
     expect(await cluster.of(LINEARIZABLE, [a.group])).toBe('10: a@10');
   });
@@ -255,17 +255,17 @@ describe('a linearizable read over partitions', () => {
     b.leaderKnows = 14;
   });
 
-  it('C3: is at the revision that the sequencer tells', async () => {
+  it('C3: reads at the revision that the sequencer reports', async () => {
     cluster.newest = 20;
     expect(await cluster.of(LINEARIZABLE)).toBe('20: a@10 b@6');
     expect([a.asked, b.asked]).toEqual([1, 1]);
   });
 
   it.each([
-    ['there is none', false, undefined],
-    ['it does not answer', true, errors.timeout()],
-    ['it leads no more', true, errors.leaderChanged()],
-  ])('C3: is at the highest header of all its partitions when %s', async (_, hasSequencer, failure) => {
+    ['there is no sequencer', false, undefined],
+    ['the sequencer does not respond', true, errors.timeout()],
+    ['the sequencer has lost its leadership', true, errors.leaderChanged()],
+  ])('C3: reads at the highest header revision of its partitions when %s', async (_, hasSequencer, failure) => {
     cluster.revisions.hasSequencer = hasSequencer;
     cluster.sequencer = failure;
     expect(await cluster.of(LINEARIZABLE)).toBe('14: a@10 b@6');
@@ -273,26 +273,26 @@ describe('a linearizable read over partitions', () => {
     expect(a.leaderKnows).toBe(14);
   });
 
-  it('is refused when too many wait for the sequencer: to ask the partitions twice would not help', async () => {
+  it('is rejected when too many requests wait for the sequencer, without falling back to the partitions', async () => {
     cluster.sequencer = errors.tooManyRequests();
     await expect(cluster.of(LINEARIZABLE)).rejects.toThrow('too many requests');
     expect([a.asked, b.asked]).toEqual([0, 0]);
   });
 
-  it('C4: without a sequencer, serves a revision that some partition knows of, and says that it can not tell else', async () => {
+  it('C4: without a sequencer, serves a revision that some partition knows, and otherwise fails with no leader', async () => {
     cluster.revisions.hasSequencer = false;
     expect(await cluster.of(LINEARIZABLE, cluster.both, 14)).toBe('14: a@10 b@6');
     await expect(cluster.of(LINEARIZABLE, cluster.both, 15)).rejects.toThrow('no leader');
   });
 });
 
-describe('a read that may be so many ms old', () => {
+describe('a read with bounded staleness', () => {
   const AGE_MS = 500;
 
   it.each([
     ['one partition', () => [a.group]],
     ['several', () => cluster.both],
-  ])('of %s is answered at once while the last question began less than that ago', async (_, groups) => {
+  ])('of %s is served locally if the last leader query started within the bound', async (_, groups) => {
     const at = async (nowMs: number): Promise<number> => {
       const before = cluster.questions;
       cluster.nowMs = nowMs;
@@ -301,11 +301,11 @@ describe('a read that may be so many ms old', () => {
     };
     expect(await at(1_000)).toBeGreaterThan(0);
     expect(await at(1_200)).toBe(0);
-    // A clock may show 2 % less than has passed.
+    // The clock may run 2 % slow.
     expect(await at(1_491)).toBeGreaterThan(0);
   });
 
-  it('counts from the beginning of the question, not from its answer', async () => {
+  it('measures staleness from the start of the query, not from its response', async () => {
     a.isSlow = true;
     const slow = cluster.of(AGE_MS, [a.group]);
     await turn();
@@ -324,14 +324,14 @@ describe('a read that may be so many ms old', () => {
     await next;
   });
 
-  it('takes no snapshot from questions that each asked one partition', async () => {
+  it('does not combine single-partition queries into a snapshot', async () => {
     await cluster.of(LINEARIZABLE, [a.group]);
     await cluster.of(LINEARIZABLE, [b.group]);
     cluster.newest = 20;
     expect(await cluster.of(AGE_MS)).toBe('20: a@10 b@6');
   });
 
-  it('takes what the sequencer said in another read, as soon as that is whole here', async () => {
+  it('reuses the sequencer revision of another read once it is complete locally', async () => {
     cluster.newest = 20;
     const group = here({ ...a.group } as GroupHandle); // A third partition, read together with the first.
     await cluster.of(LINEARIZABLE, [a.group, group]);
@@ -341,7 +341,7 @@ describe('a read that may be so many ms old', () => {
     expect([cluster.asked, b.asked]).toEqual([1, 0]);
   });
 
-  it('takes no such thing from partitions that had to do without a sequencer', async () => {
+  it('does not reuse the revision of a read of other partitions that had no sequencer', async () => {
     cluster.revisions.hasSequencer = false;
     a.leaderKnows = 10;
     const group = here({ ...a.group } as GroupHandle);
@@ -351,7 +351,7 @@ describe('a read that may be so many ms old', () => {
     expect(b.asked).toBe(2);
   });
 
-  it('shows what is newer, if it is whole', async () => {
+  it('returns a newer snapshot if it is complete', async () => {
     cluster.newest = 10;
     await cluster.of(AGE_MS);
     await a.put('a', 20);
@@ -361,7 +361,7 @@ describe('a read that may be so many ms old', () => {
     expect(cluster.asked).toBe(1);
   });
 
-  it('asks ahead of time, once, so that reads that go on never wait', async () => {
+  it('refreshes once in the background, so that continuous reads never wait', async () => {
     await cluster.of(AGE_MS, [a.group]);
     a.isSlow = true;
     for (const ms of [200, 100, 50]) {
@@ -376,7 +376,7 @@ describe('a read that may be so many ms old', () => {
     expect(a.asked).toBe(3);
   });
 
-  it('is linearizable, and fails as such, when nothing can be proven', async () => {
+  it('falls back to a linearizable read, and fails like one, if freshness cannot be proven', async () => {
     a.hasLeader = false;
     await expect(cluster.of(AGE_MS, [a.group])).rejects.toThrow('request timed out');
   });

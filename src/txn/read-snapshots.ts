@@ -1,5 +1,5 @@
-// Reads of a cluster with several partitions: each answer is a snapshot of the cluster at one revision, however
-// many partitions it touches (rules C1 to C4 of docs/design/rules.md).
+// Reads in a cluster with several partitions. Every response is a snapshot of the cluster at one revision, however many
+// partitions it touches (rules C1 to C4 of docs/design/rules.md).
 
 import type { KeyValue } from '../../proto/gen/kv.js';
 import { RangeRequest, type RangeResponse, SortOrder, SortTarget } from '../../proto/gen/rpc.js';
@@ -10,11 +10,11 @@ import { fetchesAll, shapeRange } from '../mvcc/eval/range-response.js';
 import type { Clock } from '../runtime/ports.js';
 import type { Revisions } from '../sequencer/sequencer.js';
 
-/** Where snapshots get their revision from. */
+/** The source of snapshot revisions. */
 export type CurrentRevision = Pick<Revisions, 'current' | 'hasSequencer' | 'known' | 'learn'> &
   Partial<Pick<Revisions, 'isStill' | 'isSinglePartition'>>;
 
-/** Some partitions at one revision, of which this node has applied everything. */
+/** A view of some partitions at one revision, up to which they have applied all writes. */
 export interface ReadSnapshot {
   readonly revision: number;
   range(request: RangeRequest): Promise<RangeResponse>;
@@ -26,13 +26,13 @@ export function snapshotAt(groups: readonly GroupHandle[], revision: number): Re
 
 interface Newest {
   readonly revision: number;
-  /** Writes to other partitions that were acknowledged before the call are at or below it, too. */
+  /** Whether `revision` also covers the writes that all other partitions acknowledged before the call. */
   readonly isOfAll: boolean;
 }
 
 /**
- * Resolves when this node has applied everything of `groups` at or below one revision, which is at least that of each
- * write to them that was acknowledged before this call.
+ * A linearizable snapshot of `groups`: its revision is at least that of every write to them that was acknowledged
+ * before this call. Resolves when they have applied everything up to that revision.
  */
 export async function newestSnapshot(
   groups: readonly GroupHandle[],
@@ -41,13 +41,16 @@ export async function newestSnapshot(
   const newest = await newestOf(groups, revisions);
   const { revision } = newest;
   if (groups.length === 1) return { ...snapshotAt(groups, revision), ...newest };
-  // C3: closed in every partition, as each says after the revision was asked for.
+  // C3: every partition must confirm that it has closed the revision, after the revision was obtained.
   const closed = await Promise.all(groups.map((group) => group.reader.closedRevision()));
-  invariant(Math.min(...closed) >= revision, `a snapshot at ${revision} where ${closed} are closed`);
+  invariant(Math.min(...closed) >= revision, `snapshot revision ${revision} is above a closed revision: ${closed}`);
   return { ...snapshotAt(groups, revision), ...newest };
 }
 
-/** At least that of each write to `groups` that was acknowledged before this call. Of one group, all of it is applied here. */
+/**
+ * A revision at least as high as that of every write to `groups` acknowledged before this call. With a single group,
+ * everything up to it is also applied.
+ */
 export async function newestRevision(
   groups: readonly GroupHandle[],
   revisions: CurrentRevision | undefined,
@@ -61,18 +64,18 @@ async function newestOf(groups: readonly GroupHandle[], revisions: CurrentRevisi
     return { revision: await atNewest(revisions, () => only.reader.closedRevision()), isOfAll: false };
   }
   invariant(revisions !== undefined, 'several partitions without a sequencer');
-  // C3: asked after the request came.
-  const told = await askSequencer(revisions);
-  return { revision: told ?? (await highestHeader(groups, revisions)), isOfAll: told !== undefined };
+  // C3: the sequencer is queried after the request arrived.
+  const sequenced = await askSequencer(revisions);
+  return { revision: sequenced ?? (await highestHeader(groups, revisions)), isOfAll: sequenced !== undefined };
 }
 
 /**
- * C1: reads one partition by `read`, at a closed revision no less than what this node knows when it is called. What is found is at a revision no
- * less than that of any write that was acknowledged before this call, whatever its partition. With one partition (`revisions`
- * undefined) any read is.
+ * C1: a linearizable read of one partition. `read` must read at a closed revision no lower than the highest that this
+ * node knows when `read` is called. The result's revision is then at least that of every write acknowledged before this
+ * call, in any partition. With a single partition (`revisions` is undefined), every read has that property.
  *
- * While nothing is written both are asked at once: what is found at the revision that the sequencer tells, or above, holds
- * whichever came first. What is found below it does not, and is read again.
+ * While the cluster is idle, the read and the sequencer query run concurrently. A result at or above the sequencer's
+ * revision is valid whichever finished first; a result below it is read again.
  */
 export const atNewest = <T>(
   revisions: CurrentRevision | undefined,
@@ -87,17 +90,17 @@ async function readNewest<T>(
 ): Promise<T> {
   if (revisions.isSinglePartition === true) {
     const found = await read();
-    // I11: else the sequencer has taken over meanwhile.
+    // I11: check again, because the sequencer may have taken over during the read.
     if (revisions.isSinglePartition) return found;
   }
   if (revisions.isStill === true) {
-    const [found, told] = await Promise.all([read(), askSequencer(revisions)]);
-    if (told === undefined || told <= revisionOf(found)) return found;
+    const [found, sequenced] = await Promise.all([read(), askSequencer(revisions)]);
+    if (sequenced === undefined || sequenced <= revisionOf(found)) return found;
   } else await askSequencer(revisions);
   return read();
 }
 
-/** What the sequencer says; undefined: it can not be asked now. */
+/** The sequencer's latest revision, or undefined if the sequencer is unavailable. */
 async function askSequencer(revisions: CurrentRevision): Promise<number | undefined> {
   if (!revisions.hasSequencer) return undefined;
   try {
@@ -109,20 +112,20 @@ async function askSequencer(revisions: CurrentRevision): Promise<number | undefi
 }
 
 /**
- * C3 without a sequencer: of all the partitions that are read. One of them alone does not know what was acknowledged in
- * the others.
+ * C3 without a sequencer: the highest closed revision of all partitions being read. No single partition knows what the
+ * others have acknowledged.
  */
 async function highestHeader(groups: readonly GroupHandle[], revisions: CurrentRevision): Promise<number> {
   const headers = await Promise.all(groups.map(({ reader }) => reader.closedRevision()));
   const revision = Math.max(...headers);
-  // So that what is closed from now on is at least that.
+  // This makes later reads close at least this revision.
   revisions.learn(revision);
   return revision;
 }
 
 /**
- * C4: what a client names is nothing that this node knows. Rejects with futureRevision, or with noLeader where nobody can
- * tell whether it is one.
+ * C4: validates a revision that a client requested, without adopting it as known. Rejects with futureRevision, or with
+ * noLeader if that cannot be determined without the sequencer.
  */
 export async function checkNamed(
   revision: number,
@@ -139,14 +142,17 @@ async function rangeOver(groups: readonly GroupHandle[], request: RangeRequest, 
   if (request.revision > now) throw errors.futureRevision();
   const revision = request.revision > 0 ? request.revision : now;
   const part = partOf(request, groups.length);
-  const answers = await Promise.all(groups.map((group) => group.reader.rangeAt(part, revision)));
-  const [only] = answers;
-  if (only !== undefined && answers.length === 1) return only;
-  const count = answers.reduce((sum, answer) => sum + answer.count, 0);
-  return shapeRange(request, merged(answers.map((answer) => answer.kvs)), count);
+  const responses = await Promise.all(groups.map((group) => group.reader.rangeAt(part, revision)));
+  const [only] = responses;
+  if (only !== undefined && responses.length === 1) return only;
+  const count = responses.reduce((sum, response) => sum + response.count, 0);
+  return shapeRange(request, merged(responses.map((response) => response.kvs)), count);
 }
 
-/** What one of several partitions is asked for: enough for `shapeRange` to do the rest over all of them. */
+/**
+ * The request to send to each partition. It fetches enough for `shapeRange` to filter, sort and limit the merged
+ * result.
+ */
 function partOf(request: RangeRequest, groups: number): RangeRequest {
   if (groups === 1) return request;
   const { key, rangeEnd, revision, countOnly, limit } = request;
@@ -162,84 +168,88 @@ function partOf(request: RangeRequest, groups: number): RangeRequest {
   };
 }
 
-/** Lists in key order as one. */
+/** Merges lists into one that is sorted by key. */
 function merged(lists: readonly (readonly KeyValue[])[]): KeyValue[] {
   return lists.flat().sort((a, b) => Buffer.compare(a.key, b.key));
 }
 
-// At which revision a read is answered: by how old its answer may be. What this node has applied itself is good enough for
-// reads that allow it; everything else asks leaders.
+// The rest of this file picks a read's revision by how stale the response may be. A read uses the local replicas if
+// they are fresh enough, and otherwise contacts the leaders.
 
-/** Ages in ms. Between them: at most so old. */
+/** The two extremes of a read's maximum staleness, in ms. Any value in between means bounded staleness. */
 export const LINEARIZABLE = 0;
 export const SERIALIZABLE = Number.POSITIVE_INFINITY;
 
-/** All that was acknowledged before `asOfMs` has a revision at or below `revision`. */
+/** Records that every write acknowledged before `asOfMs` has a revision at or below `revision`. */
 interface Proof {
-  /** Where that is certain; undefined: everywhere. */
+  /** The partitions that the proof covers. Undefined means all. */
   readonly groups: readonly GroupHandle[] | undefined;
   readonly revision: number;
   readonly asOfMs: number;
 }
 
-/** Enough to bridge the time until the newest one's revision is closed in all partitions. */
+/** Older proofs are kept because the newest one is usable only once all partitions have closed its revision. */
 const PROOFS_MAX = 8;
 const PROOFS_APART_MS = 50;
 
 export class ReadSnapshots {
   readonly #clock: Pick<Clock, 'monotonicMs'>;
   readonly #revisions: CurrentRevision | undefined;
-  /** From reads over several partitions, the newest first. */
+  /** Proofs from multi-partition reads, newest first. */
   #proofs: readonly Proof[] = [];
-  /** Whose reads are made ahead of time: one partition's, or those over several. */
-  readonly #renewing = new Set<GroupHandle | 'several'>();
+  /** Background refreshes in flight: one per partition, and one for all multi-partition reads. */
+  readonly #refreshing = new Set<GroupHandle | 'several'>();
 
-  /** `revisions`: undefined with one partition. */
+  /** `revisions` is undefined if the cluster has a single partition. */
   constructor(clock: Pick<Clock, 'monotonicMs'>, revisions: CurrentRevision | undefined) {
     this.#clock = clock;
     this.#revisions = revisions;
   }
 
   /**
-   * `groups` at one revision, as seen by this node: at once where its own state will do. `named`: the highest revision that
-   * the client asks for, 0 for none; the snapshot is not below it. Rejects with futureRevision.
+   * A snapshot of `groups` that is at most `ageMsMax` stale, returned synchronously if the local replicas suffice.
+   * `named` is the highest revision that the client requests, or 0; the snapshot is not older than that. Rejects with
+   * futureRevision.
    */
   of(groups: readonly GroupHandle[], ageMsMax: number, named = 0): ReadSnapshot | Promise<ReadSnapshot> {
-    const here = this.#here(groups, ageMsMax);
+    const here = this.#localSnapshot(groups, ageMsMax);
     return here !== undefined && named <= here.revision ? here : this.#newest(groups, named);
   }
 
   /**
-   * Whether this node's state of `groups` lacks nothing that was acknowledged more than `ageMsMax` ago. The age is told by
-   * this node's clock alone: from when it *began* to ask the leaders, to now. Never where it has no replica.
+   * Whether the local replicas of `groups` contain every write acknowledged more than `ageMsMax` ago. Staleness is
+   * measured on this node's clock alone, from the *start* of its last query to the leaders. False if a group has no
+   * local replica.
    */
   isWithin(groups: readonly GroupHandle[], ageMsMax: number): boolean {
     if (!groups.every(({ isHere }) => isHere)) return false;
     if (ageMsMax === SERIALIZABLE) return true;
     if (ageMsMax === LINEARIZABLE) return false;
     const ageMs = this.#clock.monotonicMs() - this.#asOfMs(groups);
-    // A slow clock shows less than has passed.
+    // Allow for a slow clock, which underestimates the elapsed time.
     const shownMsMax = ageMsMax * (1 - limits.clockRateErrorMax);
     if (ageMs > shownMsMax) return false;
-    if (ageMs > shownMsMax / 2) this.#renew(groups);
+    if (ageMs > shownMsMax / 2) this.#refresh(groups);
     return true;
   }
 
   #asOfMs(groups: readonly GroupHandle[]): number {
     const [only, ...others] = groups;
     if (only !== undefined && others.length === 0) return only.closed.asOfMs;
-    // That each partition was asked a moment ago does not make one snapshot of them.
+    // Partitions that are each fresh do not necessarily form a fresh snapshot, so a proof that covers all of them is
+    // needed.
     const closed = closedIn(groups);
     const proof = this.#proofs.find((one) => one.revision <= closed && covers(one, groups));
     return proof?.asOfMs ?? Number.NEGATIVE_INFINITY;
   }
 
-  #here(groups: readonly GroupHandle[], ageMsMax: number): ReadSnapshot | undefined {
+  #localSnapshot(groups: readonly GroupHandle[], ageMsMax: number): ReadSnapshot | undefined {
     if (!this.isWithin(groups, ageMsMax)) return undefined;
     const revision = closedIn(groups);
-    // One partition has cut off history that another has not come to.
-    const isGone = groups.some(({ store }) => store.revision > revision && store.compactRevision > revision);
-    return isGone ? undefined : snapshotAt(groups, revision);
+    // One partition has compacted the revision that another has only just reached, so no common local revision is
+    // readable.
+    const isCompacted = groups.some(({ store }) => store.revision > revision && store.compactRevision > revision);
+    return isCompacted ? undefined : snapshotAt(groups, revision);
   }
 
   async #newest(groups: readonly GroupHandle[], named = 0): Promise<ReadSnapshot> {
@@ -247,22 +257,22 @@ export class ReadSnapshots {
     const asOfMs = this.#clock.monotonicMs();
     const snapshot = await newestSnapshot(groups, this.#revisions);
     if (groups.length > 1)
-      this.#note({ groups: snapshot.isOfAll ? undefined : groups, revision: snapshot.revision, asOfMs });
+      this.#addProof({ groups: snapshot.isOfAll ? undefined : groups, revision: snapshot.revision, asOfMs });
     return snapshot;
   }
 
-  #note(proof: Proof): void {
+  #addProof(proof: Proof): void {
     const [newest] = this.#proofs;
     if (newest !== undefined && proof.asOfMs < newest.asOfMs + PROOFS_APART_MS) return;
     this.#proofs = [proof, ...this.#proofs.slice(0, PROOFS_MAX - 1)];
   }
 
-  /** Before what is known gets too old for reads like this one: then none of them waits. */
-  #renew(groups: readonly GroupHandle[]): void {
-    const whose = groups.length === 1 ? (groups[0] as GroupHandle) : 'several';
-    if (this.#renewing.has(whose)) return;
-    this.#renewing.add(whose);
-    const over = (): boolean => this.#renewing.delete(whose);
+  /** Refreshes in the background before the local state gets too stale, so that similar reads never have to wait. */
+  #refresh(groups: readonly GroupHandle[]): void {
+    const scope = groups.length === 1 ? (groups[0] as GroupHandle) : 'several';
+    if (this.#refreshing.has(scope)) return;
+    this.#refreshing.add(scope);
+    const over = (): boolean => this.#refreshing.delete(scope);
     this.#newest(groups).then(over, over);
   }
 }
@@ -271,8 +281,8 @@ const covers = (proof: Proof, groups: readonly GroupHandle[]): boolean =>
   proof.groups === undefined || groups.every((group) => proof.groups?.includes(group));
 
 /**
- * The highest revision at which nothing is still to come in any of `groups`: never half a transaction, for what is open in
- * one of them is not closed there.
+ * The highest revision that is closed in all `groups`. A read at it never sees part of a transaction, because a
+ * partition does not close the revision of an open transaction.
  */
 export const closedIn = (groups: readonly GroupHandle[]): number =>
   Math.min(...groups.map(({ closed }) => closed.revision));

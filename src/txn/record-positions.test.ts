@@ -9,7 +9,7 @@ import { MovingCluster } from '../../test/fakes/moving-cluster.js';
 import { PeerMethod } from '../multiraft/types.js';
 import { CommandKind } from '../mvcc/types.js';
 
-it('a new leader of a partition sends the idempotency records before the position of its predecessor', async () => {
+it('a new partition leader also sends the idempotency records before the position that its predecessor reported', async () => {
   const cluster = await MovingCluster.start();
   onTestFinished(() => cluster.close());
   const [key = ''] = await cluster.fill(1);

@@ -32,7 +32,7 @@ it.each<[string, Partial<RoutingStamp>]>([
   ['step', { step: 0 }],
   ['version', { version: 0 }],
   ['term', { term: 0 }],
-])('a drop that was planned on an earlier %s is rejected, and the move ends', async (_, earlier) => {
+])('a drop that was planned on an earlier %s is rejected, and the move completes', async (_, earlier) => {
   const keys = await start();
   cluster.edit(MOVE);
   await cluster.scheduler.settle();
@@ -42,7 +42,7 @@ it.each<[string, Partial<RoutingStamp>]>([
   expect(keys.map((key) => cluster.placesOf(key))).toEqual(keys.map(() => [3]));
 });
 
-it('a page that reaches the log behind the drop of its move is aborted', async () => {
+it('a page that reaches the log after the drop of its move is aborted', async () => {
   const keys = await start();
   const { system } = cluster;
   const propose = system.propose.bind(system);

@@ -15,8 +15,8 @@ const start = async (): Promise<TxnCluster> => {
 };
 afterEach(() => cluster.transactions.close());
 
-describe('a transaction over partitions', () => {
-  it('is decided together with those that come meanwhile: one after another, each in a revision of its own', async () => {
+describe('a cross-partition transaction', () => {
+  it('is batched with concurrent ones, which run in order and each get their own revision', async () => {
     const { scheduler } = await start();
     const append = (value: string) => cluster.put(['a', 'b'], value, { compare: [] });
     const first = append('1');
@@ -42,7 +42,7 @@ describe('a transaction over partitions', () => {
     expect(cluster.kinds('system').filter((kind) => kind === CommandKind.txnDecide)).toHaveLength(2);
   });
 
-  it('goes alone where it names a revision: history has nothing yet of what is decided with it', async () => {
+  it('runs alone if it reads at an explicit revision, because its batch is not in the history yet', async () => {
     const { scheduler } = await start();
     const past = cluster.execute(['a', 'b'], {
       success: [
@@ -56,7 +56,7 @@ describe('a transaction over partitions', () => {
     expect(txns.every(({ value }) => value !== undefined)).toBe(true);
   });
 
-  it('ends leases together, each once, and not with requests', async () => {
+  it('batches lease revocations without duplicates, and separately from requests', async () => {
     const { scheduler, groups, transactions, system } = await start();
     const ends = [1n, 2n, 2n].map((id) =>
       transactions.endLeases(groups.slice(0, 2), encodeLives([{ id, incarnation: 1 }])),
@@ -72,7 +72,7 @@ describe('a transaction over partitions', () => {
     expect(put.value?.response.succeeded).toBe(true);
   });
 
-  it('gives partitions time that were slow before: they are not prepared in vain again and again', async () => {
+  it('extends the prepare timeout for slow partitions instead of aborting repeatedly', async () => {
     const { scheduler, groups } = await start();
     const slowMs = limits.txnPatienceMs - 50;
     const prepared = (): number =>
@@ -88,7 +88,7 @@ describe('a transaction over partitions', () => {
     expect(prepared()).toBe(2);
   });
 
-  it('leaves its fellows alone when it is refused', async () => {
+  it('does not affect the rest of its batch when it is rejected', async () => {
     const { scheduler } = await start();
     const lost = cluster.execute(['a', 'b'], {
       success: [{ requestPut: { key: Buffer.from('a') } }, { requestPut: { key: Buffer.from('b'), lease: 9n } }],
@@ -98,7 +98,7 @@ describe('a transaction over partitions', () => {
     expect([lost.error, fine.value?.revision]).toEqual(['etcdserver: requested lease not found', 11]);
   });
 
-  it('is decided later where it is too much for one decision', async () => {
+  it('is deferred to the next batch if the decision would be too large', async () => {
     const { scheduler } = await start();
     const large = 'v'.repeat(limits.txnChangesBytesMax / 5);
     const txns = Array.from({ length: 5 }, () => cluster.put(['a', 'b'], large));
@@ -108,7 +108,7 @@ describe('a transaction over partitions', () => {
     expect(tooLarge.error).toMatch(/split it/);
   });
 
-  it('waits for a partition that does not answer, while others go on; and has its turn when that is back', async () => {
+  it('waits for an unresponsive partition without blocking others, and runs when it recovers', async () => {
     const { scheduler, groups } = await start();
     groups[2]!.cutOff = true;
     const waits = cluster.put(['a', 'c'], 'x');

@@ -1,4 +1,5 @@
-// The races of two-phase commit, one by one: each loses or tears a transaction where the rule beside it is missing.
+// The races of two-phase commit. Without the rule named in its title, each test would lose or partially apply a
+// transaction.
 
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import {
@@ -25,8 +26,8 @@ afterEach(() => cluster.transactions.close());
 
 const { txnPrepare, txnDecide, txnCommit, txnAbort, txnForget } = CommandKind;
 
-describe('a transaction over partitions', () => {
-  it('changes all of them in one revision, and is forgotten', async () => {
+describe('a cross-partition transaction', () => {
+  it('changes all partitions in one revision, and its decision is then deleted', async () => {
     const { scheduler } = await start();
     const txn = cluster.put(['a', 'b', 'c'], 'x');
     await scheduler.settle();
@@ -48,7 +49,7 @@ describe('a transaction over partitions', () => {
     expect(cluster.kinds('b')).toEqual([txnPrepare, txnAbort]);
   });
 
-  it('is evaluated anew when a copy that it was read from is given up meanwhile', async () => {
+  it('is evaluated again if a replica that it reads is removed meanwhile', async () => {
     const { scheduler, groups } = await start();
     const { store } = groups[1]!;
     // The second partition's replica is discarded while the first one is read.
@@ -62,7 +63,7 @@ describe('a transaction over partitions', () => {
     expect(cluster.value('b')).toBe(`x@${txn.value?.revision}`);
   });
 
-  it('E4: writes of a prepared partition wait, and come after it', async () => {
+  it('E4: makes writes to a prepared partition wait until it has finished', async () => {
     const { scheduler, groups } = await start();
     groups[2]!.cutOff = true; // the last prepare does not commit yet
     const txn = cluster.put(['a', 'b', 'c'], 'x');
@@ -77,7 +78,7 @@ describe('a transaction over partitions', () => {
     expect(['a', 'b'].map((key) => cluster.value(key))).toEqual(['w@12', 'w@13']);
   });
 
-  it('E5: no revision is asked for before every partition is prepared', async () => {
+  it('E5: requests no revision before every partition is prepared', async () => {
     const { scheduler, groups } = await start();
     groups[2]!.cutOff = true;
     cluster.put(['a', 'b', 'c'], 'x');
@@ -89,7 +90,7 @@ describe('a transaction over partitions', () => {
     expect(cluster.takes).toBe(1);
   });
 
-  it('E6: is aborted when no revision comes, and one that comes late is not used', async () => {
+  it('E6: is aborted if no revision arrives in time, and does not use a late one', async () => {
     const { scheduler } = await start();
     cluster.silent = true;
     const txn = cluster.put(['a', 'b'], 'x');
@@ -104,7 +105,7 @@ describe('a transaction over partitions', () => {
     expect(write.value?.revision).toBe(12);
   });
 
-  it('E6: is not aborted any more once its decision is in the log, however long that takes', async () => {
+  it('E6: is never aborted once its decision is in the log, however long the commit takes', async () => {
     const { scheduler, system } = await start();
     system.cutOff = true;
     const txn = cluster.put(['a', 'b'], 'x');
@@ -134,19 +135,19 @@ describe('a transaction over partitions', () => {
     expect(cluster.value('b')).toBe('w@12');
   });
 
-  it('E8: a coordinator that can not confirm itself says nothing; one that can, without a record, aborts', async () => {
+  it('E8: is reported as aborted only by a coordinator that has no record of it and confirms its leadership', async () => {
     const { scheduler, system, groups } = await start();
     system.cutOff = true;
     groups[1]!.lost.add(PeerMethod.txnOutcome);
     const txn = cluster.put(['a', 'b'], 'x');
     await scheduler.settle();
     expect(cluster.kinds('system')).toEqual([txnDecide]); // appended, not committed
-    system.depose(true); // and lost with its leader
+    system.depose(true); // the entry is lost with the leader
     await scheduler.advance(5_000);
     expect(cluster.kinds('b')).toEqual([txnPrepare]);
     expect(txn.error).toBe('etcdserver: request timed out');
     await system.lead();
-    system.cutOff = true; // leads, as it believes
+    system.cutOff = true; // still believes that it is the leader
     await scheduler.advance(5_000);
     expect(cluster.kinds('b')).toEqual([txnPrepare]);
     system.cutOff = false;
@@ -154,7 +155,7 @@ describe('a transaction over partitions', () => {
     expect(cluster.kinds('b')).toEqual([txnPrepare, txnAbort]);
   });
 
-  it('E8, E9: a decision that the next leader finds in its log is carried out', async () => {
+  it('E8, E9: is completed by a new leader that finds the decision in its log', async () => {
     const { scheduler, system } = await start();
     system.cutOff = true;
     cluster.put(['a', 'b'], 'x');
@@ -168,7 +169,7 @@ describe('a transaction over partitions', () => {
     expect(cluster.kinds('system')).toEqual([txnDecide, txnForget]);
   });
 
-  it('E9: the decision is kept while a participant does not hear of it', async () => {
+  it('E9: keeps its decision stored while a participant has not received it', async () => {
     const { scheduler, system, groups } = await start();
     groups[1]!.lost.add(PeerMethod.txnOutcome);
     system.lost.add(PeerMethod.txnQuery);
@@ -186,7 +187,7 @@ describe('a transaction over partitions', () => {
     expect([...system.store.txns.decisions()]).toEqual([]);
   });
 
-  it('E9: a prepare, a commit or an abort that comes again after the end does nothing', async () => {
+  it('E9: ignores a duplicate prepare, commit or abort after it has ended', async () => {
     const { scheduler, system, groups } = await start();
     cluster.put(['a', 'b'], 'x');
     await scheduler.settle();
@@ -205,7 +206,7 @@ describe('a transaction over partitions', () => {
     expect(TxnOutcome.decode(query).state).toBe(TxnState.ABORTED);
   });
 
-  it('B4.2c: claims wait at a partition from the moment of preparing until the outcome is applied', async () => {
+  it('B4.2c: keeps a partition from closing revisions from the prepare until the outcome is applied', async () => {
     const { scheduler, groups } = await start();
     groups[2]!.cutOff = true;
     cluster.put(['a', 'b', 'c'], 'x');
@@ -228,7 +229,7 @@ describe('a transaction over partitions', () => {
     expect([wait('a'), wait('b'), wait('c')]).toEqual([false, false, false]);
   });
 
-  it('F4: a revoke of a lease waits at a prepared partition, and takes what the transaction attached', async () => {
+  it('F4: delays a lease revocation in a prepared partition, which then deletes the keys that it attached', async () => {
     const { scheduler, groups } = await start();
     await groups[1]!.propose(CommandKind.leaseGrant, LeaseGrantRequest.encode({ ID: 5n, TTL: 60 }));
     groups[2]!.cutOff = true;
@@ -243,7 +244,7 @@ describe('a transaction over partitions', () => {
     expect(cluster.value('b')).toBe(undefined);
   });
 
-  it('ends a lease with all its keys in one revision, and what waited for it meanwhile finds it gone', async () => {
+  it('revokes a lease and all its keys in one revision, and writes that waited find the lease gone', async () => {
     const { scheduler, groups } = await start();
     const [home, second, third] = groups as [FakeTxnGroup, FakeTxnGroup, FakeTxnGroup];
     const { index: incarnation } = await home.propose(
@@ -276,7 +277,7 @@ describe('a transaction over partitions', () => {
     expect([home.store.lease(5n), second.store.leaseStubCount, third.store.leaseStubCount]).toEqual([undefined, 0, 0]);
   });
 
-  it('ends no lease while no revision is to be had: partitions are not locked for that', async () => {
+  it('does not lock partitions for a lease revocation while no revision is available', async () => {
     const { scheduler, groups } = await start();
     cluster.current = () => new Promise(() => {});
     const ended = track(cluster.transactions.endLeases(groups, encodeLives([{ id: 5n, incarnation: 1 }])));
@@ -285,7 +286,7 @@ describe('a transaction over partitions', () => {
     expect(groups.map(({ log }) => log.length)).toEqual([0, 0, 0]);
   });
 
-  it('E3: many that need each other’s partitions all come to an end, and writes between them too', async () => {
+  it('E3: does not deadlock with others on overlapping partitions, or starve the writes in between', async () => {
     const { scheduler } = await start();
     const sets = [
       ['a', 'b'],
@@ -301,7 +302,7 @@ describe('a transaction over partitions', () => {
     expect(new Set(txns.map(({ value }) => value?.revision)).size).toBe(40);
   });
 
-  it('is refused when too many wait, and gives up waiting at its deadline', async () => {
+  it('is rejected when too many are waiting, and times out at its deadline', async () => {
     const { scheduler, groups } = await start();
     groups[0]!.cutOff = true;
     const most = limits.txnsWaitingMax;

@@ -1,68 +1,20 @@
-// Transactions over partitions that wait for their turn at the coordinator.
+// The coordinator's queue of cross-partition transactions.
 
-import type { DecidedAnswer, WriteId } from '../../proto/gen/answers.js';
-import type { RoutingStamp, RoutingTable } from '../../proto/gen/routing.js';
+import type { WriteId } from '../../proto/gen/answers.js';
 import { TxnRequest } from '../../proto/gen/rpc.js';
-import type { TxnAnswer, TxnChange, TxnExecute, TxnName } from '../../proto/gen/txn.js';
+import type { TxnAnswer, TxnExecute } from '../../proto/gen/txn.js';
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
 import { type AnswersOfGroup, belongsToOther, fingerprintOf } from '../mvcc/tables/idempotency-table.js';
 import { CommandKind } from '../mvcc/types.js';
 import type { Clock } from '../runtime/ports.js';
+import type { WaitingTxn, Work } from './batch-types.js';
 import { revisionNamed } from './evaluation.js';
-
-/** What tells it from all others, and from another request under the same name. */
-export interface OnceId {
-  readonly id: WriteId;
-  readonly fingerprint: number;
-  /** As the client sent it. */
-  readonly request: Uint8Array;
-}
-
-/** `revision`: that of its changes, on its way. Resolves to what is decided; undefined: nothing. */
-export type Work = (name: TxnName, revision: Promise<number>) => Promise<Decided | undefined>;
-
-/** What a batch comes to. */
-export interface Decided {
-  /** Changes, by partition. */
-  readonly parts: ReadonlyMap<number, readonly TxnChange[]>;
-  /** Of the last change. */
-  readonly revision: number;
-  readonly leases?: Uint8Array;
-  readonly answers?: readonly DecidedAnswer[];
-  /** By which keys lie from that revision on. */
-  readonly route?: RoutingTable;
-  /** H9: the table that `route` replaces. */
-  readonly plannedOn?: RoutingStamp | undefined;
-  /** U6: the decision is rejected unless the system group's fence is below this. */
-  readonly fenceBelow?: number;
-  /** Answers to writes whose keys may come to other partitions. */
-  readonly copied?: readonly DecidedAnswer[];
-}
-
-export interface WaitingTxn {
-  readonly request: TxnRequest;
-  /** Lives of leases that end: then there is no request. */
-  readonly leases: Uint8Array;
-  /** Of one that may be repeated. */
-  readonly once: OnceId | undefined;
-  /** Instead of a request: what is done alone, when its partitions are prepared. */
-  readonly work?: Work;
-  /** All partitions that it touches. */
-  readonly groups: readonly number[];
-  /** Of the table by which its sender attached its leases. 0: not known. */
-  readonly routingRank?: number;
-  /** U6: under which the request was authorized. */
-  readonly fence?: number;
-  /** What comes after the first of these two is of no effect. */
-  answer(answer: TxnAnswer): void;
-  fail(error: Error): void;
-}
 
 interface Item extends WaitingTxn {
   readonly bytes: number;
   readonly deadlineMs: number;
-  /** Not decided together with others. */
+  /** The transaction needs a batch of its own. */
   readonly isAlone: boolean;
 }
 
@@ -75,7 +27,9 @@ export class WaitingTxns {
     this.#clock = clock;
   }
 
-  /** Rejects with tooManyRequests, or with what the coordinator says. */
+  /**
+   * Queues a transaction and resolves to its response. Rejects with tooManyRequests or with the coordinator's error.
+   */
   add({ request, leases, groups, waitMs, once: id, routingRank, fence }: TxnExecute): Promise<TxnAnswer> {
     const bytes = request.length + leases.length;
     if (this.#items.length >= limits.txnsWaitingMax || this.#bytes + bytes > limits.txnsWaitingBytesMax) {
@@ -94,13 +48,16 @@ export class WaitingTxns {
         fail,
         bytes,
         deadlineMs: this.#clock.monotonicMs() + waitMs,
-        // What a client names may be the revision of a transaction decided with it, whose changes are in no history yet.
+        // A read at an explicit revision runs alone: that revision could belong to a transaction in the same batch,
+        // which is not in the history yet.
         isAlone: revisionNamed(decoded) > 0,
       });
     });
   }
 
-  /** As `add`, but it is the next to be taken: no queue of transactions keeps a move waiting (I6). */
+  /**
+   * Like `add`, but puts `work` at the front of the queue, so that queued transactions cannot starve a key move (I6).
+   */
   addWork(groups: readonly number[], work: Work, waitMs: number): Promise<TxnAnswer> {
     return new Promise((answer, fail) => {
       const deadlineMs = this.#clock.monotonicMs() + waitMs;
@@ -114,7 +71,7 @@ export class WaitingTxns {
     this.#bytes += item.bytes;
   }
 
-  /** Those that are decided together next, the oldest first. Empty: none of those that wait can be. */
+  /** Removes and returns the next batch, oldest first. Empty if no waiting transaction can run now. */
   take(isLeftOut: (group: number) => boolean): WaitingTxn[] {
     const now = this.#clock.monotonicMs();
     const taken: Item[] = [];
@@ -122,7 +79,7 @@ export class WaitingTxns {
     this.#items = [];
     this.#bytes = 0;
     for (const item of waiting) {
-      // Whoever asked has given up.
+      // The caller has already timed out.
       if (item.deadlineMs <= now) item.fail(errors.timeout());
       else if (joins(taken, item) && !item.groups.some(isLeftOut)) taken.push(item);
       else this.#put(item);
@@ -130,7 +87,7 @@ export class WaitingTxns {
     return taken;
   }
 
-  /** Of those taken last: nothing has happened, they are the next. */
+  /** Returns transactions from the last `take` that had no effect to the front of the queue. */
   putBack(txns: readonly WaitingTxn[]): void {
     const later = this.#items;
     this.#items = [];
@@ -145,7 +102,10 @@ export class WaitingTxns {
   }
 }
 
-/** Leases end with other leases, by a decision of another form than that of requests. */
+/**
+ * Whether `item` can join the batch. Lease revocations are batched only with each other, because their decision has a
+ * different form.
+ */
 function joins(taken: readonly Item[], item: Item): boolean {
   const [first] = taken;
   if (first === undefined) return true;
@@ -159,19 +119,25 @@ interface Running {
   readonly answer: Promise<TxnAnswer>;
 }
 
-/** Those that may be repeated (section G of docs/design/rules.md), in one term of the coordinator. */
+/**
+ * Deduplicates retries of transactions with an idempotency key (section G of docs/design/rules.md), during one term of
+ * the coordinator.
+ */
 export class Attempts {
   readonly #answers: AnswersOfGroup;
-  /** By idempotency key, which several users may use at once. */
+  /** Attempts in flight by idempotency key. Several users may use the same key at once. */
   readonly #running = new Map<string, Set<Running>>();
 
   constructor(answers: AnswersOfGroup) {
     this.#answers = answers;
   }
 
-  /** G2: joins the attempt that is under way; of former leaderships, the state knows all that has happened. */
-  run(asked: TxnExecute, execute: () => Promise<TxnAnswer>): Promise<TxnAnswer> {
-    const { once: id, request } = asked;
+  /**
+   * G2: a retry gets the stored response or joins the attempt in flight. Attempts that committed under earlier leaders
+   * are in the applied state.
+   */
+  run(message: TxnExecute, execute: () => Promise<TxnAnswer>): Promise<TxnAnswer> {
+    const { once: id, request } = message;
     if (id === undefined) return execute();
     const known = this.#answers.find(id, CommandKind.txn, request);
     if (known !== undefined) return Promise.resolve({ response: known.response, revision: known.revision });

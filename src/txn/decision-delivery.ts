@@ -1,0 +1,81 @@
+// The second phase of two-phase commit: the coordinator sends each decision to its participants until all of them have
+// applied it (rules E5 and E9 of docs/design/rules.md). Decisions are part of the system group's replicated state, so a
+// new leader resumes the delivery.
+
+import { type TxnDecision, TxnName, TxnOutcome, type TxnPart, TxnState } from '../../proto/gen/txn.js';
+import { limits } from '../limits.js';
+import type { LeaderTerm } from '../multiraft/leadership/leader-term.js';
+import { type GroupHandle, PeerMethod } from '../multiraft/types.js';
+import { nameIn, txnId } from '../mvcc/tables/txn-table.js';
+import { CommandKind } from '../mvcc/types.js';
+import { sleep } from '../runtime/sleep.js';
+import { type TxnGroup, type TxnRuntime, UNTIL_LEADERSHIP_ENDS } from './participant.js';
+
+interface DeliveryParts {
+  readonly system: GroupHandle;
+  readonly runtime: Pick<TxnRuntime, 'timers'>;
+  groupOf(id: number): TxnGroup;
+}
+
+/** Encodes the commit message for one participant. */
+export function outcomeFor(
+  { parts: _, answers: __, plannedOn: ___, ...decided }: TxnDecision,
+  part: TxnPart | undefined,
+): Uint8Array {
+  return TxnOutcome.encode({ ...decided, state: TxnState.COMMITTED, changes: part?.changes ?? [] });
+}
+
+/** Delivers decisions during one term of the coordinator. */
+export class Delivery {
+  readonly #term: LeaderTerm;
+  readonly #parts: DeliveryParts;
+  /**
+   * IDs of the batches being delivered. At most one per partition, since a partition is prepared for one batch at a
+   * time.
+   */
+  readonly #delivering = new Set<string>();
+
+  constructor(term: LeaderTerm, parts: DeliveryParts) {
+    this.#term = term;
+    this.#parts = parts;
+    this.deliver();
+  }
+
+  /** Starts delivering every decision that is not already being delivered. */
+  deliver(): void {
+    for (const decision of this.#parts.system.store.txns.decisions()) {
+      const id = txnId(nameIn(decision));
+      if (this.#delivering.has(id)) continue;
+      this.#delivering.add(id);
+      void this.#deliver(decision);
+    }
+  }
+
+  async #deliver(decision: TxnDecision): Promise<void> {
+    const { system } = this.#parts;
+    const name = nameIn(decision);
+    const send = (part: TxnPart) => this.sendOutcome(this.#parts.groupOf(part.group), outcomeFor(decision, part));
+    await Promise.all(decision.parts.map(send));
+    await this.#retry(() =>
+      system.propose(CommandKind.txnForget, TxnName.encode(name), UNTIL_LEADERSHIP_ENDS, this.#term.number),
+    );
+  }
+
+  /** Sends `outcome` to the leader of `group`, retrying until it responds or the term ends. */
+  sendOutcome(group: TxnGroup, outcome: Uint8Array): Promise<void> {
+    return this.#retry(() => group.callLeader(PeerMethod.txnOutcome, outcome, limits.txnTellTimeoutMs));
+  }
+
+  async #retry(attempt: () => Promise<unknown>): Promise<void> {
+    const { timers } = this.#parts.runtime;
+    while (!this.#term.isOver) {
+      try {
+        await attempt();
+        return;
+      } catch {
+        // Retry after any error: the outcome is final and must be applied.
+        await sleep(timers, limits.txnTellPauseMs);
+      }
+    }
+  }
+}
