@@ -10,8 +10,8 @@ import { type ObservedStore, observe, type Sighting } from '../queue/observe.js'
 import { createdAt, leave, write } from '../queue/place.js';
 import type { Subscription, SubscriptionRange } from '../watch/hub.js';
 import { Queue, sessionLease } from './queue.js';
-import { commit, firstCreated, newestUnder } from './queue-store.js';
-import { asEtcdFails, type CallerSignal, type CoordinationServices } from './services.js';
+import { commit, firstCreated, snapshotUnder } from './queue-store.js';
+import { type CallerSignal, type CoordinationServices, withEtcdErrorCodes } from './services.js';
 
 /**
  * Receives the leader's key-value and the revision at which it was seen. A returned promise delays the next call
@@ -23,7 +23,7 @@ export type ElectionService = ReturnType<typeof createElectionService>;
 
 export function createElectionService(services: CoordinationServices) {
   const queue = new Queue(services, 'election');
-  return asEtcdFails({
+  return withEtcdErrorCodes({
     /**
      * Waits until the caller is the leader. If the lease is already a candidate, it keeps its position and proclaims
      * `value` if that differs. As in etcd, `revision` is the revision at which the caller joined the queue. Aborting
@@ -62,7 +62,7 @@ export function createElectionService(services: CoordinationServices) {
     /** Returns the current leader. Throws electionNoLeader if there is none. */
     async leader(name: Uint8Array): Promise<{ kv: KeyValue; revision: number }> {
       const prefix = candidatePrefix(name);
-      const snapshot = await newestUnder(services, prefix);
+      const snapshot = await snapshotUnder(services, prefix);
       const kv = await firstCreated(snapshot, prefix);
       if (kv === undefined) throw errors.electionNoLeader();
       queue.foreignKeys.inspect(prefix, [kv]);
@@ -93,7 +93,7 @@ export function createElectionService(services: CoordinationServices) {
 
 const storeFor = (services: CoordinationServices, signal: CallerSignal): ObservedStore<Sighting> => ({
   async first(prefix) {
-    const snapshot = await newestUnder(services, prefix);
+    const snapshot = await snapshotUnder(services, prefix);
     const { revision } = snapshot;
     try {
       const kv = await firstCreated(snapshot, prefix);

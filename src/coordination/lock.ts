@@ -7,10 +7,10 @@ import { CommandKind } from '../mvcc/types.js';
 import { type Admission, candidateKey, candidatePrefix, exclusive } from '../queue/candidate.js';
 import { createdAt, leave } from '../queue/place.js';
 import { Queue } from './queue.js';
-import { commit, newestUnder } from './queue-store.js';
-import { asEtcdFails, type CallerSignal, type CoordinationServices } from './services.js';
+import { commit, snapshotUnder } from './queue-store.js';
+import { type CallerSignal, type CoordinationServices, withEtcdErrorCodes } from './services.js';
 
-export interface LockWish {
+export interface LockAcquisition {
   readonly name: Uint8Array;
   /** 0n grants a new lease with a TTL of 60 s. */
   readonly lease: bigint;
@@ -41,7 +41,7 @@ export class Locks {
    * `onlyTry` is set and the lock is taken. Throws RpcError: leaseNotFound, heldOtherwise, canceled, or sessionExpired
    * if the key was deleted during the wait.
    */
-  async acquire(request: LockWish, signal: CallerSignal, requester = SERVER): Promise<HeldLock | undefined> {
+  async acquire(request: LockAcquisition, signal: CallerSignal, requester = SERVER): Promise<HeldLock | undefined> {
     const { name, admission, onlyTry } = request;
     await this.#services.admit(name.length);
     if (onlyTry && (await this.#isTaken(request))) return undefined;
@@ -52,10 +52,10 @@ export class Locks {
   }
 
   /** Checks with a linearizable read whether the lock is taken, so that a try-lock that would fail writes nothing. */
-  async #isTaken({ name, lease, admission }: LockWish): Promise<boolean> {
+  async #isTaken({ name, lease, admission }: LockAcquisition): Promise<boolean> {
     const prefix = candidatePrefix(name);
     const own = candidateKey(prefix, admission, lease);
-    const snapshot = await newestUnder(this.#services, prefix);
+    const snapshot = await snapshotUnder(this.#services, prefix);
     const { kvs } = await snapshot.range({ ...RangeRequest.empty(), ...admission.counts(prefix), keysOnly: true });
     return kvs.filter(({ key }) => Buffer.compare(key, own) !== 0).length > admission.beside;
   }
@@ -89,7 +89,7 @@ export type LockService = ReturnType<typeof createLockService>;
 
 /** The v3lockpb.Lock service. */
 export const createLockService = (locks: Locks) =>
-  asEtcdFails({
+  withEtcdErrorCodes({
     async lock(
       name: Uint8Array,
       lease: bigint,

@@ -5,7 +5,7 @@ import type { GroupHandle } from '../multiraft/types.js';
 import { RoutingRecord } from '../mvcc/tables/routing-record.js';
 import { createRouter } from '../placement/routing/router.js';
 import { candidatePrefix } from '../queue/candidate.js';
-import { candidatesNow, groupsUnder, onlyCandidate } from './queue-store.js';
+import { groupsUnder, onlyCandidate, readCandidates } from './queue-store.js';
 import type { CoordinationServices } from './services.js';
 
 const newGroups = () => Array.from({ length: 8 }, (_, i) => ({ id: i + 1, store: { routing: new RoutingRecord() } }));
@@ -59,7 +59,7 @@ it('candidates are read from the leader while the local replica may lack some', 
   const router = createRouter(stores as unknown as GroupHandle[]);
   const services = { router, rerouting: { run: (work: () => unknown) => work() } } as unknown as CoordinationServices;
   const prefix = candidatePrefix(Buffer.from('lock'));
-  const seen = async () => [onlyCandidate(services, prefix), ...(await candidatesNow(services, prefix, false))];
+  const seen = async () => [onlyCandidate(services, prefix), ...(await readCandidates(services, prefix, false))];
   expect(await seen()).toEqual([here, here]);
   const table = RoutingTable.decode(RoutingTable.encode({ version: 1, slots: [{ first: 0, partition: 2 }] }));
   const apply = (partition: number) =>
@@ -69,6 +69,6 @@ it('candidates are read from the leader while the local replica may lack some', 
   apply(2);
   expect(await seen()).toEqual([here, here]);
   // The leader acknowledged the candidate's entry, and the new local replica has not applied it yet.
-  const after = (entered: number) => candidatesNow(services, prefix, false, entered);
+  const after = (entered: number) => readCandidates(services, prefix, false, entered);
   expect([await after(5), await after(6)]).toEqual([[here], [there]]);
 });

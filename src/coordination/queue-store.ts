@@ -49,7 +49,7 @@ function readUnder<T>(
 }
 
 /** A linearizable snapshot of the groups that hold keys under `prefix`. Rejects with RpcError. */
-export const newestUnder = (services: CoordinationServices, prefix: Uint8Array): Promise<ReadSnapshot> =>
+export const snapshotUnder = (services: CoordinationServices, prefix: Uint8Array): Promise<ReadSnapshot> =>
   readUnder(services, prefix, (groups) => newestSnapshot(groups, services.revisions));
 
 /**
@@ -57,7 +57,7 @@ export const newestUnder = (services: CoordinationServices, prefix: Uint8Array):
  * which the caller joined the queue; a replica that was added to this node since then may not have applied it yet.
  * Rejects with RpcError.
  */
-export function candidatesNow(
+export function readCandidates(
   services: CoordinationServices,
   prefix: Uint8Array,
   keysOnly: boolean,

@@ -8,7 +8,7 @@ import { type Admission, candidateKey, candidatePrefix, exclusive, shared } from
 import { createdAt, enter, leave, write, writtenAt } from '../queue/place.js';
 import { type Change, type QueueStore, takeTurn, type View } from '../queue/turn.js';
 import { ForeignKeyLog } from './foreign-keys.js';
-import { candidatesNow, commit, commitIn, newestUnder, onlyCandidate } from './queue-store.js';
+import { commit, commitIn, onlyCandidate, readCandidates, snapshotUnder } from './queue-store.js';
 import type { CallerSignal, CoordinationServices } from './services.js';
 
 /** TTL of the lease that is granted for a request without one (etcd's default for sessions). */
@@ -23,7 +23,7 @@ export async function sessionLease(
   return lease === 0n ? (await lessor.grant(0n, SESSION_TTL_SECONDS, requester)).id : lease;
 }
 
-export interface Wish {
+export interface CandidateRequest {
   readonly name: Uint8Array;
   /** 0n grants a new lease with a TTL of 60 s. */
   readonly lease: bigint;
@@ -49,21 +49,21 @@ export class Queue {
    * Joins the queue by creating the caller's candidate key. A lease that already has a key keeps its position. Rejects
    * with RpcError.
    */
-  enter(wish: Wish): Promise<Place> {
+  enter(candidate: CandidateRequest): Promise<Place> {
     const { router, rerouting } = this.services;
-    let { lease } = wish;
+    let { lease } = candidate;
     return rerouting.run(async () => {
-      if (lease === 0n) lease = await sessionLease(this.services, lease, wish.requester);
-      const key = candidateKey(candidatePrefix(wish.name), wish.admission, lease);
-      const request = enter(key, wish.value, lease);
+      if (lease === 0n) lease = await sessionLease(this.services, lease, candidate.requester);
+      const key = candidateKey(candidatePrefix(candidate.name), candidate.admission, lease);
+      const request = enter(key, candidate.value, lease);
       const { found, revision } = await commitIn(
         this.services,
         router.routes.forPut(key),
         key,
         request,
-        wish.requester,
+        candidate.requester,
       );
-      return new Place(this, { ...wish, lease }, key, revision, found);
+      return new Place(this, { ...candidate, lease }, key, revision, found);
     });
   }
 }
@@ -81,7 +81,7 @@ export class Place implements QueueStore {
   /** Revision of the transaction that tried to create the key. */
   readonly revision: number;
   readonly #queue: Queue;
-  readonly #request: Wish;
+  readonly #request: CandidateRequest;
   readonly #prefix: Buffer;
   /** The key's previous value, if the lease was already a candidate (possibly through another request). */
   readonly #valueBefore: Uint8Array | undefined;
@@ -96,10 +96,10 @@ export class Place implements QueueStore {
   #writtenAt: number | undefined;
   #signal: CallerSignal | undefined;
 
-  constructor(queue: Queue, wish: Wish, key: Buffer, revision: number, found: KeyValue | undefined) {
+  constructor(queue: Queue, candidate: CandidateRequest, key: Buffer, revision: number, found: KeyValue | undefined) {
     this.#queue = queue;
-    this.#request = wish;
-    this.#prefix = candidatePrefix(wish.name);
+    this.#request = candidate;
+    this.#prefix = candidatePrefix(candidate.name);
     this.key = key;
     this.revision = revision;
     this.createRevision = found?.createRevision ?? revision;
@@ -179,14 +179,14 @@ export class Place implements QueueStore {
 
   async look(): Promise<View> {
     const { admission, lease } = this.#request;
-    const all = await candidatesNow(this.#queue.services, this.#prefix, admission.beside === 0, this.createRevision);
+    const all = await readCandidates(this.#queue.services, this.#prefix, admission.beside === 0, this.createRevision);
     // A lease that queues for the same lock in both shared and exclusive mode would wait for itself.
     const otherKey = candidateKey(this.#prefix, admission === shared ? exclusive : shared, lease);
     if (this.#queue.kind === 'lock' && all.some(({ key }) => isSame(key, otherKey))) throw errors.heldOtherwise();
     const { rangeEnd } = admission.counts(this.#prefix);
     return {
-      isThere: all.some((kv) => kv.createRevision === this.createRevision && isSame(kv.key, this.key)),
-      isFollowed: all.some(({ createRevision }) => createRevision > this.createRevision),
+      isPresent: all.some((kv) => kv.createRevision === this.createRevision && isSame(kv.key, this.key)),
+      hasSuccessor: all.some(({ createRevision }) => createRevision > this.createRevision),
       ahead: all
         .filter((kv) => kv.createRevision < this.createRevision && Buffer.compare(kv.key, rangeEnd) < 0)
         .sort((a, b) => b.createRevision - a.createRevision),
@@ -199,8 +199,8 @@ export class Place implements QueueStore {
    */
   async confirm(writes: boolean): Promise<number | undefined> {
     if (writes) return this.#write();
-    const { revision } = await newestUnder(this.#queue.services, this.#prefix);
-    return (await this.look()).isThere === true ? revision : undefined;
+    const { revision } = await snapshotUnder(this.#queue.services, this.#prefix);
+    return (await this.look()).isPresent === true ? revision : undefined;
   }
 
   async change(change: Change, seen: View): Promise<void> {

@@ -58,7 +58,7 @@ function rethrow(error: unknown): never {
 }
 
 /** Wraps each method so that it rejects with the status code that etcd's service would return. */
-export const asEtcdFails = <Calls extends Record<string, (...args: never[]) => Promise<unknown>>>(
+export const withEtcdErrorCodes = <Calls extends Record<string, (...args: never[]) => Promise<unknown>>>(
   calls: Calls,
 ): Calls =>
   Object.fromEntries(

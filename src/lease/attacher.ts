@@ -8,7 +8,7 @@ import { type GroupHandle, PeerMethod } from '../multiraft/types.js';
 import type { ApplyResult, CommandKind } from '../mvcc/types.js';
 import type { Router } from '../placement/types.js';
 import type { Runtime } from '../runtime/ports.js';
-import { HomeCalls, LeaderCalls, pauseBeforeAsking } from './calls.js';
+import { HomeCalls, LeaderCalls, waitBeforeRetry } from './calls.js';
 import { ATTACHED, GONE } from './wire.js';
 
 /** A group, and the leases that a write may attach its keys to. */
@@ -67,7 +67,7 @@ export class Attacher {
       // has deleted the lease.
       const atHome = wanted.flatMap(({ group, leases }) => leases.map((id) => this.#isGoneAtHome(group, id)));
       if ((await Promise.all(atHome)).includes(true)) return result;
-      await pauseBeforeAsking(this.#runtime, deadlineMs);
+      await waitBeforeRetry(this.#runtime, deadlineMs);
     }
   };
 
@@ -90,7 +90,7 @@ export class Attacher {
       const status = await this.#callsOf(group).ask(home, id);
       if (status === ATTACHED) return true;
       if (status === GONE) return false;
-      await pauseBeforeAsking(this.#runtime, deadlineMs);
+      await waitBeforeRetry(this.#runtime, deadlineMs);
     }
     return true;
   }

@@ -134,7 +134,7 @@ export function byHome<T extends { readonly id: bigint }>(
 const RETRY_DELAY_MS = 20;
 
 /** Waits before a retry. Rejects with timeout once the deadline has passed. */
-export async function pauseBeforeAsking({ clock, timers }: Pick<Runtime, 'clock' | 'timers'>, deadlineMs: number) {
+export async function waitBeforeRetry({ clock, timers }: Pick<Runtime, 'clock' | 'timers'>, deadlineMs: number) {
   if (clock.monotonicMs() >= deadlineMs) throw errors.timeout();
   await sleep(timers, RETRY_DELAY_MS);
 }

@@ -13,7 +13,7 @@ describe('DeadlineHeap', () => {
         const choice = random.below(4);
         const any = items[random.below(Math.max(1, items.length))];
         if (choice < 2 || any === undefined) {
-          const item = { lookMs: random.below(100), place: -1 };
+          const item = { checkAtMs: random.below(100), place: -1 };
           items.push(item);
           heap.push(item);
         } else if (choice === 2) heap.update(any, random.below(100));
@@ -22,8 +22,8 @@ describe('DeadlineHeap', () => {
           heap.remove(any);
           items.splice(items.indexOf(any), 1);
         }
-        const least = Math.min(...items.map(({ lookMs }) => lookMs));
-        const found = heap.peek()?.lookMs ?? Number.POSITIVE_INFINITY;
+        const least = Math.min(...items.map(({ checkAtMs }) => checkAtMs));
+        const found = heap.peek()?.checkAtMs ?? Number.POSITIVE_INFINITY;
         if (heap.size !== items.length || found !== least) wrong.push({ seed, step, found, least });
       }
     }
@@ -32,7 +32,7 @@ describe('DeadlineHeap', () => {
 
   it('rejects an item that is already in the heap', () => {
     const heap = new DeadlineHeap<HeapItem>();
-    const item = { lookMs: 1, place: -1 };
+    const item = { checkAtMs: 1, place: -1 };
     heap.push(item);
     expect(() => heap.push(item)).toThrow('already');
   });

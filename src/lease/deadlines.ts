@@ -5,7 +5,7 @@ import type { Clock } from '../runtime/ports.js';
 
 export interface HeapItem {
   /** The heap key: when to check the item next. While the item is in the heap, change it only through `update`. */
-  lookMs: number;
+  checkAtMs: number;
   /** Index in the heap, or -1 if the item is not in it. Maintained by the heap. */
   place: number;
 }
@@ -18,7 +18,7 @@ export class DeadlineHeap<T extends HeapItem> {
     return this.#items.length;
   }
 
-  /** The item with the smallest lookMs. */
+  /** The item with the smallest checkAtMs. */
   peek(): T | undefined {
     return this.#items[0];
   }
@@ -42,8 +42,8 @@ export class DeadlineHeap<T extends HeapItem> {
     item.place = -1;
   }
 
-  update(item: T, lookMs: number): void {
-    item.lookMs = lookMs;
+  update(item: T, checkAtMs: number): void {
+    item.checkAtMs = checkAtMs;
     this.#up(item);
     this.#down(item);
   }
@@ -56,7 +56,7 @@ export class DeadlineHeap<T extends HeapItem> {
   #up(item: T): void {
     while (item.place > 0) {
       const parent = this.#items[(item.place - 1) >> 1]!;
-      if (parent.lookMs <= item.lookMs) return;
+      if (parent.checkAtMs <= item.checkAtMs) return;
       const place = parent.place;
       this.#put(parent, item.place);
       this.#put(item, place);
@@ -68,8 +68,8 @@ export class DeadlineHeap<T extends HeapItem> {
       const left = this.#items[2 * item.place + 1];
       if (left === undefined) return;
       const right = this.#items[2 * item.place + 2];
-      const child = right !== undefined && right.lookMs < left.lookMs ? right : left;
-      if (child.lookMs >= item.lookMs) return;
+      const child = right !== undefined && right.checkAtMs < left.checkAtMs ? right : left;
+      if (child.checkAtMs >= item.checkAtMs) return;
       const place = child.place;
       this.#put(child, item.place);
       this.#put(item, place);
@@ -135,7 +135,7 @@ export class Deadlines {
       id,
       ttlMs,
       deadlineMs,
-      lookMs: deadlineMs,
+      checkAtMs: deadlineMs,
       place: -1,
       renewals: 0,
       renewed: this.#firstNumber,
@@ -174,7 +174,7 @@ export class Deadlines {
     const deadlineMs = this.#clock.monotonicMs() + graceMs;
     if (deadlineMs >= lease.deadlineMs || lease.ending) return;
     lease.deadlineMs = deadlineMs;
-    if (lease.place >= 0) this.#heap.update(lease, Math.min(lease.lookMs, deadlineMs));
+    if (lease.place >= 0) this.#heap.update(lease, Math.min(lease.checkAtMs, deadlineMs));
   }
 
   holds(lease: LeaseDeadline): boolean {
@@ -182,8 +182,8 @@ export class Deadlines {
   }
 
   /** When to call takeDue next. */
-  get nextLookMs(): number | undefined {
-    return this.#heap.peek()?.lookMs;
+  get nextCheckMs(): number | undefined {
+    return this.#heap.peek()?.checkAtMs;
   }
 
   /**
@@ -194,7 +194,7 @@ export class Deadlines {
     const due: LeaseDeadline[] = [];
     while (due.length < max) {
       const first = this.#heap.peek();
-      if (first === undefined || first.lookMs > nowMs) break;
+      if (first === undefined || first.checkAtMs > nowMs) break;
       if (first.deadlineMs > nowMs) {
         this.#heap.update(first, first.deadlineMs);
         continue;
@@ -205,9 +205,9 @@ export class Deadlines {
     return due;
   }
 
-  putBack(lease: LeaseDeadline, lookMs: number): void {
+  putBack(lease: LeaseDeadline, checkAtMs: number): void {
     if (!this.holds(lease) || lease.revoking) return;
-    lease.lookMs = lookMs;
+    lease.checkAtMs = checkAtMs;
     this.#heap.push(lease);
   }
 }

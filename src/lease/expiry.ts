@@ -41,8 +41,8 @@ export class Expiry {
 
   /** Reschedules the timer. Call it after a change that may need an earlier check. */
   wake(): void {
-    const lookMs = this.#parts.deadlines.nextLookMs;
-    if (lookMs !== undefined) this.#arm(lookMs);
+    const checkAtMs = this.#parts.deadlines.nextCheckMs;
+    if (checkAtMs !== undefined) this.#arm(checkAtMs);
   }
 
   #arm(atMs: number): void {

@@ -13,7 +13,7 @@ import { type ApplyResult, CommandKind, type LeaseOwner } from '../mvcc/types.js
 import type { Router } from '../placement/types.js';
 import type { Runtime } from '../runtime/ports.js';
 import type { Attacher } from './attacher.js';
-import { pauseBeforeAsking } from './calls.js';
+import { waitBeforeRetry } from './calls.js';
 
 export interface Inspection {
   /** Whether all attached keys are within the permitted intervals. True for a lease that does not exist. */
@@ -111,7 +111,7 @@ export class LeasePermissions {
         const result = await home.propose(CommandKind.leaseRevokeChecked, check, undefined, 0, { fence });
         if (!errors.leaseChanged.is(result.error)) return result;
       }
-      await pauseBeforeAsking(runtime, deadlineMs);
+      await waitBeforeRetry(runtime, deadlineMs);
     }
   }
 

@@ -15,7 +15,7 @@ import type { Runtime, Timers } from '../runtime/ports.js';
 import type { Transactions } from '../txn/coordinator.js';
 import { type CurrentRevision, newestRevision } from '../txn/read-snapshots.js';
 import { Attacher } from './attacher.js';
-import { byHome, LeaderCalls, pauseBeforeAsking } from './calls.js';
+import { byHome, LeaderCalls, waitBeforeRetry } from './calls.js';
 import { LeaseHome } from './home.js';
 import { asOwner, LeasePermissions } from './lease-permissions.js';
 import { LeasePartition } from './partition.js';
@@ -231,7 +231,7 @@ class NodeLessor {
       if (this.#closed) throw errors.stopped();
       const [ttlSeconds = 0, renewal = 0] = await keepAlives.ask(id);
       if (ttlSeconds !== UNDECIDED) return { ttlSeconds, renewal };
-      await pauseBeforeAsking(this.#runtime, deadlineMs);
+      await waitBeforeRetry(this.#runtime, deadlineMs);
     }
   }
 

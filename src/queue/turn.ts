@@ -12,9 +12,9 @@ export interface View {
    */
   readonly ahead: readonly KeyValue[];
   /** Whether the same read saw the candidate's own key. Undefined if that was not checked. */
-  readonly isThere?: boolean;
+  readonly isPresent?: boolean;
   /** Whether there are later candidates. Undefined if that was not checked. */
-  readonly isFollowed?: boolean;
+  readonly hasSuccessor?: boolean;
 }
 
 export interface Change {
@@ -54,8 +54,8 @@ export async function takeTurn<Seen extends View>(
       // In a semaphore, the next candidate watches this one's key to learn that it is now the first waiter, so rewrite
       // the key to wake it. This can be needed even without a wait: the successor may have seen this candidate waiting
       // before this candidate read the queue.
-      const wakesSuccessor = beside > 0 && (waited || seen.isFollowed !== false);
-      if (!waited && !wakesSuccessor && seen.isThere === true) return { revision: undefined };
+      const wakesSuccessor = beside > 0 && (waited || seen.hasSuccessor !== false);
+      if (!waited && !wakesSuccessor && seen.isPresent === true) return { revision: undefined };
       const revision = await store.confirm(wakesSuccessor);
       return revision === undefined ? 'gone' : { revision };
     }

@@ -32,8 +32,8 @@ import { within } from '../runtime/within.js';
 import type { Revisions } from '../sequencer/sequencer.js';
 import type { Decided, WaitingTxn, Work } from './batch-types.js';
 import { Delivery, outcomeFor } from './decision-delivery.js';
-import { Evaluation, evaluateTogether, type FrozenGroup, freezeStates, type Together } from './evaluation.js';
-import { KeyMoves, type LeasesAhead } from './key-moves.js';
+import { type BatchResult, Evaluation, evaluateBatch, type FrozenGroup, freezeStates } from './evaluation.js';
+import { type DestinationLeases, KeyMoves } from './key-moves.js';
 import { dependsOnMove } from './move-throttle.js';
 import { participateIn, type TxnGroup, type TxnRuntime, UNTIL_LEADERSHIP_ENDS } from './participant.js';
 import { Attempts, WaitingTxns } from './waiting-txns.js';
@@ -86,7 +86,7 @@ export class Transactions {
   }
 
   /** The leases that each destination partition must accept before the next page of keys can move. */
-  leasesToMove(plan: PagePlan): Promise<readonly LeasesAhead[]> {
+  leasesToMove(plan: PagePlan): Promise<readonly DestinationLeases[]> {
     return this.#leading.get().moves.leases(plan);
   }
 
@@ -150,7 +150,7 @@ interface Batch {
 }
 
 /** G1: the idempotency records to store in the decision entry. */
-function idempotencyRecordsOf(outcomes: Together['outcomes'], { view }: Routes): DecidedAnswer[] {
+function idempotencyRecordsOf(outcomes: BatchResult['outcomes'], { view }: Routes): DecidedAnswer[] {
   return outcomes.flatMap(({ txn: { once, request }, outcome }) => {
     if (once === undefined || outcome instanceof Error) return [];
     const { id, fingerprint } = once;
@@ -292,7 +292,7 @@ class Coordinator {
     // C2: every write in these partitions is below `first`, and later writes will get higher revisions. C4: every
     // revision that a client may validly request is below `first` too.
     const evaluation = new Evaluation(frozen.partitions, frozen.states, first - 1);
-    const { outcomes, rest, changes, revision } = await evaluateTogether(
+    const { outcomes, rest, changes, revision } = await evaluateBatch(
       txns,
       evaluation,
       frozen.states,

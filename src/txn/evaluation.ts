@@ -130,7 +130,7 @@ export class Evaluation {
   }
 }
 
-export interface Together {
+export interface BatchResult {
   /** The response or error of each evaluated transaction, to be sent once the batch's outcome is certain. */
   readonly outcomes: readonly { readonly txn: WaitingTxn; readonly outcome: TxnAnswer | RpcError }[];
   /** Transactions left for the next batch, because this batch reached the size limit for changes or responses. */
@@ -168,14 +168,14 @@ function mayRunInOnePartition({ view }: Routes, request: TxnRequest): boolean {
  * `states` covers all participants, `first` is the revision for the first change, and `fence` is the system group's
  * current fence (U6).
  */
-export async function evaluateTogether(
+export async function evaluateBatch(
   txns: readonly WaitingTxn[],
   evaluation: Evaluation,
   states: readonly PartitionState[],
   routes: Routes,
   first: number,
   fence = 0,
-): Promise<Together> {
+): Promise<BatchResult> {
   const outcomes: { txn: WaitingTxn; outcome: TxnAnswer | RpcError }[] = [];
   const effects: Evaluated[] = [];
   const bytes = { changes: 0, answers: 0 };

@@ -32,7 +32,7 @@ import type { Decided, Work } from './batch-types.js';
 import { MoveBacklog, weightOf } from './move-backlog.js';
 
 /** A destination partition, and the leases of the keys that it will receive. */
-export interface LeasesAhead {
+export interface DestinationLeases {
   readonly group: GroupHandle;
   readonly leases: readonly bigint[];
 }
@@ -144,7 +144,7 @@ export class KeyMoves {
     return planned.outcome;
   }
 
-  async leases(plan: PagePlan): Promise<readonly LeasesAhead[]> {
+  async leases(plan: PagePlan): Promise<readonly DestinationLeases[]> {
     const { table, slots, next } = this.#viewOf(plan);
     const found = new Map<number, Set<bigint>>();
     const look = { plannedOn: plan.stamp, keysMax: this.#keysMaxOf(plan) };

@@ -27,7 +27,7 @@ export function snapshotAt(groups: readonly GroupHandle[], revision: number): Re
 interface Newest {
   readonly revision: number;
   /** Whether `revision` also covers the writes that all other partitions acknowledged before the call. */
-  readonly isOfAll: boolean;
+  readonly coversAllPartitions: boolean;
 }
 
 /**
@@ -61,12 +61,15 @@ export async function newestRevision(
 async function newestOf(groups: readonly GroupHandle[], revisions: CurrentRevision | undefined): Promise<Newest> {
   const [only, ...others] = groups;
   if (only !== undefined && others.length === 0) {
-    return { revision: await atNewest(revisions, () => only.reader.closedRevision()), isOfAll: false };
+    return { revision: await atNewest(revisions, () => only.reader.closedRevision()), coversAllPartitions: false };
   }
   invariant(revisions !== undefined, 'several partitions without a sequencer');
   // C3: the sequencer is queried after the request arrived.
   const sequenced = await askSequencer(revisions);
-  return { revision: sequenced ?? (await highestHeader(groups, revisions)), isOfAll: sequenced !== undefined };
+  return {
+    revision: sequenced ?? (await highestHeader(groups, revisions)),
+    coversAllPartitions: sequenced !== undefined,
+  };
 }
 
 /**
@@ -127,7 +130,7 @@ async function highestHeader(groups: readonly GroupHandle[], revisions: CurrentR
  * C4: validates a revision that a client requested, without adopting it as known. Rejects with futureRevision, or with
  * noLeader if that cannot be determined without the sequencer.
  */
-export async function checkNamed(
+export async function checkRequestedRevision(
   revision: number,
   groups: readonly GroupHandle[],
   revisions: CurrentRevision,
@@ -253,11 +256,15 @@ export class ReadSnapshots {
   }
 
   async #newest(groups: readonly GroupHandle[], named = 0): Promise<ReadSnapshot> {
-    if (this.#revisions !== undefined) await checkNamed(named, groups, this.#revisions);
+    if (this.#revisions !== undefined) await checkRequestedRevision(named, groups, this.#revisions);
     const asOfMs = this.#clock.monotonicMs();
     const snapshot = await newestSnapshot(groups, this.#revisions);
     if (groups.length > 1)
-      this.#addProof({ groups: snapshot.isOfAll ? undefined : groups, revision: snapshot.revision, asOfMs });
+      this.#addProof({
+        groups: snapshot.coversAllPartitions ? undefined : groups,
+        revision: snapshot.revision,
+        asOfMs,
+      });
     return snapshot;
   }
 

@@ -72,7 +72,7 @@ export class WaitingTxns {
   }
 
   /** Removes and returns the next batch, oldest first. Empty if no waiting transaction can run now. */
-  take(isLeftOut: (group: number) => boolean): WaitingTxn[] {
+  take(isExcluded: (group: number) => boolean): WaitingTxn[] {
     const now = this.#clock.monotonicMs();
     const taken: Item[] = [];
     const waiting = this.#items;
@@ -81,7 +81,7 @@ export class WaitingTxns {
     for (const item of waiting) {
       // The caller has already timed out.
       if (item.deadlineMs <= now) item.fail(errors.timeout());
-      else if (joins(taken, item) && !item.groups.some(isLeftOut)) taken.push(item);
+      else if (joins(taken, item) && !item.groups.some(isExcluded)) taken.push(item);
       else this.#put(item);
     }
     return taken;
