@@ -1,5 +1,5 @@
-// RPC handlers without a server library: the front (server/http2), the simulation, any later one joins
-// them to a wire.
+// Transport-independent types for RPC handlers. The listener (src/net/listener) and the simulator each connect the
+// handlers to their own transport.
 
 import type { Codec } from '../../proto/wire.js';
 import type { TlsConfig } from '../config.js';
@@ -10,27 +10,30 @@ import type { MemoryBudget, MemoryHold } from './memory-budget.js';
 export interface CallContext {
   /** Request metadata; keys in lower case. */
   readonly metadata: ReadonlyMap<string, string>;
-  /** The request as it came, for unary and server-streaming calls. May be kept, not changed. */
+  /** The encoded request, for unary and server-streaming calls. It may be retained but must not be modified. */
   readonly raw: Uint8Array;
-  /** `host:port` of the caller, for logs. */
+  /** `host:port` of the client, for logs. */
   readonly peer: string;
-  /** Of the caller's certificate, which the server has verified; undefined without one, and for JSON, as with etcd. */
+  /**
+   * Common name of the client's verified certificate. Undefined without a certificate and, as in etcd, for JSON gateway
+   * requests.
+   */
   readonly commonName: string | undefined;
-  /** Who calls, while users count. */
+  /** The authenticated user, when authentication is enabled. */
   readonly user?: string | undefined;
-  /** What the call holds of the member's memory budget; undefined on a transport that has none. */
+  /** The call's charge against the member's memory budget; undefined if the transport has no budget. */
   readonly memory?: MemoryHold | undefined;
-  /** Milliseconds left until the caller's deadline; undefined without one. */
+  /** Milliseconds left until the client's deadline; undefined if there is none. */
   readonly deadlineMs: number | undefined;
   /**
-   * Runs when the call ends before its handler ended it: cancelled, deadline passed, connection lost, malformed message.
-   * `byCaller`: it cancelled the call, or its end of the connection is gone; else this side gave the call up.
+   * `fn` runs if the call ends before its handler ends it: on cancellation, deadline, connection loss or a malformed
+   * message. `byCaller` is true if the client cancelled or disconnected, and false if the server aborted the call.
    */
   onCancel(fn: (byCaller: boolean) => void): void;
 }
 
 export interface ServerStream<Res> {
-  /** Takes a message or its encoding. False: wait for onDrain before sending more. */
+  /** Sends a message, which may already be encoded. If it returns false, wait for `onDrain` before sending more. */
   send(response: Res | Uint8Array): boolean;
   onDrain(fn: () => void): void;
   end(): void;
@@ -40,19 +43,22 @@ export interface ServerStream<Res> {
 
 export interface ClientStream<Req> {
   onMessage(fn: (request: Req) => void): void;
-  /** The caller half-closed; not called after a cancel. */
+  /** `fn` runs when the client half-closes the stream, but not after a cancellation. */
   onEnd(fn: () => void): void;
-  /** No message after this (but for a few already taken from the wire) until resume: the caller is slowed down. */
+  /**
+   * Stops delivering messages until `resume`, which applies backpressure to the client. A few messages that were
+   * already read may still be delivered.
+   */
   pause(): void;
   resume(): void;
 }
 
-/** A long message, encoded, of which nobody has to make one piece. */
+/** A large encoded message, held in pieces so that it need not be copied into one buffer. */
 export class LongMessage {
-  /** Joined they are the message. Each holds whole fields of it, and they stand in the order of their numbers. */
+  /** Concatenated, the pieces form the message. Each holds whole protobuf fields, in field-number order. */
   readonly pieces: readonly Uint8Array[];
   readonly bytes: number;
-  /** Whoever got it calls this when it has gone out, or will not. Once more does no harm. */
+  /** The recipient must call this once the message is sent or discarded. It is idempotent. */
   readonly release: () => void;
 
   constructor(pieces: readonly Uint8Array[], bytes: number, release: () => void) {
@@ -62,9 +68,9 @@ export class LongMessage {
   }
 }
 
-/** An answer, or its encoding. */
+/** A response, either as an object or already encoded. */
 export type Answer<Res> = Res | Uint8Array | LongMessage;
-/** What is at hand is returned as it is: it costs no promise. */
+/** A handler may return its response synchronously, which avoids the cost of a promise. */
 export type UnaryResult<Res> = Answer<Res> | Promise<Answer<Res>>;
 export type UnaryHandler<Req, Res> = (request: Req, context: CallContext) => UnaryResult<Res>;
 export type ServerStreamHandler<Req, Res> = (request: Req, out: ServerStream<Res>, context: CallContext) => void;
@@ -73,20 +79,32 @@ export type BidiHandler<Req, Res> = (input: ClientStream<Req>, out: ServerStream
 // biome-ignore lint/suspicious/noExplicitAny: a table holds methods of every type.
 type Any = any;
 
-/** What is known of a call before its request. */
+/** What is known about a call before its request message arrives. */
 export type CallOrigin = Pick<CallContext, 'peer' | 'commonName' | 'metadata'>;
 
-/** What a transport asks before it spends memory on a call. */
+/** Admission checks that a transport runs before it spends memory on a call. */
 export interface RequestGate {
-  /** An empty hold on the account of the caller's user, or else of its address. The transport closes it. */
+  /**
+   * Opens an empty memory hold on the account of the client's user, or of its address if there is no user. The
+   * transport must close it.
+   */
   open(origin: CallOrigin): MemoryHold;
-  /** Before a message of `bytes` is received. Throws RpcError if it would be refused whatever it contains. */
+  /**
+   * Called before a message of `bytes` is received. Throws RpcError if the message would be rejected whatever it
+   * contains.
+   */
   announce(origin: CallOrigin, bytes: number): void;
-  /** Before a message is decoded: the bytes that decoding will add. Throws as `announce`, and for too many operations. */
+  /**
+   * Called before a message is decoded; returns the extra bytes that decoding needs. Throws like `announce`, and also
+   * if the request has too many operations.
+   */
   measure(origin: CallOrigin, raw: Uint8Array): number;
 }
 
-/** One RPC of the table that a front serves. Without a gate, a call is charged to its address and nothing is refused early. */
+/**
+ * One RPC in a listener's method table. Without a gate, calls are charged to the client's address and are not rejected
+ * early.
+ */
 export type RpcMethod = { readonly gate?: RequestGate } & MethodOfKind;
 
 type MethodOfKind =
@@ -96,7 +114,7 @@ type MethodOfKind =
       readonly request: Codec<Any, Any>;
       readonly response: Codec<Any, Any>;
       readonly handler: UnaryHandler<Any, Any>;
-      /** Reads or writes keys, and leaves others their turn where there is too much to do. */
+      /** True for methods that read or write keys. Under overload they are rejected so that other calls can proceed. */
       readonly isBulk?: boolean;
     }
   | {
@@ -113,13 +131,13 @@ type MethodOfKind =
       readonly response: Codec<Any, Any>;
       readonly handler: BidiHandler<Any, Any>;
       /**
-       * When the server stops, its handler is told that the caller has half-closed, and may finish what it has begun; it gets
-       * no message after that. Default: the stream is cut, for it has no end of its own.
+       * If true, at shutdown the handler sees a half-close, gets no more messages and may finish the work it has
+       * started. By default the stream is aborted, because it would never end by itself.
        */
       readonly drains?: boolean;
     };
 
-/** An answer of a handler, in one piece. */
+/** Encodes a handler's response into a single buffer. */
 export function encodeAnswer({ response }: RpcMethod, answer: unknown): Uint8Array {
   if (answer instanceof Uint8Array) return answer;
   if (!(answer instanceof LongMessage)) return response.encode(answer);
@@ -127,7 +145,7 @@ export function encodeAnswer({ response }: RpcMethod, answer: unknown): Uint8Arr
   return Buffer.concat(answer.pieces, answer.bytes);
 }
 
-/** A message of a caller. Throws RpcError with the text of Go's servers. */
+/** Decodes a request message. Throws RpcError with grpc-go's error text. */
 export function decodeRequest({ request }: RpcMethod, raw: Uint8Array): unknown {
   try {
     return request.decode(raw);
@@ -142,26 +160,29 @@ export interface HttpRequest {
   readonly query: URLSearchParams;
   /** Names in lower case. */
   readonly headers: Readonly<Partial<Record<string, string>>>;
-  /** As it comes. A caller whose body is not read is slowed down; what is left when the answer has ended is thrown away. */
+  /**
+   * The body, as it arrives. Leaving it unread applies backpressure to the client. Any part still unread when the
+   * response ends is discarded.
+   */
   readonly body: AsyncIterable<Uint8Array>;
-  /** `host:port` of the caller. */
+  /** `host:port` of the client. */
   readonly peer: string;
   /** True for HTTP/1.1 without TLS, the only protocol that DNS rebinding can reach. */
   readonly isPlaintextHttp1?: boolean;
-  /** Runs when the caller goes before the answer has ended. */
+  /** `fn` runs if the client disconnects before the response has ended. */
   onClose(fn: () => void): void;
   /**
-   * Runs when the server stops before the answer has ended: at once, for answers that have no end of their own, and again
-   * with `isLast` shortly before the connection is cut, for the others.
+   * `fn` runs if the server shuts down before the response has ended. It runs at once, so that open-ended responses can
+   * finish, and again with `isLast` shortly before the connection is closed.
    */
   onStop(fn: (isLast: boolean) => void): void;
-  /** Resolves when the last byte of the response has left, or the caller has gone. */
+  /** Resolves when the last byte of the response is sent or the client disconnects. */
   readonly over?: Promise<void>;
 }
 
-/** A body that is written piece by piece. */
+/** A streaming response body. */
 export interface HttpOutput {
-  /** False: wait for onDrain before writing more. */
+  /** If it returns false, wait for `onDrain` before writing more. */
   write(text: string): boolean;
   onDrain(fn: () => void): void;
   end(): void;
@@ -176,56 +197,68 @@ export interface HttpResponse {
 /** Plain HTTP/1.1 routes by exact path; a path that is not listed gives 404. */
 export type HttpRoutes = ReadonlyMap<string, (request: HttpRequest) => Promise<HttpResponse>>;
 
-/** Of clients; kept up to date. */
+/** Live counts of client connections. */
 export interface ConnectionCounts {
   readonly open: number;
-  /** More are refused. */
+  /** Connections beyond this limit are rejected. */
   readonly max: number;
   readonly refused: number;
-  /** Refused for their certificates. */
+  /** Connections rejected because of their client certificates. */
   readonly untrusted: number;
 }
 
-/** Told of every call; counts for metrics. */
+/** Observes every call, for metrics. */
 export interface CallObserver {
   started(method: RpcMethod): void;
-  /** The call is over; `code` is the gRPC status that the caller got. */
+  /** The call has ended; `code` is the gRPC status sent to the client. */
   finished(method: RpcMethod, code: number): void;
-  /** Message bytes, frames not counted. */
+  /** Counts message bytes, excluding framing. */
   received(bytes: number): void;
   sent(bytes: number): void;
-  /** Told once by a front that bounds its connections. */
+  /** Called once, by a listener that limits its connections. */
   connections?(counts: ConnectionCounts): void;
-  /** Told once: how many requests each limit has refused, by its name; kept up to date. */
+  /** Called once with a live map from each limit's name to the number of requests it has rejected. */
   limits?(refused: ReadonlyMap<string, number>): void;
-  /** Told once; kept up to date. */
+  /** Called once with a live view of the memory budget. */
   memory?(budget: Pick<MemoryBudget, 'bytes' | 'bytesMax' | 'refused' | 'delayed'>): void;
 }
 
 export interface FrontOptions {
-  /** `host:port`, for TLS with `https://` before it; port 0 picks a free one. Or `unix://path`, `unixs://path`. */
+  /**
+   * Each address is `host:port`, `https://host:port` for TLS, `unix://path` or `unixs://path`. Port 0 picks a free
+   * port.
+   */
   readonly listen: readonly string[];
   readonly tls?: TlsConfig | undefined;
-  /** Of callers that were refused for their certificates. */
+  /** Logs clients that are rejected because of their certificates. */
   readonly logger?: Logger;
   readonly methods: readonly RpcMethod[];
   readonly http: HttpRoutes;
-  /** gRPC requests beyond this are refused by the transport with RESOURCE_EXHAUSTED. */
+  /** The transport rejects larger gRPC request messages with RESOURCE_EXHAUSTED. */
   readonly receiveBytesMax: number;
-  /** Calls that one connection may have open; callers are told, and wait. Default limits.callsPerConnectionMax, of which nobody is told. */
+  /**
+   * Maximum concurrent calls per connection. It is advertised to clients, which queue further calls. The default,
+   * `limits.callsPerConnectionMax`, is enforced but not advertised.
+   */
   readonly callsPerConnectionMax?: number | undefined;
   readonly observer?: CallObserver;
-  /** Shared by all listeners of a member. Default: one of its own. */
+  /** The memory budget that all listeners of a member share. By default the listener creates its own. */
   readonly budget?: MemoryBudget;
-  /** Until this resolves, gRPC clients see no usable connection; plain HTTP is served. Default: they are served at once. */
+  /**
+   * Until this resolves, gRPC clients see no usable connection, but plain HTTP is served. By default gRPC is served at
+   * once.
+   */
   readonly grpcAfter?: Promise<void> | undefined;
 }
 
 export interface Front {
-  /** Addresses that it listens on, in the order asked for. */
+  /** The bound addresses, in the order of the `listen` option. */
   readonly addresses: readonly string[];
-  /** So many clients may be connected; undefined: any number. */
+  /** Maximum number of client connections; undefined if unlimited. */
   readonly connectionsMax?: number;
-  /** Stops accepting, lets calls in flight finish for `graceMs`, then cuts them. Called again, the last grace counts. */
+  /**
+   * Stops accepting connections, gives calls in flight `graceMs` to finish, then aborts them. If called again, the
+   * latest grace period applies.
+   */
   close(graceMs: number): Promise<void>;
 }

@@ -1,4 +1,4 @@
-// A front on a free port, and callers of it, for tests; all of them end with the test.
+// Test helpers that start a listener on a free port and create clients for it. All are closed after each test.
 
 import { text } from 'node:stream/consumers';
 import { Client, credentials, Metadata, type ServiceError } from '@grpc/grpc-js';
@@ -18,16 +18,16 @@ export const unary = (path: string, handler: (request: KeyValue, context: CallCo
 });
 export const key = (text: string) => ({ key: Buffer.from(text) });
 
-/** Of the running test. */
-let front: Front | undefined;
-export const served = (): Front | undefined => front;
+/** The current test's listener. */
+let listener: Front | undefined;
+export const served = (): Front | undefined => listener;
 const clients: Client[] = [];
 
 export async function serve(
   methods: RpcMethod[],
   extra: Partial<Parameters<typeof createFront>[0]> = {},
 ): Promise<string> {
-  front = await createFront({
+  listener = await createFront({
     listen: ['127.0.0.1:0'],
     methods,
     http: new Map([
@@ -49,16 +49,16 @@ export async function serve(
     receiveBytesMax: RECEIVE_MAX,
     ...extra,
   });
-  return front.addresses[0] ?? '';
+  return listener.addresses[0] ?? '';
 }
 
 export function client(address: string, by = credentials.createInsecure()): Client {
-  const made = new Client(address, by, {
+  const created = new Client(address, by, {
     'grpc.max_receive_message_length': -1,
     'grpc.max_send_message_length': -1,
   });
-  clients.push(made);
-  return made;
+  clients.push(created);
+  return created;
 }
 
 export const raw = (bytes: Uint8Array): Buffer => Buffer.from(bytes);
@@ -85,12 +85,12 @@ export function call(
 
 export const failure = (promise: Promise<unknown>): Promise<ServiceError> =>
   promise.then(
-    () => Promise.reject(new Error('it should have failed')),
+    () => Promise.reject(new Error('expected the call to fail')),
     (error) => error as ServiceError,
   );
 
 afterEach(async () => {
-  for (const made of clients.splice(0)) made.close();
-  await front?.close(100);
-  front = undefined;
+  for (const created of clients.splice(0)) created.close();
+  await listener?.close(100);
+  listener = undefined;
 });

@@ -1,5 +1,5 @@
-// From bytes to frames whose form is right (RFC 9113, sections 3.4, 4 and 6). Whether one may come now on its stream is the
-// connection's business.
+// Parses bytes into well-formed frames (RFC 9113, sections 3.4, 4 and 6). The connection checks whether a frame is
+// allowed in its stream's current state.
 
 import {
   ConnectionError,
@@ -12,38 +12,41 @@ import {
   PREFACE,
 } from './frames.js';
 
-/** Told of each frame. PRIORITY asks for nothing that we do. */
+/** Receives each parsed frame. PRIORITY frames are validated and then ignored. */
 export interface FrameHandler {
-  /** Nothing more is read once this is true. */
+  /** The reader stops parsing once this is true. */
   readonly isClosed: boolean;
-  /** `framedBytes`: with the padding, as windows count them. The payload may lie in the buffer that was read. */
+  /** `framedBytes` includes padding, as flow control counts it. The payload may be a view into the read buffer. */
   data(stream: number, payload: Buffer, framedBytes: number, isLast: boolean): void;
-  /** A whole header block. It may lie in the buffer that was read. */
+  /** A complete header block. It may be a view into the read buffer. */
   headers(stream: number, block: Buffer, isLast: boolean): void;
   reset(stream: number, code: number): void;
   settings(values: readonly (readonly [id: number, value: number])[]): void;
   ping(payload: Buffer): void;
-  /** The oldest ping of this side is answered. */
+  /** The peer acknowledged our oldest outstanding PING. */
   pinged?(): void;
   windowUpdate(stream: number, bytes: number): void;
-  /** The other side takes no new stream. */
+  /** The peer accepts no new streams. */
   goaway?(code: number, reason: string): void;
 }
 
-/** Frames that one header block may come in. Empty ones count too: else a caller could send them without end. */
+/** Maximum frames per header block. Empty frames count too, or a peer could send them forever. */
 const BLOCK_FRAMES_MAX = 64;
-/** Of what the other side says of its reason. */
+/** Maximum bytes kept of a GOAWAY frame's debug text. */
 const GOAWAY_REASON_MAX = 200;
 
-/** Whoever calls begins with the preface; its reader has none to expect. */
+/** Only clients send the connection preface, so only a server's reader expects one. */
 export type ReadingSide = 'server' | 'caller';
 
 export class FrameReader {
   readonly #handler: FrameHandler;
-  /** Bytes of the preface that are still to come. */
+  /** Bytes of the preface not yet received. */
   #prefaceLeft: number;
   #hasSettings = false;
-  /** A frame that has come in part: room for its header, then for all of it; and what is filled of that. */
+  /**
+   * Buffer for a partly received frame, sized first for its header and then for the whole frame. `#filled` counts the
+   * bytes received.
+   */
   #partial: Buffer | undefined;
   #filled = 0;
   /** A header block that continues in CONTINUATION frames. */
@@ -75,7 +78,9 @@ export class FrameReader {
     }
   }
 
-  /** Takes what `partial` lacks, and reads it when it is whole. Returns how much that was. */
+  /**
+   * Copies the bytes that `partial` still lacks and parses the frame once it is complete. Returns the bytes consumed.
+   */
   #fill(partial: Buffer, chunk: Buffer, at: number): number {
     const taken = chunk.copy(partial, this.#filled, at);
     this.#filled += taken;
@@ -85,7 +90,7 @@ export class FrameReader {
       this.#partial = undefined;
       this.#frame(partial, 0, size);
     } else {
-      // Only now its length is known.
+      // The header is complete, so the frame's length is now known.
       this.#partial = Buffer.allocUnsafe(size);
       partial.copy(this.#partial);
     }
@@ -95,7 +100,7 @@ export class FrameReader {
   #preface(chunk: Buffer): number {
     const size = Math.min(chunk.length, this.#prefaceLeft);
     const from = PREFACE.length - this.#prefaceLeft;
-    if (PREFACE.compare(chunk, 0, size, from, from + size) !== 0) throw broken('preface');
+    if (PREFACE.compare(chunk, 0, size, from, from + size) !== 0) throw protocolError('invalid connection preface');
     this.#prefaceLeft -= size;
     return size;
   }
@@ -108,57 +113,57 @@ export class FrameReader {
 
   #dispatch(type: number, flags: number, stream: number, payload: Buffer): void {
     if (this.#block !== undefined && (type !== FrameType.continuation || stream !== this.#block.stream)) {
-      throw broken('a header block that is interrupted');
+      throw protocolError('header block interrupted by another frame');
     }
     if (!this.#hasSettings) {
-      if (type !== FrameType.settings || (flags & Flag.ack) !== 0) throw broken('preface without SETTINGS');
+      if (type !== FrameType.settings || (flags & Flag.ack) !== 0) throw protocolError('preface not followed by SETTINGS');
       this.#hasSettings = true;
     }
     const isLast = (flags & Flag.endStream) !== 0;
     switch (type) {
       case FrameType.data:
-        ofStream(stream);
+        requireStream(stream);
         this.#handler.data(stream, unpad(flags, payload), payload.length, isLast);
         break;
       case FrameType.headers:
-        ofStream(stream);
+        requireStream(stream);
         this.#headers(stream, isLast, (flags & Flag.endHeaders) !== 0, withoutPriority(stream, flags, payload));
         break;
       case FrameType.continuation:
         this.#continuation((flags & Flag.endHeaders) !== 0, payload);
         break;
       case FrameType.priority:
-        ofStream(stream);
-        ofLength(payload, 5);
+        requireStream(stream);
+        requireLength(payload, 5);
         checkDependency(stream, payload);
         break;
       case FrameType.rstStream:
-        ofStream(stream);
-        ofLength(payload, 4);
+        requireStream(stream);
+        requireLength(payload, 4);
         this.#handler.reset(stream, payload.readUInt32BE(0));
         break;
       case FrameType.settings:
-        ofConnection(stream);
+        requireNoStream(stream);
         this.#settings((flags & Flag.ack) !== 0, payload);
         break;
       case FrameType.ping:
-        ofConnection(stream);
-        ofLength(payload, 8);
+        requireNoStream(stream);
+        requireLength(payload, 8);
         if ((flags & Flag.ack) === 0) this.#handler.ping(payload);
         else this.#handler.pinged?.();
         break;
       case FrameType.windowUpdate:
-        ofLength(payload, 4);
+        requireLength(payload, 4);
         this.#handler.windowUpdate(stream, payload.readUInt32BE(0) & 0x7fffffff);
         break;
       case FrameType.goaway:
-        ofConnection(stream);
+        requireNoStream(stream);
         if (payload.length < 8) throw wrongLength();
         this.#handler.goaway?.(payload.readUInt32BE(4), payload.toString('latin1', 8, 8 + GOAWAY_REASON_MAX));
         break;
       case FrameType.pushPromise:
-        throw broken('PUSH_PROMISE');
-      // Frames of unknown types are for those who know them.
+        throw protocolError('unexpected PUSH_PROMISE');
+      // Frames of unknown types must be ignored.
       default:
         break;
     }
@@ -171,7 +176,7 @@ export class FrameReader {
 
   #continuation(isWhole: boolean, payload: Buffer): void {
     const block = this.#block;
-    if (block === undefined) throw broken('CONTINUATION of nothing');
+    if (block === undefined) throw protocolError('CONTINUATION without HEADERS');
     block.bytes += payload.length;
     block.parts.push(Buffer.from(payload));
     if (block.bytes > HEADER_BLOCK_BYTES_MAX || block.parts.length > BLOCK_FRAMES_MAX) {
@@ -184,7 +189,7 @@ export class FrameReader {
 
   #settings(isAck: boolean, payload: Buffer): void {
     if (isAck) {
-      ofLength(payload, 0);
+      requireLength(payload, 0);
       return;
     }
     if (payload.length % 6 !== 0) throw wrongLength();
@@ -195,32 +200,32 @@ export class FrameReader {
   }
 }
 
-/** Of the frame that begins at `at`, whose header is there. */
+/** Total size of the frame that starts at `at`. Its header must be complete. */
 function sizeAt(bytes: Buffer, at: number): number {
   const length = bytes.readUIntBE(at, 3);
   if (length > FRAME_BYTES_MAX) throw new ConnectionError(H2Code.frameSizeError, 'frame too large');
   return FRAME_HEADER_BYTES + length;
 }
 
-const broken = (what: string): ConnectionError => new ConnectionError(H2Code.protocolError, what);
-const wrongLength = (): ConnectionError => new ConnectionError(H2Code.frameSizeError, 'length of a frame');
+const protocolError = (what: string): ConnectionError => new ConnectionError(H2Code.protocolError, what);
+const wrongLength = (): ConnectionError => new ConnectionError(H2Code.frameSizeError, 'invalid frame length');
 
-function ofStream(stream: number): void {
-  if (stream === 0) throw broken('a frame without its stream');
+function requireStream(stream: number): void {
+  if (stream === 0) throw protocolError('stream frame with stream ID 0');
 }
 
-function ofConnection(stream: number): void {
-  if (stream !== 0) throw broken('a frame of the connection on a stream');
+function requireNoStream(stream: number): void {
+  if (stream !== 0) throw protocolError('connection frame with a nonzero stream ID');
 }
 
-function ofLength(payload: Buffer, bytes: number): void {
+function requireLength(payload: Buffer, bytes: number): void {
   if (payload.length !== bytes) throw wrongLength();
 }
 
 function unpad(flags: number, payload: Buffer): Buffer {
   if ((flags & Flag.padded) === 0) return payload;
   const padding = payload[0];
-  if (padding === undefined || padding >= payload.length) throw broken('padding');
+  if (padding === undefined || padding >= payload.length) throw protocolError('invalid padding');
   return payload.subarray(1, payload.length - padding);
 }
 
@@ -232,7 +237,7 @@ function withoutPriority(stream: number, flags: number, payload: Buffer): Buffer
   return block.subarray(5);
 }
 
-/** RFC 7540, section 5.3.1. */
+/** A stream must not depend on itself (RFC 7540, section 5.3.1). */
 function checkDependency(stream: number, priority: Buffer): void {
-  if ((priority.readUInt32BE(0) & 0x7fffffff) === stream) throw broken('a stream that depends on itself');
+  if ((priority.readUInt32BE(0) & 0x7fffffff) === stream) throw protocolError('stream depends on itself');
 }

@@ -1,4 +1,4 @@
-// Frames of HTTP/2 (RFC 9113).
+// HTTP/2 frame constants and encoders (RFC 9113).
 
 export const FrameType = {
   data: 0,
@@ -39,16 +39,19 @@ export const H2Code = {
 export type H2Code = (typeof H2Code)[keyof typeof H2Code];
 
 export const FRAME_HEADER_BYTES = 9;
-/** The largest frame that we accept, the protocol's smallest bound, and the largest that we send, whatever a caller takes. */
+/**
+ * The largest frame payload that we accept or send, even if the peer allows more. It is the lowest limit that the
+ * protocol permits.
+ */
 export const FRAME_BYTES_MAX = 16_384;
-/** Of a request's header block, and of the list that it stands for. */
+/** Size limit for a request's header block, both encoded and decoded. */
 export const HEADER_BLOCK_BYTES_MAX = 64 * 1024;
 export const WINDOW_DEFAULT = 65_535;
 export const WINDOW_MAX = 0x7fffffff;
 
 export const PREFACE = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n', 'latin1');
 
-/** The connection is broken beyond one stream; it is told so and closed. */
+/** An error that affects the whole connection, not just one stream. The connection is closed with GOAWAY. */
 export class ConnectionError extends Error {
   override readonly name = 'ConnectionError';
   readonly code: H2Code;
@@ -59,7 +62,7 @@ export class ConnectionError extends Error {
   }
 }
 
-/** Writes a frame header at `at`; returns the position behind it. */
+/** Writes a frame header at `at` and returns the offset after it. */
 export function writeFrameHeader(
   out: Buffer,
   at: number,
@@ -80,7 +83,7 @@ export function writeFrameHeader(
   return at + FRAME_HEADER_BYTES;
 }
 
-/** A whole small frame. */
+/** Encodes a small frame into a new buffer. */
 export function frame(type: number, flags: number, stream: number, payload: Uint8Array): Buffer {
   const out = Buffer.allocUnsafe(FRAME_HEADER_BYTES + payload.length);
   out.set(payload, writeFrameHeader(out, 0, payload.length, type, flags, stream));

@@ -32,15 +32,15 @@ describe('HPACK', () => {
     }
   });
 
-  it('has a list that it does not exceed, and goes on behind one that is too long', () => {
+  it('rejects a header list over the size limit, and still decodes the next block', () => {
     const decoder = new HpackDecoder(1_000);
-    // One long field enters the table and is named again and again.
+    // One large field is added to the table and then referenced many times.
     const long = Buffer.concat([bytes('4001 61 7f 49'), Buffer.alloc(200, 'v')]);
     expect(decoder.decode(Buffer.concat([long, Buffer.alloc(60_000, 0xbe)]))).toBeUndefined();
     expect(decoder.decode(bytes('be'))).toEqual([['a', 'v'.repeat(200)]]);
   });
 
-  it('follows the table of any encoder', () => {
+  it('keeps its table in sync with a randomized encoder', () => {
     for (let seed = 1; seed <= 200; seed++) {
       const random = seeded(seed);
       const encoder = new AnyEncoder(random);
@@ -52,7 +52,7 @@ describe('HPACK', () => {
     }
   });
 
-  it('decodes anything, or says that it can not', () => {
+  it('either decodes arbitrary input or throws HpackError', () => {
     for (let seed = 1; seed <= 300; seed++) {
       const random = seeded(seed);
       const encoder = new AnyEncoder(random);
@@ -70,12 +70,12 @@ describe('HPACK', () => {
   });
 });
 
-/** Few names and values, so that they come again; some are larger than a small table. */
+/** Draws from few names and values so that they repeat. Some headers are larger than a small table. */
 function anyHeader(random: Random): Header {
   return [`n${random.below(12)}`, 'v'.repeat(random.below(10) === 0 ? 5_000 : random.below(9) * random.below(40))];
 }
 
-/** Makes every choice that an encoder has, but Huffman codes, with dice. */
+/** An encoder that picks randomly among all representations except Huffman coding. */
 class AnyEncoder {
   readonly #random: Random;
   #table: Header[] = [];
@@ -114,7 +114,7 @@ class AnyEncoder {
     this.#evict();
   }
 
-  /** RFC 7541, section 4.4: the oldest go until the rest fits. */
+  /** Evicts the oldest entries until the rest fit (RFC 7541, section 4.4). */
   #evict(): void {
     let size = 0;
     const kept = this.#table.findIndex(([name, value]) => {

@@ -1,10 +1,10 @@
-// HPACK (RFC 7541): decodes header blocks, and encodes their fields without a table.
+// HPACK (RFC 7541): decodes header blocks, and encodes header fields as unindexed literals.
 
 import { decodeHuffman } from './huffman.js';
 
 export type Header = readonly [name: string, value: string];
 
-/** RFC 7541, appendix A: names, and their values behind `=`. */
+/** The static table (RFC 7541, appendix A), written as `name` or `name=value`. */
 const STATIC: readonly Header[] = `
   :authority | :method=GET | :method=POST | :path=/ | :path=/index.html | :scheme=http | :scheme=https |
   :status=200 | :status=204 | :status=206 | :status=304 | :status=400 | :status=404 | :status=500 | accept-charset |
@@ -20,13 +20,13 @@ const STATIC: readonly Header[] = `
   .map((entry) => entry.trim().split('='))
   .map(([name = '', value = '']) => [name, value]);
 
-/** What an entry is reckoned to take beside its text (RFC 7541 section 4.1). */
+/** Bytes that each table entry counts for in addition to its name and value (RFC 7541, section 4.1). */
 const ENTRY_OVERHEAD_BYTES = 32;
 
-/** The table size that we announce by saying nothing of it. */
+/** The protocol's default dynamic table size. It applies because our SETTINGS specify no other. */
 export const TABLE_BYTES_DEFAULT = 4_096;
 
-/** The connection cannot go on: both sides' tables may differ from here. */
+/** Fatal to the connection, because the two sides' dynamic tables may now differ. */
 export class HpackError extends Error {
   override readonly name = 'HpackError';
 }
@@ -35,21 +35,25 @@ const sizeOf = (header: Header): number => header[0].length + header[1].length +
 
 /** Decodes the header blocks of one connection, in order. */
 export class HpackDecoder {
-  /** Newest first. */
+  /** The dynamic table, newest entry first. */
   readonly #table: Header[] = [];
   readonly #listBytesMax: number;
   #tableBytes = 0;
   #tableBytesMax = TABLE_BYTES_DEFAULT;
   #block: Buffer = Buffer.alloc(0);
   #at = 0;
-  /** Grows with each change of the table: equal blocks mean equal headers only between two changes. */
+  /**
+   * Number of changes to the dynamic table. Identical blocks decode to identical headers only while it stays the same.
+   */
   changes = 0;
 
   constructor(listBytesMax: number) {
     this.#listBytesMax = listBytesMax;
   }
 
-  /** Undefined: the list is too long to be kept, and the table has followed it all the same. Throws HpackError. */
+  /**
+   * Returns undefined if the header list exceeds the size limit; the dynamic table is still updated. Throws HpackError.
+   */
   decode(block: Buffer): Header[] | undefined {
     this.#block = block;
     this.#at = 0;
@@ -89,7 +93,7 @@ export class HpackDecoder {
 
   #entry(index: number): Header {
     const header = index <= STATIC.length ? STATIC[index - 1] : this.#table[index - STATIC.length - 1];
-    if (header === undefined) throw new HpackError(`no entry ${index}`);
+    if (header === undefined) throw new HpackError(`no table entry at index ${index}`);
     return header;
   }
 
@@ -101,7 +105,7 @@ export class HpackDecoder {
   }
 
   #resize(bytes: number): void {
-    if (bytes > TABLE_BYTES_DEFAULT) throw new HpackError('table size above the announced one');
+    if (bytes > TABLE_BYTES_DEFAULT) throw new HpackError('table size exceeds the advertised limit');
     this.changes++;
     this.#tableBytesMax = bytes;
     this.#evict();
@@ -149,7 +153,9 @@ export class HpackDecoder {
 
 // ---- encoding ----
 
-/** A literal that enters no table, with its name spelt out. Strings below 127 bytes have one byte of length. */
+/**
+ * Encodes a literal field with a literal name, without indexing. A string shorter than 127 bytes has a one-byte length.
+ */
 export function literal(name: string, value: string): Buffer {
   return Buffer.concat([Buffer.from([0x00]), lengthPrefixed(name), lengthPrefixed(value)]);
 }
@@ -159,7 +165,7 @@ export function lengthPrefixed(text: string): Buffer {
   return Buffer.concat([integer(7, 0, bytes.length), bytes]);
 }
 
-/** An HPACK integer behind the flag bits `first`. */
+/** Encodes an HPACK integer. `first` holds the flag bits of the first byte. */
 export function integer(prefixBits: number, first: number, value: number): Buffer {
   const max = (1 << prefixBits) - 1;
   if (value < max) return Buffer.from([first | value]);
@@ -170,5 +176,8 @@ export function integer(prefixBits: number, first: number, value: number): Buffe
   return Buffer.from(out);
 }
 
-/** Begins a block whose sender uses no table, whatever size the other side announces (RFC 7541, section 4.2). */
+/**
+ * A table size update to 0. It starts a block from a sender that uses no dynamic table, whatever size the peer allows
+ * (RFC 7541, section 4.2).
+ */
 export const TABLE_EMPTIED = Buffer.from([0x20]);

@@ -1,6 +1,6 @@
 // The Huffman code of HPACK (RFC 7541, appendix B). It is canonical: codes follow from their lengths.
 
-/** Symbols by code length in bits, in order of their codes; 256 ends a string. */
+/** Symbols by code length in bits, in code order. Symbol 256 is the end-of-string marker (EOS). */
 const SYMBOLS: ReadonlyMap<number, string> = new Map([
   [5, '48 49 50 97 99 101 105 111 115 116'],
   [6, '32 37 45 46 47 51 52 53 54 55 56 57 61 65 95 98 100 102 103 104 108 109 110 112 114 117'],
@@ -30,12 +30,12 @@ const SYMBOLS: ReadonlyMap<number, string> = new Map([
 ]);
 
 const END = 256;
-/** Padding is the beginning of END's code, and shorter than a byte (RFC 7541 section 5.2). */
+/** Padding must be a prefix of END's code and shorter than a byte (RFC 7541, section 5.2). */
 const PADDING_BITS_MAX = 7;
 
 /**
- * The code as a tree: node n has its children at 2n and 2n + 1. A positive entry is a node, a
- * negative one the symbol -(entry + 1); 0 is never a child, for the root is no one's.
+ * The decoding tree. Node n has its children at indexes 2n and 2n + 1. A positive entry is a node number, and a
+ * negative entry is the symbol -(entry + 1). 0 means unset, since the root is never a child.
  */
 const tree: Int16Array = (() => {
   const nodes = new Int16Array(2 * 512);
@@ -59,9 +59,9 @@ const tree: Int16Array = (() => {
   return nodes;
 })();
 
-/** The string as latin1. Undefined when the bytes are no such code. */
+/** Decodes to a latin1 string. Returns undefined if the bytes are not valid Huffman code. */
 export function decodeHuffman(bytes: Uint8Array): string | undefined {
-  // The shortest code has five bits.
+  // The shortest code has five bits, which bounds the output size.
   const out = Buffer.allocUnsafe(Math.ceil((bytes.length * 8) / 5));
   let size = 0;
   let at = 0;

@@ -1,13 +1,16 @@
-// Messages of a gRPC stream (a flag, the length in 4 bytes, and so many bytes) out of the DATA frames that carry them.
+// Reassembles gRPC messages (a flag byte, a 4-byte length and the payload) from DATA frames.
 
 import { ConnectionError, H2Code } from './frames.js';
 
-/** Compressed flag and length. */
+/** Size of a gRPC message's prefix: the compressed flag and the length. */
 export const MESSAGE_HEADER_BYTES = 5;
-/** Room is made for so much at once; for more when so much has come: who announces a long message need not send it. */
-const TRUSTED_BYTES = 1024 * 1024;
+/**
+ * Maximum initial allocation for a message. The buffer then grows as data arrives, because a peer can declare a large
+ * message and never send it.
+ */
+const INITIAL_BUFFER_BYTES_MAX = 1024 * 1024;
 
-/** Bytes of messages that have come in part, of all who share it. */
+/** Bytes allocated for partly received messages, and their limit, shared by several readers. */
 export interface Assembling {
   readonly bytesMax: number;
   bytes: number;
@@ -18,22 +21,25 @@ export class MessageReader {
   readonly #deliver: (message: Buffer) => void;
   readonly #header = Buffer.alloc(MESSAGE_HEADER_BYTES);
   #headerFilled = 0;
-  /** Of the message that has come in part. */
+  /** Declared length of the partly received message. */
   #length = 0;
-  /** What has come of it, and room for more. */
+  /** Buffer for the partly received message. It may still be smaller than `#length`. */
   #message: Buffer | undefined;
   #filled = 0;
-  #isOver = false;
+  #isEnded = false;
 
   constructor(assembling: Assembling, deliver: (message: Buffer) => void) {
     this.#assembling = assembling;
     this.#deliver = deliver;
   }
 
-  /** Messages that lie in `payload` as a whole are parts of it. Throws ConnectionError. */
+  /**
+   * A message that lies entirely within `payload` is delivered as a view into it, without a copy. Throws
+   * ConnectionError.
+   */
   read(payload: Buffer): void {
     let at = 0;
-    while (at < payload.length && !this.#isOver) {
+    while (at < payload.length && !this.#isEnded) {
       if (this.#message !== undefined) at += this.#fill(this.#message, payload, at);
       else if (this.#headerFilled === 0 && payload.length - at >= MESSAGE_HEADER_BYTES) {
         const length = lengthAt(payload, at);
@@ -52,24 +58,24 @@ export class MessageReader {
   }
 
   #begin(length: number): void {
-    if (length > this.#assembling.bytesMax) throw tooMuch();
+    if (length > this.#assembling.bytesMax) throw messageTooLarge();
     this.#headerFilled = 0;
     this.#length = length;
     this.#filled = 0;
-    this.#grow(Math.min(length, TRUSTED_BYTES));
+    this.#grow(Math.min(length, INITIAL_BUFFER_BYTES_MAX));
     if (length === 0) this.#finish();
   }
 
   #grow(size: number): void {
     const former = this.#message;
     const added = size - (former?.length ?? 0);
-    if (this.#assembling.bytes + added > this.#assembling.bytesMax) throw tooMuch();
+    if (this.#assembling.bytes + added > this.#assembling.bytesMax) throw messageTooLarge();
     this.#assembling.bytes += added;
     this.#message = Buffer.allocUnsafeSlow(size);
     former?.copy(this.#message);
   }
 
-  /** Returns how much of `payload` belongs to the message. */
+  /** Copies bytes from `payload` into the message and returns how many it consumed. */
   #fill(message: Buffer, payload: Buffer, at: number): number {
     const taken = payload.copy(message, this.#filled, at);
     this.#filled += taken;
@@ -89,16 +95,16 @@ export class MessageReader {
     this.#message = undefined;
   }
 
-  /** Nothing more is delivered, also of what is being read. */
+  /** Stops delivering messages, even from a `read` in progress. */
   end(): void {
-    this.#isOver = true;
+    this.#isEnded = true;
     this.#release();
   }
 }
 
 function lengthAt(bytes: Buffer, at: number): number {
-  if (bytes[at] !== 0) throw new ConnectionError(H2Code.protocolError, 'a compressed message');
+  if (bytes[at] !== 0) throw new ConnectionError(H2Code.protocolError, 'compressed messages are not supported');
   return bytes.readUInt32BE(at + 1);
 }
 
-const tooMuch = (): ConnectionError => new ConnectionError(H2Code.enhanceYourCalm, 'message too large');
+const messageTooLarge = (): ConnectionError => new ConnectionError(H2Code.enhanceYourCalm, 'message too large');

@@ -1,22 +1,27 @@
-// What goes out on a connection: what leaves in one turn is put together into one write.
+// A connection's output buffer. It batches everything sent in one event-loop tick into one socket write.
 
 import type { Socket } from 'node:net';
 import { Flag, FRAME_BYTES_MAX, FRAME_HEADER_BYTES, FrameType, writeFrameHeader } from './frames.js';
 
 const CHUNK_BYTES = 64 * 1024;
-/** From here on a buffer goes out as it is; below, copying costs less than another part of a write. */
+/**
+ * Larger buffers are written without copying. For smaller ones, a copy is cheaper than an extra segment in the write.
+ */
 const COPY_BYTES_MAX = 8 * 1024;
-/** With so much not taken by the kernel, streams hold their messages back. */
+/** Above this many unsent bytes, streams apply backpressure to their senders. */
 const CONGESTED_BYTES = 1024 * 1024;
-/** With so much, long answers wait: what is short has only that before it. */
+/** Above this many unsent bytes, large responses pause, so that little is queued ahead of a small response. */
 const FULL_BYTES = 256 * 1024;
-/** With so much, nothing more is read from the caller: it makes us answer and does not read. */
+/**
+ * Above this many unsent bytes, the connection stops reading: the peer is sending requests without reading the
+ * responses.
+ */
 const CHOKED_BYTES = 4 * 1024 * 1024;
 
 export class Output {
   readonly #socket: Socket;
   #chunk: Buffer = Buffer.allocUnsafeSlow(CHUNK_BYTES);
-  /** The part of the chunk that is filled and not yet handed on. */
+  /** `#start` to `#end` is the range of the chunk that is filled but not yet moved to `#parts`. */
   #start = 0;
   #end = 0;
   #parts: Uint8Array[] = [];
@@ -43,12 +48,12 @@ export class Output {
     return this.#waitingBytes > CHOKED_BYTES;
   }
 
-  /** The buffer that was reserved last. */
+  /** The buffer that `reserve` last returned. */
   get chunk(): Buffer {
     return this.#chunk;
   }
 
-  /** The buffer to write the next `bytes` (at most CHUNK_BYTES) to, at the position that `claim` gives. */
+  /** Returns a buffer with space for `bytes` (at most CHUNK_BYTES). Write to it at the offset that `claim` returns. */
   reserve(bytes: number): Buffer {
     if (this.#end + bytes > this.#chunk.length) {
       this.#seal();
@@ -59,7 +64,7 @@ export class Output {
     return this.#chunk;
   }
 
-  /** The position of reserved bytes; they count as written. */
+  /** Marks reserved bytes as written and returns their offset. */
   claim(bytes: number): number {
     const at = this.#end;
     this.#end += bytes;
@@ -79,14 +84,14 @@ export class Output {
     chunk.set(bytes, this.claim(bytes.length));
   }
 
-  /** A frame, without a buffer of its own. */
+  /** Writes a frame directly into the shared chunk. */
   frame(type: number, flags: number, stream: number, payload: Uint8Array): void {
     const size = FRAME_HEADER_BYTES + payload.length;
     const out = this.reserve(size);
     out.set(payload, writeFrameHeader(out, this.claim(size), payload.length, type, flags, stream));
   }
 
-  /** A header block, in as many frames as it needs. */
+  /** Writes a header block as a HEADERS frame and any CONTINUATION frames that it needs. */
   headers(stream: number, block: Uint8Array, isLast: boolean): void {
     const max = FRAME_BYTES_MAX;
     const flags = (block.length <= max ? Flag.endHeaders : 0) | (isLast ? Flag.endStream : 0);
@@ -104,7 +109,7 @@ export class Output {
     this.#start = this.#end;
   }
 
-  /** After the promises that this turn settles: their answers leave together. */
+  /** Schedules a flush after the promises that settle in this tick, so that their responses share one write. */
   #schedule(): void {
     if (this.#scheduled) return;
     this.#scheduled = true;

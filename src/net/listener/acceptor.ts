@@ -1,4 +1,4 @@
-// gRPC over HTTP/2 without a server library.
+// Accepts HTTP/2 connections and serves gRPC on them, without a server library.
 
 import type { FrontOptions } from '../../rpc/handlers.js';
 import type { MemoryBudget } from '../../rpc/memory-budget.js';
@@ -11,7 +11,7 @@ import { Turns } from './http2-stream.js';
 import type { Acceptor } from './listener.js';
 import type { ServerShared } from './listener-context.js';
 
-/** How often deadlines are looked at. Callers keep their own time: this only frees what nobody waits for. */
+/** How often deadlines are checked. Clients enforce their own deadlines, so the check only frees abandoned calls. */
 const EXPIRE_INTERVAL_MS = 50;
 
 export function createGrpcAcceptor(options: FrontOptions, budget: MemoryBudget): Acceptor {

@@ -12,9 +12,9 @@ const revoke: RpcMethod = { kind: 'unary', ...LeaseService.leaseRevoke, handler 
 const watch: RpcMethod = { kind: 'bidi', ...WatchService.watch, handler() {} };
 
 const READ_BYTES = 64 * 1024;
-/** Of requests of 200 bytes. */
+/** Assumes requests of 200 bytes. */
 const REQUESTS_PER_READ = 300;
-/** What an event loop does for a request, ms: reads it, answers it; or refuses it. */
+/** Event-loop time in milliseconds to read a request, to respond to it, and to reject it. */
 const READ_MS = 0.2;
 const ANSWER_MS = 0.3;
 const REFUSE_MS = 0.03;
@@ -30,7 +30,7 @@ beforeEach(() => {
 });
 afterEach(() => vi.unstubAllGlobals());
 
-/** One connection, and the pings on it that are not answered. */
+/** Creates a connection and a list of its unacknowledged PINGs. */
 function connect() {
   const socket = {
     isPaused: false,
@@ -48,7 +48,7 @@ function connect() {
   return { socket, pings, backlog };
 }
 
-/** What is read there now was sent so long ago. */
+/** Creates a backlog whose current data was sent `ms` ago. */
 function waitedFor(ms: number): Backlog {
   const { backlog } = connect();
   backlog.read(READ_BYTES);
@@ -64,10 +64,10 @@ interface Load {
   readonly seconds: number;
 }
 
-/** A server whose event loop is all that it has, and a caller who sends on without regard. */
+/** Simulates a server limited only by its event loop, and a client that never backs off. */
 function serve({ perSecond = 0, inFlight = 0, timeoutMs, seconds }: Load) {
   const { socket, pings, backlog } = connect();
-  /** When each was sent; undefined: the answer to a ping. */
+  /** Send time of each unread request; undefined marks a PING acknowledgement. */
   let wire: (number | undefined)[] = [];
   let open: { readonly sentMs: number; readonly readyMs: number }[] = [];
   let [sent, good, refused] = [0, 0, 0];
@@ -112,26 +112,26 @@ function serve({ perSecond = 0, inFlight = 0, timeoutMs, seconds }: Load) {
   return { good: good / seconds / PER_SECOND, refused, longestTurnMs };
 }
 
-describe('a backlog', () => {
-  it('keeps most of the throughput when a caller asks for three times as much', () => {
+describe('Backlog', () => {
+  it('keeps most of its throughput when the load is three times its capacity', () => {
     const { good, refused } = serve({ perSecond: 3 * PER_SECOND, timeoutMs: 1_000, seconds: 30 });
     expect(good).toBeGreaterThan(0.8);
     expect(refused).toBeGreaterThan(0);
   });
 
-  it('refuses no burst that is answered in time', () => {
+  it('does not reject a burst that can be served in time', () => {
     const { good, refused } = serve({ inFlight: 5_000, timeoutMs: 10_000, seconds: 10 });
     expect(refused).toBe(0);
     expect(good).toBeGreaterThan(0.95);
   });
 
-  it('gives others their turn in between', () => {
+  it('yields to other work between reads', () => {
     const { longestTurnMs } = serve({ inFlight: 5_000, timeoutMs: 10_000, seconds: 5 });
-    // Two reads with their answers, and not thirty-two.
+    // A tick handles two reads and their responses, not thirty-two.
     expect(longestTurnMs).toBeLessThan(3 * REQUESTS_PER_READ * (READ_MS + ANSWER_MS));
   });
 
-  it('knows how long what it reads has waited, once the caller answers a ping', () => {
+  it('measures how long data has waited, using PING acknowledgements', () => {
     const { backlog, pings } = connect();
     backlog.read(READ_BYTES);
     expect([pings.length, backlog.waitedMs]).toEqual([1, 0]);
@@ -139,23 +139,23 @@ describe('a backlog', () => {
     backlog.read(READ_BYTES);
     expect(backlog.waitedMs).toBe(700);
     expect(errors.overloaded(backlog.retryAfterMs).retryAfterMs).toBe(800);
-    // That was all: whoever is slow to answer a ping has sent nothing meanwhile.
+    // A short read means that the socket is drained, so a slow PING acknowledgement does not indicate a backlog.
     backlog.read(1);
     expect(backlog.waitedMs).toBe(0);
   });
 
-  it('lets leases go before puts and gets', () => {
+  it('admits lease requests while it rejects puts and gets', () => {
     const backlog = waitedFor(700);
     expect(backlog.refuses(put, 1_000)).toBe(true);
     expect(backlog.refuses(revoke, 1_000)).toBe(false);
-    // There is too much to do, not too late for this one.
+    // This call is not late, so it is rejected only if too many calls are in flight.
     for (let i = 1; i < limits.overloadedCallsMax; i++) backlog.began(put);
     expect(backlog.refuses(put, 10_000)).toBe(false);
     backlog.began(put);
     expect(backlog.refuses(put, 10_000)).toBe(true);
   });
 
-  it('refuses nobody any more when no call has come too late for a second, whoever has many open', () => {
+  it('stops rejecting after a second without late calls, however many calls are open', () => {
     const backlog = waitedFor(700);
     expect(backlog.refuses(put, 1_000)).toBe(true);
     backlog.read(1);
@@ -167,7 +167,7 @@ describe('a backlog', () => {
     expect(refused.at(-1)).toBe(1_700);
   });
 
-  it('refuses for longer each time that calls soon come too late again, and begins anew after a quiet time', () => {
+  it('lengthens the cooldown when overload returns quickly, and resets it after a quiet period', () => {
     const { backlog } = connect();
     for (let i = 0; i < 2 * limits.overloadedCallsMax; i++) backlog.began(put);
     const refusedMs = (): number => {
@@ -182,7 +182,7 @@ describe('a backlog', () => {
     expect(refusedMs()).toBe(1_100);
   });
 
-  it('once calls come too late, refuses all until next to nothing waits', () => {
+  it('rejects all bulk calls after a late one, until the backlog is almost empty', () => {
     const backlog = waitedFor(700);
     expect(backlog.refuses(put, 1_000)).toBe(true);
     backlog.pinged();
@@ -195,7 +195,7 @@ describe('a backlog', () => {
     expect(backlog.refuses(put, 1_000)).toBe(false);
   });
 
-  it('admits fewer after a call was refused where it would have waited for others', () => {
+  it('admits fewer calls after a handler reports overload', () => {
     const { backlog } = connect();
     for (let i = 0; i < 2 * limits.overloadedCallsMax; i++) backlog.began(put);
     expect(backlog.refuses(put, 10_000)).toBe(false);
@@ -205,7 +205,7 @@ describe('a backlog', () => {
     expect(backlog.refuses(put, 10_000)).toBe(false);
   });
 
-  it('refuses no call without a deadline for the time that it has waited', () => {
+  it('never treats a call without a deadline as late', () => {
     const { backlog } = connect();
     backlog.read(READ_BYTES);
     nowMs = 60_000;
@@ -213,7 +213,7 @@ describe('a backlog', () => {
     expect([backlog.waitedMs, backlog.refuses(put, undefined)]).toEqual([60_000, false]);
   });
 
-  it('reads nothing more from a caller who does not read, when others have had their turn', () => {
+  it('does not resume a held socket on the next tick', () => {
     const { socket, backlog } = connect();
     backlog.read(READ_BYTES);
     nowMs = 2 * limits.readingTurnMs;

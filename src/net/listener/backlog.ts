@@ -1,44 +1,50 @@
-// What a caller has sent and this member has not read yet. It waits on the way, where nobody sees its age. So while more comes than is
-// read, the caller gets a PING now and then: its answer stands in line behind all that was sent before.
+// Estimates how long a client's requests wait before this member reads them, and sheds load when they wait too long.
+//
+// Unread requests sit in socket buffers, where their age is invisible. So while data arrives faster than it is read,
+// the client is sent periodic PINGs. Each acknowledgement queues behind everything that the client sent before it.
 
 import type { Socket } from 'node:net';
 import { limits } from '../../limits.js';
 import type { RpcMethod } from '../../rpc/handlers.js';
 import type { ServerShared } from './listener-context.js';
 
-/** What one read gives at most, over TLS a record of it: a shorter one is all that was there. */
+/**
+ * The most that one socket read returns; over TLS it is one record. A shorter read means that the socket is drained.
+ */
 const READ_BYTES = 64 * 1024;
 const RECORD_BYTES = 16 * 1024;
 const PING_EVERY_MS = 50;
 const PINGS_MAX = 32;
-/** Of the time of an event loop whose turns are long. */
+/** When event-loop ticks are long, reading may take this fraction of the previous tick's duration. */
 const READING_SHARE = 0.3;
-const TURN_MS_MAX = 200;
-/** Of a caller's time: who has waited for less has not waited. */
+const TICK_MS_MAX = 200;
+/** The backlog counts as drained once requests wait less than this fraction of their timeout. */
 const DRAINED_SHARE = 0.1;
-/** After the last call that came too late, it is over. */
-const CALM_MS = 1_000;
-/** Whose calls soon come too late again, each time four times as long, up to this. */
-const CALM_MS_MAX = 30_000;
+/** The overload state ends this long after the last late call. */
+const COOLDOWN_MS = 1_000;
+/** If overload returns soon after it ended, the cooldown is quadrupled, up to this limit. */
+const COOLDOWN_MS_MAX = 30_000;
 
 /**
- * Node reads up to 2 MiB from a socket in one turn of the event loop, which is thousands of requests. So whoever has sent much waits
- * for the next turn: other members, and all other callers, have theirs in between.
+ * Limits the time spent reading in each event-loop tick. Node reads up to 2 MiB from a socket per tick, which is
+ * thousands of requests. A busy socket is therefore paused until the next tick, so that peers and other clients are
+ * served in between.
  */
 export class ReadingTurns {
   readonly #waiting = new Set<Socket>();
-  /** When this turn began, if there was much to read in it. */
+  /** Time of the first full-size read in this tick; undefined if there was none. */
   #sinceMs: number | undefined;
-  /** When the one before began, if it ended before all was read. */
-  #formerMs: number | undefined;
+  /** `#sinceMs` of the previous tick, if that tick ended with sockets paused. */
+  #previousSinceMs: number | undefined;
   #allowedMs = 0;
 
   take(socket: Socket, nowMs: number): void {
     if (this.#sinceMs === undefined) {
       this.#sinceMs = nowMs;
-      // Where turns are long, there are few: what is not read would grow old, and be answered too late.
-      const turnMs = Math.min(nowMs - (this.#formerMs ?? nowMs), TURN_MS_MAX);
-      this.#allowedMs = Math.max(limits.readingTurnMs, READING_SHARE * turnMs);
+      // Long ticks are infrequent, so each must read more. Otherwise unread requests would age and get their responses
+      // too late.
+      const tickMs = Math.min(nowMs - (this.#previousSinceMs ?? nowMs), TICK_MS_MAX);
+      this.#allowedMs = Math.max(limits.readingTurnMs, READING_SHARE * tickMs);
       setImmediate(this.#next);
     } else if (nowMs - this.#sinceMs > this.#allowedMs) {
       socket.pause();
@@ -46,13 +52,13 @@ export class ReadingTurns {
     }
   }
 
-  /** Whoever has paused it for another reason resumes it. */
+  /** Cancels the automatic resume of a socket. The caller pauses it for another reason and must resume it. */
   leave(socket: Socket): void {
     this.#waiting.delete(socket);
   }
 
   readonly #next = (): void => {
-    this.#formerMs = this.#waiting.size > 0 ? this.#sinceMs : undefined;
+    this.#previousSinceMs = this.#waiting.size > 0 ? this.#sinceMs : undefined;
     this.#sinceMs = undefined;
     const waiting = [...this.#waiting];
     this.#waiting.clear();
@@ -60,38 +66,38 @@ export class ReadingTurns {
   };
 }
 
-/** Of one connection. */
+/** Tracks the read backlog and overload state of one connection. */
 export class Backlog {
-  /** What is read now has waited for so long at least. */
+  /** Lower bound on how long the data now being read has waited. */
   waitedMs = 0;
   readonly #socket: Socket;
-  readonly #turns: ReadingTurns;
+  readonly #scheduler: ReadingTurns;
   readonly #ping: () => void;
   readonly #now: () => number;
   readonly #readBytes: number;
-  /** When those were sent that are not answered. */
+  /** Send times of the unacknowledged PINGs, oldest first. */
   readonly #pings: number[] = [];
-  /** Since then there was always more to read. */
+  /** Time since which every read has been full-size; undefined if the socket was drained. */
   #sinceMs: number | undefined;
-  /** When the last call came too late; undefined: that is over. */
+  /** Time of the last late call; undefined if the connection is not overloaded. */
   #lateMs: number | undefined;
-  #calmMs = CALM_MS;
-  /** When it was over the last time. */
-  #calmSinceMs = Number.NEGATIVE_INFINITY;
-  /** Calls are refused until next to nothing waits. */
-  #drains = false;
-  /** Calls that are worked on, of those that may be refused. */
-  #open = 0;
+  #cooldownMs = COOLDOWN_MS;
+  /** When the last overload ended. */
+  #overloadEndedMs = Number.NEGATIVE_INFINITY;
+  /** True while bulk calls are rejected until the backlog is almost empty. */
+  #isDraining = false;
+  /** Number of bulk calls in flight. Only bulk calls can be rejected. */
+  #bulkInFlight = 0;
 
   constructor(socket: Socket, shared: Pick<ServerShared, 'reading' | 'now'>, ping: () => void) {
     this.#now = shared.now;
     this.#socket = socket;
-    this.#turns = shared.reading;
+    this.#scheduler = shared.reading;
     this.#ping = ping;
     this.#readBytes = 'encrypted' in socket ? RECORD_BYTES : READ_BYTES;
   }
 
-  /** Before so many bytes are handled that were read at once. */
+  /** Call this with the size of each socket read, before processing its data. */
   read(bytes: number): void {
     if (bytes < this.#readBytes) {
       this.#sinceMs = undefined;
@@ -106,70 +112,74 @@ export class Backlog {
       this.#pings.push(nowMs);
       this.#ping();
     }
-    this.#turns.take(this.#socket, nowMs);
+    this.#scheduler.take(this.#socket, nowMs);
   }
 
   pinged(): void {
     this.#pings.shift();
   }
 
-  /** Nothing more is read until the socket is resumed. */
+  /** Stops reading until the caller resumes the socket. */
   hold(): void {
-    this.#turns.leave(this.#socket);
+    this.#scheduler.leave(this.#socket);
     this.#socket.pause();
   }
 
-  /** In which a caller who is refused now may try again. */
+  /** How long a client that is rejected now should wait before it retries. */
   get retryAfterMs(): number {
     return this.waitedMs + 1;
   }
 
-  /** A call was refused where it would have waited for others: that costs much more than to refuse it here. */
+  /** Reports that a handler rejected a call for overload. Rejecting calls here, before they start, is much cheaper. */
   overloaded(): void {
-    this.#late(this.#now());
+    this.#recordLateCall(this.#now());
   }
 
-  #late(nowMs: number): void {
+  #recordLateCall(nowMs: number): void {
     if (this.#lateMs === undefined) {
-      const isSoon = nowMs - this.#calmSinceMs < 2 * this.#calmMs;
-      this.#calmMs = isSoon ? Math.min(4 * this.#calmMs, CALM_MS_MAX) : CALM_MS;
+      const isSoon = nowMs - this.#overloadEndedMs < 2 * this.#cooldownMs;
+      this.#cooldownMs = isSoon ? Math.min(4 * this.#cooldownMs, COOLDOWN_MS_MAX) : COOLDOWN_MS;
     }
     this.#lateMs = nowMs;
   }
 
-  /** A call is worked on. */
+  /** Records that a call has started. */
   began(method: RpcMethod): void {
-    if (isBulk(method)) this.#open++;
+    if (isBulk(method)) this.#bulkInFlight++;
   }
 
   ended(method: RpcMethod): void {
-    if (isBulk(method)) this.#open--;
+    if (isBulk(method)) this.#bulkInFlight--;
   }
 
   /**
-   * Whether a call is refused that is read now: its answer would come too late, or there was too much to do a moment ago, and the others
-   * of its kind are enough to keep this member busy. Once one comes too late, all are refused until next to nothing waits any more: else
-   * each that comes later would have to wait as long, and be answered at the last moment or not at all. Without a deadline nobody gives
-   * up, and no answer is late.
+   * Whether to reject a call that is being read now. A bulk call is rejected if its response would be too late, or if
+   * the connection was recently overloaded and enough bulk calls are in flight to keep this member busy.
+   *
+   * After one late call, rejection continues until the backlog is almost empty. Otherwise every later call would wait
+   * just as long and finish at its deadline or miss it. A call without a deadline is never late.
    */
   refuses(method: RpcMethod, timeoutMs: number | undefined): boolean {
     const waited = timeoutMs === undefined ? 0 : this.waitedMs / timeoutMs;
     if (waited <= limits.lateShare && this.#lateMs === undefined) return false;
     if (!isBulk(method)) return false;
     const nowMs = this.#now();
-    if (waited > (this.#drains ? DRAINED_SHARE : limits.lateShare)) {
-      this.#drains = true;
-      this.#late(nowMs);
+    if (waited > (this.#isDraining ? DRAINED_SHARE : limits.lateShare)) {
+      this.#isDraining = true;
+      this.#recordLateCall(nowMs);
       return true;
     }
-    this.#drains = false;
-    if (nowMs - (this.#lateMs as number) > this.#calmMs) {
+    this.#isDraining = false;
+    if (nowMs - (this.#lateMs as number) > this.#cooldownMs) {
       this.#lateMs = undefined;
-      this.#calmSinceMs = nowMs;
+      this.#overloadEndedMs = nowMs;
     }
-    return this.#lateMs !== undefined && this.#open >= limits.overloadedCallsMax;
+    return this.#lateMs !== undefined && this.#bulkInFlight >= limits.overloadedCallsMax;
   }
 }
 
-/** Those that others are not hurt by when they are refused. Streams stay open for as long as their callers like, and say nothing of the load. */
+/**
+ * Bulk calls can be rejected without harming other calls. Streams are excluded: they stay open as long as their clients
+ * like, so their number does not indicate load.
+ */
 const isBulk = (method: RpcMethod): boolean => method.kind === 'unary' && method.isBulk === true;

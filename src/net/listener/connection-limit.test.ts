@@ -13,7 +13,7 @@ afterEach(async () => {
   await front?.close(0);
 });
 
-describe('connections of clients', () => {
+describe('client connections', () => {
   let counts: ConnectionCounts | undefined;
   const port = (): number => Number(front?.addresses[0]?.split(':')[1]);
 
@@ -34,7 +34,7 @@ describe('connections of clients', () => {
     );
   }
 
-  /** Asks on a new connection, which stays open; resolves to all that comes until something has. */
+  /** Sends a request on a new connection, which stays open, and resolves to the first data received. */
   function ask(): Promise<string> {
     const socket = connect(port(), '127.0.0.1', () => socket.write('GET /x HTTP/1.1\r\nHost: x\r\n\r\n'));
     sockets.push(socket);
@@ -44,7 +44,7 @@ describe('connections of clients', () => {
     });
   }
 
-  it('are refused beyond the bound, in their own protocol, and taken again when some have gone', async () => {
+  it('are rejected in their own protocol above the limit, and accepted again after others close', async () => {
     await serve(2);
     expect(await ask()).toContain('200 OK');
     expect(await ask()).toContain('200 OK');
@@ -62,7 +62,7 @@ describe('connections of clients', () => {
     expect(await ask()).toContain('200 OK');
   });
 
-  it('leave files for the stores', () => {
+  it('leave file descriptors for the stores', () => {
     expect(connectionsFor(1_024)).toBe(669);
     expect(connectionsFor(256)).toBe(54);
     expect(connectionsFor(Number.POSITIVE_INFINITY)).toBe(Number.POSITIVE_INFINITY);

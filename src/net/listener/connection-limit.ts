@@ -1,18 +1,21 @@
-// How many clients may be connected. Each takes a file descriptor, and without one a store can not go on: it needs them at any
-// time, for files that it begins and for those that it reads again.
+// Limits the number of client connections. Each uses a file descriptor, and the stores fail without spare descriptors,
+// because they may create or reopen files at any time.
 
 import type { Socket } from 'node:net';
 import { ConfigError } from '../../errors.js';
 import type { ConnectionCounts } from '../../rpc/handlers.js';
 import { openFilesMax } from '../../runtime/open-file-limit.js';
 
-/** LevelDB keeps so many of all for tables (its env_posix.cc). */
+/** Fraction of the descriptor limit that LevelDB uses for table files (see its env_posix.cc). */
 const TABLES_SHARE = 1 / 5;
-/** What else is open: logs and files under way, peers, listeners, connections that are being refused, Node's own. etcd's figure. */
+/**
+ * Descriptors reserved for everything else: logs, files being written, peers, listeners, connections being rejected and
+ * Node itself. etcd reserves the same number.
+ */
 const RESERVED = 150;
 const OPEN_FILES_MIN = 256;
 
-/** Throws ConfigError when there is no room for clients. */
+/** The connection limit for a given open-file limit. Throws ConfigError if the open-file limit is too low. */
 export function connectionsFor(openFiles: number): number {
   if (openFiles < OPEN_FILES_MIN) {
     throw new ConfigError(
@@ -32,7 +35,7 @@ export class Connections implements ConnectionCounts {
     this.max = max;
   }
 
-  /** Counts the connection until it is closed; false: there are too many. */
+  /** Counts the connection until it closes. Returns false if the limit is reached. */
   admit(socket: Socket): boolean {
     if (this.open >= this.max) {
       this.refused++;
@@ -44,10 +47,10 @@ export class Connections implements ConnectionCounts {
   }
 }
 
-let ofProcess: Connections | undefined;
+let processConnections: Connections | undefined;
 
-/** What all fronts of this process share, as they share its files. */
+/** The connection counter that all listeners of this process share, because they share its file descriptors. */
 export function connectionsOfProcess(): Connections {
-  ofProcess ??= new Connections(connectionsFor(openFilesMax()));
-  return ofProcess;
+  processConnections ??= new Connections(connectionsFor(openFilesMax()));
+  return processConnections;
 }

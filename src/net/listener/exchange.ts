@@ -1,4 +1,4 @@
-// One request of plain HTTP and its answer, whatever they travel on.
+// One plain HTTP request and its response, independent of the transport.
 
 import type { HttpRequest, HttpResponse, HttpRoutes } from '../../rpc/handlers.js';
 
@@ -8,17 +8,20 @@ export const plain = (status: number, body: string): HttpResponse => ({
   body,
 });
 
-/** What a request and its answer travel on. */
+/** The transport of one request and its response. */
 export interface Carrier {
   readonly body: AsyncIterable<Uint8Array>;
   answer(response: HttpResponse): void;
-  /** The answer can not be given, or not to its end. */
+  /** Reports that the response cannot be sent or completed. */
   fail(error: unknown): void;
-  /** Runs once, after the last byte of the answer, or when the caller has gone before. */
+  /** `fn` runs once: after the last byte of the response, or when the client disconnects before that. */
   onClose(fn: (isAnswered: boolean) => void): void;
 }
 
-/** One request until its answer has ended. Its callbacks are the route's: their exceptions end it, not the process. */
+/**
+ * Tracks one request until its response ends. The route registers the callbacks; if one throws, the request fails but
+ * the process does not.
+ */
 export class Exchange {
   readonly #carrier: Pick<Carrier, 'fail'>;
   readonly #closes: (() => void)[] = [];
@@ -61,19 +64,19 @@ export class Exchange {
   }
 }
 
-/** What every version of HTTP has. */
+/** The parts of a request that all HTTP versions share. */
 export interface RequestLine extends Pick<HttpRequest, 'method' | 'headers' | 'peer' | 'body' | 'isPlaintextHttp1'> {
   /** Path and query. */
   readonly target: string;
 }
 
-/** Rejects when the route does. */
+/** Produces the response to a request. Rejects if the route's handler rejects. */
 export type Answering = (request: RequestLine, exchange: Exchange) => Promise<HttpResponse>;
 
 export const answeringBy =
   (routes: HttpRoutes): Answering =>
   async ({ target, ...request }, exchange) => {
-    // The base only makes the parser accept a path; nothing of it is used.
+    // The base URL is needed only to parse a bare path and is otherwise unused.
     const url = URL.canParse(target, 'http://localhost') ? new URL(target, 'http://localhost') : undefined;
     if (url === undefined) return plain(400, '400 Bad Request\n');
     const route = routes.get(url.pathname);

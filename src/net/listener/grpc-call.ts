@@ -1,4 +1,4 @@
-// One gRPC call on an HTTP/2 stream: context, both directions, and how it ends.
+// One gRPC call on an HTTP/2 stream: its context, request and response messages, and final status.
 
 import { Code, errors, isOverloaded, type RpcError, toldOf } from '../../errors.js';
 import { limits } from '../../limits.js';
@@ -19,7 +19,7 @@ import { type RequestHead, readMetadata } from './request-headers.js';
 import { BUFFER_OVERHEAD_BYTES, RequestReader, type RequestSink } from './request-reader.js';
 import { PUSHBACK, type ResponseBlocks } from './response-headers.js';
 
-/** Its length has 32 bits. */
+/** A gRPC message's length field has 32 bits. */
 const MESSAGE_BYTES_MAX = 0xffffffff;
 
 const NO_BYTES: Uint8Array = Buffer.alloc(0);
@@ -33,8 +33,8 @@ function pushbackOf(afterMs: number | undefined): readonly (readonly [string, st
 }
 
 /**
- * States: open; ended (the handler answered; queued bytes and trailers may still wait for the
- * caller's window); over (nothing more will be sent; the connection has forgotten it).
+ * A call is open, then ended (its status is decided, but queued bytes and trailers may still wait for the client's
+ * flow-control window), then closed (nothing more is sent, and the connection has dropped it).
  */
 export class Call extends Stream implements CallContext, ServerStream<unknown>, ClientStream<unknown>, RequestSink {
   readonly method: RpcMethod;
@@ -44,25 +44,25 @@ export class Call extends Stream implements CallContext, ServerStream<unknown>, 
 
   #cancels: ((byCaller: boolean) => void)[] | undefined;
   #ended = false;
-  /** By whom; undefined: it is not. */
+  /** Which side cancelled the call; undefined if it is not cancelled. */
   #cancelled: 'caller' | 'server' | undefined;
   #trailers: Trailers = OK_TRAILERS;
   #onDrain: (() => void) | undefined;
-  /** Of a long response, while it goes out. */
+  /** Releases the LongMessage that is being sent, if any. */
   #releaseLong: (() => void) | undefined;
-  /** What the call held when its handler began. */
+  /** Bytes of memory charged to the call when its handler started. */
   #requestBytes = 0;
 
   readonly #reader = new RequestReader(this);
   #gotMessage = false;
 
-  // Receiving a stream.
+  // State for receiving a client stream.
   #onMessage: ((message: unknown) => void) | undefined;
   #onEnd: (() => void) | undefined;
   #inbox: Uint8Array[] = [];
-  /** Charged for messages that were delivered to a handler which has paused since: it may still have them. */
+  /** Bytes still charged for a delivered message. A handler that has paused since may still hold that message. */
   #deliveredBytes = 0;
-  /** Granted for decoding the first message of the inbox; a promise while the budget has not decided. */
+  /** Bytes granted for decoding the first message in the inbox, or a promise while the grant is pending. */
   #decoding: number | Promise<void> | undefined;
   #paused = false;
   #endSeen = false;
@@ -107,13 +107,13 @@ export class Call extends Stream implements CallContext, ServerStream<unknown>, 
 
   // ---- running the handler ----
 
-  /** A stream's handler starts now, another's once it has its message. */
+  /** Starts a bidirectional stream's handler at once. Other handlers start when their request has arrived. */
   override start(): void {
     const overhead = this.method.kind === 'unary' ? limits.callOverheadBytes : limits.streamOverheadBytes;
     if (!this.memory.take(overhead + this.head.heldBytes)) this.refused(this.memory.budget.refusal());
     else if (this.method.kind === 'bidi') {
       const { handler, drains } = this.method;
-      // Such a stream carries many calls.
+      // A pipeline carries many requests, so it needs a larger window.
       if (drains === true) this.enlargeWindow(this.connection.receiveBytesMax);
       this.#guard(() => handler(this, this, this));
     }
@@ -199,16 +199,19 @@ export class Call extends Stream implements CallContext, ServerStream<unknown>, 
     this.#end(Code.ok);
     this.connection.observer?.sent(bytes.length);
     if (this.connection.answer(this, bytes)) return;
-    // It does not fit into the caller's window, or a frame, as a whole.
+    // The response does not fit in one frame or in the client's flow-control window.
     this.#respond(bytes.length, [bytes]);
   }
 
-  /** The queue takes the place of what the handler was granted for the response, and returns it piece by piece. */
+  /**
+   * Queues a response. The queue's memory charge replaces the handler's grant for the response, and is released as the
+   * pieces are sent.
+   */
   #respond(bytes: number, pieces: readonly Uint8Array[]): void {
     const grantedBytes = this.memory.bytes - this.#requestBytes;
-    // They would keep the handler's references to the pieces alive.
+    // The cancel callbacks would keep the handler's references to the pieces alive.
     this.#cancels = undefined;
-    this.#sayHeader(bytes);
+    this.#enqueueMessageHeader(bytes);
     for (const piece of pieces) this.enqueue(piece);
     this.memory.add(-grantedBytes);
     this.#finish(OK_TRAILERS);
@@ -235,7 +238,7 @@ export class Call extends Stream implements CallContext, ServerStream<unknown>, 
     if (this.#ended) return true;
     const bytes = encodeAnswer(this.method, response);
     this.connection.observer?.sent(bytes.length);
-    this.#say(bytes);
+    this.#enqueueMessage(bytes);
     this.connection.send(this);
     if (!this.isSending && !this.connection.congested) return true;
     this.connection.waiting.add(this);
@@ -264,8 +267,9 @@ export class Call extends Stream implements CallContext, ServerStream<unknown>, 
   }
 
   /**
-   * A refusal promises that nothing took effect, which is false for a pipeline that has begun calls. And etcd's clients reopen
-   * a watch or keep-alive stream after UNAVAILABLE, but give it up after RESOURCE_EXHAUSTED.
+   * Replaces a memory rejection on a bidirectional stream. A rejection promises that nothing took effect, which is
+   * false for a pipeline that has started requests. Also, etcd's clients reopen a watch or keep-alive stream after
+   * UNAVAILABLE, but not after RESOURCE_EXHAUSTED.
    */
   #forStream(error: unknown): unknown {
     const { method } = this;
@@ -273,7 +277,7 @@ export class Call extends Stream implements CallContext, ServerStream<unknown>, 
     return method.drains === true && !this.#gotMessage ? error : errors.streamOutOfMemory();
   }
 
-  /** Ends the call without its handler, which is told as of a cancel. */
+  /** Ends the call from the transport's side. The handler sees this as a cancellation. */
   refuse(code: Code, message: string, extra: readonly (readonly [string, string])[] = []): void {
     if (!this.#end(code)) return;
     this.dropQueue();
@@ -295,7 +299,7 @@ export class Call extends Stream implements CallContext, ServerStream<unknown>, 
     if (cancels !== undefined) for (const fn of cancels) this.#guard(() => fn(by === 'caller'));
   }
 
-  /** False if it had ended before. */
+  /** Marks the call as ended. Returns false if it had already ended. */
   #end(code: Code): boolean {
     if (this.#ended) return false;
     this.#ended = true;
@@ -308,12 +312,12 @@ export class Call extends Stream implements CallContext, ServerStream<unknown>, 
 
   // ---- sending ----
 
-  #say(message: Uint8Array): void {
-    this.#sayHeader(message.length);
+  #enqueueMessage(message: Uint8Array): void {
+    this.#enqueueMessageHeader(message.length);
     this.enqueue(message);
   }
 
-  #sayHeader(bytes: number): void {
+  #enqueueMessageHeader(bytes: number): void {
     const header = Buffer.allocUnsafe(MESSAGE_HEADER_BYTES);
     header[0] = 0;
     header.writeUInt32BE(bytes, 1);
@@ -386,7 +390,7 @@ export class Call extends Stream implements CallContext, ServerStream<unknown>, 
     } else if (this.#gotMessage) this.refuse(Code.internal, 'the request has more than one message');
     else {
       this.#gotMessage = true;
-      // A call that may last must not keep the whole buffer that its request was read into.
+      // A call that may be long-lived copies its request, so that it does not retain the whole read buffer.
       const isBrief = method.kind === 'unary' && method.isBulk === true;
       this.raw = isBrief || message.length === message.buffer.byteLength ? message : Buffer.from(message);
     }
@@ -398,7 +402,7 @@ export class Call extends Stream implements CallContext, ServerStream<unknown>, 
     else this.refuse(Code.unavailable, errors.stopped().message);
   }
 
-  /** What the caller sends from now on is not read. */
+  /** Acts as if the client had half-closed the stream. Undelivered and later messages are discarded. */
   #drain(): void {
     this.#inbox = [];
     this.#endSeen = true;
@@ -465,7 +469,7 @@ export class Call extends Stream implements CallContext, ServerStream<unknown>, 
     return granted?.then(resume, (error: unknown) => this.refused(error)) ?? bytes;
   }
 
-  /** Not before the handler has taken the messages in them. */
+  /** Withholds flow-control credit until the handler has consumed the received messages. */
   override returnWindow(bytes: number): void {
     const isWaiting = this.#reader.isWaiting || this.#decoding !== undefined;
     super.returnWindow(bytes, this.#paused || this.#ended || isWaiting);

@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest';
 import { KeyValue } from '../../../proto/gen/kv.js';
 import { call, client, key, serve, served, unary } from '../../../test/support/listener.js';
 
-async function startingFront(): Promise<{ address: string; handled: string[]; join: () => void }> {
+async function startingListener(): Promise<{ address: string; handled: string[]; join: () => void }> {
   let join = (): void => {};
   const grpcAfter = new Promise<void>((resolve) => {
     join = resolve;
@@ -19,7 +19,10 @@ async function startingFront(): Promise<{ address: string; handled: string[]; jo
   return { address: await serve([echo], { grpcAfter }), handled, join };
 }
 
-/** A request over a new HTTP/2 connection. Its round trip also shows that the front has seen earlier connections. */
+/**
+ * Sends a request over a new HTTP/2 connection. Its round trip also shows that the listener has seen earlier
+ * connections.
+ */
 async function versionOverHttp2(address: string): Promise<string> {
   const session = connect(`http://${address}`);
   try {
@@ -29,15 +32,15 @@ async function versionOverHttp2(address: string): Promise<string> {
   }
 }
 
-describe('a front whose member has not joined', () => {
+describe('a listener whose member has not joined', () => {
   it('serves plain HTTP in both versions', async () => {
-    const { address } = await startingFront();
+    const { address } = await startingListener();
     expect(await (await fetch(`http://${address}/version?q=1`)).text()).toBe('GET 1 ');
     expect(await versionOverHttp2(address)).toBe('GET 2 ');
   });
 
   it('does not look ready to a gRPC client, and serves its request after the join', async () => {
-    const { address, handled, join } = await startingFront();
+    const { address, handled, join } = await startingListener();
     const grpc = client(address);
     const response = call(grpc, '/t.T/Echo', KeyValue.encode(key('a')));
     for (let i = 0; i < 5; i++) await versionOverHttp2(address);
@@ -48,7 +51,7 @@ describe('a front whose member has not joined', () => {
   });
 
   it('holds a request that was sent without waiting for SETTINGS, and drops it if its client has gone', async () => {
-    const { address, handled, join } = await startingFront();
+    const { address, handled, join } = await startingListener();
     const send = (name: string) => {
       const session = connect(`http://${address}`).on('error', () => {});
       const headers = { ':method': 'POST', ':path': '/t.T/Echo', 'content-type': 'application/grpc' };
@@ -69,7 +72,7 @@ describe('a front whose member has not joined', () => {
   });
 
   it('closes held connections at once when it stops', async () => {
-    const { address } = await startingFront();
+    const { address } = await startingListener();
     const session = connect(`http://${address}`).on('error', () => {});
     const closed = new Promise((resolve) => session.once('close', resolve));
     await versionOverHttp2(address);

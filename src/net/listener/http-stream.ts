@@ -1,4 +1,4 @@
-// Plain HTTP on a stream of HTTP/2: what browsers and curl speak on an encrypted connection.
+// Plain HTTP on an HTTP/2 stream, which browsers and curl use over TLS.
 
 import { Code, toldOf } from '../../errors.js';
 import { limits } from '../../limits.js';
@@ -9,7 +9,7 @@ import type { Connection } from './http2-connection.js';
 import { Stream } from './http2-stream.js';
 import type { RequestHead } from './request-headers.js';
 
-/** Names as HTTP/1.1 has them. What comes several times is one list (RFC 9113, section 8.2.3). */
+/** Converts headers to their HTTP/1.1 names and joins repeated headers into one value (RFC 9113, section 8.2.3). */
 function headersOf({ headers }: RequestHead): Readonly<Partial<Record<string, string>>> {
   const all: Partial<Record<string, string>> = {};
   for (const [name, value] of headers) {
@@ -21,15 +21,15 @@ function headersOf({ headers }: RequestHead): Readonly<Partial<Record<string, st
   return all;
 }
 
-/** The body of a request, as it comes. */
+/** A request body, readable as it arrives. */
 class Body implements AsyncIterable<Uint8Array> {
   readonly #chunks: Buffer[] = [];
   readonly #taken: (bytes: number) => void;
   #wake: () => void = () => {};
   #isComplete = false;
-  #isGone = false;
+  #isDropped = false;
 
-  /** `taken` hears of all that was added, once each. */
+  /** `taken` is called once for each added chunk, when the chunk is read or discarded. */
   constructor(taken: (bytes: number) => void) {
     this.#taken = taken;
   }
@@ -48,9 +48,9 @@ class Body implements AsyncIterable<Uint8Array> {
     this.#wake();
   }
 
-  /** Nobody reads it any more, or nothing more comes. */
+  /** Discards buffered chunks, because the response has ended or the stream was cancelled. */
   drop(): void {
-    this.#isGone = true;
+    this.#isDropped = true;
     for (const { length } of this.#chunks.splice(0)) this.#taken(length);
     this.#wake();
   }
@@ -62,7 +62,7 @@ class Body implements AsyncIterable<Uint8Array> {
         this.#taken(chunk.length);
         yield chunk;
       } else if (this.#isComplete) return;
-      else if (this.#isGone) throw new Error('the caller has gone');
+      else if (this.#isDropped) throw new Error('the client disconnected');
       else
         await new Promise<void>((resolve) => {
           this.#wake = resolve;
@@ -72,9 +72,9 @@ class Body implements AsyncIterable<Uint8Array> {
 }
 
 export class HttpStream extends Stream {
-  /** For what the stream buffers. A route charges its own call. */
+  /** Memory charged for the stream's buffers. The route charges its own work separately. */
   readonly memory: MemoryHold;
-  readonly #answering: Answering;
+  readonly #handleRequest: Answering;
   readonly #exchange = new Exchange(this);
   readonly #body = new Body((bytes) => {
     this.memory.add(-bytes);
@@ -85,7 +85,7 @@ export class HttpStream extends Stream {
 
   constructor(connection: Connection, id: number, head: RequestHead, answering: Answering) {
     super(connection, id, head);
-    this.#answering = answering;
+    this.#handleRequest = answering;
     this.memory = connection.memoryBudget.forAddress(connection.peer);
   }
 
@@ -94,8 +94,8 @@ export class HttpStream extends Stream {
     const { httpMethod: method, path: target } = this.head;
     const { peer } = this.connection;
     const request = { method, target, headers: headersOf(this.head), body: this.#body, peer };
-    this.#answering(request, this.#exchange)
-      .then((response) => this.#answer(response))
+    this.#handleRequest(request, this.#exchange)
+      .then((response) => this.#respond(response))
       .catch((error: unknown) => this.fail(error));
   }
 
@@ -106,7 +106,7 @@ export class HttpStream extends Stream {
     if (this.#take(payload.length)) this.#body.add(payload);
   }
 
-  /** False: the request is refused. */
+  /** Charges `bytes` to the memory budget. If that fails, rejects the request and returns false. */
   #take(bytes: number): boolean {
     if (this.memory.take(bytes)) return true;
     this.refuse(Code.resourceExhausted, this.memory.budget.refusal().message);
@@ -118,14 +118,14 @@ export class HttpStream extends Stream {
     this.#body.end();
   }
 
-  /** Not before the route has read them. */
+  /** Withholds flow-control credit until the route has read the buffered body. */
   override returnWindow(bytes: number): void {
     super.returnWindow(bytes, !this.#body.isEmpty);
   }
 
   // ---- sending ----
 
-  #answer(response: HttpResponse): void {
+  #respond(response: HttpResponse): void {
     if (this.#exchange.isOver) return;
     this.#response = response;
     const { body } = response;
@@ -164,9 +164,9 @@ export class HttpStream extends Stream {
     this.connection.send(this);
   }
 
-  /** The answer can not be given, or not to its end. */
+  /** Responds with 500, or resets the stream if the response has already started. */
   fail(error: unknown): void {
-    if (this.#response === undefined) this.#answer(plain(500, `${toldOf(error).message}\n`));
+    if (this.#response === undefined) this.#respond(plain(500, `${toldOf(error).message}\n`));
     else if (!this.#exchange.isOver) this.connection.breakOff(this);
   }
 
@@ -182,7 +182,7 @@ export class HttpStream extends Stream {
     this.#close(true);
   }
 
-  // ---- the end ----
+  // ---- closing ----
 
   #close(isAnswered: boolean): void {
     this.#exchange.close(isAnswered);
@@ -199,9 +199,9 @@ export class HttpStream extends Stream {
     this.#exchange.stop(false);
   }
 
-  /** What has no end of its own says its last words. */
+  /** Tells a streaming response to finish now. If no response has started, responds with 429 or 503. */
   refuse(code: Code, message: string): void {
     this.#exchange.stop(true);
-    if (this.#response === undefined) this.#answer(plain(code === Code.resourceExhausted ? 429 : 503, `${message}\n`));
+    if (this.#response === undefined) this.#respond(plain(code === Code.resourceExhausted ? 429 : 503, `${message}\n`));
   }
 }

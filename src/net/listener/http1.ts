@@ -1,4 +1,4 @@
-// Plain HTTP/1.1 on the client port: exact paths, and WebSockets on the same ones.
+// Plain HTTP/1.1 on the client port. Routes match exact paths and also accept WebSockets.
 
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
@@ -9,7 +9,7 @@ import { type Answering, answeringBy, type Carrier, Exchange, plain } from './ex
 import type { Acceptor } from './listener.js';
 import { createWebSocketAcceptor, isWebSocket, withoutUpgrade } from './websocket.js';
 
-function carry(request: IncomingMessage, response: ServerResponse): Carrier {
+function createCarrier(request: IncomingMessage, response: ServerResponse): Carrier {
   const answer = ({ status, headers, body }: HttpResponse): void => {
     if (typeof body === 'function') {
       response.writeHead(status, headers);
@@ -23,18 +23,19 @@ function carry(request: IncomingMessage, response: ServerResponse): Carrier {
     }
     const length = typeof body === 'string' ? Buffer.byteLength(body) : body.length;
     response.writeHead(status, { ...headers, 'content-length': length });
-    const said = request.method === 'HEAD' ? '' : body;
+    const payload = request.method === 'HEAD' ? '' : body;
     if (request.complete) {
-      response.end(said);
+      response.end(payload);
       return;
     }
-    // Many callers send all they have before they look for an answer: the connection may not end before that.
-    response.write(said);
+    // Many clients send the whole request before they read the response, so the connection must stay open until the
+    // request ends.
+    response.write(payload);
     request.once('close', () => response.end());
     request.resume();
   };
   return {
-    // A body that is not read to its end must not cut the connection: there is an answer to give.
+    // A route that stops reading the body must not destroy the connection, because the response still has to be sent.
     body: request.iterator({ destroyOnReturn: false }),
     answer,
     fail: (error) => {
@@ -48,29 +49,29 @@ function carry(request: IncomingMessage, response: ServerResponse): Carrier {
   };
 }
 
-/** Its requests are answered one after the other, also when they come all at once. */
+/** An HTTP/1.1 connection. Its requests are handled one at a time, even when they are pipelined. */
 interface Connection {
   readonly exchanges: Set<Exchange>;
-  /** Resolves when the last of them is over. */
-  turn: Promise<void>;
+  /** Resolves when the most recent request has finished. */
+  lastDone: Promise<void>;
 }
 
-/** Requests of one connection that wait for the answers before theirs. While there are more, nothing is read from it. */
+/** Maximum pipelined requests pending on one connection. At this limit, the socket is no longer read. */
 const WAITING_MAX = 100;
-/** Nobody hears then that the caller has gone: in such silence it is taken for that. */
+/** A disconnect goes unnoticed while the socket is not read, so the connection is closed after this much inactivity. */
 const UNREAD_TIMEOUT_MS = 60_000;
 
 class HttpAcceptor implements Acceptor {
-  readonly #answering: Answering;
+  readonly #handleRequest: Answering;
   readonly #server: Server;
-  /** A server that does not listen itself does not track them. */
+  /** Open connections. A node:http server does not track them unless it listens itself. */
   readonly #connections = new Map<Socket, Connection>();
   #isClosing = false;
 
   constructor(routes: HttpRoutes, bodyBytesMax: number, budget: MemoryBudget) {
-    this.#answering = answeringBy(routes);
+    this.#handleRequest = answeringBy(routes);
     this.#server = createServer({ noDelay: true, keepAliveTimeout: 0 }, (request, response) => {
-      void this.#serve(request, request.method, carry(request, response));
+      void this.#serve(request, request.method, createCarrier(request, response));
     });
     this.#server.on('clientError', (_error, socket) => {
       if (socket.writable) socket.end('HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n');
@@ -79,17 +80,17 @@ class HttpAcceptor implements Acceptor {
     const acceptWebSocket = createWebSocketAcceptor(bodyBytesMax, budget);
     this.#server.on('upgrade', (request, socket, head) => {
       if (!isWebSocket(request)) this.#begin(socket as Socket, withoutUpgrade(request, head));
-      // Whoever opens one can not choose a method; everything that takes messages is a POST.
+      // A WebSocket client cannot choose the method, and every route that accepts messages expects POST.
       else acceptWebSocket(request, socket, head, (carrier) => void this.#serve(request, 'POST', carrier));
     });
   }
 
   accept(socket: Socket, head: Buffer): void {
-    const connection: Connection = { exchanges: new Set(), turn: Promise.resolve() };
+    const connection: Connection = { exchanges: new Set(), lastDone: Promise.resolve() };
     this.#connections.set(socket, connection);
     socket.once('close', () => {
       this.#connections.delete(socket);
-      // Those whose turn had not come hear it from nobody else.
+      // Pipelined requests that have not started get no close event of their own.
       for (const exchange of connection.exchanges) exchange.close(false);
     });
     this.#begin(socket, head);
@@ -116,23 +117,23 @@ class HttpAcceptor implements Acceptor {
       }
       if (this.#isClosing && connection.exchanges.size === 0) socket.end();
     });
-    const { turn } = connection;
+    const previousDone = connection.lastDone;
     connection.exchanges.add(exchange);
-    // Node reads on at the end of each request that it has got.
+    // Node resumes the socket after each request that it parses, so the pause must come after that.
     if (connection.exchanges.size >= WAITING_MAX) {
       socket.setTimeout(UNREAD_TIMEOUT_MS);
       process.nextTick(() => socket.pause());
     }
-    connection.turn = exchange.over;
+    connection.lastDone = exchange.over;
     try {
-      await turn;
-      if (!exchange.isOver) carrier.answer(await this.#answer(message, method, carrier.body, exchange));
+      await previousDone;
+      if (!exchange.isOver) carrier.answer(await this.#respond(message, method, carrier.body, exchange));
     } catch (error) {
       carrier.fail(error);
     }
   }
 
-  #answer(
+  #respond(
     { url: target = '/', headers, socket }: IncomingMessage,
     method = 'GET',
     body: Carrier['body'],
@@ -143,23 +144,24 @@ class HttpAcceptor implements Acceptor {
       method,
       headers: Object.fromEntries(Object.entries(headers).map(([name, value]) => [name, String(value)])),
       body,
-      // A caller on a Unix socket has no address.
+      // A client on a Unix socket has no address.
       peer: `${socket.remoteAddress ?? ''}:${socket.remotePort ?? 0}`,
       isPlaintextHttp1: !('encrypted' in socket),
     };
-    return this.#answering(request, exchange);
+    return this.#handleRequest(request, exchange);
   }
 
   stop(isLast: boolean): void {
     this.#isClosing = true;
     for (const [socket, { exchanges }] of this.#connections) {
-      // Later, one without any is taking its last bytes.
+      // Close idle connections on the first call only. On the last call, a connection without requests is still
+      // flushing its final bytes.
       if (!isLast && exchanges.size === 0) socket.destroy();
       for (const exchange of exchanges) exchange.stop(isLast);
     }
   }
 }
 
-/** `bodyBytesMax`: of one message on a WebSocket; a route bounds what it reads of other bodies. */
+/** `bodyBytesMax` limits one WebSocket message. Routes limit other request bodies themselves. */
 export const createHttpAcceptor = (routes: HttpRoutes, bodyBytesMax: number, budget: MemoryBudget): Acceptor =>
   new HttpAcceptor(routes, bodyBytesMax, budget);

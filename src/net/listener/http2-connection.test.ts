@@ -61,7 +61,7 @@ const fields = (...bytes: number[]): Buffer => frame(headers, END, 1, Buffer.fro
 
 const ANSWER = (stream: number): string[] => [`headers ${stream}`, `data ${stream}`, `headers ${stream}`];
 
-describe('a connection ends with an error when its caller', () => {
+describe('a connection fails when its client', () => {
   it.each<[what: string, error: string, ...frames: Buffer[]]>([
     ['names data without a stream', 'protocolError', say(0)],
     ['sends data on a stream that has not begun', 'protocolError', say(1)],
@@ -120,14 +120,14 @@ describe('a connection ends with an error when its caller', () => {
     expect(caller.isClosed).toBe(true);
   });
 
-  it('does not begin as HTTP/2 does', async () => {
+  it('does not start with the preface and SETTINGS', async () => {
     for (const bytes of [Buffer.from('PRI * HTTP/2.0\r\n\r\nXX'), Buffer.concat([PREFACE, begin(1)])]) {
       expect(await new H2Caller(METHODS).send(bytes).heard()).toEqual(['goaway protocolError']);
     }
   });
 });
 
-describe('a stream ends with an error, and its connection goes on, when its caller', () => {
+describe('a stream is reset, and its connection survives, when its client', () => {
   it.each<[what: string, error: string, ...frames: Buffer[]]>([
     ['sends data behind its end', 'streamClosed', ...hanging(1), say(1)],
     ['sends data behind its end and ours', 'streamClosed', begin(1), say(1), say(1)],
@@ -163,7 +163,7 @@ describe('a stream ends with an error, and its connection goes on, when its call
   });
 });
 
-describe('a caller is answered when it', () => {
+describe('a client gets a response when it', () => {
   const padded = Buffer.concat([Buffer.from([2]), MESSAGE, Buffer.alloc(2)]);
   const long = block(HEAD);
   it.each<[what: string, ...frames: Buffer[]]>([
@@ -188,33 +188,33 @@ describe('a caller is answered when it', () => {
     ['has settings and frames of its own', set(0x99, 1), frame(0x99, 0xff, 7, Buffer.alloc(9)), begin(1), say(1)],
   ])('%s', async (_what, ...frames) => {
     expect(await new H2Caller(METHODS).begin(...frames).heard()).toEqual(ANSWER(1));
-    // Byte by byte it is the same.
+    // The result is the same when the bytes arrive one at a time.
     const slow = new H2Caller(METHODS).begin();
     for (const byte of Buffer.concat(frames)) slow.send(Buffer.from([byte]));
     expect(await slow.heard()).toEqual(ANSWER(1));
   });
 
-  it('goes on with what was refused meanwhile', async () => {
+  it('keeps sending on a stream that was already rejected', async () => {
     const caller = new H2Caller(METHODS).begin(begin(1, [[':path', '/t.S/Nope'], ...without(':path')]));
     expect(await caller.heard()).toEqual(['headers 1', 'rstStream 1 noError']);
     caller.send(say(1, MESSAGE, 0), say(1), begin(3), say(3));
     expect((await caller.heard()).slice(2)).toEqual(ANSWER(3));
   });
 
-  it('has given reasons that nobody knows', async () => {
+  it('has sent unknown error codes', async () => {
     const unknown = uint32(0xff);
     const caller = new H2Caller(METHODS).begin(begin(1), frame(rstStream, 0, 1, unknown), begin(3));
     caller.send(frame(goaway, 0, 0, Buffer.concat([uint32(0), unknown])), say(3));
     expect(await caller.heard()).toEqual(ANSWER(3));
   });
 
-  it('pings', async () => {
+  it('sends a PING', async () => {
     const caller = new H2Caller(METHODS).begin(frame(ping, 0, 0, Buffer.from('12345678')));
     expect(await caller.heard()).toEqual(['ping 0']);
     expect(String(caller.frames.at(-1)?.payload)).toBe('12345678');
   });
 
-  it('pads without end: windows count that, too', async () => {
+  it('sends endless padding, which counts toward flow control', async () => {
     const caller = new H2Caller(METHODS).begin(begin(1));
     const nothing = say(1, Buffer.concat([Buffer.from([255]), Buffer.alloc(255)]), Flag.padded);
     const many = Buffer.concat(Array.from({ length: 100 }, () => nothing));
@@ -227,11 +227,11 @@ describe('a caller is answered when it', () => {
         .filter((heard) => heard.type === windowUpdate && heard.stream === stream)
         .reduce((sum, { payload }) => sum + payload.readUInt32BE(0), 0);
     expect(sent - widened(1)).toBeLessThan(64 * 1024);
-    // With what it has got at the beginning.
+    // This includes the initial window update.
     expect(widened(0)).toBeGreaterThan(20 * MiB);
   });
 
-  it('asks for a page, as far as its window goes', async () => {
+  it('requests a plain HTTP page, within its flow-control window', async () => {
     const caller = new H2Caller(METHODS).begin(set(Setting.initialWindowSize, 3), begin(1, PAGE, END));
     expect(await caller.heard()).toEqual(['headers 1', 'data 1']);
     expect(String(caller.frames.at(-1)?.payload)).toBe('404');
@@ -242,7 +242,7 @@ describe('a caller is answered when it', () => {
   });
 });
 
-it('a call that has waited to be read has less time left, or is refused; those that are over do not count', async () => {
+it('a call that waited to be read has a shorter deadline or is rejected; finished calls do not count as load', async () => {
   const left: (number | undefined)[] = [];
   const handler = (request: KeyValue, { deadlineMs }: CallContext): KeyValue => {
     left.push(deadlineMs);
@@ -264,7 +264,7 @@ it('a call that has waited to be read has less time left, or is refused; those t
   caller.leave();
 });
 
-it('what waits for the end of its request, or for its handler, is charged to the memory budget', async () => {
+it('data that waits for the rest of its request, or for its handler, is charged to the memory budget', async () => {
   let resume = (): void => {};
   const slow: RpcMethod = {
     kind: 'bidi',
@@ -277,7 +277,7 @@ it('what waits for the end of its request, or for its handler, is charged to the
     },
   };
   const caller = new H2Caller([...METHODS, slow]).begin();
-  // Of a long head, too.
+  // Large header blocks are charged too.
   const long = Array.from({ length: 9 }, (_, i): [string, string] => [`x-${i}`, 'x'.repeat(120)]);
   caller.send(begin(9, [...HEAD, ...long]));
   expect(caller.heldBytes).toBeGreaterThan(limits.callOverheadBytes + 1_080);
@@ -302,7 +302,7 @@ it('the window for a large request opens only when the budget has memory for it,
       .filter(({ type, stream }) => type === FrameType.windowUpdate && stream > 0)
       .map(({ stream }) => stream);
   };
-  // The first is within the share, and the second has the overdraft.
+  // The first request fits in the client's share, and the second uses the overdraft.
   for (const stream of [1, 3, 5]) caller.send(begin(stream), say(stream, header, 0));
   caller.send(begin(7), say(7));
   expect(await widened()).toEqual([1, 3]);
@@ -314,7 +314,7 @@ it('the window for a large request opens only when the budget has memory for it,
   expect(caller.heldBytes).toBe(0);
 });
 
-it('requests keep waiting while their own first bytes delay those that have memory', async () => {
+it('requests keep waiting for memory while their own buffered bytes delay the requests that have it', async () => {
   let periodEnds = (): void => {};
   const after = (_ms: number, fn: () => void) => {
     periodEnds = fn;
@@ -332,7 +332,7 @@ it('requests keep waiting while their own first bytes delay those that have memo
   caller.leave();
 });
 
-it('large requests that wait for memory leave room for the small ones of their caller', async () => {
+it('large requests that wait for memory leave capacity for small requests from the same client', async () => {
   const caller = new H2Caller(METHODS, 2_000_000, new MemoryBudget(5_000_000, realTimers)).begin();
   const header = Buffer.concat([Buffer.from([0]), uint32(2_000_000)]);
   for (let stream = 1; stream < 200; stream += 2) {
@@ -363,10 +363,10 @@ it.each([
   caller.leave();
 });
 
-/** Windows without end. */
+/** Frames that open the flow-control windows to their maximum. */
 const wide = [set(Setting.initialWindowSize, WINDOW_MAX), widen(0, WINDOW_MAX - 65_535)];
 
-it('nothing more is read from a caller who asks without end, until he reads the answers', async () => {
+it('the server stops reading from a client that keeps sending requests, until the client reads the responses', async () => {
   const caller = new H2Caller(METHODS).begin(...wide);
   caller.reads = false;
   const request = KeyValue.encode({ value: Buffer.alloc(16_000) });
@@ -381,7 +381,7 @@ it('nothing more is read from a caller who asks without end, until he reads the 
   await expect.poll(() => caller.isRead).toBe(true);
 });
 
-it('short answers are counted while they wait for their caller', async () => {
+it('small responses are charged to the memory budget until they are sent', async () => {
   const caller = new H2Caller(METHODS).begin(set(Setting.initialWindowSize, 0), begin(1), say(1), begin(3), say(3));
   await caller.heard();
   const each = limits.callOverheadBytes + 3 + BUFFER_OVERHEAD_BYTES + MESSAGE.length;
@@ -393,10 +393,10 @@ it('short answers are counted while they wait for their caller', async () => {
   expect(caller.heldBytes).toBe(0);
 });
 
-describe('a long answer', () => {
+describe('a large response', () => {
   const LONG = 300_000;
 
-  it('is passed by a short one, and released when it is out or not wanted', async () => {
+  it('is overtaken by a small one, and is released once sent or cancelled', async () => {
     let released = 0;
     const pieces = [Buffer.alloc(LONG), Buffer.alloc(LONG)];
     const long = (): LongMessage => new LongMessage(pieces, 2 * LONG, () => released++);
@@ -424,7 +424,7 @@ describe('a long answer', () => {
     expect(released).toBe(3);
   });
 
-  it('of many messages leaves others their turns, also when its caller takes all at once', async () => {
+  it('of many messages yields to other work, even when its client reads immediately', async () => {
     let [left, turns] = [100, 0];
     const handler: BidiHandler<KeyValue, unknown> = (_input, out) => {
       const next = (): void => {

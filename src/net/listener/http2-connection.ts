@@ -1,6 +1,5 @@
-// The server's side of one HTTP/2 connection (RFC 9113), as far as gRPC needs it: no push, no
-// priorities, no upgrade. Each call's answer costs a few writes into a shared buffer and nothing else,
-// which is why this stands in place of node:http2.
+// The server side of one HTTP/2 connection (RFC 9113), limited to what gRPC needs: no push, priorities or upgrade. It
+// replaces node:http2 because here a response costs only a few writes into a shared buffer.
 
 import type { Socket } from 'node:net';
 import { Code, errors } from '../../errors.js';
@@ -35,9 +34,9 @@ import type { ServerShared } from './listener-context.js';
 import { HeadReader, type RequestHead, unknownMethod } from './request-headers.js';
 import { ResponseBlocks } from './response-headers.js';
 
-/** Bytes that a caller may send before it hears from us, over all its streams. */
+/** Connection-level receive window: the bytes that a client may send on all its streams before a WINDOW_UPDATE. */
 const CONNECTION_WINDOW = 16 * 1024 * 1024;
-/** What a connection sends of long answers before others have their turn. */
+/** Frames of large responses that a connection sends before it yields to other work. */
 const FRAMES_PER_TURN = 16;
 
 export class Connection implements FrameHandler {
@@ -46,9 +45,9 @@ export class Connection implements FrameHandler {
   readonly backlog: Backlog;
   readonly commonName: string | undefined;
   readonly peer: string;
-  /** Initial window of new streams, as the caller announced it. */
+  /** Initial send window of new streams, from the client's SETTINGS. */
   peerWindow = WINDOW_DEFAULT;
-  /** Calls whose handler waits for onDrain. */
+  /** Streams whose handler is waiting for `onDrain`. */
   readonly waiting = new Set<Stream>();
   isClosed = false;
 
@@ -56,9 +55,9 @@ export class Connection implements FrameHandler {
   readonly #shared: ServerShared;
   readonly #reader = new FrameReader(this);
   readonly #heads: HeadReader;
-  /** Not over yet. */
+  /** Open streams by ID. */
   readonly #streams = new PassingMap<number, Stream>();
-  /** Those with bytes to send and a window of their own, in the order of their turns. */
+  /** Streams with queued bytes and an open stream window, in round-robin order. */
   readonly #sending = new Set<Stream>();
   readonly #endedEarly = new EndedEarly();
   #sendWindow = WINDOW_DEFAULT;
@@ -67,11 +66,11 @@ export class Connection implements FrameHandler {
   #lastStream = 0;
   #deadlines = 0;
   #choked = false;
-  /** The socket has room again for those that wait for it. */
-  #wakes = false;
+  /** True if the socket has drained and the streams in `waiting` have yet to be notified. */
+  #shouldWakeWaiting = false;
   #goingAway = false;
 
-  /** `commonName`: as CallContext has it. */
+  /** `commonName` is that of the client's certificate; see CallContext. */
   constructor(socket: Socket, shared: ServerShared, onClose: () => void, commonName?: string) {
     this.#socket = socket;
     this.#shared = shared;
@@ -91,13 +90,13 @@ export class Connection implements FrameHandler {
       onClose();
     });
     const { callsPerConnectionMax: callsMax } = shared;
-    const told: (readonly [id: number, value: number])[] = [
-      // Small, so that a large request can be kept waiting at its caller.
+    const advertised: (readonly [id: number, value: number])[] = [
+      // The window is small so that a large request stays at the client until memory is granted for it.
       [Setting.initialWindowSize, WINDOW_DEFAULT],
       [Setting.maxHeaderListSize, HEADER_BLOCK_BYTES_MAX],
     ];
-    if (callsMax !== undefined) told.push([Setting.maxConcurrentStreams, callsMax]);
-    this.output.frame(FrameType.settings, 0, 0, settings(told));
+    if (callsMax !== undefined) advertised.push([Setting.maxConcurrentStreams, callsMax]);
+    this.output.frame(FrameType.settings, 0, 0, settings(advertised));
     this.sendWindowUpdate(0, CONNECTION_WINDOW - WINDOW_DEFAULT);
   }
 
@@ -143,9 +142,10 @@ export class Connection implements FrameHandler {
   data(id: number, payload: Buffer, framedBytes: number, isLast: boolean): void {
     this.#checkOpened(id);
     this.#receiveWindow -= framedBytes;
-    if (this.#receiveWindow < 0) throw new ConnectionError(H2Code.flowControlError, 'connection window');
+    if (this.#receiveWindow < 0) throw new ConnectionError(H2Code.flowControlError, 'connection window exceeded');
     this.#unreturned += framedBytes;
-    // Bytes are either handed on or counted as held, so the window is given back at once.
+    // Received bytes are either delivered or charged to the memory budget, so the connection window can be replenished
+    // without waiting.
     if (this.#unreturned >= CONNECTION_WINDOW / 2) {
       this.sendWindowUpdate(0, this.#unreturned);
       this.#receiveWindow += this.#unreturned;
@@ -167,19 +167,19 @@ export class Connection implements FrameHandler {
     }
   }
 
-  /** Frames of a stream that has never begun. */
+  /** Throws if the client has never opened stream `id`. */
   #checkOpened(id: number): void {
-    if (id > this.#lastStream || id % 2 === 0) throw new ConnectionError(H2Code.protocolError, 'an idle stream');
+    if (id > this.#lastStream || id % 2 === 0) throw new ConnectionError(H2Code.protocolError, 'frame on an idle stream');
   }
 
   headers(id: number, block: Buffer, isLast: boolean): void {
     if (id > this.#lastStream) {
-      if (id % 2 === 0) throw new ConnectionError(H2Code.protocolError, 'a stream of the server');
+      if (id % 2 === 0) throw new ConnectionError(H2Code.protocolError, 'client used an even stream ID');
       this.#lastStream = id;
       this.#begin(id, block, isLast);
       return;
     }
-    // Decoded in any case: the table must follow the caller's.
+    // Always decode the block, to keep the HPACK table in sync with the client's.
     const hasTrailers = this.#heads.readTrailers(block);
     const stream = this.#streams.get(id);
     if (stream === undefined) {
@@ -195,9 +195,9 @@ export class Connection implements FrameHandler {
     const head = this.#heads.read(block);
     const callsMax = this.#shared.callsPerConnectionMax ?? limits.callsPerConnectionMax;
     if (this.#goingAway || this.#streams.size >= callsMax) {
-      this.#cutOff(id, H2Code.refusedStream, isLast);
+      this.#resetStream(id, H2Code.refusedStream, isLast);
     } else if (head === undefined || (isLast && (head.contentLength ?? 0) > 0)) {
-      this.#cutOff(id, H2Code.protocolError, isLast);
+      this.#resetStream(id, H2Code.protocolError, isLast);
     } else this.#open(id, head, isLast);
   }
 
@@ -211,7 +211,7 @@ export class Connection implements FrameHandler {
       if (refusal !== undefined) [code, text] = [Code.unauthenticated, refusal];
       else if (method === undefined) [code, text] = unknownMethod(head.path, services);
       this.sendHeaders(id, this.blocks.error(code, text, true), true);
-      if (!isLast) this.#cutOff(id, H2Code.noError, false);
+      if (!isLast) this.#resetStream(id, H2Code.noError, false);
     } else if (this.backlog.refuses(method, head.timeoutMs)) this.#refuse(id, method, isLast);
     else {
       const call = new Call(this, id, head, method);
@@ -221,10 +221,10 @@ export class Connection implements FrameHandler {
     }
   }
 
-  /** At the least cost: there are many. */
+  /** Rejects a call during overload. Rejections are then frequent, so this avoids creating a Call. */
   #refuse(id: number, method: RpcMethod, isLast: boolean): void {
     this.sendHeaders(id, this.blocks.overloaded(errors.overloaded(this.backlog.retryAfterMs)), true);
-    if (!isLast) this.#cutOff(id, H2Code.noError, false);
+    if (!isLast) this.#resetStream(id, H2Code.noError, false);
     this.observer?.started(method);
     this.observer?.finished(method, Code.resourceExhausted);
   }
@@ -261,17 +261,17 @@ export class Connection implements FrameHandler {
         this.blocks.tableBytes(value);
         break;
       case Setting.enablePush:
-        if (value > 1) throw new ConnectionError(H2Code.protocolError, 'ENABLE_PUSH');
+        if (value > 1) throw new ConnectionError(H2Code.protocolError, 'invalid ENABLE_PUSH');
         break;
       case Setting.initialWindowSize: {
-        if (value > WINDOW_MAX) throw new ConnectionError(H2Code.flowControlError, 'initial window');
+        if (value > WINDOW_MAX) throw new ConnectionError(H2Code.flowControlError, 'initial window too large');
         const change = value - this.peerWindow;
         this.peerWindow = value;
-        for (const stream of this.#streams.values()) this.#widen(stream, change);
+        for (const stream of this.#streams.values()) this.#adjustSendWindow(stream, change);
         break;
       }
       case Setting.maxFrameSize:
-        if (value < FRAME_BYTES_MAX || value > 0xffffff) throw new ConnectionError(H2Code.protocolError, 'frame size');
+        if (value < FRAME_BYTES_MAX || value > 0xffffff) throw new ConnectionError(H2Code.protocolError, 'invalid MAX_FRAME_SIZE');
         break;
       default:
         break;
@@ -280,9 +280,9 @@ export class Connection implements FrameHandler {
 
   windowUpdate(id: number, bytes: number): void {
     if (id === 0) {
-      if (bytes === 0) throw new ConnectionError(H2Code.protocolError, 'WINDOW_UPDATE');
+      if (bytes === 0) throw new ConnectionError(H2Code.protocolError, 'WINDOW_UPDATE of 0 bytes');
       this.#sendWindow += bytes;
-      if (this.#sendWindow > WINDOW_MAX) throw new ConnectionError(H2Code.flowControlError, 'connection window');
+      if (this.#sendWindow > WINDOW_MAX) throw new ConnectionError(H2Code.flowControlError, 'connection window overflow');
       if (this.#sending.size > 0) this.#shared.turns.add(this);
       return;
     }
@@ -293,14 +293,14 @@ export class Connection implements FrameHandler {
       else this.#drop(stream, H2Code.protocolError);
     } else if (stream !== undefined) {
       if (stream.sendWindow + bytes > WINDOW_MAX) this.#drop(stream, H2Code.flowControlError);
-      else this.#widen(stream, bytes);
+      else this.#adjustSendWindow(stream, bytes);
     }
   }
 
-  /** `bytes` may be below zero. */
-  #widen(stream: Stream, bytes: number): void {
+  /** Adjusts a stream's send window. `bytes` may be negative. */
+  #adjustSendWindow(stream: Stream, bytes: number): void {
     stream.sendWindow += bytes;
-    if (stream.sendWindow > WINDOW_MAX) throw new ConnectionError(H2Code.flowControlError, 'window');
+    if (stream.sendWindow > WINDOW_MAX) throw new ConnectionError(H2Code.flowControlError, 'stream window overflow');
     if (!stream.isSending || stream.sendWindow <= 0) return;
     this.#sending.add(stream);
     this.#shared.turns.add(this);
@@ -313,7 +313,10 @@ export class Connection implements FrameHandler {
     return Math.min(stream.sendWindow, this.#sendWindow);
   }
 
-  /** What is short goes at once, and what is long begins to, unless others wait: then it takes turns with them. */
+  /**
+   * Sends a small response at once. A large response starts at once and continues round-robin with other streams; it
+   * gets only one frame now if others are waiting.
+   */
   send(stream: Stream): void {
     const frames = this.#sending.size === 0 ? FRAMES_PER_TURN : 1;
     for (let i = 0; i < frames && (i === 0 || this.#canSend(stream)); i++) stream.takeTurn();
@@ -326,14 +329,14 @@ export class Connection implements FrameHandler {
   }
 
   takeTurn(): boolean {
-    if (this.#wakes) {
-      this.#wakes = false;
+    if (this.#shouldWakeWaiting) {
+      this.#shouldWakeWaiting = false;
       for (const stream of [...this.waiting]) stream.drained();
     }
     let frames = FRAMES_PER_TURN;
-    // Who is added again while this goes on comes once more, behind the others.
+    // A stream that is added back during this loop is visited again, after the others.
     for (const stream of this.#sending) {
-      // A drained socket or a wider window begins the next turn.
+      // Sending resumes when the socket drains or the window opens.
       if (this.#sendWindow <= 0 || this.output.isFull) return false;
       if (frames-- === 0) return true;
       this.#sending.delete(stream);
@@ -352,7 +355,10 @@ export class Connection implements FrameHandler {
     writeFrameHeader(out, this.output.claim(FRAME_HEADER_BYTES), bytes, FrameType.data, flags, stream.id);
   }
 
-  /** The whole response of a unary call in one piece; false if it does not fit. */
+  /**
+   * Fast path that writes a unary call's headers, message and trailers together. Returns false if the message exceeds
+   * one frame or the send window.
+   */
   answer(call: Call, message: Uint8Array): boolean {
     const dataBytes = MESSAGE_HEADER_BYTES + message.length;
     if (dataBytes > FRAME_BYTES_MAX || dataBytes > this.budget(call)) return false;
@@ -394,19 +400,19 @@ export class Connection implements FrameHandler {
     this.output.frame(FrameType.rstStream, 0, id, uint32(code));
   }
 
-  /** Ends a stream whose caller may still be sending what nobody reads: told so, it stops. */
-  #cutOff(id: number, code: H2Code, isRemoteEnded: boolean): void {
+  /** Resets a stream, so that a client that is still sending on it stops. */
+  #resetStream(id: number, code: H2Code, isRemoteEnded: boolean): void {
     this.#sendReset(id, code);
     if (!isRemoteEnded) this.#endedEarly.add(id);
   }
 
   finished(stream: Stream): void {
-    if (!stream.remoteEnded) this.#cutOff(stream.id, H2Code.noError, false);
+    if (!stream.remoteEnded) this.#resetStream(stream.id, H2Code.noError, false);
     this.#forget(stream);
   }
 
   #drop(stream: Stream, code: H2Code): void {
-    this.#cutOff(stream.id, code, stream.remoteEnded);
+    this.#resetStream(stream.id, code, stream.remoteEnded);
     this.#cancel(stream);
   }
 
@@ -415,7 +421,7 @@ export class Connection implements FrameHandler {
     stream.cancel();
   }
 
-  /** Its answer can not go on. */
+  /** Resets a stream whose response cannot be completed. */
   breakOff(stream: Stream): void {
     this.#drop(stream, H2Code.internalError);
   }
@@ -426,7 +432,7 @@ export class Connection implements FrameHandler {
     this.#sending.delete(stream);
     this.waiting.delete(stream);
     if (stream.deadlineAt !== undefined) this.#deadlines--;
-    if (this.#goingAway && this.#streams.size === 0 && !this.isClosed) this.#hangUp();
+    if (this.#goingAway && this.#streams.size === 0 && !this.isClosed) this.#closeSocket();
   }
 
   #drained(): void {
@@ -434,12 +440,13 @@ export class Connection implements FrameHandler {
       this.#choked = false;
       this.#socket.resume();
     }
-    // In a turn of its own: a caller on this machine takes everything at once, and nobody else would have one until the end.
-    this.#wakes = this.waiting.size > 0;
-    if (this.#sending.size > 0 || this.#wakes) this.#shared.turns.add(this);
+    // Continue in a later tick. A local client drains the socket immediately, so continuing here would starve other
+    // work until the response ends.
+    this.#shouldWakeWaiting = this.waiting.size > 0;
+    if (this.#sending.size > 0 || this.#shouldWakeWaiting) this.#shared.turns.add(this);
   }
 
-  // ---- time, and the end ----
+  // ---- deadlines and shutdown ----
 
   /** Ends the calls whose deadline has passed. */
   expire(): void {
@@ -464,17 +471,17 @@ export class Connection implements FrameHandler {
     this.output.frame(FrameType.goaway, 0, 0, payload);
   }
 
-  #hangUp(): void {
+  #closeSocket(): void {
     this.output.flush();
     this.#socket.end();
   }
 
-  /** Takes no new calls, and hangs up after those in flight. */
+  /** Accepts no new calls, and closes the connection when the calls in flight have finished. */
   goAway(): void {
     if (this.#goingAway || this.isClosed) return;
     this.#goingAway = true;
     this.#sendGoaway(H2Code.noError, '');
-    if (this.#streams.size === 0) this.#hangUp();
+    if (this.#streams.size === 0) this.#closeSocket();
     for (const stream of this.#streams.values()) stream.stop();
   }
 

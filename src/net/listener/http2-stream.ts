@@ -1,4 +1,5 @@
-// A stream of a connection: it keeps what does not fit into its caller's window, and takes turns with the others.
+// An HTTP/2 stream. It queues data that exceeds the client's flow-control window, and sends round-robin with other
+// streams.
 
 import type { Code } from '../../errors.js';
 import type { MemoryHold } from '../../rpc/memory-budget.js';
@@ -6,32 +7,35 @@ import { FRAME_BYTES_MAX, WINDOW_DEFAULT } from '../http2/frames.js';
 import type { Connection } from './http2-connection.js';
 import type { RequestHead } from './request-headers.js';
 
-/** What every stream has: both windows, the bytes that wait for the caller's, and the length that its request has announced. */
+/** Base class for streams: flow control in both directions, the send queue, and the content-length check. */
 export abstract class Stream {
   readonly id: number;
   readonly head: RequestHead;
-  /** The connection closes it when it forgets the stream. */
+  /** The stream's memory charge. The connection closes it when it removes the stream. */
   abstract readonly memory: MemoryHold;
-  /** Of the connection's clock; undefined: none. */
+  /** Deadline on the connection's clock; undefined if there is none. */
   readonly deadlineAt: number | undefined = undefined;
-  /** Bytes of DATA that the caller still takes on this stream. Below zero after it has lowered its windows. */
+  /**
+   * Bytes of DATA that may still be sent on this stream. It can be negative after the client lowers its initial window
+   * size.
+   */
   sendWindow: number;
-  /** Bytes of DATA that the caller may still send. */
+  /** Bytes of DATA that the client may still send. */
   receiveWindow = WINDOW_DEFAULT;
-  /** The caller's last byte is here. */
+  /** True once the client has sent END_STREAM. */
   remoteEnded = false;
   protected readonly connection: Connection;
   /** Nothing more will be queued. */
   protected isComplete = false;
 
-  /** Bytes of the body that were announced and have not come. */
-  #announced: number | undefined;
-  /** Invariant: `receiveWindow` and `#unreturned` add up to it between frames. */
+  /** Bytes of the declared content-length not yet received; undefined if none was declared. */
+  #contentLengthLeft: number | undefined;
+  /** Full size of the receive window. Between frames it equals `receiveWindow + #unreturned`. */
   #windowBytes = WINDOW_DEFAULT;
-  /** Bytes taken from the caller's window and not given back; below zero after `expect`. */
+  /** Bytes of the receive window that are consumed and not yet replenished. It can be negative after `expect`. */
   #unreturned = 0;
   #headSent = false;
-  // What waits for the caller's window, and how much of queue[0] is already sent.
+  // Data waiting for the send window. `#queueAt` is the number of bytes of the first buffer already sent.
   #queue: Uint8Array[] = [];
   #queuedBytes = 0;
   #queueAt = 0;
@@ -41,22 +45,22 @@ export abstract class Stream {
     this.id = id;
     this.head = head;
     this.sendWindow = connection.peerWindow;
-    this.#announced = head.contentLength;
+    this.#contentLengthLeft = head.contentLength;
   }
 
-  /** The head is here. */
+  /** Called once the request headers have arrived. */
   start(): void {}
-  /** Bytes of the request's body. The windows are the connection's business. */
+  /** Receives bytes of the request body. The connection has already charged them to the flow-control windows. */
   abstract data(payload: Buffer): void;
-  /** After this nothing more comes. */
+  /** Called when the client has finished sending. */
   abstract remoteEnd(): void;
-  /** The caller has gone, or the stream was reset. Nothing may be sent on it. */
+  /** Called when the client disconnects or the stream is reset. Nothing more may be sent. */
   abstract cancel(): void;
-  /** This side ends the stream. */
+  /** Ends the stream from the server's side with an error. */
   abstract refuse(code: Code, message: string): void;
-  /** The server stops: what has no end of its own ends now. */
+  /** Called when the server begins to shut down. Open-ended streams, such as watches, must end now. */
   stop(): void {}
-  /** Called when windows or the socket have room again, for streams that wait for that. */
+  /** Called on a stream that is waiting under backpressure, when the window or the socket has capacity again. */
   drained(): void {}
 
   protected abstract headBlock(): Buffer;
@@ -64,21 +68,26 @@ export abstract class Stream {
 
   // ---- receiving ----
 
-  /** False: the body is not as long as the head says (RFC 9113, section 8.1.1). */
+  /**
+   * Counts received body bytes. Returns false if the body does not match its content-length (RFC 9113, section 8.1.1).
+   */
   count(bytes: number, isLast: boolean): boolean {
-    if (this.#announced === undefined) return true;
-    this.#announced -= bytes;
-    return isLast ? this.#announced === 0 : this.#announced >= 0;
+    if (this.#contentLengthLeft === undefined) return true;
+    this.#contentLengthLeft -= bytes;
+    return isLast ? this.#contentLengthLeft === 0 : this.#contentLengthLeft >= 0;
   }
 
-  /** `bytes` of the caller's window are used up. They are given back in large steps, and not while `isHeld`. */
+  /**
+   * Records that `bytes` of the receive window were consumed. The window is replenished once half of it is used, but
+   * not while `isHeld`.
+   */
   returnWindow(bytes: number, isHeld = false): void {
     this.#unreturned += bytes;
     if (isHeld || this.remoteEnded || this.#unreturned < this.#windowBytes / 2) return;
     this.#openWindow(this.#unreturned);
   }
 
-  /** Lets the caller send `bytes` more without waiting for this side. */
+  /** Opens the receive window far enough for the client to send `bytes` more without waiting. */
   expect(bytes: number): void {
     if (bytes > this.receiveWindow && !this.remoteEnded) this.#openWindow(bytes - this.receiveWindow);
   }
@@ -109,7 +118,7 @@ export abstract class Stream {
     this.memory.add(bytes.length);
   }
 
-  /** Bytes already begun in a frame are never in the queue: a frame is handed on whole. */
+  /** Discards queued data. This never truncates a frame, because frames are written to the output whole. */
   protected dropQueue(): void {
     this.memory.add(-this.#queuedBytes - this.#queueAt);
     this.#queue = [];
@@ -117,7 +126,9 @@ export abstract class Stream {
     this.#queuedBytes = 0;
   }
 
-  /** Sends a frame, if there is window for one; and the end of the stream when nothing is left to send before it. */
+  /**
+   * Sends one DATA frame if the window allows, and ends the stream if the response is complete and the queue is empty.
+   */
   takeTurn(): void {
     if (this.#queuedBytes > 0) {
       this.sendHead();
@@ -130,14 +141,14 @@ export abstract class Stream {
     this.connection.finished(this);
   }
 
-  /** Goes before the first byte by itself. */
+  /** Sends the response headers once. `takeTurn` does this automatically before the first DATA frame. */
   protected sendHead(): void {
     if (this.#headSent) return;
     this.#headSent = true;
     this.connection.sendHeaders(this.id, this.headBlock(), false);
   }
 
-  /** One DATA frame of `bytes` from the queue. */
+  /** Sends one DATA frame with `bytes` from the queue. */
   #sendData(bytes: number): void {
     const { output } = this.connection;
     this.connection.startData(this, bytes, false);
@@ -160,13 +171,13 @@ export abstract class Stream {
 
 const ENDED_EARLY_MAX = 1_000;
 
-/** Streams that this side ended before their callers had sent all they had, and who may not have heard of it. */
+/** IDs of streams that the server reset while the client was still sending. Frames for them may still be in flight. */
 export class EndedEarly {
-  /** The newest, whose end is often the next frame: then it is never kept. */
+  /** The newest ID, or 0. It is kept outside the set because the next frame often ends that stream. */
   #last = 0;
   readonly #streams = new Set<number>();
 
-  /** The oldest are forgotten. */
+  /** Records a stream, and evicts the oldest if there are too many. */
   add(id: number): void {
     if (this.#last !== 0) this.#streams.add(this.#last);
     this.#last = id;
@@ -179,47 +190,47 @@ export class EndedEarly {
     else this.#streams.delete(id);
   }
 
-  /** Whether a frame on a stream that is over may have been sent before its caller heard of that. */
+  /** Whether a frame on a closed stream may have been sent before the client saw the reset, and so is not an error. */
   excuses(id: number, isLast: boolean): boolean {
-    const isCut = id === this.#last || this.#streams.has(id);
+    const wasReset = id === this.#last || this.#streams.has(id);
     if (isLast) this.delete(id);
-    return isCut;
+    return wasReset;
   }
 }
 
-// ---- long answers go in slices: between two of them everything else has its turn, and other connections have theirs ----
+// ---- large responses are sent in slices, so that other connections and other work run in between ----
 
-/** In one turn of the event loop so many connections send a slice each. */
-const CONNECTIONS_PER_TURN = 4;
+/** Number of connections that each send one slice per event-loop tick. */
+const CONNECTIONS_PER_TICK = 4;
 
 export class Turns {
   readonly #waiting = new Set<Connection>();
-  #isSet = false;
+  #isScheduled = false;
 
   add(sender: Connection): void {
     this.#waiting.add(sender);
-    this.#set();
+    this.#schedule();
   }
 
   delete(sender: Connection): void {
     this.#waiting.delete(sender);
   }
 
-  #set(): void {
-    if (this.#isSet || this.#waiting.size === 0) return;
-    this.#isSet = true;
-    setImmediate(this.#take);
+  #schedule(): void {
+    if (this.#isScheduled || this.#waiting.size === 0) return;
+    this.#isScheduled = true;
+    setImmediate(this.#run);
   }
 
-  readonly #take = (): void => {
-    this.#isSet = false;
+  readonly #run = (): void => {
+    this.#isScheduled = false;
     const now: Connection[] = [];
-    for (const sender of this.#waiting) if (now.push(sender) === CONNECTIONS_PER_TURN) break;
+    for (const sender of this.#waiting) if (now.push(sender) === CONNECTIONS_PER_TICK) break;
     for (const sender of now) {
       this.#waiting.delete(sender);
-      // There is more, and room for it.
+      // Requeue a connection that has more data and the capacity to send it.
       if (sender.takeTurn()) this.#waiting.add(sender);
     }
-    this.#set();
+    this.#schedule();
   };
 }

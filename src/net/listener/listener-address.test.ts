@@ -7,7 +7,7 @@ describe('splitAddress', () => {
     ['[::1]:2379', '::1', 2379],
     [':80', '', 80],
   ])('%s', (address, host, port) => expect(splitAddress(address)).toEqual({ host, port }));
-  it.each(['x', '1.2.3.4:', '1.2.3.4:70000', '::1:5'])('refuses %s', (address) => {
+  it.each(['x', '1.2.3.4:', '1.2.3.4:70000', '::1:5'])('rejects %s', (address) => {
     expect(() => splitAddress(address)).toThrow(/is not an address/);
   });
 });

@@ -1,4 +1,4 @@
-// What all connections of a front share.
+// State shared by all HTTP/2 connections of a listener.
 
 import type { CallObserver, RpcMethod } from '../../rpc/handlers.js';
 import type { MemoryBudget } from '../../rpc/memory-budget.js';
@@ -9,14 +9,14 @@ import type { Turns } from './http2-stream.js';
 export interface ServerShared {
   readonly methods: ReadonlyMap<string, RpcMethod>;
   readonly services: ReadonlySet<string>;
-  /** What is no gRPC. */
+  /** Handles requests that are not gRPC. */
   readonly answering: Answering;
-  /** Every call is answered with this; undefined: those of `methods` are served. */
+  /** If set, every call fails with this message instead of being served. */
   readonly refusal?: string;
   readonly observer: CallObserver | undefined;
   readonly receiveBytesMax: number;
   readonly callsPerConnectionMax: number | undefined;
-  /** In which long answers go out. */
+  /** Schedules the sending of large responses. */
   readonly turns: Turns;
   readonly reading: ReadingTurns;
   /** Monotonic milliseconds. */

@@ -11,7 +11,7 @@ import { createHttpAcceptor } from './http1.js';
 import { createFront, splitAddress } from './listener.js';
 
 describe('one port, two protocols', () => {
-  it('answers callers with header tables of any size, also when it changes', async () => {
+  it('serves clients with any HPACK table size, even when the size changes', async () => {
     const address = await serve([unary('/t.S/M', (request) => request)]);
     for (const headerTableSize of [0, 60, 128, 255, 256, 1_000, 4_095, 4_096, 65_536]) {
       const session = connect(`http://${address}`, { settings: { headerTableSize } });
@@ -34,7 +34,7 @@ describe('one port, two protocols', () => {
     }
   });
 
-  it('answers plain HTTP, also when the first bytes come one by one', async () => {
+  it('serves plain HTTP, even when the first bytes arrive one at a time', async () => {
     const address = await serve([unary('/t.S/M', (request) => request)]);
     const response = await fetch(`http://${address}/version?q=1`, { method: 'POST', body: 'body' });
     expect([response.status, await response.text()]).toEqual([200, 'POST 1 body']);
@@ -58,7 +58,7 @@ describe('one port, two protocols', () => {
     expect(text).toMatch(/PUT 2 hi$/);
   });
 
-  it('reads no more requests of a connection while many wait for the answers before theirs', async () => {
+  it('stops reading a connection while many pipelined requests are pending', async () => {
     let go = (): void => {};
     const held = new Promise<void>((resolve) => {
       go = resolve;
@@ -87,7 +87,7 @@ describe('one port, two protocols', () => {
     socket.destroy();
   });
 
-  it('takes an HTTP/2 preface in pieces', async () => {
+  it('accepts an HTTP/2 preface that arrives in pieces', async () => {
     const address = await serve([unary('/t.S/M', (request) => ({ version: request.version + 1 }))]);
     const { host, port } = splitAddress(address);
     const session: Http2Session = await new Promise((resolve) => {
@@ -124,11 +124,11 @@ describe('one port, two protocols', () => {
     session.close();
   });
 
-  it('lets calls in flight finish when it closes, then cuts what is left', async () => {
+  it('lets calls in flight finish on close, then aborts the rest', async () => {
     let finish = (): void => {};
     let cut = 0;
     let arrived = (): void => {};
-    // Both calls are under way before the front is closed, however slow the machine is.
+    // Ensures that both calls are in flight before the listener closes, however slow the machine is.
     const underWay = new Promise<void>((resolve) => {
       let left = 2;
       arrived = () => --left === 0 && resolve();
@@ -161,7 +161,7 @@ describe('one port, two protocols', () => {
     await expect(fetch(`http://${address}/version`)).rejects.toThrow();
   });
 
-  it('closes by the last grace that it was given', { timeout: 5_000 }, async () => {
+  it('uses the latest grace period when closed twice', { timeout: 5_000 }, async () => {
     let arrived = (): void => {};
     const underWay = new Promise<void>((resolve) => {
       arrived = resolve;
@@ -178,7 +178,7 @@ describe('one port, two protocols', () => {
     expect([status.UNAVAILABLE, status.CANCELLED, status.INTERNAL]).toContain((await outcome).code);
   });
 
-  it('says which port is in use', async () => {
+  it('reports which port is in use', async () => {
     const address = await serve([]);
     await expect(createFront({ listen: [address], methods: [], http: new Map(), receiveBytesMax: 1 })).rejects.toThrow(
       `cannot listen on ${address}: the port is in use`,

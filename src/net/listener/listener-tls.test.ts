@@ -14,7 +14,7 @@ import type { Logger } from '../../runtime/ports.js';
 import { splitAddress } from './listener.js';
 
 let authority: TestAuthority;
-/** Nobody here trusts it. */
+/** A CA that neither side trusts. */
 let stranger: TestAuthority;
 beforeAll(() => {
   authority = new TestAuthority();
@@ -49,8 +49,8 @@ const known = ({ cert, key }: CertificateFiles, ca = authority.ca.cert) =>
   credentials.createSsl(Buffer.from(ca), Buffer.from(key), Buffer.from(cert));
 const nameAt = async (to: Client): Promise<string> => (await call(to, '/t.S/M', EMPTY)).value.toString();
 
-describe('an encrypted port', () => {
-  it('speaks gRPC, HTTP/2 and HTTP/1.1, as the caller wants', async () => {
+describe('a TLS port', () => {
+  it('serves gRPC, HTTP/2 and HTTP/1.1, as the client chooses', async () => {
     const address = await open(authority.issue('server'));
     for (const version of ['--http2', '--http1.1']) {
       const url = `https://${address}/version?q=1`;
@@ -64,13 +64,13 @@ describe('an encrypted port', () => {
     expect(log).toEqual([]);
   });
 
-  it('tells those who do not encrypt', async () => {
+  it('returns an error to plaintext clients', async () => {
     const address = await open(authority.issue('server'));
     const said = await fetch(`http://${address}/version`);
     expect([said.status, await said.text()]).toEqual([400, 'Client sent an HTTP request to an HTTPS server.\n']);
   });
 
-  it('listens beside one that is not', async () => {
+  it('works alongside a plaintext port', async () => {
     const tls = authority.issue('server');
     await serve([whoami], { listen: ['127.0.0.1:0', 'https://127.0.0.1:0'], tls, logger });
     const [open, secure] = served()?.addresses ?? [];
@@ -78,13 +78,13 @@ describe('an encrypted port', () => {
     expect(await curl(`https://${secure}/version`)).toBe('GET  ');
   });
 
-  it('knows its callers by their certificates, if it asks for them', async () => {
+  it('identifies clients by their certificates when client certificate authentication is enabled', async () => {
     const alice = authority.issue('alice', { usages: ['client'] });
     const server = authority.issue('server');
     const address = await open({ ...server, trustedCaFile: authority.caFile, clientCertAuth: true });
     expect(await nameAt(client(address, known(alice)))).toBe('alice');
     await served()?.close(0);
-    // etcd's rule: without --client-cert-auth a certificate opens the port, and names nobody.
+    // As in etcd, without --client-cert-auth a certificate allows the connection but does not identify a user.
     const other = await open({ ...server, trustedCaFile: authority.caFile });
     expect(await nameAt(client(other, known(alice)))).toBe('nobody');
   });
@@ -144,7 +144,7 @@ describe('an encrypted port', () => {
       () => authority.issue('localhost', { hosts: [] }),
       'the certificate "localhost" is for none of the hosts that are allowed here',
     ],
-  ])('refuses a certificate that is bad, and tells its caller why: %s', async (_, make, reason) => {
+  ])('rejects a bad certificate and tells the client why: %s', async (_, make, reason) => {
     const crlFile = authority.revoke([]);
     const files = make();
     const address = await open({
@@ -164,11 +164,11 @@ describe('an encrypted port', () => {
       expect(undated(await curl(version, '-w', '%{http_code}', ...own, `https://${address}/version`))).toBe(
         `${reason}\n403`,
       );
-    // Once for all three.
+    // The three rejections are logged only once.
     expect(log.map((line) => undated(JSON.parse(line.replace('refused a client: ', '')).reason))).toEqual([reason]);
   });
 
-  it.each(['TLSv1.2', 'TLSv1.3'] as const)('asks again whoever takes up a session of %s', async (version) => {
+  it.each(['TLSv1.2', 'TLSv1.3'] as const)('verifies the certificate again when a client resumes a %s session', async (version) => {
     const alice = authority.issue('alice');
     const crlFile = authority.revoke([]);
     const address = await open({ ...authority.issue('server'), trustedCaFile: authority.caFile, crlFile });
@@ -195,14 +195,14 @@ describe('an encrypted port', () => {
     expect(await ask()).toBe('HTTP/1.1 403 Forbidden');
   });
 
-  it('warns of a certificate that is for other hosts than those under which it is reached', async () => {
+  it("warns when the certificate does not cover the member's own hosts", async () => {
     const hosts = ['a.example', '10.0.0.1'];
     await open({ ...authority.issue('server', { hosts }), ownHosts: [...hosts, 'b.example', '10.0.0.2'] });
     const warnings = log.filter((line) => line.includes('is not for')).map((line) => / for (\S+),/.exec(line)?.[1]);
     expect(warnings).toEqual(['b.example', '10.0.0.2']);
   });
 
-  it('takes over certificates that change, without an end to any connection', async () => {
+  it('reloads changed certificates without closing any connection', async () => {
     const files = authority.issue('server', { commonName: 'first' });
     let stream: ServerStream<unknown> | undefined;
     const watch: RpcMethod = {

@@ -5,8 +5,8 @@ import { call, client, failure, key, parse, RECEIVE_MAX, raw, serve, unary } fro
 import { Code, RpcError } from '../../errors.js';
 import type { CallContext, ServerStream } from '../../rpc/handlers.js';
 
-describe('calls of one connection', () => {
-  it('are as many as it was told, and the others wait for their turn', async () => {
+describe('concurrent calls on one connection', () => {
+  it('are limited to the configured number, and further calls wait', async () => {
     const ends: (() => void)[] = [];
     const wait = unary('/t.S/Wait', (request) => new Promise((resolve) => ends.push(() => resolve(request))));
     const to = client(await serve([wait], { callsPerConnectionMax: 2 }));
@@ -22,7 +22,7 @@ describe('calls of one connection', () => {
 });
 
 describe('unary calls', () => {
-  it('answers from a promise, at once, and from encoded bytes', async () => {
+  it("accepts a handler's response as a promise, a value or encoded bytes", async () => {
     const address = await serve([
       unary('/t.S/Later', async (request) => ({ ...request, version: 1 })),
       unary('/t.S/Now', (request) => ({ ...request, version: 2 })),
@@ -36,7 +36,7 @@ describe('unary calls', () => {
     expect(versions).toEqual([1, 2, 3]);
   });
 
-  it('hands over metadata, raw bytes, peer and deadline', async () => {
+  it('passes metadata, raw bytes, peer and deadline to the handler', async () => {
     let seen: CallContext | undefined;
     const address = await serve([
       unary('/t.S/M', (_request, context) => {
@@ -54,7 +54,7 @@ describe('unary calls', () => {
     expect(seen?.peer).toMatch(/^127\.0\.0\.1:\d+$/);
   });
 
-  it('keeps code and text of an RpcError, and makes anything else Unknown with its bare text', async () => {
+  it('keeps the code and text of an RpcError, and reports other errors as Unknown with their message', async () => {
     const address = await serve([
       unary('/t.S/Rpc', async () => {
         throw new RpcError(Code.outOfRange, 'etcdserver: 100% "bad" — naïve\nline');
@@ -77,7 +77,7 @@ describe('unary calls', () => {
     ]);
   });
 
-  it('refuses malformed protobuf, oversized requests and unknown methods', async () => {
+  it('rejects malformed protobuf, oversized requests and unknown methods', async () => {
     const address = await serve([unary('/t.S/M', (request) => request)]);
     const to = client(address);
     const malformed = await failure(call(to, '/t.S/M', Buffer.from([0x0a, 0x7f, 1])));
@@ -87,11 +87,11 @@ describe('unary calls', () => {
     expect(large.details).toMatch(/larger than max/);
     const unknown = await failure(call(to, '/t.S/Nope', new Uint8Array(0)));
     expect(unknown.code).toBe(status.UNIMPLEMENTED);
-    // The connection is still good.
+    // The connection is still usable.
     expect((await call(to, '/t.S/M', KeyValue.encode(key('k')))).key.toString()).toBe('k');
   });
 
-  it('takes requests up to the limit and answers with many megabytes', async () => {
+  it('accepts requests up to the limit and sends responses of many megabytes', async () => {
     const big = Buffer.alloc(20 * 1024 * 1024, 7);
     const address = await serve([
       unary('/t.S/Big', () => ({ value: big })),
@@ -104,7 +104,7 @@ describe('unary calls', () => {
     expect((await call(to, '/t.S/Size', KeyValue.encode({ value }))).version).toBe(value.length);
   });
 
-  it('tells the handler of a cancel and of a deadline', async () => {
+  it('notifies the handler of a cancellation and of an expired deadline', async () => {
     const cancelled: string[] = [];
     const address = await serve([
       unary('/t.S/Hang', (request, context) => {
@@ -127,7 +127,7 @@ describe('unary calls', () => {
     await expect.poll(() => cancelled.sort().join()).toBe('gone,late');
   });
 
-  it('serves a thousand calls of one connection', async () => {
+  it('serves a thousand calls on one connection', async () => {
     const address = await serve([unary('/t.S/M', async (request) => ({ version: request.version + 1 }))]);
     const to = client(address);
     const answers = await Promise.all(
@@ -199,7 +199,7 @@ describe('streams', () => {
     await expect.poll(() => cancelled).toBe(1);
   });
 
-  it('tells a sender to wait, and when to go on', async () => {
+  it('applies backpressure to a sending handler and notifies it on drain', async () => {
     const chunk = Buffer.alloc(64 * 1024);
     let refused = 0;
     let sent = 0;
@@ -230,7 +230,7 @@ describe('streams', () => {
     stream.on('data', () => got++);
     stream.pause();
     await new Promise((resolve) => setTimeout(resolve, 300));
-    // With a reader that does not read, not everything is taken into memory.
+    // While the client does not read, the server buffers only part of the stream.
     expect(sent).toBeLessThan(300);
     stream.resume();
     await new Promise((resolve) => stream.on('status', resolve));
@@ -238,7 +238,7 @@ describe('streams', () => {
     expect(refused).toBeGreaterThan(0);
   });
 
-  it('slows down a caller whose messages are not taken', async () => {
+  it('applies backpressure to a client whose messages the handler does not consume', async () => {
     let taken = 0;
     let resume = (): void => {};
     let begin = (): void => {};

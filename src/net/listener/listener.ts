@@ -1,4 +1,5 @@
-// The client port: gRPC and plain HTTP on one socket, with TLS or without; the first bytes tell what it is.
+// The client listener: gRPC and plain HTTP on one port, with or without TLS. A connection's first bytes identify its
+// protocol.
 
 import { createServer, type Server, type Socket } from 'node:net';
 import { hostAndPort, isSecure, socketPathOf } from '../../config.js';
@@ -18,10 +19,10 @@ import { HeldConnections } from './held-connections.js';
 import { createHttpAcceptor } from './http1.js';
 import { Refusals, refuse } from './refusals.js';
 
-/** What its certificate tells. */
+/** What the TLS handshake established about a client. */
 export interface Caller {
   readonly commonName?: string | undefined;
-  /** Why nothing is served to it. */
+  /** If set, the reason why all of the client's requests are rejected. */
   readonly refusal?: string | undefined;
 }
 
@@ -29,27 +30,27 @@ export interface Caller {
 export interface Acceptor {
   /** `head` holds the bytes already read from the socket. */
   accept(socket: Socket, head: Buffer, caller?: Caller): void;
-  /** The server stops: no more calls come, and those without an end of their own are cut. `isLast`: all are. */
+  /** Begins shutdown: accepts no more calls and ends open-ended streams. With `isLast`, ends all remaining calls. */
   stop(isLast: boolean): void;
 }
 
-/** An HTTP/2 connection preface begins with these; no HTTP/1.1 method does. */
+/** The start of the HTTP/2 connection preface. No HTTP/1.1 method starts this way. */
 const HTTP2_HEAD = Buffer.from('PRI ', 'latin1');
-/** The first byte of TLS. */
+/** The first byte of a TLS handshake. */
 const TLS_HANDSHAKE = 0x16;
 const PROTOCOLS = ['h2', 'http/1.1'];
-const TLS_WANTED = 'this port is encrypted: write https:// before the address';
-/** Go's servers say it so, and programs look for it. */
-const TLS_WANTED_OVER_HTTP = 'Client sent an HTTP request to an HTTPS server.';
+const TLS_REQUIRED = 'this port is encrypted: write https:// before the address';
+/** The exact text of Go's servers, which some programs match. */
+const TLS_REQUIRED_OVER_HTTP = 'Client sent an HTTP request to an HTTPS server.';
 
-/** A connection that says nothing for so long is closed: what protocol it wants is not known yet. */
+/** A new connection is closed if it stays silent this long before its protocol is known. */
 const FIRST_BYTES_TIMEOUT_MS = 60_000;
 /**
- * TCP probes find callers whose machine is gone. Nothing else ends a connection that is quiet: programs keep one for their
- * next request, and a watch may have nothing to say for days.
+ * TCP keep-alive detects clients whose machine is gone. There is no idle timeout, because clients keep connections for
+ * later requests and a watch may be silent for days.
  */
 const KEEP_ALIVE_MS = 60_000;
-/** What is said last, when the server stops, has so long to reach its caller. */
+/** Time allowed at shutdown for the final responses to reach clients. */
 const LINGER_MS = 200;
 
 /** Splits `host:port`, `[v6]:port`. Throws ConfigError. */
@@ -60,7 +61,10 @@ export function splitAddress(address: string): { host: string; port: number } {
   return { host: match[1] ?? match[2] ?? '', port };
 }
 
-/** Tells the protocol by the first bytes. `take` gets the socket paused; nothing else listens to it then. */
+/**
+ * Detects the protocol from the first bytes. `take` is called with the socket paused and this function's event
+ * listeners removed.
+ */
 function sniff(socket: Socket, timeoutMs: number, take: (isHttp2: boolean, head: Buffer) => void): void {
   let head: Buffer = Buffer.alloc(0);
   const onData = (chunk: Buffer): void => {
@@ -68,7 +72,7 @@ function sniff(socket: Socket, timeoutMs: number, take: (isHttp2: boolean, head:
     const seen = Math.min(head.length, HTTP2_HEAD.length);
     const maybeHttp2 = head.subarray(0, seen).equals(HTTP2_HEAD.subarray(0, seen));
     if (maybeHttp2 && seen < HTTP2_HEAD.length) return;
-    // Paused before the listener goes: whatever arrives in between must wait for its new reader.
+    // Pause before removing the data listener, so that no data is lost before the next reader attaches.
     socket.pause();
     socket.off('data', onData);
     socket.off('error', onError);
@@ -93,7 +97,7 @@ function listen(server: Server, address: string): Promise<string> {
   if (path !== undefined) return listenOnUnixSocket(server, path).then(() => address);
   const { host, port } = splitAddress(address);
   return new Promise((resolve, reject) => {
-    // Also later: a connection that can not be accepted ends nothing else.
+    // This handler stays attached after startup, so that a failed accept does not crash the process.
     server.on('error', (error: NodeJS.ErrnoException) => {
       reject(new ConfigError(listenError(address, error), { cause: error }));
     });
@@ -110,7 +114,7 @@ function listenError(address: string, error: NodeJS.ErrnoException): string {
     case 'EADDRINUSE':
       return `cannot listen on ${address}: the port is in use by another process; stop it or choose another port`;
     case 'EACCES':
-      return `cannot listen on ${address}: permission denied; choose a port above 1023 or run with the right to use it`;
+      return `cannot listen on ${address}: permission denied; choose a port above 1023 or run with permission to bind it`;
     case 'EADDRNOTAVAIL':
       return `cannot listen on ${address}: this machine has no such address; listen on one of its own or on 0.0.0.0`;
     default:
@@ -118,8 +122,8 @@ function listenError(address: string, error: NodeJS.ErrnoException): string {
   }
 }
 
-/** Undefined: there is no address that wants one. Rejects with ConfigError for certificates that can not be used. */
-async function openDoor(
+/** Returns undefined if no address uses TLS. Rejects with ConfigError if the certificates are missing or unusable. */
+async function openTlsAcceptor(
   { listen, tls, logger }: FrontOptions,
   onConnection: (socket: Socket, caller: Caller) => void,
 ): Promise<TlsAcceptor | undefined> {
@@ -133,8 +137,8 @@ async function openDoor(
 }
 
 /**
- * Listens on every address of `options.listen`. Rejects with ConfigError when one cannot be had. `connections`: the bound,
- * by default that of the process.
+ * Listens on every address in `options.listen`, and rejects with ConfigError if one cannot be bound. `connections`
+ * enforces the connection limit; the default is shared by the whole process.
  */
 export async function createFront(options: FrontOptions, connections = connectionsOfProcess()): Promise<Front> {
   const budget = options.budget ?? new MemoryBudget(defaultBudgetBytes(processMemory()), realTimers);
@@ -144,16 +148,16 @@ export async function createFront(options: FrontOptions, connections = connectio
   const http2 = options.grpcAfter === undefined ? grpc : new HeldConnections(grpc, options.grpcAfter);
   const acceptors = [http2, http];
   const served = new Set<Socket>();
-  /** Whose protocol is not known yet. */
+  /** Sockets whose protocol is not known yet. */
   const undecided = new Set<Socket>();
   const refused = new Refusals();
-  /** Resolves when the last caller has gone, after the server was asked to stop. */
+  /** Set by `close`. Resolves when the last client has disconnected. */
   let empty: Promise<void> | undefined;
   let onEmpty: (() => void) | undefined;
   let deadlines: Timer[] = [];
   options.observer?.connections?.(connections);
 
-  const decide = (socket: Socket, take: (isHttp2: boolean, head: Buffer) => void): void => {
+  const detectProtocol = (socket: Socket, take: (isHttp2: boolean, head: Buffer) => void): void => {
     undecided.add(socket);
     socket.once('close', () => undecided.delete(socket));
     sniff(socket, FIRST_BYTES_TIMEOUT_MS, (isHttp2, head) => {
@@ -162,7 +166,7 @@ export async function createFront(options: FrontOptions, connections = connectio
     });
   };
   const accept = (socket: Socket, caller?: Caller): void =>
-    decide(socket, (isHttp2, head) => {
+    detectProtocol(socket, (isHttp2, head) => {
       served.add(socket);
       socket.once('close', () => {
         served.delete(socket);
@@ -171,9 +175,9 @@ export async function createFront(options: FrontOptions, connections = connectio
       socket.setKeepAlive(true, KEEP_ALIVE_MS);
       (isHttp2 ? http2 : http).accept(socket, head, caller);
     });
-  const turnAway = (socket: Socket, reason: string, status: string): void =>
+  const rejectConnection = (socket: Socket, reason: string, status: string): void =>
     refused.add(socket, () => sniff(socket, 0, (isHttp2) => refuse(socket, isHttp2, reason, status)));
-  const door = await openDoor(options, (socket, caller) => {
+  const tlsAcceptor = await openTlsAcceptor(options, (socket, caller) => {
     const { refusal } = caller;
     if (refusal === undefined) {
       accept(socket, caller);
@@ -187,15 +191,15 @@ export async function createFront(options: FrontOptions, connections = connectio
       }),
     );
   });
-  const encrypt = (socket: Socket): void =>
-    decide(socket, (isHttp2, head) => {
+  const acceptTls = (socket: Socket): void =>
+    detectProtocol(socket, (isHttp2, head) => {
       if (head[0] === TLS_HANDSHAKE) {
         socket.unshift(head);
-        door?.accept(socket);
+        tlsAcceptor?.accept(socket);
       } else
         refused.add(socket, () => {
-          if (isHttp2) grpc.accept(socket, head, { refusal: TLS_WANTED });
-          else refuse(socket, false, TLS_WANTED_OVER_HTTP, '400 Bad Request');
+          if (isHttp2) grpc.accept(socket, head, { refusal: TLS_REQUIRED });
+          else refuse(socket, false, TLS_REQUIRED_OVER_HTTP, '400 Bad Request');
         });
     });
   const stopListening = (): void => {
@@ -205,11 +209,11 @@ export async function createFront(options: FrontOptions, connections = connectio
   try {
     for (const address of options.listen) {
       const server = createServer({ noDelay: true, pauseOnConnect: false }, (socket) => {
-        if (connections.admit(socket)) (isSecure(address) ? encrypt : accept)(socket);
-        // Before a handshake nothing can be said.
+        if (connections.admit(socket)) (isSecure(address) ? acceptTls : accept)(socket);
+        // No error can be sent before the TLS handshake.
         else if (isSecure(address)) socket.destroy();
         else
-          turnAway(
+          rejectConnection(
             socket,
             `this member has ${connections.max} connections and takes no more`,
             '503 Service Unavailable',
@@ -230,13 +234,13 @@ export async function createFront(options: FrontOptions, connections = connectio
       stopListening();
       for (const socket of undecided) socket.destroy();
       refused.close();
-      door?.close();
+      tlsAcceptor?.close();
       empty ??= new Promise((resolve) => {
         onEmpty = resolve;
         if (served.size === 0) resolve();
       });
       for (const acceptor of acceptors) acceptor.stop(false);
-      // The last call counts.
+      // If `close` is called again, the latest grace period replaces the earlier one.
       for (const timer of deadlines) timer.cancel();
       deadlines = [
         realTimers.after(graceMs, () => {

@@ -1,16 +1,19 @@
-// Callers that are not served, and are told so in their own protocol.
+// Rejects connections with an error in the client's own protocol.
 
 import type { Socket } from 'node:net';
 import { realTimers } from '../../runtime/real.js';
 import { FrameType, frame, H2Code, uint32 } from '../http2/frames.js';
 
-/** So many are told at a time, and for so long; the others are just closed. */
+/**
+ * At most this many rejected connections stay open to receive an error, each for REFUSED_TIMEOUT_MS. Others are closed
+ * at once.
+ */
 const REFUSED_MAX = 32;
 const REFUSED_TIMEOUT_MS = 1_000;
 
 const NONE = Buffer.alloc(0);
 
-/** GOAWAY, behind the SETTINGS that every server begins with. */
+/** A GOAWAY frame, preceded by the SETTINGS frame that a server must send first. */
 const overHttp2 = (reason: string): Buffer =>
   Buffer.concat([
     frame(FrameType.settings, 0, 0, NONE),
@@ -27,31 +30,34 @@ const overHttp1 = (reason: string, status: string): string =>
     `${reason}\n`,
   ].join('\r\n');
 
-/** The caller closes the connection when it has read that; else its time is over soon. `status`: of HTTP/1.1. */
+/**
+ * Sends the error. The client should then disconnect; otherwise the timeout in Refusals closes the socket. `status` is
+ * used for HTTP/1.1 only.
+ */
 export function refuse(socket: Socket, isHttp2: boolean, reason: string, status: string): void {
   socket.on('error', () => socket.destroy());
-  // What the caller goes on sending is read: else it would hear of a reset instead.
+  // Keep reading and discarding input. Otherwise the client would get a TCP reset instead of the error.
   socket.resume();
   socket.end(isHttp2 ? overHttp2(reason) : overHttp1(reason, status));
 }
 
-/** Their connections, each until it is closed. */
+/** Tracks rejected connections until they close. */
 export class Refusals {
   readonly #open = new Set<Socket>();
 
-  /** `tell` begins to say why. */
-  add(socket: Socket, tell: () => void): void {
+  /** `sendError` starts sending the reason. It is not called if too many rejected connections are open. */
+  add(socket: Socket, sendError: () => void): void {
     if (this.#open.size >= REFUSED_MAX) {
       socket.destroy();
       return;
     }
     this.#open.add(socket);
-    const cut = realTimers.after(REFUSED_TIMEOUT_MS, () => socket.destroy());
+    const timeout = realTimers.after(REFUSED_TIMEOUT_MS, () => socket.destroy());
     socket.once('close', () => {
-      cut.cancel();
+      timeout.cancel();
       this.#open.delete(socket);
     });
-    tell();
+    sendError();
   }
 
   close(): void {

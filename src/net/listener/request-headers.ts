@@ -1,4 +1,4 @@
-// The head of a request: whether it is one (RFC 9113, section 8), and what it asks for.
+// Validates and parses request headers (RFC 9113, section 8).
 
 import { Code } from '../../errors.js';
 import type { RpcMethod } from '../../rpc/handlers.js';
@@ -14,38 +14,38 @@ const TIMEOUT_UNIT_MS: Readonly<Record<string, number>> = {
   H: 3_600_000,
 };
 
-/** The head of a request. Shared by all calls that sent the same header block. */
+/** Parsed request headers. Calls that sent the same header block share one object. */
 export interface RequestHead {
   readonly headers: readonly Header[];
   readonly httpMethod: string;
   readonly path: string;
   readonly isGrpc: boolean;
-  /** Undefined when none was announced. */
+  /** Undefined if the request has no content-length header. */
   readonly contentLength: number | undefined;
   /** grpc-encoding; empty when absent. */
   readonly encoding: string;
-  /** Milliseconds; undefined without a deadline; NaN when it cannot be read. */
+  /** The grpc-timeout in milliseconds; undefined if absent, NaN if malformed. */
   readonly timeoutMs: number | undefined;
   readonly method: RpcMethod | undefined;
-  /** Of a long one; 0: others may share it. */
+  /** Bytes to charge to the call for a large header block; 0 for a block small enough to be cached and shared. */
   readonly heldBytes: number;
 }
 
 const GRPC_CONTENT_TYPE = /^application\/grpc(?:$|[+;])/;
 
-/** `grpc-timeout` in ms; NaN when it can not be read. */
+/** Parses `grpc-timeout` into milliseconds. Returns NaN if it is malformed. */
 export function parseTimeout(text: string): number {
   const match = /^(\d{1,8})([HMSmun])$/.exec(text);
   return match === null ? Number.NaN : Number(match[1]) * (TIMEOUT_UNIT_MS[match[2] as string] as number);
 }
 
-/** No capital letters, no white space, and no colon but the first one of a pseudo-header. */
+/** A valid header name has no upper case, no white space, and no colon except the leading one of a pseudo-header. */
 const NAME = /^:?[!-9;-@[-~]+$/;
 
-/** Whether a field may stand in a message of HTTP/2 (RFC 9113, section 8.2). */
+/** Whether a header field is allowed in an HTTP/2 message (RFC 9113, section 8.2). */
 function isWellFormed(name: string, value: string): boolean {
   switch (name) {
-    // They speak of a connection of HTTP/1.1.
+    // HTTP/2 forbids these connection-specific headers of HTTP/1.1.
     case 'connection':
     case 'proxy-connection':
     case 'keep-alive':
@@ -59,11 +59,11 @@ function isWellFormed(name: string, value: string): boolean {
   }
 }
 
-/** Whether the headers may stand behind a body. */
+/** Whether the headers are valid as trailers. */
 const areTrailers = (headers: readonly Header[]): boolean =>
   headers.every(([name, value]) => !name.startsWith(':') && isWellFormed(name, value));
 
-/** What is read of a head; undefined: it has no such field. */
+/** The request headers that the transport uses. Absent headers are undefined. */
 interface Fields {
   ':method'?: string;
   ':scheme'?: string;
@@ -75,7 +75,7 @@ interface Fields {
   'grpc-timeout'?: string;
 }
 
-/** Undefined when they are not those of a request. */
+/** Returns undefined if the headers are not valid for a request. */
 function readFields(headers: readonly Header[]): Fields | undefined {
   const fields: Fields = {};
   let isInPseudo = true;
@@ -130,7 +130,7 @@ export function readHead(
   };
 }
 
-/** Headers that belong to the transport are no metadata. */
+/** Extracts gRPC metadata, omitting pseudo-headers and `te`. */
 export function readMetadata(headers: readonly Header[]): ReadonlyMap<string, string> {
   const metadata = new Map<string, string>();
   for (const [name, value] of headers) {
@@ -141,7 +141,7 @@ export function readMetadata(headers: readonly Header[]): ReadonlyMap<string, st
   return metadata;
 }
 
-/** Go's codes and texts, which are etcd's: clients show them. */
+/** The status for an unknown method. Codes and texts match grpc-go's, and so etcd's, because clients display them. */
 export function unknownMethod(path: string, services: ReadonlySet<string>): readonly [Code, string] {
   const at = path.lastIndexOf('/');
   if (!path.startsWith('/') || at <= 0) return [Code.resourceExhausted, `malformed method name: "${path}"`];
@@ -150,40 +150,43 @@ export function unknownMethod(path: string, services: ReadonlySet<string>): read
   return [Code.unimplemented, `unknown method ${path.slice(at + 1)} for service ${service}`];
 }
 
-/** Blocks remembered for callers that send the same one again and again, and how long one may be. */
-const KNOWN_MAX = 64;
-const KNOWN_BYTES_MAX = 1_024;
+/**
+ * Limits of the cache of parsed header blocks: the number of entries, and the size of one block. Clients often repeat a
+ * block.
+ */
+const CACHE_ENTRIES_MAX = 64;
+const CACHED_BLOCK_BYTES_MAX = 1_024;
 
-/** Reads the header blocks of one connection, in their order. Its methods throw HpackError. */
+/** Decodes the header blocks of one connection, in order. Its methods throw HpackError. */
 export class HeadReader {
   readonly #methods: ReadonlyMap<string, RpcMethod>;
   readonly #hpack = new HpackDecoder(HEADER_BLOCK_BYTES_MAX);
-  readonly #known = new Map<string, RequestHead>();
-  /** The state of the table for which they are known. */
-  #knownAt = 0;
+  readonly #cache = new Map<string, RequestHead>();
+  /** The HPACK change count for which the cache is valid. */
+  #cacheVersion = 0;
 
   constructor(methods: ReadonlyMap<string, RpcMethod>) {
     this.#methods = methods;
   }
 
-  /** Undefined: malformed. */
+  /** Returns undefined if the headers are malformed or too large. */
   read(block: Buffer): RequestHead | undefined {
-    if (this.#knownAt !== this.#hpack.changes) {
-      this.#known.clear();
-      this.#knownAt = this.#hpack.changes;
+    if (this.#cacheVersion !== this.#hpack.changes) {
+      this.#cache.clear();
+      this.#cacheVersion = this.#hpack.changes;
     }
-    const key = block.length <= KNOWN_BYTES_MAX ? block.toString('latin1') : undefined;
-    const known = key === undefined ? undefined : this.#known.get(key);
-    if (known !== undefined) return known;
+    const key = block.length <= CACHED_BLOCK_BYTES_MAX ? block.toString('latin1') : undefined;
+    const cached = key === undefined ? undefined : this.#cache.get(key);
+    if (cached !== undefined) return cached;
     const headers = this.#hpack.decode(block);
     const head = headers && readHead(headers, this.#methods, key === undefined ? block.length : 0);
-    // A block that changed the table means something else the next time.
-    const isSteady = this.#knownAt === this.#hpack.changes && this.#known.size < KNOWN_MAX;
-    if (isSteady && key !== undefined && head !== undefined) this.#known.set(key, head);
+    // A block that changed the HPACK table cannot be cached, because it may decode differently next time.
+    const isCacheable = this.#cacheVersion === this.#hpack.changes && this.#cache.size < CACHE_ENTRIES_MAX;
+    if (isCacheable && key !== undefined && head !== undefined) this.#cache.set(key, head);
     return head;
   }
 
-  /** Whether the block may stand behind a body. */
+  /** Decodes the block and returns whether it holds valid trailers. */
   readTrailers(block: Buffer): boolean {
     const headers = this.#hpack.decode(block);
     return headers !== undefined && areTrailers(headers);

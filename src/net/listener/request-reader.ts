@@ -4,34 +4,37 @@ import type { MemoryHold } from '../../rpc/memory-budget.js';
 import { WINDOW_DEFAULT } from '../http2/frames.js';
 import { MESSAGE_HEADER_BYTES } from '../http2/messages.js';
 
-/** What a message or a frame that is kept costs beyond its bytes. */
+/** Memory charged for each buffered message or frame, in addition to its length. */
 export const BUFFER_OVERHEAD_BYTES = 128;
 
 const isLarge = (message: Buffer | undefined): boolean => message !== undefined && message.length > WINDOW_DEFAULT;
 
 export interface RequestSink {
   readonly memory: MemoryHold;
-  /** Throws RpcError if a message with this header is refused. */
+  /** Called with each message's prefix. Throws RpcError to reject the message. */
   announced(isCompressed: boolean, bytes: number): void;
-  /** The caller must be able to send this many more bytes. */
+  /** Opens the flow-control window so that the client can send this many more bytes. */
   expect(bytes: number): void;
-  /** Its length and BUFFER_OVERHEAD_BYTES are charged to `memory`. */
+  /** Delivers a message. Its length plus BUFFER_OVERHEAD_BYTES has been charged to `memory`. */
   received(message: Buffer): void;
-  /** The reader waited for memory, and has caught up. */
+  /** Called when the reader has been granted the memory it waited for and has processed the buffered data. */
   resumed(): void;
   refused(error: unknown): void;
 }
 
-/** A message beyond the initial window is received only when its memory is granted. Until then the caller's window stays closed. */
+/**
+ * A message larger than the initial window is received only after its memory is granted. Until then the flow-control
+ * window is not replenished.
+ */
 export class RequestReader {
   readonly #sink: RequestSink;
   #prefix: Buffer | undefined;
   #prefixSize = 0;
   #message: Buffer | undefined;
   #messageSize = 0;
-  /** What has arrived while the reader waits for memory; undefined: it does not wait. */
+  /** Data that arrived while the reader was waiting for memory; undefined if it is not waiting. */
   #early: Buffer[] | undefined;
-  #isOver = false;
+  #isStopped = false;
 
   constructor(sink: RequestSink) {
     this.#sink = sink;
@@ -45,16 +48,16 @@ export class RequestReader {
     return this.#message !== undefined || this.#prefixSize > 0;
   }
 
-  /** Nothing more is delivered. */
+  /** Stops delivering messages and drops buffered data. */
   stop(): void {
-    this.#isOver = true;
+    this.#isStopped = true;
     this.#setMessage(undefined);
     this.#early = undefined;
   }
 
   read(payload: Buffer): void {
     try {
-      for (let at = 0; at < payload.length && !this.#isOver; ) {
+      for (let at = 0; at < payload.length && !this.#isStopped; ) {
         if (this.#early !== undefined) at = this.#keep(this.#early, payload, at);
         else if (this.#message !== undefined) at = this.#fill(this.#message, payload, at);
         else if (this.#prefixSize === 0 && payload.length - at >= MESSAGE_HEADER_BYTES) {
@@ -72,7 +75,7 @@ export class RequestReader {
     if (!memory.take(bytes + BUFFER_OVERHEAD_BYTES)) throw memory.budget.refusal();
   }
 
-  /** A copy: the frame is a part of a larger buffer. */
+  /** Buffers a copy of the payload, because the original would retain a larger read buffer. */
   #keep(early: Buffer[], payload: Buffer, at: number): number {
     const { memory } = this.#sink;
     if (!memory.takeWhileWaiting(payload.length - at + BUFFER_OVERHEAD_BYTES)) throw memory.budget.refusal();
@@ -90,7 +93,10 @@ export class RequestReader {
     return this.#begin(this.#prefix, 0, payload, at + size);
   }
 
-  /** A message begins at `payload[at]`, its header is at `header[headerAt]`. Returns where reading goes on. */
+  /**
+   * Starts a message whose prefix is at `header[headerAt]` and whose body starts at `payload[at]`. Returns the next
+   * offset to read.
+   */
   #begin(header: Buffer, headerAt: number, payload: Buffer, at: number): number {
     const length = header.readUInt32BE(headerAt + 1);
     this.#sink.announced(header[headerAt] !== 0, length);
@@ -129,7 +135,7 @@ export class RequestReader {
     const payload = Buffer.concat(early);
     this.#sink.memory.add(-payload.length - early.length * BUFFER_OVERHEAD_BYTES);
     this.read(payload);
-    if (!this.isWaiting && !this.#isOver) this.#sink.resumed();
+    if (!this.isWaiting && !this.#isStopped) this.#sink.resumed();
   }
 
   #fill(message: Buffer, payload: Buffer, at: number): number {

@@ -1,9 +1,9 @@
-// Header blocks of answers: what a response begins and ends with.
+// Encodes the header and trailer blocks of responses.
 
 import { type RpcError, truncated } from '../../errors.js';
 import { type Header, integer, lengthPrefixed, literal, TABLE_BYTES_DEFAULT } from '../http2/hpack.js';
 
-/** `grpc-message`: UTF-8, all but printable ASCII as %XX, and so `%` itself. */
+/** Encodes `grpc-message`: UTF-8, with `%` and every byte outside printable ASCII percent-encoded. */
 export function encodeMessage(text: string): string {
   let out = '';
   for (const byte of Buffer.from(text, 'utf8')) {
@@ -22,7 +22,7 @@ const STATUS_200 = 0x88;
 const CONTENT_TYPE_NAME = 31;
 const STATIC_ENTRIES = 61;
 const GRPC_CONTENT_TYPE = 'application/grpc';
-/** Room that our two entries take in the caller's table: below this nothing is indexed. */
+/** The client's HPACK table must be at least this large to hold our two entries. Otherwise nothing is indexed. */
 const TABLE_BYTES_MIN = 256;
 
 const CONTENT_TYPE_PLAIN = Buffer.concat([
@@ -45,15 +45,19 @@ function errorBlock(code: number, message: string, withHead: boolean, extra: rea
 }
 
 /**
- * The response blocks of one connection, in the order in which they are sent. Two fields enter the
- * caller's table, each when it is first sent; then a response's blocks are three bytes in all.
+ * Encodes the response header blocks of one connection; they must be sent in the order they are created. `content-type`
+ * and `grpc-status: 0` enter the client's HPACK table on first use. After that, a successful response's headers and
+ * trailers take three bytes in total.
  */
 export class ResponseBlocks {
-  /** What we hold the caller's table for: never more than it announced, and never raised again. */
+  /** The size that we use for the client's HPACK table. It never exceeds the advertised size and never grows. */
   #tableBytes = TABLE_BYTES_DEFAULT;
-  /** The caller has lowered it, and the next block must say that we know (RFC 7541, section 4.2). */
+  /**
+   * True if the client has lowered its table size. The next block must then start with a size update (RFC 7541, section
+   * 4.2).
+   */
   #isLowered = false;
-  /** Insertion numbers of our entries, 0 while not inserted. */
+  /** Insertion order (1 or 2) of our two table entries; 0 until inserted. */
   #contentType = 0;
   #ok = 0;
   #inserted = 0;
@@ -65,13 +69,13 @@ export class ResponseBlocks {
     return this.#tableBytes >= TABLE_BYTES_MIN;
   }
 
-  /** The caller announced the size of its table. */
+  /** Applies the client's SETTINGS_HEADER_TABLE_SIZE. */
   tableBytes(bytes: number): void {
     if (bytes >= this.#tableBytes) return;
     this.#isLowered = true;
     this.#tableBytes = bytes;
     if (this.#indexing) return;
-    // Where our two entries may not fit, none is kept.
+    // Our two entries may not fit, so stop using the table.
     this.#tableBytes = 0;
     this.#headBlock = undefined;
     this.#okBlock = undefined;
@@ -81,27 +85,27 @@ export class ResponseBlocks {
   head(): Buffer {
     if (this.#headBlock !== undefined && !this.#isLowered) return this.#headBlock;
     const status = Buffer.from([STATUS_200]);
-    if (!this.#indexing) return this.#updated(Buffer.concat([status, CONTENT_TYPE_PLAIN]));
+    if (!this.#indexing) return this.#withSizeUpdate(Buffer.concat([status, CONTENT_TYPE_PLAIN]));
     if (this.#contentType === 0) {
       this.#contentType = ++this.#inserted;
-      return this.#updated(Buffer.concat([status, CONTENT_TYPE_INDEXED]));
+      return this.#withSizeUpdate(Buffer.concat([status, CONTENT_TYPE_INDEXED]));
     }
     const block = Buffer.concat([status, this.#indexOf(this.#contentType)]);
     if (this.#inserted === 2) this.#headBlock = block;
-    return this.#updated(block);
+    return this.#withSizeUpdate(block);
   }
 
   /** `grpc-status: 0`. */
   ok(): Buffer {
     if (this.#okBlock !== undefined && !this.#isLowered) return this.#okBlock;
-    if (!this.#indexing) return this.#updated(OK_PLAIN);
+    if (!this.#indexing) return this.#withSizeUpdate(OK_PLAIN);
     if (this.#ok === 0) {
       this.#ok = ++this.#inserted;
-      return this.#updated(OK_INDEXED);
+      return this.#withSizeUpdate(OK_INDEXED);
     }
     const block = this.#indexOf(this.#ok);
     if (this.#inserted === 2) this.#okBlock = block;
-    return this.#updated(block);
+    return this.#withSizeUpdate(block);
   }
 
   /** An error of errors.overloaded, with the response's head before it: many calls get it, one after the other. */
@@ -110,17 +114,20 @@ export class ResponseBlocks {
       const { code, message, retryAfterMs } = error;
       this.#overloaded = { error, block: errorBlock(code, message, true, [[PUSHBACK, String(retryAfterMs)]]) };
     }
-    return this.#updated(this.#overloaded.block);
+    return this.#withSizeUpdate(this.#overloaded.block);
   }
 
-  /** Status, message and `extra` headers; with the response's head before it when nothing was sent yet. */
+  /**
+   * A block with the status, message and `extra` headers. `withHead` prepends the response headers, for a call that has
+   * sent nothing yet.
+   */
   error(code: number, message: string, withHead: boolean, extra: readonly Header[] = []): Buffer {
-    return this.#updated(errorBlock(code, message, withHead, extra));
+    return this.#withSizeUpdate(errorBlock(code, message, withHead, extra));
   }
 
-  /** A response that is no gRPC. */
+  /** Headers of a plain HTTP response. */
   plain(status: number, headers: readonly Header[]): Buffer {
-    return this.#updated(
+    return this.#withSizeUpdate(
       Buffer.concat([literal(':status', String(status)), ...headers.map(([name, value]) => literal(name, value))]),
     );
   }
@@ -129,7 +136,7 @@ export class ResponseBlocks {
     return integer(7, 0x80, STATIC_ENTRIES + 1 + this.#inserted - insertion);
   }
 
-  #updated(block: Buffer): Buffer {
+  #withSizeUpdate(block: Buffer): Buffer {
     if (!this.#isLowered) return block;
     this.#isLowered = false;
     return Buffer.concat([integer(5, 0x20, this.#tableBytes), block]);

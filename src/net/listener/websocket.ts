@@ -1,4 +1,5 @@
-// Streams of the HTTP routes over WebSockets, as etcd's gateway has them: a message each way is a line.
+// Serves streaming HTTP routes over WebSockets, like etcd's gateway. Each WebSocket message is one line of the request
+// or response body.
 
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
@@ -7,13 +8,13 @@ import type { HttpResponse } from '../../rpc/handlers.js';
 import type { MemoryBudget, MemoryHold } from '../../rpc/memory-budget.js';
 import type { Carrier } from './exchange.js';
 
-const wanted = ({ headers }: IncomingMessage): string => String(headers.upgrade).toLowerCase();
+const requestedUpgrade = ({ headers }: IncomingMessage): string => String(headers.upgrade).toLowerCase();
 
-export const isWebSocket = (request: IncomingMessage): boolean => wanted(request) === 'websocket';
+export const isWebSocket = (request: IncomingMessage): boolean => requestedUpgrade(request) === 'websocket';
 
 /**
- * The request again, without the wish for another protocol, for whoever reads the connection next. Java's client offers HTTP/2
- * in its first one, and is content with an answer over HTTP/1.1.
+ * Re-serializes a request without its upgrade headers, so that it can be parsed again as plain HTTP/1.1. Java's client
+ * offers an upgrade to HTTP/2 in its first request, but accepts an HTTP/1.1 response.
  */
 export function withoutUpgrade({ method, url, rawHeaders }: IncomingMessage, head: Buffer): Buffer {
   const lines = [`${method} ${url} HTTP/1.1`];
@@ -36,17 +37,20 @@ export function createWebSocketAcceptor(messageBytesMax: number, budget: MemoryB
   return (request, socket, head, serve) => {
     server.handleUpgrade(request, socket, head, (webSocket) => {
       chargeFrames(webSocket, socket, budget.forAddress(peerOf(request)));
-      serve(carry(webSocket));
+      serve(createCarrier(webSocket));
     });
   };
 }
 
 const peerOf = ({ socket }: IncomingMessage): string => `${socket.remoteAddress}:${socket.remotePort}`;
 
-/** RFC 6455's registry of close codes: try again later. */
+/** The WebSocket close code "Try Again Later" (from the registry of RFC 6455). */
 const TRY_AGAIN_LATER = 1013;
 
-/** `ws` keeps a message until it is complete; only then does the route see it and charge it to its call. */
+/**
+ * Charges incomplete messages to the memory budget. `ws` buffers a message until it is complete, and only then can the
+ * route charge it to its call.
+ */
 function chargeFrames(webSocket: WebSocket, socket: Duplex, memory: MemoryHold): void {
   const onData = ({ length }: Buffer): void => {
     if (memory.take(length)) return;
@@ -56,28 +60,28 @@ function chargeFrames(webSocket: WebSocket, socket: Duplex, memory: MemoryHold):
   };
   socket.prependListener('data', onData);
   webSocket.on('message', () => memory.add(-memory.bytes));
-  // Control frames are not kept. One between the fragments of a message returns only its own bytes.
+  // Control frames are not buffered. A control frame between the fragments of a message releases only its own bytes.
   const onControl = ({ length }: Buffer): void => memory.add(-Math.min(memory.bytes, length + CONTROL_HEADER_BYTES));
   webSocket.on('ping', onControl).on('pong', onControl);
   socket.once('close', () => memory.close());
 }
 
-/** Of a client's frame: two bytes and the mask. */
+/** Header size of a client's control frame: two bytes plus the four-byte mask. */
 const CONTROL_HEADER_BYTES = 6;
 
-function carry(webSocket: WebSocket): Carrier {
+function createCarrier(webSocket: WebSocket): Carrier {
   const stream = createWebSocketStream(webSocket, { decodeStrings: false });
   let isAnswered = false;
-  // Told by 'close', too.
+  // Errors can be ignored here, because a 'close' event follows.
   stream.on('error', () => {});
-  /** The line that has begun. */
+  /** The incomplete last line of the output. */
   let line = '';
   const write = (text: string): boolean => {
     const lines = (line + text).split('\n');
     line = lines.pop() ?? '';
-    let goesOn = true;
-    for (const each of lines) if (each !== '') goesOn = stream.write(each);
-    return goesOn;
+    let canContinue = true;
+    for (const each of lines) if (each !== '') canContinue = stream.write(each);
+    return canContinue;
   };
   const end = (): void => {
     isAnswered = true;
