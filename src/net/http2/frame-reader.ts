@@ -116,7 +116,8 @@ export class FrameReader {
       throw protocolError('header block interrupted by another frame');
     }
     if (!this.#hasSettings) {
-      if (type !== FrameType.settings || (flags & Flag.ack) !== 0) throw protocolError('preface not followed by SETTINGS');
+      if (type !== FrameType.settings || (flags & Flag.ack) !== 0)
+        throw protocolError('preface not followed by SETTINGS');
       this.#hasSettings = true;
     }
     const isLast = (flags & Flag.endStream) !== 0;

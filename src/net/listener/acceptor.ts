@@ -8,8 +8,8 @@ import { ReadingTurns } from './backlog.js';
 import { answeringBy, plain } from './exchange.js';
 import { Connection } from './http2-connection.js';
 import { Turns } from './http2-stream.js';
-import type { Acceptor } from './listener.js';
 import type { ServerShared } from './listener-context.js';
+import type { Acceptor } from './protocol-acceptor.js';
 
 /** How often deadlines are checked. Clients enforce their own deadlines, so the check only frees abandoned calls. */
 const EXPIRE_INTERVAL_MS = 50;

@@ -6,7 +6,6 @@
 import type { Socket } from 'node:net';
 import { limits } from '../../limits.js';
 import type { RpcMethod } from '../../rpc/handlers.js';
-import type { ServerShared } from './listener-context.js';
 
 /**
  * The most that one socket read returns; over TLS it is one record. A shorter read means that the socket is drained.
@@ -89,7 +88,7 @@ export class Backlog {
   /** Number of bulk calls in flight. Only bulk calls can be rejected. */
   #bulkInFlight = 0;
 
-  constructor(socket: Socket, shared: Pick<ServerShared, 'reading' | 'now'>, ping: () => void) {
+  constructor(socket: Socket, shared: { readonly reading: ReadingTurns; now(): number }, ping: () => void) {
     this.#now = shared.now;
     this.#socket = socket;
     this.#scheduler = shared.reading;

@@ -48,13 +48,13 @@ describe('client connections', () => {
     await serve(2);
     expect(await ask()).toContain('200 OK');
     expect(await ask()).toContain('200 OK');
-    expect(await ask()).toMatch(/^HTTP\/1.1 503 [\s\S]*this member has 2 connections and takes no more\n$/);
+    expect(await ask()).toMatch(/^HTTP\/1.1 503 [\s\S]*this member has 2 connections, which is its limit\n$/);
     const session = connectHttp2(`http://127.0.0.1:${port()}`);
     session.on('error', () => {});
     const [code, , reason] = await new Promise<[number, number, Buffer]>((resolve) => {
       session.once('goaway', (...told) => resolve(told as [number, number, Buffer]));
     });
-    expect([code, String(reason)]).toEqual([11, 'this member has 2 connections and takes no more']);
+    expect([code, String(reason)]).toEqual([11, 'this member has 2 connections, which is its limit']);
     expect(counts).toMatchObject({ open: 2, max: 2, refused: 2 });
     const [first] = sockets;
     first?.destroy();
@@ -66,6 +66,6 @@ describe('client connections', () => {
     expect(connectionsFor(1_024)).toBe(669);
     expect(connectionsFor(256)).toBe(54);
     expect(connectionsFor(Number.POSITIVE_INFINITY)).toBe(Number.POSITIVE_INFINITY);
-    expect(() => connectionsFor(100)).toThrow('this process may open 100 files, and needs 256 at least');
+    expect(() => connectionsFor(100)).toThrow('this process may open 100 files, but needs at least 256');
   });
 });

@@ -19,7 +19,7 @@ const OPEN_FILES_MIN = 256;
 export function connectionsFor(openFiles: number): number {
   if (openFiles < OPEN_FILES_MIN) {
     throw new ConfigError(
-      `this process may open ${openFiles} files, and needs ${OPEN_FILES_MIN} at least: allow more, for example with ulimit -n 65536`,
+      `this process may open ${openFiles} files, but needs at least ${OPEN_FILES_MIN}: raise the limit, for example with ulimit -n 65536`,
     );
   }
   return Math.floor(openFiles * (1 - TABLES_SHARE)) - RESERVED;

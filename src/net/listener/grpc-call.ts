@@ -13,8 +13,7 @@ import {
 } from '../../rpc/handlers.js';
 import { isMemoryRefusal, type MemoryHold } from '../../rpc/memory-budget.js';
 import { MESSAGE_HEADER_BYTES } from '../http2/messages.js';
-import type { Connection } from './http2-connection.js';
-import { Stream } from './http2-stream.js';
+import { Stream, type StreamConnection } from './http2-stream.js';
 import { type RequestHead, readMetadata } from './request-headers.js';
 import { BUFFER_OVERHEAD_BYTES, RequestReader, type RequestSink } from './request-reader.js';
 import { PUSHBACK, type ResponseBlocks } from './response-headers.js';
@@ -67,7 +66,7 @@ export class Call extends Stream implements CallContext, ServerStream<unknown>, 
   #paused = false;
   #endSeen = false;
 
-  constructor(connection: Connection, id: number, head: RequestHead, method: RpcMethod) {
+  constructor(connection: StreamConnection, id: number, head: RequestHead, method: RpcMethod) {
     super(connection, id, head);
     this.method = method;
     const { timeoutMs } = head;

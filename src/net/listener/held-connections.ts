@@ -9,7 +9,7 @@ import { limits } from '../../limits.js';
 import { FrameReader } from '../http2/frame-reader.js';
 import { ConnectionError } from '../http2/frames.js';
 import { HpackError } from '../http2/hpack.js';
-import type { Acceptor, Caller } from './listener.js';
+import type { Acceptor, Caller } from './protocol-acceptor.js';
 import { HeadReader } from './request-headers.js';
 
 const ignore = (): void => {};

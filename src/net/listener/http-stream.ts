@@ -5,8 +5,7 @@ import { limits } from '../../limits.js';
 import type { HttpResponse } from '../../rpc/handlers.js';
 import type { MemoryHold } from '../../rpc/memory-budget.js';
 import { type Answering, Exchange, plain } from './exchange.js';
-import type { Connection } from './http2-connection.js';
-import { Stream } from './http2-stream.js';
+import { Stream, type StreamConnection } from './http2-stream.js';
 import type { RequestHead } from './request-headers.js';
 
 /** Converts headers to their HTTP/1.1 names and joins repeated headers into one value (RFC 9113, section 8.2.3). */
@@ -83,7 +82,7 @@ export class HttpStream extends Stream {
   #response: HttpResponse | undefined;
   #onDrain = (): void => {};
 
-  constructor(connection: Connection, id: number, head: RequestHead, answering: Answering) {
+  constructor(connection: StreamConnection, id: number, head: RequestHead, answering: Answering) {
     super(connection, id, head);
     this.#handleRequest = answering;
     this.memory = connection.memoryBudget.forAddress(connection.peer);

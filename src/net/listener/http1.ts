@@ -6,7 +6,7 @@ import { toldOf } from '../../errors.js';
 import type { HttpResponse, HttpRoutes } from '../../rpc/handlers.js';
 import type { MemoryBudget } from '../../rpc/memory-budget.js';
 import { type Answering, answeringBy, type Carrier, Exchange, plain } from './exchange.js';
-import type { Acceptor } from './listener.js';
+import type { Acceptor } from './protocol-acceptor.js';
 import { createWebSocketAcceptor, isWebSocket, withoutUpgrade } from './websocket.js';
 
 function createCarrier(request: IncomingMessage, response: ServerResponse): Carrier {

@@ -59,61 +59,79 @@ const widen = (stream: number, bytes: number): Buffer => frame(windowUpdate, 0, 
 const dependent = (on: number): Buffer => Buffer.concat([uint32(on), Buffer.from([0]), block(HEAD)]);
 const fields = (...bytes: number[]): Buffer => frame(headers, END, 1, Buffer.from(bytes));
 
-const ANSWER = (stream: number): string[] => [`headers ${stream}`, `data ${stream}`, `headers ${stream}`];
+const RESPONSE = (stream: number): string[] => [`headers ${stream}`, `data ${stream}`, `headers ${stream}`];
 
 describe('a connection fails when its client', () => {
   it.each<[what: string, error: string, ...frames: Buffer[]]>([
-    ['names data without a stream', 'protocolError', say(0)],
-    ['sends data on a stream that has not begun', 'protocolError', say(1)],
-    ['opens no stream', 'protocolError', begin(0)],
-    ['opens a stream of the server', 'protocolError', begin(2)],
-    ['begins a stream that is over', 'streamClosed', begin(3), say(3), begin(1)],
-    ['gives a priority to the connection', 'protocolError', frame(priority, 0, 0, Buffer.alloc(5))],
-    ['gives a priority of four bytes', 'frameSizeError', frame(priority, 0, 1, Buffer.alloc(4))],
+    ['sends DATA on stream 0', 'protocolError', say(0)],
+    ['sends DATA on an idle stream', 'protocolError', say(1)],
+    ['sends HEADERS on stream 0', 'protocolError', begin(0)],
+    ['opens a stream with an even ID', 'protocolError', begin(2)],
+    ['opens a stream with a lower ID than the last', 'streamClosed', begin(3), say(3), begin(1)],
+    ['sends PRIORITY on stream 0', 'protocolError', frame(priority, 0, 0, Buffer.alloc(5))],
+    ['sends a four-byte PRIORITY', 'frameSizeError', frame(priority, 0, 1, Buffer.alloc(4))],
     ['lets a stream depend on itself', 'protocolError', frame(priority, 0, 1, Buffer.from([0, 0, 0, 1, 0]))],
-    ['resets a stream that has not begun', 'protocolError', frame(rstStream, 0, 1, uint32(8))],
-    ['widens the window of a stream that has not begun', 'protocolError', widen(1, 1)],
-    ['begins a stream that was reset', 'streamClosed', begin(1), frame(rstStream, 0, 1, uint32(8)), begin(1)],
+    ['resets an idle stream', 'protocolError', frame(rstStream, 0, 1, uint32(8))],
+    ['sends WINDOW_UPDATE on an idle stream', 'protocolError', widen(1, 1)],
+    ['reopens a stream that was reset', 'streamClosed', begin(1), frame(rstStream, 0, 1, uint32(8)), begin(1)],
     ['resets a stream without a code', 'frameSizeError', begin(1), frame(rstStream, 0, 1, NONE)],
-    ['has settings for a stream', 'protocolError', frame(FrameType.settings, 0, 1, NONE)],
-    ['has half a setting', 'frameSizeError', frame(FrameType.settings, 0, 0, Buffer.alloc(3))],
-    ['acknowledges settings with settings', 'frameSizeError', frame(FrameType.settings, Flag.ack, 0, Buffer.alloc(6))],
-    ['wants push to be 2', 'protocolError', set(Setting.enablePush, 2)],
-    ['wants too large windows', 'flowControlError', set(Setting.initialWindowSize, WINDOW_MAX + 1)],
-    ['widens a window by its settings', 'flowControlError', begin(1), widen(1, 9), set(4, WINDOW_MAX)],
-    ['wants too small frames', 'protocolError', set(Setting.maxFrameSize, FRAME_BYTES_MAX - 1)],
-    ['promises a push', 'protocolError', begin(1), frame(pushPromise, 0, 1, uint32(2))],
+    ['sends SETTINGS on a stream', 'protocolError', frame(FrameType.settings, 0, 1, NONE)],
+    ['sends a truncated setting', 'frameSizeError', frame(FrameType.settings, 0, 0, Buffer.alloc(3))],
+    [
+      'sends a SETTINGS acknowledgement with a payload',
+      'frameSizeError',
+      frame(FrameType.settings, Flag.ack, 0, Buffer.alloc(6)),
+    ],
+    ['sets ENABLE_PUSH to 2', 'protocolError', set(Setting.enablePush, 2)],
+    ['sets INITIAL_WINDOW_SIZE too high', 'flowControlError', set(Setting.initialWindowSize, WINDOW_MAX + 1)],
+    ['overflows a stream window through SETTINGS', 'flowControlError', begin(1), widen(1, 9), set(4, WINDOW_MAX)],
+    ['sets MAX_FRAME_SIZE too low', 'protocolError', set(Setting.maxFrameSize, FRAME_BYTES_MAX - 1)],
+    ['sends PUSH_PROMISE', 'protocolError', begin(1), frame(pushPromise, 0, 1, uint32(2))],
     ['pings on a stream', 'protocolError', frame(ping, 0, 1, Buffer.alloc(8))],
     ['pings with seven bytes', 'frameSizeError', frame(ping, 0, 0, Buffer.alloc(7))],
-    ['goes away on a stream', 'protocolError', frame(goaway, 0, 1, Buffer.alloc(8))],
-    ['widens its window by nothing', 'protocolError', widen(0, 0)],
-    ['widens its window beyond its bound', 'flowControlError', widen(0, WINDOW_MAX)],
-    ['widens a window with three bytes', 'frameSizeError', frame(windowUpdate, 0, 0, Buffer.alloc(3))],
-    ['continues what has not begun', 'protocolError', frame(continuation, Flag.endHeaders, 1, NONE)],
+    ['sends GOAWAY on a stream', 'protocolError', frame(goaway, 0, 1, Buffer.alloc(8))],
+    ['increments the connection window by 0', 'protocolError', widen(0, 0)],
+    ['overflows the connection window', 'flowControlError', widen(0, WINDOW_MAX)],
+    ['sends a three-byte WINDOW_UPDATE', 'frameSizeError', frame(windowUpdate, 0, 0, Buffer.alloc(3))],
+    ['sends CONTINUATION without HEADERS', 'protocolError', frame(continuation, Flag.endHeaders, 1, NONE)],
     ['interrupts a header block', 'protocolError', begin(1, HEAD, 0), frame(ping, 0, 0, Buffer.alloc(8))],
-    ['interrupts one with a frame of its own', 'protocolError', begin(1, HEAD, 0), frame(0x99, 0, 0, NONE)],
-    ['interrupts one with another stream', 'protocolError', begin(1, HEAD, 0), begin(3)],
+    ['interrupts a header block with an unknown frame', 'protocolError', begin(1, HEAD, 0), frame(0x99, 0, 0, NONE)],
+    ['interrupts a header block with another stream', 'protocolError', begin(1, HEAD, 0), begin(3)],
     [
-      'continues a block that is whole',
+      'continues a complete header block',
       'protocolError',
       begin(1),
       frame(continuation, Flag.endHeaders, 1, block(HEAD)),
     ],
     ['lets a new stream depend on itself', 'protocolError', frame(headers, END | Flag.priority, 1, dependent(1))],
-    ['pads a head more than there is', 'protocolError', frame(headers, END | Flag.padded, 1, Buffer.from([9, 0x82]))],
-    ['continues another header block', 'protocolError', begin(1, HEAD, 0), frame(continuation, 0, 3, NONE)],
-    ['continues without end', 'enhanceYourCalm', begin(1, HEAD, 0), ...Array(70).fill(frame(continuation, 0, 1, NONE))],
-    ['announces a longer frame', 'frameSizeError', Buffer.from([0, 0x40, 1, 0, 0, 0, 0, 0, 1])],
-    ['pads more than there is', 'protocolError', begin(1), say(1, Buffer.from([5, 0, 0]), Flag.padded)],
-    ['names field 0', 'compressionError', fields(0x80)],
-    ['names a field that is not there', 'compressionError', fields(0xc6)],
-    ['ends inside a field', 'compressionError', fields(0x00, 5, 0x61)],
-    ['has a number without end', 'compressionError', fields(0xff, 0xff, 0xff, 0xff, 0xff, 0xff)],
-    ['wants a larger table than was offered', 'compressionError', fields(0x3f, 0xe2, 0x1f)],
-    ['resizes its table behind a field', 'compressionError', fields(0x82, 0x20)],
+    [
+      'declares more padding than its HEADERS frame holds',
+      'protocolError',
+      frame(headers, END | Flag.padded, 1, Buffer.from([9, 0x82])),
+    ],
+    ['sends CONTINUATION on the wrong stream', 'protocolError', begin(1, HEAD, 0), frame(continuation, 0, 3, NONE)],
+    [
+      'sends too many CONTINUATION frames',
+      'enhanceYourCalm',
+      begin(1, HEAD, 0),
+      ...Array(70).fill(frame(continuation, 0, 1, NONE)),
+    ],
+    ['declares an oversized frame', 'frameSizeError', Buffer.from([0, 0x40, 1, 0, 0, 0, 0, 0, 1])],
+    [
+      'declares more padding than its DATA frame holds',
+      'protocolError',
+      begin(1),
+      say(1, Buffer.from([5, 0, 0]), Flag.padded),
+    ],
+    ['references HPACK index 0', 'compressionError', fields(0x80)],
+    ['references a missing HPACK entry', 'compressionError', fields(0xc6)],
+    ['truncates a header field', 'compressionError', fields(0x00, 5, 0x61)],
+    ['sends an oversized HPACK integer', 'compressionError', fields(0xff, 0xff, 0xff, 0xff, 0xff, 0xff)],
+    ['exceeds the allowed HPACK table size', 'compressionError', fields(0x3f, 0xe2, 0x1f)],
+    ['resizes its HPACK table after a field', 'compressionError', fields(0x82, 0x20)],
     ['pads a Huffman code with zeros', 'compressionError', fields(0x00, 0x81, 0x18, 0)],
     ['pads a Huffman code with a whole byte', 'compressionError', fields(0x00, 0x82, 0x1f, 0xff, 0)],
-    ['ends a Huffman code by its own end', 'compressionError', fields(0x00, 0x84, 0xff, 0xff, 0xff, 0xfc, 0)],
+    ['includes EOS in a Huffman string', 'compressionError', fields(0x00, 0x84, 0xff, 0xff, 0xff, 0xfc, 0)],
   ])('%s', async (_what, error, ...frames) => {
     const caller = new H2Caller(METHODS).begin(...frames);
     expect((await caller.heard()).at(-1)).toBe(`goaway ${error}`);
@@ -129,17 +147,17 @@ describe('a connection fails when its client', () => {
 
 describe('a stream is reset, and its connection survives, when its client', () => {
   it.each<[what: string, error: string, ...frames: Buffer[]]>([
-    ['sends data behind its end', 'streamClosed', ...hanging(1), say(1)],
-    ['sends data behind its end and ours', 'streamClosed', begin(1), say(1), say(1)],
-    ['sends data behind its reset', 'streamClosed', begin(1), frame(rstStream, 0, 1, uint32(8)), say(1)],
-    ['sends headers behind its end', 'streamClosed', ...hanging(1), begin(1, [['a', 'b']], END)],
+    ['sends DATA after END_STREAM', 'streamClosed', ...hanging(1), say(1)],
+    ['sends DATA after both sides have ended', 'streamClosed', begin(1), say(1), say(1)],
+    ['sends DATA after RST_STREAM', 'streamClosed', begin(1), frame(rstStream, 0, 1, uint32(8)), say(1)],
+    ['sends HEADERS after END_STREAM', 'streamClosed', ...hanging(1), begin(1, [['a', 'b']], END)],
     ['sends headers twice', 'protocolError', begin(1), begin(1)],
-    ['has a path behind its body', 'protocolError', begin(1), begin(1, [[':path', '/']], END)],
-    ['widens the window by nothing', 'protocolError', begin(1), widen(1, 0)],
-    ['widens the window beyond its bound', 'flowControlError', begin(1), widen(1, WINDOW_MAX)],
-    ['announces less than it sends', 'protocolError', begin(1, [...HEAD, ['content-length', '7']]), say(1)],
-    ['announces more than it sends', 'protocolError', begin(1, [...HEAD, ['content-length', '9']]), say(1)],
-    ['announces a body and sends none', 'protocolError', begin(1, [...PAGE, ['content-length', '9']], END)],
+    ['sends :path in trailers', 'protocolError', begin(1), begin(1, [[':path', '/']], END)],
+    ['increments the stream window by 0', 'protocolError', begin(1), widen(1, 0)],
+    ['overflows the stream window', 'flowControlError', begin(1), widen(1, WINDOW_MAX)],
+    ['sends more than its content-length', 'protocolError', begin(1, [...HEAD, ['content-length', '7']]), say(1)],
+    ['sends less than its content-length', 'protocolError', begin(1, [...HEAD, ['content-length', '9']]), say(1)],
+    ['declares a content-length but sends no body', 'protocolError', begin(1, [...PAGE, ['content-length', '9']], END)],
     ...[
       without(':method'),
       without(':scheme'),
@@ -154,12 +172,16 @@ describe('a stream is reset, and its connection survives, when its client', () =
       [...HEAD, ['connection', 'close']] as const,
       [...HEAD, ['te', 'gzip']] as const,
       [...HEAD, ['content-length', 'x']] as const,
-    ].map((head): [string, string, Buffer] => [`asks with ${JSON.stringify(head)}`, 'protocolError', begin(1, head)]),
+    ].map((head): [string, string, Buffer] => [
+      `sends the headers ${JSON.stringify(head)}`,
+      'protocolError',
+      begin(1, head),
+    ]),
   ])('%s', async (_what, error, ...frames) => {
     const caller = new H2Caller(METHODS).begin(...frames);
     expect((await caller.heard()).at(-1)).toBe(`rstStream 1 ${error}`);
     caller.frames.length = 0;
-    expect(await caller.send(begin(3), say(3)).heard()).toEqual(ANSWER(3));
+    expect(await caller.send(begin(3), say(3)).heard()).toEqual(RESPONSE(3));
   });
 });
 
@@ -167,8 +189,8 @@ describe('a client gets a response when it', () => {
   const padded = Buffer.concat([Buffer.from([2]), MESSAGE, Buffer.alloc(2)]);
   const long = block(HEAD);
   it.each<[what: string, ...frames: Buffer[]]>([
-    ['just asks', begin(1), say(1)],
-    ['announces the length', begin(1, [...HEAD, ['content-length', '8']]), say(1)],
+    ['sends a simple request', begin(1), say(1)],
+    ['declares a content-length', begin(1, [...HEAD, ['content-length', '8']]), say(1)],
     ['pads its data', begin(1), say(1, padded, Flag.padded | Flag.endStream)],
     ['ends with an empty frame', begin(1), say(1, MESSAGE, 0), say(1, NONE)],
     ['ends with trailers', begin(1), say(1, MESSAGE, 0), begin(1, [['a', 'b']], END)],
@@ -185,27 +207,27 @@ describe('a client gets a response when it', () => {
       frame(headers, Flag.endHeaders | Flag.priority, 1, Buffer.concat([Buffer.alloc(5), long])),
       say(1),
     ],
-    ['has settings and frames of its own', set(0x99, 1), frame(0x99, 0xff, 7, Buffer.alloc(9)), begin(1), say(1)],
+    ['sends unknown settings and frame types', set(0x99, 1), frame(0x99, 0xff, 7, Buffer.alloc(9)), begin(1), say(1)],
   ])('%s', async (_what, ...frames) => {
-    expect(await new H2Caller(METHODS).begin(...frames).heard()).toEqual(ANSWER(1));
+    expect(await new H2Caller(METHODS).begin(...frames).heard()).toEqual(RESPONSE(1));
     // The result is the same when the bytes arrive one at a time.
     const slow = new H2Caller(METHODS).begin();
     for (const byte of Buffer.concat(frames)) slow.send(Buffer.from([byte]));
-    expect(await slow.heard()).toEqual(ANSWER(1));
+    expect(await slow.heard()).toEqual(RESPONSE(1));
   });
 
   it('keeps sending on a stream that was already rejected', async () => {
     const caller = new H2Caller(METHODS).begin(begin(1, [[':path', '/t.S/Nope'], ...without(':path')]));
     expect(await caller.heard()).toEqual(['headers 1', 'rstStream 1 noError']);
     caller.send(say(1, MESSAGE, 0), say(1), begin(3), say(3));
-    expect((await caller.heard()).slice(2)).toEqual(ANSWER(3));
+    expect((await caller.heard()).slice(2)).toEqual(RESPONSE(3));
   });
 
   it('has sent unknown error codes', async () => {
     const unknown = uint32(0xff);
     const caller = new H2Caller(METHODS).begin(begin(1), frame(rstStream, 0, 1, unknown), begin(3));
     caller.send(frame(goaway, 0, 0, Buffer.concat([uint32(0), unknown])), say(3));
-    expect(await caller.heard()).toEqual(ANSWER(3));
+    expect(await caller.heard()).toEqual(RESPONSE(3));
   });
 
   it('sends a PING', async () => {
@@ -341,7 +363,7 @@ it('large requests that wait for memory leave capacity for small requests from t
   }
   for (let stream = 201; stream < 240; stream += 2) caller.send(...hanging(stream));
   caller.send(begin(241), say(241));
-  expect((await caller.heard()).filter((line) => Number(line.split(' ')[1]) > 200)).toEqual(ANSWER(241));
+  expect((await caller.heard()).filter((line) => Number(line.split(' ')[1]) > 200)).toEqual(RESPONSE(241));
   caller.leave();
 });
 

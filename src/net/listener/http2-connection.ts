@@ -29,7 +29,7 @@ import { Output } from '../http2/output.js';
 import { Backlog } from './backlog.js';
 import { Call } from './grpc-call.js';
 import { HttpStream } from './http-stream.js';
-import { EndedEarly, type Stream } from './http2-stream.js';
+import { EndedEarly, type Stream, type StreamConnection } from './http2-stream.js';
 import type { ServerShared } from './listener-context.js';
 import { HeadReader, type RequestHead, unknownMethod } from './request-headers.js';
 import { ResponseBlocks } from './response-headers.js';
@@ -39,7 +39,7 @@ const CONNECTION_WINDOW = 16 * 1024 * 1024;
 /** Frames of large responses that a connection sends before it yields to other work. */
 const FRAMES_PER_TURN = 16;
 
-export class Connection implements FrameHandler {
+export class Connection implements FrameHandler, StreamConnection {
   readonly blocks = new ResponseBlocks();
   readonly output: Output;
   readonly backlog: Backlog;
@@ -169,7 +169,8 @@ export class Connection implements FrameHandler {
 
   /** Throws if the client has never opened stream `id`. */
   #checkOpened(id: number): void {
-    if (id > this.#lastStream || id % 2 === 0) throw new ConnectionError(H2Code.protocolError, 'frame on an idle stream');
+    if (id > this.#lastStream || id % 2 === 0)
+      throw new ConnectionError(H2Code.protocolError, 'frame on an idle stream');
   }
 
   headers(id: number, block: Buffer, isLast: boolean): void {
@@ -271,7 +272,8 @@ export class Connection implements FrameHandler {
         break;
       }
       case Setting.maxFrameSize:
-        if (value < FRAME_BYTES_MAX || value > 0xffffff) throw new ConnectionError(H2Code.protocolError, 'invalid MAX_FRAME_SIZE');
+        if (value < FRAME_BYTES_MAX || value > 0xffffff)
+          throw new ConnectionError(H2Code.protocolError, 'invalid MAX_FRAME_SIZE');
         break;
       default:
         break;
@@ -282,7 +284,8 @@ export class Connection implements FrameHandler {
     if (id === 0) {
       if (bytes === 0) throw new ConnectionError(H2Code.protocolError, 'WINDOW_UPDATE of 0 bytes');
       this.#sendWindow += bytes;
-      if (this.#sendWindow > WINDOW_MAX) throw new ConnectionError(H2Code.flowControlError, 'connection window overflow');
+      if (this.#sendWindow > WINDOW_MAX)
+        throw new ConnectionError(H2Code.flowControlError, 'connection window overflow');
       if (this.#sending.size > 0) this.#shared.turns.add(this);
       return;
     }
@@ -359,7 +362,7 @@ export class Connection implements FrameHandler {
    * Fast path that writes a unary call's headers, message and trailers together. Returns false if the message exceeds
    * one frame or the send window.
    */
-  answer(call: Call, message: Uint8Array): boolean {
+  answer(call: Stream, message: Uint8Array): boolean {
     const dataBytes = MESSAGE_HEADER_BYTES + message.length;
     if (dataBytes > FRAME_BYTES_MAX || dataBytes > this.budget(call)) return false;
     const head = this.blocks.head();
@@ -421,7 +424,6 @@ export class Connection implements FrameHandler {
     stream.cancel();
   }
 
-  /** Resets a stream whose response cannot be completed. */
   breakOff(stream: Stream): void {
     this.#drop(stream, H2Code.internalError);
   }

@@ -2,10 +2,46 @@
 // streams.
 
 import type { Code } from '../../errors.js';
-import type { MemoryHold } from '../../rpc/memory-budget.js';
+import type { CallObserver } from '../../rpc/handlers.js';
+import type { MemoryBudget, MemoryHold } from '../../rpc/memory-budget.js';
 import { FRAME_BYTES_MAX, WINDOW_DEFAULT } from '../http2/frames.js';
-import type { Connection } from './http2-connection.js';
+import type { Output } from '../http2/output.js';
+import type { Backlog } from './backlog.js';
 import type { RequestHead } from './request-headers.js';
+import type { ResponseBlocks } from './response-headers.js';
+
+/** The parts of an HTTP/2 connection that its streams use. */
+export interface StreamConnection {
+  readonly output: Output;
+  readonly blocks: ResponseBlocks;
+  readonly backlog: Backlog;
+  readonly observer: CallObserver | undefined;
+  readonly memoryBudget: MemoryBudget;
+  readonly receiveBytesMax: number;
+  readonly peer: string;
+  readonly commonName: string | undefined;
+  /** Initial send window of new streams. */
+  readonly peerWindow: number;
+  /** True while so much output is unsent that streams must apply backpressure. */
+  readonly congested: boolean;
+  /** A stream adds itself here to have `drained` called. */
+  readonly waiting: Set<Stream>;
+  now(): number;
+  /** Bytes that flow control allows on `stream` now. */
+  budget(stream: Stream): number;
+  /** Starts sending the stream's queue. */
+  send(stream: Stream): void;
+  /** Writes a whole unary response. Returns false if it exceeds one frame or the send window. */
+  answer(call: Stream, message: Uint8Array): boolean;
+  /** Writes the header of a DATA frame. The stream must write the `bytes` of payload next. */
+  startData(stream: Stream, bytes: number, isLast: boolean): void;
+  sendHeaders(id: number, block: Buffer, isLast: boolean): void;
+  sendWindowUpdate(id: number, bytes: number): void;
+  /** Removes a stream that has sent its last frame. */
+  finished(stream: Stream): void;
+  /** Resets a stream whose response cannot be completed. */
+  breakOff(stream: Stream): void;
+}
 
 /** Base class for streams: flow control in both directions, the send queue, and the content-length check. */
 export abstract class Stream {
@@ -24,7 +60,7 @@ export abstract class Stream {
   receiveWindow = WINDOW_DEFAULT;
   /** True once the client has sent END_STREAM. */
   remoteEnded = false;
-  protected readonly connection: Connection;
+  protected readonly connection: StreamConnection;
   /** Nothing more will be queued. */
   protected isComplete = false;
 
@@ -40,7 +76,7 @@ export abstract class Stream {
   #queuedBytes = 0;
   #queueAt = 0;
 
-  constructor(connection: Connection, id: number, head: RequestHead) {
+  constructor(connection: StreamConnection, id: number, head: RequestHead) {
     this.connection = connection;
     this.id = id;
     this.head = head;
@@ -203,16 +239,23 @@ export class EndedEarly {
 /** Number of connections that each send one slice per event-loop tick. */
 const CONNECTIONS_PER_TICK = 4;
 
+/** A connection with queued data. */
+interface Sender {
+  /** Sends one slice. Returns true if more can be sent right away. */
+  takeTurn(): boolean;
+}
+
+/** Lets connections send their slices round-robin. */
 export class Turns {
-  readonly #waiting = new Set<Connection>();
+  readonly #waiting = new Set<Sender>();
   #isScheduled = false;
 
-  add(sender: Connection): void {
+  add(sender: Sender): void {
     this.#waiting.add(sender);
     this.#schedule();
   }
 
-  delete(sender: Connection): void {
+  delete(sender: Sender): void {
     this.#waiting.delete(sender);
   }
 
@@ -224,7 +267,7 @@ export class Turns {
 
   readonly #run = (): void => {
     this.#isScheduled = false;
-    const now: Connection[] = [];
+    const now: Sender[] = [];
     for (const sender of this.#waiting) if (now.push(sender) === CONNECTIONS_PER_TICK) break;
     for (const sender of now) {
       this.#waiting.delete(sender);

@@ -168,32 +168,35 @@ describe('a TLS port', () => {
     expect(log.map((line) => undated(JSON.parse(line.replace('refused a client: ', '')).reason))).toEqual([reason]);
   });
 
-  it.each(['TLSv1.2', 'TLSv1.3'] as const)('verifies the certificate again when a client resumes a %s session', async (version) => {
-    const alice = authority.issue('alice');
-    const crlFile = authority.revoke([]);
-    const address = await open({ ...authority.issue('server'), trustedCaFile: authority.caFile, crlFile });
-    let session: Buffer | undefined;
-    const ask = (): Promise<string> =>
-      new Promise((resolve, reject) => {
-        const { host, port } = splitAddress(address);
-        const { cert, key } = alice;
-        const socket = connect({ host, port, cert, key, ca: authority.ca.cert, maxVersion: version, session });
-        let said = '';
-        socket.on('secureConnect', () => expect(socket.isSessionReused()).toBe(false));
-        socket.on('session', (latest) => {
-          session = latest;
+  it.each(['TLSv1.2', 'TLSv1.3'] as const)(
+    'verifies the certificate again when a client resumes a %s session',
+    async (version) => {
+      const alice = authority.issue('alice');
+      const crlFile = authority.revoke([]);
+      const address = await open({ ...authority.issue('server'), trustedCaFile: authority.caFile, crlFile });
+      let session: Buffer | undefined;
+      const ask = (): Promise<string> =>
+        new Promise((resolve, reject) => {
+          const { host, port } = splitAddress(address);
+          const { cert, key } = alice;
+          const socket = connect({ host, port, cert, key, ca: authority.ca.cert, maxVersion: version, session });
+          let said = '';
+          socket.on('secureConnect', () => expect(socket.isSessionReused()).toBe(false));
+          socket.on('session', (latest) => {
+            session = latest;
+          });
+          socket.on('data', (chunk: Buffer) => {
+            said += chunk.toString();
+          });
+          socket.on('error', reject).on('close', () => resolve(said.split('\r\n')[0] ?? ''));
+          socket.write('GET /version HTTP/1.1\r\nhost: x\r\nconnection: close\r\n\r\n');
         });
-        socket.on('data', (chunk: Buffer) => {
-          said += chunk.toString();
-        });
-        socket.on('error', reject).on('close', () => resolve(said.split('\r\n')[0] ?? ''));
-        socket.write('GET /version HTTP/1.1\r\nhost: x\r\nconnection: close\r\n\r\n');
-      });
-    for (let i = 0; i < 2; i++) expect(await ask()).toBe('HTTP/1.1 200 OK');
-    expect(session).toBeDefined();
-    authority.revoke([alice]);
-    expect(await ask()).toBe('HTTP/1.1 403 Forbidden');
-  });
+      for (let i = 0; i < 2; i++) expect(await ask()).toBe('HTTP/1.1 200 OK');
+      expect(session).toBeDefined();
+      authority.revoke([alice]);
+      expect(await ask()).toBe('HTTP/1.1 403 Forbidden');
+    },
+  );
 
   it("warns when the certificate does not cover the member's own hosts", async () => {
     const hosts = ['a.example', '10.0.0.1'];

@@ -17,22 +17,8 @@ import { createGrpcAcceptor } from './acceptor.js';
 import { connectionsOfProcess } from './connection-limit.js';
 import { HeldConnections } from './held-connections.js';
 import { createHttpAcceptor } from './http1.js';
+import type { Caller } from './protocol-acceptor.js';
 import { Refusals, refuse } from './refusals.js';
-
-/** What the TLS handshake established about a client. */
-export interface Caller {
-  readonly commonName?: string | undefined;
-  /** If set, the reason why all of the client's requests are rejected. */
-  readonly refusal?: string | undefined;
-}
-
-/** Serves connections of one protocol. */
-export interface Acceptor {
-  /** `head` holds the bytes already read from the socket. */
-  accept(socket: Socket, head: Buffer, caller?: Caller): void;
-  /** Begins shutdown: accepts no more calls and ends open-ended streams. With `isLast`, ends all remaining calls. */
-  stop(isLast: boolean): void;
-}
 
 /** The start of the HTTP/2 connection preface. No HTTP/1.1 method starts this way. */
 const HTTP2_HEAD = Buffer.from('PRI ', 'latin1');
@@ -215,7 +201,7 @@ export async function createFront(options: FrontOptions, connections = connectio
         else
           rejectConnection(
             socket,
-            `this member has ${connections.max} connections and takes no more`,
+            `this member has ${connections.max} connections, which is its limit`,
             '503 Service Unavailable',
           );
       });
