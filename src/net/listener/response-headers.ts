@@ -15,7 +15,7 @@ export function encodeMessage(text: string): string {
   return out;
 }
 
-/** gRPC's own: when a client may try again. */
+/** The standard gRPC trailer that tells a client how many milliseconds to wait before it retries. */
 export const PUSHBACK = 'grpc-retry-pushback-ms';
 const STATUS_200 = 0x88;
 /** Index of the name `content-type` in HPACK's static table. */
@@ -108,7 +108,7 @@ export class ResponseBlocks {
     return this.#withSizeUpdate(block);
   }
 
-  /** An error of errors.overloaded, with the response's head before it: many calls get it, one after the other. */
+  /** Response headers and status for an `errors.overloaded` error. The block is cached, since many calls in a row get it. */
   overloaded(error: RpcError): Buffer {
     if (this.#overloaded?.error !== error) {
       const { code, message, retryAfterMs } = error;
