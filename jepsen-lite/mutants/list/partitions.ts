@@ -209,7 +209,7 @@ export const partitionsMutants: readonly Mutant[] = [
     patches: [
       {
         file: 'src/txn/read-snapshots.ts',
-        find: 'told ?? (await highestHeader(groups, revisions))',
+        find: 'sequenced ?? (await highestHeader(groups, revisions))',
         replace: 'Math.max(0, revisions.known)',
       },
     ],
