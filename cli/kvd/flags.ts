@@ -2,6 +2,7 @@
 // variable is ETCD_ followed by the name in upper case, with underscores.
 
 import { ETCD_VERSION } from '../../src/version.js';
+import { ALIASES } from './flag-aliases.js';
 import { NO_OP_FLAGS } from './no-op-flags.js';
 
 /** `int or auto`: an integer, or `auto` to let the server decide. */
@@ -453,56 +454,7 @@ export const FLAGS: readonly Flag[] = [
   ]),
 ];
 
-/** Flags that are also accepted with the prefix `experimental-`, which they had in older etcd releases. */
-const FORMERLY_EXPERIMENTAL = [
-  'watch-progress-notify-interval',
-  'max-learners',
-  'snapshot-catchup-entries',
-  'backend-bbolt-freelist-type',
-  'bootstrap-defrag-threshold-megabytes',
-  'memory-mlock',
-  'warning-apply-duration',
-  'warning-unary-request-duration',
-  'enable-distributed-tracing',
-  'distributed-tracing-address',
-  'distributed-tracing-service-name',
-  'distributed-tracing-instance-id',
-  'distributed-tracing-sampling-rate',
-  'compaction-batch-limit',
-  'compaction-sleep-interval',
-  'corrupt-check-time',
-  'compact-hash-check-time',
-  'downgrade-check-time',
-  'peer-skip-client-san-verification',
-  'enable-v2v3',
-];
-
-/** Maps the names that other etcd releases use to the current flag names. */
-export const ALIASES: Readonly<Record<string, string>> = {
-  ...Object.fromEntries(FORMERLY_EXPERIMENTAL.map((name) => [`experimental-${name}`, name])),
-  'log-output': 'log-outputs',
-  'snapshot-catch-up-entries': 'snapshot-catchup-entries',
-  'experimental-snapshot-catch-up-entries': 'snapshot-catchup-entries',
-};
-
-/** Flags of early etcd releases, which etcd still accepts and ignores. */
-export const OBSOLETE: ReadonlySet<string> = new Set([
-  'cluster-active-size',
-  'cluster-remove-delay',
-  'cluster-sync-interval',
-  'config',
-  'force',
-  'max-result-buffer',
-  'max-retry-attempts',
-  'peer-heartbeat-interval',
-  'peer-election-timeout',
-  'retry-interval',
-  'snapshot',
-  'test.coverprofile',
-  'test.outputdir',
-  'v',
-  'vv',
-]);
+export { ALIASES };
 
 export const flagByName: ReadonlyMap<string, Flag> = new Map(FLAGS.map((flag) => [flag.name, flag]));
 

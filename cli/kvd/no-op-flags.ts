@@ -53,3 +53,22 @@ export const NO_OP_FLAGS = [
   ['discovery-insecure-transport', 'bool', 'true', 'Discovery is not supported in this version.'],
   ['discovery-insecure-skip-tls-verify', 'bool', 'false', 'Discovery is not supported in this version.'],
 ] as const;
+
+/** Flags of early etcd releases, which etcd still accepts and ignores. */
+export const OBSOLETE: ReadonlySet<string> = new Set([
+  'cluster-active-size',
+  'cluster-remove-delay',
+  'cluster-sync-interval',
+  'config',
+  'force',
+  'max-result-buffer',
+  'max-retry-attempts',
+  'peer-heartbeat-interval',
+  'peer-election-timeout',
+  'retry-interval',
+  'snapshot',
+  'test.coverprofile',
+  'test.outputdir',
+  'v',
+  'vv',
+]);

@@ -3,8 +3,9 @@
 
 import { ConfigError } from '../../src/errors.js';
 import { boolOf } from '../go-values.js';
-import { envName, FLAGS, type Flag, findFlag, OBSOLETE } from './flags.js';
+import { envName, FLAGS, type Flag, findFlag } from './flags.js';
 import { nearest } from './nearest.js';
+import { OBSOLETE } from './no-op-flags.js';
 import { parseYaml, type Yaml } from './yaml.js';
 
 /** The values that the user set, by flag name. Absent flags have their defaults. */
