@@ -27,7 +27,7 @@ let call: FakeCaller;
 
 const { READ, WRITE, READWRITE } = PermissionType;
 
-/** A user with one role, which has that permission. */
+/** Adds a user with one role that has the given permission. */
 async function addUser(name: string, permType?: PermissionType, key = 'k', rangeEnd = ''): Promise<void> {
   const { auth } = node.services;
   const password = await auth.hashOf({ password: name, hashedPassword: '' });
@@ -61,7 +61,7 @@ const NOBODY = '3 etcdserver: user name is empty';
 const INVALID = '16 etcdserver: invalid auth token';
 type Outcomes = Readonly<Record<'none' | 'wrong' | 'nothing' | 'reader' | 'writer' | 'both' | 'root', string>>;
 
-/** What each caller is told, by who may call and which rights the keys of the request need. */
+/** The expected outcome for each caller, given who may call the method and the permissions that its keys need. */
 function expected(callers: string, keys: readonly string[]): Outcomes {
   const all = { none: 'ok', wrong: 'ok', nothing: 'ok', reader: 'ok', writer: 'ok', both: 'ok', root: 'ok' };
   if (callers === 'everybody') return all;
@@ -81,7 +81,7 @@ const mac = (text: string): Buffer => createHmac('sha256', 'k').update(text).dig
 const jwt = { algorithm: 'HS256', sign: mac, verify: (text: string, given: Uint8Array) => mac(text).equals(given) };
 const authority = { certFile: '', keyFile: '', clientCertAuth: true };
 
-/** What a caller shows, by who he is. */
+/** Returns the credentials that the named caller presents. */
 type Credential = (name: string) => Promise<{ token?: string; authorization?: string; commonName?: string }>;
 const credentials: readonly [kind: string, over: Partial<NodeConfig>, wrong: string, Credential][] = [
   ['a token', {}, INVALID, async (name) => (name === 'wrong' ? { token: 'x.1' } : tokenOf(name))],
@@ -100,32 +100,35 @@ const credentials: readonly [kind: string, over: Partial<NodeConfig>, wrong: str
   ['a certificate', { clientTls: authority }, DENIED, async (commonName) => ({ commonName })],
 ];
 
-describe('while users count', () => {
-  it.each(credentials)('every RPC is for whom the table says, who shows %s', async (_, over, wrong, show) => {
-    await start(over);
-    const callers: Record<string, Awaited<ReturnType<Credential>>> = { none: {} };
-    for (const name of ['wrong', 'nothing', 'reader', 'writer', 'both', 'root']) callers[name] = await show(name);
-    for (const { path, request } of methods) {
-      if (path === '/hexkeep.v1.Pipeline/Run') continue;
-      const [who = '', sample = {}, , ...keys] = REQUESTS[path] ?? [];
-      const method = methodInfo({ path, request } as Parameters<typeof methodInfo>[0]);
-      const raw = request.encode(sample);
-      const outcomes = Object.entries(callers).map(([name, { commonName, ...metadata }]) => {
-        const context = { ...new FakeContext(raw, metadata), commonName };
-        try {
-          api.interceptor.admit(method, request.decode(raw), context);
-          return [name, 'ok'];
-        } catch (error) {
-          const { code, message } = error as { code: number; message: string };
-          return [name, `${code} ${message}`];
-        }
-      });
-      const told = expected(who, keys);
-      expect([path, Object.fromEntries(outcomes)]).toEqual([path, told.wrong === 'ok' ? told : { ...told, wrong }]);
-    }
-  });
+describe('with authentication enabled', () => {
+  it.each(credentials)(
+    'every RPC is authorized as the method table specifies, for callers with %s',
+    async (_, over, wrong, show) => {
+      await start(over);
+      const callers: Record<string, Awaited<ReturnType<Credential>>> = { none: {} };
+      for (const name of ['wrong', 'nothing', 'reader', 'writer', 'both', 'root']) callers[name] = await show(name);
+      for (const { path, request } of methods) {
+        if (path === '/hexkeep.v1.Pipeline/Run') continue;
+        const [who = '', sample = {}, , ...keys] = REQUESTS[path] ?? [];
+        const method = methodInfo({ path, request } as Parameters<typeof methodInfo>[0]);
+        const raw = request.encode(sample);
+        const outcomes = Object.entries(callers).map(([name, { commonName, ...metadata }]) => {
+          const context = { ...new FakeContext(raw, metadata), commonName };
+          try {
+            api.interceptor.admit(method, request.decode(raw), context);
+            return [name, 'ok'];
+          } catch (error) {
+            const { code, message } = error as { code: number; message: string };
+            return [name, `${code} ${message}`];
+          }
+        });
+        const told = expected(who, keys);
+        expect([path, Object.fromEntries(outcomes)]).toEqual([path, told.wrong === 'ok' ? told : { ...told, wrong }]);
+      }
+    },
+  );
 
-  it('not one event, renewal or answer follows when the loss of a right is acknowledged', async () => {
+  it('sends no event, renewal or response after the revocation of a permission is acknowledged', async () => {
     const { auth, lessor } = node.services;
     node.leases.set(5n, 10);
     const both = await tokenOf('both');
@@ -151,7 +154,7 @@ describe('while users count', () => {
     expect(keeps.map(({ sent }) => sent.length)).toEqual([1, 1]);
     expect(pipeline.sent.flatMap(({ answers }) => answers)).toMatchObject([{ number: 1, code: 0 }]);
 
-    // All of it goes on while the right is taken away.
+    // Keep all these operations in flight while the permission is revoked.
     const release: (() => void)[] = [];
     const hold = <T extends object>(of: T, name: keyof T & string): void => {
       const fn = (of[name] as (...args: unknown[]) => Promise<unknown>).bind(of);
@@ -179,7 +182,7 @@ describe('while users count', () => {
       [1, 14],
       [1, 14],
     ]);
-    // The second one was asked for, and answered, before that.
+    // The second call was sent and completed before the revocation.
     const answers = pipeline.sent.flatMap((message) => message.answers);
     expect(answers.map(({ number, code }) => [number, code])).toEqual([
       [1, 0],
@@ -188,7 +191,7 @@ describe('while users count', () => {
     ]);
   });
 
-  it('who changes his own password, takes a right from himself or removes himself is told that it is done', async () => {
+  it('a user who changes their own password, revokes their own role or deletes themselves gets a success response', async () => {
     const { auth } = node.services;
     const changes: readonly [string, object][] = [
       ['UserChangePassword', { name: 'other', password: 'new' }],
@@ -210,7 +213,7 @@ describe('while users count', () => {
     }
   });
 
-  it('a stream ends with its right, whatever is still waited for because of an earlier change', async () => {
+  it('ends a stream when its permission is revoked, even while an earlier change is still waiting for calls', async () => {
     const { auth } = node.services;
     await addUser('other', READ, 'k');
     const watch = call.stream('/etcdserverpb.Watch/Watch', {}, await tokenOf('other'));
@@ -232,7 +235,7 @@ describe('while users count', () => {
     expect(watch.status).toMatchObject({ code: 14 });
   });
 
-  it('a user is asked about himself and his roles by himself, too', async () => {
+  it('users may read their own user record and roles', async () => {
     const mine = await tokenOf('reader');
     const auth = '/etcdserverpb.Auth';
     expect((await call.unary(`${auth}/UserGet`, { name: 'reader' }, mine)).roles).toEqual(['reader']);
@@ -241,11 +244,11 @@ describe('while users count', () => {
     expect(await call.refusal(`${auth}/RoleGet`, { role: 'writer' }, mine)).toBe(DENIED);
   });
 
-  it('who keeps a lease, ends it or hangs a key on it needs the right to all its keys', async () => {
+  it('renewing a lease, revoking it or attaching a key requires permission for all its keys', async () => {
     node.leases.set(5n, 10);
     await addUser('other', READWRITE, 'a', 'b');
     const other = await tokenOf('other');
-    // In this world the key "k" hangs on every lease.
+    // The fake lessor reports the key "k" as attached to every lease.
     expect(await call.refusal('/etcdserverpb.KV/Put', { key: b('a'), lease: 5n }, other)).toBe(DENIED);
     const txn = { success: [{ requestPut: { key: b('a'), lease: 5n } }] };
     expect(await call.refusal('/etcdserverpb.KV/Txn', txn, other)).toBe(DENIED);
@@ -264,7 +267,7 @@ describe('while users count', () => {
     expect(writer.sent).toMatchObject([{ ID: 5n, TTL: 10 }]);
   });
 
-  it('a lease is not renewed by rights that were taken away while its keys were asked for', async () => {
+  it('does not renew a lease if the permission is revoked while its keys are being checked', async () => {
     node.leases.set(5n, 10);
     const { lessor, auth } = node.services;
     let answer: (found: Inspection) => void = () => {};
@@ -284,14 +287,14 @@ describe('while users count', () => {
     expect(keeps.status).toMatchObject({ code: 14 });
   });
 
-  it('a snapshot has the users, and nothing by which a token could be made', async () => {
+  it('a snapshot contains the users but not the token secret', async () => {
     const file = call.stream('/etcdserverpb.Maintenance/Snapshot', {}, await tokenOf('root'));
     await expect.poll(() => file.status?.code).toBe(0);
     const bytes = Buffer.concat(file.sent.map(({ blob }) => blob));
     expect([bytes.includes('reader'), bytes.includes(Buffer.from(node.store.users.secret))]).toEqual([true, false]);
   });
 
-  it('the answer to a repeated write is for nobody else', async () => {
+  it("does not return one user's idempotency record to another user", async () => {
     const propose = vi.spyOn(node.services.router.forKey(b('k')), 'propose');
     const put = async (user: string, number: number) => {
       const numbered = { 'idempotency-key': `x.${number}`, 'idempotency-settled': `${number - 1}` };
@@ -300,12 +303,12 @@ describe('while users count', () => {
     await put('both', 1);
     const [kind, payload = b('')] = propose.mock.calls[0] ?? [];
     expect([kind, OnceWrite.decode(payload).id?.user]).toEqual([CommandKind.once, 'both']);
-    // Nor does anybody else end what it is kept for.
+    // Another user cannot discard the idempotency record either.
     await expect(put('writer', 2)).rejects.toThrow('stands for another write');
     expect(propose).toHaveBeenCalledTimes(1);
   });
 
-  it('a watch that is refused is told so, and the others of its stream go on', async () => {
+  it("reports a rejected watch and keeps the stream's other watches open", async () => {
     await addUser('other', READ, 'a', 'b');
     const watch = call.stream('/etcdserverpb.Watch/Watch', {}, await tokenOf('other'));
     watch.write({ createRequest: { key: b('a') } });
@@ -319,7 +322,7 @@ describe('while users count', () => {
     expect(watch.status).toBeUndefined();
   });
 
-  it('a stream ends before its caller may do less, not when he may do more, or others change', async () => {
+  it('ends a stream when its caller loses a permission, but not when it gains one or other users change', async () => {
     const { auth } = node.services;
     await addUser('other', READWRITE, 'a', 'b');
     const metadata = await tokenOf('other');
@@ -330,12 +333,12 @@ describe('while users count', () => {
     await auth.change(UserAction.deleteUser, { user: 'writer' });
     expect(watch.status).toBeUndefined();
     await auth.change(UserAction.revokePermission, { role: 'other', permission: more });
-    // The stream was asked for nothing by that right.
+    // Nothing on the stream depended on that permission.
     expect(watch.status).toBeUndefined();
     await auth.change(UserAction.revokePermission, { role: 'other', permission: { key: b('a'), rangeEnd: b('b') } });
     expect(watch.status).toMatchObject({ code: 14 });
     expect(node.services.watch.watchers).toBe(0);
-    // What root may do stands in no permission.
+    // Root's access comes from the role itself, not from a permission entry.
     await auth.change(UserAction.grantRole, { user: 'reader', role: 'root' });
     const roots = call.stream('/etcdserverpb.Watch/Watch', {}, await tokenOf('reader'));
     roots.write({ createRequest: { key: b('a') } });
@@ -358,7 +361,7 @@ it.each<[string, object]>([
 });
 
 it.each(['before it is proposed', 'on its way to the log'])(
-  'an anonymous change of a password fails if AuthEnable overtakes it %s',
+  'an anonymous password change fails if AuthEnable overtakes it %s',
   async (where) => {
     const { auth } = node.services;
     await node.group.propose(CommandKind.changeMember, encodeIncarnation(1n));
@@ -375,7 +378,7 @@ it.each(['before it is proposed', 'on its way to the log'])(
   },
 );
 
-it('the keys of a lease are checked as they are listed, not as they were on arrival', async () => {
+it("checks a lease's keys when they are listed, not only when the request arrives", async () => {
   node.leases.set(5n, 10);
   vi.spyOn(node.services.lessor, 'inspectHere').mockReturnValue({ isPermitted: true, owner: undefined });
   const request = { ID: 5n, keys: true };
@@ -385,7 +388,7 @@ it('the keys of a lease are checked as they are listed, not as they were on arri
 it.each([
   ['writer', 1],
   ['both', 0],
-])("a lost session stream cuts a lease short only if it is the owner's: granted by %s", async (name, shortened) => {
+])('a lost session stream shortens a lease only if the caller owns it: granted by %s', async (name, shortened) => {
   node.leases.set(5n, 10);
   const { lessor } = node.services;
   vi.spyOn(lessor, 'inspectHere').mockReturnValue({ isPermitted: true, owner: { name, revision: 1 } });
@@ -398,7 +401,7 @@ it.each([
   expect(abandon.mock.calls.flatMap(([leases]) => leases)).toHaveLength(shortened);
 });
 
-it('users are turned on when nothing goes on any more that anybody has asked for before', async () => {
+it('AuthEnable waits for anonymous requests in flight', async () => {
   const { auth, router } = node.services;
   await auth.change(UserAction.disable, {});
   const group = router.forKey(b('k'));
@@ -417,7 +420,7 @@ it('users are turned on when nothing goes on any more that anybody has asked for
   expect([auth.enabled, isOn]).toEqual([true, false]);
   for (const fn of begin) fn();
   await enabled;
-  // Whether it was written he may not know.
+  // The caller must not learn whether the write took effect.
   expect(await put).toBe('14 etcdserver: request timed out');
 });
 
@@ -426,7 +429,7 @@ it.each<[string, object]>([
   ['/etcdserverpb.Maintenance/Defragment', {}],
   ['/hexkeep.v1.Partitions/Split', { from: 1 }],
   ['/hexkeep.v1.Routing/Add', { rule: { prefix: b('k') } }],
-])('users are turned on while %s waits for much data', async (path, request) => {
+])('AuthEnable does not wait for a long-running %s', async (path, request) => {
   const { auth } = node.services;
   await auth.change(UserAction.disable, {});
   const never = new Promise<never>(() => {});

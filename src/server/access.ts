@@ -1,5 +1,5 @@
-// Whether a caller may do what he asks for, by the table of method-info.ts; and what becomes of calls that are open when users or
-// their rights change (rule U3 of docs/design/rules.md).
+// Authorizes requests against the table in method-info.ts, and ends open calls that a change of users or permissions no
+// longer allows (rule U3 of docs/design/rules.md).
 
 import type { OpenCalls, Reauthorizable } from '../auth/auth.js';
 import type { Principal } from '../auth/permissions.js';
@@ -9,7 +9,7 @@ import { type Inspection, isUnrestrictedOwner } from '../lease/lease-permissions
 import { limits } from '../limits.js';
 import type { LeaseOwner } from '../mvcc/types.js';
 import { type Answer, type CallContext, LongMessage, type UnaryHandler, type UnaryResult } from '../rpc/handlers.js';
-import type { Caller, InterceptedStream } from './interceptor.js';
+import type { Caller } from './caller.js';
 import type { LeaseUse, MethodInfo } from './method-info.js';
 import { PassedContext } from './passed-context.js';
 
@@ -20,21 +20,32 @@ const ACCESS_ERRORS: readonly ErrorKind[] = [
   errors.authRevisionOld,
 ];
 
-/** Whether it says that a caller is unknown, or may not do what he asks for. */
+/** Whether the error says that the caller is unauthenticated or lacks a permission. */
 export const isAccessError = (error: unknown): boolean => ACCESS_ERRORS.some((kind) => kind.is(error));
+
+/** The part of an open stream that authorization needs. `InterceptedStream` implements it. */
+interface AuthorizedStream {
+  readonly isForAll: boolean;
+  readonly caller: Principal | undefined;
+  readonly leases: Set<bigint>;
+  cut(error: unknown): void;
+}
 
 export class Access implements OpenCalls {
   readonly #auth: NodeServices['auth'];
   readonly #lessor: NodeServices['lessor'];
   readonly #timers: NodeServices['runtime']['timers'];
   readonly #protectsStatus: boolean;
-  /** All that are open, also while users do not count. */
-  readonly streams = new Set<InterceptedStream>();
-  /** Calls whose answer is on its way: those that wait for others, and while users count all. */
+  /** All open streams, including those opened while authentication is disabled. */
+  readonly streams = new Set<AuthorizedStream>();
+  /**
+   * Unary calls in flight. While authentication is disabled, only long-running calls (`MethodInfo.waits`) are tracked
+   * here.
+   */
   readonly #calls = new Set<RunningCall>();
-  /** While users do not count the others are only counted. */
-  #forAll = 0;
-  readonly #forAllEnded: (() => void)[] = [];
+  /** Number of other unary calls in flight that began while authentication was disabled. */
+  #anonymousCalls = 0;
+  readonly #anonymousWaiters: (() => void)[] = [];
 
   constructor({ auth, config, lessor, runtime }: Pick<NodeServices, 'auth' | 'config' | 'lessor' | 'runtime'>) {
     this.#protectsStatus = config.authProtectStatus === true;
@@ -44,7 +55,10 @@ export class Access implements OpenCalls {
     auth.serve(this);
   }
 
-  /** Who calls; undefined: whoever it is. Throws an access error, and noLeader where this member may not serve. */
+  /**
+   * Returns the authenticated caller, or undefined if the request needs no authentication. Throws an access error, or
+   * noLeader if this member's authorization lease has expired.
+   */
   authorize<Req>(method: MethodInfo<Req>, request: Req, caller: Caller, known?: Principal): Principal | undefined {
     const auth = this.#auth;
     if (!auth.enabled || method.callersOf(request, this.#protectsStatus) === 'everybody') return undefined;
@@ -55,18 +69,21 @@ export class Access implements OpenCalls {
     return who;
   }
 
-  /** Throws unless this member may answer. */
+  /**
+   * Throws if authentication is enabled and this member's authorization lease has expired. Call it before sending a
+   * response.
+   */
   checkAnswer(): void {
     if (this.#auth.enabled) this.#auth.checkPermit();
   }
 
-  // ---- leases: who keeps one alive, ends it, or hangs another key on it, has to have that right to all its keys ----
+  // ---- leases: renewing a lease, revoking it or attaching a key requires permission for all its keys ----
 
   /**
    * Checks a message on a stream. Another user's lease is checked every time, because its owner may attach keys after the first
    * renewal. Other leases are checked once: the stream ends when its caller loses a permission.
    */
-  checkLeases<Req>(method: MethodInfo<Req>, request: Req, stream: InterceptedStream): Promise<void> | undefined {
+  checkLeases<Req>(method: MethodInfo<Req>, request: Req, stream: AuthorizedStream): Promise<void> | undefined {
     const who = stream.caller;
     if (who === undefined || who.isRoot) return undefined;
     const isForeign = (owner: LeaseOwner | undefined): boolean => owner !== undefined && owner.name !== who.user.name;
@@ -75,23 +92,24 @@ export class Access implements OpenCalls {
       .leases(request)
       .filter(({ lease }) => !stream.leases.has(lease) || isForeign(this.#lessor.ownerHere(lease)));
     if (unknown.length === 0) return undefined;
-    const asked = this.#mayUse(who, unknown, (lease, { owner, isMissing }) => {
-      // Most of them have ended long ago.
+    const leaseCheck = this.#mayUse(who, unknown, (lease, { owner, isMissing }) => {
+      // Bounds the cache. Most of the cached leases have long expired.
       if (stream.leases.size >= limits.leasesCheckedMax) stream.leases.clear();
       if (isMissing !== true && !isForeign(owner)) stream.leases.add(lease);
     });
     const checkOpen = (): void => {
-      // Its caller has lost a permission during the check, or has gone.
+      // The stream ended during the check: its caller lost a permission or disconnected.
       if (!this.streams.has(stream)) throw errors.rightsChanged();
     };
-    if (asked !== undefined) return asked.then(checkOpen);
+    if (leaseCheck !== undefined) return leaseCheck.then(checkOpen);
     checkOpen();
     return undefined;
   }
 
   /**
-   * Rejects with permissionDenied; undefined: this member's replicas allow it. What deletes or shows keys is checked again: a
-   * revocation when it is applied (U7), a list of keys before it is sent.
+   * Checks that `who` may use `leases`. Returns undefined if local replicas allow it, and otherwise a promise that may
+   * reject with permissionDenied. Operations that delete or reveal keys are checked again: a revocation when it is
+   * applied (U7), a list of keys before it is sent.
    */
   #mayUse(
     who: Principal,
@@ -104,7 +122,7 @@ export class Access implements OpenCalls {
       if (isPermitted) onPermitted?.(use.lease, found);
       return isPermitted;
     };
-    // A replica that lags may still have a key that is gone, so only the leaders' state denies.
+    // A lagging replica may still have a deleted key, so access is denied only on the basis of the leaders' state.
     const undecided = leases.filter(
       (use) => !permits(use, this.#lessor.inspectHere(use.lease, who.intervals(use.access))),
     );
@@ -116,7 +134,7 @@ export class Access implements OpenCalls {
     return Promise.all(undecided.map(check)).then(() => {});
   }
 
-  // ---- calls with one answer ----
+  // ---- unary calls ----
 
   run<Req, Res>(
     method: MethodInfo<Req>,
@@ -135,92 +153,100 @@ export class Access implements OpenCalls {
       if (who === undefined) throw errors.userEmpty();
       const now = this.#auth.now(who);
       if (now === undefined) throw errors.invalidAuthToken();
-      // Principals are replaced whenever the table changes.
+      // Principals are replaced whenever the user table changes, so an identical one needs no new check.
       if (now !== who && !allows(now, method, request)) throw errors.permissionDenied();
       return now;
     };
     const call = new RunningCall(context, who?.user.name, isAllowed, reauthorize);
-    const asked = who === undefined || leases.length === 0 ? undefined : this.#mayUse(who, leases);
+    const leaseCheck = who === undefined || leases.length === 0 ? undefined : this.#mayUse(who, leases);
     const result =
-      asked === undefined
+      leaseCheck === undefined
         ? handler(request, call)
-        : asked.then(() => {
-            // Rights may have changed meanwhile.
+        : leaseCheck.then(() => {
+            // Permissions may have changed during the lease check.
             call.check();
             return handler(request, call);
           });
     if (!(result instanceof Promise)) return result;
     this.#calls.add(call);
-    const answer = result
+    const pending = result
       .catch((error: unknown) => {
-        // A write with an open outcome may have taken effect while it was still permitted.
+        // A write with an unknown outcome may have taken effect while it was still permitted, so it keeps its
+        // UNAVAILABLE error.
         if (method.waits || toldOf(error).code !== Code.unavailable) call.check();
         throw error;
       })
-      .then((answered) => {
+      .then((response) => {
         try {
           this.checkAnswer();
         } catch (error) {
-          if (answered instanceof LongMessage) answered.release();
-          // What it has written stays, and somebody else may tell.
+          if (response instanceof LongMessage) response.release();
+          // A write has already taken effect, so report an unknown outcome instead of an error that implies it failed.
           throw method.isWrite(request) ? errors.timeout() : error;
         }
-        return answered;
+        return response;
       });
-    const over = (): void => {
+    const onSettled = (): void => {
       this.#calls.delete(call);
       call.ended();
     };
-    answer.then(over, over);
-    return answer;
+    pending.then(onSettled, onSettled);
+    return pending;
   }
 
-  /** One that was begun while users did not count: what it comes to is for nobody once they do, and turning them on waits for it. */
+  /**
+   * Tracks a call that began while authentication was disabled. Enabling authentication waits for such calls, and their
+   * responses are withheld once it is enabled.
+   */
   readonly runForAll = <Res>(result: UnaryResult<Res>): UnaryResult<Res> => {
-    // With authentication enabled, only requests that need no login come here.
+    // With authentication enabled, only requests that need no login reach this function.
     if (!(result instanceof Promise) || this.#auth.enabled) return result;
-    this.#forAll++;
-    return result.then(this.#answeredForAll, this.#failedForAll) as Promise<Answer<Res>>;
+    this.#anonymousCalls++;
+    return result.then(this.#onAnonymousResponse, this.#onAnonymousError) as Promise<Answer<Res>>;
   };
 
-  readonly #answeredForAll = (answered: unknown): unknown => {
-    this.#endForAll();
-    if (!this.#auth.enabled) return answered;
-    if (answered instanceof LongMessage) answered.release();
-    // What it has written stays.
+  readonly #onAnonymousResponse = (response: unknown): unknown => {
+    this.#endAnonymousCall();
+    if (!this.#auth.enabled) return response;
+    if (response instanceof LongMessage) response.release();
+    // A write has already taken effect, so report an unknown outcome.
     throw errors.timeout();
   };
 
-  readonly #failedForAll = (error: unknown): never => {
-    this.#endForAll();
+  readonly #onAnonymousError = (error: unknown): never => {
+    this.#endAnonymousCall();
     throw error;
   };
 
-  #endForAll(): void {
-    if (--this.#forAll > 0) return;
-    for (const resolve of this.#forAllEnded.splice(0)) resolve();
+  #endAnonymousCall(): void {
+    if (--this.#anonymousCalls > 0) return;
+    for (const resolve of this.#anonymousWaiters.splice(0)) resolve();
   }
 
-  /** `context`: of a call that has changed users. Else who takes a right from himself would wait for his own call to end. */
+  /**
+   * Marks a call that changes users as applied. Otherwise a caller that revokes its own permission would wait for its
+   * own call to end.
+   */
   tookEffect(context: CallContext): void {
     if (context instanceof RunningCall) context.tookEffect();
   }
 
-  // ---- what is open when rights change ----
+  // ---- open calls and streams when permissions change ----
 
   async recheck(): Promise<void> {
     for (const stream of [...this.streams]) {
       if (stream.isForAll || !this.#auth.enabled) continue;
       const now = stream.caller && this.#auth.now(stream.caller);
-      // Its caller opens another one, and is told there what he may not have.
+      // The client opens a new stream, on which each request is authorized again.
       if (now?.keeps(stream.caller as Principal) !== true) stream.cut(errors.rightsChanged());
     }
     const refused = [...this.#calls].filter((call) => !call.isAllowed());
     for (const call of refused) call.refuse();
     await Promise.all(refused.map((call) => call.end));
-    // What one of them was answered leaves at the end of this turn.
+    // Responses to these calls are flushed at the end of this event-loop tick, so wait for that.
     if (refused.length > 0) await new Promise<void>((resolve) => this.#timers.defer(resolve));
-    if (this.#auth.enabled && this.#forAll > 0) await new Promise<void>((resolve) => this.#forAllEnded.push(resolve));
+    if (this.#auth.enabled && this.#anonymousCalls > 0)
+      await new Promise<void>((resolve) => this.#anonymousWaiters.push(resolve));
   }
 
   lapsed(): void {
@@ -234,7 +260,10 @@ function allows<Req>(who: Principal, method: MethodInfo<Req>, request: Req): boo
   return method.keys(request).every(({ access, key, rangeEnd }) => who.may(access, key, rangeEnd));
 }
 
-/** What a handler sees of a call that may be refused while it runs: it is told as of a cancel. */
+/**
+ * The context of a call whose permission may be revoked while it runs. The handler sees the revocation as a
+ * cancellation.
+ */
 class RunningCall extends PassedContext implements CallContext, Reauthorizable {
   readonly user: string | undefined;
   readonly isAllowed: () => boolean;
@@ -242,7 +271,7 @@ class RunningCall extends PassedContext implements CallContext, Reauthorizable {
   readonly #cancels: ((byCaller: boolean) => void)[] = [];
   #isRefused = false;
   #tookEffect = false;
-  /** Resolves when the call is over, whatever came of it. */
+  /** Resolves when the call has succeeded or failed. */
   readonly end: Promise<void>;
   ended!: () => void;
 
@@ -267,13 +296,16 @@ class RunningCall extends PassedContext implements CallContext, Reauthorizable {
     for (const fn of this.#cancels) fn(false);
   }
 
-  /** Nobody has to wait for it any more: its answer says no more than that. */
+  /**
+   * The call's change has been applied. `recheck` need not wait for the call, because its response only confirms the
+   * change.
+   */
   tookEffect(): void {
     this.#tookEffect = true;
     this.ended();
   }
 
-  /** Throws permissionDenied when it was refused. */
+  /** Throws permissionDenied if the call lost its permission before it took effect. */
   check(): void {
     if (this.#isRefused && !this.#tookEffect) throw errors.permissionDenied();
   }

@@ -1,4 +1,4 @@
-// What the service files share.
+// Dependencies shared by the handlers in services/.
 
 import type { NodeServices } from '../kv/node-services.js';
 import { Reads } from '../kv/reads.js';

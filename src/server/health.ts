@@ -70,13 +70,15 @@ export class Health {
     return hasCorruptAlarm(router.system.store.alarms, memberId);
   }
 
-  /** A CORRUPT alarm affects the clients of this member. One for another member does not. */
+  /**
+   * Whether a CORRUPT alarm affects this member's clients: the member is quarantined, or the alarm stops all writes.
+   */
   get isCorrupt(): boolean {
     const { alarms, memberTable } = this.#services.router.system.store;
     return this.isQuarantined || corruptionStopsWrites(alarms, memberTable.incarnation);
   }
 
-  /** `isQuarantined` has become true. */
+  /** Notifies the listeners that `isQuarantined` has become true. */
   quarantined(): void {
     for (const listener of this.#quarantineListeners) listener();
   }
@@ -85,7 +87,7 @@ export class Health {
     this.#quarantineListeners.push(listener);
   }
 
-  /** Resolves to undefined if a linearizable read of any key would succeed. */
+  /** Resolves to the current outage, or to undefined if a linearizable read of any key would succeed. */
   async outage(): Promise<Outage | undefined> {
     await this.waitBrieflyForJoin();
     const { system } = this.#services.router;
@@ -103,8 +105,8 @@ export class Health {
   }
 
   /**
-   * Whether the system group and each partition in use has a leader, by group ID. A local replica knows that without waking its
-   * group, because a sleeping group wakes when it loses a peer. Other partitions are probed.
+   * Whether the system group and each partition in use has a leader, by group ID. A local replica knows this without
+   * waking its group, because a quiescent group wakes when it loses a peer. Other partitions are probed.
    */
   async leaders(): Promise<ReadonlyMap<number, boolean>> {
     const { system, inUse } = this.#services.router;
@@ -117,7 +119,10 @@ export class Health {
     return new Map(await Promise.all([...new Set([system, ...inUse])].map(hasLeader)));
   }
 
-  /** A script may check health once, as soon as the port is open. etcd would keep that request waiting. */
+  /**
+   * Waits briefly for the member to join. A script may check health only once, as soon as the port is open, and etcd
+   * would hold that request.
+   */
   waitBrieflyForJoin(): Promise<void> {
     if (this.#hasJoined) return Promise.resolve();
     return new Promise((resolve) => {
@@ -153,7 +158,10 @@ export class Health {
   }
 }
 
-/** The quorum round of a linearizable read, through the local replica or at the leader. It wakes a sleeping group. */
+/**
+ * Runs the quorum round of a linearizable read, through the local replica or at the leader. This wakes a quiescent
+ * group.
+ */
 async function readFrom(group: GroupHandle): Promise<number> {
   try {
     if (group.isHere) return await group.readIndex(limits.healthReadTimeoutMs);

@@ -41,12 +41,12 @@ async function request(
 }
 
 describe('/health', () => {
-  it('is a string', async () => {
+  it('reports health as a string', async () => {
     expect(await request('/health')).toEqual([200, '{"health":"true","reason":""}', 'text/plain; charset=utf-8']);
     expect(node.readIndexes).toBe(1);
   });
 
-  it('is false without a leader, a quorum, or with an alarm', async () => {
+  it('is false without a leader or quorum, or with an alarm', async () => {
     node.lead(0n);
     expect((await request('/health')).slice(0, 2)).toEqual([503, '{"health":"false","reason":"RAFT NO LEADER"}']);
     expect((await request('/health?serializable=true'))[0]).toBe(200);
@@ -80,7 +80,7 @@ describe('/livez and /readyz', () => {
     expect(await request(path)).toEqual([200, body, 'text/plain; charset=utf-8']);
   });
 
-  it('tell what is wrong, each with what it is about', async () => {
+  it('name each failed check and its reason', async () => {
     node.broken = errors.timeout();
     const failed = '[-]linearizable_read failed: etcdserver: request timed out\n';
     expect((await request('/readyz')).slice(0, 2)).toEqual([
@@ -97,7 +97,7 @@ describe('/livez and /readyz', () => {
 });
 
 describe('/version', () => {
-  it('names the API that clients look for', async () => {
+  it('reports the etcd version that clients expect', async () => {
     expect(await request('/version')).toEqual([
       200,
       '{"etcdserver":"3.5.24","etcdcluster":"3.5.0"}',
@@ -108,7 +108,7 @@ describe('/version', () => {
   it.each([
     ['3.4.39', '{"etcdserver":"3.4.39","etcdcluster":"3.4.0"}'],
     ['3.6.7', '{"etcdserver":"3.6.7","etcdcluster":"3.6.0","storage":"3.6.0"}'],
-  ])('is %s if it is told to be', async (reportedVersion, body) => {
+  ])('reports %s if configured to', async (reportedVersion, body) => {
     const services = { ...node.services, config: { ...node.services.config, reportedVersion } };
     routes = createHttpRoutes(createApi(services), metrics);
     expect((await request('/version'))[1]).toBe(body);
@@ -121,7 +121,7 @@ describe('/metrics', () => {
     return line === undefined ? undefined : Number(line.slice(name.length + 1));
   };
 
-  it('counts what happened', async () => {
+  it('counts store operations', async () => {
     const put = PutRequest.encode({ key: Buffer.from('a') });
     await node.group.propose(CommandKind.put, put);
     await node.group.propose(CommandKind.put, put);
@@ -158,7 +158,7 @@ describe('/metrics', () => {
     expect(await value('etcd_network_client_grpc_sent_bytes_total')).toBe(7);
   });
 
-  it('takes in what the node is made of', async () => {
+  it("includes metrics from the node's components", async () => {
     let synced: (ms: number) => void = () => {};
     let ticked: (lateMs: number) => void = () => {};
     const peer = { up: true, pendingCalls: 2, sentFrames: 4, sentBytes: 5, receivedBytes: 6 };

@@ -10,14 +10,14 @@ import { CORS } from './gateway/over-http.js';
 import { namePartitions, STARTING } from './health.js';
 import { isLearnerHere } from './interceptor.js';
 
-/** The part of observability/ that is served here. */
+/** The part of observability/ that these endpoints need. */
 export interface MetricsText {
   readonly contentType: string;
   text(): Promise<string>;
   healthChecked(healthy: boolean): void;
 }
 
-/** Why this member is unhealthy; undefined when it is well. */
+/** Returns the reason why this member is unhealthy, or undefined if it is healthy. */
 async function problem({ services, health }: Api, request: HttpRequest): Promise<string | undefined> {
   const { system } = services.router;
   const excluded = new Set(request.query.getAll('exclude').map((name) => name.toUpperCase()));
@@ -36,7 +36,7 @@ const text = (status: number, body: string): HttpResponse => ({
   body,
 });
 
-/** The answer to another method than `allow`. */
+/** The 405 response to any HTTP method other than `allow`. */
 export function methodNotAllowed(allow: string): HttpResponse {
   const refused = text(405, 'Method Not Allowed\n');
   return { ...refused, headers: { ...refused.headers, allow, 'x-content-type-options': 'nosniff' } };
@@ -51,15 +51,15 @@ export function getOnly(route: Route): Route {
   };
 }
 
-// ---- /livez and /readyz: whether a member lives, and whether it is ready for clients. Each check has a path of its own below
-// them; `?verbose` names those that passed, `?exclude=NAME` leaves one out (etcd's, from 3.5.11 on) ----
+// /livez and /readyz: liveness and readiness probes, as in etcd 3.5.11 and later. Each check also has its own subpath.
+// `?verbose` lists the checks that passed, and `?exclude=NAME` skips a check.
 
-/** Rejects with the reason when the check does not pass. */
+/** Throws or rejects with the reason if the check fails. */
 type Check = () => unknown;
 type Checks = Readonly<Record<string, Check>>;
 
-/** Every check runs, so that the answer tells all that is wrong. */
-async function lines(checks: Checks, names: readonly string[]): Promise<{ isWell: boolean; text: string }> {
+/** Runs all named checks, even after a failure, so that the response lists every problem. */
+async function runChecks(checks: Checks, names: readonly string[]): Promise<{ isWell: boolean; text: string }> {
   const failures = await Promise.all(
     names.map(async (name) => {
       try {
@@ -77,7 +77,7 @@ async function lines(checks: Checks, names: readonly string[]): Promise<{ isWell
 }
 
 async function answer(checks: Checks, names: readonly string[], { query }: HttpRequest): Promise<HttpResponse> {
-  const { isWell, text } = await lines(checks, names);
+  const { isWell, text } = await runChecks(checks, names);
   return isWell ? plain(200, `${query.has('verbose') ? text : ''}ok\n`) : plain(503, `${text}\n`);
 }
 
@@ -86,7 +86,7 @@ function routesOf(root: string, checks: Checks): HttpRoutes {
   return new Map([
     [
       root,
-      // A check that there is not, as in later releases, may be left out, too.
+      // Excluding an unknown check is allowed, because it may exist in a later release.
       (request) => {
         const excluded = request.query.getAll('exclude');
         return answer(
@@ -101,7 +101,7 @@ function routesOf(root: string, checks: Checks): HttpRoutes {
 }
 
 function createProbes({ services, health }: Api): HttpRoutes {
-  // What is read is in memory: whoever answers can read it.
+  // The state is in memory, so a member that can respond can also serve a serializable read.
   const serializableRead = (): void => {};
   const ready: Checks = {
     data_corruption: () => {
@@ -122,7 +122,7 @@ function createProbes({ services, health }: Api): HttpRoutes {
   return new Map([...routesOf('/livez', { serializable_read: serializableRead }), ...routesOf('/readyz', ready)]);
 }
 
-/** From 3.6 on it says which version the data has, too. */
+/** The body of /version. From etcd 3.6 on, it includes the storage version. */
 function versions(release: string): Readonly<Record<string, string>> {
   const cluster = clusterVersionOf(release);
   const both = { etcdserver: release, etcdcluster: cluster };
@@ -143,7 +143,7 @@ export function createHttpRoutes(api: Api, metrics: MetricsText): HttpRoutes {
     headers: { ...CORS, 'content-type': 'application/json' },
     body: JSON.stringify(versions(reportedBy(services.config))),
   });
-  const figures: Route = async () => ({
+  const metricsRoute: Route = async () => ({
     status: 200,
     headers: { ...CORS, 'content-type': metrics.contentType },
     body: await metrics.text(),
@@ -152,11 +152,13 @@ export function createHttpRoutes(api: Api, metrics: MetricsText): HttpRoutes {
     ['/health', health],
     ...createProbes(api),
     ['/version', version],
-    ['/metrics', figures],
+    ['/metrics', metricsRoute],
   ];
   return new Map(routes.map(([path, route]) => [path, interceptor.http(path, getOnly(route))]));
 }
 
-/** Files for browsers, which everybody may have: who asks for one is counted and recorded as for any other. */
+/**
+ * Routes for static pages. They need no login, but pass through the interceptor and are audited like other requests.
+ */
 export const createPageRoutes = ({ interceptor }: Pick<Api, 'interceptor'>, pages: HttpRoutes): HttpRoutes =>
   new Map([...pages].map(([path, route]) => [path, interceptor.http(path, route)]));

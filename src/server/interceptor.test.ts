@@ -15,8 +15,8 @@ import { createMethods } from './methods.js';
 
 const b = (text: string): Buffer => Buffer.from(text);
 
-/** `read a` for a key, `read a..b` for a range, `\0` for the end of all keys. */
-const told = (keys: readonly KeyRange[]): string[] =>
+/** Formats key ranges: `read a` for a key, `read a..b` for a range, `\0` for an open end. */
+const formatKeys = (keys: readonly KeyRange[]): string[] =>
   keys.map(
     ({ access, key, rangeEnd }) =>
       `${access} ${[key, rangeEnd]
@@ -37,31 +37,31 @@ beforeEach(async () => {
   methods = createMethods(api);
 });
 
-describe('of a request', () => {
-  it('every method tells whether it writes, and which keys it names', () => {
+describe('request metadata', () => {
+  it('every method reports whether it writes and which keys it names', () => {
     expect(methods.map(({ path }) => path).sort()).toEqual(Object.keys(REQUESTS).sort());
     for (const { path, request } of methods) {
       if (path === '/hexkeep.v1.Pipeline/Run') continue;
       const [, sample, ...expected] = REQUESTS[path] ?? ['everybody', {}];
       const method = methodInfo({ path, request } as Parameters<typeof methodInfo>[0]);
       const decoded = request.decode(request.encode(sample));
-      expect([path, method.isWrite(decoded) ? 'writes' : 'reads', ...told(method.keys(decoded))]).toEqual([
+      expect([path, method.isWrite(decoded) ? 'writes' : 'reads', ...formatKeys(method.keys(decoded))]).toEqual([
         path,
         ...expected,
       ]);
     }
   });
 
-  it('a transaction that puts nothing does not write', () => {
+  it('a transaction with only reads is not a write', () => {
     const { path, request } = methods.find((method) => method.path === '/etcdserverpb.KV/Txn') as RpcMethod;
     const reads = request.decode(request.encode({ success: [{ requestRange: { key } }] }));
     expect(methodInfo({ path, request } as Parameters<typeof methodInfo>[0]).isWrite(reads)).toBe(false);
   });
 });
 
-describe('every request passes one place, which knows its caller, method and keys', () => {
+describe('the interceptor sees the caller, method and keys', () => {
   let seen: string[];
-  /** By the common names of their certificates. */
+  /** The certificate common names of the callers seen. */
   let callers: Set<string>;
   let call: FakeCaller;
   let refused: Error | undefined;
@@ -73,7 +73,7 @@ describe('every request passes one place, which knows its caller, method and key
     vi.spyOn(api.interceptor, 'admit').mockImplementation(
       (method, request, { peer, commonName = 'nobody', metadata }) => {
         callers.add(commonName);
-        seen.push([peer, metadata.get('token') ?? '', method.path, ...told(method.keys(request))].join(' '));
+        seen.push([peer, metadata.get('token') ?? '', method.path, ...formatKeys(method.keys(request))].join(' '));
         if (refused !== undefined) throw refused;
       },
     );
@@ -90,7 +90,7 @@ describe('every request passes one place, which knows its caller, method and key
     onStop: () => {},
   });
 
-  it('alone, in a pipeline, and as JSON', async () => {
+  it('of gRPC, pipelined and JSON requests', async () => {
     const token = { token: 't' };
     await call.unary('/etcdserverpb.KV/Put', { key }, token);
     const pipeline = call.stream('/hexkeep.v1.Pipeline/Run');
@@ -101,11 +101,11 @@ describe('every request passes one place, which knows its caller, method and key
     const gateway = createGatewayRoutes(methods, { runtime: node.host.runtime, receiveBytesMax: 1_000 });
     await gateway.get('/v3/kv/put')?.(web('/v3/kv/put', 'POST', JSON.stringify({ key: key.toString('base64') })));
     expect(seen).toEqual(Array(3).fill(`${from} t /etcdserverpb.KV/Put write k`));
-    // A certificate says nothing about who is behind a gateway.
+    // Gateway requests carry no certificate identity.
     expect([...callers]).toEqual(['client', 'nobody']);
   });
 
-  it('each message of a stream; one that is refused ends it, and its handler is told', async () => {
+  it('of each stream message; a rejected message ends the stream and cancels its handler', async () => {
     const watch = call.stream('/etcdserverpb.Watch/Watch');
     watch.write({ createRequest: { key } });
     watch.write({ createRequest: { key: b('a'), rangeEnd: b('b') } });
@@ -124,7 +124,7 @@ describe('every request passes one place, which knows its caller, method and key
     expect(seen.slice(3)).toEqual(Array(2).fill(`${from}  /etcdserverpb.Lease/LeaseKeepAlive`));
   });
 
-  it('plain HTTP, with what the dashboard reads', async () => {
+  it('of plain HTTP requests', async () => {
     const routes = createHttpRoutes(api, createMetrics(node.services, { process: false }));
     for (const [path, route] of routes) await route(web(path));
     expect(seen).toEqual([...routes.keys()].map((path) => `${from} t ${path}`));

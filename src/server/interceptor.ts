@@ -1,4 +1,4 @@
-// The one place that every request passes before it is handled, however it came.
+// Admission for every request, whatever its transport: health checks, authorization, limits and auditing.
 
 import type { MethodDescriptor } from '../../proto/wire.js';
 import type { Principal } from '../auth/permissions.js';
@@ -18,6 +18,7 @@ import type {
 } from '../rpc/handlers.js';
 import { Access, isAccessError } from './access.js';
 import type { Audit } from './audit/audit.js';
+import type { Caller } from './caller.js';
 import { metadataOf, refusal } from './gateway/over-http.js';
 import { Health } from './health.js';
 import { LeaderlessStreams } from './leaderless-streams.js';
@@ -28,26 +29,26 @@ import { PassedContext } from './passed-context.js';
 /** Metadata with which a client refuses to be served by a member that knows no leader. */
 const REQUIRE_LEADER = 'hasleader';
 
-/** Whether the members know this one as a learner. One that has just joined as a voter serves, although it learns until it has caught up. */
+/**
+ * Whether the member table lists this member as a learner. A member added as a voter is not one, and serves clients
+ * even while it catches up as a Raft learner.
+ */
 export function isLearnerHere({ memberId, router }: NodeServices): boolean {
   const { memberTable, confState } = router.system.store;
   return memberTable.members.get(memberId)?.isLearner ?? confState.learners.includes(memberId);
 }
 
-/** `peer`: its address. */
-export type Caller = Pick<CallContext, 'peer' | 'commonName' | 'metadata'>;
-
-/** Of the arguments of a handler, those behind the first. */
+/** A handler's parameters after the first. */
 type Rest<Handler extends (...all: never) => void> =
   Parameters<Handler> extends [unknown, ...infer More] ? More : never;
 
-const asksForLeader = ({ metadata }: Caller): boolean => metadata.get(REQUIRE_LEADER) === 'true';
+const requiresLeader = ({ metadata }: Caller): boolean => metadata.get(REQUIRE_LEADER) === 'true';
 
 export class Interceptor {
   readonly #services: NodeServices;
   readonly #access: Access;
   readonly limits: CallLimits;
-  /** Undefined: there is no audit log, and it costs nothing. */
+  /** Undefined if the audit log is disabled. */
   readonly #audit: Audit | undefined;
   readonly #leaderless: LeaderlessStreams;
   readonly #health: Health;
@@ -65,21 +66,26 @@ export class Interceptor {
   }
 
   /**
-   * Throws what `request` is refused with. It is a call's, which came alone, in a pipeline or as JSON; each message of a
-   * client's stream; or plain HTTP. What `method` tells of it is computed when somebody asks: a put pays for nothing else.
-   * Gives who calls, while users count; `known`: as which he has called on this stream before.
+   * Admits a request, or throws the error that rejects it. This runs for each unary request (gRPC, pipelined or JSON),
+   * each message of a client stream, and each plain HTTP request. `method` computes keys and leases only on demand,
+   * which keeps a put cheap.
+   * Returns the authenticated caller, if authentication applies. `known` is the caller of earlier messages on the same
+   * stream.
    */
   admit<Req>(method: MethodInfo<Req>, request: Req, caller: Caller, known?: Principal): Principal | undefined {
     this.#checkServes(method);
     if (!method.learnerServes(request) && this.isLearner) throw errors.learnerUnsupported();
-    // A stream waits for one for a while.
-    if (!method.isStream && asksForLeader(caller) && !this.#leaderless.hasLeader) throw errors.noLeader();
+    // A stream instead waits a while for a leader (see LeaderlessStreams).
+    if (!method.isStream && requiresLeader(caller) && !this.#leaderless.hasLeader) throw errors.noLeader();
     const who = this.#access.authorize(method, request, caller, known);
     if (this.limits.isActive) this.limits.take(method, request, caller, who);
     return who;
   }
 
-  /** Before a large request of an unknown caller is read: throws if `method` is not for such callers. `empty` stands for it. */
+  /**
+   * Call before reading a large request from an unauthenticated caller. Throws if `method` requires a login. `empty` is
+   * a placeholder for the request.
+   */
   authorizeUnread<Req>(method: MethodInfo<Req>, empty: Req, caller: Caller): void {
     try {
       this.#access.authorize(method, empty, caller);
@@ -96,12 +102,16 @@ export class Interceptor {
   }
 
   #checkServes(method: MethodInfo<never>): void {
-    // The listeners hold such requests back; this covers one on a connection that began with plain HTTP.
+    // The listeners hold RPCs until the member has joined. This check covers an RPC on a connection that began with
+    // plain HTTP.
     if (!this.#health.hasJoined && !method.isPlainHttp) throw errors.noLeader();
     if (this.#health.isQuarantined && !isServedInQuarantine(method)) throw errors.memberCorrupt();
   }
 
-  /** A request that has waited, as for a lock, is not answered from a corrupt state. Its effects stay, so its outcome is open. */
+  /**
+   * Withholds the response of a long-running request, such as a lock, if the member was quarantined meanwhile. The
+   * request may have taken effect, so the error reports an unknown outcome.
+   */
   readonly #unlessQuarantined = <Res>(response: Res): Res => {
     if (this.#health.isQuarantined) throw errors.timeout();
     return response;
@@ -111,7 +121,7 @@ export class Interceptor {
     return isLearnerHere(this.#services);
   }
 
-  // ---- rows of the method table: a descriptor of proto/gen, and a handler behind this place ----
+  // ---- method table entries: a descriptor from proto/gen, and its handler wrapped with admission ----
 
   unary<Req, ReqInit, Res, ResInit>(
     descriptor: MethodDescriptor<Req, ReqInit, Res, ResInit>,
@@ -119,12 +129,12 @@ export class Interceptor {
   ): RpcMethod {
     const method = methodInfo(descriptor);
     const audit = this.#audit;
-    // Turning users on can not wait for itself.
+    // Enabling authentication waits for calls in flight. Auth RPCs are exempt, or AuthEnable would wait for itself.
     const isAwaited = method.callers !== 'everybody' && !isAboutUsers(descriptor);
-    const ofAll = isAwaited ? this.#access.runForAll : <Res>(result: Res): Res => result;
+    const trackAnonymous = isAwaited ? this.#access.runForAll : <Res>(result: Res): Res => result;
     const serve = this.limits.reserving<Req, ResInit>((message, context) => {
       const who = this.admit(method, message, context);
-      if (who === undefined && !method.waits) return ofAll(handler(message, context));
+      if (who === undefined && !method.waits) return trackAnonymous(handler(message, context));
       const result = this.#access.run(method, message, context, who, handler);
       return method.waits && result instanceof Promise ? result.then(this.#unlessQuarantined) : result;
     });
@@ -185,7 +195,7 @@ export class Interceptor {
     };
   }
 
-  /** To be told by a call that has changed users, before it waits until all members follow. */
+  /** A call that has changed users must invoke this before it waits for all members to apply the change. */
   tookEffect(context: CallContext): void {
     this.#access.tookEffect(context);
   }
@@ -209,7 +219,7 @@ export class Interceptor {
 
   #streamOf(method: MethodInfo<never>, context: CallContext, out: ServerStream<unknown>): InterceptedStream {
     const call = new InterceptedStream(context, out, method.callers === 'everybody', this.#access, this.#forget);
-    if (asksForLeader(context)) this.#leaderless.add(call);
+    if (requiresLeader(context)) this.#leaderless.add(call);
     this.#access.streams.add(call);
     return call;
   }
@@ -228,23 +238,24 @@ export class Interceptor {
   };
 }
 
-// ---- what a handler sees of a stream ----
+// ---- streams as handlers see them ----
 
-/** A stream that this side can cut: its handler is told as of a cancel. */
+/** A stream that the server can terminate with `cut`. The handler sees that as a cancellation. */
 export class InterceptedStream extends PassedContext implements CallContext, ServerStream<unknown> {
   readonly #out: ServerStream<unknown>;
   readonly #onEnd: (call: InterceptedStream) => void;
   readonly #access: Pick<Access, 'checkAnswer'>;
   readonly #cancels: ((byCaller: boolean) => void)[] = [];
-  /** Whoever calls, and whoever the users are. */
+  /** The method needs no authentication, so changes to users do not affect the stream. */
   readonly isForAll: boolean;
   /**
-   * Who calls, while users count. Invariant: he may do all that this stream was asked for; it is cut before he may do less.
+   * The authenticated caller, if authentication is enabled. Invariant: the caller is permitted everything requested on
+   * this stream. The stream is terminated before the loss of a permission takes effect.
    */
   caller: Principal | undefined;
-  /** On which keys hang that he may write. */
+  /** Leases that have passed the permission check on this stream. */
   readonly leases = new Set<bigint>();
-  /** Whether the caller did it; undefined: it is not cancelled. */
+  /** True if the client cancelled the stream, false if the server did, undefined if it has not been cancelled. */
   #cancelledByCaller: boolean | undefined;
 
   constructor(
@@ -304,13 +315,16 @@ export class InterceptedStream extends PassedContext implements CallContext, Ser
   }
 }
 
-/** Messages of a client's stream that are admitted one by one. Those for which that takes time may be overtaken. */
+/**
+ * A client stream whose messages are admitted one by one. Later messages may overtake one whose admission is
+ * asynchronous.
+ */
 export class AdmittedInput<Req> implements ClientStream<Req> {
   readonly #input: ClientStream<Req>;
-  /** Throws, or rejects, for one that is refused. */
+  /** Throws or rejects if the message is not admitted. */
   readonly #admit: (message: Req) => Promise<void> | undefined;
   readonly #cut: (error: unknown) => void;
-  #tellRefused: (message: Req, error: unknown) => boolean = () => false;
+  #reportRefusal: (message: Req, error: unknown) => boolean = () => false;
   #waiting = 0;
   #isPaused = false;
   #onEnd = (): void => {};
@@ -338,14 +352,17 @@ export class AdmittedInput<Req> implements ClientStream<Req> {
     });
   }
 
-  /** `fn` tells the caller that he may not have what he asks for. False: the stream ends with that. */
+  /**
+   * Sets the handler for messages rejected by permissions or limits. `fn` returns true if it has reported the error to
+   * the client, and false to end the stream with the error.
+   */
   onRefused(fn: (message: Req, error: unknown) => boolean): void {
-    this.#tellRefused = fn;
+    this.#reportRefusal = fn;
   }
 
   #refused(error: unknown, message: Req): void {
     const isAboutMessage = isAccessError(error) || toldOf(error).code === Code.resourceExhausted;
-    if (!isAboutMessage || !this.#tellRefused(message, error)) this.#cut(error);
+    if (!isAboutMessage || !this.#reportRefusal(message, error)) this.#cut(error);
   }
 
   async #wait(admitted: Promise<void>, message: Req, fn: (message: Req) => void): Promise<void> {

@@ -3,7 +3,7 @@ import { KVService, TxnRequest, type TxnRequestInit } from '../../proto/gen/rpc.
 import { putsOf, spansOf } from '../mvcc/eval/request-checks.js';
 import { methodInfo } from './method-info.js';
 
-it('tells in a moment what a transaction touches, also before it is refused for how deep it is nested', () => {
+it('quickly lists the keys and leases of a transaction, even one that will be rejected as too deeply nested', () => {
   let deep: TxnRequestInit = { success: Array.from({ length: 100_000 }, () => ({ requestPut: { lease: 1n } })) };
   for (let depth = 0; depth < 800; depth++) deep = { failure: [{ requestTxn: deep }] };
   const txn = TxnRequest.decode(TxnRequest.encode(deep));

@@ -1,5 +1,4 @@
-// The one table of all RPCs: who may call each, and what its requests tell before they are handled: the keys and leases that they
-// name, and whether they change something.
+// The table of all RPCs: who may call each, which keys and leases a request names, and whether it is a write.
 
 import { AuthService } from '../../proto/gen/auth.js';
 import { HealthService } from '../../proto/gen/health.js';
@@ -32,17 +31,22 @@ import { invariant } from '../errors.js';
 import { putsOf } from '../mvcc/eval/request-checks.js';
 import { candidatePrefix } from '../queue/candidate.js';
 
-/** `rangeEnd` as in a RangeRequest: empty for the key alone, `\0` for all keys from it on. */
+/** `rangeEnd` is as in a RangeRequest: empty for a single key, `\0` for all keys from `key` on. */
 export interface KeyRange {
   readonly access: Access;
   readonly key: Uint8Array;
   readonly rangeEnd: Uint8Array;
 }
 
-/** Whom a call is for while users count. Keys and leases that a request names need rights of their own. */
+/**
+ * Who may call a method when authentication is enabled. The keys and leases in a request need their own permissions.
+ */
 export type Callers = 'everybody' | 'users' | 'root';
 
-/** Its holder keeps, or learns of, all keys that hang on it: the caller needs that right to each. */
+/**
+ * A request's use of a lease, which affects or reveals all attached keys. The caller needs `access` to each of those
+ * keys.
+ */
 export interface LeaseUse {
   readonly access: Access;
   readonly lease: bigint;
@@ -59,18 +63,21 @@ export interface MethodInfo<Req> {
   readonly callers: Callers;
   /** Who may make this request. `protectsStatus`: see NodeConfig.authProtectStatus. */
   callersOf(request: Req, protectsStatus: boolean): Callers;
-  /** Whether `user` may make a call that is for `root` otherwise. */
+  /** Whether `user` may make this request although the method otherwise requires root. */
   isOpenTo(user: User, request: Req): boolean;
   leases(request: Req): readonly LeaseUse[];
-  /** Its answer may take as long as others, or much data, like: it ends when it is cancelled. */
+  /**
+   * The call may run indefinitely, because it waits for other clients or processes much data. It ends when it is
+   * cancelled.
+   */
   readonly waits: boolean;
-  /** Reads or writes keys as clients do all the time: leases, and what keeps the cluster running, go before. */
+  /** An ordinary KV read or write. Lease requests and cluster maintenance take priority over these. */
   readonly isBulk: boolean;
-  /** Whether `request` may change data, or how the cluster runs. */
+  /** Whether `request` may change data or the cluster's configuration. */
   isWrite(request: Req): boolean;
-  /** That `request` names; keys that lie with a lease are not among them. */
+  /** The key ranges that `request` names, excluding keys attached to the leases that it names. */
   keys(request: Req): readonly KeyRange[];
-  /** Whether a member that only learns answers it. */
+  /** Whether a learner serves this request. */
   learnerServes(request: Req): boolean;
 }
 
@@ -94,13 +101,13 @@ interface Span {
   readonly prevKv?: boolean;
 }
 const readOf = ({ key, rangeEnd }: Span): readonly KeyRange[] => [range('read', key, rangeEnd)];
-/** Who is told what was there before reads it. */
+/** A write with `prevKv` returns the old value, so it also needs read permission. */
 const writeOf = ({ key, rangeEnd, prevKv }: Span): readonly KeyRange[] => {
   const write = range('write', key, rangeEnd);
   return prevKv === true ? [write, range('read', key, rangeEnd)] : [write];
 };
 
-/** Of both branches, taken or not. `into`: what they are added to. */
+/** Appends the key ranges of the comparisons and of both branches to `into`, whichever branch is taken. */
 const keysOfTxn = ({ compare, success, failure }: TxnRequest, into: KeyRange[] = []): readonly KeyRange[] => {
   for (const one of compare) into.push(...readOf(one));
   for (const ops of [success, failure]) for (const op of ops) addKeysOfOp(op, into);
@@ -116,14 +123,14 @@ const addKeysOfOp = (
   else if (write !== undefined) into.push(...writeOf(write));
 };
 
-/** Candidates for a lock or a leadership have keys under its name. */
+/** The candidate keys of a lock or election lie below its name. */
 const candidates =
   (access: Access) =>
   ({ name }: { readonly name: Uint8Array }): readonly KeyRange[] =>
     under(access, candidatePrefix(name));
 const keyOfLeader = ({ leader }: { readonly leader: LeaderKey | undefined }): readonly KeyRange[] =>
   leader === undefined ? NO_KEYS : [range('write', leader.key)];
-/** Who changes a rule, or asks what it would move, is told of a key. */
+/** Changing or checking a routing rule can reveal an example key, so it needs read permission for the prefix. */
 const keysOfRule = ({ rule }: { readonly rule: { readonly prefix: Uint8Array } | undefined }): readonly KeyRange[] =>
   rule === undefined ? NO_KEYS : under('read', rule.prefix);
 
@@ -131,7 +138,7 @@ const NO_LEASES: readonly LeaseUse[] = [];
 const noLeases = (): readonly LeaseUse[] => NO_LEASES;
 const uses = (lease: bigint, access: Access = 'write'): readonly LeaseUse[] =>
   lease === 0n ? NO_LEASES : [{ access, lease }];
-/** Who hangs a key on a lease must be able to end it (etcd). */
+/** As in etcd, attaching a key to a lease requires permission to revoke that lease. */
 const leaseOf = ({ lease }: { readonly lease: bigint }): readonly LeaseUse[] => uses(lease);
 const leasesOfTxn = (request: TxnRequest): readonly LeaseUse[] =>
   [...new Set(putsOf(request).map(({ lease }) => lease))].flatMap((lease) => uses(lease));
@@ -140,7 +147,7 @@ const renews = (lease: bigint): readonly LeaseUse[] => uses(lease).map((use) => 
 /** etcd before 3.5.28 serves these without a login, and Patroni lists the members before it logs in. */
 const statusCallers = (_: unknown, protectsStatus: boolean): Callers => (protectsStatus ? 'users' : 'everybody');
 
-interface More<Req> {
+interface RowOptions<Req> {
   readonly callersOf?: MethodInfo<Req>['callersOf'];
   readonly keys?: Keys<Req>;
   readonly learnerServes?: (request: Req) => boolean;
@@ -164,7 +171,7 @@ function row<Req, ReqInit, Res, ResInit>(
     isOpenTo = never,
     waits = false,
     callersOf = () => callers,
-  }: More<Req> = {},
+  }: RowOptions<Req> = {},
 ): readonly [path: string, info: MethodInfo<never>] {
   const isWrite = (request: Req): boolean =>
     access === 'write' || keys(request).some((named) => named.access === 'write');
@@ -174,7 +181,7 @@ function row<Req, ReqInit, Res, ResInit>(
 }
 
 const reflection = ServerReflectionService.serverReflectionInfo;
-/** The two versions differ in nothing but their name. */
+/** Reflection v1alpha differs from v1 only in its name. */
 export const reflectionAlpha = { ...reflection, path: reflection.path.replace('.v1.', '.v1alpha.') };
 
 const METHODS: ReadonlyMap<string, MethodInfo<never>> = new Map([
@@ -289,11 +296,11 @@ export function methodInfo<Req, ReqInit, Res, ResInit>({
   path,
 }: MethodDescriptor<Req, ReqInit, Res, ResInit>): MethodInfo<Req> {
   const info = METHODS.get(path);
-  invariant(info !== undefined, `nothing tells what requests of ${path} touch: give it a row`);
+  invariant(info !== undefined, `${path} has no row in the METHODS table`);
   return info as MethodInfo<Req>;
 }
 
-/** Of plain HTTP: it tells of the member, and names no keys. */
+/** The MethodInfo of a plain HTTP endpoint, which is public and names no keys. */
 export const routeInfo = (path: string): MethodInfo<unknown> => ({
   path,
   isStream: false,

@@ -23,8 +23,8 @@ import { createSessionMethods } from './services/sessions.js';
 import { createWatchMethods } from './services/watch.js';
 
 /**
- * Every RPC that a node answers to clients. `observer`: of those that do not come alone, and so are not seen by the front.
- * `budget`: what they are charged to; default: nothing.
+ * Creates every RPC that a node serves to clients. `observer` is notified of pipelined calls, which the listener does
+ * not see. Calls are charged to `budget`; without it they are not metered.
  */
 export function createMethods(api: Api, observer?: CallObserver, budget?: MemoryBudget): RpcMethod[] {
   const methods = [

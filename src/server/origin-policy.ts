@@ -12,7 +12,10 @@ const UNKNOWN_HOST =
 const hostnameOf = ({ headers: { host = '' } }: HttpRequest): string =>
   host.toLowerCase().replace(/^\[(.*)\](?::\d*)?$|^([^:]*):\d*$/, '$1$2');
 
-/** Routes allow every origin. This narrows that to the request's origin if it is listed, and otherwise to none. */
+/**
+ * By default, routes allow every origin. This narrows a response to the request's origin if it is listed, and otherwise
+ * to none.
+ */
 function restrict(response: HttpResponse, origin: string | undefined, allowed: readonly string[]): HttpResponse {
   const headers = Object.entries(response.headers);
   const narrowed =

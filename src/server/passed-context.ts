@@ -1,8 +1,8 @@
-// What a handler is told of its call when something stands between the two.
+// Base class for wrappers around a handler's call context.
 
 import type { CallContext } from '../rpc/handlers.js';
 
-/** Everything but how the call ends, which is for whoever stands between. */
+/** Delegates everything to the wrapped context except `onCancel`, which subclasses implement. */
 export class PassedContext implements Omit<CallContext, 'onCancel'> {
   protected readonly context: CallContext;
 

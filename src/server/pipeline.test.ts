@@ -23,8 +23,8 @@ interface Answer {
 const answers = (stream: FakeStream): Answer[] => stream.sent.flatMap((message) => message.answers);
 
 let node: FakeNode;
-/** With what is deferred to the end of a turn. */
-const comes = (condition: () => boolean): Promise<void> =>
+/** Waits for `condition`, running callbacks that were deferred to the end of the event-loop tick. */
+const waitFor = (condition: () => boolean): Promise<void> =>
   eventually(() => {
     for (const fn of node.host.deferred.splice(0)) fn();
     return condition();
@@ -41,7 +41,7 @@ describe('pipelined calls', () => {
     ...more,
   });
 
-  it('are those of the server, each with its answer or its error', async () => {
+  it("reach the server's methods, and each gets its own response or error", async () => {
     const counted: string[] = [];
     const observer = {
       started: ({ path }: RpcMethod) => counted.push(path),
@@ -50,28 +50,28 @@ describe('pipelined calls', () => {
     const stream = new FakeCaller(createMethods(createApi(node.services), observer)).stream(RUN);
     const calls = [put(1, 'b', { method: PUT }), put(3, ''), { number: 4, method: '/a.B/C' }];
     stream.write({ calls });
-    await comes(() => answers(stream).length === 3);
+    await waitFor(() => answers(stream).length === 3);
     const told = answers(stream)
       .map(({ number, code, error }) => [number, code, error])
       .sort();
     expect(told).toEqual([
       [1, 0, ''],
       [3, Code.invalidArgument, 'etcdserver: key is not provided'],
-      [4, Code.unimplemented, '/a.B/C is no unary method of this server'],
+      [4, Code.unimplemented, '/a.B/C is not a unary method of this server'],
     ]);
     expect(counted.sort()).toEqual([PUT, PUT, `${PUT} 0`, `${PUT} 3`]);
     stream.write({ calls: [{ number: 1, method: RANGE, request: RangeRequest.encode({ key: b('b') }) }] });
-    await comes(() => answers(stream).length === 4);
+    await waitFor(() => answers(stream).length === 4);
     expect(RangeResponse.decode(answers(stream).at(-1)?.response as Uint8Array).count).toBe(1);
   });
 
-  it('with a long response get it whole, in a message of its own', async () => {
+  it('get a large response whole, in its own message', async () => {
     const pieces = [Buffer.alloc(100_000, 1), Buffer.alloc(100_000, 2)];
     const handler = (): LongMessage => new LongMessage(pieces, 200_000, () => {});
     const long: RpcMethod = { kind: 'unary', path: RANGE, request: RangeRequest, response: RangeResponse, handler };
     const stream = new FakeCaller([createPipelineMethod([long], node.services.runtime)]).stream(RUN);
     stream.write({ calls: [{ number: 300, method: RANGE }] });
-    await comes(() => answers(stream).length === 1);
+    await waitFor(() => answers(stream).length === 1);
     const [{ number, code, response }] = answers(stream) as [Answer];
     expect([number, code, Buffer.compare(response, Buffer.concat(pieces))]).toEqual([300, 0, 0]);
   });
@@ -80,13 +80,13 @@ describe('pipelined calls', () => {
     const stream = new FakeCaller(createMethods(createApi(node.services))).stream(RUN);
     const metadata = [{ name: 'idempotency-key', value: 'x'.repeat(200) }];
     stream.write({ calls: [put(1, 'a', { method: PUT, metadata })] });
-    await comes(() => answers(stream).length === 1);
+    await waitFor(() => answers(stream).length === 1);
     expect(answers(stream)[0]?.error).toMatch(/idempotency-key has 1 to 128/);
   });
 });
 
 describe('a pipeline', () => {
-  /** A method whose calls end when the test says so. */
+  /** The calls of a method that responds only when the test tells it to. */
   const calls: { readonly context: CallContext; answer(text: string): void; cancelled: boolean | undefined }[] = [];
   const wait: RpcMethod = {
     kind: 'unary',
@@ -113,62 +113,62 @@ describe('a pipeline', () => {
     calls.length = 0;
   });
 
-  it('answers in any order, and what is ready together in one message', async () => {
+  it('responds out of order, and batches responses that are ready together', async () => {
     const stream = open();
     stream.write(ask(1, 2, 3));
     calls[2]?.answer('c');
     calls[0]?.answer('a');
-    await comes(() => stream.sent.length === 1);
+    await waitFor(() => stream.sent.length === 1);
     expect(answers(stream).map(({ number, response }) => `${number}${Buffer.from(response)}`)).toEqual(['3c', '1a']);
   });
 
-  it('tells a handler that its caller is gone, and answers no more', async () => {
+  it('cancels the handler of a cancelled call and sends no response for it', async () => {
     const stream = open();
     stream.write(ask(1, 2));
     stream.write({ cancelled: [1] });
     expect(calls.map((call) => call.cancelled)).toEqual([true, undefined]);
     calls[0]?.answer('late');
     calls[1]?.answer('b');
-    await comes(() => stream.sent.length === 1);
+    await waitFor(() => stream.sent.length === 1);
     expect(answers(stream).map(({ number }) => number)).toEqual([2]);
     stream.write(ask(3));
     stream.context?.cancel();
     expect(calls[2]?.cancelled).toBe(true);
   });
 
-  it('answers what it has begun before it ends', async () => {
+  it('responds to all started calls before it ends', async () => {
     const stream = open();
     stream.write(ask(1));
     stream.halfClose();
     expect(stream.status).toBeUndefined();
     calls[0]?.answer('a');
-    await comes(() => stream.status !== undefined);
+    await waitFor(() => stream.status !== undefined);
     expect([stream.status?.code, answers(stream).length]).toEqual([Code.ok, 1]);
   });
 
-  it('refuses a number that is taken', () => {
+  it('rejects a call number that is in use', () => {
     const stream = open();
     stream.write(ask(1, 1));
     expect(stream.status).toMatchObject({ code: Code.invalidArgument });
     expect(calls.map((call) => call.cancelled)).toEqual([false]);
   });
 
-  it('slows its caller down, who asks too much or does not read', async () => {
+  it('applies backpressure to a client that has too many open calls or does not read', async () => {
     const stream = open();
     stream.write(ask(...Array.from({ length: limits.pipelinedCallsMax + 1 }, (_, i) => i)));
     expect([stream.paused, calls.length]).toEqual([1, limits.pipelinedCallsMax]);
     calls[1]?.answer('b');
-    await comes(() => calls.length > limits.pipelinedCallsMax);
+    await waitFor(() => calls.length > limits.pipelinedCallsMax);
     stream.sent.length = 0;
     stream.full = true;
     calls[0]?.answer('a');
-    await comes(() => stream.sent.length === 1);
+    await waitFor(() => stream.sent.length === 1);
     expect(stream.paused).toBe(1);
     stream.drain();
     expect(stream.paused).toBe(0);
   });
 
-  it('let others have their turn when they take long', () => {
+  it('yields to the event loop when its calls take long', () => {
     let nowMs = 0;
     const deferred: (() => void)[] = [];
     const runtime = {

@@ -1,4 +1,4 @@
-// hexkeep.v1.Pipeline: unary calls that share messages on a stream.
+// hexkeep.v1.Pipeline: batches many unary calls into the messages of one stream.
 
 import {
   PipelinedAnswer,
@@ -26,7 +26,7 @@ import type { Runtime, Timer } from '../runtime/ports.js';
 
 type UnaryMethod = Extract<RpcMethod, { kind: 'unary' }>;
 
-/** Serves the unary ones of `methods`; `observer` is told of each call as if it had come alone. */
+/** Serves the unary methods among `methods`. `observer` is notified of each call as if it were a separate RPC. */
 export function createPipelineMethod(
   methods: readonly RpcMethod[],
   runtime: Pick<Runtime, 'clock' | 'timers'>,
@@ -50,34 +50,42 @@ interface Shared {
   readonly observer: CallObserver | undefined;
 }
 
-/** One stream. Invariant: every call that was begun and not cancelled is answered before the stream ends. */
+/**
+ * One pipeline stream. Invariant: every call that was started and not cancelled gets a response before the stream ends.
+ */
 class Pipeline {
   readonly #shared: Shared;
   readonly #input: ClientStream<PipelineRequest>;
   readonly #out: ServerStream<PipelineResponseInit>;
   readonly #context: CallContext;
   readonly #open = new Map<number, OpenCall>();
-  #answers: PipelinedAnswerInit[] = [];
-  #answerBytes = 0;
-  /** Of the calls whose large responses are in `#answers`, and of those whose responses the transport has not passed on. */
-  readonly #answerHolds: MemoryHold[] = [];
+  #batch: PipelinedAnswerInit[] = [];
+  #batchBytes = 0;
+  /**
+   * Memory held for large responses that are waiting in the next batch, and for responses still in the transport's
+   * buffers.
+   */
+  readonly #batchHolds: MemoryHold[] = [];
   readonly #unsentHolds: MemoryHold[] = [];
-  /** A call waits for memory, and those behind it with it. */
+  /** A call is waiting for memory, which also blocks the calls after it. */
   #awaitsMemory = false;
-  #flushes = false;
-  /** The caller does not read as fast as it asks. */
+  #isFlushScheduled = false;
+  /** The output has backpressure: the client reads responses more slowly than it sends requests. */
   #isCongested = false;
   #isPaused = false;
-  /** Messages with calls that are not begun, the place of the next one in the first of them, and the method that was named last. */
+  /**
+   * Messages with calls not yet started, the index of the next call in the first message, and the most recently named
+   * method.
+   */
   readonly #inbox: PipelineRequest[] = [];
   #next = 0;
   #method = '';
-  /** Since when it takes calls without a break, as far as is known. */
+  /** Approximate time since which this pipeline has been starting calls without yielding to the event loop. */
   #busySinceMs: number | undefined;
-  /** Others have their turn. */
-  #yields = false;
-  /** No more calls come. */
-  #isLast = false;
+  /** The pipeline is paused until the next event-loop tick, so that other work can run. */
+  #isYielding = false;
+  /** The client has half-closed the stream, so no more calls will arrive. */
+  #hasInputEnded = false;
   #isOver = false;
   #expiry: Timer | undefined;
 
@@ -91,7 +99,7 @@ class Pipeline {
     this.#input = input;
     this.#out = out;
     this.#context = context;
-    context.onCancel((byCaller) => this.#cut(byCaller));
+    context.onCancel((byCaller) => this.#cancelAll(byCaller));
     out.onDrain(() => {
       this.#isCongested = false;
       releaseAll(this.#unsentHolds);
@@ -102,13 +110,16 @@ class Pipeline {
       this.#pace();
     });
     input.onEnd(() => {
-      this.#isLast = true;
-      this.#endWhenAnswered();
+      this.#hasInputEnded = true;
+      this.#endIfDone();
     });
   }
 
-  /** A message may have 100,000 calls: they are begun in turns, too, and no more than may be open. */
-  #take(): void {
+  /**
+   * Starts the next call. A message may hold 100,000 calls, so they are started one by one, subject to the time slice
+   * and the limit on open calls.
+   */
+  #startNextCall(): void {
     const [message] = this.#inbox;
     if (message === undefined) return;
     const { clock } = this.#shared.runtime;
@@ -121,20 +132,20 @@ class Pipeline {
       for (const number of message.cancelled) this.#open.get(number)?.end(true);
     } else if (this.#open.has(call.number)) {
       this.#out.fail(errors.pipelinedTwice());
-      this.#cut(false);
+      this.#cancelAll(false);
     } else {
       if (call.method !== '') this.#method = call.method;
       this.#begin(this.#method, call);
     }
-    // To look at the clock costs as much as a part of a call.
+    // Reading the clock is a noticeable part of a call's cost, so check only every 16th call.
     if (this.#next % 16 === 0 && clock.monotonicMs() - this.#busySinceMs > limits.pipelineTurnMs) this.#yield();
   }
 
   #yield(): void {
-    if (this.#yields) return;
-    this.#yields = true;
+    if (this.#isYielding) return;
+    this.#isYielding = true;
     this.#shared.runtime.timers.defer(() => {
-      this.#yields = false;
+      this.#isYielding = false;
       this.#busySinceMs = undefined;
       this.#pace();
     });
@@ -144,7 +155,11 @@ class Pipeline {
     const { served, runtime, observer } = this.#shared;
     const method = served.get(path);
     if (method === undefined) {
-      this.#answer({ number, code: Code.unimplemented, error: truncated(`${path} is no unary method of this server`) });
+      this.#respond({
+        number,
+        code: Code.unimplemented,
+        error: truncated(`${path} is not a unary method of this server`),
+      });
       return;
     }
     observer?.started(method);
@@ -161,8 +176,8 @@ class Pipeline {
       if (this.#open.get(number) === call) {
         this.#open.delete(number);
         observer?.finished(method, code);
-        if (answer instanceof LongMessage) this.#answerLong(number, answer, memory);
-        else this.#answer(answer, memory);
+        if (answer instanceof LongMessage) this.#respondLarge(number, answer, memory);
+        else this.#respond(answer, memory);
         memory?.close();
       }
       memory?.release();
@@ -197,43 +212,43 @@ class Pipeline {
     }
   }
 
-  /** Undefined: the call has its memory. */
+  /** Reserves memory for a call. Returns undefined if it is granted at once, and otherwise a promise to wait for. */
   #charge(
     { gate, isBulk }: UnaryMethod,
     call: OpenCall,
     metadata: PipelinedCall['metadata'],
   ): Promise<void> | undefined {
     if (gate === undefined) return undefined;
-    // A call that may last must not keep the whole message that it came in.
+    // Copy the request, so that a long-running call does not keep the whole batch's buffer alive.
     if (isBulk !== true) call.raw = Buffer.from(call.raw);
     let bytes = limits.callOverheadBytes + call.raw.length + gate.measure(call, call.raw);
     for (const { name, value } of metadata) bytes += METADATA_ENTRY_BYTES + name.length + value.length;
     return call.memory?.reserve(bytes);
   }
 
-  /** Those that are ready in one turn of the event loop share a message. */
-  #answer(answer: PipelinedAnswerInit, memory?: MemoryHold): void {
+  /** Queues a response. Responses that become ready in the same event-loop tick are sent in one message. */
+  #respond(answer: PipelinedAnswerInit, memory?: MemoryHold): void {
     const bytes = answer.response?.length ?? 0;
-    if (this.#answerBytes > 0 && this.#answerBytes + bytes > limits.pipelineMessageBytes) this.#flush();
-    this.#answers.push(answer);
-    this.#answerBytes += bytes;
+    if (this.#batchBytes > 0 && this.#batchBytes + bytes > limits.pipelineMessageBytes) this.#flush();
+    this.#batch.push(answer);
+    this.#batchBytes += bytes;
     if (memory !== undefined && bytes > limits.largeMessageBytes) {
       memory.add(Math.max(0, bytes - memory.bytes));
       memory.retain();
-      this.#answerHolds.push(memory);
+      this.#batchHolds.push(memory);
     }
-    if (this.#flushes) return;
-    this.#flushes = true;
+    if (this.#isFlushScheduled) return;
+    this.#isFlushScheduled = true;
     this.#shared.runtime.timers.defer(() => {
-      this.#flushes = false;
+      this.#isFlushScheduled = false;
       this.#busySinceMs = undefined;
       this.#flush();
       this.#pace();
     });
   }
 
-  /** In a message of its own, which is copied together once. */
-  #answerLong(number: number, { pieces, bytes }: LongMessage, memory: MemoryHold | undefined): void {
+  /** Sends a large response in its own message, copying its pieces only once. */
+  #respondLarge(number: number, { pieces, bytes }: LongMessage, memory: MemoryHold | undefined): void {
     this.#flush();
     const inner = PipelinedAnswer.encodeTo({ number }, Writer.create()).uint32(RESPONSE_TAG).uint32(bytes).finish();
     const outer = Writer.create()
@@ -249,33 +264,33 @@ class Pipeline {
   }
 
   #flush(): void {
-    const answers = this.#answers;
+    const answers = this.#batch;
     if (answers.length === 0 || this.#isOver) return;
-    this.#answers = [];
-    this.#answerBytes = 0;
+    this.#batch = [];
+    this.#batchBytes = 0;
     if (!this.#out.send({ answers })) this.#isCongested = true;
-    if (this.#isCongested && !this.#isOver) this.#unsentHolds.push(...this.#answerHolds.splice(0));
-    else releaseAll(this.#answerHolds);
+    if (this.#isCongested && !this.#isOver) this.#unsentHolds.push(...this.#batchHolds.splice(0));
+    else releaseAll(this.#batchHolds);
   }
 
-  get #pauses(): boolean {
-    return this.#isCongested || this.#awaitsMemory || this.#yields || this.#open.size >= limits.pipelinedCallsMax;
+  get #shouldPause(): boolean {
+    return this.#isCongested || this.#awaitsMemory || this.#isYielding || this.#open.size >= limits.pipelinedCallsMax;
   }
 
   #pace(): void {
-    while (this.#inbox.length > 0 && !this.#pauses && !this.#isOver) this.#take();
-    const pauses = this.#pauses;
+    while (this.#inbox.length > 0 && !this.#shouldPause && !this.#isOver) this.#startNextCall();
+    const pauses = this.#shouldPause;
     if (pauses !== this.#isPaused && !this.#isOver) {
       this.#isPaused = pauses;
       if (pauses) this.#input.pause();
       else this.#input.resume();
     }
-    this.#endWhenAnswered();
+    this.#endIfDone();
   }
 
-  #endWhenAnswered(): void {
-    if (!this.#isLast || this.#isOver || this.#open.size > 0) return;
-    if (this.#answers.length > 0 || this.#inbox.length > 0) return;
+  #endIfDone(): void {
+    if (!this.#hasInputEnded || this.#isOver || this.#open.size > 0) return;
+    if (this.#batch.length > 0 || this.#inbox.length > 0) return;
     this.#finish();
     this.#out.end();
   }
@@ -285,14 +300,14 @@ class Pipeline {
     for (const [number, call] of this.#open) {
       if (call.endsAtMs === undefined || call.endsAtMs > nowMs) continue;
       call.end(false);
-      this.#answer({ number, code: Code.deadlineExceeded, error: 'context deadline exceeded' });
+      this.#respond({ number, code: Code.deadlineExceeded, error: 'context deadline exceeded' });
     }
     if (this.#open.size > 0) return;
     this.#expiry?.cancel();
     this.#expiry = undefined;
   }
 
-  #cut(byCaller: boolean): void {
+  #cancelAll(byCaller: boolean): void {
     this.#finish();
     for (const call of [...this.#open.values()]) call.end(byCaller);
   }
@@ -300,13 +315,13 @@ class Pipeline {
   #finish(): void {
     this.#isOver = true;
     this.#inbox.length = 0;
-    releaseAll(this.#answerHolds);
+    releaseAll(this.#batchHolds);
     releaseAll(this.#unsentHolds);
     this.#expiry?.cancel();
   }
 }
 
-/** Of PipelineResponse.answers and PipelinedAnswer.response. */
+/** Protobuf tags of PipelineResponse.answers and PipelinedAnswer.response. */
 const ANSWERS_TAG = 0xa;
 const RESPONSE_TAG = 0x12;
 const METADATA_ENTRY_BYTES = 128;
@@ -358,7 +373,7 @@ class OpenCall implements CallContext {
     else this.#cancels.push(fn);
   }
 
-  /** Before its handler has answered. */
+  /** Cancels the call before its handler has responded. */
   end(byCaller: boolean): void {
     this.#onEnd();
     this.memory?.close();

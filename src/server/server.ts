@@ -1,4 +1,4 @@
-// The doors of a node: gRPC, the JSON gateway and plain HTTP, on the addresses that its configuration gives.
+// Starts a node's client listeners (gRPC, the JSON gateway and plain HTTP) on the configured addresses.
 
 import { addressOf } from '../config.js';
 import type { NodeServices } from '../kv/node-services.js';
@@ -18,22 +18,25 @@ import { withOriginPolicy } from './origin-policy.js';
 
 export interface Doors {
   readonly createFront: (options: FrontOptions) => Promise<Front>;
-  /** More paths on the client port. */
+  /** Additional HTTP routes on the client port. */
   readonly pages?: HttpRoutes;
-  /** Of the audit log, which `config.auditFilter` chooses the records for. Whoever gives it closes it. Default: there is none. */
+  /**
+   * The audit log's file; `config.auditFilter` selects its records. The caller must close it. By default there is no
+   * audit log.
+   */
   readonly auditFile?: RecordFile | undefined;
 }
 
 export interface Server {
-  /** What gRPC clients are connected to. */
+  /** The listener that gRPC clients connect to. */
   readonly clients: Front;
-  /** As Front.close, for all doors. */
+  /** Closes all listeners, as Front.close does for one. */
   close(graceMs: number): Promise<void>;
 }
 
 /**
- * Health endpoints and metrics are served at once; client requests wait until `health` says that the member has joined.
- * Rejects with ConfigError, and listens nowhere, when an address can not be had.
+ * Health endpoints and metrics are served at once; client requests wait until `health` reports that the member has
+ * joined. If an address cannot be bound, closes all listeners and rejects with ConfigError.
  */
 export async function startServer(
   services: NodeServices,

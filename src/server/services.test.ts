@@ -23,7 +23,7 @@ beforeEach(async () => {
 
 describe('Lease', () => {
   const L = '/etcdserverpb.Lease';
-  it('grants, lists, tells and revokes', async () => {
+  it('grants, lists, describes and revokes leases', async () => {
     expect(await call.unary(`${L}/LeaseGrant`, { TTL: 1 })).toEqual({ header: header(1), ID: 99n, TTL: 2, error: '' });
     await call.unary(`${L}/LeaseGrant`, { ID: -3n, TTL: 10 });
     expect(await call.refusal(`${L}/LeaseGrant`, { ID: -3n, TTL: 10 })).toBe('9 etcdserver: lease already exists');
@@ -37,11 +37,11 @@ describe('Lease', () => {
     });
     expect(await call.unary(`${L}/LeaseRevoke`, { ID: -3n })).toEqual({ header: header(1) });
     expect(await call.refusal(`${L}/LeaseRevoke`, { ID: -3n })).toBe('5 etcdserver: requested lease not found');
-    // A dead lease is no error here.
+    // A revoked lease is not an error for TimeToLive.
     expect(await call.unary(`${L}/LeaseTimeToLive`, { ID: -3n })).toMatchObject({ ID: -3n, TTL: -1, grantedTTL: 0 });
   });
 
-  it('answers keep-alives, 0 for a dead lease, with the revision from before the renewal', async () => {
+  it('responds to keep-alives with the revision from before the renewal, and TTL 0 for an unknown lease', async () => {
     node.leases.set(5n, 60);
     const stream = call.stream(`${L}/LeaseKeepAlive`);
     stream.write({ ID: 5n });
@@ -56,7 +56,7 @@ describe('Lease', () => {
     ]);
   });
 
-  it('slows down a stream of too many keep-alives, and fails it with the error of one', async () => {
+  it('pauses a stream with too many pending keep-alives, and fails it if one of them fails', async () => {
     const stream = call.stream(`${L}/LeaseKeepAlive`);
     for (let i = 0; i < limits.keepAlivesPerStreamPendingMax; i++) stream.write({ ID: 5n });
     expect(stream.paused).toBe(1);
@@ -70,7 +70,7 @@ describe('Lease', () => {
 });
 
 describe('Watch', () => {
-  it('fills in headers, and closes its watches with the call only', async () => {
+  it('fills in headers, and closes watches only when the call ends', async () => {
     const stream = call.stream('/etcdserverpb.Watch/Watch');
     stream.write({ createRequest: { key: b('a') } });
     await node.scheduler.settle();
@@ -84,7 +84,7 @@ describe('Watch', () => {
     expect(node.services.watch.watchers).toBe(0);
   });
 
-  it('cuts those that asked for a leader after three election timeouts without one', async () => {
+  it('ends streams that require a leader after three election timeouts without one', async () => {
     const open = (metadata: Record<string, string>) => {
       const stream = call.stream('/etcdserverpb.Watch/Watch', {}, metadata);
       stream.write({ createRequest: { key: b('a') } });
@@ -100,7 +100,7 @@ describe('Watch', () => {
     await node.scheduler.advance(1_000);
     node.lead(0n);
     await node.scheduler.advance(1_500);
-    // It waits for the next leader as the others do.
+    // A stream opened without a leader waits for one like the others.
     const late = open({ hasleader: 'true' });
     await node.scheduler.advance(900);
     expect([bound.status, late.status]).toEqual([undefined, undefined]);
@@ -110,14 +110,14 @@ describe('Watch', () => {
     expect(bound.status).toEqual({ code: 14, message: 'etcdserver: no leader' });
     expect([gone.status, free.status]).toEqual([undefined, undefined]);
     expect(node.services.watch.watchers).toBe(1);
-    // Nothing is left that needs a timer.
+    // No stream is left that needs a timer.
     await node.scheduler.advance(10_000);
     expect(() => call.stream('/etcdserverpb.Watch/Watch', {}, { hasleader: 'true' })).toThrow('no leader');
   });
 });
 
 describe('Cluster', () => {
-  it('lists members by ID, those without a name too', async () => {
+  it('lists members by ID, including those without a name', async () => {
     await node.group.propose(
       CommandKind.publishMember,
       Member.encode({
@@ -137,7 +137,7 @@ describe('Cluster', () => {
     expect(node.readIndexes).toBe(1);
   });
 
-  it('passes changes on, with URLs in order and an ID that is new each time', async () => {
+  it('forwards membership changes with sorted URLs and a new ID each time', async () => {
     const C = '/etcdserverpb.Cluster';
     const peerURLs = ['http://b:1', 'http://a:1/'];
     const first = (await call.unary(`${C}/MemberAdd`, { peerURLs, isLearner: true })).member;
@@ -174,7 +174,7 @@ describe('Cluster', () => {
 
 describe('Maintenance', () => {
   const M = '/etcdserverpb.Maintenance';
-  it('tells its status', async () => {
+  it("reports the member's status", async () => {
     await put('a');
     expect(await call.unary(`${M}/Status`)).toMatchObject({
       header: header(2),
@@ -199,14 +199,14 @@ describe('Maintenance', () => {
     [1, '3.4.0', 3, 'invalid downgrade target version'],
     [1, 'old', 3, 'wrong downgrade target version format'],
     [2, '', 9, 'no inflight downgrade job'],
-  ])('has nothing to downgrade: action %i to "%s"', async (action, version, code, text) => {
+  ])('rejects a downgrade: action %i to "%s"', async (action, version, code, text) => {
     await expect(call.unary(`${M}/Downgrade`, { action, version })).rejects.toMatchObject({
       code,
       message: `etcdserver: ${text}`,
     });
   });
 
-  it('has no users, which clients with a name and a password accept', async () => {
+  it('reports that authentication is disabled, which clients with credentials tolerate', async () => {
     const auth = '/etcdserverpb.Auth';
     await expect(call.unary(`${auth}/Authenticate`, { name: 'anna', password: 'x' })).rejects.toMatchObject({
       code: Code.failedPrecondition,
@@ -222,7 +222,7 @@ describe('Maintenance', () => {
     expect(node.readIndexes).toBe(2);
   });
 
-  it('hashes, and refuses revisions that are not there', async () => {
+  it('hashes the store, and rejects unavailable revisions', async () => {
     await put('a');
     const now = await call.unary(`${M}/HashKV`);
     expect(now).toMatchObject({ header: header(2), hashRevision: 2 });
@@ -233,7 +233,7 @@ describe('Maintenance', () => {
     expect(await call.refusal(`${M}/HashKV`, { revision: 9 })).toMatch(/^11 .*future revision$/);
   });
 
-  it('moves the leadership from the leader to another voter', async () => {
+  it('transfers leadership to another voter', async () => {
     const bad = '9 etcdserver: bad leader transferee';
     expect(await call.refusal(`${M}/MoveLeader`, { targetID: 77n })).toBe(bad);
     expect(await call.refusal(`${M}/MoveLeader`, { targetID: MEMBER })).toBe(bad);
@@ -243,7 +243,7 @@ describe('Maintenance', () => {
     expect(await call.refusal(`${M}/MoveLeader`, { targetID: 2n })).toBe('9 etcdserver: not leader');
   });
 
-  it('sends a snapshot in whole blocks with its checksum, at the pace of the caller', async () => {
+  it('sends a snapshot in whole blocks with its checksum, respecting backpressure', async () => {
     for (let i = 0; i < 50; i++) await put(`k${i}`, 'x'.repeat(i));
     const stream = call.stream(`${M}/Snapshot`, {}, {}, true);
     await eventually(() => stream.sent.length === 1);
@@ -263,7 +263,7 @@ describe('Maintenance', () => {
     expect(remaining.slice(0, -1).every((bytes) => bytes > 0)).toBe(true);
   });
 
-  it('stops a snapshot whose caller has gone', async () => {
+  it('stops a snapshot when the client cancels', async () => {
     await put('a');
     const stream = call.stream(`${M}/Snapshot`, {}, {}, true);
     await eventually(() => stream.sent.length === 1);
@@ -281,7 +281,7 @@ describe('Lock and Election', () => {
     await node.group.propose(CommandKind.leaseGrant, LeaseGrantRequest.encode({ ID: 6n, TTL: 60 }));
   });
 
-  it('hand over headers, keys and errors', async () => {
+  it('return headers, keys and errors', async () => {
     const lock = await call.unary('/v3lockpb.Lock/Lock', { name: b('l'), lease: 5n });
     expect(lock).toEqual({ header: header(2), key: b('l/5') });
     expect(await call.unary('/v3lockpb.Lock/Unlock', { key: lock.key })).toEqual({ header: header(3) });
@@ -299,7 +299,7 @@ describe('Lock and Election', () => {
     expect(await call.refusal(`${E}/Proclaim`, { leader })).toBe('2 election: not leader');
   });
 
-  it('give up for a caller that has gone', async () => {
+  it('stop waiting when the client cancels', async () => {
     await call.unary('/v3lockpb.Lock/Lock', { name: b('l'), lease: 5n });
     const waiting = call.cancellable('/v3lockpb.Lock/Lock', { name: b('l'), lease: 6n });
     await eventually(() => node.store.keyCount === 2);
@@ -325,7 +325,7 @@ describe('Lock and Election', () => {
 });
 
 describe('a member with a CORRUPT alarm', () => {
-  it('cuts its streams and serves only what an operator needs', async () => {
+  it('ends its streams and serves only what an operator needs', async () => {
     const api = createApi(node.services);
     call = new FakeCaller(createMethods(api));
     const watch = call.stream('/etcdserverpb.Watch/Watch');
@@ -347,7 +347,7 @@ describe('a member with a CORRUPT alarm', () => {
 
 describe('Health', () => {
   const H = '/grpc.health.v1.Health';
-  it('is serving as a whole, and knows no other service', async () => {
+  it('reports the whole server as serving, and knows no named service', async () => {
     expect(await call.unary(`${H}/Check`)).toEqual({ status: 1 });
     expect(await call.refusal(`${H}/Check`, { service: 'x' })).toBe('5 unknown service');
     const whole = call.stream(`${H}/Watch`);
@@ -382,7 +382,7 @@ describe.each(['v1', 'v1alpha'])('reflection %s', (version) => {
     const services = ask({ listServices: '' }).listServicesResponse.service.map((s: { name: string }) => s.name);
     expect(services).toContain('etcdserverpb.KV');
     expect(services).toContain('grpc.health.v1.Health');
-    // Whatever is served is described.
+    // Reflection lists every service that is served.
     const served = new Set(createMethods(createApi(node.services)).map((method) => method.path.split('/')[1]));
     expect(services.sort()).toEqual([...served].sort());
     const files = ask({ fileContainingSymbol: 'etcdserverpb.KV.Range' }).fileDescriptorResponse.fileDescriptorProto;
@@ -391,7 +391,7 @@ describe.each(['v1', 'v1alpha'])('reflection %s', (version) => {
     expect(ask({ fileByFilename: 'kv.proto' }).fileDescriptorResponse.fileDescriptorProto).toHaveLength(1);
   });
 
-  it('says what it does not know', () => {
+  it('returns NOT_FOUND for unknown names', () => {
     expect(ask({ fileContainingSymbol: 'no.such' }).errorResponse).toEqual({
       errorCode: 5,
       errorMessage: 'symbol no.such not found',

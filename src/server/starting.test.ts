@@ -62,7 +62,7 @@ describe('a member that has not joined', () => {
     expect((await call.unary('/etcdserverpb.KV/Range', read)).count).toBe(0);
   });
 
-  it('keeps gateway requests, and a health check for a moment, waiting for the join', async () => {
+  it('holds gateway requests until it joins, and health checks briefly', async () => {
     const waiting = [request(0, '/v3/kv/put', '{"key":"YQ=="}'), request(0, '/health')];
     await turn();
     expect(node.proposed).toEqual([]);
@@ -71,7 +71,7 @@ describe('a member that has not joined', () => {
     expect((await Promise.all(waiting)).map(({ status }) => status)).toEqual([200, 200]);
   });
 
-  it('shares one quorum read between concurrent health checks once it has', async () => {
+  it('shares one quorum read between concurrent health checks after it joins', async () => {
     node.lead(MEMBER);
     health.joined();
     await Promise.all(Array.from({ length: 50 }, () => request(0, '/health')));

@@ -1,11 +1,11 @@
-// How the handlers of calls wait: for a slow caller, for one that goes, and for answers that are on their way.
+// Helpers for handlers: cancellation, backpressure, and tracking of pending responses.
 
 import type { CallerSignal } from '../coordination/services.js';
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
 import type { CallContext, ClientStream, ServerStream } from '../rpc/handlers.js';
 
-/** Aborted when the caller has gone. */
+/** A signal that aborts when the call is cancelled. */
 export const callSignal = (context: CallContext): CallerSignal => new CallSignal(context);
 
 class CallSignal implements CallerSignal {
@@ -28,11 +28,11 @@ class CallSignal implements CallerSignal {
   }
 }
 
-/** As `work`, which goes on by itself when its caller is not answered any more. Then it rejects with canceled. */
+/** Settles like `work`, but rejects with CANCELED if the call is cancelled first. The work itself continues. */
 export const whileWanted = <T>(work: Promise<T>, context: CallContext): Promise<T> =>
   Promise.race([work, new Promise<never>((_, reject) => context.onCancel(() => reject(errors.contextCanceled())))]);
 
-/** Sends; gives a promise when the stream wants a pause before the next message. */
+/** Returns a send function. On backpressure, that function returns a promise to await before the next message. */
 export function pacedSend<Res>(
   out: ServerStream<Res>,
   context: CallContext,
@@ -40,7 +40,7 @@ export function pacedSend<Res>(
   let wake: (() => void) | undefined;
   let gone = false;
   out.onDrain(() => wake?.());
-  // Nobody drains a stream whose caller has gone.
+  // A cancelled stream never drains, so wake the sender.
   context.onCancel(() => {
     gone = true;
     wake?.();
@@ -53,7 +53,10 @@ export function pacedSend<Res>(
   };
 }
 
-/** Bounds the requests of a stream whose answers are on their way, and ends the answers when the last is given and no more requests come. */
+/**
+ * Limits a stream's requests that await a response, and ends the stream once the input has ended and all responses are
+ * sent.
+ */
 export class Unanswered {
   readonly #input: Pick<ClientStream<never>, 'pause' | 'resume'>;
   readonly #out: Pick<ServerStream<never>, 'end' | 'fail'>;
@@ -65,7 +68,7 @@ export class Unanswered {
     this.#out = out;
   }
 
-  /** No more requests come. */
+  /** Whether the input has ended. */
   get isOver(): boolean {
     return this.#isOver;
   }
@@ -76,21 +79,21 @@ export class Unanswered {
     found
       .then(answer)
       .catch((error: unknown) => this.#out.fail(error))
-      .finally(() => this.#answered());
+      .finally(() => this.#onSettled());
   }
 
-  #answered(): void {
+  #onSettled(): void {
     this.#waiting--;
     if (this.#waiting === limits.keepAlivesPerStreamPendingMax - 1) this.#input.resume();
-    if (this.#isOver) this.#endWhenAnswered();
+    if (this.#isOver) this.#endIfDone();
   }
 
   end(): void {
     this.#isOver = true;
-    this.#endWhenAnswered();
+    this.#endIfDone();
   }
 
-  #endWhenAnswered(): void {
+  #endIfDone(): void {
     if (this.#waiting === 0) this.#out.end();
   }
 }

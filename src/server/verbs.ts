@@ -1,4 +1,4 @@
-// What kind of thing a request asks for, in the words in which operators choose requests.
+// Classifies requests by verb. Operators use verbs to select requests in limits and audit filters.
 
 import { AuthService } from '../../proto/gen/auth.js';
 import { SessionsService } from '../../proto/gen/hexkeep.js';
@@ -6,8 +6,8 @@ import { LeaseService } from '../../proto/gen/rpc.js';
 import type { MethodInfo } from './method-info.js';
 
 /**
- * read: keys, watches, and what a member tells of itself. write: keys, leases, locks and elections. renew: keeps a lease alive.
- * auth: logins, users and roles. admin: what else is for `root`.
+ * read: reads of keys, watches and member status. write: changes to keys, leases, locks and elections. renew: lease
+ * keep-alives. auth: logins, users and roles. admin: all other root-only methods.
  */
 export const VERBS = ['read', 'write', 'renew', 'auth', 'admin'] as const;
 export type Verb = (typeof VERBS)[number];
@@ -17,7 +17,7 @@ const RENEWALS: readonly string[] = [LeaseService.leaseKeepAlive.path, SessionsS
 
 const fixed = new Map<string, Verb | undefined>();
 
-/** Undefined: that depends on the request. */
+/** Returns the verb of a method, or undefined if it depends on the request. */
 function fixedVerb({ path, callers }: MethodInfo<never>): Verb | undefined {
   if (path.startsWith(AUTH)) return 'auth';
   if (RENEWALS.includes(path)) return 'renew';

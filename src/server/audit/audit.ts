@@ -7,7 +7,7 @@ import { Code, toldOf } from '../../errors.js';
 import type { NodeServices } from '../../kv/node-services.js';
 import type { RecordFile } from '../../runtime/ports.js';
 import { isAccessError } from '../access.js';
-import type { Caller } from '../interceptor.js';
+import type { Caller } from '../caller.js';
 import type { MethodInfo } from '../method-info.js';
 import { verbOf } from '../verbs.js';
 import { AppliedDeletions, type LeaseEnd } from './applied-deletions.js';

@@ -28,7 +28,7 @@ class Caller {
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 const STREAM: HttpResponse = { status: 200, headers: {}, body: (out) => out.onDrain(() => out.end()) };
 
-it('answers so many at a time, in their order; streams until their end, and those who leave make room', async () => {
+it('limits concurrent requests, serves them in order, and frees a slot when a stream ends or a client disconnects', async () => {
   const begun: HttpRequest[] = [];
   const ends: ((response: HttpResponse | Error) => void)[] = [];
   const route = (request: HttpRequest): Promise<HttpResponse> => {
@@ -48,7 +48,7 @@ it('answers so many at a time, in their order; streams until their end, and thos
   await turn();
   expect(begun).toEqual(requests.slice(0, 3));
 
-  // A stream has its place until it ends, or its caller leaves.
+  // A stream holds its slot until it ends or its client disconnects.
   ends[1]?.(STREAM);
   await turn();
   expect(begun).toHaveLength(3);
@@ -66,7 +66,7 @@ it('answers so many at a time, in their order; streams until their end, and thos
   await turn();
   expect(begun).toEqual(requests.slice(0, 4));
 
-  // One that waits and leaves is never begun.
+  // A waiting request whose client disconnects is never started.
   callers[4]?.leave();
   callers[2]?.leave();
   await turn();
@@ -75,14 +75,14 @@ it('answers so many at a time, in their order; streams until their end, and thos
   await expect(answers[3]).rejects.toThrow('broken');
   await turn();
   expect(begun.at(-1)).toBe(requests[6]);
-  // Questions of browsers need no place.
+  // CORS preflight requests need no slot.
   const asked = new Caller('OPTIONS').request;
   void bounded(asked);
   await turn();
   expect(begun.at(-1)).toBe(asked);
 });
 
-it('leaves routes as they are without a bound', () => {
+it('returns the routes unchanged without a limit', () => {
   const routes = new Map();
   expect(boundedRoutes(routes, undefined)).toBe(routes);
 });

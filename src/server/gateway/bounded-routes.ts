@@ -1,20 +1,20 @@
-// How many answers of the JSON gateway are under way at a time. etcd's gateway is a client of its own server, with one
-// connection for all who use it: what a connection may have open holds for them together, and the others wait.
+// Limits the number of concurrent JSON gateway requests. etcd's gateway forwards all requests over one gRPC connection,
+// so the per-connection stream limit applies to all gateway clients together. Further requests wait.
 
 import type { HttpRequest, HttpResponse, HttpRoutes } from '../../rpc/handlers.js';
 
 type Route = (request: HttpRequest) => Promise<HttpResponse>;
 
-class Places {
+class Semaphore {
   #free: number;
-  /** In the order in which they came; each is told that it has a place. */
+  /** Callbacks that give a slot to a waiting request, in arrival order. */
   readonly #waiting = new Set<() => void>();
 
   constructor(count: number) {
     this.#free = count;
   }
 
-  /** Resolves to what gives the place back; to undefined when the caller has gone before there was one. */
+  /** Resolves to a function that releases the slot, or to undefined if the client disconnects while waiting. */
   take(request: HttpRequest): Promise<(() => void) | undefined> {
     return new Promise((resolve) => {
       const begin = (): void => {
@@ -39,15 +39,15 @@ class Places {
   }
 }
 
-/** The same routes; of their POSTs at most `max` are answered at a time. Undefined: no bound. */
+/** Wraps `routes` so that at most `max` POST requests are served at a time. An undefined `max` means no limit. */
 export function boundedRoutes(routes: HttpRoutes, max: number | undefined): HttpRoutes {
   if (max === undefined) return routes;
-  const places = new Places(max);
+  const slots = new Semaphore(max);
   const bounded =
     (route: Route): Route =>
     async (request) => {
       if (request.method !== 'POST') return route(request);
-      const end = await places.take(request);
+      const end = await slots.take(request);
       if (end === undefined) return { status: 408, headers: {}, body: '' };
       try {
         const response = await route(request);
@@ -56,7 +56,7 @@ export function boundedRoutes(routes: HttpRoutes, max: number | undefined): Http
           end();
           return response;
         }
-        const tell: typeof body = (out) =>
+        const releasingBody: typeof body = (out) =>
           body({
             write: (text) => out.write(text),
             onDrain: (fn) => out.onDrain(fn),
@@ -65,7 +65,7 @@ export function boundedRoutes(routes: HttpRoutes, max: number | undefined): Http
               out.end();
             },
           });
-        return { ...response, body: tell };
+        return { ...response, body: releasingBody };
       } catch (error) {
         end();
         throw error;

@@ -1,4 +1,4 @@
-// Gateway requests that arrive before the member has joined its cluster wait for that, as they do in etcd's listen backlog.
+// Holds gateway requests until the member has joined its cluster. In etcd, such requests wait in the listen backlog.
 
 import { errors } from '../../errors.js';
 import type { HttpRequest, HttpResponse, HttpRoutes } from '../../rpc/handlers.js';

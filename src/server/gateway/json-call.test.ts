@@ -37,7 +37,7 @@ const put = (handler: UnaryHandler<PutRequest, object>): RpcMethod => ({ kind: '
 const range = (handler: UnaryHandler<unknown, object>): RpcMethod => ({ kind: 'unary', ...KVService.range, handler });
 const watch = (handler: BidiHandler<object, object>): RpcMethod => ({ kind: 'bidi', ...WatchService.watch, handler });
 
-/** Answers each message with its ID; says so where a message has none. */
+/** Responds to each message with its lease ID. */
 const keepAlive: RpcMethod = {
   kind: 'bidi',
   ...LeaseService.leaseKeepAlive,
@@ -56,7 +56,7 @@ const told = async (response: Response): Promise<unknown> => [
 ];
 
 describe('a call over HTTP', () => {
-  it('ends with what its handler throws, whenever that is', async () => {
+  it("fails with its handler's exception, whenever that is thrown", async () => {
     const late = (): never => {
       throw errors.learnerUnsupported();
     };
@@ -78,7 +78,7 @@ describe('a call over HTTP', () => {
     }
   });
 
-  it('may be left by its caller, whatever its handler makes of that', async () => {
+  it('can be cancelled by the client, however the handler reacts', async () => {
     let left: (() => void) | undefined;
     const gone = new Promise<void>((resolve) => {
       left = resolve;
@@ -101,7 +101,7 @@ describe('a call over HTTP', () => {
     expect((await post(address, 'lease/keepalive', '{"ID":1}')).status).toBe(200);
   });
 
-  it('has as many messages as its body, also one that goes on', async () => {
+  it('reads every message of the body, also while the body is still arriving', async () => {
     const address = await serve(keepAlive);
     const answers = await (await post(address, 'lease/keepalive', '{"ID":"1"}\n{"ID":2}{"ID":3}\n')).text();
     expect(answers).toBe([1, 2, 3].map((id) => `{"result":{"ID":"${id}","TTL":"60"}}\n`).join(''));
@@ -118,7 +118,7 @@ describe('a call over HTTP', () => {
     socket.destroy();
   });
 
-  it('leaves others their turns, also when its caller takes a long answer at once', async () => {
+  it('yields to the event loop even if the client drains a large response at once', async () => {
     const piece = RangeResponse.encode({ kvs: [{ value: Buffer.alloc(50_000) }] });
     const pieces = Array.from({ length: 100 }, () => piece);
     let released = 0;
@@ -158,7 +158,7 @@ describe('a call over HTTP', () => {
     expect(released).toBe(1);
   });
 
-  it('says in its last line why it ended', async () => {
+  it("reports a stream's error in the last line", async () => {
     let fail: ((error: Error) => void) | undefined;
     const address = await serve(
       watch((input, out) => {
@@ -181,7 +181,7 @@ describe('a call over HTTP', () => {
     expect(await lastLine(() => front?.close(5_000))).toMatchObject({ message: 'etcdserver: server stopped' });
   });
 
-  it('is told when the server stops and its time is over', async () => {
+  it('fails when the server stops and the grace period ends', async () => {
     let begin = (): void => {};
     const begun = new Promise<void>((resolve) => {
       begin = resolve;
@@ -193,7 +193,7 @@ describe('a call over HTTP', () => {
     expect(await told(await waiting)).toEqual([503, 'etcdserver: server stopped']);
   });
 
-  it('waits for the one before it on its connection', async () => {
+  it('waits for the previous request on its connection', async () => {
     const seen: string[] = [];
     const address = await serve(
       put(async ({ key }) => {
@@ -217,7 +217,7 @@ describe('a call over HTTP', () => {
     expect(seen).toEqual(['begin a', 'end a', 'begin b', 'end b']);
   });
 
-  it('has room for a value as long as gRPC takes, in base64', async () => {
+  it('accepts a base64 value as large as gRPC accepts', async () => {
     const address = await serve(put(({ value }) => ({ header: { revision: value.length } })));
     const withValue = (bytes: number): Promise<Response> =>
       post(address, 'kv/put', JSON.stringify({ value: Buffer.alloc(bytes, 'v').toString('base64') }));
@@ -227,7 +227,7 @@ describe('a call over HTTP', () => {
     expect((await withValue(10 * RECEIVE_MAX)).status).toBe(429);
   });
 
-  it('that is far too long is refused when all of it was sent, or before', async () => {
+  it('is rejected if it is far too large, at the latest when fully sent', async () => {
     const address = await serve(
       keepAlive,
       put(() => ({})),
@@ -250,7 +250,7 @@ describe('a call over HTTP', () => {
     }
   });
 
-  it('lets others have their turn while it gives a long answer', async () => {
+  it('yields to the event loop while it sends a large response', async () => {
     const kvs = Array.from({ length: 200 }, () => ({ value: Buffer.alloc(100_000, 'v') }));
     let turns = 0;
     const address = await serve(range(() => ({ kvs, count: 200 })));
@@ -267,7 +267,7 @@ describe('a call over HTTP', () => {
     expect([headers.get('connection'), headers.get('keep-alive')]).toEqual(['keep-alive', null]);
   });
 
-  it('may offer another protocol', async () => {
+  it('is served even if the client offers a protocol upgrade', async () => {
     const address = await serve(put(({ key }) => ({ header: { revision: key.length } })));
     const socket = connect(Number(address.split(':')[1]), '127.0.0.1');
     const upgrade = 'Connection: Upgrade, HTTP2-Settings\r\nUpgrade: h2c\r\nHTTP2-Settings: AAMAAABk\r\n';
@@ -304,7 +304,7 @@ describe('a call over a WebSocket', () => {
     return { socket, next };
   }
 
-  it('has a message for each line', async () => {
+  it('sends one WebSocket message per response line', async () => {
     const address = await serve(keepAlive);
     const { socket, next } = await open(address, 'lease/keepalive');
     for (const id of ['1', '2']) {
@@ -317,7 +317,7 @@ describe('a call over a WebSocket', () => {
     expect(await next()).toBe('closed');
   });
 
-  it('is told why when it is refused, or the server stops', async () => {
+  it('reports the error when it is rejected or the server stops', async () => {
     const refuse = (): never => {
       throw errors.learnerUnsupported();
     };

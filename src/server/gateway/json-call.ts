@@ -1,4 +1,4 @@
-// One call that came over HTTP: its messages as JSON, its answers as JSON, and how it ends.
+// One RPC over the JSON gateway: decodes its requests, encodes its responses, and handles deadlines and cancellation.
 
 import { EMPTY } from '../../../proto/wire.js';
 import { Code, errors, toldOf } from '../../errors.js';
@@ -26,27 +26,29 @@ import type { MessageType } from './message-types.js';
 import { jsonOf, jsonOfPieces } from './message-writer.js';
 import { HEADERS, lastLine, metadataOf, refusal } from './over-http.js';
 
-/** What all calls share. */
+/** Dependencies shared by all gateway calls. */
 export interface GatewayShared {
   readonly runtime: Pick<Runtime, 'clock' | 'timers'>;
-  /** Of a request as gRPC carries it. */
+  /** Maximum size of a request in its protobuf encoding. */
   readonly receiveBytesMax: number;
   readonly observer: CallObserver | undefined;
   readonly budget: MemoryBudget;
 }
 
-/** Parsing takes this for each object, list and element of JSON, and this many times the text. */
+/** Estimated memory for parsing: bytes per JSON object, array or element, and the number of copies of the text. */
 const JSON_ITEM_BYTES = 128;
 const JSON_COPIES = 3;
 
-/** A method that the gateway has. */
+/** An RPC that the gateway serves, with its message types. */
 export interface GatewayMethod {
   readonly method: RpcMethod;
   readonly request: MessageType;
   readonly response: MessageType;
 }
 
-/** States: silent (nothing is answered yet: an error has its status), speaking, over. */
+/**
+ * A call has three states: nothing sent yet (an error can still set the HTTP status), response started, and finished.
+ */
 export class GatewayCall implements CallContext, ServerStream<unknown>, ClientStream<unknown> {
   readonly metadata: ReadonlyMap<string, string>;
   readonly peer: string;
@@ -58,22 +60,22 @@ export class GatewayCall implements CallContext, ServerStream<unknown>, ClientSt
   readonly #request: HttpRequest;
   readonly #respond: (response: HttpResponse) => void;
   readonly #cancels: ((byCaller: boolean) => void)[] = [];
-  /** Ended by the caller, or by this side; undefined: by its handler, or not yet. */
-  #cutByCaller: boolean | undefined;
+  /** True if the client cancelled the call, false if the server did, undefined if it has not been cancelled. */
+  #cancelledByCaller: boolean | undefined;
   #endsAtMs: number | undefined;
   #expiry: Timer | undefined;
   #isOver = false;
-  // The answers of a stream. What is said before the connection takes them waits in #early.
-  #hasSpoken = false;
+  // State of a streamed response. Text written before the HTTP output is available is buffered in #early.
+  #hasResponded = false;
   #early = '';
   #http: HttpOutput | undefined;
   #onDrain: (() => void) | undefined;
-  /** The answer to a unary call, while it goes out. */
+  /** The large response of a unary call, while it is being sent. */
   #long: LongMessage | undefined;
-  // Its requests.
+  // State of the request stream.
   #onMessage: ((message: unknown) => void) | undefined;
   #onEnd: (() => void) | undefined;
-  /** Charged for the message that was read last. */
+  /** Bytes charged to the memory budget for the most recently read message. */
   #messageBytes = 0;
   #isPaused = false;
   #wake: (() => void) | undefined;
@@ -102,8 +104,8 @@ export class GatewayCall implements CallContext, ServerStream<unknown>, ClientSt
   }
 
   onCancel(fn: (byCaller: boolean) => void): void {
-    if (this.#cutByCaller === undefined) this.#cancels.push(fn);
-    else fn(this.#cutByCaller);
+    if (this.#cancelledByCaller === undefined) this.#cancels.push(fn);
+    else fn(this.#cancelledByCaller);
   }
 
   #run(): void {
@@ -112,39 +114,39 @@ export class GatewayCall implements CallContext, ServerStream<unknown>, ClientSt
     this.#request.onClose(() => {
       if (this.#isOver) return;
       this.#finish(Code.canceled);
-      this.#tellHandler(true);
+      this.#cancelHandler(true);
     });
     this.#request.onStop((isLast) => {
-      if (isLast || method.kind === 'bidi') this.#giveUp(errors.stopped());
+      if (isLast || method.kind === 'bidi') this.#abort(errors.stopped());
     });
     const messages = this.#messages();
     this.memory.retain();
     this.#serve(messages)
-      // It may hold a message that has come in part.
+      // Close the generator, which may hold a partly received message.
       .finally(() => messages.return(undefined))
-      .catch((error: unknown) => this.#giveUp(error))
+      .catch((error: unknown) => this.#abort(error))
       .finally(() => this.memory.release());
   }
 
   async #serve(messages: AsyncGenerator<Uint8Array, undefined>): Promise<void> {
     if (!this.memory.take(limits.streamOverheadBytes)) throw this.memory.budget.refusal();
-    this.#keepDeadline();
+    this.#enforceDeadline();
     const first = await messages.next();
     if (this.#isOver) return;
     const { method } = this.#served;
     if (method.kind === 'bidi') {
       method.handler(this, this, this);
       for (let next = first; next.done !== true; next = await messages.next()) {
-        await this.#readiness();
+        await this.#untilHandlerReady();
         if (this.#isOver) return;
         this.#onMessage?.(decodeRequest(method, next.value));
         this.memory.add(-this.#messageBytes);
       }
-      await this.#readiness();
+      await this.#untilHandlerReady();
       if (!this.#isOver) this.#onEnd?.();
       return;
     }
-    // As in etcd, what follows the first message is nobody's.
+    // As in etcd, everything after the first message is ignored.
     await messages.return(undefined);
     this.raw = first.value ?? EMPTY;
     const request = decodeRequest(method, this.raw);
@@ -154,7 +156,7 @@ export class GatewayCall implements CallContext, ServerStream<unknown>, ClientSt
 
   // ---- requests ----
 
-  /** The messages of the body, encoded. */
+  /** Yields the messages of the request body in their protobuf encoding. */
   async *#messages(): AsyncGenerator<Uint8Array, undefined> {
     const shared = this.#shared;
     const pieces = new JsonPieces();
@@ -179,7 +181,7 @@ export class GatewayCall implements CallContext, ServerStream<unknown>, ClientSt
     if (rest !== undefined) yield await this.#encoded(rest, pieces.takeItems());
   }
 
-  /** Charges the message and its decoded form. */
+  /** Converts a JSON message to protobuf, and charges the memory budget for it and its decoded form. */
   async #encoded(text: string, items: number): Promise<Uint8Array> {
     const { observer, receiveBytesMax } = this.#shared;
     const { memory } = this;
@@ -194,8 +196,8 @@ export class GatewayCall implements CallContext, ServerStream<unknown>, ClientSt
     return encoded;
   }
 
-  /** Resolves when the handler takes the next message. */
-  async #readiness(): Promise<void> {
+  /** Resolves when the handler is ready for the next message, or the call has finished. */
+  async #untilHandlerReady(): Promise<void> {
     while (!this.#isOver && (this.#isPaused || this.#onMessage === undefined)) {
       await new Promise<void>((resolve) => {
         this.#wake = resolve;
@@ -221,7 +223,7 @@ export class GatewayCall implements CallContext, ServerStream<unknown>, ClientSt
     this.#wake?.();
   }
 
-  // ---- answers ----
+  // ---- responses ----
 
   #encode(response: unknown): Generator<string, void> {
     const { method, response: type } = this.#served;
@@ -236,7 +238,9 @@ export class GatewayCall implements CallContext, ServerStream<unknown>, ClientSt
     return jsonOf(type, encoded);
   }
 
-  /** Of a unary call. A long answer goes in pieces, between which others have their turn. */
+  /**
+   * Sends the response of a unary call. A large response is sent in chunks, yielding to the event loop between them.
+   */
   #succeed(response: unknown): void {
     if (response instanceof LongMessage) this.#long = response;
     if (this.#isOver) {
@@ -251,31 +255,31 @@ export class GatewayCall implements CallContext, ServerStream<unknown>, ClientSt
       this.#respond({ status: 200, headers: HEADERS, body: first });
       return;
     }
-    this.#say(first + second.value);
+    this.#write(first + second.value);
     const { timers } = this.#shared.runtime;
-    const go = (): void => {
+    const sendNextChunk = (): void => {
       if (this.#isOver) return;
       this.memory.progressed();
       const piece = pieces.next();
       if (piece.done === true) this.end();
-      else if (this.#say(piece.value)) timers.defer(next);
+      else if (this.#write(piece.value)) timers.defer(next);
     };
-    const next = (): void => this.#guard(go);
+    const next = (): void => this.#guard(sendNextChunk);
     this.onDrain(next);
     timers.defer(next);
   }
 
   send(response: unknown): boolean {
     if (this.#isOver) return true;
-    return this.#say(`{"result":${[...this.#encode(response)].join('')}}\n`);
+    return this.#write(`{"result":${[...this.#encode(response)].join('')}}\n`);
   }
 
-  /** False: wait for onDrain. */
-  #say(text: string): boolean {
+  /** Returns false on backpressure: wait for onDrain before writing more. */
+  #write(text: string): boolean {
     if (this.#http !== undefined) return this.#http.write(text);
     this.#early += text;
-    if (!this.#hasSpoken) {
-      this.#hasSpoken = true;
+    if (!this.#hasResponded) {
+      this.#hasResponded = true;
       this.#respond({ status: 200, headers: HEADERS, body: (http) => this.#connect(http) });
     }
     return true;
@@ -283,11 +287,12 @@ export class GatewayCall implements CallContext, ServerStream<unknown>, ClientSt
 
   #connect(http: HttpOutput): void {
     this.#http = http;
-    // In a turn of its own: a caller on this machine takes everything at once, and nobody else would have one until the end.
-    const goOn = (): void => {
+    // Resume in a later event-loop tick. A local client drains at once, and would otherwise starve all others until its
+    // response ends.
+    const notifyDrained = (): void => {
       if (!this.#isOver) this.#guard(() => this.#onDrain?.());
     };
-    http.onDrain(() => this.#shared.runtime.timers.defer(goOn));
+    http.onDrain(() => this.#shared.runtime.timers.defer(notifyDrained));
     http.write(this.#early);
     this.#early = '';
     if (this.#isOver) http.end();
@@ -300,59 +305,59 @@ export class GatewayCall implements CallContext, ServerStream<unknown>, ClientSt
   end(): void {
     if (this.#isOver) return;
     this.#finish(Code.ok);
-    if (this.#hasSpoken) this.#http?.end();
+    if (this.#hasResponded) this.#http?.end();
     else this.#respond({ status: 200, headers: HEADERS, body: '' });
   }
 
   fail(error: unknown): void {
     if (this.#isOver) return;
     this.#finish(toldOf(error).code);
-    if (!this.#hasSpoken) {
+    if (!this.#hasResponded) {
       this.#respond(refusal(error));
       return;
     }
-    this.#say(lastLine(error));
+    this.#write(lastLine(error));
     this.#http?.end();
   }
 
-  // ---- the end ----
+  // ---- deadline and termination ----
 
-  /** `grpc-timeout`, as of a gRPC call. */
-  #keepDeadline(): void {
+  /** Enforces the `grpc-timeout` header, as for a gRPC call. */
+  #enforceDeadline(): void {
     const given = this.#request.headers['grpc-timeout'];
     if (given === undefined) return;
     const timeoutMs = parseTimeout(given);
     if (Number.isNaN(timeoutMs)) throw errors.invalidTimeout(given);
     const { clock, timers } = this.#shared.runtime;
     this.#endsAtMs = clock.monotonicMs() + timeoutMs;
-    this.#expiry = timers.after(timeoutMs, () => this.#giveUp(errors.contextDeadlineExceeded()));
+    this.#expiry = timers.after(timeoutMs, () => this.#abort(errors.contextDeadlineExceeded()));
   }
 
-  /** This side ends the call: its caller and its handler are told. */
-  #giveUp(error: unknown): void {
+  /** Ends the call from the server side: sends the error to the client and cancels the handler. */
+  #abort(error: unknown): void {
     if (this.#isOver) return;
     this.fail(error);
-    this.#tellHandler(false);
+    this.#cancelHandler(false);
   }
 
-  #tellHandler(byCaller: boolean): void {
-    this.#cutByCaller = byCaller;
+  #cancelHandler(byCaller: boolean): void {
+    this.#cancelledByCaller = byCaller;
     for (const fn of this.#cancels) this.#guard(() => fn(byCaller));
   }
 
-  /** What runs in an event of its own would end the process with its exception, not the call. */
+  /** Runs an event callback so that an exception fails this call instead of crashing the process. */
   #guard(fn: () => void): void {
     try {
       fn();
     } catch (error) {
-      this.#giveUp(error);
+      this.#abort(error);
     }
   }
 
   #finish(code: Code): void {
     this.#isOver = true;
     this.#long?.release();
-    // The response may stay in the transport's buffers for as long as the caller likes.
+    // The response stays in the transport's buffers until the client reads it, so its memory stays charged until then.
     const { over } = this.#request;
     if (over !== undefined) {
       this.memory.retain();

@@ -1,4 +1,5 @@
-// Where each value ends in JSON that comes in pieces: several may stand in one request, and a stream of them has no end.
+// Splits chunked JSON input into top-level values. A request body may hold several values, or an endless stream of
+// them.
 
 const QUOTE = 0x22;
 const COMMA = 0x2c;
@@ -7,9 +8,9 @@ const isSpace = (byte: number): boolean => byte === 0x20 || byte === 0x0a || byt
 const isOpening = (byte: number): boolean => byte === 0x7b || byte === 0x5b;
 const isClosing = (byte: number): boolean => byte === 0x7d || byte === 0x5d;
 
-/** Finds the ends only: whether a value is right is its reader's business. */
+/** Finds only the boundaries of values. The parser validates them later. */
 export class JsonPieces {
-  /** Of the value that has not ended. */
+  /** Chunks of the value that is not complete yet. */
   #pieces: Buffer[] = [];
   #bytes = 0;
   #depth = 0;
@@ -18,19 +19,19 @@ export class JsonPieces {
   #hasBegun = false;
   #items = 0;
 
-  /** Bytes that are held. */
+  /** Buffered bytes of the incomplete value. */
   get bytes(): number {
     return this.#bytes;
   }
 
-  /** About how many objects, lists and elements were seen since the last call. */
+  /** Returns the approximate number of objects, arrays and elements seen since the last call. */
   takeItems(): number {
     const items = this.#items;
     this.#items = 0;
     return items;
   }
 
-  /** Texts of the values that end in `chunk`. */
+  /** Returns the text of each value that ends in `chunk`. */
   push(chunk: Buffer): string[] {
     const values: string[] = [];
     let start = 0;
@@ -56,17 +57,17 @@ export class JsonPieces {
       else if (isOpening(byte)) this.#depth++;
       else if (isClosing(byte) && --this.#depth <= 0) cut(at + 1);
     }
-    // White space between values is nothing to keep: a caller may send it to show that it is alive.
+    // White space between values is not buffered, because a client may send it as a keep-alive.
     if (this.#hasBegun) this.#hold(chunk.subarray(start));
     return values;
   }
 
-  /** What has begun and not ended: a lone number, or a value that was cut short. */
+  /** Returns the unterminated value at the end of the input, if any: a bare number, or a truncated value. */
   rest(): string | undefined {
     return this.#hasBegun ? this.#take() : undefined;
   }
 
-  /** The place of the quote that ends the string, or the end of `chunk`. */
+  /** Returns the index of the string's closing quote, or the length of `chunk` if the string continues. */
   #endOfString(chunk: Buffer, from: number): number {
     let at = from;
     let quote = -1;

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { JSON_DEPTH_MAX, type Json, JsonNumber, readJson } from './json.js';
 import { JsonPieces } from './json-pieces.js';
 
-/** As JSON.parse gives it. */
+/** Converts to the form that JSON.parse returns. */
 function plain(json: Json | undefined): unknown {
   if (json instanceof JsonNumber) return Number(json.text);
   if (json instanceof Map) return Object.fromEntries([...json].map(([name, value]) => [name, plain(value)]));
@@ -32,12 +32,12 @@ describe('the JSON reader', () => {
     );
   });
 
-  it('refuses what JSON.parse refuses', () => {
+  it('rejects what JSON.parse rejects', () => {
     const parts = ['', '"', '\\', ',', '}', ']', '[', ':', '0', '-', '\n', '\u0001', 'e', 'null'];
     const damaged = fc
       .tuple(texts, fc.nat(), fc.constantFrom(...parts))
       .map(([text, at, part]) => `[${text.slice(0, at % text.length)}${part}${text.slice((at % text.length) + 1)}]`);
-    /** Of the first value: a list ends with the first bracket that makes it whole. */
+    /** Parses only the first value: the array ends at the first bracket that completes it. */
     const first = (text: string): unknown => {
       for (let end = text.indexOf(']'); end >= 0; end = text.indexOf(']', end + 1)) {
         const part = outcome(() => JSON.parse(text.slice(0, end + 1)));
@@ -59,7 +59,7 @@ describe('the JSON reader', () => {
     );
   });
 
-  it('takes names as data', () => {
+  it('gives no property name a special meaning', () => {
     expect(readJson('{"__proto__":true,"a":null,"a":false}')).toEqual(
       new Map([
         ['__proto__', true],
@@ -68,11 +68,11 @@ describe('the JSON reader', () => {
     );
   });
 
-  it('takes no white space for a value', () => {
+  it('returns undefined for empty or blank input', () => {
     expect([readJson(''), readJson(' \n')]).toEqual([undefined, undefined]);
   });
 
-  it('has a depth that it does not exceed', () => {
+  it('limits the nesting depth', () => {
     expect(() => readJson('['.repeat(JSON_DEPTH_MAX) + ']'.repeat(JSON_DEPTH_MAX))).not.toThrow();
     expect(() => readJson('['.repeat(1_000_000))).toThrow(/nested more than 500 deep/);
   });
@@ -85,13 +85,13 @@ describe('the JSON reader', () => {
     ["{'key':1}", 'JSON has "\'" at position 1, where a name in double quotes is expected'],
     ['\ufeff{}', 'JSON has "\ufeff" at position 0, where a value is expected'],
     ['["a\nb"]', 'JSON has a control character or an unknown escape in the string at position 1'],
-  ])('says what is wrong with %j', (text, message) => {
+  ])('describes the syntax error in %j', (text, message) => {
     expect(() => readJson(text)).toThrow(new SyntaxError(message));
   });
 });
 
-describe('JSON in pieces', () => {
-  it('is cut where its values end, however it comes', () => {
+describe('chunked JSON', () => {
+  it('is split at value boundaries, however it is chunked', () => {
     const bodies = fc.tuple(fc.array(texts), fc.array(fc.integer({ min: 1, max: 9 }), { minLength: 1 }));
     fc.assert(
       fc.property(bodies, ([values, sizes]) => {
@@ -110,14 +110,14 @@ describe('JSON in pieces', () => {
     );
   });
 
-  it('needs nothing between objects, and keeps no white space', () => {
+  it('needs no separator between objects, and does not buffer trailing white space', () => {
     const pieces = new JsonPieces();
     expect(pieces.push(Buffer.from('{"a":"}\\""}{}[1] {'))).toEqual(['{"a":"}\\""}', '{}', '[1]']);
     expect(pieces.push(Buffer.from('}    '))).toEqual([' {}']);
     expect([pieces.bytes, pieces.rest()]).toEqual([0, undefined]);
   });
 
-  it('takes time in proportion to its length, whatever is escaped', () => {
+  it('is split in linear time, even with many escapes', () => {
     const pieces = new JsonPieces();
     const chunk = Buffer.from('\\"'.repeat(500_000));
     expect(pieces.push(Buffer.from('"'))).toEqual([]);

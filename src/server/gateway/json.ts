@@ -1,7 +1,7 @@
-// JSON as a mapping to protobuf needs it: numbers keep their digits, where JSON.parse would round what is above 2^53, and
-// names are data, whatever they are.
+// A JSON parser for the protobuf mapping. Numbers keep their digits, whereas JSON.parse rounds above 2^53. Objects are
+// Maps, so no property name has a special meaning.
 
-/** A number as it was written. */
+/** A number as its source text. */
 export class JsonNumber {
   readonly text: string;
 
@@ -11,10 +11,10 @@ export class JsonNumber {
 }
 
 export type Json = null | boolean | string | JsonNumber | Json[] | JsonObject;
-/** Of two members with one name the later counts. */
+/** If a name occurs twice, the last value wins. */
 export interface JsonObject extends Map<string, Json> {}
 
-/** Nothing of the API comes near; what is deeper would cost the stack. */
+/** Maximum nesting depth, which prevents a stack overflow. No valid request comes close to it. */
 export const JSON_DEPTH_MAX = 500;
 
 const SPACE = /[ \t\r\n]*/y;
@@ -34,7 +34,7 @@ class JsonReader {
     this.#text = text;
   }
 
-  /** Undefined: there is none. */
+  /** Parses the first value. Returns undefined if the text is only white space. */
   first(): Json | undefined {
     this.#match(SPACE);
     return this.#at === this.#text.length ? undefined : this.#value();
@@ -79,7 +79,7 @@ class JsonReader {
     return elements;
   }
 
-  /** From the opening bracket to behind the closing one. */
+  /** Consumes a bracketed, comma-separated list including both brackets, and calls `item` to parse each element. */
   #items(closing: string, item: () => void): void {
     this.#at++;
     this.#match(SPACE);
@@ -131,5 +131,8 @@ class JsonReader {
   }
 }
 
-/** The first value of `text`; undefined when there is only white space. What follows is not looked at. Throws SyntaxError. */
+/**
+ * Parses the first value of `text` and ignores the rest. Returns undefined if there is only white space. Throws
+ * SyntaxError.
+ */
 export const readJson = (text: string): Json | undefined => new JsonReader(text).first();

@@ -1,20 +1,20 @@
-// The types of proto/*.proto, as far as their JSON needs them.
+// The message types of proto/*.proto, with the details that the JSON mapping needs.
 
 import protobuf from 'protobufjs';
 import 'protobufjs/ext/descriptor.js';
 import { fileDescriptors } from '../../../proto/gen/descriptors.js';
 
-/** Scalars of our messages, by their names in .proto files. */
+/** The scalar types that our messages use, named as in .proto files. */
 export type Scalar = 'bool' | 'bytes' | 'int32' | 'int64' | 'string' | 'uint32' | 'uint64';
 
 export interface FieldType {
-  /** As the .proto file has it. Answers use it; requests may use `jsonName` as well. */
+  /** The name in the .proto file. Responses use it; requests may also use `jsonName`. */
   readonly name: string;
-  /** In camelCase. */
+  /** The name in camelCase. */
   readonly jsonName: string;
   readonly number: number;
   readonly isRepeated: boolean;
-  /** Of the choice that it is a part of. */
+  /** Name of the oneof that the field belongs to, if any. */
   readonly oneof: string | undefined;
   readonly type: Scalar | EnumType | MessageType;
 }
@@ -29,22 +29,22 @@ export interface EnumType {
 export interface MessageType {
   readonly kind: 'message';
   readonly name: string;
-  /** In the order of their declaration. */
+  /** The fields in declaration order. */
   readonly fields: readonly FieldType[];
 }
 
 export const WireType = { varint: 0, lengthDelimited: 2 } as const;
 
-/** Of one value: numbers of a list are packed into one that is length-delimited. */
+/** The wire type of a single value. Repeated numbers are instead packed into one length-delimited value. */
 export function wireTypeOf({ type }: FieldType): number {
   const isLong = typeof type === 'object' ? type.kind === 'message' : type === 'bytes' || type === 'string';
   return isLong ? WireType.lengthDelimited : WireType.varint;
 }
 
-/** Of FileDescriptorSet.file: field 1, length-delimited. */
+/** The tag of FileDescriptorSet.file: field 1, length-delimited. */
 const FILE_TAG = 10;
 
-/** Made when it is first needed: most nodes never are asked for JSON. */
+/** Loaded on first use, because most nodes never receive a JSON request. */
 let root: protobuf.Root | undefined;
 const messages = new Map<protobuf.Type, MessageType>();
 
@@ -61,7 +61,7 @@ function messageOf(type: protobuf.Type): MessageType {
   if (known !== undefined) return known;
   const fields: FieldType[] = [];
   const message: MessageType = { kind: 'message', name: type.name, fields };
-  // Before its fields are looked at: a transaction holds transactions.
+  // Cache the message before resolving its fields, because types are recursive: a transaction can contain transactions.
   messages.set(type, message);
   for (const field of type.fieldsArray) fields.push(fieldOf(field));
   return message;
@@ -91,7 +91,7 @@ const enumOf = ({ name, values, valuesById }: protobuf.Enum): EnumType => ({
   names: new Map(Object.entries(valuesById).map(([number, text]) => [Number(number), text])),
 });
 
-/** What an RPC takes and gives. `path`: `/package.Service/Method`. */
+/** Returns the request and response types of an RPC. `path` has the form `/package.Service/Method`. */
 export function messagesOf(path: string): { readonly request: MessageType; readonly response: MessageType } {
   const [, service = '', name = ''] = path.split('/');
   root ??= load();

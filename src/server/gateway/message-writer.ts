@@ -1,20 +1,20 @@
-// Answers: protobuf to JSON, as etcd's gateway writes it: names of the .proto file, 64-bit integers as strings, bytes in
-// base64, nothing that is zero, false or empty.
+// Converts protobuf responses to JSON, as etcd's gateway does: field names from the .proto file, 64-bit integers as
+// strings, bytes in base64, and default values (zero, false, empty) omitted.
 
 import { Reader, toSigned, toUnsigned } from '../../../proto/wire.js';
 import { type FieldType, type MessageType, type Scalar, wireTypeOf } from './message-types.js';
 
-/** Large answers are written in pieces of about this length, so that others get their turn in between. */
+/** Large responses are written in chunks of about this length, so that other requests can run in between. */
 const PIECE_CHARS = 64 * 1024;
 
-/** The text of an encoded message, in pieces. */
+/** Yields the JSON text of an encoded message in chunks. */
 export function* jsonOf(type: MessageType, encoded: Uint8Array): Generator<string, void> {
   const writer = new MessageWriter(Reader.create(encoded));
   yield* writer.write(type, encoded.length);
   yield writer.take();
 }
 
-/** The same of one that is in pieces: each holds whole fields, and they stand in the order of their numbers. */
+/** Like `jsonOf`, for a message that is encoded in pieces. Each piece must hold whole fields, in field number order. */
 export function* jsonOfPieces(type: MessageType, pieces: Iterable<Uint8Array>): Generator<string, void> {
   const fields = new Map(type.fields.map((field) => [field.number, field]));
   let open: FieldType | undefined;
@@ -57,7 +57,7 @@ class MessageWriter {
     return this.#text.length >= PIECE_CHARS;
   }
 
-  /** Of the field that comes. */
+  /** Returns the number of the next field without consuming it. */
   nextNumber(): number {
     const { pos } = this.#reader;
     const tag = this.#reader.uint32();
@@ -69,7 +69,7 @@ class MessageWriter {
     this.#reader.skipType(this.#reader.uint32() & 7);
   }
 
-  /** The value that comes, behind `before`. */
+  /** Appends `before`, then the next value. */
   *one(field: FieldType, before: string): Generator<string, void> {
     this.#text += before;
     yield* this.#element(field, this.#reader.pos);
@@ -82,7 +82,7 @@ class MessageWriter {
   }
 
   *write(type: MessageType, end: number): Generator<string, void> {
-    const places = this.#placesOf(end);
+    const places = this.#offsetsOf(end);
     let separator = '{';
     for (const field of type.fields) {
       const found = places.get(field.number);
@@ -96,9 +96,9 @@ class MessageWriter {
         this.#text += name;
         yield* this.#message(field.type, found.at(-1) as number);
       } else {
-        this.#goTo(found.at(-1) as number);
+        this.#seek(found.at(-1) as number);
         const value = this.#value(field);
-        // A part of a choice says which it is, whatever its value.
+        // A oneof member is written even with its default value, because its presence shows which member is set.
         if (field.oneof === undefined && value === emptyOf(field)) continue;
         this.#text += name + value;
       }
@@ -108,8 +108,8 @@ class MessageWriter {
     this.#reader.pos = end;
   }
 
-  /** Where the tags of each field are, by its number. */
-  #placesOf(end: number): Map<number, number[]> {
+  /** Returns the offsets of each field's tags, by field number. */
+  #offsetsOf(end: number): Map<number, number[]> {
     const reader = this.#reader;
     const places = new Map<number, number[]>();
     while (reader.pos < end) {
@@ -123,14 +123,14 @@ class MessageWriter {
     return places;
   }
 
-  /** To the value behind the tag at `place`; gives its wire type. */
-  #goTo(place: number): number {
+  /** Seeks to the value after the tag at offset `place`, and returns its wire type. */
+  #seek(place: number): number {
     this.#reader.pos = place;
     return this.#reader.uint32() & 7;
   }
 
   *#message(type: MessageType, place: number): Generator<string, void> {
-    this.#goTo(place);
+    this.#seek(place);
     const length = this.#reader.uint32();
     yield* this.write(type, this.#reader.pos + length);
   }
@@ -150,10 +150,10 @@ class MessageWriter {
     else this.#scalars(field, place);
   }
 
-  /** One value, or several numbers that are packed together. */
+  /** Writes one scalar, or a packed list of numbers. */
   #scalars(field: FieldType, place: number): void {
     const reader = this.#reader;
-    if (this.#goTo(place) === wireTypeOf(field)) {
+    if (this.#seek(place) === wireTypeOf(field)) {
       this.#text += this.#value(field);
       return;
     }

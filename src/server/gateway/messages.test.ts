@@ -14,7 +14,7 @@ const textOf = (type: MessageType, encoded: Uint8Array): string => [...jsonOf(ty
 
 const NESTED_MAX = 3;
 
-/** Any JSON that stands for a message of `type`. */
+/** Generates arbitrary JSON for a message of `type`. */
 function jsonFor(type: MessageType, depth = 0): fc.Arbitrary<object> {
   const fields = type.fields
     .filter((field) => depth < NESTED_MAX || typeof field.type === 'string')
@@ -23,7 +23,7 @@ function jsonFor(type: MessageType, depth = 0): fc.Arbitrary<object> {
       return [field.name, field.isRepeated ? fc.array(one, { maxLength: 3 }) : one];
     });
   return fc.record(Object.fromEntries(fields), { requiredKeys: [] }).map((message) => {
-    // Of a choice, the first.
+    // Keep only the first member of each oneof.
     const chosen = new Set<string>();
     const kept = type.fields.filter(({ name, oneof }) => {
       if (!Object.hasOwn(message, name)) return false;
@@ -56,7 +56,7 @@ function valueFor({ type }: FieldType, depth: number): fc.Arbitrary<unknown> {
   }
 }
 
-/** What is left of it in an answer: nothing that is empty, but for parts of a choice. */
+/** The JSON expected in a response: default values are omitted, except for oneof members. */
 function kept(type: MessageType, json: object): object {
   const members = Object.entries(json).flatMap(([name, value]) => {
     const field = type.fields.find((each) => each.name === name) as FieldType;
@@ -74,7 +74,7 @@ function kept(type: MessageType, json: object): object {
 describe('messages and JSON', () => {
   const types = Object.keys(GATEWAY_PATHS).flatMap((path) => Object.values(messagesOf(path)));
 
-  it.each(types.map((type) => [type.name, type] as const))('%s is the same there and back', (_, type) => {
+  it.each(types.map((type) => [type.name, type] as const))('%s survives a round trip', (_, type) => {
     fc.assert(
       fc.property(jsonFor(type), (json) => {
         const encoded = encodeJson(type, readJson(JSON.stringify(json)));
@@ -100,7 +100,7 @@ describe('a request as JSON', () => {
     ['', ''],
     [null, ''],
     [[97, 98], 'ab'],
-  ])('has the bytes of %j', (value, bytes) => {
+  ])('decodes bytes from %j', (value, bytes) => {
     expect(bytesIn(value)).toBe(bytes);
   });
 
@@ -115,8 +115,8 @@ describe('a request as JSON', () => {
     [5, 'value: a string in base64 is expected, not 5'],
     [true, 'value: a string in base64 is expected, not true'],
     [{}, 'value: a string in base64 is expected, not an object'],
-    [[256], 'value[0]: 256 is no byte'],
-  ])('with the bytes %j is refused', (value, message) => {
+    [[256], 'value[0]: 256 is not a byte'],
+  ])('with the bytes %j is rejected', (value, message) => {
     expect(() => bytesIn(value)).toThrow(expect.objectContaining({ code: Code.invalidArgument, message }));
   });
 
@@ -126,7 +126,7 @@ describe('a request as JSON', () => {
     ['-9223372036854775808', -(2n ** 63n)],
     ['" 5 "', 5n],
     ['null', 0n],
-  ])('has the exact number %s', (text, lease) => {
+  ])('decodes the integer %s exactly', (text, lease) => {
     expect(put(`{"lease":${text}}`).lease).toBe(lease);
   });
 
@@ -142,11 +142,11 @@ describe('a request as JSON', () => {
     `"${'9'.repeat(99)}"`,
     'true',
     '[]',
-  ])('with the number %s is refused', (text) => {
+  ])('with the number %s is rejected', (text) => {
     expect(() => put(`{"lease":${text}}`)).toThrow(/^lease: /);
   });
 
-  it('may have names of both kinds, and unknown ones', () => {
+  it('accepts snake_case and camelCase names, and ignores unknown ones', () => {
     expect(put('{"prev_kv":true}').prevKv).toBe(true);
     expect(put('{"prevKv":true}').prevKv).toBe(true);
     expect(put('{"prevKv":false,"prev_kv":true,"PREV_KV":true,"__proto__":{"ignoreLease":true}}')).toEqual(put('{}'));
@@ -156,30 +156,30 @@ describe('a request as JSON', () => {
     });
   });
 
-  it('has enums by name or number', () => {
+  it('accepts enums by name or number', () => {
     const order = (text: string): number => RangeRequest.decode(encode('KV/Range', `{"sort_order":${text}}`)).sortOrder;
     expect(['"DESCEND"', '2', 'null'].map(order)).toEqual([2, 2, 0]);
-    const message = 'sort_order: "descend" is no SortOrder: write one of NONE, ASCEND, DESCEND';
+    const message = 'sort_order: "descend" is not a valid SortOrder; use one of NONE, ASCEND, DESCEND';
     expect(() => order('"descend"')).toThrow(message);
-    expect(() => order('"2"')).toThrow(/is no SortOrder/);
+    expect(() => order('"2"')).toThrow(/is not a valid SortOrder/);
   });
 
-  it('says where it is wrong', () => {
+  it('reports the path of an invalid field', () => {
     const txn = (json: string) => () => TxnRequest.decode(encode('KV/Txn', json));
     expect(txn('{"success":[{},{"request_txn":{"compare":[{"result":"NOTEQUAL"}]}}]}')).toThrow(
-      'success[1].request_txn.compare[0].result: "NOTEQUAL" is no CompareResult: write one of EQUAL, GREATER, LESS, NOT_EQUAL',
+      'success[1].request_txn.compare[0].result: "NOTEQUAL" is not a valid CompareResult; use one of EQUAL, GREATER, LESS, NOT_EQUAL',
     );
     expect(txn('{"success":[{"request_put":{},"request_range":{}}]}')).toThrow(
-      'success[0]: "request_range" and "request_put" exclude each other',
+      'success[0]: "request_range" and "request_put" are mutually exclusive',
     );
-    expect(txn('{"success":[null]}')).toThrow('success[0]: a list has no place for null');
+    expect(txn('{"success":[null]}')).toThrow('success[0]: a list must not contain null');
     expect(txn('{"success":{}}')).toThrow('success: a list is expected, not an object');
     expect(txn('[]')).toThrow('an object is expected, not a list');
   });
 });
 
-describe('an answer as JSON', () => {
-  it('leaves out what is empty, in the order of the protocol', () => {
+describe('a response as JSON', () => {
+  it('omits default values and lists fields in declaration order', () => {
     const { response } = messagesOf('/etcdserverpb.KV/Range');
     const kvs = [{ key: Buffer.from('a'), modRevision: 5, lease: -1n }, { value: Buffer.from('0') }];
     expect(textOf(response, RangeResponse.encode({ kvs, header: { clusterId: 2n ** 64n - 1n } }))).toBe(
@@ -187,7 +187,7 @@ describe('an answer as JSON', () => {
     );
   });
 
-  it('comes in pieces when it is long', () => {
+  it('is written in chunks if it is large', () => {
     const { response } = messagesOf('/etcdserverpb.KV/Range');
     const kvs = Array.from({ length: 20 }, () => ({ value: Buffer.alloc(100_000, 'v') }));
     const pieces = [...jsonOf(response, RangeResponse.encode({ kvs }))];

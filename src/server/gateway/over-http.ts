@@ -1,4 +1,4 @@
-// What metadata and errors of gRPC are over HTTP, as etcd 3.4 has them.
+// Maps gRPC metadata and errors to HTTP, as etcd 3.4 does.
 
 import { IDEMPOTENCY_KEY } from '../../../proto/metadata.js';
 import { Code, toldOf } from '../../errors.js';
@@ -31,7 +31,7 @@ const STATUS: Readonly<Partial<Record<number, readonly [status: number, text: st
 const statusOf = (code: number): readonly [status: number, text: string] =>
   STATUS[code] ?? [500, 'Internal Server Error'];
 
-/** The whole answer. */
+/** The complete HTTP response for an error. */
 export function refusal(error: unknown): HttpResponse {
   const { code, message, retryAfterMs: afterMs } = toldOf(error);
   return {
@@ -41,7 +41,7 @@ export function refusal(error: unknown): HttpResponse {
   };
 }
 
-/** The last line of a stream that had begun: its status is said already. */
+/** The final line that reports an error on a stream whose HTTP status has already been sent. */
 export function lastLine(error: unknown): string {
   const { code, message } = toldOf(error);
   const [status, text] = statusOf(code);
@@ -50,7 +50,10 @@ export function lastLine(error: unknown): string {
 
 const METADATA = 'grpc-metadata-';
 
-/** etcd's token stands in a header of its own, as does the key of a write that may be repeated; others have a prefix. */
+/**
+ * Extracts gRPC metadata from HTTP headers. The auth token and the idempotency key have their own headers; all others
+ * use the `grpc-metadata-` prefix.
+ */
 export function metadataOf({ headers }: Pick<HttpRequest, 'headers'>): ReadonlyMap<string, string> {
   const metadata = new Map<string, string>();
   for (const [name, value = ''] of Object.entries(headers)) {

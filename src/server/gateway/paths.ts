@@ -1,8 +1,8 @@
-// Where etcd's JSON gateway has each RPC, below its prefixes; and the same for ours.
+// The JSON gateway's path for each RPC, relative to its prefixes. etcd's RPCs use etcd's paths.
 
 export const GATEWAY_PREFIXES = ['/v3/', '/v3beta/'] as const;
 
-/** By full method name. */
+/** Gateway paths by full gRPC method name. */
 export const GATEWAY_PATHS: Readonly<Record<string, readonly string[]>> = {
   '/etcdserverpb.KV/Range': ['kv/range'],
   '/etcdserverpb.KV/Put': ['kv/put'],

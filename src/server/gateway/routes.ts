@@ -1,4 +1,5 @@
-// etcd's JSON gateway: every RPC as a POST with JSON, on the client port. Streams answer with a line for each message.
+// etcd's JSON gateway: serves RPCs as POST requests with JSON bodies on the client port. Streams return one line per
+// message.
 
 import type { CallObserver, HttpRequest, HttpResponse, HttpRoutes, RpcMethod } from '../../rpc/handlers.js';
 import { defaultBudgetBytes, MemoryBudget } from '../../rpc/memory-budget.js';
@@ -11,14 +12,14 @@ import { GATEWAY_PATHS, GATEWAY_PREFIXES } from './paths.js';
 
 export interface GatewayOptions {
   readonly runtime: Pick<Runtime, 'clock' | 'timers'>;
-  /** A request that is longer, as gRPC would carry it, is refused. */
+  /** Maximum size of a request in its protobuf encoding. Larger requests are rejected. */
   readonly receiveBytesMax: number;
   readonly observer?: CallObserver;
-  /** Default: one of its own. */
+  /** Defaults to a separate budget for the gateway. */
   readonly budget?: MemoryBudget;
 }
 
-/** Routes of all of `methods` that the gateway has. */
+/** Creates routes for those of `methods` that have a gateway path. */
 export function createGatewayRoutes(methods: readonly RpcMethod[], options: GatewayOptions): HttpRoutes {
   const { runtime, receiveBytesMax, observer } = options;
   const budget = options.budget ?? new MemoryBudget(defaultBudgetBytes(undefined), runtime.timers);

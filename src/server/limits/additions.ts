@@ -14,7 +14,7 @@ import { candidateKey, candidatePrefix, exclusive, shared } from '../../queue/ca
 /** A put that a request may execute. */
 interface Put extends Pick<PutRequest, 'key' | 'value' | 'lease'> {
   readonly ignoreValue?: boolean;
-  /** The server grants a lease for it. */
+  /** The server will grant a new lease for this put. */
   readonly grantsLease?: boolean;
   /** `key` is a placeholder: the real key ends with the ID of that lease. */
   readonly isUnnamed?: boolean;
@@ -31,10 +31,10 @@ export interface Additions extends Amounts {
   /** What the largest single put contributes to `bytes` and to `historyBytes`. */
   largestBytes: number;
   largestHistoryBytes: number;
-  /** Names of the keys that do not exist yet, and IDs of the leases, of all branches. */
+  /** Across all branches: the names of keys that do not exist yet, and the IDs of the leases used. */
   readonly newKeys: Set<string>;
   readonly leases: Set<bigint>;
-  /** Keys and leases whose names are not known yet. */
+  /** Numbers of new keys and leases whose names or IDs are not known yet. */
   unnamedKeys: number;
   grantedLeases: number;
 }
@@ -44,11 +44,14 @@ const CANDIDATES: ReadonlySet<string> = new Set([
   LocksService.acquire.path,
   ElectionService.campaign.path,
 ]);
-/** Has the longest name that a granted lease can have. */
+/** The lease ID that gives the longest candidate key. */
 const LONGEST_LEASE = 2n ** 63n - 1n;
 const RECORD_BYTES = changeBytes({ type: 'put', kv: KeyValue.empty() });
 
-/** For a request that waits for a lock or a leadership: the prefix of the key that it creates before it waits. */
+/**
+ * For a lock or campaign request, returns the prefix of the candidate key that it creates. Undefined for other
+ * requests.
+ */
 export const candidatePrefixOf = (path: string, request: unknown): Buffer | undefined =>
   CANDIDATES.has(path) ? candidatePrefix((request as CampaignRequest).name) : undefined;
 
@@ -65,7 +68,10 @@ function singlePutOf(path: string, request: unknown): Put | undefined {
   return { key, value, lease, grantsLease: lease === 0n, isUnnamed: lease === 0n };
 }
 
-/** Undefined: the request writes no key below `prefix`. `current` returns a key's present version, if this member knows one. */
+/**
+ * Returns undefined if the request writes no key below `prefix`. `current` returns a key's present version, if this
+ * member knows one.
+ */
 export function additionsOf(
   path: string,
   request: unknown,

@@ -6,7 +6,7 @@ import { FakeCaller } from '../../../test/fakes/call.js';
 import { FakeNode } from '../../../test/fakes/node.js';
 import { retryAfterMs } from '../../errors.js';
 import { type Api, createApi } from '../api.js';
-import type { Caller } from '../interceptor.js';
+import type { Caller } from '../caller.js';
 import { methodInfo } from '../method-info.js';
 import { createMethods } from '../methods.js';
 import { Rate } from './rate.js';
@@ -14,7 +14,7 @@ import { Rate } from './rate.js';
 const b = (text: string): Buffer => Buffer.from(text);
 
 describe('a rate', () => {
-  it('lets a burst through, then so many a second, and tells how long to wait', () => {
+  it('allows a burst, then the configured rate, and reports how long to wait', () => {
     const rate = new Rate(10, 3);
     const taken = (nowMs: number): number => {
       const waitMs = rate.waitMs('a', nowMs);
@@ -23,11 +23,11 @@ describe('a rate', () => {
     };
     expect([5_000, 5_000, 5_000, 5_000, 5_050, 5_100, 5_100].map(taken)).toEqual([0, 0, 0, 100, 50, 0, 100]);
     expect(rate.waitMs('b', 5_100)).toBe(0);
-    // However long the pause: no more than the burst.
+    // Even after a long pause, only one burst is allowed.
     expect([9_000, 9_000, 9_000, 9_000].map(taken)).toEqual([0, 0, 0, 100]);
   });
 
-  it('forgets who has not called for longest', () => {
+  it('evicts the least recently active caller', () => {
     const rate = new Rate(1, 1);
     for (let i = 0; i < 10_000; i++) rate.take(`${i}`, 0);
     rate.take('0', 0);
@@ -48,7 +48,7 @@ describe('a limit', () => {
   const set = (limit: LimitInit): Promise<unknown> => call.unary('/hexkeep.v1.Limits/Set', { limit });
   const from = (peer: string, commonName?: string): Caller => ({ peer, commonName, metadata: new Map() });
   const put = methodInfo(KVService.put);
-  /** How many of five puts are let through. */
+  /** Returns how many of five puts are admitted. */
   const allowed = (caller: Caller, key = 'k'): number => {
     const request = KVService.put.request.decode(KVService.put.request.encode({ key: b(key) }));
     let count = 0;
@@ -82,7 +82,7 @@ describe('a limit', () => {
     expect(callers.map((caller) => allowed(caller))).toEqual(expected);
   });
 
-  it('keeps an address as connections have it', async () => {
+  it('normalizes its address to the form that connections report', async () => {
     await set({ name: 'l', rate: 2, address: '2001:DB8:0:0::1' });
     expect([
       allowed(from('[2001:db8::1]:1')),
@@ -91,14 +91,14 @@ describe('a limit', () => {
     ]).toEqual([2, 0, 5]);
   });
 
-  it('counts no request that another one refuses', async () => {
+  it('does not count a request that another limit rejects', async () => {
     await set({ name: 'a', rate: 2 });
     await set({ name: 'b', rate: 1, prefix: b('x') });
     const caller = from('10.0.0.1:1');
     expect([allowed(caller, 'x'), allowed(caller, 'k')]).toEqual([1, 1]);
   });
 
-  it('refuses with what it allows, and when to try again', async () => {
+  it('reports its rate and the retry delay when it rejects a request', async () => {
     await set({ name: 'cells', rate: 4, burst: 1 });
     await call.unary('/etcdserverpb.KV/Put', { key: b('k') });
     const refusal = await call.refusal('/etcdserverpb.KV/Put', { key: b('k') });
@@ -109,7 +109,7 @@ describe('a limit', () => {
     await call.unary('/etcdserverpb.KV/Put', { key: b('k') });
   });
 
-  it('changes while it counts; one that stays as it was counts on', async () => {
+  it('can be changed at run time, and unchanged limits keep their counts', async () => {
     await set({ name: 'a', rate: 2 });
     expect(allowed(from('10.0.0.1:1'))).toBe(2);
     await set({ name: 'b', rate: 1_000 });
@@ -126,7 +126,7 @@ describe('a limit', () => {
     expect(await call.refusal('/hexkeep.v1.Limits/Get', { name: 'a' })).toMatch('5 hexkeep: there is no limit');
   });
 
-  it('never keeps leases, operators or health checks out, unless it names the verb', async () => {
+  it('never applies to root-only methods or health checks, and to lease renewals only if it names that verb', async () => {
     await set({ name: 'l', rate: 1 });
     allowed(from('10.0.0.1:1'));
     const admit = (method: Parameters<typeof methodInfo>[0]): void => {
@@ -157,13 +157,13 @@ describe('a limit', () => {
   it.each<[LimitInit, string]>([
     [{ name: '', rate: 1 }, 'the name of a limit'],
     [{ name: 'a\nb', rate: 1 }, 'the name of a limit'],
-    [{ name: 'a' }, 'a limit allows a number of requests'],
-    [{ name: 'a', rate: 2 ** 31 }, 'a limit has a rate from 1'],
-    [{ name: 'a', rate: 1, verb: 'admin' }, 'a limit is for one of the verbs'],
+    [{ name: 'a' }, 'a limit needs at least one of'],
+    [{ name: 'a', rate: 2 ** 31 }, 'the rate and burst of a limit must not exceed'],
+    [{ name: 'a', rate: 1, verb: 'admin' }, 'the verb of a limit must be'],
     [{ name: 'a', rate: 1, address: '10.0.0.1:80' }, 'without a port'],
-    [{ name: 'a', rate: 1, address: '10.0.0.256' }, 'is an IP address'],
-    [{ name: 'a', rate: 1, address: '10.0.0.01' }, 'is an IP address'],
-    [{ name: 'a', keys: 1, prefix: b('k'), each: LimitEach.USER }, 'burst and each are for a rate'],
+    [{ name: 'a', rate: 1, address: '10.0.0.256' }, 'must be an IP address'],
+    [{ name: 'a', rate: 1, address: '10.0.0.01' }, 'must be an IP address'],
+    [{ name: 'a', keys: 1, prefix: b('k'), each: LimitEach.USER }, 'burst and each require a rate'],
     [{ name: 'a', rate: 1, verb: 'auth', prefix: b('k') }, 'no effect: requests with verb=auth name no keys'],
     [{ name: 'a', keys: 1, verb: 'renew', prefix: b('k') }, 'no effect: requests with verb=renew name no keys'],
     [{ name: 'a', rate: 1, keys: 1, verb: 'read', prefix: b('k') }, 'no effect: keys, bytes, history and leases'],
@@ -171,8 +171,8 @@ describe('a limit', () => {
     [{ name: 'a', rate: 1, address: '0.0.0.0' }, 'no effect: no caller has the address'],
     [{ name: 'a', rate: 1, address: '0::0' }, 'no effect: no caller has the address'],
     [{ name: 'a', historyBytes: 1, prefix: b('k') }, 'finish the upgrade first'],
-    [{ name: 'a', rate: 1, each: 7 as LimitEach }, 'for each user'],
-  ])('%j can not be', async (limit, reason) => {
+    [{ name: 'a', rate: 1, each: 7 as LimitEach }, 'must be user or address'],
+  ])('%j is rejected as invalid', async (limit, reason) => {
     expect(await call.refusal('/hexkeep.v1.Limits/Set', { limit })).toContain(reason);
   });
 });

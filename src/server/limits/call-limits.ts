@@ -1,4 +1,5 @@
-// Which limits a request has to keep, and whether it does (docs/design/limits.md). Each member counts what it is asked itself.
+// Matches requests against rate limits and quotas, and enforces them (docs/design/limits.md). Each member counts only
+// the requests that it receives.
 
 import { type AuthenticateRequest, AuthService } from '../../../proto/gen/auth.js';
 import { Limit, LimitEach, type LimitUsageInit } from '../../../proto/gen/hexkeep.js';
@@ -9,7 +10,7 @@ import { hostOf, plainAddress } from '../../config.js';
 import { errors } from '../../errors.js';
 import type { NodeServices } from '../../kv/node-services.js';
 import type { UnaryHandler } from '../../rpc/handlers.js';
-import type { Caller } from '../interceptor.js';
+import type { Caller } from '../caller.js';
 import type { MethodInfo } from '../method-info.js';
 import { type Verb, verbOf } from '../verbs.js';
 import { type Claim, limitsWrites, Quotas } from './quotas.js';
@@ -17,7 +18,7 @@ import { Rate } from './rate.js';
 import type { Release } from './reservations.js';
 import { HIDDEN_NAME, hidesTenantNames } from './visibility.js';
 
-/** What a limit is for that names no verb. Leases go on. */
+/** The verbs covered by a limit that names none. Lease renewals are not limited by default. */
 const VERBS_DEFAULT: readonly Verb[] = ['read', 'write'];
 export const LIMITED_VERBS: readonly Verb[] = [...VERBS_DEFAULT, 'renew', 'auth'];
 
@@ -28,9 +29,9 @@ interface Rule extends NamedLimit {
   readonly hasQuota: boolean;
 }
 
-/** Stands for no rate: releases without quotas take it for one that nobody reaches. */
+/** The stored value for "no rate limit". Releases without quotas read it as a rate that is never reached. */
 const ANY_RATE = 2 ** 32 - 1;
-/** As the system group keeps it. */
+/** Encodes a limit for storage in the system group. */
 export const encodeLimit = (limit: Limit): Uint8Array => Limit.encode({ ...limit, rate: limit.rate || ANY_RATE });
 export function decodeLimit(bytes: Uint8Array): Limit {
   const limit = Limit.decode(bytes);
@@ -55,9 +56,9 @@ function ruleOf({ name, limit }: NamedLimit): Rule {
 type Services = Pick<NodeServices, 'config' | 'router' | 'runtime' | 'watch'>;
 
 export class CallLimits {
-  /** Whether there are any: nothing else costs anything without. */
+  /** Whether any limit is set. If not, requests skip all limit checks. */
   isActive = false;
-  /** Requests, by the name of the limit that has refused them. */
+  /** Number of rejected requests, by limit name. */
   readonly refused = new Map<string, number>();
   readonly #services: Services;
   readonly #quotas: Quotas;
@@ -70,7 +71,7 @@ export class CallLimits {
     this.#quotas = new Quotas(services);
     const table = services.router.system.store.limits;
     const follow = (): void => {
-      // One that stays as it was keeps its counts.
+      // An unchanged limit keeps its token buckets.
       const before = new Map(this.#rules.map((rule) => [rule.name, rule]));
       this.#rules = table.limits.map((named) => {
         const known = before.get(named.name);
@@ -85,7 +86,7 @@ export class CallLimits {
     follow();
   }
 
-  /** All limits in the order of their names, with what counts against each. */
+  /** All limits in name order, or just the one named `only`, with their current usage. */
   usage(only?: string): Promise<{ limit: Limit; usage: LimitUsageInit }[]> {
     const describe = async ({ name, terms }: Rule) => ({
       limit: terms,
@@ -115,12 +116,12 @@ export class CallLimits {
     };
   }
 
-  /** Throws, and counts nothing, if `request` is more than is allowed. */
+  /** Charges `request` to all matching limits. If it exceeds one, throws and takes no rate tokens. */
   take<Req>(method: MethodInfo<Req>, request: Req, { peer, commonName }: Caller, who: Principal | undefined): void {
-    // Whoever operates the cluster is never kept out, whatever verb a limit is for.
+    // Root-only methods are never limited, so that operators cannot be locked out.
     if (method.callers === 'root') return;
     const verb = verbOf(method, request);
-    // Health and the like. A login costs more than most of what follows it.
+    // Public methods such as health checks are not limited. Logins are, because they are expensive.
     if (method.callers === 'everybody' && verb !== 'auth') return;
     const nowMs = this.#services.runtime.clock.monotonicMs();
     const user = who?.user.name ?? commonName ?? '';
@@ -131,7 +132,7 @@ export class CallLimits {
       known ??= plainAddress(hostOf(peer));
       return known;
     };
-    const kept: [rate: Rate, caller: string][] = [];
+    const ratesToCharge: [rate: Rate, caller: string][] = [];
     const claims: Claim[] = [];
     for (const rule of this.#rules) {
       const { terms, verbs, rate } = rule;
@@ -158,9 +159,9 @@ export class CallLimits {
         this.refused.set(terms.name, (this.refused.get(terms.name) ?? 0) + 1);
         throw error;
       }
-      if (rate !== undefined) kept.push([rate, caller]);
+      if (rate !== undefined) ratesToCharge.push([rate, caller]);
     }
-    for (const [rate, caller] of kept) rate.take(caller, nowMs);
+    for (const [rate, caller] of ratesToCharge) rate.take(caller, nowMs);
     if (claims.length > 0) this.#held?.push(this.#quotas.reserve(claims, method.path, request));
   }
 }

@@ -14,7 +14,7 @@ const BUCKET_FRACTION = 1 / 256;
 /** Bytes by revision. Invariant: `bytes` is never below the exact sum, and exceeds it by less than one bucket. */
 export class Ledger {
   bytes = 0;
-  /** In revision order. */
+  /** Buckets in revision order. */
   #buckets: { lastRevision: number; bytes: number }[] = [];
 
   add(revision: number, bytes: number): void {
@@ -47,7 +47,7 @@ export class HistoryUsage {
   readonly #followed = new Ledger();
   /** False while the scan runs, and after it has failed. */
   isComplete = false;
-  /** Nobody reads it any more. */
+  /** Set when the count is no longer needed, so that the scan can stop. */
   isAbandoned = false;
 
   constructor(prefix: Uint8Array) {
@@ -84,7 +84,7 @@ export class HistoryUsage {
         }
         next = (page.at(-1)?.revision ?? last) + 1;
       } catch (error) {
-        // The next page begins behind the new compaction revision.
+        // After a compaction, the next page starts after the new compaction revision.
         if (!errors.compacted.is(error)) throw error;
       }
     }

@@ -25,7 +25,7 @@ beforeEach(() => start());
 
 const set = async (limit: LimitInit): Promise<void> => {
   await call.unary('/hexkeep.v1.Limits/Set', { limit: { name: 'q', prefix: b('c/'), ...limit } });
-  // What is there is counted meanwhile.
+  // Let the scan of existing keys finish.
   await node.scheduler.settle();
 };
 const put = async (key: string, value = '', lease = 0n): Promise<string> =>
@@ -35,7 +35,7 @@ const put = async (key: string, value = '', lease = 0n): Promise<string> =>
   );
 
 describe('a quota', () => {
-  it('for keys counts those that were there, refuses new ones, and lets the others change', async () => {
+  it('on keys counts existing keys, rejects new ones, and allows updates', async () => {
     for (const key of ['b', 'c/1', 'c/2', 'd']) await put(key);
     await set({ keys: 3 });
     expect(await put('c/3')).toBe('ok');
@@ -48,14 +48,14 @@ describe('a quota', () => {
     expect([await put('c/4'), await put('c/5')]).toEqual(['ok', expect.stringMatching(FULL)]);
   });
 
-  it('below what is there refuses more, and deletes nothing', async () => {
+  it('below the current usage rejects additions and deletes nothing', async () => {
     for (let i = 0; i < 5; i++) await put(`c/${i}`);
     await set({ keys: 2 });
     expect(await put('c/9')).toContain('allows 2 keys, and there are 5: ');
     expect((await call.unary('/etcdserverpb.KV/Range', { key: b('c/'), rangeEnd: b('c0') })).count).toBe(5);
   });
 
-  it('for bytes counts keys and values as they are now', async () => {
+  it('on bytes counts the current keys and values', async () => {
     await put('c/1', 'x'.repeat(50));
     await put('c/1', 'x'.repeat(10));
     await set({ bytes: 40 });
@@ -67,7 +67,7 @@ describe('a quota', () => {
     expect(await put('c/3')).toBe('ok');
   });
 
-  it('for leases counts those on which keys hang', async () => {
+  it('on leases counts leases that have keys attached', async () => {
     for (const ID of [1n, 2n, 3n])
       await node.group.propose(CommandKind.leaseGrant, LeaseGrantRequest.encode({ ID, TTL: 60 }));
     await put('c/1', '', 1n);
@@ -78,7 +78,7 @@ describe('a quota', () => {
     expect(await put('c/5', '', 3n)).toBe('ok');
   });
 
-  it('for watches counts those of this member', async () => {
+  it("on watches counts this member's watches", async () => {
     await set({ watches: 2 });
     const watch = call.stream('/etcdserverpb.Watch/Watch');
     const ranges = [['c/1'], ['x'], ['a', '\0'], ['c/2'], ['x']];
@@ -185,7 +185,7 @@ describe('locks and elections', () => {
 });
 
 describe('requests in flight', () => {
-  /** Holds back all proposals until the result is called. */
+  /** Holds back all proposals until the returned function is called. */
   function holdProposals(): () => void {
     let resume = (): void => {};
     const { propose } = node.group;
@@ -201,7 +201,7 @@ describe('requests in flight', () => {
   }
 
   it.each<[LimitInit]>([[{ keys: 3 }], [{ bytes: 30 }], [{ historyBytes: 3 * 39 }], [{ leasesMax: 3 }]])(
-    'count against %j, and those beyond it are told to retry',
+    'count against %j, and requests beyond the quota are told to retry',
     async (limit) => {
       for (let id = 1n; id <= 9n; id++) await grant(id);
       await set(limit);

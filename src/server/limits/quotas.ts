@@ -1,4 +1,4 @@
-// Quotas below a prefix. A request is refused if it may exceed one; nothing is ever deleted for them.
+// Quotas on a key prefix. A request is rejected if it may exceed one. Existing data is never deleted to meet a quota.
 
 import type { Limit, LimitUsageInit } from '../../../proto/gen/hexkeep.js';
 import type { KeyValue } from '../../../proto/gen/kv.js';
@@ -15,9 +15,12 @@ import { type Additions, additionsOf, candidatePrefixOf } from './additions.js';
 import { CandidateReservations, type Release, Reserved } from './reservations.js';
 import { Usage } from './usage.js';
 
-/** How long a count of watches is good. */
+/** How long a count of watches is cached. */
 const WATCHES_FRESH_MS = 1_000;
-/** Without `historyBytes`, a prefix's history may be this many times the member's free space: alone, three quarters of all. */
+/**
+ * Without `historyBytes`, a prefix's history may grow to this multiple of the member's free space. A single prefix can
+ * thus use three quarters of the total.
+ */
 const HISTORY_PER_FREE_BYTE = 3;
 
 const countsHistory = ({ bytes, historyBytes }: Limit): boolean => bytes + historyBytes > 0;
@@ -31,9 +34,9 @@ export class Quotas {
   readonly #usage: Usage;
   readonly #candidates: CandidateReservations;
   readonly #reserved = new WeakMap<Limit, Reserved>();
-  /** All that take space on this member. */
+  /** All groups whose data counts against this member's space quota. */
   readonly #groups: readonly GroupHandle[];
-  /** Below a prefix, with those that were let in since they were counted. */
+  /** Cached number of watches by prefix, including watches admitted since the count. */
   readonly #watches = new Map<string, { countedMs: number; count: number }>();
 
   constructor(services: Pick<NodeServices, 'router' | 'runtime' | 'watch'>) {
@@ -49,7 +52,7 @@ export class Quotas {
     this.#watches.clear();
   }
 
-  /** Throws if the request may exceed the quota. Undefined: it adds nothing that has to be reserved. */
+  /** Throws if the request may exceed the quota. Returns undefined if it adds nothing that must be reserved. */
   check<Req>(limit: Limit, { path }: MethodInfo<Req>, request: Req): Claim | undefined {
     if (path === WatchService.watch.path) {
       const isNew = (request as WatchRequest).createRequest !== undefined;
@@ -62,7 +65,7 @@ export class Quotas {
     return [limit, additions];
   }
 
-  /** Counts the claims of one request as used until the result is called. */
+  /** Counts the claims of one request as used until the returned function is called. */
   reserve(claims: readonly Claim[], path: string, request: unknown): Release {
     const releases = claims.map(([limit, additions]) => this.#reservedOf(limit).add(additions));
     const release = (): void => {
@@ -104,7 +107,10 @@ export class Quotas {
     const { name, prefix } = limit;
     const usage = this.#usage.of(prefix);
     const reserved = this.#reservedOf(limit);
-    /** The quota that only requests in flight would fill. They may fail or add less, so the caller should retry. */
+    /**
+     * Describes a quota that is exceeded only together with requests in flight. Those may fail or add less, so the
+     * client should retry.
+     */
     let contended: string | undefined;
     const check = (allowed: number, what: string, used: number, own: number, all: number, slack = 0): void => {
       if (used >= allowed) throw errors.quotaReached(name, allowed, what, used);

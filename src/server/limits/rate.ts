@@ -1,11 +1,11 @@
-// A token bucket for each of many callers, in one number each: the time at which it is full again (GCRA).
+// One token bucket per caller, each stored as a single number: the time at which the bucket is full again (GCRA).
 
 import { limits } from '../../limits.js';
 
 export class Rate {
   readonly #intervalMs: number;
   readonly #burst: number;
-  /** Those whose bucket is not full, or was not long ago; who has called last stands last. */
+  /** The time at which each recent caller's bucket is full again, least recently active caller first. */
   readonly #fullAtMs = new Map<string, number>();
 
   constructor(perSecond: number, burst: number) {
@@ -13,7 +13,7 @@ export class Rate {
     this.#burst = burst;
   }
 
-  /** How long `caller` has to wait for room; 0: there is some. */
+  /** How long `caller` must wait for a token; 0 if one is available. */
   waitMs(caller: string, nowMs: number): number {
     const fullAtMs = this.#fullAtMs.get(caller) ?? 0;
     return Math.max(0, fullAtMs - nowMs - (this.#burst - 1) * this.#intervalMs);
@@ -24,7 +24,7 @@ export class Rate {
     const fullAtMs = Math.max(nowMs, all.get(caller) ?? 0) + this.#intervalMs;
     all.delete(caller);
     all.set(caller, fullAtMs);
-    // Who has not called for longest begins anew.
+    // Evict the least recently active caller, which then starts with a full bucket.
     if (all.size > limits.callersCountedMax) for (const oldest of all.keys()) return void all.delete(oldest);
   }
 }

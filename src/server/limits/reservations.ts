@@ -18,13 +18,18 @@ function adjust<T>(counts: Map<T, number>, items: Iterable<T>, sign: 1 | -1): vo
   }
 }
 
-/** Of one limit. Invariant: everything is zero or empty when all reservations have been released. */
+/**
+ * The reservations against one limit. Invariant: everything is zero or empty when all reservations have been released.
+ */
 export class Reserved {
   bytes = 0;
   historyBytes = 0;
   #unnamedKeys = 0;
   #grantedLeases = 0;
-  /** The number of requests that may add each. Requests that race to create one key reserve one key. */
+  /**
+   * For each key and lease, the number of requests that may add it. Requests that race to create a key reserve it only
+   * once.
+   */
   readonly #keys = new Map<string, number>();
   readonly #leases = new Map<bigint, number>();
 
@@ -60,17 +65,23 @@ export class Reserved {
   }
 }
 
-/** A request for a lock or a leadership goes on waiting after its key is counted, so its reservation ends earlier than it does. */
+/**
+ * Reservations of lock and campaign requests. Such a request keeps waiting after its key is counted as usage, so its
+ * reservation must end before the request does.
+ */
 export class CandidateReservations {
   readonly #timers: Pick<Timers, 'after'>;
-  /** By the name of the candidates' prefix, oldest first. */
+  /** Pending reservations by candidate prefix, oldest first. */
   readonly #waiting = new Map<string, Set<Release>>();
 
   constructor(timers: Pick<Timers, 'after'>) {
     this.#timers = timers;
   }
 
-  /** Calls `release` when a candidate's key is written below `prefix`, or after a time: the partition may have no replica here. */
+  /**
+   * Calls `release` when a candidate's key is written below `prefix`, or after a timeout, because the partition may
+   * have no local replica.
+   */
   add(prefix: Uint8Array, release: Release): Release {
     const name = toName(prefix);
     const waiting = this.#waiting.get(name) ?? new Set();

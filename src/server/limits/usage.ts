@@ -1,5 +1,5 @@
-// How much lies below prefixes that have a quota: keys, their bytes, their leases and their history. Partitions with a local
-// replica are counted once, and from then on by their changes. For the others, the leader is asked.
+// Usage of prefixes that have a quota: keys, bytes, leases and history. A partition with a local replica is scanned
+// once and then updated from its events. For other partitions, the leader is queried.
 
 import type { KeyValue } from '../../../proto/gen/kv.js';
 import { prefixEnd } from '../../../proto/slots.js';
@@ -11,7 +11,7 @@ import { type GroupHandle, PeerMethod } from '../../multiraft/types.js';
 import type { RevisionEvents } from '../../mvcc/types.js';
 import { HistoryUsage } from './history-usage.js';
 
-/** An answer of another member counts for so long. */
+/** How long usage reported by another member is cached. */
 const FRESH_MS = 1_000;
 const TO_LAST = Buffer.of(0);
 
@@ -28,7 +28,7 @@ const NOTHING: Counts = { keys: 0, bytes: 0, leases: 0, historyBytes: 0 };
 class Tally {
   keys = 0;
   bytes = 0;
-  /** How many keys hang on each. */
+  /** Number of keys attached to each lease. */
   readonly byLease = new Map<bigint, number>();
 
   get leases(): number {
@@ -45,19 +45,19 @@ class Tally {
   }
 }
 
-/** One prefix in one group. */
+/** The usage of one prefix in one group. */
 class Counted {
   readonly prefix: Buffer;
   shown = new Tally();
-  /** The next one, while its keys are read. Both are told of every change. */
+  /** The tally that replaces `shown` once its scan ends. Both receive every change. */
   #counting: Tally | undefined;
   /** The replica that `shown` was counted from. */
   #replica: ReplicaView | undefined;
-  /** What the leader says, where there is no copy here. */
+  /** Usage reported by the leader, if there is no local replica. */
   told: Counts | undefined;
-  #askedMs = Number.NEGATIVE_INFINITY;
-  #asking: Promise<void> = Promise.resolve();
-  /** Undefined: no limit needs it. */
+  #queriedMs = Number.NEGATIVE_INFINITY;
+  #query: Promise<void> = Promise.resolve();
+  /** Undefined if no limit needs the history size. */
   history: HistoryUsage | undefined;
   /** The newest scans of keys and of history. They never reject. */
   readonly scans = { keys: Promise.resolve(), history: Promise.resolve() };
@@ -113,9 +113,9 @@ class Counted {
 
   /** Resolves when `told` is fresh, or the leader has failed to respond. */
   ask(group: GroupHandle, nowMs: number): Promise<void> {
-    if (nowMs - this.#askedMs < FRESH_MS) return this.#asking;
-    this.#askedMs = nowMs;
-    this.#asking = group
+    if (nowMs - this.#queriedMs < FRESH_MS) return this.#query;
+    this.#queriedMs = nowMs;
+    this.#query = group
       .callLeader(PeerMethod.usage, this.prefix)
       .then((response) => {
         // Earlier releases send three numbers.
@@ -126,11 +126,11 @@ class Counted {
         this.told = { keys, bytes, leases, historyBytes };
       })
       .catch(ignore);
-    return this.#asking;
+    return this.#query;
   }
 }
 
-/** Of a count that comes to nothing: the store is being closed, or nobody leads. It is made again. */
+/** Ignores a count that failed because the store is closing or there is no leader. The count is repeated later. */
 const ignore = (): void => {};
 
 /** Replaces the history counts of these prefixes, with one scan for all of them. */
@@ -146,7 +146,7 @@ function countHistory(group: GroupHandle, all: readonly Counted[]): void {
 
 export class Usage {
   readonly #services: Pick<NodeServices, 'router' | 'runtime'>;
-  /** By prefix (bytes.ts), of each group. */
+  /** Usage by group and prefix. Prefixes are in the string form of `toName`. */
   readonly #counted = new Map<GroupHandle, Map<string, Counted>>();
   readonly #onEvents: (events: RevisionEvents) => void;
 
@@ -165,7 +165,10 @@ export class Usage {
     }
   }
 
-  /** From now on these are counted, and no others. `withHistory`: those of them whose history is counted too. */
+  /**
+   * Sets the prefixes to count, and stops counting all others. `withHistory` is the subset whose history is counted
+   * too.
+   */
   follow(prefixes: ReadonlySet<string>, withHistory: ReadonlySet<string> = new Set()): void {
     if (prefixes.size > 0 && this.#counted.size === 0) this.#start();
     for (const [group, counted] of this.#counted) {
@@ -204,7 +207,8 @@ export class Usage {
         }
         this.#onEvents(events);
       });
-      // Invariant: a tally is what its replica holds now, so tallies that began at different pages of a move still add up.
+      // Invariant: a tally matches what its replica holds now, so tallies that began at different pages of a key move
+      // still add up.
       group.store.onKeysMoved((events) => {
         for (const one of counted.values()) one.follow(events);
       });
@@ -229,7 +233,9 @@ export class Usage {
     return parts;
   }
 
-  /** Of all partitions. `localHistoryBytes`: the part of the history that takes space on this member. */
+  /**
+   * Usage summed over all partitions. `localHistoryBytes` is the part of the history that takes space on this member.
+   */
   of(prefix: Uint8Array): Counts & { readonly localHistoryBytes: number } {
     const nowMs = this.#services.runtime.clock.monotonicMs();
     const sum = { keys: 0, bytes: 0, leases: 0, historyBytes: 0, localHistoryBytes: 0 };
@@ -247,7 +253,10 @@ export class Usage {
     return sum;
   }
 
-  /** How often `of` counts a lease again because it has keys in several local replicas. Takes time for each lease. */
+  /**
+   * The number of duplicates in the lease count from `of`, caused by leases with keys in several local replicas. Linear
+   * in the number of leases.
+   */
   repeatedLeases(prefix: Uint8Array): number {
     const tallies = this.#partsOf(prefix).flatMap(([, one, isOwner]) => (isOwner && one.isLocal ? [one.shown] : []));
     if (tallies.length < 2) return 0;
@@ -270,7 +279,7 @@ export class Usage {
     return this.#partsOf(prefix).every(([, one]) => one.isComplete);
   }
 
-  /** Whether a key below `prefix` is known here to hang on it. */
+  /** Whether a local replica has a key below `prefix` that is attached to `lease`. */
   hasLease(prefix: Uint8Array, lease: bigint): boolean {
     const name = toName(prefix);
     return [...this.#counted.values()].some((counted) => {

@@ -1,5 +1,5 @@
-// Prefixes and limit names tell who else uses a cluster. When authentication is enabled, a caller sees only those that concern it,
-// unless the operator has set --expose-tenant-names.
+// Prefixes and limit names reveal who else uses a cluster. When authentication is enabled, a caller sees only those
+// that concern it, unless the operator has set --expose-tenant-names.
 
 import type { RoutingRule } from '../../../proto/gen/hexkeep.js';
 import type { Permission } from '../../../proto/gen/permission.js';
@@ -12,7 +12,7 @@ import type { CallContext } from '../../rpc/handlers.js';
 type Services = Pick<NodeServices, 'config' | 'router'>;
 type Viewer = Pick<CallContext, 'user'>;
 
-/** Stands for the name of a limit in what anonymous callers receive. No limit can have this name. */
+/** Replaces the name of a limit in output for anonymous callers. No limit can have this name. */
 export const HIDDEN_NAME = '(hidden)';
 
 export const hidesTenantNames = ({ config, router }: Services): boolean =>

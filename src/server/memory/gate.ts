@@ -1,4 +1,4 @@
-// Whose account a call is charged to, and which requests are refused before they are received or decoded.
+// Chooses the memory account that a call is charged to, and rejects some requests before they are received or decoded.
 
 import { KVService } from '../../../proto/gen/rpc.js';
 import { errors } from '../../errors.js';
@@ -9,13 +9,13 @@ import type { Api } from '../api.js';
 import { methodInfo } from '../method-info.js';
 import { survey } from './message-size.js';
 
-/** What a shorter message decodes to is part of the overhead of its call. */
+/** Shorter messages are not measured: the fixed overhead of a call covers their decoded size. */
 const SURVEYED_BYTES_MIN = 256;
-/** Handlers other than those of KV derive keys and names from their request, and may keep them. */
+/** Copies of a request that are charged for non-KV handlers, which derive keys and names from it and may keep them. */
 const COPIES = 3;
 
 function userOf({ services: { auth } }: Api, origin: CallOrigin): string | undefined {
-  // An exception costs more than the rest of a refusal.
+  // Check for credentials first, because throwing an exception costs more than the rest of a rejection.
   const { metadata, commonName } = origin;
   if (!metadata.has('token') && !metadata.has('authorization') && commonName === undefined) return undefined;
   try {

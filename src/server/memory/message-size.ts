@@ -1,4 +1,4 @@
-// Estimates of what a message costs in its other form, made without allocating that form.
+// Estimates the decoded size of a request and the encoded size of a response, without decoding or encoding them.
 
 import { DeleteRangeRequest, PutRequest, TxnRequest } from '../../../proto/gen/rpc.js';
 import { type AnyCodec, type Codec, type Field, Reader } from '../../../proto/wire.js';
@@ -24,7 +24,10 @@ function sampleOf(field: Field): unknown {
   return { bytes: Buffer.of(1), string: 'x', bool: true, number: 1, bigint: 1n }[field];
 }
 
-/** By field number. A codec does not list its numbers, so each is read from the encoding of a sample. */
+/**
+ * Returns a codec's fields by field number. A codec does not list its numbers, so each is read from the encoding of a
+ * sample.
+ */
 function slotsOf(codec: AnyCodec): readonly (Slot | undefined)[] {
   const known = slotsByCodec.get(codec);
   if (known !== undefined) return known;
@@ -39,16 +42,19 @@ function slotsOf(codec: AnyCodec): readonly (Slot | undefined)[] {
   return slots;
 }
 
-/** What an encoded message holds. */
+/** A summary of an encoded message. */
 export interface Survey {
-  /** Memory that decoding it adds. */
+  /** Estimated memory that decoding the message allocates. */
   decodedBytes: number;
-  /** The longest list of a transaction, nested or not. */
+  /** Length of the longest list of comparisons or operations in any transaction, nested or not. */
   txnOps: number;
   hasWrite: boolean;
 }
 
-/** Stops where `raw` is malformed: the decoder stops there too, and reports it. */
+/**
+ * Scans an encoded message. The scan stops where `raw` is malformed; the decoder stops there too, and reports the
+ * error.
+ */
 export function survey(codec: AnyCodec, raw: Uint8Array): Survey {
   const found: Survey = { decodedBytes: 0, txnOps: 0, hasWrite: false };
   try {
@@ -92,7 +98,7 @@ function walk(codec: AnyCodec, reader: Reader, end: number, depth: number, found
   }
 }
 
-/** About the length of a response's encoding. */
+/** Estimates the encoded length of a response. */
 export function encodedBytes(value: unknown): number {
   if (typeof value === 'string' || value instanceof Uint8Array) return value.length + 4;
   if (typeof value !== 'object' || value === null) return 8;

@@ -20,7 +20,7 @@ it('a large response is charged while the transport is full, and no longer once 
   const stream = new MeteredStream(full, budget.forUser('a'), new FakeContext(Buffer.alloc(0), {}), () => {});
   const value = Buffer.alloc(2 * limits.largeMessageBytes);
 
-  // A watch lasts for days, so it must not keep the charge until it ends.
+  // A watch can last for days, so the charge must be released before the stream ends.
   for (let i = 0; i < 3; i++) {
     expect(stream.send({ value })).toBe(false);
     expect(budget.bytes).toBeGreaterThanOrEqual(value.length);

@@ -1,24 +1,24 @@
-// The responses of a stream: a large one is encoded only when the memory budget has granted it.
+// Meters the responses of a stream: a large response is encoded only after the memory budget has granted its size.
 
 import { limits } from '../../limits.js';
 import type { CallContext, ServerStream } from '../../rpc/handlers.js';
 import type { MemoryHold } from '../../rpc/memory-budget.js';
 import { encodedBytes } from './message-size.js';
 
-/** While a response waits for memory, the handler sees a full stream. Responses keep their order. */
+/** While a response waits for memory, the handler sees backpressure. Responses keep their order. */
 export class MeteredStream implements ServerStream<unknown> {
   readonly #out: ServerStream<unknown>;
   readonly #memory: MemoryHold;
   readonly #giveUp: (error: unknown) => void;
-  /** The first of them waits for memory. */
+  /** Unsent responses. The first is waiting for memory. */
   #queue: unknown[] = [];
-  /** Granted for responses that the transport has not passed on yet. */
+  /** Bytes granted for responses that are still in the transport's buffers. */
   #heldBytes = 0;
   #onDrain = (): void => {};
   #endsAfterQueue = false;
   #isOver = false;
 
-  /** `onFailure` tells the handler that this side has ended the stream. */
+  /** `onFailure` notifies the handler that the server has ended the stream. */
   constructor(out: ServerStream<unknown>, memory: MemoryHold, context: CallContext, onFailure: () => void) {
     this.#out = out;
     this.#memory = memory;

@@ -1,5 +1,5 @@
-// Puts the method table under the memory budget: each method gets a gate, large responses wait for memory, and work whose cost
-// is not in its request runs a few at a time.
+// Applies the memory budget to the method table. Each method gets a gate, large responses wait for memory, and requests
+// whose cost is not evident from their size run with limited concurrency.
 
 import { AuthService } from '../../../proto/gen/auth.js';
 import { KVService, type PutRequest, type TxnRequest } from '../../../proto/gen/rpc.js';
@@ -22,7 +22,7 @@ export class Metering {
   readonly #api: Api;
   readonly #budget: MemoryBudget;
   readonly #largeWrites = new Turnstile(limits.largeWritesBytesMax);
-  /** One caller can not fill the queue of password hashes. */
+  /** Limits concurrent logins, so that one caller cannot fill the password hashing queue. */
   readonly #logins = new Turnstile(2 * limits.passwordHashesMax, limits.passwordHashesWaitingMax);
   readonly #readingWrites: UnknownResponses;
 
@@ -32,7 +32,7 @@ export class Metering {
     this.#readingWrites = new UnknownResponses(budget);
   }
 
-  /** `method`: behind the interceptor, so that permissions are checked after any wait here. */
+  /** `method` must already include the interceptor, so that permissions are checked after any wait for memory. */
   meter(method: RpcMethod): RpcMethod {
     const gate = createGate(this.#api, this.#budget, method);
     switch (method.kind) {
@@ -63,7 +63,9 @@ export class Metering {
     return this.#paced(path, info, info.isBulk ? this.#bounded(path, handler) : chargingResponse(info, handler));
   }
 
-  /** A burst of large writes would fill the Raft log's queues, which heartbeats and all other writes share. */
+  /**
+   * Paces large writes. A burst of them would fill the Raft log's queues, which heartbeats and all other writes share.
+   */
   #paced(path: string, info: MethodInfo<never>, handler: Handler): Handler {
     const { timers } = this.#api.services.runtime;
     return (request, context) => {
@@ -85,7 +87,10 @@ export class Metering {
     };
   }
 
-  /** The response of a write comes into being when the write is applied, and can not wait for memory then. */
+  /**
+   * Limits writes that may return large responses. Such a response is built when the write is applied, and cannot wait
+   * for memory then.
+   */
   #bounded(path: string, handler: Handler): Handler {
     const isTxn = path === KVService.txn.path;
     const { services } = this.#api;
@@ -135,7 +140,10 @@ export class Metering {
   }
 }
 
-/** A response that is made of the member's state costs little until it is encoded. That of a write is never refused. */
+/**
+ * Charges a large response to the budget before it is encoded. Until then it only refers to the member's state and
+ * costs little. The response to a write is never rejected.
+ */
 function chargingResponse(info: MethodInfo<never>, handler: Handler): Handler {
   return (request, context) => {
     const result = handler(request, context);
@@ -149,7 +157,7 @@ function chargingResponse(info: MethodInfo<never>, handler: Handler): Handler {
   };
 }
 
-/** A context whose handler also hears when its stream was ended for lack of memory. */
+/** A context that also cancels its handler when the stream is ended for lack of memory. */
 class MeteredContext extends PassedContext implements CallContext {
   readonly #cancels: ((byCaller: boolean) => void)[] = [];
 

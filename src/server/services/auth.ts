@@ -1,4 +1,4 @@
-// etcdserverpb.Auth: users, roles and permissions, and tokens for who knows a password.
+// etcdserverpb.Auth: users, roles, permissions, and password logins that issue tokens.
 
 import { type AuthRoleGrantPermissionRequest, AuthService, type AuthUserAddRequest } from '../../../proto/gen/auth.js';
 import type { UserChangeInit } from '../../../proto/gen/users.js';
@@ -9,7 +9,7 @@ import type { CallContext, RpcMethod } from '../../rpc/handlers.js';
 import type { Api } from '../api.js';
 import { callSignal } from '../streams.js';
 
-/** As etcd lists them. */
+/** Sorts names bytewise, as etcd does. */
 const sorted = (names: Iterable<string>): string[] =>
   [...names].sort((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)));
 
@@ -18,13 +18,15 @@ type Change = Omit<UserChangeInit, 'action'>;
 export function createAuthMethods({ interceptor, answers, services }: Api): RpcMethod[] {
   const { auth } = services;
   const done = () => ({ header: answers.headerNow() });
-  /** The caller must be permitted to read the table that it is shown. */
+  /**
+   * Reads the user table, then authorizes the caller again, because its permissions may have changed during the read.
+   */
   const read = async (context: CallContext) => {
     const table = await auth.read();
     auth.reauthorize(context);
     return table;
   };
-  /** A call that changes users or roles. */
+  /** Creates an RPC that changes users or roles. */
   const change = <Req, ReqInit, Res>(
     method: MethodDescriptor<Req, ReqInit, Res, ReturnType<typeof done>>,
     action: UserAction,
@@ -39,7 +41,7 @@ export function createAuthMethods({ interceptor, answers, services }: Api): RpcM
       );
       return done();
     });
-  /** Before anything is hashed for a name that will be refused. */
+  /** Returns the password hash. An empty name is rejected first, to avoid hashing for a request that will fail. */
   const passwordOf = ({ name, password, hashedPassword, options }: AuthUserAddRequest): Promise<string> | string => {
     if (name === '') throw errors.userEmpty();
     return options?.noPassword === true ? '' : auth.hashOf({ password, hashedPassword });

@@ -7,12 +7,13 @@ import type { NodeServices } from '../../kv/node-services.js';
 import type { RpcMethod } from '../../rpc/handlers.js';
 import type { Api } from '../api.js';
 
-/** Every member by ascending ID (etcd's order); without a name until it has published one. */
+/** Lists all members by ascending ID, as etcd does. A member has no name until it has published one. */
 export function listMembers(services: Pick<NodeServices, 'router'>): Member[] {
   const { store } = services.router.system;
   const { voters, votersOutgoing, learners, learnersNext } = store.confState;
   const { members, removed } = store.memberTable;
-  // States of the first version have a member only once it has published itself.
+  // State written by the first release lists a member only after it has published itself, so add the IDs from the Raft
+  // configuration.
   const ids = new Set([...members.keys(), ...voters, ...votersOutgoing, ...learners, ...learnersNext]);
   return [...ids]
     .filter((id) => !removed.has(id))
@@ -20,7 +21,10 @@ export function listMembers(services: Pick<NodeServices, 'router'>): Member[] {
     .map((id) => members.get(id) ?? { ...Member.empty(), ID: id, isLearner: learners.includes(id) });
 }
 
-/** Peer URLs in etcd's order. Throws invalidMemberUrls for what no peer can be reached under. */
+/**
+ * Returns the peer URLs sorted as in etcd. Throws invalidMemberUrls if the list is empty or has an invalid or duplicate
+ * URL.
+ */
 function checkedUrls(urls: readonly string[]): string[] {
   const valid = (text: string): boolean => {
     if (/^unixs?:\/\/[^\s,?#\0]*[^\s,?#\0/]$/.test(text)) return true;
@@ -31,7 +35,10 @@ function checkedUrls(urls: readonly string[]): string[] {
   return urls.map((url) => url.replace(/\/$/, '')).sort();
 }
 
-/** Of URLs, cluster and time, as etcd's: the same URLs may come and go and come again. */
+/**
+ * Derives an ID from the URLs, the cluster ID and the time, as etcd does, so that a member re-added with the same URLs
+ * gets a new ID.
+ */
 function newMemberId({ clusterId, runtime }: NodeServices, urls: readonly string[]): bigint {
   const text = `${urls.join('')}${clusterId.toString(16)}${runtime.clock.wallMs()}${runtime.random.uint64()}`;
   return createHash('sha1').update(text).digest().readBigUInt64BE(0);
@@ -41,7 +48,7 @@ export function createClusterMethods(api: Api): RpcMethod[] {
   const { interceptor, answers, services } = api;
   const { auth, membership, router } = services;
   const { system } = router;
-  // etcd gives no revision here.
+  // etcd returns no revision in these responses.
   const now = () => ({ header: answers.header(system, 0), members: listMembers(services) });
   return [
     interceptor.unary(ClusterService.memberList, async (request) => {

@@ -1,4 +1,4 @@
-// hexkeep.v1.Server: what clients may rely on beyond etcd's calls.
+// hexkeep.v1.Server: tells clients which extensions to etcd's API this server supports, and how keys are routed.
 
 import { type RoutesResponseInit, ServerService } from '../../../proto/gen/hexkeep.js';
 import { IDEMPOTENCY_CAPABILITY, PIPELINE_CAPABILITY, ROUTES_CAPABILITY } from '../../../proto/metadata.js';
@@ -15,7 +15,7 @@ export function createDescribeMethods({ interceptor, services }: Api): RpcMethod
   const routes = (_request: unknown, context: CallContext): RoutesResponseInit => {
     const { slots, rules: all } = router.routes.view.table;
     const rules = visibleRules(services, context, all);
-    // With the same version, a change is pending first and then in force.
+    // Use the rank, because a change keeps the same table version when it goes from pending to in force.
     const rulesVersion = router.routes.view.rank;
     const leads = router.groups.flatMap(({ leadership }, i) => (leadership.isLeader ? [i + FIRST_PARTITION] : []));
     return { partitions: router.groups.length, rules, rulesVersion, leads, slots };

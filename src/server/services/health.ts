@@ -17,7 +17,7 @@ export function createHealthMethods({ interceptor, health, services }: Api): Rpc
 
   const watchers = new Set<Watcher>();
   let isPolling = false;
-  /** One loop serves all watches, and ends with the last of them. */
+  /** One polling loop serves all health watches, and stops when none is left. */
   const poll = async (): Promise<void> => {
     isPolling = true;
     for (;;) {

@@ -23,7 +23,7 @@ const get = (key: string, extra: object = {}) => call.unary(`${KV}/Range`, { key
 beforeEach(() => start());
 
 describe('Put, Range, DeleteRange', () => {
-  it('carry the whole header', async () => {
+  it('return a complete header', async () => {
     const header = { clusterId: CLUSTER, memberId: MEMBER, revision: 2, raftTerm: 7 };
     expect(await put('a')).toEqual({ header, prevKv: undefined });
     expect((await put('a', 'w', { prevKv: true })).prevKv.value.toString()).toBe('v');
@@ -41,14 +41,14 @@ describe('Put, Range, DeleteRange', () => {
     });
   });
 
-  it('give the current revision with an old read', async () => {
+  it('return the current revision in the header of a historical read', async () => {
     await put('a', '1');
     await put('a', '2');
     const old = await get('a', { revision: 2 });
     expect([old.header.revision, old.kvs[0].value.toString()]).toEqual([3, '1']);
   });
 
-  it('ask the quorum for a linearizable read only', async () => {
+  it('use ReadIndex only for linearizable reads', async () => {
     await get('a', { serializable: true });
     expect(node.readIndexes).toBe(0);
     await get('a');
@@ -58,7 +58,7 @@ describe('Put, Range, DeleteRange', () => {
     await get('a', { serializable: true });
   });
 
-  it('ask nobody while what was asked last is young enough for the caller', async () => {
+  it("skip ReadIndex while the last one is within the client's staleness bound", async () => {
     const young = (ms: string, request: object = {}) =>
       call.unary(`${KV}/Range`, { key: b('a'), ...request }, { 'hexkeep-max-staleness-ms': ms });
     const asked = async (age: string, request?: object): Promise<number> => {
@@ -71,19 +71,22 @@ describe('Put, Range, DeleteRange', () => {
     expect(await asked('500')).toBe(0);
     expect(await asked('0')).toBe(1);
     await node.scheduler.advance(600);
-    // The bound is more than `serializable` asks for.
+    // The staleness bound also applies to a serializable read.
     expect(await asked('500', { serializable: true })).toBe(1);
     const txn = { success: [{ requestRange: { key: b('a') } }] };
     await call.unary(`${KV}/Txn`, txn, { 'hexkeep-max-staleness-ms': '500' });
     expect(node.readIndexes).toBe(3);
   });
 
-  it.each(['', '-1', '1.5', 'soon', '500, 600', '1e3', '9'.repeat(16)])('refuse "%s" as an age', async (age) => {
-    const refusal = await call.refusal(`${KV}/Range`, { key: b('a') }, { 'hexkeep-max-staleness-ms': age });
-    expect(refusal).toBe(
-      '3 hexkeep: hexkeep-max-staleness-ms is no whole number of milliseconds: give one such as 500',
-    );
-  });
+  it.each(['', '-1', '1.5', 'soon', '500, 600', '1e3', '9'.repeat(16)])(
+    'reject "%s" as a staleness bound',
+    async (age) => {
+      const refusal = await call.refusal(`${KV}/Range`, { key: b('a') }, { 'hexkeep-max-staleness-ms': age });
+      expect(refusal).toBe(
+        '3 hexkeep: hexkeep-max-staleness-ms is no whole number of milliseconds: give one such as 500',
+      );
+    },
+  );
 
   it('encode revisions of any size', async () => {
     for (const term of [0, 1, 127, 128, 300, 2 ** 31, 2 ** 40, 2 ** 53 - 1]) {
@@ -134,7 +137,7 @@ describe('Put, Range, DeleteRange', () => {
 });
 
 describe('Compact', () => {
-  it('removes history, and refuses what is gone', async () => {
+  it('removes history, and rejects compacted revisions', async () => {
     for (let i = 0; i < 5; i++) await put('a', String(i));
     const response = await call.unary(`${KV}/Compact`, { revision: 4, physical: true });
     expect(response.header.revision).toBe(6);
@@ -155,7 +158,7 @@ describe('Txn', () => {
   const [VERSION, CREATE, MOD, VALUE, LEASE] = [0, 1, 2, 3, 4];
   const [EQUAL, GREATER, LESS, NOT_EQUAL] = [0, 1, 2, 3];
 
-  it('writes through the log and reads beside it', async () => {
+  it('proposes writes to the log, and serves reads without it', async () => {
     const written = await call.unary(`${KV}/Txn`, {
       compare: [compare('a', VERSION, EQUAL, { version: 0 })],
       success: [{ requestPut: { key: b('a'), value: b('1') } }, { requestRange: { key: b('a') } }],
@@ -186,7 +189,7 @@ describe('Txn', () => {
     expect(node.proposed).toEqual([]);
   });
 
-  // The state machine evaluates the same compares when a put makes it a write: both ways must agree.
+  // The state machine evaluates the same comparisons when the transaction writes. Both code paths must agree.
   it.each([
     [compare('a', VERSION, EQUAL, { version: 2 }), true],
     [compare('a', VERSION, GREATER, { version: 2 }), false],
@@ -217,7 +220,7 @@ describe('Txn', () => {
     expect(read.succeeded).toBe(expected);
   });
 
-  it('reads everything at one revision, and starts again when that is compacted away', async () => {
+  it('reads everything at one revision, and restarts if that revision is compacted', async () => {
     await put('a', '1');
     const range = node.store.rangeAt.bind(node.store);
     let reads = 0;
@@ -240,7 +243,7 @@ describe('Txn', () => {
 });
 
 describe('quota', () => {
-  it('raises NOSPACE once, refuses what grows, and lets the rest work until it is disarmed', async () => {
+  it('raises NOSPACE once, and rejects only requests that add data until the alarm is disarmed', async () => {
     await start({ quotaBytes: 2_000 });
     const grow = async (): Promise<void> => {
       for (let i = 0; ; i++) await put(`k${i}`, 'x'.repeat(100));
@@ -258,21 +261,21 @@ describe('quota', () => {
     await call.unary(`${KV}/Txn`, { success: [{ requestDeleteRange: { key: b('z') } }] });
     await call.unary(`${KV}/Compact`, { revision: node.store.revision, physical: true });
     expect(node.proposed.filter((kind) => kind === CommandKind.alarm)).toHaveLength(1);
-    // There is room again, and still the alarm holds.
+    // The alarm stays active although space has been freed.
     expect(await call.refusal(`${KV}/Put`, { key: b('k0') })).toBe(noSpace);
     const disarmed = await call.unary('/etcdserverpb.Maintenance/Alarm', { action: 2, ...alarm });
     expect(disarmed.alarms).toEqual([alarm]);
     await put('k0');
   });
 
-  it('is not held against a node without one', async () => {
+  it('is not enforced if it is disabled', async () => {
     await start({ quotaBytes: 0 });
     await put('a', 'x'.repeat(500));
   });
 });
 
-describe('who may ask whom', () => {
-  it('refuses a caller that wants a leader while there is none', async () => {
+describe('leaderless members and learners', () => {
+  it('rejects a request that requires a leader while there is none', async () => {
     node.lead(0n);
     const metadata = { hasleader: 'true' };
     const refused = '14 etcdserver: no leader';

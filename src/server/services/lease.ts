@@ -26,7 +26,7 @@ export function createLeaseMethods(api: Api): RpcMethod[] {
     interceptor.bidi(LeaseService.leaseKeepAlive, (input, out) => {
       const unanswered = new Unanswered(input, out);
       input.onMessage(({ ID }) => {
-        // Before the renewal: a keep-alive's revision is never newer than what it renewed.
+        // Take the header first, so that the response's revision is not newer than the renewal.
         const before = answers.headerNow();
         unanswered.add(lessor.keepAlive(ID), (TTL) => out.send({ header: before, ID, TTL }));
       });

@@ -1,4 +1,4 @@
-// hexkeep.v1.Limits: how much callers may ask for.
+// hexkeep.v1.Limits: manages rate limits and quotas.
 
 import { Limit, LimitEach, LimitsService } from '../../../proto/gen/hexkeep.js';
 import { LimitChange, type LimitChangeInit } from '../../../proto/gen/limits.js';
@@ -17,39 +17,39 @@ const ADDRESS = /^(?:\d{1,3}(?:\.\d{1,3}){3}|[\da-f]*:[\da-f]*:[\da-f:.]*)$/i;
 const UNSPECIFIED_ADDRESSES: readonly string[] = ['0.0.0.0', '::'];
 const RATE_MAX = 1_000_000;
 
-/** As connections have it, which know one form of each; undefined: it is none. */
+/** Normalizes an IP address to the form that connections report. Returns undefined if `text` is not a valid address. */
 function addressOf(text: string): string | undefined {
   if (!ADDRESS.test(text)) return undefined;
   const plain = plainAddress(text);
-  const isLong = plain.includes(':');
-  const url = isLong ? `http://[${plain}]` : `http://${plain}`;
+  const isIpv6 = plain.includes(':');
+  const url = isIpv6 ? `http://[${plain}]` : `http://${plain}`;
   if (!URL.canParse(url)) return undefined;
   const found = new URL(url).hostname.replace(/^\[|\]$/g, '');
-  // With zeros before its digits an IPv4 address means another one to some.
-  return isLong || found === plain ? found : undefined;
+  // Reject IPv4 addresses with leading zeros, which some parsers read as octal.
+  return isIpv6 || found === plain ? found : undefined;
 }
 
-/** Undefined: it can be. */
+/** Returns the reason why the limit is invalid, or undefined if it is valid. */
 function problemOf(limit: Limit): string | undefined {
   const { name, address, verb, prefix, each, rate, burst } = limit;
-  if (!NAME.test(name)) return 'the name of a limit has 1 to 64 letters, digits and -_./';
+  if (!NAME.test(name)) return 'the name of a limit must be 1 to 64 letters, digits or -_./';
   if (address !== '' && addressOf(address) === undefined)
-    return 'the address of a limit is an IP address without a port';
+    return 'the address of a limit must be an IP address without a port';
   if (verb !== '' && !LIMITED_VERBS.some((known) => known === verb))
-    return `a limit is for one of the verbs ${LIMITED_VERBS.join(', ')}, or for none`;
-  if (!Object.values(LimitEach).some((known) => known === each)) return 'a limit is for each user, or each address';
-  if (rate > RATE_MAX || burst > RATE_MAX) return `a limit has a rate from 1 to ${RATE_MAX} requests a second`;
+    return `the verb of a limit must be empty or one of ${LIMITED_VERBS.join(', ')}`;
+  if (!Object.values(LimitEach).some((known) => known === each)) return '"each" must be user or address';
+  if (rate > RATE_MAX || burst > RATE_MAX) return `the rate and burst of a limit must not exceed ${RATE_MAX}`;
   if (rate === 0 && !hasQuota(limit))
-    return 'a limit allows a number of requests a second, keys, bytes, history, leases or watches';
+    return 'a limit needs at least one of rate, keys, bytes, history, leases or watches';
   if (rate === 0 && (burst > 0 || each !== LimitEach.TOGETHER))
-    return 'burst and each are for a rate: quotas hold for all callers together';
+    return 'burst and each require a rate; quotas apply to all callers together';
   if (hasQuota(limit) && prefix.length === 0)
     return 'a quota for keys, bytes, history, leases or watches needs a prefix';
   const reason = whyIneffective(limit);
   return reason && `this limit would have no effect: ${reason}`;
 }
 
-/** Undefined: every term of the limit can refuse some request. */
+/** Returns the reason why part of the limit could never reject a request, or undefined if every part can. */
 function whyIneffective(limit: Limit): string | undefined {
   const { verb, prefix, address, watches } = limit;
   if ((verb === 'auth' || verb === 'renew') && prefix.length > 0)
@@ -80,7 +80,7 @@ export function createLimitMethods({ interceptor, answers, services }: Api): Rpc
     interceptor.unary(LimitsService.set, ({ limit = Limit.empty() }, context) => {
       const problem = problemOf(limit);
       if (problem !== undefined) throw errors.invalidLimit(problem);
-      // Members of earlier releases would ignore it.
+      // Members of earlier releases would ignore the history quota.
       if (limit.historyBytes > 0 && system.store.memberTable.incarnation === 0n) throw errors.historyQuotaUnsupported();
       const address = addressOf(limit.address) ?? '';
       return change({ name: limit.name, limit: encodeLimit({ ...limit, address }) }, context);

@@ -33,8 +33,8 @@ export function createLockMethods(api: Api): RpcMethod[] {
       return answers.message(router.forKey(request.key), revision);
     }),
     interceptor.unary(LocksService.acquire, async ({ name, lease, kind, permits: count, onlyTry }, context) => {
-      const wish = { name, lease, admission: admissionOf(kind, count), onlyTry };
-      const held = await locks.acquire(wish, callSignal(context), auth.requesterOf(context));
+      const lockRequest = { name, lease, admission: admissionOf(kind, count), onlyTry };
+      const held = await locks.acquire(lockRequest, callSignal(context), auth.requesterOf(context));
       if (held === undefined) return { header: answers.headerNow(), acquired: false };
       const { key, token, revision } = held;
       return { header: answers.header(router.forKey(key), revision), acquired: true, key, token, lease: held.lease };

@@ -24,15 +24,16 @@ import type { Api } from '../api.js';
 import { callSignal, pacedSend, whileWanted } from '../streams.js';
 
 /**
- * Of the keys at one revision, on this member alone. Over several partitions it is a cut of the cluster as well: the
- * member asks what it may have missed before it looks, and the hashes of the partitions are hashed in their order.
+ * Hashes the keys at one revision. With a single partition this uses only local state. With several, the member first
+ * catches up with each partition, so that the hash covers a consistent cut, and then combines their hashes in partition
+ * order.
  */
-async function hashKv(services: NodeServices, asked: number): Promise<HashResult> {
+async function hashKv(services: NodeServices, requestedRevision: number): Promise<HashResult> {
   const { router, revisions } = services;
-  if (revisions === undefined) return router.system.store.hashKv(asked);
+  if (revisions === undefined) return router.system.store.hashKv(requestedRevision);
   const now = await revisions.current();
-  if (asked > now) throw errors.futureRevision();
-  const hashRevision = asked > 0 ? asked : now;
+  if (requestedRevision > now) throw errors.futureRevision();
+  const hashRevision = requestedRevision > 0 ? requestedRevision : now;
   const parts = await withGroupsInUse(services, async (groups) => {
     await Promise.all(groups.map((group) => group.reader.closedRevision()));
     return Promise.all(groups.map(async ({ id, reader }) => ({ id, ...(await reader.hashKv(hashRevision)) })));
@@ -40,7 +41,10 @@ async function hashKv(services: NodeServices, asked: number): Promise<HashResult
   return { hash: hashOfAll(parts), compactRevision: Math.max(...parts.map((p) => p.compactRevision)), hashRevision };
 }
 
-/** Members may differ in which of the partitions that hold nothing they ask: their hash is 0, and changes nothing. */
+/**
+ * Combines partition hashes. Members may differ in which empty partitions they include, so those (hash 0) do not affect
+ * the result.
+ */
 export function hashOfAll(parts: readonly { readonly id: number; readonly hash: number }[]): number {
   const filled = parts.filter(({ hash }) => hash !== 0);
   const bytes = Buffer.alloc(4 * Math.max(1, ...filled.map(({ id }) => id)));
@@ -51,7 +55,7 @@ export function hashOfAll(parts: readonly { readonly id: number; readonly hash: 
 const RELEASE = /^\d+\.\d+(\.\d+)?$/;
 const ALARM_NAMES = new Map<number, string>(Object.entries(AlarmType).map(([name, value]) => [value, name]));
 
-/** An alarm as Status reports it: the text that etcd's protobuf library makes of it, last space included. */
+/** Formats an alarm for Status exactly as etcd's protobuf library does, including the trailing space. */
 function alarmText(alarm: AlarmMember): string {
   return `memberID:${alarm.memberID} alarm:${ALARM_NAMES.get(alarm.alarm) ?? alarm.alarm} `;
 }
@@ -76,7 +80,8 @@ export function createMaintenanceMethods(api: Api): RpcMethod[] {
 
   // A request that times out leaves its work running, so retries share one run and do not pile up.
   const defragment = coalesced(async (): Promise<void> => {
-    // All groups at once: an encrypted store is compacted as a whole, and then only once.
+    // Defragment all groups concurrently: an encrypted store is compacted as a whole, and concurrent calls share one
+    // compaction.
     const groups = [...new Set([system, ...router.inUse])];
     const outcomes = await Promise.allSettled(groups.map((group) => group.store.defragment()));
     for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason;
@@ -84,7 +89,7 @@ export function createMaintenanceMethods(api: Api): RpcMethod[] {
 
   return [
     interceptor.unary(MaintenanceService.alarm, async (request, context) => {
-      // etcd 3.4 answers this one without a header (seen).
+      // etcd 3.4 was observed to send this response without a header.
       return { header: undefined, alarms: await alarm(request, context) };
     }),
     interceptor.unary(MaintenanceService.status, () => {
@@ -103,15 +108,15 @@ export function createMaintenanceMethods(api: Api): RpcMethod[] {
         errors: raft.leader === 0n ? [errors.noLeader().message, ...problems] : problems,
         isLearner: interceptor.isLearner,
         storageVersion: clusterVersionOf(reportedVersion),
-        // Below 0 there is none, as in the flag.
+        // A negative value means no quota, as with --quota-backend-bytes.
         dbSizeQuota: system.store.quotaBytes || -1,
-        // etcdctl 3.6 ends when it is missing.
+        // etcdctl 3.6 crashes if this field is missing.
         downgradeInfo: { enabled: false, targetVersion: '' },
       };
     }),
     interceptor.unary(MaintenanceService.defragment, async (_request, context) => {
       await whileWanted(defragment(), context);
-      // Nor this one.
+      // etcd 3.4 sends this response without a header.
       return { header: undefined };
     }),
     interceptor.unary(MaintenanceService.hash, async () => {
@@ -134,7 +139,7 @@ export function createMaintenanceMethods(api: Api): RpcMethod[] {
     interceptor.unary(MaintenanceService.downgrade, ({ action, version }) => {
       if (action === DowngradeAction.CANCEL) throw errors.noDowngrade();
       if (!RELEASE.test(version)) throw errors.downgradeVersionFormat();
-      // Members of any releases work together without being told before.
+      // No target version is accepted: members of different releases interoperate without a downgrade step.
       throw errors.downgradeVersion();
     }),
     interceptor.unary(MaintenanceService.moveLeader, async (request) => {
@@ -143,11 +148,11 @@ export function createMaintenanceMethods(api: Api): RpcMethod[] {
       const { voters } = main.store.confState;
       if (request.targetID === memberId || !voters.includes(request.targetID)) throw errors.badLeaderTransferee();
       await main.transferLeadership(request.targetID);
-      // Whoever asks for that wants this member to lead nothing. Leaders are spread again by and by, so that one that can
-      // not be moved is no failure.
-      const follow = (group: GroupHandle): boolean =>
+      // The operator wants this member to lead no group, so transfer the others too. Leaders are rebalanced over time,
+      // so a failed transfer is not an error.
+      const canTransfer = (group: GroupHandle): boolean =>
         group.leadership.isLeader && group.store.confState.voters.includes(request.targetID);
-      const others = [system, ...router.groups].filter((group) => group !== main && follow(group));
+      const others = [system, ...router.groups].filter((group) => group !== main && canTransfer(group));
       await Promise.allSettled(others.map((group) => group.transferLeadership(request.targetID)));
       return { header: answers.headerNow() };
     }),

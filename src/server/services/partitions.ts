@@ -1,4 +1,4 @@
-// hexkeep.v1.Partitions: which groups there are, and where a key belongs.
+// hexkeep.v1.Partitions: lists, moves, splits and merges partitions, and locates keys.
 
 import { type PartitionInit, PartitionsService } from '../../../proto/gen/hexkeep.js';
 import type { SlotMoveInit } from '../../../proto/gen/routing.js';
@@ -19,7 +19,7 @@ export function createPartitionMethods(api: Api): RpcMethod[] {
   const describe = async (group: GroupHandle): Promise<PartitionInit> => {
     const slotsOwned = router.groups.includes(group) ? router.routes.view.slots.slotsOf(group.id) : 0;
     if (group !== system && !services.hasGroup(group.id)) return { number: group.id, slots: slotsOwned };
-    if (!group.isHere) return { number: group.id, slots: slotsOwned, ...(await heard(group)) };
+    if (!group.isHere) return { number: group.id, slots: slotsOwned, ...(await describeRemote(group)) };
     const { store, leadership } = group;
     return {
       number: group.id,
@@ -34,12 +34,15 @@ export function createPartitionMethods(api: Api): RpcMethod[] {
       slots: slotsOwned,
     };
   };
-  /** Of a partition that this member holds no copy of: what its leader says, else who should hold it. */
-  const heard = async (group: GroupHandle): Promise<PartitionInit> => {
-    const standing = await queryStanding(group, limits.standingAskMs).catch(() => undefined);
-    if (standing === undefined) return { voters: [...(system.store.placement.voters.get(group.id) ?? [])] };
-    const { voters, learners } = confOf(standing);
-    return { ...standing, voters: [...voters], learners: [...learners] };
+  /**
+   * Describes a partition without a local replica: the status from its leader or, failing that, the voters in the
+   * placement table.
+   */
+  const describeRemote = async (group: GroupHandle): Promise<PartitionInit> => {
+    const remoteStatus = await queryStanding(group, limits.standingAskMs).catch(() => undefined);
+    if (remoteStatus === undefined) return { voters: [...(system.store.placement.voters.get(group.id) ?? [])] };
+    const { voters, learners } = confOf(remoteStatus);
+    return { ...remoteStatus, voters: [...voters], learners: [...learners] };
   };
   const { placement } = services;
   const edits = new RoutingEdits(services);
@@ -80,7 +83,9 @@ export function createPartitionMethods(api: Api): RpcMethod[] {
       if (key.length === 0) throw errors.emptyKey();
       if (!mayLocate(services, context, key)) throw errors.permissionDenied();
       const group = router.forKey(key);
-      const { leaderMemberId } = group.isHere ? { leaderMemberId: group.leadership.leader } : await heard(group);
+      const { leaderMemberId } = group.isHere
+        ? { leaderMemberId: group.leadership.leader }
+        : await describeRemote(group);
       const location = router.routes.view.slots.locate(key);
       return { header: answers.headerNow(), ...location, partition: group.id, leaderMemberId };
     }),

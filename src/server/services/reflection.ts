@@ -1,4 +1,4 @@
-// Server reflection, v1 and v1alpha: the two differ in nothing but their name.
+// gRPC server reflection, v1 and v1alpha. The two versions differ only in name.
 
 import { type FileDescriptor, fileDescriptors } from '../../../proto/gen/descriptors.js';
 import {
@@ -16,7 +16,7 @@ const bySymbol = new Map(fileDescriptors.flatMap((file) => file.symbols.map((sym
 
 const serviceNames = fileDescriptors.flatMap((file) => file.services).sort();
 
-/** The file and what it imports, each once: a client that asks for one needs all of them. */
+/** Returns the file and its transitive imports, each once, because a client needs all of them. */
 function closure(file: FileDescriptor): Uint8Array[] {
   const seen = new Set<string>();
   const add = (next: FileDescriptor | undefined): void => {
@@ -33,7 +33,7 @@ function describe(file: FileDescriptor | undefined, what: string): ServerReflect
   return { fileDescriptorResponse: { fileDescriptorProto: closure(file) } };
 }
 
-function answer(request: ServerReflectionRequest): ServerReflectionResponseInit {
+function respondTo(request: ServerReflectionRequest): ServerReflectionResponseInit {
   if (request.listServices !== undefined) {
     return { listServicesResponse: { service: serviceNames.map((name) => ({ name })) } };
   }
@@ -53,7 +53,7 @@ function answer(request: ServerReflectionRequest): ServerReflectionResponseInit 
 const reflect: BidiHandler<ServerReflectionRequest, ServerReflectionResponseInit> = (input, out) => {
   out.onDrain(() => input.resume());
   input.onMessage((request) => {
-    if (!out.send({ validHost: request.host, originalRequest: request, ...answer(request) })) input.pause();
+    if (!out.send({ validHost: request.host, originalRequest: request, ...respondTo(request) })) input.pause();
   });
   input.onEnd(() => out.end());
 };

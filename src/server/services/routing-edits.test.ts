@@ -16,7 +16,7 @@ import { RoutingEdits } from './routing-edits.js';
 const auth = { callerOf: () => ({ user: '', since: 0, isServer: false }) };
 const SPLIT = { slots: { from: 1, to: 2 } };
 
-/** With this many ms until the deadline. */
+/** A call context with `deadlineMs` left until its deadline. */
 const contextOf = (deadlineMs?: number): FakeContext =>
   Object.assign(new FakeContext(Buffer.alloc(0), {}), { deadlineMs });
 
@@ -44,12 +44,12 @@ it.each([
   context.cancel();
   await scheduler.advance(100);
   expect(await refused).toEqual(errors.keysMoving());
-  // Clients would ask again.
+  // Clients would otherwise retry automatically.
   expect(errors.keysMoving().retryable).toBe(false);
 });
 
 describe('near the deadline', () => {
-  /** The leader answers with `refusal`. */
+  /** Submits `request` to a leader that rejects it with `refusal`. */
   async function asked(request: RoutingEditInit, deadlineMs: number, refusal: Error) {
     const scheduler = new Scheduler();
     const timeoutsMs: number[] = [];
@@ -64,19 +64,22 @@ describe('near the deadline', () => {
     return { error: outcome.error, leastMs: Math.min(...timeoutsMs) };
   }
 
-  it.each([150, 1_020])('of %i ms the leader is asked only with time for its answer', async (deadlineMs) => {
-    const { error, leastMs } = await asked(SPLIT, deadlineMs, errors.keysMoving());
-    expect(error).toBe(errors.keysMoving().message);
-    expect(leastMs).toBeGreaterThanOrEqual(limits.moveRetryMs);
-  });
+  it.each([150, 1_020])(
+    'of %i ms, a request goes to the leader only if there is time for its response',
+    async (deadlineMs) => {
+      const { error, leastMs } = await asked(SPLIT, deadlineMs, errors.keysMoving());
+      expect(error).toBe(errors.keysMoving().message);
+      expect(leastMs).toBeGreaterThanOrEqual(limits.moveRetryMs);
+    },
+  );
 
-  it('who only counts is not told that keys may move', async () => {
+  it('a count that times out does not report that keys may move', async () => {
     const { error } = await asked({ add: parseRule('k/ +1'), countsOnly: true }, 1_000, errors.timeout());
     expect(error).toBe(errors.timeout().message);
   });
 });
 
-describe('whoever asks for a change learns what becomes of it', () => {
+describe('the client learns the outcome of', () => {
   let cluster: MovingCluster;
   let edits: RoutingEdits;
   afterEach(() => cluster.close());
@@ -91,7 +94,7 @@ describe('whoever asks for a change learns what becomes of it', () => {
     const context = contextOf(deadlineMs);
     return track(edits.ask(request, noWait, context).then((edited) => edits.whenDone(edited, noWait, context)));
   };
-  /** `fn` runs when the change has begun, and no key has moved. */
+  /** Runs `fn` after the change has begun and before any key has moved. */
   const whenBegun = (fn: () => Promise<unknown>): void => {
     const group = cluster.partition(1);
     const { callLeader } = group;
@@ -120,7 +123,7 @@ describe('whoever asks for a change learns what becomes of it', () => {
     expect(asked).toEqual({ error: errors.keysStay().message });
   });
 
-  it('one that the next leader drops', async () => {
+  it('a change that the next leader aborts', async () => {
     await start();
     cluster.partition(1).lost.add(PeerMethod.txnMove);
     const asked = ask(SPLIT, true);
@@ -132,7 +135,7 @@ describe('whoever asks for a change learns what becomes of it', () => {
     expect(asked).toEqual({ error: errors.rulesUnanswered().message });
   });
 
-  it('one that has moved its first keys, and goes on: noWait answers then', async () => {
+  it('a change that has moved its first keys, which is when noWait returns', async () => {
     await start();
     const { routing } = cluster.system.store;
     routing.onChange(() => {
@@ -143,7 +146,7 @@ describe('whoever asks for a change learns what becomes of it', () => {
     expect(asked.value).toMatchObject({ rules: [], pending: true });
   });
 
-  it.each([true, false])('one that is not decided in time: noWait %s', async (noWait) => {
+  it.each([true, false])('a change that is not decided in time, as unknown: noWait %s', async (noWait) => {
     await start();
     cluster.partition(1).lost.add(PeerMethod.txnMove);
     const asked = ask(SPLIT, noWait, 2_000);
@@ -151,7 +154,7 @@ describe('whoever asks for a change learns what becomes of it', () => {
     expect(asked).toEqual({ error: errors.routingOpen().message });
   });
 
-  it('one that is over, when the next one has begun', async () => {
+  it('a completed change, even if the next one has begun', async () => {
     await start();
     const asked = ask(SPLIT, false);
     const { routing } = cluster.system.store;

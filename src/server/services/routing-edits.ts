@@ -1,4 +1,4 @@
-// Changes of routing that clients ask for, and how they wait until the keys have moved.
+// Submits clients' routing changes to the system group's leader, and waits for the resulting key moves.
 
 import type { RoutingRule } from '../../../proto/gen/hexkeep.js';
 import { RoutingEdit, RoutingEdited, type RoutingEditInit, RoutingTable } from '../../../proto/gen/routing.js';
@@ -15,69 +15,75 @@ import { callSignal } from '../streams.js';
 
 const tableOf = ({ table }: RoutingEdited): RoutingTable => table ?? RoutingTable.empty();
 
-/** What callers are told of a change that was not refused. */
+/** The result of an accepted routing change. */
 export interface Outcome {
-  /** In force. */
+  /** The rules now in force. */
   readonly rules: readonly RoutingRule[];
-  /** Its keys are still moving, and nothing can stop that. */
+  /** Keys are still moving, but the change can no longer be aborted. */
   readonly pending: boolean;
 }
 
-/** The leader may have begun with the change, or begin yet. */
-const OPEN = [errors.timeout, errors.timeoutConnectionLost, errors.leaderChanged];
+/** Errors with an unknown outcome: the leader may have started the change, or may still start it. */
+const UNKNOWN_OUTCOME_ERRORS = [errors.timeout, errors.timeoutConnectionLost, errors.leaderChanged];
 
 export class RoutingEdits {
   readonly #services: Pick<NodeServices, 'auth' | 'router' | 'runtime'>;
-  /** Called with every table that the system group has. */
-  readonly #followers = new Set<() => void>();
+  /** Listeners that are called on every change of the system group's routing table. */
+  readonly #tableListeners = new Set<() => void>();
 
   constructor(services: Pick<NodeServices, 'auth' | 'router' | 'runtime'>) {
     this.#services = services;
     services.router.system.store.routing.onChange(() => {
-      for (const follow of this.#followers) follow();
+      for (const follow of this.#tableListeners) follow();
     });
   }
 
   /**
-   * Resolves when the change is made, has begun to move keys, or was refused for them. One that moves keys already is waited for, unless
-   * `noWait`. Rejects with RpcError.
+   * Submits a change. Resolves when it is complete, has started to move keys, or was refused because keys would have to
+   * move. If an earlier change is still moving keys, waits for it unless `noWait` is set. Rejects with RpcError.
    */
   async ask(request: RoutingEditInit, noWait: boolean, context: CallContext): Promise<RoutingEdited> {
-    // To make what an attempt with an open outcome has made would be refused, or make more of it.
+    // Removals and slot moves are not idempotent: a retry after an unknown outcome could be rejected, or move more
+    // slots.
     const once = request.remove !== undefined || request.slots !== undefined;
-    // Counting changes nothing, and is not only for root.
+    // Counting changes nothing and does not require root, so no caller is attached.
     const caller = request.countsOnly === true ? undefined : this.#services.auth.callerOf(context);
     const body = withCaller(RoutingEdit.encode(request), caller);
     const { system } = this.#services.router;
-    const leftMs = this.#patience(context);
+    const leftMs = this.#timeLeft(context);
     for (;;) {
       const timeoutMs = Math.min(leftMs(), limits.requestTimeoutMs);
       try {
         return RoutingEdited.decode(await system.callLeader(PeerMethod.routingChange, body, timeoutMs, once));
       } catch (error) {
-        if (request.countsOnly !== true && OPEN.some((kind) => kind.is(error))) throw errors.routingOpen();
+        if (request.countsOnly !== true && UNKNOWN_OUTCOME_ERRORS.some((kind) => kind.is(error)))
+          throw errors.routingOpen();
         if (!errors.keysMoving.is(error) || noWait) throw error;
         await this.#pause();
-        // Without time for its answer another attempt would leave open what is certain now.
+        // A retry without enough time for its response would turn this definite failure into an unknown outcome.
         if (leftMs() < limits.moveRetryMs) throw error;
       }
     }
   }
 
-  /** How many keys a new rule would move, as far as the caller waits. Changes nothing. Rejects with RpcError. */
+  /**
+   * Counts the keys that a new rule would move, stopping at the caller's deadline. Changes nothing. Rejects with
+   * RpcError.
+   */
   async count(add: RoutingRule, context: CallContext): Promise<RoutingEdited & Pick<KeysCounted, 'isPart'>> {
     const planned = await this.ask({ add, countsOnly: true, plan: true }, true, context);
     const { table } = planned;
-    // An earlier release has counted itself.
+    // A leader on an earlier release counts the keys itself and returns no pending table.
     if (table?.pending !== true) return { ...planned, isPart: false };
     const { router, runtime } = this.#services;
-    const counted = await countConflictingKeys(router.groups, table, this.#patience(context), runtime.timers);
+    const counted = await countConflictingKeys(router.groups, table, this.#timeLeft(context), runtime.timers);
     return { ...planned, ...counted };
   }
 
   /**
-   * Resolves when no key of this change has to move any more, or the caller waits no longer; with `noWait` when the first ones have
-   * moved, since it may be dropped until then (I5). Rejects with why it was dropped, or with routingOpen.
+   * Resolves when all keys of this change have moved, or the caller stops waiting. With `noWait`, resolves once the
+   * first keys have moved, because the change may be aborted until then (I5). Rejects with the reason for an abort, or
+   * with routingOpen if the outcome is unknown.
    */
   async whenDone(edited: RoutingEdited, noWait: boolean, context: CallContext): Promise<Outcome> {
     const begun = tableOf(edited);
@@ -87,25 +93,26 @@ export class RoutingEdits {
       version < begun.version || (version === begun.version && pending);
     let last = begun;
     let hasAlarm = false;
-    // The next change may begin soon after this one: its outcome is looked at in the turn in which it comes.
+    // The next change may start soon after this one, so capture the outcome in the event-loop tick in which it is
+    // applied.
     const follow = (): void => {
       if (!isUnderWay(last)) return;
       last = store.routing.table;
       hasAlarm = store.alarms.length > 0;
     };
     const isBegun = (): boolean => last.version === begun.version && last.step > 0;
-    this.#followers.add(follow);
+    this.#tableListeners.add(follow);
     follow();
-    const leftMs = this.#patience(context);
+    const leftMs = this.#timeLeft(context);
     while (isUnderWay(last) && !(noWait && isBegun()) && leftMs() > 0) await this.#pause();
-    this.#followers.delete(follow);
+    this.#tableListeners.delete(follow);
     if (isUnderWay(last)) {
       if (!isBegun()) throw errors.routingOpen();
       return last;
     }
     const { rules } = last;
     if (isInForce(begun, last)) return { rules, pending: false };
-    // This node has missed what became of the change, and others have come since.
+    // This node missed the outcome of the change, and later changes have been applied since.
     if (last.version !== begun.version) throw errors.routingOpen();
     throw hasAlarm ? errors.keysStay() : errors.rulesUnanswered();
   }
@@ -114,8 +121,11 @@ export class RoutingEdits {
     return sleep(this.#services.runtime.timers, limits.moveRetryMs / 2);
   }
 
-  /** How long the caller still waits. It ends a little before the deadline: somebody listens then. */
-  #patience(context: CallContext): () => number {
+  /**
+   * Returns a function that gives the time left to wait. It reaches 0 shortly before the deadline, so that the client
+   * still gets the response.
+   */
+  #timeLeft(context: CallContext): () => number {
     const { clock } = this.#services.runtime;
     const { deadlineMs = Number.POSITIVE_INFINITY } = context;
     const endMs = clock.monotonicMs() + deadlineMs - Math.min(2 * limits.moveRetryMs, deadlineMs / 4);
@@ -124,7 +134,7 @@ export class RoutingEdits {
   }
 }
 
-/** Whether a later table has what the pending one was to bring. */
+/** Whether a later table has the rules and slots that the pending change was to install. */
 const isInForce = ({ next, nextSlots }: RoutingTable, { rules, slots }: RoutingTable): boolean =>
   sameRules(next, rules) &&
   slots.length === nextSlots.length &&

@@ -1,4 +1,4 @@
-// hexkeep.v1.Routing: the rules by which keys belong together.
+// hexkeep.v1.Routing: manages the routing rules, which determine the keys that share a partition.
 
 import { RoutingService } from '../../../proto/gen/hexkeep.js';
 import type { RoutingEdited } from '../../../proto/gen/routing.js';
@@ -11,8 +11,8 @@ import { visibleRules } from '../limits/visibility.js';
 import { RoutingEdits } from './routing-edits.js';
 
 /**
- * What keeps a change from being made; undefined: nothing does. `what`: the change, as the subject of a sentence. `isPart`: there may be
- * more keys in its way.
+ * Returns the reason why a change is refused, or undefined if it is allowed. `what` names the change as the subject of
+ * a sentence. `isPart` means that the count of conflicting keys is only a lower bound.
  */
 function refusalOf(
   { keys, example, table, canMove }: RoutingEdited,
@@ -21,7 +21,7 @@ function refusalOf(
 ): string | undefined {
   if (keys === 0 || canMove || table?.moving === true) return undefined;
   const [them, it] = keys === 1 ? ['a key', 'it'] : [`${isPart ? 'at least ' : ''}${keys} keys`, 'them'];
-  return `${what} would move ${them}, such as "${Buffer.from(example)}": start all members, with this version, and the cluster moves ${it}. Nothing was changed`;
+  return `${what} would move ${them}, such as "${Buffer.from(example)}": the cluster can move ${it} only when all members are running this version. Nothing was changed`;
 }
 
 export function createRoutingMethods(api: Api): RpcMethod[] {
@@ -46,7 +46,7 @@ export function createRoutingMethods(api: Api): RpcMethod[] {
       try {
         found = await edits.count(add, context);
       } catch (error) {
-        // What can not be, whatever keys there are, is an answer here.
+        // Check reports an invalid rule in its response instead of failing.
         if (!(error instanceof RpcError) || error.code === Code.unavailable) throw error;
         return { header: answers.headerNow(), refused: error.message.replace('hexkeep: ', '') };
       }
@@ -62,7 +62,7 @@ export function createRoutingMethods(api: Api): RpcMethod[] {
     }),
     interceptor.unary(RoutingService.remove, async ({ prefix: remove, noWait }, context) => {
       const edited = await edits.ask({ remove }, noWait, context);
-      return change(edited, `to remove the rule for "${Buffer.from(remove)}"`, noWait, context);
+      return change(edited, `removing the rule for "${Buffer.from(remove)}"`, noWait, context);
     }),
   ];
 

@@ -1,4 +1,4 @@
-// hexkeep.v1.Sessions: leases in milliseconds, which end soon after their holder's connection.
+// hexkeep.v1.Sessions: leases with millisecond TTLs that expire soon after their holder's connection closes.
 
 import { SessionsService } from '../../../proto/gen/hexkeep.js';
 import { LEASE_COST_BYTES } from '../../kv/writes.js';
@@ -10,12 +10,12 @@ import type { Api } from '../api.js';
 import { InterceptedStream } from '../interceptor.js';
 import { Unanswered } from '../streams.js';
 
-/** A lease that lives as long as a stream. */
+/** A lease that is bound to a stream. */
 interface Held {
   readonly id: bigint;
   readonly renewal: number;
   readonly graceMs: number;
-  /** Of its renewals over this stream, between which there was none from elsewhere. */
+  /** Number of consecutive renewals on this stream, with none from elsewhere in between. */
   readonly count: number;
   readonly firstAtMs: number;
 }
@@ -25,10 +25,10 @@ export function createSessionMethods(api: Api): RpcMethod[] {
   const { auth, lessor, router, runtime } = api.services;
   const abandon = (leases: Iterable<Held>, context: CallContext): void => {
     const nowMs = runtime.clock.monotonicMs();
-    const word = ({ id, renewal, graceMs, count, firstAtMs }: Held): Abandoned => {
+    const toAbandoned = ({ id, renewal, graceMs, count, firstAtMs }: Held): Abandoned => {
       return { id, renewal, graceMs, run: { count, ms: nowMs - firstAtMs } };
     };
-    const abandoned = Array.from(leases, word);
+    const abandoned = Array.from(leases, toAbandoned);
     const who = context instanceof InterceptedStream ? context.caller : undefined;
     if (who === undefined || who.isRoot) return lessor.abandon(abandoned);
     // Cutting a lease short deletes its keys, including those attached after this stream was checked.
@@ -36,7 +36,7 @@ export function createSessionMethods(api: Api): RpcMethod[] {
       owner === undefined ? isPermitted : owner.name === who.user.name;
     const writable = who.intervals('write');
     const inspected = abandoned.map(async (one) => {
-      // Without a result the lease lasts for its TTL.
+      // If the inspection fails, the lease is not shortened and lasts for its TTL.
       const found =
         lessor.inspectHere(one.id, writable) ?? (await lessor.inspect(one.id, writable).catch(() => undefined));
       return found !== undefined && mayShorten(found) ? [one] : [];
@@ -51,10 +51,10 @@ export function createSessionMethods(api: Api): RpcMethod[] {
       return { header: answers.header(router.system, answers.newest(granted.revision)), lease: granted.id, ttlMs };
     }),
     interceptor.bidi(SessionsService.keep, (input, out, context) => {
-      /** Those that live as long as this stream. */
+      /** The leases bound to this stream. */
       const held = new Map<bigint, Held>();
       const unanswered = new Unanswered(input, out);
-      /** The caller went without a word. */
+      /** The client disconnected or cancelled without half-closing the stream. */
       let isGone = false;
       const renewed = (id: bigint, { renewal }: Renewal, graceMs: number): Held => {
         const before = held.get(id);
@@ -64,7 +64,10 @@ export function createSessionMethods(api: Api): RpcMethod[] {
           : { count: 1, firstAtMs: runtime.clock.monotonicMs() };
         return { ...run, id, renewal, graceMs };
       };
-      /** Renewed when the caller was gone already. One that came another way between these two has a holder who lives. */
+      /**
+       * Handles a renewal that completed after the client disconnected. If another renewal came from elsewhere since
+       * this stream's previous one, the holder is alive and the lease is not shortened.
+       */
       const endLate = (last: Held): void => {
         if (held.get(last.id)?.renewal !== last.renewal - 1) return;
         held.set(last.id, last);
@@ -72,7 +75,7 @@ export function createSessionMethods(api: Api): RpcMethod[] {
       };
       context.onCancel((byCaller) => {
         unanswered.end();
-        // What this side gives up for a reason of its own says nothing about the holder.
+        // A cancellation by the server does not mean that the holder is gone.
         isGone = byCaller;
         if (isGone) abandon(held.values(), context);
       });
@@ -87,7 +90,7 @@ export function createSessionMethods(api: Api): RpcMethod[] {
         });
       });
       input.onEnd(() => {
-        // It leaves its leases, and means to.
+        // A half-close is deliberate, so the leases are unbound and keep their full TTL.
         held.clear();
         unanswered.end();
       });

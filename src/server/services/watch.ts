@@ -1,4 +1,4 @@
-// etcdserverpb.Watch: joins a client's stream to the watch hub.
+// etcdserverpb.Watch: connects a client's stream to the watch hub.
 
 import { WatchResponse, WatchService } from '../../../proto/gen/rpc.js';
 import { CODE_NAMES, toldOf } from '../../errors.js';
@@ -7,8 +7,8 @@ import type { RpcMethod } from '../../rpc/handlers.js';
 import { eventBytes } from '../../watch/response.js';
 import type { Api } from '../api.js';
 
-/** How Go's clients read the status in a reason (etcd sends it so). */
-const inGo = ({ code, message }: ReturnType<typeof toldOf>): string =>
+/** Formats a cancel reason as a Go gRPC error string. etcd sends this form, and Go clients parse it. */
+const toGoErrorText = ({ code, message }: ReturnType<typeof toldOf>): string =>
   `rpc error: code = ${CODE_NAMES[code]} desc = ${message}`;
 
 export function createWatchMethods(api: Api): RpcMethod[] {
@@ -35,8 +35,8 @@ export function createWatchMethods(api: Api): RpcMethod[] {
       // the call closes its watches.
       context.onCancel(() => stream.close());
       input.onRefused(({ createRequest }, error) => {
-        // The other watches of the stream go on.
-        if (createRequest !== undefined) stream.refuse(inGo(toldOf(error)));
+        // Reject only this watch; the stream's other watches continue.
+        if (createRequest !== undefined) stream.refuse(toGoErrorText(toldOf(error)));
         return createRequest !== undefined;
       });
       input.onMessage((request) => stream.request(request));
