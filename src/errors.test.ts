@@ -1,36 +1,72 @@
 import { describe, expect, it } from 'vitest';
 import { Code, decodeError, errors, RpcError, toldOf } from './errors.js';
 
-/** All that are made without arguments. */
+/** The table entries that have a fixed message. */
 const known = Object.entries(errors).flatMap(([name, kind]) => ('is' in kind ? [{ name, kind }] : []));
 
 describe('errors', () => {
-  it.each(known)('$name is recognised, here and behind the wire, and as no other', ({ kind }) => {
+  it.each(known)('$name is recognised locally and after decoding, and by no other entry', ({ kind }) => {
     const { code, message } = kind();
-    const told = decodeError(code, message);
-    expect(told).toMatchObject({ code, message });
-    for (const error of [kind(), told]) {
+    const decoded = decodeError(code, message);
+    expect(decoded).toMatchObject({ code, message });
+    for (const error of [kind(), decoded]) {
       expect(known.filter((other) => other.kind.is(error)).map((other) => other.kind)).toEqual([kind]);
     }
   });
 
-  it.each(['r', 'ä', '😀'])('that echo long input (%s) keep both ends, and whole characters', (character) => {
-    const text = `the prefix "${character.repeat(100_000)}" is too long`;
-    for (const error of [new RpcError(Code.invalidArgument, text), new Error(text)]) {
-      const { message } = toldOf(error);
-      expect(message).toMatch(
-        new RegExp(`^the prefix "${character}+\\[... \\d+ bytes omitted ...\\]${character}+" is too long$`, 'u'),
-      );
-      expect(Buffer.byteLength(message)).toBeLessThan(2_000);
-    }
-    expect(toldOf(new RpcError(Code.invalidArgument, text)).code).toBe(Code.invalidArgument);
-  });
+  it.each(['r', 'ä', '😀'])(
+    'that echo long input (%s) are truncated in the middle, at character boundaries',
+    (character) => {
+      const text = `the prefix "${character.repeat(100_000)}" is too long`;
+      for (const error of [new RpcError(Code.invalidArgument, text), new Error(text)]) {
+        const { message } = toldOf(error);
+        expect(message).toMatch(
+          new RegExp(`^the prefix "${character}+\\[... \\d+ bytes omitted ...\\]${character}+" is too long$`, 'u'),
+        );
+        expect(Buffer.byteLength(message)).toBeLessThan(2_000);
+      }
+      expect(toldOf(new RpcError(Code.invalidArgument, text)).code).toBe(Code.invalidArgument);
+    },
+  );
 
-  it('of other programs are none of these', () => {
-    const told = decodeError(Code.unavailable, 'something else');
-    expect(told).toMatchObject({ code: Code.unavailable, message: 'something else' });
-    expect(errors.timeout.is(told)).toBe(false);
+  it('that do not come from the table match no entry', () => {
+    const decoded = decodeError(Code.unavailable, 'something else');
+    expect(decoded).toMatchObject({ code: Code.unavailable, message: 'something else' });
+    expect(errors.timeout.is(decoded)).toBe(false);
     expect(errors.timeout.is(new Error(errors.timeout().message))).toBe(false);
     expect(errors.timeout.is(new RpcError(Code.unavailable, errors.timeout().message))).toBe(false);
+  });
+});
+
+// Changing one of these messages breaks clusters and clients that mix releases.
+describe('messages that other releases match', () => {
+  it.each([
+    [errors.rightsChanged, 'hexkeep: the rights of the user have changed: ask again'],
+    [errors.unnumbered, 'hexkeep: that write came without its revision'],
+    [errors.replicaGone, 'hexkeep: this member holds no copy of the partition: ask again'],
+    [errors.restGone, 'hexkeep: the rest of that answer is gone: read again'],
+    [errors.misrouted, 'hexkeep: by the routing rules those keys lie elsewhere'],
+    [
+      errors.keysMoving,
+      'hexkeep: keys are moving between partitions already: wait until they have, which "kvctl routing list" shows',
+    ],
+    [errors.leaseChanged, 'hexkeep: keys were attached to the lease while it was checked; retry'],
+    [
+      errors.memberCorrupt,
+      'hexkeep: corrupt cluster member: it has a CORRUPT alarm and serves no data; use another endpoint',
+    ],
+    [errors.notLeaderOfTerm, 'peer: not the leader of that term'],
+    [errors.connectionLost, 'peer: connection lost'],
+  ])('stay unchanged (%#)', (kind, message) => {
+    expect(kind().message).toBe(message);
+  });
+
+  it('state the retry delay in the form that older clients parse', () => {
+    for (const error of [
+      errors.limited('a', '1 request a second', 300),
+      errors.overloaded(300),
+      errors.memoryExhausted(300),
+    ])
+      expect(error.message).toMatch(/^hexkeep: the limit .*: try again in 300 ms$/);
   });
 });

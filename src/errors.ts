@@ -8,16 +8,16 @@ export { CODE_NAMES, copyError, decodeError, type ErrorKind, recognise, retryAft
 export { errors, isOverloaded } from './errors/server.js';
 export { Code, RpcError };
 
-/** Why peers refuse a member that was removed (etcd's words). */
+/** The reason with which peers reject a removed member. The text is etcd's, and members match on it. */
 export const REMOVED = 'the member has been permanently removed from the cluster';
 
-/** This member was removed: it stops, and never comes back under its identity. */
+/** This member was removed from the cluster. It stops and can never rejoin with the same ID. */
 export class RemovedError extends Error {
   override readonly name = 'RemovedError';
 
   constructor(member: string, dataDir: string) {
     super(
-      `${REMOVED}: member ${member} is gone for good. To have this node in the cluster again, remove ${dataDir}, run "kvctl member add NAME --peer-urls=URL", and start it with --initial-cluster-state existing`,
+      `${REMOVED}: member ${member} cannot rejoin with this ID. To add this node to the cluster again, remove ${dataDir}, run "kvctl member add NAME --peer-urls=URL", and start it with --initial-cluster-state existing`,
     );
   }
 }
@@ -29,7 +29,7 @@ export interface ErrorStatus {
   readonly retryAfterMs?: number | undefined;
 }
 
-/** What a caller is told of any error: code and text of an RpcError, else Unknown with the bare text. */
+/** Converts any thrown value to the status for the response. Anything but an RpcError gets the code Unknown. */
 export function toldOf(error: unknown): ErrorStatus {
   if (!(error instanceof RpcError)) {
     return { code: Code.unknown, message: truncated(error instanceof Error ? error.message : String(error)) };
@@ -42,7 +42,7 @@ export function toldOf(error: unknown): ErrorStatus {
 const MESSAGE_BYTES_MAX = 2_000;
 const MESSAGE_END_BYTES = 900;
 
-/** An error message for the wire. One that echoes long input loses its middle: the reason stands before or after the input. */
+/** Shortens a long error message for the wire. The middle is dropped, because the reason precedes or follows any echoed input. */
 export function truncated(message: string): string {
   if (3 * message.length <= MESSAGE_BYTES_MAX) return message;
   const bytes = new TextEncoder().encode(message);
@@ -53,13 +53,13 @@ export function truncated(message: string): string {
   return `${text(bytes.subarray(0, end))}[... ${start - end} bytes omitted ...]${text(bytes.subarray(start))}`;
 }
 
-/** How a program calls what certificates are given with: the CAs that it trusts, and its own certificate with its key. */
+/** The names of a program's flags or options for the trusted CAs (`ca`) and for its own certificate and key (`own`). */
 export interface TlsNames {
   readonly ca: string;
   readonly own: string;
 }
 
-/** What TLS says of a server that can not be talked to, as Node words it, and what that means. */
+/** Node's messages for failed TLS handshakes, each with an explanation in which "it" is the server. */
 const TLS_TROUBLES: readonly (readonly [RegExp, (names: TlsNames, detail: string) => string])[] = [
   [/certificate has expired/, () => 'its certificate has expired: it needs a new one'],
   [/certificate is not yet valid/, () => 'its certificate is not valid yet: is a clock wrong?'],
@@ -68,26 +68,26 @@ const TLS_TROUBLES: readonly (readonly [RegExp, (names: TlsNames, detail: string
     ({ ca }) =>
       `its certificate is signed by a CA that is not trusted here: give the certificate of that CA with ${ca}`,
   ],
-  [/self.signed certificate/, ({ ca }) => `its certificate is signed by itself: to trust it, give it with ${ca}`],
+  [/self.signed certificate/, ({ ca }) => `its certificate is self-signed: to trust it, pass it with ${ca}`],
   [
     /does not match certificate's altnames: (.*?)[: ]*$/m,
-    (_, detail) => `its certificate is for other names than the one that was called: ${detail}`,
+    (_, detail) => `its certificate does not match the requested host name: ${detail}`,
   ],
   [/alert certificate expired/, ({ own }) => `it says that the certificate in ${own} has expired: get a new one`],
   [/alert unknown ca/, ({ own }) => `it does not trust the CA that signed the certificate in ${own}`],
-  // Go's servers say so of a certificate that is missing, too.
+  // Go servers send "bad certificate" for a missing client certificate too.
   [
     /alert (?:bad certificate|certificate required|handshake failure|certificate unknown|certificate revoked)/,
-    ({ own }) => `it accepts callers with a good certificate only: give one with ${own}`,
+    ({ own }) => `it requires a valid client certificate: pass one with ${own}`,
   ],
-  [/alert protocol version|unsupported protocol/, () => 'it speaks other versions of TLS'],
+  [/alert protocol version|unsupported protocol/, () => 'it supports none of the offered TLS versions'],
   [
     /wrong version number|packet length too long/,
-    () => 'what answers there does not speak TLS: write http:// before the address, or is the port wrong?',
+    () => 'it does not use TLS: prefix the address with http://, or check the port',
   ],
 ];
 
-/** Undefined for what has nothing to do with TLS. */
+/** Explains a TLS error message. Returns undefined if `text` is not a known TLS error. */
 export function tlsTrouble(text: string, names: TlsNames): string | undefined {
   for (const [pattern, meaning] of TLS_TROUBLES) {
     const match = pattern.exec(text);
@@ -96,7 +96,7 @@ export function tlsTrouble(text: string, names: TlsNames): string | undefined {
   return undefined;
 }
 
-/** An invariant does not hold. The node stops with this reason; it never answers from such a state. */
+/** An invariant does not hold. The node stops with this reason rather than serve requests from an invalid state. */
 export class InvariantViolation extends Error {
   override readonly name = 'InvariantViolation';
 }
@@ -107,15 +107,15 @@ export function invariant(condition: boolean, message: string): asserts conditio
 }
 
 /**
- * What to do about a member whose data is damaged. An emptied member has forgotten what it acknowledged,
- * so it must join under a new ID.
+ * The advice to the operator of a member with corrupt data. A member whose data was deleted has lost the entries that it
+ * acknowledged, so it must rejoin with a new ID.
  */
 export const DAMAGE_REMEDY =
   'Nothing was served from it. If the other members have a quorum, replace this one: run "kvctl member remove" and "kvctl member add", then start it with an empty data directory. Otherwise make a new cluster from a snapshot: "kvctl snapshot restore".';
 
 /**
- * Stored data is damaged. `file` and `offset` (bytes; -1 where the place inside the file is not
- * known) say where, `remedy` what the operator can do.
+ * Stored data is corrupt. `offset` is the byte position in `file`, or -1 if it is unknown. `remedy` tells the operator what
+ * to do.
  */
 export class CorruptionError extends Error {
   override readonly name = 'CorruptionError';

@@ -244,7 +244,7 @@ describe('fatalLine', () => {
     [new CorruptionError('f', 7, 'damaged', 'Restore it.'), 'kvd: f at offset 7: damaged. Restore it.\n'],
     [
       new RemovedError('abc', '/data'),
-      'kvd: the member has been permanently removed from the cluster: member abc is gone',
+      'kvd: the member has been permanently removed from the cluster: member abc cannot rejoin',
     ],
     [new Error('apply failed', { cause: system('ENOSPC') }), 'kvd: apply failed: no space is left on the disk'],
     [new Error('IO error: log/000005.log: No space left on device'), 'no space is left on the disk of --data-dir'],

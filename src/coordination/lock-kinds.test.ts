@@ -88,9 +88,7 @@ describe('read-write locks and semaphores', () => {
     const one = acquire(1n, exclusive);
     await node.settle();
     const { key, token } = one.value as { key: Buffer; token: number };
-    expect((await node.done(node.kinds.release(key, token + 1))).error?.message).toMatch(
-      /somebody else holds that key now/,
-    );
+    expect((await node.done(node.kinds.release(key, token + 1))).error?.message).toMatch(/the key has another holder/);
     await release(one);
     await release(one);
     expect(node.store.current.size).toBe(0);
@@ -101,7 +99,7 @@ describe('read-write locks and semaphores', () => {
     await node.settle();
     const alone = acquire(1n, exclusive);
     await node.settle();
-    expect(alone.error?.message).toMatch(/in another way/);
+    expect(alone.error?.message).toMatch(/in a different mode/);
     expect([...node.store.current.keys()]).toEqual(['n/r1']);
   });
 });

@@ -1,4 +1,7 @@
 // The errors that a member returns.
+//
+// Other processes identify an error by its message. Messages that begin with `etcdserver: `, `mvcc: `, `election: ` or `mutex: `
+// are etcd's, and its clients match them byte for byte. Rolling upgrades depend on the entries marked "do not change".
 
 import { grpcErrors } from './grpc.js';
 import { peerErrors } from './peer.js';
@@ -6,10 +9,11 @@ import { Code, define, RpcError, withRetryDelay } from './rpc-error.js';
 
 const etcd = (code: Code, text: string, retryable = false) => define(code, `etcdserver: ${text}`, retryable);
 
+/** Older releases parse the delay from `text`, so it must have the form `hexkeep: the limit …: try again in N ms`. */
 const retryLater = (text: string, afterMs: number): RpcError =>
   withRetryDelay(new RpcError(Code.resourceExhausted, text, true), afterMs);
 
-/** Many are refused at once. So they are told the same, in steps of so many ms, by one error. */
+/** Overload rejects many requests at once. Their retry delay is rounded up to this step so that they can share one error. */
 const RETRY_STEP_MS = 100;
 const overloadedErrors = new WeakSet<RpcError>();
 let lastOverloaded: { readonly afterMs: number; readonly error: RpcError } | undefined;
@@ -17,7 +21,7 @@ let lastOverloaded: { readonly afterMs: number; readonly error: RpcError } | und
 function overloaded(atLeastMs: number): RpcError {
   const afterMs = Math.ceil(atLeastMs / RETRY_STEP_MS) * RETRY_STEP_MS;
   if (lastOverloaded?.afterMs !== afterMs) {
-    const text = `hexkeep: the limit of what this member can do is reached: try again in ${afterMs} ms`;
+    const text = `hexkeep: the limit of this member's capacity is reached: try again in ${afterMs} ms`;
     lastOverloaded = { afterMs, error: retryLater(text, afterMs) };
     overloadedErrors.add(lastOverloaded.error);
   }
@@ -27,7 +31,7 @@ function overloaded(atLeastMs: number): RpcError {
 export const isOverloaded = (error: unknown): error is RpcError =>
   error instanceof RpcError && overloadedErrors.has(error);
 
-/** The table. Each entry makes a fresh error, so that stacks point at the place that refused; but overloaded. */
+/** Every entry except `overloaded` creates a new error, so that the stack shows where the request was rejected. */
 export const errors = {
   ...grpcErrors,
   ...peerErrors,
@@ -43,7 +47,7 @@ export const errors = {
   compacted: etcd(Code.outOfRange, 'mvcc: required revision has been compacted'),
   futureRevision: etcd(Code.outOfRange, 'mvcc: required revision is a future revision'),
   leaseTtlTooLarge: etcd(Code.outOfRange, 'too large lease TTL'),
-  leaseTtlTooShort: define(Code.outOfRange, 'hexkeep: a lease lasts for 100 ms at least: ask for a longer TTL'),
+  leaseTtlTooShort: define(Code.outOfRange, 'hexkeep: the lease TTL must be at least 100 ms'),
   noSpace: etcd(Code.resourceExhausted, 'mvcc: database space exceeded'),
   memoryExhausted: (afterMs: number): RpcError =>
     retryLater(
@@ -97,11 +101,11 @@ export const errors = {
   userNotFound: etcd(Code.failedPrecondition, 'user name not found'),
   tooManyUsers: define(
     Code.resourceExhausted,
-    'hexkeep: users, roles and permissions take more than 8 MiB together: remove some, or give a permission for a range instead of many keys',
+    'hexkeep: users, roles and permissions exceed 8 MiB in total: remove some, or grant one range permission instead of many key permissions',
   ),
-  limitNotFound: define(Code.notFound, 'hexkeep: there is no limit of that name'),
-  tooManyLimits: define(Code.resourceExhausted, 'hexkeep: there are 256 limits already: delete one first'),
-  /** `what` it allows, and when there is room for more. */
+  limitNotFound: define(Code.notFound, 'hexkeep: limit not found'),
+  tooManyLimits: define(Code.resourceExhausted, 'hexkeep: the maximum of 256 limits is reached: delete one first'),
+  /** A limit rejected the request for now. `what` describes the allowance, such as "10 requests a second". */
   limited: (name: string, what: string, afterMs: number): RpcError =>
     retryLater(`hexkeep: the limit "${name}" allows ${what}: try again in ${afterMs} ms`, afterMs),
   overloaded,
@@ -122,12 +126,16 @@ export const errors = {
     ),
   historyQuotaUnsupported: define(
     Code.failedPrecondition,
-    'hexkeep: a quota for history needs all members to run this release: finish the upgrade first',
+    'hexkeep: a history quota requires all members to run this release: finish the upgrade first',
   ),
+  /**
+   * The user's permissions changed while the request was in flight. Older releases match this message: do not change
+   * it.
+   */
   rightsChanged: define(Code.unavailable, 'hexkeep: the rights of the user have changed: ask again', true),
   badPasswordHash: define(
     Code.invalidArgument,
-    'hexkeep: hashedPassword is no hash of this server: give the password itself',
+    'hexkeep: hashedPassword is not in the hash format of this server: send the plain password instead',
   ),
   downgradeVersionFormat: etcd(Code.invalidArgument, 'wrong downgrade target version format'),
   downgradeVersion: etcd(Code.invalidArgument, 'invalid downgrade target version'),
@@ -137,127 +145,152 @@ export const errors = {
   timeout: etcd(Code.unavailable, 'request timed out'),
   timeoutConnectionLost: etcd(Code.unavailable, 'request timed out, possibly due to connection lost'),
   revisionOutOfOrder: define(Code.aborted, 'hexkeep: the revision of a write was out of order', true),
-  /** Between nodes; clients never see it. Certain to have had no effect: by now revisions come from the sequencer. */
+  /**
+   * Internal. A write without a revision reached the log after the sequencer was enabled, and had no effect. Older
+   * releases match this message: do not change it.
+   */
   unnumbered: define(Code.aborted, 'hexkeep: that write came without its revision', true),
+  /** This member no longer has a replica of the partition. Older releases match this message: do not change it. */
   replicaGone: define(Code.unavailable, 'hexkeep: this member holds no copy of the partition: ask again', true),
+  /**
+   * The cursor for the remainder of a remote range response no longer exists. Older releases match this message: do not
+   * change it.
+   */
   restGone: define(Code.unavailable, 'hexkeep: the rest of that answer is gone: read again', true),
-  txnOver: define(Code.aborted, 'hexkeep: that transaction has ended'),
+  txnOver: define(Code.aborted, 'hexkeep: the transaction has already ended'),
   txnTooLarge: define(
     Code.resourceExhausted,
-    'hexkeep: a transaction over several partitions changes or answers too much at once: split it',
+    'hexkeep: the writes or the response of a cross-partition transaction are too large: split the transaction',
   ),
   readsTooMuch: define(
     Code.resourceExhausted,
-    'hexkeep: a transaction reads more than there is, by reading the same again and again: split it',
+    'hexkeep: the transaction reads too much data because it reads the same keys repeatedly: split the transaction',
   ),
   badStaleness: define(
     Code.invalidArgument,
-    'hexkeep: hexkeep-max-staleness-ms is no whole number of milliseconds: give one such as 500',
+    'hexkeep: hexkeep-max-staleness-ms must be a whole number of milliseconds, such as 500',
   ),
   badIdempotencyKey: define(
     Code.invalidArgument,
-    'hexkeep: idempotency-key has 1 to 128 printable characters; with idempotency-settled it ends with a dot and a number above that',
+    'hexkeep: idempotency-key must have 1 to 128 printable characters; with idempotency-settled, it must end with a dot and a number greater than that value',
   ),
-  badPermits: define(Code.invalidArgument, 'hexkeep: a semaphore has between 1 and 10000 permits'),
+  badPermits: define(Code.invalidArgument, 'hexkeep: a semaphore must have between 1 and 10000 permits'),
   heldOtherwise: define(
     Code.failedPrecondition,
-    'hexkeep: this lease holds or waits for the name in another way: release that first, or use another lease',
+    'hexkeep: this lease already holds or waits for the lock in a different mode: release it first, or use another lease',
   ),
   notHolder: define(
     Code.failedPrecondition,
-    'hexkeep: somebody else holds that key now: its token is not the given one, so nothing was released',
+    'hexkeep: the key has another holder: the fencing token does not match, so nothing was released',
   ),
   pipelinedTwice: define(
     Code.invalidArgument,
-    'hexkeep: two calls on one pipeline have the same number: give each its own while it is open',
+    'hexkeep: two requests in flight on one pipeline have the same number: use a unique number for each',
   ),
   idempotencyKeyReused: define(
     Code.invalidArgument,
-    'hexkeep: that idempotency key stands for another write: give each write a key of its own',
+    'hexkeep: the idempotency key was already used for a different write: use a unique key for each write',
   ),
-  writeSettled: define(Code.aborted, 'hexkeep: its caller has said that it does not repeat that write any more'),
+  writeSettled: define(
+    Code.aborted,
+    'hexkeep: the client has already declared this write settled, so it cannot be retried',
+  ),
   responseNotKept: define(
     Code.alreadyExists,
     'hexkeep: the write with this idempotency key has taken effect, but its response was too large to store for a retry',
   ),
   tooManyAnswers: define(
     Code.resourceExhausted,
-    'hexkeep: the partition keeps too many answers to writes with idempotency keys: wait a minute, or write without',
+    'hexkeep: the partition stores too many idempotency records: retry in a minute, or write without an idempotency key',
     true,
   ),
-  /** Between nodes; clients never see these. What was sent to a partition belongs to another one, or will. */
+  /**
+   * Internal. The keys belong to another partition, or soon will. Older releases match this message: do not change it.
+   */
   misrouted: define(Code.aborted, 'hexkeep: by the routing rules those keys lie elsewhere', true),
-  /** Certain to have had no effect: the routing table or the leader term changed after the step was planned. */
+  /** Internal. The routing table or the leader term changed after the step was planned; the step had no effect. */
   stalePlan: define(Code.aborted, 'hexkeep: the routing table changed after this step was planned; retry', true),
+  /** Members match this message: do not change it. */
   leaseChanged: define(Code.aborted, 'hexkeep: keys were attached to the lease while it was checked; retry', true),
-  /** The callee does not lead in the call's term: certain to have had no effect. */
+  /**
+   * The receiver is not the leader in the request's term, so the request had no effect. Older releases match this
+   * message: do not change it.
+   */
   notLeaderOfTerm: define(Code.aborted, 'peer: not the leader of that term'),
+  /**
+   * The connection to a peer closed, so the outcome of the request is unknown. Older releases match this message: do
+   * not change it.
+   */
   connectionLost: define(Code.unavailable, 'peer: connection lost'),
   rulesPending: define(
     Code.unavailable,
-    'hexkeep: a change of the routing rules that would move the key is not decided yet: try again',
+    'hexkeep: a routing rule change that would move the key is still pending; retry',
     true,
   ),
-  noRoutingRule: define(Code.invalidArgument, 'hexkeep: a routing rule must be given'),
+  noRoutingRule: define(Code.invalidArgument, 'hexkeep: a routing rule is required'),
   rulesUnanswered: define(
     Code.unavailable,
-    'hexkeep: a partition did not tell in time whether it holds keys that would move: the routing rules are as before, try again',
+    'hexkeep: a partition did not report in time whether it holds keys that would move; the routing rules are unchanged; retry',
     true,
   ),
-  /** The change may have begun, or begin yet. */
+  /** The change may have started, or may still start. */
   routingOpen: define(
     Code.unavailable,
-    'hexkeep: it is not known yet whether keys are to move, as a partition or its leader has not answered in time: see "kvctl routing list" and "kvctl partition list" before you try again',
+    'hexkeep: the outcome of the routing change is unknown because a partition or its leader did not respond in time: check "kvctl routing list" and "kvctl partition list" before you retry',
   ),
   countingLate: define(
     Code.deadlineExceeded,
-    'hexkeep: there are too many keys to look at all of them in that time: wait for longer',
+    'hexkeep: there are too many keys to scan before the deadline: use a longer timeout',
   ),
+  /** Older releases match this message: do not change it. */
   keysMoving: define(
     Code.failedPrecondition,
     'hexkeep: keys are moving between partitions already: wait until they have, which "kvctl routing list" shows',
   ),
   keysStay: define(
     Code.failedPrecondition,
-    'hexkeep: no keys move between partitions while there is an alarm: see "kvctl alarm list", make room, and disarm it',
+    'hexkeep: keys cannot move between partitions while an alarm is active: check "kvctl alarm list", resolve the cause, and disarm the alarm',
   ),
-  /** A member of an earlier version would not understand it, or one has not been heard of. */
+  /** A member runs an older release, or its release is unknown. */
   movesUnknown: define(
     Code.failedPrecondition,
-    'hexkeep: keys move between partitions only when all members run and have a version that knows how: upgrade or start the others first',
+    'hexkeep: moving keys between partitions requires all members to be running a release that supports it: upgrade or start the other members first',
   ),
   upgradeUnfinished: define(
     Code.failedPrecondition,
     'hexkeep: some members have not been upgraded to this release yet: upgrade, start or remove them first',
   ),
-  /** Certain to have had no effect. */
+  /** The step had no effect. */
   membersChanged: define(Code.aborted, 'hexkeep: the membership changed after this step was planned; retry', true),
   onePartition: define(
     Code.failedPrecondition,
-    'hexkeep: this cluster has one partition for good: "kvctl snapshot restore --partitions auto" makes one from its snapshot that can have more',
+    'hexkeep: this cluster is fixed at one partition: to get more, restore a snapshot of it with "kvctl snapshot restore --partitions auto"',
   ),
   noSuchPartition: define(
     Code.invalidArgument,
-    'hexkeep: there is no partition for keys with that number: see "kvctl partition list"',
+    'hexkeep: there is no data partition with that number: see "kvctl partition list"',
   ),
   movesToItself: define(
     Code.invalidArgument,
-    'hexkeep: a partition can not give keys to itself: name another one to take them',
+    'hexkeep: a partition cannot move keys to itself: choose a different target partition',
   ),
   partitionEmpty: define(
     Code.failedPrecondition,
-    'hexkeep: that partition is empty, so there is nothing to move: "kvctl partition list -w table" shows those that own keys',
+    'hexkeep: the partition is empty, so there is nothing to move: "kvctl partition list -w table" shows which partitions own keys',
   ),
   noSlots: define(
     Code.failedPrecondition,
-    'hexkeep: that partition owns too few slots for this: "kvctl partition list -w table" shows how many each one has',
+    'hexkeep: the partition owns too few slots for this operation: "kvctl partition list -w table" shows the slots of each partition',
   ),
   tooManyRuleChanges: define(
     Code.failedPrecondition,
-    'hexkeep: the routing rules have changed too often since history was compacted: run "kvctl compaction" first',
+    'hexkeep: too many routing rule changes since the last compaction: run "kvctl compaction" first',
   ),
   corrupt: etcd(Code.dataLoss, 'corrupt cluster'),
-  /** Unavailable rather than DataLoss, so that clients retry at another member. */
+  /**
+   * Unavailable rather than DataLoss, so that clients retry at another member. Clients match this message: do not
+   * change it.
+   */
   memberCorrupt: define(
     Code.unavailable,
     'hexkeep: corrupt cluster member: it has a CORRUPT alarm and serves no data; use another endpoint',

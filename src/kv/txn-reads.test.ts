@@ -19,8 +19,8 @@ describe('a transaction', () => {
   it('that writes may read everything once, and nobody looks; not again and again', async () => {
     expect(checkReads(router, reading(1), true)).toBeUndefined();
     expect(checkReads(router, reading(3), false)).toBeUndefined();
-    await expect(checkReads(router, reading(3), true)).rejects.toThrow('split it');
-    await expect(checkReads(router, reading(9), false)).rejects.toThrow('split it');
+    await expect(checkReads(router, reading(3), true)).rejects.toThrow('split the transaction');
+    await expect(checkReads(router, reading(9), false)).rejects.toThrow('split the transaction');
   });
 
   it('may read many short ranges', async () => {
@@ -34,6 +34,6 @@ describe('a transaction', () => {
     const read = async (): Promise<void> => {
       for (let i = 0; i < 13; i++) await snapshot.range(reading(1) as never);
     };
-    await expect(read()).rejects.toThrow('split it');
+    await expect(read()).rejects.toThrow('split the transaction');
   });
 });

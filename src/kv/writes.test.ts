@@ -32,6 +32,6 @@ describe('idempotency-key', () => {
     ['a.3', ''],
     ['.3', '1'],
   ])('may not be %j, settled %j', (key, settled) => {
-    expect(() => given(key, settled)).toThrow('idempotency-key has 1 to 128');
+    expect(() => given(key, settled)).toThrow('idempotency-key must have 1 to 128');
   });
 });

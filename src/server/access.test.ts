@@ -304,7 +304,7 @@ describe('with authentication enabled', () => {
     const [kind, payload = b('')] = propose.mock.calls[0] ?? [];
     expect([kind, OnceWrite.decode(payload).id?.user]).toEqual([CommandKind.once, 'both']);
     // Another user cannot discard the idempotency record either.
-    await expect(put('writer', 2)).rejects.toThrow('stands for another write');
+    await expect(put('writer', 2)).rejects.toThrow('already used for a different write');
     expect(propose).toHaveBeenCalledTimes(1);
   });
 

@@ -81,7 +81,7 @@ describe('pipelined calls', () => {
     const metadata = [{ name: 'idempotency-key', value: 'x'.repeat(200) }];
     stream.write({ calls: [put(1, 'a', { method: PUT, metadata })] });
     await waitFor(() => answers(stream).length === 1);
-    expect(answers(stream)[0]?.error).toMatch(/idempotency-key has 1 to 128/);
+    expect(answers(stream)[0]?.error).toMatch(/idempotency-key must have 1 to 128/);
   });
 });
 

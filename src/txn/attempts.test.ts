@@ -4,7 +4,7 @@ import { AnswerTable } from '../mvcc/tables/idempotency-table.js';
 import { CommandKind } from '../mvcc/types.js';
 import { Attempts } from './waiting-txns.js';
 
-const OTHERS = 'stands for another write';
+const OTHERS = 'already used for a different write';
 
 it('users with the same idempotency key run their transactions independently', () => {
   const attempts = new Attempts(new AnswerTable());

@@ -53,5 +53,5 @@ it('I4: the stored response of another user is not returned for the same idempot
     return states[0]?.store.answers.find(once.id, CommandKind.txn, request)?.revision;
   };
   expect(await askAs('anna')).toBe(5);
-  await expect(askAs('bob')).rejects.toThrow('stands for another write');
+  await expect(askAs('bob')).rejects.toThrow('already used for a different write');
 });

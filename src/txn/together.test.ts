@@ -105,7 +105,7 @@ describe('a cross-partition transaction', () => {
     const tooLarge = cluster.put(['a', 'b'], 'v'.repeat(limits.txnChangesBytesMax / 2));
     await scheduler.settle();
     expect(txns.map(({ value }) => value?.revision)).toEqual([11, 12, 17, 18, 21]);
-    expect(tooLarge.error).toMatch(/split it/);
+    expect(tooLarge.error).toMatch(/split the transaction/);
   });
 
   it('waits for an unresponsive partition without blocking others, and runs when it recovers', async () => {

@@ -200,7 +200,7 @@ describe('a cross-partition transaction', () => {
       await scheduler.settle();
       expect(told.error).toBe(undefined);
     }
-    expect(again.error).toBe('hexkeep: that transaction has ended');
+    expect(again.error).toBe('hexkeep: the transaction has already ended');
     expect(cluster.kinds('b')).toEqual([txnPrepare, txnCommit]);
     const query = await system.callLeader(PeerMethod.txnQuery, TxnQuery.encode({ name, group: 2 }));
     expect(TxnOutcome.decode(query).state).toBe(TxnState.ABORTED);

@@ -82,7 +82,7 @@ describe.each(['hexkeep', 'etcd'] as const)('%s', (kind) => {
       if (kind === 'hexkeep') expect([again.revision, text(kv?.value)]).toEqual([first.revision, '2']);
       else expect([text(again.prevKv?.value), text(kv?.value)]).toEqual(['2', '1']);
       const other = client.kv.put('once/a', '3', options);
-      if (kind === 'hexkeep') expect((await rejection(other)).message).toContain('stands for another write');
+      if (kind === 'hexkeep') expect((await rejection(other)).message).toContain('already used for a different write');
       else await other;
     });
 

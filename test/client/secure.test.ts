@@ -91,7 +91,7 @@ describe('TLS', () => {
     [
       'a client without a certificate',
       () => ({ ca: pem('ca.crt') }),
-      /it accepts callers with a good certificate only: give one with tls\.cert/,
+      /it requires a valid client certificate: pass one with tls\.cert/,
     ],
     ['a client that does not encrypt', () => undefined, /no connection to/],
   ])('explains the failure before the deadline for %s', async (_, tls, message) => {

@@ -160,7 +160,7 @@ describe('a lease shorter than a second', () => {
   });
 
   it.each([0, -1, 0.05])('is refused with a TTL of %d s', async (ttlSeconds) => {
-    await expect(observer.lease.session(ttlSeconds)).rejects.toThrow('a lease lasts for 100 ms at least');
+    await expect(observer.lease.session(ttlSeconds)).rejects.toThrow('the lease TTL must be at least 100 ms');
   });
 });
 

@@ -73,7 +73,7 @@ describe('an unusable endpoint', () => {
   test('an https:// endpoint without TLS is explained', async () => {
     const address = `https://${await KINDS.web()}`;
     const { stderr } = await resident.run([`--endpoints=${address}`, '--command-timeout=200ms', 'get', 'a']);
-    expect(stderr).toContain(`${address}: what answers there does not speak TLS: write http:// before the address`);
+    expect(stderr).toContain(`${address}: it does not use TLS: prefix the address with http://`);
   });
 
   test('the error lists every failing endpoint', async () => {

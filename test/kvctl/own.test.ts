@@ -95,9 +95,9 @@ test('the audit log records writes and dashboard requests', async () => {
 describe("the server's refusals are printed", () => {
   test.each([
     ['routing remove tür/中/', 'there is no routing rule for "tür/中/": the rules are none'],
-    ['partition split 99', 'there is no partition for keys with that number: see "kvctl partition list"'],
-    ['partition merge 0 --into=1', 'there is no partition for keys with that number: see "kvctl partition list"'],
-    ['partition merge 1 --into=1', 'a partition can not give keys to itself: name another one to take them'],
+    ['partition split 99', 'there is no data partition with that number: see "kvctl partition list"'],
+    ['partition merge 0 --into=1', 'there is no data partition with that number: see "kvctl partition list"'],
+    ['partition merge 1 --into=1', 'a partition cannot move keys to itself: choose a different target partition'],
   ])('%s', async (line, message) => {
     const { code, stderr } = await kvctl(line);
     const text = Buffer.from(stderr, 'latin1').toString();
@@ -213,7 +213,7 @@ test('limits can be set, listed in the syntax of "limit set", and deleted', asyn
   expect((await kvctl('limit get crawler')).stdout).toBe(one);
   for (const name of ['crawler', 'cells']) expect((await kvctl(`limit delete ${name}`)).code).toBe(0);
   expect((await kvctl('limit list')).stdout).toBe('');
-  expect((await kvctl('limit get cells')).stderr).toContain('there is no limit of that name');
+  expect((await kvctl('limit get cells')).stderr).toContain('limit not found');
   expect((await kvctl('limit set x keys=1')).stderr).toContain('needs a prefix');
   expect((await kvctl('limit set x rat=1')).stderr).toContain("unknown term 'rat'");
   for (const line of ['user add root:pw', 'auth enable']) expect((await kvctl(line)).code).toBe(0);

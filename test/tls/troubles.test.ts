@@ -40,12 +40,12 @@ describe('problems with the server are explained', () => {
     [
       'for another host',
       () => authority.issue('server', { hosts: ['other.example', '192.0.2.1'] }),
-      /its certificate is for other names than the one that was called: .*127\.0\.0\.1 is not in.*192\.0\.2\.1/,
+      /its certificate does not match the requested host name: .*127\.0\.0\.1 is not in.*192\.0\.2\.1/,
     ],
     [
       'that is signed by itself',
       () => authority.issue('server', {}, null),
-      /its certificate is signed by itself: to trust it, give it with (tls\.ca|--cacert)/,
+      /its certificate is self-signed: to trust it, pass it with (tls\.ca|--cacert)/,
     ],
     [
       'of a CA that is not known',
@@ -64,7 +64,9 @@ describe('problems with the server are explained', () => {
   it('a mismatch between TLS and plain text, in either direction', async () => {
     const plain = await serve([]);
     using client = new Client({ endpoints: [`https://${plain}`], connectTimeoutMs: 500 });
-    expect((await rejection(client.kv.get('k'))).message).toMatch(/does not speak TLS: write http:\/\//);
+    expect((await rejection(client.kv.get('k'))).message).toMatch(
+      /does not use TLS: prefix the address with http:\/\//,
+    );
     const secure = await open(authority.issue('server'));
     const { stderr } = await run('kvctl', [`--endpoints=http://${secure}`, '--command-timeout=500ms', 'get', 'k']);
     expect(stderr).toMatch(/this port is encrypted: write https:\/\/ before the address/);

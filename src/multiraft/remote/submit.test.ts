@@ -68,7 +68,7 @@ describe('commands for a partition without a local replica', () => {
       const payload = OnceWrite.encode({ id: { ...id, number: 2, user }, kind: CommandKind.put });
       return call(submitted([{ kind: CommandKind.once, payload, waitMs: 100 }]));
     };
-    await expect(write('bob')).rejects.toThrow('stands for another write');
+    await expect(write('bob')).rejects.toThrow('already used for a different write');
     expect(outcomesOf((await write('anna')) as Uint8Array, 1)).toEqual([applied(7)]);
   });
 

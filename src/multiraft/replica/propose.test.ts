@@ -63,7 +63,7 @@ describe('proposals', () => {
       const lease = add(nowMs + 100, 0, CommandKind.leaseGrant);
       await settled();
       expect(lease).toEqual({});
-      expect(late.error?.message).toMatch(/^hexkeep: the limit of what this member can do is reached/);
+      expect(late.error?.message).toMatch(/^hexkeep: the limit of this member's capacity is reached/);
       hear(proposals, batch);
       const next = add(nowMs + 100);
       await settled();

@@ -57,7 +57,7 @@ describe('a retried write', () => {
     await before.store.close();
     const replica = await Keys.open(before.state);
     expect(await replica.put(id(2, 1), 'y')).toBe('x@3 2');
-    expect(await replica.put(id(1), 'x')).toContain('does not repeat that write');
+    expect(await replica.put(id(1), 'x')).toContain('declared this write settled');
     expect(replica.version).toBe(2);
   });
 
@@ -88,7 +88,7 @@ describe('a retried write', () => {
   it('is rejected if its idempotency key was used for a different request', async () => {
     const replica = await Keys.open();
     await replica.put(id(1), 'x');
-    expect(await replica.put(id(1), 'y')).toContain('stands for another write');
+    expect(await replica.put(id(1), 'y')).toContain('already used for a different write');
     expect(replica.version).toBe(1);
   });
 });
@@ -99,7 +99,7 @@ describe('idempotency records', () => {
     for (const number of [1, 2, 3]) await replica.put(id(number), `${number}`);
     await replica.put(id(4, 2), '4');
     expect(await replica.put(id(3), '3')).toBe('2@4 4');
-    expect(await replica.put(id(2), '2')).toContain('does not repeat that write');
+    expect(await replica.put(id(2), '2')).toContain('declared this write settled');
   });
 
   it('stay dropped after a restart if a record copied from another partition settled them', async () => {
@@ -179,9 +179,9 @@ describe('idempotency records', () => {
     const replica = await Keys.open();
     await replica.put(id(1, 0, 'x', 'anna'), '1');
     const { answers } = replica.store;
-    expect(await replica.put(id(1, 0, 'x', 'bob'), '1')).toContain('stands for another write');
+    expect(await replica.put(id(1, 0, 'x', 'bob'), '1')).toContain('already used for a different write');
     // Nor can another user drop the records by settling them.
-    expect(() => answers.checkRoomFor(id(2, 1, 'x', 'bob'))).toThrow('stands for another write');
+    expect(() => answers.checkRoomFor(id(2, 1, 'x', 'bob'))).toThrow('already used for a different write');
     expect(await replica.put(id(1, 0, 'x', 'anna'), '1')).toBe('-@2 1');
     // A retry is still the same write if authentication was disabled or enabled in between.
     expect(await replica.put(id(1, 0, 'x'), '1')).toBe('-@2 1');
@@ -189,10 +189,10 @@ describe('idempotency records', () => {
     expect(await replica.put(id(1, 0, 'y', 'anna'), '2')).toBe('1@3 2');
     // The first user who continues an anonymous caller's writes owns its records.
     await replica.put(id(2, 0, 'y', 'anna'), '3');
-    expect(await replica.put(id(2, 0, 'y', 'bob'), '3')).toContain('stands for another write');
+    expect(await replica.put(id(2, 0, 'y', 'bob'), '3')).toContain('already used for a different write');
     await replica.store.close();
     const after = await Keys.open(replica.state);
-    expect(await after.put(id(1, 0, 'x', 'bob'), '1')).toContain('stands for another write');
+    expect(await after.put(id(1, 0, 'x', 'bob'), '1')).toContain('already used for a different write');
   });
 
   it('are limited in total size', async () => {
@@ -202,7 +202,7 @@ describe('idempotency records', () => {
       Object.assign(limits, { answersBytesMax: 150 });
       await replica.put(id(1), 'x'.repeat(60));
       await replica.put(id(2), 'y');
-      expect(await replica.put(id(3), 'z')).toContain('keeps too many answers');
+      expect(await replica.put(id(3), 'z')).toContain('too many idempotency records');
       // A retry still gets its stored response when the table is full.
       expect(await replica.put(id(2), 'y')).toContain('@3 2');
     } finally {
@@ -223,7 +223,7 @@ describe('idempotency records', () => {
       responseDropped: false,
     };
     answers.keep(id(1, 0, 'a', 'anna'), answer, 1);
-    expect(() => answers.checkRoomFor(id(2, 0, 'a', 'anna'))).toThrow('keeps too many answers');
+    expect(() => answers.checkRoomFor(id(2, 0, 'a', 'anna'))).toThrow('too many idempotency records');
     expect(() => answers.checkRoomFor(id(1, 0, 'b', 'bob'))).not.toThrow();
     answers.forget(1);
     expect(() => answers.checkRoomFor(id(2, 0, 'a', 'anna'))).not.toThrow();
@@ -237,7 +237,7 @@ describe('idempotency records', () => {
       const request = PutRequest.encode({ key: KEY });
       for (const number of [1, 2, 3, 4, 5]) await replica.once(id(number), request);
       const { answers } = replica.store;
-      expect(() => answers.checkRoomFor(id(6))).toThrow('keeps too many answers');
+      expect(() => answers.checkRoomFor(id(6))).toThrow('too many idempotency records');
       expect(() => answers.checkRoomFor(id(5))).not.toThrow();
       // Entries that are already in the log are not subject to this check.
       expect((await replica.once(id(6, 5), request)).error).toBeUndefined();

@@ -50,7 +50,7 @@ describe('a partition’s state', () => {
     const replica = await Partition.open();
     expect(await replica.prepare(name(2))).toBe(undefined);
     expect(replica.store.txns.prepared).toEqual({ name: name(2), index: 1 });
-    expect(await replica.prepare(name(3))).toBe('hexkeep: that transaction has ended');
+    expect(await replica.prepare(name(3))).toBe('hexkeep: the transaction has already ended');
     await replica.commit(name(2), 9, 'x');
     expect([replica.value, replica.store.revision, replica.store.txns.prepared]).toEqual(['x@9', 9, undefined]);
     // A duplicate outcome, or the outcome of another transaction, changes nothing.
@@ -58,7 +58,7 @@ describe('a partition’s state', () => {
     expect(await replica.commit(name(5), 12, 'y')).toBe(undefined);
     expect(replica.value).toBe('x@9');
     for (const old of [name(2), name(1), name(9, 2)]) {
-      expect(await replica.prepare(old)).toBe('hexkeep: that transaction has ended');
+      expect(await replica.prepare(old)).toBe('hexkeep: the transaction has already ended');
     }
     expect(await replica.prepare(name(1, 4))).toBe(undefined);
     await replica.apply(CommandKind.txnAbort, TxnName.encode(name(7, 4)));

@@ -122,8 +122,8 @@ describe('a limit', () => {
     ]);
     await call.unary('/hexkeep.v1.Limits/Delete', { name: 'a' });
     expect(allowed(from('10.0.0.1:1'))).toBe(5);
-    expect(await call.refusal('/hexkeep.v1.Limits/Delete', { name: 'a' })).toMatch('5 hexkeep: there is no limit');
-    expect(await call.refusal('/hexkeep.v1.Limits/Get', { name: 'a' })).toMatch('5 hexkeep: there is no limit');
+    expect(await call.refusal('/hexkeep.v1.Limits/Delete', { name: 'a' })).toMatch('5 hexkeep: limit not found');
+    expect(await call.refusal('/hexkeep.v1.Limits/Get', { name: 'a' })).toMatch('5 hexkeep: limit not found');
   });
 
   it('never applies to root-only methods or health checks, and to lease renewals only if it names that verb', async () => {

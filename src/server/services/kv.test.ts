@@ -82,9 +82,7 @@ describe('Put, Range, DeleteRange', () => {
     'reject "%s" as a staleness bound',
     async (age) => {
       const refusal = await call.refusal(`${KV}/Range`, { key: b('a') }, { 'hexkeep-max-staleness-ms': age });
-      expect(refusal).toBe(
-        '3 hexkeep: hexkeep-max-staleness-ms is no whole number of milliseconds: give one such as 500',
-      );
+      expect(refusal).toBe('3 hexkeep: hexkeep-max-staleness-ms must be a whole number of milliseconds, such as 500');
     },
   );
 
