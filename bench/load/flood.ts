@@ -26,7 +26,7 @@ const NOTHING = Buffer.alloc(0);
 
 export interface Outcome {
   readonly seconds: number;
-  readonly asked: number;
+  readonly offered: number;
   /** Puts that succeeded within the deadline. */
   readonly good: number;
   /** Puts that the server rejected. The remaining puts timed out. */
@@ -43,9 +43,9 @@ class Caller {
   readonly #timeoutMs: number;
   /** Scheduled send time of each in-flight put, by stream ID, in send order. */
   readonly #open = new Map<number, number>();
-  readonly #answered = new Set<number>();
+  readonly #streamsWithData = new Set<number>();
   /** Puts that are due but unsent because the socket is full. Ping acks wait in the same queue, as in Go's client. */
-  #waiting: { readonly dueMs: number; count: number; answer?: Buffer | undefined }[] = [];
+  #waiting: { readonly dueMs: number; count: number; pingAck?: Buffer | undefined }[] = [];
   /** The server's limit on concurrent streams. Further puts wait, as in any gRPC client. */
   #callsMax = Number.POSITIVE_INFINITY;
   #next = 1;
@@ -82,7 +82,7 @@ class Caller {
   }
 
   /** Sends `perSecond` puts per second without waiting for responses. */
-  async ask(perSecond: number, seconds: number): Promise<Outcome> {
+  async offer(perSecond: number, seconds: number): Promise<Outcome> {
     const began = performance.now();
     let due = 0;
     return this.#measure(
@@ -108,12 +108,12 @@ class Caller {
       }
       this.#expire(now);
       this.#waiting = this.#waiting.filter(
-        ({ dueMs, count: n, answer }) => answer !== undefined || (n > 0 && now - dueMs < this.#timeoutMs),
+        ({ dueMs, count: n, pingAck }) => pingAck !== undefined || (n > 0 && now - dueMs < this.#timeoutMs),
       );
       for (const group of this.#waiting) {
-        if (group.answer !== undefined) {
-          this.#socket.write(group.answer);
-          group.answer = undefined;
+        if (group.pingAck !== undefined) {
+          this.#socket.write(group.pingAck);
+          group.pingAck = undefined;
           continue;
         }
         const capacity = Math.floor((SOCKET_BYTES_MAX - this.#socket.writableLength) / this.#template.length);
@@ -129,8 +129,8 @@ class Caller {
     clearInterval(timer);
     this.#onResponse = () => {};
     const took = (performance.now() - began) / 1_000;
-    const [asked, good, refused, latencies] = [this.#offered, this.#good, this.#refused, this.#latencies];
-    return { seconds: took, asked, good, refused, latencies };
+    const [offered, good, refused, latencies] = [this.#offered, this.#good, this.#refused, this.#latencies];
+    return { seconds: took, offered, good, refused, latencies };
   }
 
   #send(count: number, dueMs: number): void {
@@ -186,14 +186,14 @@ class Caller {
       this.#socket.write(http2Frame(FrameType.settings, Flag.ack, 0, NOTHING));
     } else if (type === FrameType.ping && (flags & Flag.ack) === 0) {
       const payload = Buffer.from(data.subarray(at + FRAME_HEADER_BYTES, at + FRAME_HEADER_BYTES + 8));
-      this.#waiting.push({ dueMs: 0, count: 0, answer: http2Frame(FrameType.ping, Flag.ack, 0, payload) });
-    } else if (type === FrameType.data) this.#answered.add(stream);
+      this.#waiting.push({ dueMs: 0, count: 0, pingAck: http2Frame(FrameType.ping, Flag.ack, 0, payload) });
+    } else if (type === FrameType.data) this.#streamsWithData.add(stream);
     else if (type === FrameType.rstStream || (type === FrameType.headers && (flags & Flag.endStream) !== 0))
       this.#end(stream);
   }
 
   #end(stream: number): void {
-    const isGood = this.#answered.delete(stream);
+    const isGood = this.#streamsWithData.delete(stream);
     const dueMs = this.#open.get(stream);
     if (dueMs === undefined) return;
     this.#open.delete(stream);
@@ -207,7 +207,7 @@ class Caller {
   }
 }
 
-type Order = ['keep' | 'ask', number, number];
+type Order = ['keep' | 'offer', number, number];
 
 /** Runs the overloading client in a worker thread, so that the main thread can measure the latency of other clients. */
 export class Flood {
@@ -235,8 +235,8 @@ export class Flood {
   }
 
   /** Sends `perSecond` puts per second without waiting for responses. */
-  ask(perSecond: number, seconds: number): Promise<Outcome> {
-    return this.#order('ask', perSecond, seconds);
+  offer(perSecond: number, seconds: number): Promise<Outcome> {
+    return this.#order('offer', perSecond, seconds);
   }
 
   async close(): Promise<void> {

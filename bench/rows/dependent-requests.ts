@@ -78,15 +78,15 @@ const lockAndUnlock = async (client: UnaryClient, caller: number): Promise<() =>
 /** Each caller renews one lease on its own stream, sending the next renewal as soon as the response arrives. */
 const keepAlive = async (client: WireClient): Promise<() => Promise<void>> => {
   const { ID } = await client.unary(LeaseService.leaseGrant, { TTL: 600 });
-  let answered: (() => void) | undefined;
+  let onRenewed: (() => void) | undefined;
   let failed: ((error: Error) => void) | undefined;
   const stream = client.stream(LeaseService.leaseKeepAlive, (response) => {
-    if (response.TTL > 0) answered?.();
+    if (response.TTL > 0) onRenewed?.();
     else failed?.(new Error('a lease was lost'));
   });
   return () =>
     new Promise((resolve, reject) => {
-      answered = resolve;
+      onRenewed = resolve;
       failed = reject;
       stream.send({ ID });
     });

@@ -21,7 +21,7 @@ async function oneGap(cluster: Cluster): Promise<number> {
   const value = Buffer.alloc(256, 'v');
   let killedAt = Number.POSITIVE_INFINITY;
   let firstAfter: number | undefined;
-  let answeredBefore = 0;
+  let succeededBeforeKill = 0;
   let sent = 0;
   const send = (): void => {
     const sentAt = performance.now();
@@ -29,7 +29,7 @@ async function oneGap(cluster: Cluster): Promise<number> {
     client.unary(KVService.put, { key: Buffer.from(`bench-gap-${sent++ % 64}`), value }).then(
       () => {
         if (sentAt > killedAt) firstAfter ??= performance.now();
-        else answeredBefore++;
+        else succeededBeforeKill++;
       },
       // Failures are expected during the gap; the timer sends the next put.
       () => undefined,
@@ -38,7 +38,7 @@ async function oneGap(cluster: Cluster): Promise<number> {
   const timer = setInterval(send, PUT_EVERY_MS);
   try {
     await sleep(500);
-    if (answeredBefore === 0) throw new Error('no put succeeded before the kill');
+    if (succeededBeforeKill === 0) throw new Error('no put succeeded before the kill');
     killedAt = performance.now();
     const gone = leader.kill();
     while (firstAfter === undefined) {

@@ -153,7 +153,7 @@ async function measure(kind: Kind, options: Options, kvd?: string): Promise<read
         outcome === undefined
           ? '- | - | - | -'
           : [
-              Math.round(outcome.asked / outcome.seconds),
+              Math.round(outcome.offered / outcome.seconds),
               Math.round(rate(outcome)),
               Math.round(outcome.refused / outcome.seconds),
               percentiles([...outcome.latencies]).p99.toFixed(0),
@@ -180,7 +180,7 @@ async function measure(kind: Kind, options: Options, kvd?: string): Promise<read
     const perSecond = rate(peak as Outcome) * options.times;
     const parts = Math.max(1, Math.round(options.seconds / 60));
     for (let i = 0; i < parts; i++)
-      await phase(`${options.times} times the peak`, () => flood.ask(perSecond, options.seconds / parts));
+      await phase(`${options.times} times the peak`, () => flood.offer(perSecond, options.seconds / parts));
     await phase('peak again', () => flood.keep(IN_FLIGHT, options.peakSeconds));
     await flood.close();
     await others.stop();

@@ -77,15 +77,15 @@ describe('a cut', () => {
   });
 
   it('retries at a newer revision if a compaction overtakes it', async () => {
-    const asked: number[] = [];
+    const requested: number[] = [];
     const parts = new Parts(2, (partition, revision) => {
-      asked.push(revision);
+      requested.push(revision);
       return partition === 2 && revision < 11
         ? [errors.compacted()]
         : [head(revision), { events: [event('a', revision)] }];
     });
     expect(keysOf(await all(parts))).toEqual(['a@11', 'a@11']);
-    expect(asked).toEqual([9, 9, 10, 10, 11, 11]);
+    expect(requested).toEqual([9, 9, 10, 10, 11, 11]);
     expect(parts.ended).toEqual(Array(6).fill(true));
     await expect(all(new Parts(2, () => [errors.compacted()]))).rejects.toThrow('compacted');
   });

@@ -90,7 +90,7 @@ class Part {
   static async open(blocks: AsyncGenerator<SnapshotBlock, void, void>): Promise<Part> {
     const first = await blocks.next();
     const head = first.done === true ? undefined : first.value.head;
-    if (head === undefined) throw new Error('a part of a snapshot does not begin with its head');
+    if (head === undefined) throw new Error('a snapshot part does not begin with a header block');
     const part = new Part(head, blocks);
     await part.load();
     return part;

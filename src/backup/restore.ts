@@ -141,7 +141,7 @@ async function fill(
   const blocks = file.blocks();
   // Read the head before creating any store: most invalid files are detected by their first bytes.
   const head = (await blocks.next()).value?.head;
-  invariant(head !== undefined, 'a snapshot without a head was read');
+  invariant(head !== undefined, 'the snapshot has no header block');
   const grows = given.grows ?? (given.partitions === 0 && head.grows);
   const options = {
     ...given,

@@ -128,7 +128,7 @@ export class SnapshotService {
   async #cut(newest: () => Promise<Moment>): Promise<{ blocks: Blocks; first: SnapshotBlock }> {
     const blocks = cut({ readPart: this.#readPart, newest });
     const first = await blocks.next();
-    invariant(first.done !== true, 'a cut without a head');
+    invariant(first.done !== true, 'the snapshot has no header block');
     return { blocks, first: first.value };
   }
 }

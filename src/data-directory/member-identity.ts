@@ -116,8 +116,8 @@ export function foundingIdentity(config: Founding, origin: string): Identity {
  */
 async function newFounder(config: NodeConfig, runtime: Runtime): Promise<Identity> {
   const identity = foundingIdentity(config, '');
-  const asker = { ...identity, peerUrls: ownEntry(config).peerUrls, dataDir: config.dataDir };
-  const existing = await fetchClusterPartitions({ ...asker, addresses: othersIn(config), runtime });
+  const requester = { ...identity, peerUrls: ownEntry(config).peerUrls, dataDir: config.dataDir };
+  const existing = await fetchClusterPartitions({ ...requester, addresses: othersIn(config), runtime });
   return existing === undefined || config.partitions !== 0 ? identity : { ...identity, ...existing };
 }
 

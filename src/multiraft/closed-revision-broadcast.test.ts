@@ -20,14 +20,14 @@ class Replica {
   readonly raft = { term: 1, role: 'follower', leaderReady: false, lastIndex: 0 };
   readonly reads: GroupReads;
   /** Listeners for the append of the pending revision request; undefined if no request is pending. */
-  asked: ((index: number) => void)[] | undefined;
+  settleListeners: ((index: number) => void)[] | undefined;
 
   readonly id: number;
 
   constructor(id: number, seen: SeenRevision) {
     this.id = id;
     const assigner: Pick<RevisionAssigner, 'whenSettled'> = {
-      whenSettled: (fn) => this.asked !== undefined && this.asked.push(fn) > 0,
+      whenSettled: (fn) => this.settleListeners !== undefined && this.settleListeners.push(fn) > 0,
     };
     this.reads = new GroupReads({
       group: id,
@@ -73,8 +73,8 @@ class Node {
       get upSinceMs() {
         return world.sinceMs;
       },
-      call: (_group: number, _method: number, _term: number, body: Uint8Array, answer: PeerResponseFn) =>
-        world.send(self, id, body, answer),
+      call: (_group: number, _method: number, _term: number, body: Uint8Array, respond: PeerResponseFn) =>
+        world.send(self, id, body, respond),
     }));
     this.notices = new ClosedRevisionBroadcast({ self, seen: this.seen, groups: this.groups, peers });
   }
@@ -102,12 +102,12 @@ class World {
 
   isCut = (a: NodeId, b: NodeId): boolean => this.cut.has(a) || this.cut.has(b);
 
-  send(from: NodeId, to: NodeId, body: Uint8Array, answer: PeerResponseFn): void {
+  send(from: NodeId, to: NodeId, body: Uint8Array, respond: PeerResponseFn): void {
     this.messages++;
     this.#onTheWay.push(() => {
-      if (this.isCut(from, to)) return answer(errors.connectionLost(), NOTHING);
-      this.node(to).notices.serve(from, body, (_error, told = NOTHING) =>
-        this.#onTheWay.push(() => answer(undefined, told)),
+      if (this.isCut(from, to)) return respond(errors.connectionLost(), NOTHING);
+      this.node(to).notices.serve(from, body, (_error, notified = NOTHING) =>
+        this.#onTheWay.push(() => respond(undefined, notified)),
       );
     });
   }
@@ -123,8 +123,8 @@ class World {
     }
   }
 
-  lead(group: number, leader: NodeId, term: number, told: readonly NodeId[] = IDS): void {
-    for (const id of told) {
+  lead(group: number, leader: NodeId, term: number, notified: readonly NodeId[] = IDS): void {
+    for (const id of notified) {
       const isLeader = id === leader;
       Object.assign(this.node(id).group(group).raft, { term, role: isLeader ? 'leader' : 'follower' });
       this.node(id).group(group).raft.leaderReady = isLeader;
@@ -158,26 +158,26 @@ describe('closed-revision broadcast', () => {
   });
 
   it('notifies only a few nodes per heartbeat, and rotates through all of them', () => {
-    const told: NodeId[] = [];
+    const notified: NodeId[] = [];
     const peers = [2n, 3n, 4n, 5n, 6n, 7n, 8n].map((id) => ({
       id,
       up: true,
       upSinceMs: 1,
-      call: () => told.push(id),
+      call: () => notified.push(id),
     }));
     const seen = new SeenRevision();
     seen.learn(100);
     const notices = new ClosedRevisionBroadcast({ self: 1n, seen, groups: [], peers });
     notices.beat();
-    expect(told).toHaveLength(3);
+    expect(notified).toHaveLength(3);
     notices.beat();
-    expect(new Set(told).size).toBe(7);
+    expect(new Set(notified).size).toBe(7);
   });
 
   it('does not wait for the delayed response of an idle node, and repeats nothing', () => {
-    const answers: (() => void)[] = [];
-    const call = (...[, , , , answer]: Parameters<Peer['call']>): void =>
-      void answers.push(() => answer(undefined, NOTHING));
+    const responses: (() => void)[] = [];
+    const call = (...[, , , , respond]: Parameters<Peer['call']>): void =>
+      void responses.push(() => respond(undefined, NOTHING));
     const seen = new SeenRevision();
     const notices = new ClosedRevisionBroadcast({
       self: 1n,
@@ -185,14 +185,14 @@ describe('closed-revision broadcast', () => {
       groups: [],
       peers: [{ id: 2n, up: true, upSinceMs: 1, call }],
     });
-    const tell = (revision: number): number => {
+    const announce = (revision: number): number => {
       seen.learn(revision);
       notices.beat();
-      return answers.length;
+      return responses.length;
     };
-    expect([tell(100), tell(100), tell(200), tell(300)]).toEqual([1, 1, 2, 2]);
-    answers[0]?.();
-    expect([tell(300), tell(300)]).toEqual([3, 3]);
+    expect([announce(100), announce(100), announce(200), announce(300)]).toEqual([1, 1, 2, 2]);
+    responses[0]?.();
+    expect([announce(300), announce(300)]).toEqual([3, 3]);
   });
 
   it('spreads revisions that other nodes have not seen', () => {
@@ -238,14 +238,14 @@ describe('closed-revision broadcast', () => {
 
   it('B4.2b: waits for revisions that are in flight to the leader', () => {
     const leader = world.node(1n).group(1);
-    leader.asked = [];
+    leader.settleListeners = [];
     world.node(1n).seen.learn(100);
     world.beats();
     expect(world.node(3n).resolved).toEqual([1, 100, 100]);
-    const { asked } = leader;
-    leader.asked = undefined;
+    const { settleListeners } = leader;
+    leader.settleListeners = undefined;
     leader.write(7, 90);
-    for (const settled of asked) settled(7);
+    for (const settled of settleListeners) settled(7);
     world.beats();
     expect(world.node(3n).resolved[0]).toBe(1); // D1: node 3 has not applied index 7.
     world.node(3n).group(1).apply(7, 90);
@@ -268,7 +268,7 @@ describe('closed-revision broadcast', () => {
     world.beats();
     expect(world.node(3n).resolved[0]).toBe(1);
     world.lead(1, 2n, 2);
-    world.node(2n).group(1).asked = []; // Node 2 closes nothing during its term.
+    world.node(2n).group(1).settleListeners = []; // Node 2 closes nothing during its term.
     world.beats(1);
     world.lead(1, 1n, 3);
     world.node(1n).group(1).raft.lastIndex = 0;

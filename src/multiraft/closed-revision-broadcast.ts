@@ -57,7 +57,7 @@ interface PeerProgress {
    * Messages awaiting a response. A response may be delayed until the peer's next heartbeat, so the next message does
    * not wait for it.
    */
-  unanswered: number;
+  inFlight: number;
 }
 
 const NO_GROUP = 0;
@@ -149,34 +149,34 @@ export class ClosedRevisionBroadcast {
    * heartbeats.
    */
   #notify(peer: NoticePeer): void {
-    const told = this.#progressOf(peer);
-    if (!peer.up || told.unanswered === IN_FLIGHT_MAX) return;
-    const news = [...this.#closed].filter(([, { number }]) => number > told.upTo);
-    const asked = [...this.#closing.values()].filter((closing) => needsConfirmationFrom(peer.id, closing));
+    const progress = this.#progressOf(peer);
+    if (!peer.up || progress.inFlight === IN_FLIGHT_MAX) return;
+    const newlyClosed = [...this.#closed].filter(([, { number }]) => number > progress.upTo);
+    const toConfirm = [...this.#closing.values()].filter((closing) => needsConfirmationFrom(peer.id, closing));
     const known = this.#host.seen.revision;
-    if (news.length === 0 && asked.length === 0 && known <= told.known) return;
-    const before = { upTo: told.upTo, known: told.known };
-    told.unanswered++;
-    told.upTo = this.#lastClosed;
-    told.known = Math.max(told.known, known);
+    if (newlyClosed.length === 0 && toConfirm.length === 0 && known <= progress.known) return;
+    const before = { upTo: progress.upTo, known: progress.known };
+    progress.inFlight++;
+    progress.upTo = this.#lastClosed;
+    progress.known = Math.max(progress.known, known);
     const body = Notice.encode({
       known,
-      claims: news.flatMap(([group, { index, revision }]) => [group, index, revision]),
-      led: asked.flatMap(({ group, term }) => [group.id, term]),
+      claims: newlyClosed.flatMap(([group, { index, revision }]) => [group, index, revision]),
+      led: toConfirm.flatMap(({ group, term }) => [group.id, term]),
     });
-    peer.call(NO_GROUP, PeerMethod.notice, 0, body, (error, answer) => {
-      told.unanswered--;
+    peer.call(NO_GROUP, PeerMethod.notice, 0, body, (error, response) => {
+      progress.inFlight--;
       if (error !== undefined) {
-        told.upTo = Math.min(told.upTo, before.upTo);
-        told.known = Math.min(told.known, before.known);
+        progress.upTo = Math.min(progress.upTo, before.upTo);
+        progress.known = Math.min(progress.known, before.known);
         return;
       }
-      this.#onResponse(peer.id, asked, new Set(NoticeAnswer.decode(answer).confirmed));
+      this.#onResponse(peer.id, toConfirm, new Set(NoticeAnswer.decode(response).confirmed));
     });
   }
 
-  #onResponse(from: NodeId, asked: readonly Closing[], confirmed: ReadonlySet<number>): void {
-    for (const closing of asked) {
+  #onResponse(from: NodeId, toConfirm: readonly Closing[], confirmed: ReadonlySet<number>): void {
+    for (const closing of toConfirm) {
       if (!confirmed.has(closing.group.id)) continue;
       closing.confirmedBy.add(from);
       this.#count(closing);
@@ -184,12 +184,12 @@ export class ClosedRevisionBroadcast {
   }
 
   #progressOf({ id, upSinceMs }: NoticePeer): PeerProgress {
-    let told = this.#progress.get(id);
-    if (told?.sinceMs !== upSinceMs) {
-      told = { sinceMs: upSinceMs, upTo: 0, known: 0, unanswered: 0 };
-      this.#progress.set(id, told);
+    let progress = this.#progress.get(id);
+    if (progress?.sinceMs !== upSinceMs) {
+      progress = { sinceMs: upSinceMs, upTo: 0, known: 0, inFlight: 0 };
+      this.#progress.set(id, progress);
     }
-    return told;
+    return progress;
   }
 
   /** Handles a peer's notice. Throws RpcError for a malformed body. */
@@ -199,8 +199,8 @@ export class ClosedRevisionBroadcast {
       throw errors.malformedPeerNotice();
     }
     this.#host.seen.learn(known);
-    const told = this.#progress.get(from);
-    if (told !== undefined) told.known = Math.max(told.known, known);
+    const progress = this.#progress.get(from);
+    if (progress !== undefined) progress.known = Math.max(progress.known, known);
     const groups = new Map([...this.#host.groups].map((group) => [group.id, group.reads]));
     for (let at = 0; at < claims.length; at += CLOSED_NUMBERS) {
       const [group = 0, index = 0, revision = 0] = claims.slice(at, at + CLOSED_NUMBERS);

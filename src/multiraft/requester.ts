@@ -30,12 +30,12 @@ export const SERVER: Requester = () => undefined;
 export async function authorized<T extends { readonly error: RpcError | undefined }>(
   system: Pick<GroupHandle, 'store' | 'readIndex'>,
   requester: Requester,
-  attempt: (fence: number, who: Permissions | undefined) => Promise<T>,
+  attempt: (fence: number, permissions: Permissions | undefined) => Promise<T>,
 ): Promise<T> {
   for (;;) {
-    const who = requester();
+    const permissions = requester();
     const { fence } = system.store.users;
-    const result = await attempt(fence, who);
+    const result = await attempt(fence, permissions);
     if (!errors.authRevisionOld.is(result.error)) return result;
     await system.readIndex();
     if (system.store.users.fence === fence) return result;

@@ -17,14 +17,14 @@ function setup(busy: number, writeMs: number) {
   const waitMs = async (leaderBusy?: number): Promise<number> => {
     expect(rounds.admits(() => {}, leaderBusy)).toBe(true);
     await world.advance(1);
-    const cameMs = runtime.clock.monotonicMs();
+    const arrivedMs = runtime.clock.monotonicMs();
     let wentMs = Number.NaN;
     const go = (): void => {
       if (rounds.admits(go, leaderBusy)) wentMs = runtime.clock.monotonicMs();
     };
     go();
     await world.advance(1_000);
-    return Math.round(wentMs - cameMs);
+    return Math.round(wentMs - arrivedMs);
   };
   return { world, runtime, rounds, waitMs };
 }

@@ -197,10 +197,10 @@ export class PlacementOperations {
       );
     }
     if (!wanted.includes(fromMember)) {
-      const who = wanted.map(hex).join(', ');
+      const voterIds = wanted.map(hex).join(', ');
       refuse(
         Code.failedPrecondition,
-        `member ${hex(fromMember)} has no vote in partition ${partition}: the voters are ${who}`,
+        `member ${hex(fromMember)} has no vote in partition ${partition}: the voters are ${voterIds}`,
       );
     }
     this.#checkDestination(partition, wanted, toMember);

@@ -11,7 +11,7 @@ import type { Runtime, Timer } from '../runtime/ports.js';
 import { PlacementOperations } from './operator-requests.js';
 import { GroupCreator } from './replicas/group-creator.js';
 import { PartitionGroups } from './replicas/partition-groups.js';
-import { Departures, Standings, serveStanding } from './replicas/partition-status.js';
+import { Departures, Standings, servePartitionStatus } from './replicas/partition-status.js';
 import { type DriverOptions, PlacementDriver } from './replicas/placement-driver.js';
 import { desiredConfiguration, type PlacedGroup, Reconfigurer } from './replicas/reconfigurer.js';
 import { type MovableGroup, ReplicaLifecycle } from './replicas/replica-lifecycle.js';
@@ -49,7 +49,7 @@ export class Placement {
   readonly #driven: readonly Driven[];
   /** The partitions' groups, without the system group. */
   readonly #partitions: readonly PlacedGroup[];
-  readonly #standings: Standings;
+  readonly #statuses: Standings;
   readonly #lifecycle: ReplicaLifecycle;
   readonly #departures: Departures;
   /** Undefined if the cluster has a single partition, which every member then holds. */
@@ -71,11 +71,11 @@ export class Placement {
     this.#options = options;
     const partitions = groups.filter((group) => group !== system);
     this.#partitions = partitions;
-    for (const group of partitions) serveStanding(group, self, system, options.runtime.workload);
+    for (const group of partitions) servePartitionStatus(group, self, system, options.runtime.workload);
     const existing = new PartitionGroups(system, groups.length, options.grows === true);
     this.existing = existing;
     this.#departures = new Departures(system, () => existing.among(partitions));
-    this.#standings = new Standings(runtime.clock);
+    this.#statuses = new Standings(runtime.clock);
     this.#lifecycle = new ReplicaLifecycle({ ...options, existing, groups: partitions });
     this.#driven = [system, ...this.#partitions].map((group) => ({
       group,
@@ -83,7 +83,7 @@ export class Placement {
       done: undefined,
       tables: undefined,
     }));
-    const shared = { ...options, existing, standings: this.#standings };
+    const shared = { ...options, existing, standings: this.#statuses };
     this.driver = partitions.length > 0 ? new PlacementDriver({ ...shared, groups: partitions }) : undefined;
     this.creator = this.driver && new GroupCreator({ ...shared, driver: this.driver, kick: () => this.kick() });
     this.operations = new PlacementOperations({ ...shared, driver: this.driver });
@@ -115,14 +115,14 @@ export class Placement {
   }
 
   #driveAll(): void {
-    this.#lifecycle.look();
+    this.#lifecycle.poll();
     const { leadership, store } = this.#options.system;
-    if (leadership.ready) this.#departures.look();
+    if (leadership.ready) this.#departures.poll();
     for (const driven of this.#driven) this.#drive(driven);
     if (!leadership.ready) return;
     const moving = store.memberTable.leaving.size > 0 || this.driver?.isIdle === false;
-    for (const group of this.existing.among(this.#partitions)) this.#standings.look(group, moving);
-    this.driver?.look();
+    for (const group of this.existing.among(this.#partitions)) this.#statuses.poll(group, moving);
+    this.driver?.poll();
     this.#completeRemovals();
   }
 

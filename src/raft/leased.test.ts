@@ -184,20 +184,20 @@ describe('a leader (A3)', () => {
     ['loses its lease as soon as it proposes its own removal', 1n, 0],
   ])('%s', (_, node, afterwardsMs) => {
     const { raft, step, begin, pump } = leading();
-    const answerRound = (): void => {
+    const acknowledgeRound = (): void => {
       const context = begin();
       for (const from of [2n, 3n]) step(MessageType.heartbeatResponse, from, 1, { context });
     };
-    answerRound();
+    acknowledgeRound();
     expect(raft.proposeConfChange([{ type: 'remove', node }]).ok).toBe(true);
     expect(raft.leaseLeftMs).toBe(0);
-    answerRound();
+    acknowledgeRound();
     expect(raft.leaseLeftMs).toBe(0);
     for (let index = 2; index <= raft.status().lastIndex; index++) {
       for (const from of [2n, 3n]) step(MessageType.appendResponse, from, 1, { index });
       pump();
     }
-    answerRound();
+    acknowledgeRound();
     expect(raft.leaseLeftMs).toBe(afterwardsMs);
   });
 

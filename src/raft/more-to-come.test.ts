@@ -24,24 +24,24 @@ function leader() {
     if (entry.type === EntryType.confChange) raft.applyConfChange(entry);
     raft.applied(entry.index);
   };
-  const hear = (type: MessageType, from: bigint, fields: Partial<Message> = {}): void => {
+  const receive = (type: MessageType, from: bigint, fields: Partial<Message> = {}): void => {
     raft.step(message(type, 1n, raft.term, { from, ...fields }));
     pump();
   };
   const reach = (index: number): void => {
-    for (const from of [2n, 3n]) hear(MessageType.appendResponse, from, { index });
+    for (const from of [2n, 3n]) receive(MessageType.appendResponse, from, { index });
   };
   raft.campaign();
   pump();
   raft.step(message(MessageType.preVoteResponse, 1n, 1, { from: 2n }));
   pump();
-  hear(MessageType.voteResponse, 2n);
+  receive(MessageType.voteResponse, 2n);
   reach(1);
-  return { raft, told: sentCommit, turn: pump, reach };
+  return { raft, sentCommit, pump, reach };
 }
 
 it('a new commit index waits for the next entries, but at most for two heartbeats', () => {
-  const { raft, told: sentCommit, turn: pump, reach } = leader();
+  const { raft, sentCommit, pump, reach } = leader();
   raft.propose([Buffer.of(1)]);
   pump();
   reach(2);
@@ -52,7 +52,7 @@ it('a new commit index waits for the next entries, but at most for two heartbeat
 });
 
 it('a removed member is sent the commit index of its removal immediately', () => {
-  const { raft, told: sentCommit, turn: pump, reach } = leader();
+  const { raft, sentCommit, pump, reach } = leader();
   raft.proposeConfChange([{ type: 'remove', node: 3n }]);
   pump();
   reach(2);

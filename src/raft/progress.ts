@@ -61,7 +61,7 @@ export class FollowerProgress {
    * Leader tick of the follower's last response. Set only by a real response, because it decides which followers count
    * as active.
    */
-  heardAtTick = Number.NEGATIVE_INFINITY;
+  lastResponseTick = Number.NEGATIVE_INFINITY;
   /** Tick at which the follower last acknowledged new entries. */
   acknowledgedAtTick = Number.NEGATIVE_INFINITY;
   /** Tick at which check-quorum's grace period for this follower began. */

@@ -79,12 +79,14 @@ describe('quorums', () => {
   it('decide an election as soon as the outcome is certain, and not before', () => {
     for (let n = 1; n <= 6; n++) {
       const voters = ids(n);
-      for (const answers of assignments(n, 3)) {
-        const votes = new Map(voters.flatMap((id, i) => (answers[i] === 2 ? [] : [[id, answers[i] === 1] as const])));
-        const open = answers.filter((a) => a === 2).length;
+      for (const responses of assignments(n, 3)) {
+        const votes = new Map(
+          voters.flatMap((id, i) => (responses[i] === 2 ? [] : [[id, responses[i] === 1] as const])),
+        );
+        const open = responses.filter((a) => a === 2).length;
         // The outcome for every possible combination of the missing votes.
         const ends = [...assignments(open, 2)].map((rest) => {
-          const yes = answers.filter((a) => a === 1).length + rest.filter((a) => a === 1).length;
+          const yes = responses.filter((a) => a === 1).length + rest.filter((a) => a === 1).length;
           return yes * 2 > n;
         });
         const won = ends.every((e) => e);
@@ -96,8 +98,8 @@ describe('quorums', () => {
 
   it('of joint elections are lost when one half is lost, won when both are won', () => {
     const conf = confOf([1n, 2n, 3n], [3n, 4n, 5n]);
-    for (const answers of assignments(5, 3)) {
-      const votes = new Map(ids(5).flatMap((id, i) => (answers[i] === 2 ? [] : [[id, answers[i] === 1] as const])));
+    for (const responses of assignments(5, 3)) {
+      const votes = new Map(ids(5).flatMap((id, i) => (responses[i] === 2 ? [] : [[id, responses[i] === 1] as const])));
       const halves = [voteOutcome(conf.voters, votes), voteOutcome(conf.votersOutgoing, votes)];
       const expected = halves.includes('lost') ? 'lost' : halves.includes('pending') ? 'pending' : 'won';
       expect(jointVoteOutcome(conf, votes)).toBe(expected);

@@ -291,7 +291,7 @@ export class Raft implements RaftCore {
     if (this.#role !== 'leader') return refuse(this.#leader === NO_NODE ? 'noLeader' : 'notLeader');
     // Before the no-op commits, the leader does not know what is committed (thesis 6.4, step 1).
     if (this.#commit < this.#noopIndex) return refuse('noopPending');
-    return this.#reads.ask(context) ? { ok: true } : refuse('readsFull');
+    return this.#reads.request(context) ? { ok: true } : refuse('readsFull');
   }
 
   transferLeadership(to: NodeId): ProposeResult | { ok: true } {
@@ -390,7 +390,7 @@ export class Raft implements RaftCore {
       this.#log.hasTail ||
       this.#snapshot !== undefined ||
       this.#replication?.due === true ||
-      (this.#role === 'leader' && this.#reads.asked) ||
+      (this.#role === 'leader' && this.#reads.hasNewRequests) ||
       this.#canApply() > this.#handedCommitted ||
       this.#softChanged() ||
       this.#hardChanged()
@@ -443,7 +443,7 @@ export class Raft implements RaftCore {
   }
 
   #beginReads(): void {
-    if (!this.#reads.asked) return;
+    if (!this.#reads.hasNewRequests) return;
     const round = this.#reads.begin(this.id, this.#commit);
     this.#replication?.startReadRound(this.#conf, this.#commit, round);
     this.#out.confirmed(this.#reads.confirmed(this.#conf));

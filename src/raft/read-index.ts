@@ -22,7 +22,7 @@ export class ReadRounds {
     this.#pendingMax = pendingMax;
   }
 
-  get asked(): boolean {
+  get hasNewRequests(): boolean {
     return this.#queued.length > 0;
   }
 
@@ -37,7 +37,7 @@ export class ReadRounds {
   }
 
   /** Queues a read for the next round. Returns false if too many reads are pending. */
-  ask(context: number): boolean {
+  request(context: number): boolean {
     if (this.#size >= this.#pendingMax) return false;
     this.#size++;
     this.#queued.push(context);

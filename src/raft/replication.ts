@@ -73,9 +73,9 @@ export class Replication {
    */
   get neededAfter(): number {
     let needed = Number.POSITIVE_INFINITY;
-    for (const { state, heardAtTick, deliveredAtTick, pendingSnapshot, next, match } of this.followers.values()) {
+    for (const { state, lastResponseTick, deliveredAtTick, pendingSnapshot, next, match } of this.followers.values()) {
       if (state === 'snapshot') needed = Math.min(needed, pendingSnapshot);
-      else if (this.#isRecent(heardAtTick) || this.#isRecent(deliveredAtTick))
+      else if (this.#isRecent(lastResponseTick) || this.#isRecent(deliveredAtTick))
         needed = Math.min(needed, state === 'probe' ? next - 1 : match);
     }
     return needed;
@@ -106,7 +106,7 @@ export class Replication {
 
   /** Whether `id` has responded to this leader within an election timeout. */
   hears(id: NodeId): boolean {
-    return this.#isRecent(this.followers.get(id)?.heardAtTick ?? Number.NEGATIVE_INFINITY);
+    return this.#isRecent(this.followers.get(id)?.lastResponseTick ?? Number.NEGATIVE_INFINITY);
   }
 
   /** The active candidate with the longest log, as the target of a leadership transfer. */
@@ -126,14 +126,14 @@ export class Replication {
       if (id === this.#config.id) return true;
       const follower = this.followers.get(id);
       // The grace period keeps a leader that has just added a voter from stepping down.
-      return follower !== undefined && this.#isRecent(Math.max(follower.heardAtTick, follower.awaitedSinceTick));
+      return follower !== undefined && this.#isRecent(Math.max(follower.lastResponseTick, follower.awaitedSinceTick));
     });
   }
 
   /** Marks all followers as inactive until they respond again. */
   resetActivity(): void {
     for (const follower of this.followers.values()) {
-      follower.heardAtTick = Number.NEGATIVE_INFINITY;
+      follower.lastResponseTick = Number.NEGATIVE_INFINITY;
       follower.awaitedSinceTick = Number.NEGATIVE_INFINITY;
     }
   }
@@ -229,7 +229,7 @@ export class Replication {
     const enough = (conf.voters.length >> 1) + 1;
     const responsive: FollowerProgress[] = [];
     for (const to of this.followers.values()) {
-      if (!to.learner && this.#ticks - to.heardAtTick <= 2 * this.#config.heartbeatTicks) responsive.push(to);
+      if (!to.learner && this.#ticks - to.lastResponseTick <= 2 * this.#config.heartbeatTicks) responsive.push(to);
     }
     if (isJoint(conf) || responsive.length <= enough) return this.heartbeat(commit, round);
     for (let i = 0; i < enough; i++)
@@ -240,7 +240,7 @@ export class Replication {
   appendResponse(m: Message): boolean {
     const from = this.followers.get(m.from);
     if (from === undefined) return false;
-    from.heardAtTick = this.#ticks;
+    from.lastResponseTick = this.#ticks;
     // After a normal response, only a new commit index may need sending, and advancing it sets `due`.
     const isUsual = !m.reject && from.state === 'replicate' && m.index < from.next && from.next > this.#log.lastIndex;
     if (!isUsual) this.due = true;
@@ -266,7 +266,7 @@ export class Replication {
   heartbeatResponse(from: NodeId): void {
     const follower = this.followers.get(from);
     if (follower === undefined) return;
-    follower.heardAtTick = this.#ticks;
+    follower.lastResponseTick = this.#ticks;
     if (follower.probeSent) {
       follower.probeSent = false;
       this.due = true;

@@ -42,7 +42,7 @@ export class EventLoop implements Workload {
     const share = processorShare();
     const now = performance.eventLoopUtilization();
     const cpuMs = { process: processMs(), thread: threadMs() };
-    const worked = (who: keyof typeof cpuMs): number => (cpuMs[who] - this.#cpuMs[who]) / (nowMs - this.#sinceMs);
+    const worked = (scope: keyof typeof cpuMs): number => (cpuMs[scope] - this.#cpuMs[scope]) / (nowMs - this.#sinceMs);
     const { utilization } = performance.eventLoopUtilization(now, this.#since);
     // Under a CPU quota all threads share the quota, so the load is the fraction of it that the whole process has used.
     this.#busy = share < 1 ? Math.min(1, worked('process') / share) : Math.min(worked('thread'), utilization);

@@ -12,7 +12,7 @@ it('a store that cannot open on a full disk reports how much space it needs', as
   try {
     writeFileSync(join(folder, '000003.log'), Buffer.alloc(2.5 * 1024 * 1024));
     writeFileSync(join(folder, '000002.ldb'), Buffer.alloc(9 * 1024 * 1024));
-    expect((await explainFull(folder)).message).toMatch(/: \d+ MiB are free, and it takes 4 to start; free some/);
+    expect((await explainFull(folder)).message).toMatch(/: \d+ MiB are free, but 4 are needed to start; free some/);
   } finally {
     rmSync(folder, { recursive: true });
   }

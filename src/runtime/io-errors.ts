@@ -55,7 +55,7 @@ export async function explainFull(path: string): Promise<ConfigError> {
   const { bavail, bsize } = await statfs(path);
   const free = Math.floor((bavail * bsize) / MiB);
   return new ConfigError(
-    `${path}: no space left on the device: ${free} MiB are free, and it takes ${needed} to start; free some and start again`,
+    `${path}: no space left on the device: ${free} MiB are free, but ${needed} are needed to start; free some and start again`,
   );
 }
 

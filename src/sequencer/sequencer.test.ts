@@ -47,96 +47,96 @@ function setup() {
   } as unknown as GroupHandle;
   const seen = new SeenRevision();
   new Sequencer({ system, seen, fail: (error) => failures.push((error as Error).message) });
-  const tell = (leadership: Leadership): void => {
+  const notify = (leadership: Leadership): void => {
     group.leadership = leadership;
     for (const fn of listeners) fn(leadership);
   };
-  const lead = (term: number, ready = true): void => tell({ term, leader: 1n, isLeader: true, ready });
-  const follow = (term: number, leader: bigint): void => tell({ term, leader, isLeader: false, ready: false });
-  const ask = async (count: number, knows = 0): Promise<number> => {
-    const answer = await system.callLeader(PeerMethod.sequence, packNumbers(knows, count));
-    return unpackNumbers(answer, 1)[0] as number;
+  const lead = (term: number, ready = true): void => notify({ term, leader: 1n, isLeader: true, ready });
+  const follow = (term: number, leader: bigint): void => notify({ term, leader, isLeader: false, ready: false });
+  const request = async (count: number, knows = 0): Promise<number> => {
+    const response = await system.callLeader(PeerMethod.sequence, packNumbers(knows, count));
+    return unpackNumbers(response, 1)[0] as number;
   };
-  return { group, system, seen, failures, lead, follow, ask };
+  return { group, system, seen, failures, lead, follow, request };
 }
 
 describe('the sequencer', () => {
   it('assigns consecutive, distinct revisions and reports the newest', async () => {
-    const { lead, ask, seen } = setup();
+    const { lead, request, seen } = setup();
     lead(3);
-    expect(await ask(0)).toBe(1);
-    expect(await ask(1)).toBe(2);
-    expect(await Promise.all([ask(3), ask(1), ask(0)])).toEqual([3, 6, 6]);
+    expect(await request(0)).toBe(1);
+    expect(await request(1)).toBe(2);
+    expect(await Promise.all([request(3), request(1), request(0)])).toEqual([3, 6, 6]);
     expect(seen.revision).toBe(6);
   });
 
   it('A2: confirms leadership with a quorum for every batch, unless it holds a lease', async () => {
-    const { group, lead, ask } = setup();
+    const { group, lead, request } = setup();
     lead(3);
-    expect(await ask(1)).toBe(2);
+    expect(await request(1)).toBe(2);
     expect(group.confirmations).toBe(1);
     group.isLeased = true;
-    expect(await ask(1)).toBe(3);
+    expect(await request(1)).toBe(3);
     expect(group.confirmations).toBe(1);
     group.isLeased = false;
-    expect(await ask(1)).toBe(4);
+    expect(await request(1)).toBe(4);
     expect(group.confirmations).toBe(2);
   });
 
   it('A1: starts at the logged bound, and only once its own entry is applied', async () => {
-    const { group, lead, ask } = setup();
+    const { group, lead, request } = setup();
     group.store.revisionBound = 500;
     let commit = (): void => {};
     group.commit = () => new Promise((resolve) => (commit = resolve));
     lead(3);
-    const first = ask(1);
-    let answered = false;
-    first.then(() => (answered = true));
+    const first = request(1);
+    let responded = false;
+    first.then(() => (responded = true));
     await settled();
-    expect(answered).toBe(false);
+    expect(responded).toBe(false);
     commit();
     expect(await first).toBe(501);
     expect(group.store.revisionBound).toBe(500 + limits.revisionStride);
   });
 
   it('A1: a later term starts above every revision that an earlier term may have assigned', async () => {
-    const { lead, ask } = setup();
+    const { lead, request } = setup();
     lead(3);
-    await ask(5);
+    await request(5);
     lead(4);
-    expect(await ask(1)).toBe(1 + limits.revisionStride + 1);
+    expect(await request(1)).toBe(1 + limits.revisionStride + 1);
   });
 
   it('raises the bound for a request that exceeds it', async () => {
-    const { group, lead, ask } = setup();
+    const { group, lead, request } = setup();
     lead(3);
-    const first = await ask(3 * limits.revisionStride);
+    const first = await request(3 * limits.revisionStride);
     expect(group.store.revisionBound).toBeGreaterThanOrEqual(first + 3 * limits.revisionStride - 1);
   });
 
   it('I11: assigns nothing before it takes over, and then starts above all revisions of the first partition', async () => {
-    const { group, lead, ask } = setup();
+    const { group, lead, request } = setup();
     group.store.routing.table.numbering = Numbering.first;
     lead(5);
     await settled();
-    await expect(ask(1)).rejects.toThrow('no leader');
+    await expect(request(1)).rejects.toThrow('no leader');
     expect(group.store.revisionBound).toBe(1);
     // The bound is logged before the table.
     group.store.revisionBound = 7_000;
     group.store.routing.table.numbering = Numbering.settled;
-    expect(await ask(2, 7_000)).toBe(7_001);
-    expect(await ask(1)).toBe(7_003);
+    expect(await request(2, 7_000)).toBe(7_001);
+    expect(await request(1)).toBe(7_003);
   });
 
   it('A2: confirms leadership after the last request of a batch has arrived', async () => {
-    const { group, lead, ask } = setup();
+    const { group, lead, request } = setup();
     lead(3);
     await settled();
     const pending: (() => void)[] = [];
     group.confirm = () => new Promise((resolve) => pending.push(resolve));
-    const early = ask(1);
+    const early = request(1);
     await settled();
-    const late = ask(1);
+    const late = request(1);
     await settled();
     expect(group.confirmations).toBe(1);
     pending.shift()?.();
@@ -149,34 +149,34 @@ describe('the sequencer', () => {
   });
 
   it('A2: assigns nothing if its term ends during the confirmation', async () => {
-    const { group, lead, ask } = setup();
+    const { group, lead, request } = setup();
     lead(3);
     await settled();
     group.confirm = async () => lead(4);
-    await expect(ask(1)).rejects.toThrow(errors.leaderChanged().message);
+    await expect(request(1)).rejects.toThrow(errors.leaderChanged().message);
     lead(5, false);
-    await expect(ask(1)).rejects.toThrow(errors.noLeader().message);
+    await expect(request(1)).rejects.toThrow(errors.noLeader().message);
   });
 
   it('A4: stops the node if a caller knows a revision above the counter', async () => {
-    const { lead, ask, failures } = setup();
+    const { lead, request, failures } = setup();
     lead(3);
-    await expect(ask(1, 900)).rejects.toThrow(/assigned by another sequencer/);
+    await expect(request(1, 900)).rejects.toThrow(/assigned by another sequencer/);
     expect(failures).toEqual(['revision 900 was assigned by another sequencer: the counter is 1']);
   });
 
   it('A4: does not stop the node if it learns of a higher revision during the confirmation', async () => {
-    const { group, lead, ask, seen, failures } = setup();
+    const { group, lead, request, seen, failures } = setup();
     lead(3);
     await settled();
     group.confirm = async () => seen.learn(900);
-    expect(await ask(1)).toBe(2);
+    expect(await request(1)).toBe(2);
     expect(failures).toEqual([]);
   });
 });
 
 describe('the sequencer client', () => {
-  function asking() {
+  function requester() {
     const s = setup();
     const revisions = new Revisions(s.seen, realTimers);
     revisions.connect(s.system);
@@ -184,19 +184,19 @@ describe('the sequencer client', () => {
   }
 
   it('batches the requests of one event-loop tick into one message', async () => {
-    const { lead, group, revisions } = asking();
+    const { lead, group, revisions } = requester();
     lead(3);
     await settled();
     const before = group.confirmations;
-    const answers = await Promise.all([revisions.take(2), revisions.current(), revisions.take(1)]);
-    expect(answers).toEqual([2, 3, 4]);
+    const responses = await Promise.all([revisions.take(2), revisions.current(), revisions.take(1)]);
+    expect(responses).toEqual([2, 3, 4]);
     expect(group.confirmations - before).toBe(1);
     expect(await revisions.current()).toBe(4);
     expect(revisions.known).toBe(4);
   });
 
   it('I11: queries the first partition while it assigns revisions, and the sequencer if that has taken over meanwhile', async () => {
-    const { group, lead, seen, revisions } = asking();
+    const { group, lead, seen, revisions } = requester();
     group.store.revisionBound = 9;
     lead(3);
     const table: { numbering: number } = { numbering: Numbering.first };
@@ -214,7 +214,7 @@ describe('the sequencer client', () => {
   });
 
   it('does not make writers wait for readers, and never serves a request from an earlier batch', async () => {
-    const { lead, group, revisions } = asking();
+    const { lead, group, revisions } = requester();
     lead(3);
     await settled();
     const confirmed: (() => void)[] = [];
@@ -235,7 +235,7 @@ describe('the sequencer client', () => {
   });
 
   it('retries reads with the next leader, and fails allocations', async () => {
-    const { lead, follow, system, revisions } = asking();
+    const { lead, follow, system, revisions } = requester();
     lead(3);
     await settled();
     const { callLeader } = system;
@@ -252,7 +252,7 @@ describe('the sequencer client', () => {
   });
 
   it('fails reads while the sequencer is unresponsive, and recovers when it responds', async () => {
-    const { lead, system, revisions } = asking();
+    const { lead, system, revisions } = requester();
     lead(3);
     await settled();
     const { callLeader } = system;
@@ -268,7 +268,7 @@ describe('the sequencer client', () => {
   });
 
   it('does not wait for a node that is no longer the leader', async () => {
-    const { lead, follow, group, revisions } = asking();
+    const { lead, follow, group, revisions } = requester();
     lead(3);
     await settled();
     group.confirm = () => new Promise(() => {});

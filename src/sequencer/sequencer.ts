@@ -239,12 +239,12 @@ export class Revisions {
    * Follows the routing table, and switches from the first partition to the sequencer when the sequencer takes over.
    */
   follow(router: FirstPartition): void {
-    const look = (): void => {
+    const update = (): void => {
       const { numbering } = router.routes.view.table;
       this.#soleNumberer = numbering === Numbering.settled ? undefined : router.groups[0];
     };
-    router.onChange(look);
-    look();
+    router.onChange(update);
+    update();
   }
 
   /** Whether a single partition holds all data and so knows the newest revision itself. */

@@ -230,7 +230,7 @@ export class StoredGroupLog implements GroupLog {
 
   truncatePrefix(meta: LogPoint): void {
     if (meta.index <= this.#snapshot.index) return;
-    invariant(meta.index <= this.#lastIndex, `the log can not be cut at ${meta.index}, it ends at ${this.#lastIndex}`);
+    invariant(meta.index <= this.#lastIndex, `cannot compact at ${meta.index}: the log ends at ${this.#lastIndex}`);
     this.#recent.dropUpTo(meta.index);
     this.#terms.dropUpTo(meta.index);
     this.#putPoint(meta, () => {});

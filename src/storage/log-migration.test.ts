@@ -155,20 +155,16 @@ it('the log is converted back and migrated again completely despite a crash at a
   }
 });
 
-it.each<[what: string, change: (put: Put) => void, says: string]>([
+it.each<[what: string, change: (put: Put) => void, expectedMessage: string]>([
   ['a hole', (put) => put(entryKey(0, 3), undefined), 'log entry 3 is missing: the next one stored is 4'],
   ['a changed record', (put) => put(entryKey(0, 2), Buffer.from('not what was written')), 'log entry 2 is damaged'],
-  [
-    'a record of another place',
-    (put) => put(entryKey(0, 2), encodeEntry(entryKey(0, 4), entry(4))),
-    'log entry 2 is dam',
-  ],
+  ['a misplaced record', (put) => put(entryKey(0, 2), encodeEntry(entryKey(0, 4), entry(4))), 'log entry 2 is dam'],
   ['no end', (put) => put(entryKey(0, 30), undefined), 'its end is lost'],
-])('a LevelDB log with %s is refused and left unchanged', async (_, change, says) => {
+])('a LevelDB log with %s is refused and left unchanged', async (_, change, expectedMessage) => {
   const machine = new Machine(1);
   await machine.level(fill);
   await machine.level(change);
   const before = machine.disk.contents('log');
-  for (let start = 0; start < 2; start++) await expect(machine.wait(machine.open())).rejects.toThrow(says);
+  for (let start = 0; start < 2; start++) await expect(machine.wait(machine.open())).rejects.toThrow(expectedMessage);
   expect(machine.disk.contents('log')).toEqual(before);
 });

@@ -57,7 +57,7 @@ export async function takeOver(disk: Disk, path: string, log: DiskLog, groups: S
     }
     await disk.removeStore(path);
   } else if (log.next > 1) {
-    throw new CorruptionError(path, -1, 'the log was left to an earlier release, and is gone', DAMAGE_REMEDY);
+    throw new CorruptionError(path, -1, 'the log that was converted for an earlier release is missing', DAMAGE_REMEDY);
   }
 }
 

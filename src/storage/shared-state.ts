@@ -292,7 +292,7 @@ class StoredGroupState implements GroupState {
   }
 
   async commit(batch: StateBatch, applied: Position): Promise<void> {
-    invariant(!this.#committing, 'two commits of one group at a time');
+    invariant(!this.#committing, 'concurrent commits in one group');
     invariant(
       applied.index >= this.#applied.index,
       `applied index would go from ${this.#applied.index} to ${applied.index}`,

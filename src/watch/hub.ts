@@ -95,8 +95,8 @@ export class Hub implements StreamHost, ReroutingHost {
     options.router.system.store.onCompact((revision) => {
       for (const feed of [...this.#feeds.values(), this.#mergedFeed]) feed?.advancePast(revision);
     });
-    const lookMs = Math.max(1, this.#progressIntervalMs / PROGRESS_CHECKS);
-    this.#progressTimer = options.runtime.timers.every(lookMs, () => this.#notifyProgress());
+    const checkIntervalMs = Math.max(1, this.#progressIntervalMs / PROGRESS_CHECKS);
+    this.#progressTimer = options.runtime.timers.every(checkIntervalMs, () => this.#notifyProgress());
   }
 
   get streams(): number {

@@ -372,7 +372,7 @@ class Part implements FeedSource {
   revision = 1;
   readonly compactRevision = 0;
   isOpen = false;
-  asked = 0;
+  requested = 0;
   #listener: SourceListener | undefined;
 
   constructor(id: number) {
@@ -382,7 +382,7 @@ class Part implements FeedSource {
     return this.revision;
   }
   history = async () => {
-    this.asked++;
+    this.requested++;
     return [];
   };
   listen(listener: SourceListener): void {
@@ -435,7 +435,7 @@ it('H8: waits for partitions that own keys, and for former owners until their la
   expect([await closed(second, 20), await closed(first, 11), first.isOpen]).toEqual([9, 11, true]);
   expect([await closed(first, 12), first.isOpen]).toEqual([20, false]);
   await merged.history(13, 20, 10, false);
-  expect(parts.map(({ asked }) => asked)).toEqual([0, 1]);
+  expect(parts.map(({ requested }) => requested)).toEqual([0, 1]);
   await merged.history(12, 20, 10, false);
-  expect(parts.map(({ asked }) => asked)).toEqual([1, 2]);
+  expect(parts.map(({ requested }) => requested)).toEqual([1, 2]);
 });

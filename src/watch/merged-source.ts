@@ -93,17 +93,17 @@ export class MergedSource implements FeedSource {
   }
 
   async history(from: number, to: number, eventsMax: number, prevKv: boolean): Promise<RevisionEvents[]> {
-    const asked = this.#parts.filter(({ until }) => until >= from);
-    const answers = await Promise.all(
-      asked.map(({ source, until }) => source.history(from, Math.min(to, until), eventsMax, prevKv)),
+    const relevant = this.#parts.filter(({ until }) => until >= from);
+    const histories = await Promise.all(
+      relevant.map(({ source, until }) => source.history(from, Math.min(to, until), eventsMax, prevKv)),
     );
     // If one partition's result was cut off at the limit, the merged result is complete only up to that point.
     let covered = to;
-    for (const batches of answers) {
+    for (const batches of histories) {
       const last = batches.at(-1);
       if (last !== undefined && weightOfAll(batches) >= eventsMax) covered = Math.min(covered, last.revision);
     }
-    return merged(answers.map((batches) => batches.filter(({ revision }) => revision <= covered)));
+    return merged(histories.map((batches) => batches.filter(({ revision }) => revision <= covered)));
   }
 
   listen(listener: SourceListener): void {

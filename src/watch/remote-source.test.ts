@@ -7,11 +7,11 @@ import { RemoteSource } from './remote-source.js';
 it('H4: does not advance while the leader has routing rules that this node does not know', async () => {
   const scheduler = new Scheduler();
   const { timers, random } = scheduler.host().runtime;
-  let answer: FollowedInit = { history: { covered: 10 }, rulesRank: 1 };
+  let response: FollowedInit = { history: { covered: 10 }, rulesRank: 1 };
   let rulesRank = 1;
   const callLeader = async (): Promise<Uint8Array> => {
     await new Promise<void>((resolve) => void timers.after(5, resolve));
-    return Followed.encode(answer);
+    return Followed.encode(response);
   };
   const group = { id: 1, callLeader } as unknown as GroupHandle;
   const source = new RemoteSource({ group, timers, random, known: () => 20, rulesRank: () => rulesRank });
@@ -24,7 +24,7 @@ it('H4: does not advance while the leader has routing rules that this node does 
   });
   source.begin();
   await scheduler.advance(20);
-  answer = { history: { covered: 15 }, rulesRank: 2 };
+  response = { history: { covered: 15 }, rulesRank: 2 };
   await scheduler.advance(200);
   expect(seen).toEqual(['begins at 10']);
   rulesRank = 2;

@@ -36,7 +36,7 @@ export class RemoteSource implements FeedSource {
   #polls = 0;
   #wanted = 0;
   /** The revision that the current poll asks the leader to close; 0 if none. */
-  #asked = 0;
+  #requested = 0;
   #listener: SourceListener | undefined;
 
   constructor(options: RemoteSourceOptions) {
@@ -80,7 +80,7 @@ export class RemoteSource implements FeedSource {
     if (at > this.#wanted) this.#wanted = at;
     // Replace only a poll that asks for no revision. Any other returns soon, and the next poll asks for the revision
     // wanted by then.
-    if (this.#poll !== 0 && this.#asked === 0 && this.#wanted > this.revision) void this.#follow(false);
+    if (this.#poll !== 0 && this.#requested === 0 && this.#wanted > this.revision) void this.#follow(false);
   }
 
   /** Polls until the source is closed or a newer poll replaces this one. */
@@ -90,19 +90,19 @@ export class RemoteSource implements FeedSource {
     this.#poll = poll;
     let begins = begin;
     while (this.#poll === poll) {
-      this.#asked = begins ? Number.MAX_SAFE_INTEGER : this.#wanted > this.revision ? this.#wanted : 0;
-      const want = begins ? 0 : this.#asked;
+      this.#requested = begins ? Number.MAX_SAFE_INTEGER : this.#wanted > this.revision ? this.#wanted : 0;
+      const want = begins ? 0 : this.#requested;
       const body = Follow.encode({ feed: this.#feed, from: this.revision, want, begin: begins });
       try {
-        const answer = Followed.decode(await group.callLeader(PeerMethod.follow, body, POLL_TIMEOUT_MS));
+        const response = Followed.decode(await group.callLeader(PeerMethod.follow, body, POLL_TIMEOUT_MS));
         if (this.#poll !== poll) return;
-        if (answer.rulesRank > this.#options.rulesRank()) {
+        if (response.rulesRank > this.#options.rulesRank()) {
           // H4: the leader has newer routing rules. Wait for them, so that watches of moved keys leave this partition
           // before passing the change.
           await sleep(timers, RETRY_MS);
           continue;
         }
-        this.#take(answer, begins);
+        this.#take(response, begins);
         begins = false;
       } catch (error) {
         if (this.#poll !== poll) return;

@@ -19,7 +19,7 @@ export class GroupSource implements FeedSource {
    * Whether a ReadIndex request is in flight. One at a time is enough, since the next one covers everything demanded
    * meanwhile.
    */
-  #asking = false;
+  #isReadIndexPending = false;
   #retry: Timer | undefined;
 
   /** `known` returns the newest revision that this node knows to be assigned. */
@@ -70,26 +70,26 @@ export class GroupSource implements FeedSource {
   /** Sends a request only if `at` is not already known to be closed, so an idle watch costs no messages. */
   demand(at: number): void {
     if (at > this.#wanted) this.#wanted = at;
-    if (this.#retry === undefined) this.#ask();
+    if (this.#retry === undefined) this.#requestReadIndex();
   }
 
-  #ask(): void {
-    if (this.#asking) return;
+  #requestReadIndex(): void {
+    if (this.#isReadIndexPending) return;
     // A write that changed nothing may have advanced the revision without notifying the listener.
     if (this.revision >= this.#wanted) return this.#listener?.advanced(this.revision);
-    this.#asking = true;
-    const asked = this.#wanted;
-    const answered = (): void => {
-      this.#asking = false;
+    this.#isReadIndexPending = true;
+    const requested = this.#wanted;
+    const onSettled = (): void => {
+      this.#isReadIndexPending = false;
       // A higher revision may have been demanded meanwhile.
-      if (this.revision >= asked) return this.#ask();
+      if (this.revision >= requested) return this.#requestReadIndex();
       // There is no leader, or it has not seen the demanded revision yet.
       this.#retry ??= this.#timers.after(limits.watchClaimRetryMs, () => {
         this.#retry = undefined;
-        this.#ask();
+        this.#requestReadIndex();
       });
     };
-    this.#group.readIndex().then(answered, answered);
+    this.#group.readIndex().then(onSettled, onSettled);
   }
 }
 

@@ -173,7 +173,7 @@ export class Stream implements Receiver {
   /** Sends the queued responses, then resumes lagging watches if there is buffer space. */
   #send(): void {
     if (this.#closed) return;
-    this.#answerProgress();
+    this.#respondToProgressRequest();
     const now = this.#host.nowMs();
     this.#outbox.flush((watcher) => {
       const watch = this.#byWatcher.get(watcher);
@@ -298,7 +298,7 @@ export class Stream implements Receiver {
    * Responds to the pending progress request if possible. All events up to the reported revision precede the response
    * in the outbox, because all watches are synced and a feed queues a revision's events as soon as it advances to it.
    */
-  #answerProgress(): void {
+  #respondToProgressRequest(): void {
     const at = this.#progressAt;
     if (at === undefined || this.lagging > 0) return;
     let revision = Number.MAX_SAFE_INTEGER;

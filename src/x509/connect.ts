@@ -31,7 +31,7 @@ const USUAL_WORDS: Readonly<Partial<Record<Rejection['kind'], string>>> = {
 /** Throws unless the server has a valid chain for `host`, either by Go's rules or by those of OpenSSL and Node. */
 function verifyServer(socket: TLSSocket, host: string, trust: TrustStore): Peer {
   const peer = verifyPeer(socket, trust, 'serverAuth');
-  if (peer === undefined) throw new Error('the server has sent no certificate');
+  if (peer === undefined) throw new Error('the server sent no certificate');
   const { leaf, rejection, isValidInOpenSsl } = peer;
   if (rejection !== undefined && !isValidInOpenSsl) {
     const { kind, certificate, message } = rejection;

@@ -31,7 +31,7 @@ export class Deployment {
   /** The build of Hexkeep that new members run. */
   kvd: string;
   readonly #folder: string;
-  /** Includes removed members. */
+  /** The client connection to each member, including removed members. */
   readonly #callers = new Map<Member, Caller>();
   #names = 0;
 
@@ -66,7 +66,7 @@ export class Deployment {
       // An attempt that timed out may have taken effect.
       if (!isListed(await this.#list(caller), address)) await caller.unary(ClusterService.memberAdd, request);
     });
-    // etcd's new member compares --initial-cluster with the list of whichever member it asks first.
+    // A new etcd member compares --initial-cluster with the member list of the first peer that it queries.
     await this.#awaitLists(`${address.name} is listed`, (list) => isListed(list, address));
     const member = this.#create(address, [...this.members.map(({ options }) => options), address], 'existing');
     await this.start([member]);
@@ -78,7 +78,7 @@ export class Deployment {
     return retry(`member promote ${member.name}`, async (attempt) => {
       const caller = this.#anyCaller(attempt);
       const listed = await this.#find(caller, member);
-      if (listed === undefined) throw new Error('it is not listed');
+      if (listed === undefined) throw new Error('the member is not listed');
       if (listed.isLearner) await caller.unary(ClusterService.memberPromote, { ID: listed.ID });
     });
   }
@@ -89,7 +89,7 @@ export class Deployment {
     await this.awaitRemoval(member);
   }
 
-  /** One `member remove`, sent to another member. Does nothing if the member is not listed. */
+  /** Sends one `member remove` request to another member. Does nothing if `member` is not listed. */
   async requestRemoval(member: Member, attempt = 0): Promise<void> {
     const caller = this.#anyCaller(attempt, member);
     const listed = await this.#find(caller, member);
@@ -113,13 +113,13 @@ export class Deployment {
     await Promise.all(members.map((member) => member.kill()));
   }
 
-  /** Leaves a stopped member with an empty data directory, as a volume that was not mounted does. */
+  /** Replaces a stopped member's data directory with an empty one, to simulate an unmounted volume. */
   detachVolume({ options: { dataDir } }: Member): void {
     renameSync(dataDir, `${dataDir}.detached`);
     mkdirSync(dataDir, { mode: 0o700 });
   }
 
-  /** Gives a stopped member its original data directory back. */
+  /** Restores a stopped member's original data directory. */
   reattachVolume({ options: { dataDir } }: Member): void {
     if (!existsSync(`${dataDir}.detached`)) throw new Error(`${dataDir} was not detached`);
     removeFolder(dataDir);
@@ -172,7 +172,7 @@ export class Deployment {
     return member;
   }
 
-  /** Each attempt goes to the next running member. */
+  /** Picks a running member round-robin by attempt number. */
   #anyCaller(attempt: number, except?: Member): Caller {
     const members = this.running.filter((member) => member !== except);
     if (members.length === 0) throw new Error('no member is running');

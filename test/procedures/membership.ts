@@ -5,7 +5,9 @@ import type { Procedure, Scenario } from './run.js';
 
 const ROUNDS = 3;
 
-/** `grown`: from one member, as kubeadm does it. `static`: all members are bootstrapped together. */
+/**
+ * `grown`: starts with one member and adds the rest, as kubeadm does. `static`: all members are bootstrapped together.
+ */
 export type Origin = 'grown' | 'static';
 const ORIGINS: readonly Origin[] = ['grown', 'static'];
 
@@ -30,7 +32,10 @@ export async function grow(procedure: Procedure, size: number, learner = false):
   }
 }
 
-/** Kills each largest minority in turn. A cluster of one or two has no minority, so all its members restart instead. */
+/**
+ * Kills and restarts every largest possible minority, one at a time. A cluster of one or two tolerates no failure, so
+ * all its members restart instead.
+ */
 export async function loseEveryMinority(procedure: Procedure): Promise<void> {
   const { cluster } = procedure;
   const { members } = cluster;
@@ -64,7 +69,7 @@ const growAndShrink = (learner: boolean): Scenario => ({
     const { cluster } = procedure;
     await create(procedure, 'grown', 1);
     await grow(procedure, 5, learner);
-    // One variant ends with the founder alone, the other with the newest member.
+    // With learners only the first member remains; without learners only the newest member remains.
     const leaving = learner ? cluster.members.slice(1).reverse() : cluster.members.slice(0, -1);
     for (const member of leaving) await procedure.step(`remove ${member.name}`, () => cluster.remove(member));
     await loseEveryMinority(procedure);

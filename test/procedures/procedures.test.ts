@@ -15,8 +15,8 @@ const view = (member: string, revision: number, keys: Keys, required: Keys = {})
   required: new Map(Object.entries(required)),
 });
 
-describe('the checks of a procedure', () => {
-  it('find an acknowledged write that is missing or has another revision', () => {
+describe('procedure safety checks', () => {
+  it('detect an acknowledged write that is missing or has a different revision', () => {
     const views = [view('n1', 4, { a: 2, b: 3, c: 4 }, { a: 2, b: 3 }), view('n2', 4, { b: 4 }, { a: 2, b: 3 })];
     expect(lostWrites(views)).toEqual(['n2 lacks 2 of 2 acknowledged writes']);
   });

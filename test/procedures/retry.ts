@@ -1,13 +1,13 @@
-// An operator repeats a command that is refused: both products reject membership changes until every member has been
+// Retries a rejected command, as an operator would. Both products reject membership changes until every member has been
 // connected for five seconds, and requests fail during an election.
 
 import { sleep } from '../harness/wait.js';
 
-/** A command that has not succeeded after this time has failed. It is the same for both products. */
+/** Deadline for a command, including its retries. It is the same for both products. */
 export const COMMAND_MS = 45_000;
 const PAUSE_MS = 250;
 
-/** Rejects with the last error. `command` gets the number of the attempt, from 0. */
+/** Retries `command` until `COMMAND_MS` has passed, then rejects with the last error. `attempt` counts from 0. */
 export async function retry<T>(what: string, command: (attempt: number) => Promise<T>): Promise<T> {
   const deadline = performance.now() + COMMAND_MS;
   for (let attempt = 0; ; attempt++) {

@@ -5,7 +5,7 @@ import { Deployment } from './deployment.js';
 import { divergences, lostWrites } from './safety.js';
 import { type Pace, Workload } from './workload.js';
 
-/** Enough to have writes in flight during every step, with a dozen clusters on two cores. */
+/** A write rate that keeps writes in flight during every step, yet lets a dozen clusters share two cores. */
 const LIGHT: Pace = { writers: 1, pauseMs: 150 };
 
 export interface Scenario {
@@ -16,13 +16,13 @@ export interface Scenario {
 }
 
 export interface Outcome {
-  /** The steps that worked, in order. */
+  /** Names of the steps that succeeded, in order. */
   readonly steps: readonly string[];
-  /** The step that ended the scenario, and why. */
+  /** The name and error of the step that failed; undefined if all steps succeeded. */
   readonly failure: string | undefined;
   /** Lost writes and divergent members. */
   readonly violations: readonly string[];
-  /** What happened where more than one behaviour is correct. */
+  /** Observed behaviour in cases where more than one behaviour is correct. */
   readonly notes: readonly string[];
   readonly acknowledged: number;
   readonly seconds: number;
@@ -43,8 +43,8 @@ export class Procedure {
   }
 
   /**
-   * Runs `action`. The step has worked when each of `serving` (default: every running member) then accepts a write, is
-   * healthy and serves a read. Those reads are checked for safety.
+   * Runs `action`. The step succeeds if each member in `serving` (default: every running member) then accepts a write,
+   * is healthy and serves a read. The reads are checked for lost writes and divergence.
    */
   async step(name: string, action: () => Promise<unknown>, serving?: readonly Member[]): Promise<void> {
     try {

@@ -1,4 +1,5 @@
-// The two safety properties of every scenario, judged on linearizable reads of keys that are written only once.
+// The two safety checks of every scenario: no lost writes and no divergence. Both use linearizable reads of keys that
+// are written only once.
 
 /** One member's response to a read of all keys. */
 export interface View {

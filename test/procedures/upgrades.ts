@@ -18,7 +18,7 @@ async function upgrade(procedure: Procedure): Promise<void> {
   for (const member of cluster.running) {
     await procedure.step(`upgrade ${member.name}`, async () => {
       const exit = await member.stop();
-      if (exit !== 0) throw new Error(`the old process ended with ${exit}`);
+      if (exit !== 0) throw new Error(`the old process exited with ${exit}`);
       member.kvd = KVD;
       await cluster.start([member]);
       const wanted = workload.acknowledged.size + PROGRESS;
@@ -80,7 +80,9 @@ function awaitVoters(procedure: Procedure): Promise<void> {
   );
 }
 
-/** In the previous release the first member is the only voter of the spare partitions, so its removal never ends. */
+/**
+ * In the previous release the first member is the only voter of the spare partitions, so its removal never completes.
+ */
 const stuckUpgrade: Scenario = {
   name: 'upgrade a grown cluster that is stuck removing its dead first member',
   pace: LOAD,
@@ -92,14 +94,16 @@ const stuckUpgrade: Scenario = {
     await procedure.step(`begin to remove ${first.name}`, () =>
       retry('member remove', async (attempt) => {
         const result = await cluster.requestRemoval(first, attempt).then(
-          () => 'the removal ended, so this cluster is not stuck',
+          () => 'the removal completed, so this cluster is not stuck',
           (error: Error) => error.message,
         );
         if (!result.endsWith('request timed out')) throw new Error(result);
       }),
     );
     await upgrade(procedure);
-    await procedure.step(`the removal of ${first.name} ends by itself`, () => cluster.awaitRemoval(first));
+    await procedure.step(`the removal of ${first.name} completes without intervention`, () =>
+      cluster.awaitRemoval(first),
+    );
     await grow(procedure, 5);
     await loseEveryMinority(procedure);
     await split(procedure);

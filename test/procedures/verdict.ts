@@ -1,4 +1,4 @@
-// Judges outcomes and prints them side by side.
+// Evaluates scenario outcomes and formats them as a comparison table.
 
 import Table from 'cli-table3';
 import type { Outcome } from './run.js';

@@ -8,16 +8,19 @@ import { divergences, lostWrites, type View } from './safety.js';
 
 /** Members are watched for this long after they start: several election timeouts. */
 const OBSERVE_MS = 5_000;
-const LOOK_EVERY_MS = 500;
+const POLL_MS = 500;
 
-/** What the members that keep their data do while the emptied ones restart. */
+/** What the members that keep their data do while the members with emptied volumes restart. */
 type Others = 'keep running' | 'restart too' | 'restart later';
 const OTHERS: readonly Others[] = ['keep running', 'restart too', 'restart later'];
 
 interface Case {
   readonly origin: Origin;
   readonly size: number;
-  /** Positions of the emptied members. 0 is the leader of a static cluster, and the founder of a grown one. */
+  /**
+   * Positions of the members whose volumes are emptied. 0 is the leader of a static cluster, or the first member of a
+   * grown cluster.
+   */
   readonly emptied: readonly number[];
   readonly others: Others;
 }
@@ -26,12 +29,12 @@ interface Case {
 async function launch(members: readonly Member[]): Promise<void> {
   const before = members.map(({ log }) => log);
   for (const member of members) member.start();
-  while (members.some(({ pid, log }, i) => pid !== undefined && log === before[i])) await sleep(LOOK_EVERY_MS);
+  while (members.some(({ pid, log }, i) => pid !== undefined && log === before[i])) await sleep(POLL_MS);
 }
 
-/** Writes to every running member for a while, then returns the reads of those that serve. */
+/** Writes to every running member for `OBSERVE_MS`, then returns a view from each member that serves a read. */
 async function observe({ cluster, workload }: Procedure): Promise<View[]> {
-  for (const end = performance.now() + OBSERVE_MS; performance.now() < end; await sleep(LOOK_EVERY_MS)) {
+  for (const end = performance.now() + OBSERVE_MS; performance.now() < end; await sleep(POLL_MS)) {
     await Promise.allSettled(cluster.running.map((member) => workload.putUnrecorded(member)));
   }
   const reads = await Promise.allSettled(cluster.running.map((member) => workload.read(member)));
@@ -51,7 +54,8 @@ async function restartEmptied(procedure: Procedure, emptied: readonly Member[], 
   }
   const views = await observe(procedure);
   violations.push(...divergences(views));
-  // An emptied majority that finds no peer cannot tell this start from the first one, and bootstraps a new cluster.
+  // An emptied majority that reaches no peer cannot distinguish this start from its first start, so it bootstraps a new
+  // cluster.
   const mayBootstrap = others !== 'keep running' && emptied.length > survivors.length;
   if (!mayBootstrap) violations.push(...lostWrites(views));
   const serving = cluster.members.filter(({ name }) => views.some(({ member }) => member === name));
@@ -62,7 +66,7 @@ async function restartEmptied(procedure: Procedure, emptied: readonly Member[], 
 }
 
 /**
- * Empties a minority, so the others keep their quorum. Emptied members that do not serve are removed and added again.
+ * Empties the volumes of a minority, so quorum is kept. Emptied members that do not serve are removed and added again.
  */
 async function emptyMinority(procedure: Procedure, emptied: readonly Member[], others: Others): Promise<void> {
   const { cluster } = procedure;
@@ -72,7 +76,7 @@ async function emptyMinority(procedure: Procedure, emptied: readonly Member[], o
     serving = await restartEmptied(procedure, emptied, others);
   };
   await procedure.step(`restart ${namesOf(emptied)} on empty volumes`, restart, survivors);
-  // A member that serves an empty store has been reported above, and needs the same repair.
+  // A member that serves an empty store has already been recorded as a violation, and needs the same repair.
   const broken = procedure.violations.length > 0 ? emptied : emptied.filter((member) => !serving.includes(member));
   await cluster.kill(broken);
   for (const member of broken) await procedure.step(`remove ${member.name}`, () => cluster.remove(member));
@@ -80,8 +84,9 @@ async function emptyMinority(procedure: Procedure, emptied: readonly Member[], o
 }
 
 /**
- * The quorum is lost, and the survivors' data must stay untouched. To prove that, some of the emptied members stop early
- * and miss writes. Only their volumes come back, so those writes can only come from a survivor.
+ * Empties the volumes of a majority: quorum is lost, and the survivors' data must stay intact. To verify that, some of
+ * the emptied members stop early and miss writes. Only their volumes are restored, so the missed writes can only come
+ * from a survivor.
  */
 async function emptyMajority(procedure: Procedure, emptied: readonly Member[], others: Others): Promise<void> {
   const { cluster } = procedure;
@@ -99,7 +104,7 @@ async function emptyMajority(procedure: Procedure, emptied: readonly Member[], o
   await procedure.step(`restart with the original volumes of ${namesOf(stale)}`, recover);
 }
 
-/** Nothing is left of the old cluster: the members bootstrap a new one. */
+/** Empties all volumes, so the members bootstrap a new cluster. */
 function emptyAll(procedure: Procedure): Promise<void> {
   const { cluster, workload } = procedure;
   return procedure.step('restart all members on empty volumes', async () => {
@@ -112,8 +117,8 @@ function emptyAll(procedure: Procedure): Promise<void> {
 
 function scenarioOf({ origin, size, emptied: positions, others }: Case): Scenario {
   const first = origin === 'grown' ? 'the founder' : 'the leader';
-  const who = positions.map((position) => (position === 0 ? first : `member ${position + 1}`)).join(', ');
-  const what = positions.length === size ? 'all members' : `${who}; the others ${others}`;
+  const names = positions.map((position) => (position === 0 ? first : `member ${position + 1}`)).join(', ');
+  const what = positions.length === size ? 'all members' : `${names}; the others ${others}`;
   return {
     name: `empty volumes in a ${origin} cluster of ${size}: ${what}`,
     async run(procedure) {
@@ -132,18 +137,18 @@ function scenarioOf({ origin, size, emptied: positions, others }: Case): Scenari
 const casesOf = (origin: Origin, size: number, sets: readonly number[][], modes = OTHERS): Case[] =>
   sets.flatMap((emptied) => modes.map((others) => ({ origin, size, emptied, others })));
 
-const PARTS_OF_THREE = [1, 2].flatMap((size) => subsetsOf([0, 1, 2], size));
-/** Followers are interchangeable, so one set of each size stands for the others. */
-const PARTS_OF_FIVE = [
+const SUBSETS_OF_THREE = [1, 2].flatMap((size) => subsetsOf([0, 1, 2], size));
+/** Followers are interchangeable, so one set of each size is enough. */
+const SUBSETS_OF_FIVE = [
   [0, 1],
   [0, 1, 2],
   [0, 1, 2, 3],
 ];
 
 export const VOLUME_SCENARIOS: readonly Scenario[] = [
-  ...casesOf('static', 3, PARTS_OF_THREE),
+  ...casesOf('static', 3, SUBSETS_OF_THREE),
   ...casesOf('grown', 3, [[0], [1], [0, 1], [1, 2]], ['keep running', 'restart later']),
-  ...casesOf('static', 5, PARTS_OF_FIVE, ['keep running', 'restart later']),
+  ...casesOf('static', 5, SUBSETS_OF_FIVE, ['keep running', 'restart later']),
   ...casesOf('static', 3, [[0, 1, 2]], ['restart too']),
   ...casesOf('static', 1, [[0]], ['restart too']),
 ].map(scenarioOf);

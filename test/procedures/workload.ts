@@ -31,10 +31,10 @@ export class Workload {
   start({ writers, pauseMs }: Pace): void {
     this.#isWriting = true;
     this.#writers = Array.from({ length: writers }, async (_, writer) => {
-      for (let turn = writer; this.#isWriting; turn++) {
+      for (let next = writer; this.#isWriting; next++) {
         const { running } = this.#deployment;
-        const member = running[turn % running.length];
-        // A write that fails may or may not take effect; neither is an error.
+        const member = running[next % running.length];
+        // A failed write may or may not take effect; both outcomes are valid.
         if (member !== undefined) await this.put(member).catch(() => {});
         await sleep(pauseMs);
       }
@@ -75,7 +75,7 @@ export class Workload {
       await this.put(member);
       const response = await fetch(`http://${member.endpoint}/health`, { signal: AbortSignal.timeout(REQUEST_MS) });
       const body = await response.text();
-      if (!response.ok) throw new Error(`/health says ${body}`);
+      if (!response.ok) throw new Error(`/health returned ${body}`);
       return this.read(member);
     });
   }

@@ -279,8 +279,8 @@ export const partitionsMutants: readonly Mutant[] = [
     patches: [
       {
         file: 'src/multiraft/replica/revision-assigner.ts',
-        find: 'return this.#open && !this.#held && this.#ask',
-        replace: 'return this.#open && this.#ask',
+        find: 'return this.#open && !this.#held && this.#inFlight',
+        replace: 'return this.#open && this.#inFlight',
       },
     ],
     hint: { workloads: ['bank', 'append'], faults: ['delay'], partitions: 3 },

@@ -108,7 +108,7 @@ export class KeyRing implements DataKeys {
     if (key === undefined) {
       const given = keys.map(nameOfKey).join(', ');
       throw new ConfigError(
-        `wrong encryption key: the data is encrypted with the key ${stored.key}, given is ${given} (${file})`,
+        `wrong encryption key: the data is encrypted with the key ${stored.key}, but the provided key is ${given} (${file})`,
       );
     }
     const secrets = sealerOf(key, random, file).open(

@@ -215,7 +215,7 @@ describe('an encrypted store', () => {
     expect(await keys()).toBe(30);
     await run.world.wait(store.compactRange(), 60_000);
     expect(await keys()).toBe(30);
-    const values = read.mock.calls.flatMap(([asked]) => asked).filter(([kind]) => kind === VALUE);
+    const values = read.mock.calls.flatMap(([requested]) => requested).filter(([kind]) => kind === VALUE);
     expect(values).toEqual([]);
   });
 });

@@ -368,7 +368,7 @@ export class EncryptedStore implements OrderedStore {
   /** Must run as a tree task. Reads and writes continue meanwhile. If the merge fails, all later writes fail. */
   async #merge(): Promise<void> {
     const { root, tables, version } = this.#view;
-    invariant(tables.length === 1, 'a merge of an encrypted store starts before the previous one has ended');
+    invariant(tables.length === 1, 'concurrent merges of an encrypted store');
     const [full] = tables as [Table];
     this.#view = { ...this.#view, tables: [new Table(), full] };
     this.#tableBytes = 0;

@@ -214,7 +214,7 @@ describe('the operator key', () => {
     const missing = `the data is encrypted with the key ${nameOfKey(KEY)}: give it with --encryption-key-file`;
     await expect(machine.open(undefined)).rejects.toThrow(missing);
     await expect(machine.open(given(OTHER))).rejects.toThrow(
-      `wrong encryption key: the data is encrypted with the key ${nameOfKey(KEY)}, given is ${nameOfKey(OTHER)}`,
+      `wrong encryption key: the data is encrypted with the key ${nameOfKey(KEY)}, but the provided key is ${nameOfKey(OTHER)}`,
     );
     await expect(machine.open(given(OTHER))).rejects.toThrow(ConfigError);
     expect(machine.endsAt).toBe(1);

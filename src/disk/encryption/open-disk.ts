@@ -121,7 +121,7 @@ class Converter {
     await this.#clear(this.#folders.map(encryptedPath));
     await this.#rewriteFiles(this.#encrypted, disk);
     await disk.remove(keyFileIn(this.#options.dataDir));
-    logger.warn({}, 'data on disk is not encrypted any more');
+    logger.warn({}, 'data on disk is no longer encrypted');
   }
 
   async #clear(paths: readonly string[]): Promise<void> {

@@ -54,7 +54,7 @@ describe('an encrypted file', async () => {
       sealed.subarray(32 + first, 32 + first + second),
       sealed.subarray(32 + first + second),
     ];
-    await expect(open(Buffer.concat([head, a, b]), [KEY])).rejects.toThrow('FILE: its end is missing');
+    await expect(open(Buffer.concat([head, a, b]), [KEY])).rejects.toThrow('FILE: the file is truncated');
     await expect(open(Buffer.concat([head, b, a, rest]), [KEY])).rejects.toThrow('FILE: piece 0 is damaged');
     await expect(open(Buffer.concat([head, a, rest]), [KEY])).rejects.toThrow('FILE: piece 1 is damaged');
   });

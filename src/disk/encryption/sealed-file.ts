@@ -69,18 +69,18 @@ export async function* openFile(
   const key = keys.find((given) => nameOfKey(given) === name);
   if (key === undefined) {
     throw new ConfigError(
-      `wrong encryption key: ${path} is encrypted with ${name}, given is ${keys.map(nameOfKey).join(', ')}`,
+      `wrong encryption key: ${path} is encrypted with ${name}, but the provided key is ${keys.map(nameOfKey).join(', ')}`,
     );
   }
   const sealer = sealerOf(key, random, path);
   for (let number = 0; ; number++) {
     const length = await file.take(4);
     const sealed = await file.take(length.length < 4 ? 0 : Math.min(length.readUInt32LE(), 2 * PIECE_BYTES_MAX));
-    if (sealed.length === 0) throw new CorruptionError(path, -1, 'its end is missing', REMEDY);
+    if (sealed.length === 0) throw new CorruptionError(path, -1, 'the file is truncated', REMEDY);
     const piece = sealer.find(associatedDataOf(number, false), sealed);
     if (piece === undefined) {
       if (sealer.find(associatedDataOf(number, true), sealed) !== undefined) return;
-      throw new CorruptionError(path, -1, `piece ${number} is damaged (it can not be decrypted)`, REMEDY);
+      throw new CorruptionError(path, -1, `piece ${number} is damaged (decryption failed)`, REMEDY);
     }
     yield piece;
   }

@@ -100,7 +100,7 @@ export class Sealer {
   open(place: Uint8Array, sealed: Uint8Array, what: string): Buffer {
     const plain = this.find(place, sealed);
     if (plain !== undefined) return plain;
-    const why = 'is damaged or misplaced (it can not be decrypted)';
+    const why = 'is damaged or misplaced (decryption failed)';
     throw new CorruptionError(this.#path, -1, `${what} ${why}`, DAMAGE_REMEDY);
   }
 

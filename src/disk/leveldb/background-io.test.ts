@@ -39,10 +39,10 @@ async function spyOnSyncs() {
 
 /** Triggers the next poll, and waits until it has finished. */
 async function nextPoll(): Promise<void> {
-  const look = vi.spyOn(LevelFiles.prototype, 'look');
-  look.mockClear();
+  const poll = vi.spyOn(LevelFiles.prototype, 'poll');
+  poll.mockClear();
   await vi.advanceTimersByTimeAsync(1_000);
-  await look.mock.results[0]?.value;
+  await poll.mock.results[0]?.value;
   await new Promise(setImmediate);
 }
 

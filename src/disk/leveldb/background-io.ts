@@ -70,7 +70,7 @@ export class LevelFiles {
   #schedulePoll(): void {
     if (this.#isClosed) return;
     this.#timer = startTimer(POLL_MS, () => {
-      this.#polling = this.look().then(() => {
+      this.#polling = this.poll().then(() => {
         this.#timer = undefined;
         if (this.#pollsLeft > 0) this.#schedulePoll();
       });
@@ -82,7 +82,7 @@ export class LevelFiles {
    * Polls the folder once. Calls must not overlap. Never rejects: if a step fails, LevelDB and the kernel do that work
    * as usual.
    */
-  async look(): Promise<void> {
+  async poll(): Promise<void> {
     const names = --this.#pollsLeft > 0 ? await readdir(this.#folder).catch(() => []) : [];
     const logs = names.filter(isLog).sort(newestFirst);
     await this.#keep([...logs, ...names.filter(isTable).sort(newestFirst).slice(0, this.#tablesMax)]);

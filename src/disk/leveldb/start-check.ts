@@ -43,7 +43,7 @@ export async function checkLevel(folder: string): Promise<Cut[]> {
   const isNew = tables.length === 0 && logs.length === 0 && manifests.every((name) => name === FIRST_MANIFEST);
   if (!names.includes('CURRENT')) {
     if (isNew) return [];
-    throw damaged(join(folder, 'CURRENT'), -1, 'the file is missing, but the database is there');
+    throw damaged(join(folder, 'CURRENT'), -1, 'the file is missing, but the database exists');
   }
   const name = await currentManifest(folder, manifests);
   const file = join(folder, name);

@@ -24,7 +24,7 @@ export async function readable<T>(file: string, read: Promise<T>): Promise<T> {
     return await read;
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'EIO') throw error;
-    throw damaged(file, -1, 'the disk cannot read all of it');
+    throw damaged(file, -1, 'part of the table is unreadable');
   }
 }
 
@@ -44,7 +44,7 @@ export async function verifyOpenTable(handle: FileHandle, file: string, size: nu
     if (offset + length > size) throw damaged(file, offset, 'a block lies beyond the end of the table');
     const out = Buffer.allocUnsafe(length);
     const { bytesRead } = await readable(file, handle.read(out, 0, length, offset));
-    if (bytesRead !== length) throw damaged(file, offset, 'the table is cut short');
+    if (bytesRead !== length) throw damaged(file, offset, 'the table is truncated');
     return out;
   };
   const indexes = indexesIn(file, size, await read(size - FOOTER_BYTES, FOOTER_BYTES));

@@ -280,14 +280,14 @@ describe('a log in files', () => {
 
   it.each<[what: string, damage: () => void, file: number, at: number]>([
     ['a bit of the last batch', () => write(segment(3), 1_000, Buffer.from([9])), 3, 0],
-    ['the head of the last batch', () => write(segment(3), 14, Buffer.from([0])), 3, 0],
+    ['the header of the last batch', () => write(segment(3), 14, Buffer.from([0])), 3, 0],
     ['a bit in the middle', () => write(segment(1), begin(1) + 1_000, Buffer.from([9])), 1, begin(1)],
     ['a sector in the middle', () => write(segment(2), begin(1), zeros), 2, begin(1)],
-    ['a sector of the last batch but one', () => write(segment(2), begin(2), zeros), 2, begin(2)],
+    ['a sector of the second-to-last batch', () => write(segment(2), begin(2), zeros), 2, begin(2)],
     ['the first sector of a segment', () => write(segment(2), 0, zeros), 1, begin(3)],
-    ['a segment that is gone', () => rmSync(segment(2)), 1, begin(3)],
-    ['the first segment, gone', () => rmSync(segment(1)), 0, -1],
-    ['a segment that was cut short', () => truncateSync(segment(1), MiB / 2), 1, begin(1)],
+    ['a missing segment', () => rmSync(segment(2)), 1, begin(3)],
+    ['a missing first segment', () => rmSync(segment(1)), 0, -1],
+    ['a truncated segment', () => truncateSync(segment(1), MiB / 2), 1, begin(1)],
   ])('reports the location of corruption: %s', async (_, damage, file, at) => {
     await fill();
     damage();

@@ -143,7 +143,7 @@ class RealSegment implements SegmentFile {
   }
 
   #descriptor(isSynced: boolean): number {
-    invariant(!this.#isClosed, 'a closed segment is used');
+    invariant(!this.#isClosed, 'segment used after close');
     this.#open.delete(this);
     for (const other of this.#open) {
       if (this.#open.size < OPEN_SEGMENTS_MAX) break;

@@ -155,7 +155,7 @@ class SegmentLog implements DiskLog {
   }
 
   retire(done: Done): void {
-    invariant(this.#retiring === undefined, 'the segments of a log are retired twice at once');
+    invariant(this.#retiring === undefined, 'concurrent retirement of log segments');
     if (this.#failure !== undefined) return done(this.#failure);
     this.#retiring = { done, files: undefined };
   }

@@ -68,8 +68,8 @@ const STEADY_ELECTIONS = 3;
  * changes until it has been connected to the members for some seconds (etcd's rule), so a node that has just started
  * would refuse them needlessly.
  */
-export const isConnectedLongEnough = (group: number, heardTicks: number, healthyTicks: number): boolean =>
-  group !== SYSTEM_GROUP || heardTicks >= healthyTicks;
+export const isConnectedLongEnough = (group: number, liveTicks: number, healthyTicks: number): boolean =>
+  group !== SYSTEM_GROUP || liveTicks >= healthyTicks;
 
 interface Led {
   readonly term: number;
@@ -169,7 +169,7 @@ export class LeaderBalancer {
    * balancing.
    */
   get #doPeersReportLoad(): boolean {
-    for (const { busy, heardTicks } of this.#host.livenesses) if (heardTicks > 0 && busy === undefined) return false;
+    for (const { busy, liveTicks } of this.#host.livenesses) if (liveTicks > 0 && busy === undefined) return false;
     return true;
   }
 
@@ -216,12 +216,12 @@ export class LeaderBalancer {
     const { places, alone } = gathering(this.#host.self, this.#host.groups);
     if (places.size === 0) {
       if (alone.size === 0) return undefined;
-      return this.#even(({ group, led }, to) => alone.has(group.id) && !this.#cameFrom(to, led));
+      return this.#even(({ group, led }, to) => alone.has(group.id) && !this.#recentlyMovedFrom(to, led));
     }
     let best: Move | undefined;
     for (const { group, status, led } of this.#awake()) {
       const to = places.get(group.id);
-      if (to === undefined || this.#cameFrom(to, led) || !this.#canDoBoth(to)) continue;
+      if (to === undefined || this.#recentlyMovedFrom(to, led) || !this.#canDoBoth(to)) continue;
       if (!this.#canLead(group.id, to, status)) continue;
       if (best === undefined || isBetter(group, best.group)) best = { group, to };
     }
@@ -242,7 +242,7 @@ export class LeaderBalancer {
     return false;
   }
 
-  #cameFrom(node: NodeId, { from, sinceBeat }: Led): boolean {
+  #recentlyMovedFrom(node: NodeId, { from, sinceBeat }: Led): boolean {
     return from === node && this.#beats - sinceBeat < RETURN_ELECTIONS * this.#host.beatsPerElection;
   }
 
@@ -304,8 +304,8 @@ export class LeaderBalancer {
 
   /** Whether some peer leads sufficiently fewer groups. Usually none does, which saves examining the groups. */
   #isUneven(mine: number): boolean {
-    for (const { leading, heardTicks } of this.#host.livenesses) {
-      if (heardTicks > 0 && leading + LEADS_MORE <= mine) return true;
+    for (const { leading, liveTicks } of this.#host.livenesses) {
+      if (liveTicks > 0 && leading + LEADS_MORE <= mine) return true;
     }
     return false;
   }
@@ -334,8 +334,8 @@ export class LeaderBalancer {
     if (!conf.voters.includes(node) || follower?.state !== 'replicate' || follower.match < commit) return false;
     const liveness = this.#host.liveness(node);
     if (liveness === undefined || liveness.leaving) return false;
-    if (liveness.heardTicks < STEADY_ELECTIONS * this.#host.electionTicks) return false;
-    return isConnectedLongEnough(group, liveness.heardTicks, this.#host.healthyTicks);
+    if (liveness.liveTicks < STEADY_ELECTIONS * this.#host.electionTicks) return false;
+    return isConnectedLongEnough(group, liveness.liveTicks, this.#host.healthyTicks);
   }
 
   #carryOut({ group, to, isRelief = false }: Move): void {
@@ -377,8 +377,8 @@ export function planHandOver(
     const reached = (node: NodeId): number => progress.get(node)?.match ?? 0;
     const willing = conf.voters.filter((node) => node !== host.self && canLead(host.liveness(node)));
     // Apply S4 only if some node satisfies it. Otherwise the group would be left without a leader.
-    const heardTicks = (node: NodeId): number => host.liveness(node)?.heardTicks ?? 0;
-    const seasoned = willing.filter((node) => isConnectedLongEnough(group.id, heardTicks(node), host.healthyTicks));
+    const liveTicks = (node: NodeId): number => host.liveness(node)?.liveTicks ?? 0;
+    const seasoned = willing.filter((node) => isConnectedLongEnough(group.id, liveTicks(node), host.healthyTicks));
     const able = seasoned.length > 0 ? seasoned : willing;
     // Prefer the most up-to-date voters: the group waits while a lagging target catches up.
     const furthest = Math.max(...able.map(reached));
@@ -403,4 +403,4 @@ export function planHandOver(
 }
 
 const canLead = (liveness: Liveness | undefined): boolean =>
-  liveness !== undefined && liveness.heardTicks > 0 && !liveness.leaving;
+  liveness !== undefined && liveness.liveTicks > 0 && !liveness.leaving;

@@ -14,17 +14,17 @@ it('logs each lost and each elected leader once', () => {
     error: quiet,
     child: () => logger,
   };
-  let tell: (leadership: Leadership) => void = quiet;
-  const onLeadership = (fn: typeof tell): void => {
-    tell = fn;
+  let notify: (leadership: Leadership) => void = quiet;
+  const onLeadership = (fn: typeof notify): void => {
+    notify = fn;
   };
   logLeaders({ id: 1, onLeadership }, logger);
   const follower = { isLeader: false, ready: false };
-  tell({ ...follower, term: 1, leader: NO_NODE });
-  tell({ ...follower, term: 1, leader: 0xan });
-  tell({ ...follower, term: 1, leader: 0xan, ready: true });
-  tell({ ...follower, term: 2, leader: NO_NODE });
-  tell({ ...follower, term: 3, leader: 0xbn });
+  notify({ ...follower, term: 1, leader: NO_NODE });
+  notify({ ...follower, term: 1, leader: 0xan });
+  notify({ ...follower, term: 1, leader: 0xan, ready: true });
+  notify({ ...follower, term: 2, leader: NO_NODE });
+  notify({ ...follower, term: 3, leader: 0xbn });
   expect(lines).toEqual([
     ['elected a leader', { group: 1, term: 1, leader: 'a' }],
     ['lost the leader', { group: 1, term: 2, leader: 'a' }],

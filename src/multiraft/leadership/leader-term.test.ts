@@ -13,8 +13,8 @@ function setup(first: Partial<Leadership> = {}) {
   const group = {
     leadership: { term: 1, leader: 2n, isLeader: false, ready: false, ...first },
     onLeadership: (fn: (l: Leadership) => void) => void listeners.push(fn),
-    propose: async (...asked: unknown[]) => {
-      proposed.push(asked);
+    propose: async (...args: unknown[]) => {
+      proposed.push(args);
       return group.result;
     },
     result,
@@ -26,21 +26,21 @@ function setup(first: Partial<Leadership> = {}) {
     terms.push(term);
     return `work of ${term.number}`;
   });
-  const tell = (term: number, isLeader: boolean, ready: boolean): void => {
+  const notify = (term: number, isLeader: boolean, ready: boolean): void => {
     group.leadership = { term, leader: isLeader ? 1n : 2n, isLeader, ready };
     for (const fn of listeners) fn(group.leadership);
   };
-  return { group, leading, story, terms, proposed, tell };
+  return { group, leading, story, terms, proposed, notify };
 }
 
 describe('a leader term', () => {
   it('begins when its no-op entry is applied, not at the election', () => {
-    const { leading, story, tell } = setup();
-    tell(3, true, false);
+    const { leading, story, notify } = setup();
+    notify(3, true, false);
     expect([leading.now, story]).toEqual([undefined, []]);
     expect(() => leading.get()).toThrow(errors.noLeader().message);
-    tell(3, true, true);
-    tell(3, true, true);
+    notify(3, true, true);
+    notify(3, true, true);
     expect([leading.get(), story]).toEqual(['work of 3', ['begins 3']]);
   });
 
@@ -49,30 +49,30 @@ describe('a leader term', () => {
   });
 
   it('ends before the next begins, even if no other leader was seen in between', () => {
-    const { leading, story, terms, tell } = setup();
-    tell(3, true, true);
-    tell(5, true, true);
+    const { leading, story, terms, notify } = setup();
+    notify(3, true, true);
+    notify(5, true, true);
     expect(story).toEqual(['begins 3', 'ends 3, now none', 'begins 5']);
     expect(terms.map(({ isOver }) => isOver)).toEqual([true, false]);
     expect(() => terms[0]?.check()).toThrow(errors.leaderChanged().message);
     terms[1]?.check();
-    tell(6, false, false);
+    notify(6, false, false);
     expect([leading.now, story.at(-1)]).toEqual([undefined, 'ends 5, now none']);
   });
 
   it('does not begin again after the node stops', () => {
-    const { leading, story, tell } = setup();
-    tell(3, true, true);
+    const { leading, story, notify } = setup();
+    notify(3, true, true);
     leading.close();
     leading.close();
-    tell(4, true, true);
+    notify(4, true, true);
     expect([leading.now, story]).toEqual([undefined, ['begins 3', 'ends 3, now none']]);
   });
 
   it('proposes only in its own term, even after that has ended, and throws if the command is refused', async () => {
-    const { group, terms, proposed, tell } = setup();
-    tell(3, true, true);
-    tell(5, true, true);
+    const { group, terms, proposed, notify } = setup();
+    notify(3, true, true);
+    notify(5, true, true);
     await terms[0]?.log(CommandKind.leaseDrop, Buffer.of(1), 100);
     expect(proposed).toEqual([[CommandKind.leaseDrop, Buffer.of(1), 100, 3, undefined]]);
     group.result = { ...group.result, error: errors.leaseNotFound() };

@@ -83,7 +83,7 @@ describe('peer liveness', () => {
     expect([leading.woken, following.woken]).toEqual([[TICKS_MAX], [TICKS_MAX]]);
     tick(20, { aToB: true, bToA: true });
     expect([leading.woken.length, following.woken.length]).toEqual([1, 1]);
-    expect([a.heardTicks, b.heardTicks]).toEqual([0, 0]);
+    expect([a.liveTicks, b.liveTicks]).toEqual([0, 0]);
   });
 
   it('wakes the side that receives nothing, then the other side, whose ledger no longer matches', () => {
@@ -136,8 +136,8 @@ describe('peer liveness', () => {
     b.lost();
     a.lost();
     expect(following.woken.length).toBe(1);
-    expect([b.follows.count, b.heardTicks]).toEqual([0, 0]);
+    expect([b.follows.count, b.liveTicks]).toEqual([0, 0]);
     a.connected();
-    expect([a.leading, a.leaving, a.heardTicks]).toEqual([0, false, 0]);
+    expect([a.leading, a.leaving, a.liveTicks]).toEqual([0, false, 0]);
   });
 });

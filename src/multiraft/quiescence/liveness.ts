@@ -58,8 +58,8 @@ export class Liveness {
   readonly #ticksMax: number;
   #leadsSilent = 0;
   #followsSilent = 0;
-  #unheard = 0;
-  #heardFor = 0;
+  #silentTicks = 0;
+  #liveTicks = 0;
   /** The number of groups that the peer leads, quiescent or not, as last reported. */
   leading = 0;
   /** Whether the peer is about to stop. */
@@ -85,15 +85,15 @@ export class Liveness {
   }
 
   /** Ticks for which the peer's heartbeats have arrived without a gap of an election timeout; 0 during such a gap. */
-  get heardTicks(): number {
-    return this.#heardFor;
+  get liveTicks(): number {
+    return this.#liveTicks;
   }
 
   tick(): void {
     this.#leadsSilent++;
     this.#followsSilent++;
-    this.#unheard++;
-    this.#heardFor = this.#unheard < this.#ticksMax ? this.#heardFor + 1 : 0;
+    this.#silentTicks++;
+    this.#liveTicks = this.#silentTicks < this.#ticksMax ? this.#liveTicks + 1 : 0;
     // Q4: missing heartbeats, or heartbeats whose ledgers do not match, are treated like a silent leader.
     if (this.#followsSilent >= this.#ticksMax) this.follows.end(this.#followsSilent);
     if (this.#leadsSilent >= this.#ticksMax) this.leads.end(this.#leadsSilent);
@@ -117,7 +117,7 @@ export class Liveness {
    * match.
    */
   heard(beat: Beat): void {
-    this.#unheard = 0;
+    this.#silentTicks = 0;
     this.leading = beat.leading;
     this.leaving = beat.leaving;
     this.busy = beat.busy === 0 ? undefined : (beat.busy - 1) / 100;
@@ -130,8 +130,8 @@ export class Liveness {
   connected(): void {
     this.#leadsSilent = 0;
     this.#followsSilent = 0;
-    this.#unheard = 0;
-    this.#heardFor = 0;
+    this.#silentTicks = 0;
+    this.#liveTicks = 0;
     this.leading = 0;
     this.leaving = false;
   }
@@ -140,8 +140,8 @@ export class Liveness {
   lost(): void {
     this.follows.end(this.#followsSilent);
     this.leads.end(this.#leadsSilent);
-    this.#heardFor = 0;
-    this.#unheard = this.#ticksMax;
+    this.#liveTicks = 0;
+    this.#silentTicks = this.#ticksMax;
   }
 }
 

@@ -79,7 +79,7 @@ export class Quiescence implements Relying {
   /** Call after the core has handled the message. */
   stepped(m: Message, number: number): void {
     if (m.type === MessageType.heartbeat) this.#offered(m, number);
-    else if (m.type === MessageType.heartbeatResponse) this.#answered(m.from, m.term, number);
+    else if (m.type === MessageType.heartbeatResponse) this.#onHeartbeatResponse(m.from, m.term, number);
   }
 
   /** The offer number to send with an outgoing message; 0 for none. */
@@ -107,7 +107,7 @@ export class Quiescence implements Relying {
   }
 
   /** Handles a follower's heartbeat response. `offer` is the offer that it accepted, or 0 if it is awake. */
-  #answered(from: NodeId, term: number, offer: number): void {
+  #onHeartbeatResponse(from: NodeId, term: number, offer: number): void {
     const { raft } = this.#host;
     // Q2: only the current offer counts. The follower may have woken since it accepted an older one.
     const agrees = offer !== 0 && offer === this.#offer && term === this.#offerTerm && raft.role === 'leader';
@@ -138,8 +138,11 @@ export class Quiescence implements Relying {
   handling(rd: Ready): void {
     const { raft } = this.#host;
     if (this.#agreement !== undefined) {
-      const onlyAnswers = rd.messages.every((m) => m.type === MessageType.heartbeatResponse);
-      invariant(onlyAnswers && rd.entries.length === 0, `group ${this.id} is quiescent but has pending work`);
+      const onlyHeartbeatResponses = rd.messages.every((m) => m.type === MessageType.heartbeatResponse);
+      invariant(
+        onlyHeartbeatResponses && rd.entries.length === 0,
+        `group ${this.id} is quiescent but has pending work`,
+      );
       return;
     }
     const over = this.#offer !== 0 && (raft.role !== 'leader' || raft.term !== this.#offerTerm);

@@ -103,7 +103,7 @@ describe('commands for a partition without a local replica', () => {
 
   it('fail if the response lacks outcomes', async () => {
     const call = leader(() => Promise.resolve(applied(7)));
-    const answer = (await call(submitted(commandsOf(['a', 'b'])))) as Uint8Array;
-    expect(() => outcomesOf(answer, 3)).toThrow(RpcError);
+    const encoded = (await call(submitted(commandsOf(['a', 'b'])))) as Uint8Array;
+    expect(() => outcomesOf(encoded, 3)).toThrow(RpcError);
   });
 });

@@ -18,12 +18,12 @@ import { type GroupHandle, PeerMethod } from '../types.js';
 
 /** Registers the leader's handlers. The client side is in replica/propose.ts. */
 export function serveSubmitted(group: GroupHandle, all: () => Iterable<GroupHandle>): void {
-  const propose = ({ kind, payload, waitMs, fence }: Submit, roomBytes: number): Promise<ApplyResult> => {
+  const propose = ({ kind, payload, waitMs, fence }: Submit, bytesLeft: number): Promise<ApplyResult> => {
     const { store } = group;
     try {
       // Check the quota here, because the node that serves the client does not know how full the partition's members
       // are.
-      if (payload.length >= roomBytes && grows(kind, payload)) {
+      if (payload.length >= bytesLeft && grows(kind, payload)) {
         const { appliedIndex: index, appliedTerm: term, revision } = store;
         return Promise.resolve({ index, term, revision, error: errors.noSpace(), response: { kind: 'none' } });
       }
@@ -38,8 +38,8 @@ export function serveSubmitted(group: GroupHandle, all: () => Iterable<GroupHand
     Submitted.encode(toWire(await propose(Submit.decode(body), roomIn(all())))),
   );
   group.setLeaderHandler(PeerMethod.submitMany, async (body) => {
-    const roomBytes = roomIn(all());
-    const settled = await Promise.allSettled(SubmitMany.decode(body).commands.map((one) => propose(one, roomBytes)));
+    const bytesLeft = roomIn(all());
+    const settled = await Promise.allSettled(SubmitMany.decode(body).commands.map((one) => propose(one, bytesLeft)));
     return SubmittedMany.encode({ outcomes: settled.map(outcomeOf) });
   });
 }

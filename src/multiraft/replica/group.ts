@@ -153,18 +153,18 @@ export class Group implements GroupHandle {
       ticks: () => host.ticks,
       needsTicks: (needed) => host.needsTicks(this, needed),
       answerLeader: (leader, term) => {
-        const answer = message(MessageType.heartbeatResponse, leader, term, { from: host.self });
-        host.peer(leader)?.sendRaft(parts.id, answer, 0);
+        const response = message(MessageType.heartbeatResponse, leader, term, { from: host.self });
+        host.peer(leader)?.sendRaft(parts.id, response, 0);
       },
       idleBeats: host.beatsPerElection,
     });
-    parts.store.onApplied((command, result) => this.proposals.answered(command.request, result));
+    parts.store.onApplied((command, result) => this.proposals.completed(command.request, result));
   }
 
   // ---- called by services ----
 
-  propose(...asked: Parameters<GroupHandle['propose']>): Promise<ApplyResult> {
-    const [kind, payload, timeoutMs = limits.requestTimeoutMs, onlyInTerm, entry] = asked;
+  propose(...args: Parameters<GroupHandle['propose']>): Promise<ApplyResult> {
+    const [kind, payload, timeoutMs = limits.requestTimeoutMs, onlyInTerm, entry] = args;
     if (this.#closed) return Promise.reject(errors.stopped());
     this.#host.schedule(this);
     return this.proposals.add(kind, payload, this.#now() + timeoutMs, onlyInTerm, entry);
@@ -332,7 +332,7 @@ export class Group implements GroupHandle {
     const now = this.#now();
     this.proposals.expire(now, errors.timeout);
     this.reads.expire(now);
-    this.#leader.look();
+    this.#leader.checkLeader();
     this.#scheduleIfDue();
   }
 
@@ -382,7 +382,7 @@ export class Group implements GroupHandle {
     if (this.#closed || this.#installer.busy) return;
     if (this.proposals.hasUnplaced) this.#proposer.place();
     this.reads.turn();
-    const moreToCome = this.assigner?.isAsking === true;
+    const moreToCome = this.assigner?.hasRequestInFlight === true;
     while (this.#raft.hasReady() && !this.#installer.busy) this.#handle(this.#raft.ready(moreToCome));
     this.#updateLeadership();
   }

@@ -16,7 +16,7 @@ import type { MultiRaft } from '../host.js';
 import { PeerFeature } from '../transport/wire.js';
 import type { Group } from './group.js';
 import { finishDiscard, reconcile } from './reconcile.js';
-import type { AskRevisions } from './revision-assigner.js';
+import type { RequestRevisions } from './revision-assigner.js';
 
 export interface OpenGroupOptions {
   readonly id: number;
@@ -33,7 +33,7 @@ export interface OpenGroupOptions {
   /** Whether revisions are cluster-wide rather than per group. */
   readonly sequenced: boolean;
   /** Requests revisions for the group's writes; undefined if the group assigns its own or has no writes. */
-  readonly askRevisions?: AskRevisions | undefined;
+  readonly askRevisions?: RequestRevisions | undefined;
   readonly belongingBy?: BelongingBy | undefined;
   readonly candidacyNumber?: number | undefined;
 }

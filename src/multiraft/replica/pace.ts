@@ -18,8 +18,8 @@ export class Pace {
   /** Start of the period with a long queue that is not yet counted; undefined while the queue is short. */
   #crowdedMs: number | undefined;
   /** The current window: total time with a long queue, and the writes completed in that time. */
-  #count = { ms: 0, answered: 0 };
-  #former = { ms: 0, answered: 0 };
+  #count = { ms: 0, completed: 0 };
+  #former = { ms: 0, completed: 0 };
   #lastMs = 0;
 
   constructor(now: () => number) {
@@ -27,7 +27,7 @@ export class Pace {
   }
 
   /** Records a completed write. `waiting` is the number still pending. */
-  answered(waiting: number): void {
+  completed(waiting: number): void {
     if (this.#crowdedMs === undefined) return;
     const nowMs = this.#now();
     const ms = nowMs - this.#crowdedMs;
@@ -35,10 +35,10 @@ export class Pace {
     // batch.
     if (this.#count.ms >= COUNTED_MS && ms >= TOGETHER_MS) {
       this.#former = this.#count;
-      this.#count = { ms: 0, answered: 0 };
+      this.#count = { ms: 0, completed: 0 };
     }
     this.#count.ms += ms;
-    this.#count.answered++;
+    this.#count.completed++;
     this.#lastMs = nowMs;
     this.#crowdedMs = waiting < limits.proposalsQueueMin ? undefined : nowMs;
   }
@@ -46,14 +46,14 @@ export class Pace {
   /** Discards the measurements, for example because writes waited for a leader, which says nothing about throughput. */
   restart(): void {
     this.#crowdedMs = undefined;
-    this.#count = { ms: 0, answered: 0 };
+    this.#count = { ms: 0, completed: 0 };
     this.#former = this.#count;
   }
 
   /** Writes completed per millisecond while the queue is long; 0 if unknown. */
   get perMs(): number {
     const ms = this.#former.ms + this.#count.ms;
-    return ms === 0 ? 0 : (this.#former.answered + this.#count.answered) / ms;
+    return ms === 0 ? 0 : (this.#former.completed + this.#count.completed) / ms;
   }
 
   /**
@@ -67,9 +67,9 @@ export class Pace {
       if (isSilent) this.restart();
       this.#crowdedMs = nowMs;
     }
-    const answered = this.#former.answered + this.#count.answered;
-    if (isSilent || answered < limits.proposalsQueueMin) return undefined;
-    const waitMs = (waiting * (this.#former.ms + this.#count.ms)) / answered;
+    const completed = this.#former.completed + this.#count.completed;
+    if (isSilent || completed < limits.proposalsQueueMin) return undefined;
+    const waitMs = (waiting * (this.#former.ms + this.#count.ms)) / completed;
     const patienceMs = limits.lateShare * (deadlineMs - nowMs);
     return waitMs > patienceMs ? Math.ceil(waitMs - patienceMs / 2) : undefined;
   }

@@ -27,7 +27,7 @@ describe('proposals', () => {
     const outcome = add();
     const [pending] = proposals.takeUnplaced(0);
     proposals.placed([pending!], 2);
-    proposals.answered(pending!.request, result);
+    proposals.completed(pending!.request, result);
     await settled();
     expect(outcome.value).toBe(result);
     expect(proposals.size).toBe(0);
@@ -44,12 +44,12 @@ describe('proposals', () => {
     expect(proposals.takeUnplaced(0).map((p) => p.request)).toEqual(first.map((p) => p.request));
   });
 
-  it.each<[what: string, hear: (proposals: Proposals, batch: readonly Pending[]) => void]>([
+  it.each<[what: string, receive: (proposals: Proposals, batch: readonly Pending[]) => void]>([
     ['that refused the writes', (proposals, batch) => proposals.refused(batch, 2)],
     ['of a later term', (proposals) => proposals.termApplied(3)],
   ])(
     'rejects a write behind a long queue, but not a lease command, and not after waiting for a leader %s',
-    async (_, hear) => {
+    async (_, receive) => {
       let nowMs = 0;
       const { proposals, add } = setup(0.5, () => nowMs);
       for (let i = 0; i < 2 * limits.proposalsQueueMin; i++) add();
@@ -57,14 +57,14 @@ describe('proposals', () => {
       proposals.placed(batch, 2);
       for (const { request } of batch.slice(0, limits.proposalsQueueMin)) {
         nowMs++;
-        proposals.answered(request, result);
+        proposals.completed(request, result);
       }
       const late = add(nowMs + 100);
       const lease = add(nowMs + 100, 0, CommandKind.leaseGrant);
       await settled();
       expect(lease).toEqual({});
       expect(late.error?.message).toMatch(/^hexkeep: the limit of this member's capacity is reached/);
-      hear(proposals, batch);
+      receive(proposals, batch);
       const next = add(nowMs + 100);
       await settled();
       expect(next).toEqual({});
@@ -82,7 +82,7 @@ describe('proposals', () => {
     proposals.placed(batch, 2);
     add();
     expect(proposals.hasUnplaced).toBe(false);
-    for (const { request } of batch.slice(0, 3)) proposals.answered(request, result);
+    for (const { request } of batch.slice(0, 3)) proposals.completed(request, result);
     expect(proposals.hasUnplaced).toBe(true);
     // A slot is free, but earlier writes go first.
     add();
@@ -107,7 +107,7 @@ describe('proposals', () => {
       const batch = proposals.takeUnplaced(0);
       proposals.placed(batch, 2);
       nowMs += 200;
-      for (const { request } of batch) proposals.answered(request, result);
+      for (const { request } of batch) proposals.completed(request, result);
       sizes.push(batch.length);
     }
     expect(sizes[0]).toBe(limits.proposalsPlacedMax);
@@ -137,7 +137,7 @@ describe('proposals', () => {
     add();
     const [one, two] = proposals.takeUnplaced(0);
     proposals.placed([one!, two!], 2);
-    proposals.answered(one!.request, result);
+    proposals.completed(one!.request, result);
     proposals.termApplied(3);
     expect(proposals.takeUnplaced(0)).toEqual([two]);
   });
@@ -169,7 +169,7 @@ describe('proposals', () => {
     const { proposals, add } = setup();
     const outcome = add();
     const [pending] = proposals.takeUnplaced(0);
-    proposals.answered(pending!.request - 1, result);
+    proposals.completed(pending!.request - 1, result);
     await settled();
     expect(outcome.value).toBeUndefined();
     expect(proposals.size).toBe(1);
@@ -225,7 +225,7 @@ describe('proposals', () => {
     proposals.placed(batch, 2);
     add(100);
     proposals.expire(100, errors.timeout);
-    proposals.answered(batch[0]!.request, result);
+    proposals.completed(batch[0]!.request, result);
     expect(proposals.takeUnplaced(0)).toEqual([]);
   });
 

@@ -185,15 +185,15 @@ export class Proposals {
   }
 
   /** Completes a command that was applied locally, or at the leader on behalf of this node. */
-  answered(request: number, result: ApplyResult): void {
+  completed(request: number, result: ApplyResult): void {
     const pending = this.#pending.get(request);
     if (pending === undefined) return;
     // I11: the command had no revision but followed the entry that enabled the sequencer. It had no effect, so retry
     // it.
     if (errors.unnumbered.is(result.error)) return this.refused([pending], pending.term);
     this.#pending.delete(request);
-    this.#pace.answered(this.size);
-    const tookMs = this.#window.answered(request);
+    this.#pace.completed(this.size);
+    const tookMs = this.#window.completed(request);
     if (tookMs !== undefined) this.#rounds?.took(tookMs);
     pending.resolve(result);
   }
@@ -376,17 +376,17 @@ export class Proposer {
       const why = (): RpcError => (errors.connectionLost.is(error) ? errors.timeoutConnectionLost() : error);
       proposals.failed([pending], ELSEWHERE, why);
     };
-    peer.call(group, method, 0, body, (error, answer) => {
+    peer.call(group, method, 0, body, (error, response) => {
       if (errors.notLeaderOfTerm.is(error)) {
-        leader.refused(answer);
+        leader.refused(response);
         return this.#requeue(batch, ELSEWHERE);
       }
       if (error !== undefined) for (const pending of batch) open(pending, error);
       else {
-        outcomesOf(answer, batch.length).forEach((outcome, i) => {
+        outcomesOf(response, batch.length).forEach((outcome, i) => {
           const pending = batch[i] as Pending;
           if (outcome instanceof RpcError) open(pending, outcome);
-          else proposals.answered(pending.request, outcome);
+          else proposals.completed(pending.request, outcome);
         });
       }
       this.#scheduleHeld();
@@ -404,7 +404,7 @@ export class Proposer {
     const assigner = this.#assigner;
     const { term } = raft;
     if (raft.role !== 'leader' || term !== call.term) return reply(errors.notLeaderOfTerm());
-    const answer = (placement: Placement, why: string = placement): void => {
+    const settle = (placement: Placement, why: string = placement): void => {
       if (placement === 'placed') reply(undefined);
       else reply(errors.proposalRejected(placement === 'full', why));
     };
@@ -413,12 +413,12 @@ export class Proposer {
       // A mixed batch means that the sender does not know yet that revisions come from the sequencer.
       if (!data.every(takesRevision)) return reply(errors.notLeaderOfTerm());
       assigner.lead(term);
-      assigner.add(data, answer);
+      assigner.add(data, settle);
       return;
     }
     const outcome = append(term, data);
-    if (outcome.ok) answer('placed');
-    else answer(outcome.reason === 'uncommittedFull' ? 'full' : 'refused', outcome.reason);
+    if (outcome.ok) settle('placed');
+    else settle(outcome.reason === 'uncommittedFull' ? 'full' : 'refused', outcome.reason);
   }
 }
 

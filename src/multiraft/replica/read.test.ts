@@ -77,13 +77,13 @@ describe('reads', () => {
 });
 
 it('confirmState resolves once the commit index of its quorum round is applied', async () => {
-  const asked: number[] = [];
+  const requested: number[] = [];
   const store = { appliedIndex: 7, appliedTerm: 1, revision: 0 };
-  const raft = { readIndex: (context: number) => ({ ok: asked.push(context) > 0 }) };
+  const raft = { readIndex: (context: number) => ({ ok: requested.push(context) > 0 }) };
   const reads = new GroupReads({ store, raft, schedule() {} } as unknown as GroupReadsHost);
   const confirm = (index: number) => {
     const state = track(reads.confirmState());
-    reads.ended({ readStates: [{ context: asked.at(-1), index }], readsDropped: [] } as unknown as Ready);
+    reads.ended({ readStates: [{ context: requested.at(-1), index }], readsDropped: [] } as unknown as Ready);
     return state;
   };
   const [now, later, never] = [confirm(7), confirm(9), confirm(10)];

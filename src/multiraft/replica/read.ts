@@ -261,7 +261,7 @@ export class GroupReads extends Reads {
   turn(): void {
     if (!this.wantsRound) return;
     if (this.#host.raft.role === 'leader') this.#beginHere();
-    else this.#askLeader();
+    else this.#requestFromLeader();
   }
 
   #beginHere(): void {
@@ -273,7 +273,7 @@ export class GroupReads extends Reads {
     if (!started) this.#retry(context);
   }
 
-  #askLeader(): void {
+  #requestFromLeader(): void {
     const { raft, seen, group } = this.#host;
     const { followed: peer } = this.#host.leader;
     if (peer === undefined) return;

@@ -118,8 +118,8 @@ async function voter(machine: Machine): Promise<GroupParts> {
 /** Whether the replica votes for a candidate whose log ends at entry 55. */
 function votesFor55({ raft }: GroupParts, term: number): boolean {
   raft.step(message(MessageType.vote, 1n, term, { from: 2n, index: 55, logTerm: 1 }));
-  const answer = raft.ready().messagesAfterPersist.find(({ type }) => type === MessageType.voteResponse);
-  return answer?.reject === false;
+  const response = raft.ready().messagesAfterPersist.find(({ type }) => type === MessageType.voteResponse);
+  return response?.reject === false;
 }
 
 /** Runs `check` for each combination of a crash during `work` and a crash during the next start. */

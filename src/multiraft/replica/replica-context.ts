@@ -4,7 +4,7 @@ import type { MvccStore } from '../../mvcc/state-machine.js';
 import type { RaftCore } from '../../raft/types.js';
 import type { GroupLog, GroupState } from '../../storage/types.js';
 import type { FirstElectionParts } from '../leadership/first-election.js';
-import type { AskRevisions } from './revision-assigner.js';
+import type { RequestRevisions } from './revision-assigner.js';
 
 export interface GroupParts extends FirstElectionParts {
   readonly raft: RaftCore;
@@ -16,5 +16,5 @@ export interface GroupParts extends FirstElectionParts {
   readonly catchUpEntries: number;
   readonly sync: boolean;
   /** Requests revisions from the sequencer; undefined if the state machine assigns consecutive revisions itself. */
-  readonly askRevisions?: AskRevisions | undefined;
+  readonly askRevisions?: RequestRevisions | undefined;
 }

@@ -5,19 +5,19 @@ import { decodeCommand, encodeCommand } from '../../mvcc/format/command.js';
 import { CommandKind } from '../../mvcc/types.js';
 import { RevisionAssigner } from './revision-assigner.js';
 
-interface Asked {
+interface PendingRequest {
   readonly count: number;
-  readonly answer: (first: number) => void;
+  readonly respond: (first: number) => void;
 }
 
 function setup(highest = 10) {
   const scheduler = new Scheduler();
   const { timers } = scheduler.host().runtime;
-  const asks: Asked[] = [];
+  const requests: PendingRequest[] = [];
   /** The revisions of the appended writes. */
   const log: number[] = [];
   const assigner = new RevisionAssigner({
-    ask: (count) => new Promise((answer) => asks.push({ count, answer })),
+    ask: (count) => new Promise((respond) => requests.push({ count, respond })),
     append: (_term, data) => {
       for (const bytes of data) log.push(decodeCommand(bytes).revision);
       return { ok: true, term: 3, firstIndex: log.length };
@@ -30,12 +30,12 @@ function setup(highest = 10) {
     const command = encodeCommand(CommandKind.put, 1n, 1, Buffer.from('x'));
     assigner.add([command], () => {});
   };
-  return { scheduler, assigner, asks, log, write };
+  return { scheduler, assigner, requests, log, write };
 }
 
 describe('writes of a held partition', () => {
   it('request no revisions during the hold, and request them together afterwards (E4)', async () => {
-    const { scheduler, assigner, asks, log, write } = setup();
+    const { scheduler, assigner, requests, log, write } = setup();
     let quiet = false;
     assigner.hold(3, () => {
       quiet = true;
@@ -43,30 +43,30 @@ describe('writes of a held partition', () => {
     expect(quiet).toBe(true);
     write();
     write();
-    expect(asks).toHaveLength(0);
+    expect(requests).toHaveLength(0);
     assigner.release(3, 50);
-    expect(asks.map(({ count }) => count)).toEqual([2]);
-    asks[0]?.answer(51);
+    expect(requests.map(({ count }) => count)).toEqual([2]);
+    requests[0]?.respond(51);
     await scheduler.settle();
     expect(log).toEqual([51, 52]);
   });
 
   it('are appended before the hold takes effect if their request was already in flight', async () => {
-    const { scheduler, assigner, asks, log, write } = setup();
+    const { scheduler, assigner, requests, log, write } = setup();
     write();
     const events: string[] = [];
     assigner.hold(3, () => events.push(`quiet after ${log}`));
     write();
-    asks[0]?.answer(11);
+    requests[0]?.respond(11);
     await scheduler.settle();
     expect(events).toEqual(['quiet after 11']);
-    expect(asks).toHaveLength(1);
+    expect(requests).toHaveLength(1);
     assigner.release(3, 12);
-    expect(asks).toHaveLength(2);
+    expect(requests).toHaveLength(2);
   });
 
   it('abandon a request that times out, and ignore its late response (E4, B2)', async () => {
-    const { scheduler, assigner, asks, log, write } = setup();
+    const { scheduler, assigner, requests, log, write } = setup();
     write();
     let quiet = false;
     assigner.hold(3, () => {
@@ -74,37 +74,37 @@ describe('writes of a held partition', () => {
     });
     await scheduler.advance(limits.revisionAskTimeoutMs);
     expect(quiet).toBe(true);
-    asks[0]?.answer(11);
+    requests[0]?.respond(11);
     await scheduler.settle();
     expect(log).toEqual([]);
     assigner.release(3, 12);
-    asks[1]?.answer(13);
+    requests[1]?.respond(13);
     await scheduler.settle();
     expect(log).toEqual([13]);
   });
 
   it('never get a revision below that of the entry appended during the hold (B3)', async () => {
-    const { scheduler, assigner, asks, log, write } = setup();
+    const { scheduler, assigner, requests, log, write } = setup();
     assigner.hold(3, () => {});
     write();
     assigner.release(3, 50);
-    asks[0]?.answer(49);
+    requests[0]?.respond(49);
     await scheduler.settle();
     expect(log).toEqual([]);
-    asks[1]?.answer(51);
+    requests[1]?.respond(51);
     await scheduler.settle();
     expect(log).toEqual([51]);
   });
 
   it('stay held in the next term while a transaction is prepared (E7), but not for the hold of an earlier term', () => {
-    const { assigner, asks, write } = setup();
+    const { assigner, requests, write } = setup();
     assigner.hold(3, () => {});
     assigner.lead(4);
     assigner.open(4, 10, true);
     write();
     assigner.release(3, 0);
-    expect(asks).toHaveLength(0);
+    expect(requests).toHaveLength(0);
     assigner.release(4, 0);
-    expect(asks).toHaveLength(1);
+    expect(requests).toHaveLength(1);
   });
 });

@@ -9,7 +9,7 @@ const settled = () => new Promise<void>((resolve) => setImmediate(resolve));
 
 /** The assigner of one group at its leader, with a sequencer whose responses the test controls. */
 function setup(more: Partial<RevisionAssignerHost> = {}) {
-  const asks: { count: number; answer: (first: number) => Promise<void>; fail: () => Promise<void> }[] = [];
+  const requests: { count: number; respond: (first: number) => Promise<void>; fail: () => Promise<void> }[] = [];
   const log: string[] = [];
   const timers: (() => void)[] = [];
   const placements: string[] = [];
@@ -17,7 +17,7 @@ function setup(more: Partial<RevisionAssignerHost> = {}) {
   const assigner = new RevisionAssigner({
     ask: (count) =>
       new Promise((resolve, reject) => {
-        const answer = (first: number): Promise<void> => {
+        const respond = (first: number): Promise<void> => {
           resolve(first);
           return settled();
         };
@@ -25,7 +25,7 @@ function setup(more: Partial<RevisionAssignerHost> = {}) {
           reject(new Error('no sequencer'));
           return settled();
         };
-        asks.push({ count, answer, fail });
+        requests.push({ count, respond, fail });
       }),
     append: (term, data) => {
       if (refuses !== undefined) return { ok: false, reason: refuses };
@@ -46,7 +46,7 @@ function setup(more: Partial<RevisionAssignerHost> = {}) {
     assigner.add(names.map(command), (placement: Placement) => void placements.push(`${names} ${placement}`));
   return {
     assigner,
-    asks,
+    requests,
     log,
     placements,
     add,
@@ -66,71 +66,71 @@ function leading(more?: Partial<RevisionAssignerHost>) {
 
 describe('assigner', () => {
   it('requests revisions for queued writes, appends them in order, then handles writes that arrived meanwhile', async () => {
-    const { asks, log, placements, add } = leading();
+    const { requests, log, placements, add } = leading();
     add('a');
     add('b', 'c');
-    expect(asks.map((a) => a.count)).toEqual([1]);
-    await asks[0]!.answer(11);
+    expect(requests.map((a) => a.count)).toEqual([1]);
+    await requests[0]!.respond(11);
     expect(log).toEqual(['a@11']);
-    expect(asks.map((a) => a.count)).toEqual([1, 2]);
-    await asks[1]!.answer(20);
+    expect(requests.map((a) => a.count)).toEqual([1, 2]);
+    await requests[1]!.respond(20);
     expect(log).toEqual(['a@11', 'b@20', 'c@21']);
     expect(placements).toEqual(['a placed', 'b,c placed']);
   });
 
   it('requests nothing before the no-op of its term is applied', async () => {
-    const { assigner, asks, log, add } = setup();
+    const { assigner, requests, log, add } = setup();
     assigner.lead(3);
     add('a');
-    expect(asks).toEqual([]);
+    expect(requests).toEqual([]);
     assigner.open(3, 10);
-    await asks[0]!.answer(11);
+    await requests[0]!.respond(11);
     expect(log).toEqual(['a@11']);
   });
 
   it('B2: ignores the response to an abandoned request', async () => {
-    const { asks, log, add, passAskTimeout } = leading();
+    const { requests, log, add, passAskTimeout: passRequestTimeout } = leading();
     add('a');
-    passAskTimeout();
-    expect(asks.length).toBe(2);
-    await asks[0]!.answer(11);
+    passRequestTimeout();
+    expect(requests.length).toBe(2);
+    await requests[0]!.respond(11);
     expect(log).toEqual([]);
-    await asks[1]!.answer(12);
+    await requests[1]!.respond(12);
     expect(log).toEqual(['a@12']);
   });
 
   it('B3: requests again if the revisions are not above all in the log', async () => {
-    const { asks, log, add } = leading();
+    const { requests, log, add } = leading();
     add('a');
-    await asks[0]!.answer(10);
+    await requests[0]!.respond(10);
     expect(log).toEqual([]);
-    await asks[1]!.answer(11);
+    await requests[1]!.respond(11);
     expect(log).toEqual(['a@11']);
   });
 
   it('waits for the timeout after a failed request, and keeps the order of writes', async () => {
-    const { asks, log, add, passAskTimeout } = leading();
+    const { requests, log, add, passAskTimeout: passRequestTimeout } = leading();
     add('a');
-    await asks[0]!.fail();
+    await requests[0]!.fail();
     add('b');
-    expect(asks.length).toBe(1);
-    passAskTimeout();
-    expect(asks[1]!.count).toBe(2);
-    await asks[1]!.answer(15);
+    expect(requests.length).toBe(1);
+    passRequestTimeout();
+    expect(requests[1]!.count).toBe(2);
+    await requests[1]!.respond(15);
     expect(log).toEqual(['a@15', 'b@16']);
   });
 
   it('refuses the writes of an earlier term, and ignores responses to its requests', async () => {
-    const { assigner, asks, log, placements, add } = leading();
+    const { assigner, requests, log, placements, add } = leading();
     add('a');
     add('b');
     assigner.lead(4);
     assigner.open(4, 11);
     expect(placements).toEqual(['a refused', 'b refused']);
     add('c');
-    await asks[0]!.answer(12);
+    await requests[0]!.respond(12);
     expect(log).toEqual([]);
-    await asks[1]!.answer(13);
+    await requests[1]!.respond(13);
     expect(log).toEqual(['c@13']);
     assigner.lead(0);
     add('d');
@@ -138,13 +138,13 @@ describe('assigner', () => {
   });
 
   it('reports why an append was refused', async () => {
-    const { asks, log, placements, add, refuse } = leading();
+    const { requests, log, placements, add, refuse } = leading();
     refuse('uncommittedFull');
     add('a');
-    await asks[0]!.answer(11);
+    await requests[0]!.respond(11);
     refuse('notLeader');
     add('b');
-    await asks[1]!.answer(12);
+    await requests[1]!.respond(12);
     expect(log).toEqual([]);
     expect(placements).toEqual(['a full', 'b refused']);
   });
@@ -159,21 +159,21 @@ describe('assigner', () => {
   });
 
   it('B4.2b: notifies when the pending request is appended or abandoned', async () => {
-    const { assigner, asks, add, passAskTimeout } = leading();
-    const told: number[] = [];
-    const tell = (index: number): void => void told.push(index);
-    expect(assigner.whenSettled(tell)).toBe(false);
+    const { assigner, requests, add, passAskTimeout: passRequestTimeout } = leading();
+    const outcomes: number[] = [];
+    const record = (index: number): void => void outcomes.push(index);
+    expect(assigner.whenSettled(record)).toBe(false);
     add('a', 'b');
-    expect(assigner.whenSettled(tell)).toBe(true);
+    expect(assigner.whenSettled(record)).toBe(true);
     add('c');
-    await asks[0]!.answer(11);
-    expect(told).toEqual([2]);
-    expect(assigner.whenSettled(tell)).toBe(true);
-    passAskTimeout();
-    expect(told).toEqual([2, 0]);
-    expect(assigner.whenSettled(tell)).toBe(true);
+    await requests[0]!.respond(11);
+    expect(outcomes).toEqual([2]);
+    expect(assigner.whenSettled(record)).toBe(true);
+    passRequestTimeout();
+    expect(outcomes).toEqual([2, 0]);
+    expect(assigner.whenSettled(record)).toBe(true);
     assigner.lead(0);
-    expect(told).toEqual([2, 0, 0]);
+    expect(outcomes).toEqual([2, 0, 0]);
   });
 });
 
@@ -192,33 +192,33 @@ describe('with write rounds', () => {
       isOpen = false;
     };
     const s = leading({ rounds: { admits } });
-    return { ...s, round, counts: () => s.asks.map(({ count }) => count) };
+    return { ...s, round, counts: () => s.requests.map(({ count }) => count) };
   }
 
   it('client writes share one request per round, including those that arrive during a request', async () => {
-    const { asks, log, add, round, counts } = busy();
+    const { requests, log, add, round, counts } = busy();
     add('a');
     add('b');
     expect(counts()).toEqual([]);
     round();
     add('c');
-    await asks[0]!.answer(11);
+    await requests[0]!.respond(11);
     expect(counts()).toEqual([2]);
     round();
-    await asks[1]!.answer(20);
+    await requests[1]!.respond(20);
     expect(log).toEqual(['a@11', 'b@12', 'c@20']);
   });
 
   it('a lease expiry does not wait for a round, and takes the queued writes along', async () => {
-    const { assigner, asks, add, counts } = busy();
+    const { assigner, requests, add, counts } = busy();
     const expire = () => assigner.add([encodeCommand(CommandKind.leaseExpire, 1n, 8, Buffer.alloc(8))], () => {});
     add('a');
     expire();
     expire();
     add('b');
-    await asks[0]!.answer(11);
+    await requests[0]!.respond(11);
     add('c');
-    await asks[1]!.answer(20);
+    await requests[1]!.respond(20);
     expect(counts()).toEqual([2, 2]);
   });
 
@@ -233,10 +233,10 @@ describe('with write rounds', () => {
   });
 
   it('a request that timed out is retried without waiting for a round', () => {
-    const { add, round, counts, passAskTimeout } = busy();
+    const { add, round, counts, passAskTimeout: passRequestTimeout } = busy();
     add('a');
     round();
-    passAskTimeout();
+    passRequestTimeout();
     expect(counts()).toEqual([1, 1]);
   });
 });

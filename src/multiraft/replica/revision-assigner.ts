@@ -8,13 +8,13 @@ import type { Timer } from '../../runtime/ports.js';
 import type { WriteRounds } from '../write-rounds.js';
 
 /** Reserves `count` consecutive revisions and resolves to the first. May reject, or never settle. */
-export type AskRevisions = (count: number) => Promise<number>;
+export type RequestRevisions = (count: number) => Promise<number>;
 
 /** `refused`: the commands are definitely in no log. `full`: the same, and an immediate retry would not help. */
 export type Placement = 'placed' | 'refused' | 'full';
 
 export interface RevisionAssignerHost {
-  readonly ask: AskRevisions;
+  readonly ask: RequestRevisions;
   /** Appends as the leader of `term`, and refuses in any other term. */
   append(term: number, data: readonly Uint8Array[]): ProposeResult;
   after(ms: number, fn: () => void): Timer;
@@ -33,7 +33,7 @@ interface Item {
  * A request for revisions, identified by the object itself. A response to any request but the current one is dropped
  * (B2).
  */
-interface Ask {
+interface RevisionRequest {
   readonly items: readonly Item[];
   readonly timer: Timer;
   /** Listeners that get the index of the request's last entry once it is appended, or 0 if the request is abandoned. */
@@ -54,7 +54,7 @@ export class RevisionAssigner {
    * already waited.
    */
   #isUrgent = false;
-  #ask: Ask | undefined;
+  #inFlight: RevisionRequest | undefined;
   /** While true, no revisions are requested and new writes are queued (E2, E4). */
   #held = false;
   /** The callback of `hold`, while it waits for a request that is still in flight. */
@@ -69,8 +69,8 @@ export class RevisionAssigner {
   }
 
   /** Whether a request for revisions is in flight, so writes are about to be appended. */
-  get isAsking(): boolean {
-    return this.#ask !== undefined;
+  get hasRequestInFlight(): boolean {
+    return this.#inFlight !== undefined;
   }
 
   /** Sets the term in which this node leads, or 0 if it does not. Writes left from another term are refused. */
@@ -80,8 +80,8 @@ export class RevisionAssigner {
     this.#open = false;
     this.#held = false;
     this.#onHeld = undefined;
-    const asked = this.#voidAsk();
-    const left = [...asked, ...this.#queue];
+    const abandoned = this.#abandonRequest();
+    const left = [...abandoned, ...this.#queue];
     this.#queue = [];
     this.#queuedBytes = 0;
     for (const item of left) item.done('refused');
@@ -106,7 +106,7 @@ export class RevisionAssigner {
   hold(term: number, fn: () => void): void {
     if (term !== this.#term) return;
     this.#held = true;
-    if (this.#ask === undefined) fn();
+    if (this.#inFlight === undefined) fn();
     else this.#onHeld = fn;
   }
 
@@ -140,14 +140,14 @@ export class RevisionAssigner {
    * Returns false if no request is in flight.
    */
   whenSettled(fn: (index: number) => void): boolean {
-    if (this.#ask === undefined) return false;
-    this.#ask.settled.push(fn);
+    if (this.#inFlight === undefined) return false;
+    this.#inFlight.settled.push(fn);
     return true;
   }
 
   /** B1: revisions are requested only for writes that are already queued. B2: one request at a time. */
-  get #mayAsk(): boolean {
-    return this.#open && !this.#held && this.#ask === undefined && this.#queue.length > 0;
+  get #canRequest(): boolean {
+    return this.#open && !this.#held && this.#inFlight === undefined && this.#queue.length > 0;
   }
 
   /**
@@ -155,29 +155,29 @@ export class RevisionAssigner {
    * the partition first.
    */
   readonly #pumpInRound = (): void => {
-    if (this.#mayAsk && (this.#isUrgent || this.#host.rounds?.admits(this.#pumpInRound) !== false)) this.#pump();
+    if (this.#canRequest && (this.#isUrgent || this.#host.rounds?.admits(this.#pumpInRound) !== false)) this.#pump();
   };
 
   #pump(): void {
-    if (!this.#mayAsk) return;
+    if (!this.#canRequest) return;
     const items = this.#queue;
     this.#queue = [];
     this.#queuedBytes = 0;
     this.#isUrgent = false;
-    const timer = this.#host.after(limits.revisionAskTimeoutMs, () => this.#askAgain(ask));
-    const ask: Ask = { items, timer, settled: [] };
-    this.#ask = ask;
+    const timer = this.#host.after(limits.revisionAskTimeoutMs, () => this.#retry(request));
+    const request: RevisionRequest = { items, timer, settled: [] };
+    this.#inFlight = request;
     const count = items.reduce((sum, item) => sum + item.commands.length, 0);
     this.#host.ask(count).then(
-      (first) => this.#answered(ask, first),
+      (first) => this.#onResponse(request, first),
       () => {}, // The timer retries; without a sequencer there is no hurry.
     );
   }
 
   /** B5: abandons the request and requeues its writes, so that reads waiting for it can proceed without a sequencer. */
-  #askAgain(ask: Ask): void {
-    if (this.#ask !== ask) return;
-    this.#requeue(this.#voidAsk());
+  #retry(request: RevisionRequest): void {
+    if (this.#inFlight !== request) return;
+    this.#requeue(this.#abandonRequest());
     this.#isUrgent = true;
     this.#pumpOrPause();
   }
@@ -187,29 +187,29 @@ export class RevisionAssigner {
     for (const item of items) for (const command of item.commands) this.#queuedBytes += command.length;
   }
 
-  #voidAsk(): readonly Item[] {
-    const ask = this.#ask;
-    if (ask === undefined) return [];
-    this.#ask = undefined;
-    ask.timer.cancel();
-    for (const settled of ask.settled) settled(0);
-    return ask.items;
+  #abandonRequest(): readonly Item[] {
+    const request = this.#inFlight;
+    if (request === undefined) return [];
+    this.#inFlight = undefined;
+    request.timer.cancel();
+    for (const settled of request.settled) settled(0);
+    return request.items;
   }
 
-  #answered(ask: Ask, first: number): void {
-    if (this.#ask !== ask) return;
+  #onResponse(request: RevisionRequest, first: number): void {
+    if (this.#inFlight !== request) return;
     // B3: the log already has a revision this high. Discard these revisions and request new ones.
-    if (first <= Math.max(this.#highest, this.#host.applied?.() ?? 0)) return this.#askAgain(ask);
-    this.#ask = undefined;
-    ask.timer.cancel();
+    if (first <= Math.max(this.#highest, this.#host.applied?.() ?? 0)) return this.#retry(request);
+    this.#inFlight = undefined;
+    request.timer.cancel();
     let next = first;
-    const data = ask.items.flatMap((item) => item.commands.map((command) => stamp(command, next++)));
+    const data = request.items.flatMap((item) => item.commands.map((command) => stamp(command, next++)));
     const outcome = this.#host.append(this.#term, data);
     if (outcome.ok) this.#highest = next - 1;
     const index = outcome.ok ? outcome.firstIndex + data.length - 1 : 0;
-    for (const settled of ask.settled) settled(index);
+    for (const settled of request.settled) settled(index);
     const placement = outcome.ok ? 'placed' : outcome.reason === 'uncommittedFull' ? 'full' : 'refused';
-    for (const item of ask.items) item.done(placement);
+    for (const item of request.items) item.done(placement);
     this.#pumpOrPause();
   }
 }

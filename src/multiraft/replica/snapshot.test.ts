@@ -27,17 +27,17 @@ it('a snapshot carries the configuration of its state, even if a later one has b
   };
   const logger = { child: () => logger, info: () => {}, warn: () => {} };
   const runtime = { logger, random: { below: () => 0 } };
-  const told: bigint[][] = [];
+  const notifications: bigint[][] = [];
   const peer = {
     id: 2n,
     up: true,
     snapshotsSending: 0,
-    call(_group: number, _method: number, _term: number, body: Uint8Array, answer: PeerResponseFn) {
-      told.push(SnapshotChunk.decode(body).meta?.confState?.voters ?? []);
-      answer(undefined, Buffer.alloc(0));
+    call(_group: number, _method: number, _term: number, body: Uint8Array, response: PeerResponseFn) {
+      notifications.push(SnapshotChunk.decode(body).meta?.confState?.voters ?? []);
+      response(undefined, Buffer.alloc(0));
     },
   };
   const sender = new SnapshotSender(1, store as unknown as MvccStore, runtime as unknown as Runtime);
   expect(await sender.send(peer as unknown as Peer, 2)).toBe(true);
-  expect(told).toEqual([[1n, 2n]]);
+  expect(notifications).toEqual([[1n, 2n]]);
 });

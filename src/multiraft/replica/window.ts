@@ -24,7 +24,7 @@ export class PlacementWindow {
   }
 
   /** Returns the write's latency in ms if it is the one being timed. */
-  answered(request: number): number | undefined {
+  completed(request: number): number | undefined {
     if (this.#measured?.request !== request) return undefined;
     const ms = this.#now() - this.#measured.sinceMs;
     this.#measured = undefined;

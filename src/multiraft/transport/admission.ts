@@ -14,7 +14,7 @@ import {
   lineageOf,
   merged,
 } from './lineage.js';
-import type { Standing } from './member-query.js';
+import type { MemberReport } from './member-query.js';
 
 /** What admission needs to know about the member's replicas. */
 export interface Replicas {
@@ -35,7 +35,7 @@ export interface AdmissionOptions {
   readonly replicas: Replicas;
   readonly runtime: Pick<Runtime, 'clock' | 'logger' | 'random'>;
   /** Asks the other members what they know about this one. */
-  readonly ask: () => Promise<readonly Standing[]>;
+  readonly ask: () => Promise<readonly MemberReport[]>;
   /** Resolves when the lineage is durable. */
   readonly save: (lineage: Lineage) => Promise<void>;
   /** Durably marks the data directory, so that later starts with it are refused. */
@@ -70,17 +70,17 @@ function hasSeenOtherDirectory(sender: PeerLineage, member: NodeId, directoryId:
 
 /** For a member without log entries. Throws ConfigError or RemovedError when it has been part of the cluster before. */
 export function refuseRestartWithoutData(
-  standings: readonly Standing[],
+  reports: readonly MemberReport[],
   {
     memberId,
     directoryId,
     dataDir,
   }: { readonly memberId: NodeId; readonly directoryId: bigint; readonly dataDir: string },
 ): void {
-  if (standings.some(({ removed }) => removed)) throw new RemovedError(hex(memberId), dataDir);
-  const hasRun = ({ lineage, publishedEarlier }: Standing): boolean =>
+  if (reports.some(({ removed }) => removed)) throw new RemovedError(hex(memberId), dataDir);
+  const hasRun = ({ lineage, publishedEarlier }: MemberReport): boolean =>
     lineage === undefined ? publishedEarlier : hasSeenOtherDirectory(lineage, memberId, directoryId);
-  if (standings.some(hasRun)) throw new ConfigError(alreadyBootstrapped(memberId));
+  if (reports.some(hasRun)) throw new ConfigError(alreadyBootstrapped(memberId));
 }
 
 export class Admission {
@@ -91,7 +91,7 @@ export class Admission {
   #saving: Promise<boolean> | undefined;
   #saveError: unknown;
   readonly #listeners: (() => void)[] = [];
-  #isAsking = false;
+  #isQuerying = false;
   #isStopping = false;
   #loggedMs = Number.NEGATIVE_INFINITY;
   #closed = false;
@@ -130,7 +130,7 @@ export class Admission {
 
   /** Call before the member connects to any peer. Rejects with ConfigError or RemovedError if it must not start. */
   async prepare(): Promise<void> {
-    if (this.#isUndecided) await this.#askPeers();
+    if (this.#isUndecided) await this.#queryPeers();
     if (this.#saved !== this.#lineage) this.#saving ??= this.#save();
     if ((await this.#saving) === false && this.#saveError !== undefined) throw this.#saveError;
   }
@@ -169,7 +169,7 @@ export class Admission {
    */
   examine(peer: PeerLineage | undefined): string | undefined {
     if (this.fits(peer)) return undefined;
-    if (peer === undefined) this.#askEarlierRelease();
+    if (peer === undefined) this.#queryEarlierRelease();
     else if (this.#mustStop(peer)) this.#stop(peer);
     else if (this.#mayAdoptLineage) this.#adoptLineage(lineageOf(peer));
     const conflict = this.#conflictWith(peer);
@@ -258,22 +258,22 @@ export class Admission {
    * The Hello of an earlier release does not say whether this member has run before, so query the peers. The peer is
    * refused meanwhile.
    */
-  #askEarlierRelease(): void {
-    if (!this.#isUndecided || this.#isAsking) return;
-    this.#isAsking = true;
-    this.#askPeers()
+  #queryEarlierRelease(): void {
+    if (!this.#isUndecided || this.#isQuerying) return;
+    this.#isQuerying = true;
+    this.#queryPeers()
       .catch(this.#options.fail)
       .finally(() => {
-        this.#isAsking = false;
+        this.#isQuerying = false;
       });
   }
 
-  async #askPeers(): Promise<void> {
+  async #queryPeers(): Promise<void> {
     const { self, dataDir, ask } = this.#options;
-    const standings = await ask();
+    const reports = await ask();
     if (!this.#isUndecided) return;
-    refuseRestartWithoutData(standings, { memberId: self, directoryId: this.#directoryId, dataDir });
-    if (this.#mayAdoptLineage && standings.some(({ lineage }) => lineage === undefined))
+    refuseRestartWithoutData(reports, { memberId: self, directoryId: this.#directoryId, dataDir });
+    if (this.#mayAdoptLineage && reports.some(({ lineage }) => lineage === undefined))
       this.#adoptLineage(EARLIER_RELEASE);
   }
 

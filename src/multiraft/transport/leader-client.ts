@@ -92,10 +92,10 @@ export class LeaderClient {
 
   #pickPeer(members: readonly NodeId[]): Peer | undefined {
     const guessed = this.#host.peer(this.#guess);
-    if (guessed !== undefined && isHeard(guessed)) return guessed;
-    const heard = [...this.#host.peers].filter(isHeard);
-    const able = heard.filter(({ id }) => members.includes(id));
-    const choice = able.length > 0 ? able : heard;
+    if (guessed !== undefined && isReachable(guessed)) return guessed;
+    const reachable = [...this.#host.peers].filter(isReachable);
+    const able = reachable.filter(({ id }) => members.includes(id));
+    const choice = able.length > 0 ? able : reachable;
     const next = choice[this.#rotation++ % choice.length];
     this.#guess = next?.id ?? NO_NODE;
     return next;
@@ -109,9 +109,9 @@ export class LeaderClient {
   }
 
   /** Call periodically. Requests in flight to a peer that has gone silent are retried at other peers. */
-  look(): void {
+  checkLeader(): void {
     if (this.#elsewhere === undefined) return;
-    for (const { peer, lost } of [...this.#inFlight]) if (!isHeard(peer)) lost();
+    for (const { peer, lost } of [...this.#inFlight]) if (!isReachable(peer)) lost();
   }
 
   /** See GroupHandle.callLeader. */
@@ -156,20 +156,20 @@ export class LeaderClient {
     const { clock, timers } = this.#host.runtime;
     return new Promise((resolve, reject) => {
       let timer: Timer | undefined;
-      const asked: InFlight = {
+      const request: InFlight = {
         peer,
         lost: () => end(() => reject(errors.connectionLost())),
       };
       const end = (settle: () => void): void => {
         timer?.cancel();
-        this.#inFlight.delete(asked);
+        this.#inFlight.delete(request);
         settle();
       };
       timer = timers.after(Math.max(0, deadlineMs - clock.monotonicMs()), () => end(() => reject(errors.timeout())));
-      if (!once) this.#inFlight.add(asked);
-      peer.call(this.#group, method, this.#raft.term, body, (error, answer) => {
-        if (error === undefined) return end(() => resolve(answer));
-        if (errors.notLeaderOfTerm.is(error)) this.refused(answer);
+      if (!once) this.#inFlight.add(request);
+      peer.call(this.#group, method, this.#raft.term, body, (error, response) => {
+        if (error === undefined) return end(() => resolve(response));
+        if (errors.notLeaderOfTerm.is(error)) this.refused(response);
         end(() => reject(error));
       });
     });
@@ -195,4 +195,4 @@ export class LeaderClient {
   }
 }
 
-const isHeard = (peer: Peer): boolean => peer.up && peer.liveness.heardTicks > 0;
+const isReachable = (peer: Peer): boolean => peer.up && peer.liveness.liveTicks > 0;

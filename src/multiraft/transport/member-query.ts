@@ -4,10 +4,10 @@ import { Frame, type MemberAnswer, type MemberQueryInit, type PeerLineageInit } 
 import type { NodeId } from '../../raft/types.js';
 import type { Runtime } from '../../runtime/ports.js';
 
-const ANSWER_TIMEOUT_MS = 2_000;
+const RESPONSE_TIMEOUT_MS = 2_000;
 
 /** Resolves to the response of the node at `address`; undefined when none comes in time. */
-export function askMember(
+export function queryMember(
   runtime: Pick<Runtime, 'network' | 'timers'>,
   address: string,
   query: MemberQueryInit,
@@ -16,14 +16,14 @@ export function askMember(
   return new Promise((resolve) => {
     const link = runtime.network.dial(address);
     let over = false;
-    const end = (answer: MemberAnswer | undefined): void => {
+    const end = (response: MemberAnswer | undefined): void => {
       if (over) return;
       over = true;
       timer.cancel();
       link.close();
-      resolve(answer);
+      resolve(response);
     };
-    const timer = runtime.timers.after(ANSWER_TIMEOUT_MS, () => end(undefined));
+    const timer = runtime.timers.after(RESPONSE_TIMEOUT_MS, () => end(undefined));
     link.onClose(() => end(undefined));
     link.onFrame((bytes) => {
       try {
@@ -36,13 +36,13 @@ export function askMember(
   });
 }
 
-export interface Asker {
+export interface QueryingMember {
   readonly clusterId: bigint;
   readonly memberId: NodeId;
   readonly peerUrls: readonly string[];
 }
 
-export interface Standing extends MemberAnswer {
+export interface MemberReport extends MemberAnswer {
   /** True if the responder runs an earlier release and the querying member has already published its name there. */
   readonly publishedEarlier: boolean;
 }
@@ -51,17 +51,17 @@ export interface Standing extends MemberAnswer {
 export async function queryStanding(
   runtime: Pick<Runtime, 'network' | 'timers'>,
   addresses: readonly string[],
-  { clusterId, memberId, peerUrls }: Asker,
-): Promise<Standing[]> {
-  const ask = async (address: string): Promise<Standing[]> => {
-    const answer = await askMember(runtime, address, { clusterId, memberId });
-    if (answer?.clusterId !== clusterId) return [];
-    if (answer.lineage !== undefined) return [{ ...answer, publishedEarlier: false }];
+  { clusterId, memberId, peerUrls }: QueryingMember,
+): Promise<MemberReport[]> {
+  const queryAddress = async (address: string): Promise<MemberReport[]> => {
+    const response = await queryMember(runtime, address, { clusterId, memberId });
+    if (response?.clusterId !== clusterId) return [];
+    if (response.lineage !== undefined) return [{ ...response, publishedEarlier: false }];
     // Earlier releases reveal a published member only by refusing its join request. No other refusal of that request
     // has the cluster ID.
-    const join = await askMember(runtime, address, { clusterId, peerUrls: [...peerUrls] });
+    const join = await queryMember(runtime, address, { clusterId, peerUrls: [...peerUrls] });
     if (join === undefined) return [];
-    return [{ ...answer, publishedEarlier: join.refused !== '' && join.clusterId === clusterId }];
+    return [{ ...response, publishedEarlier: join.refused !== '' && join.clusterId === clusterId }];
   };
-  return (await Promise.all(addresses.map(ask))).flat();
+  return (await Promise.all(addresses.map(queryAddress))).flat();
 }

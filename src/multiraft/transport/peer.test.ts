@@ -62,10 +62,10 @@ describe('requests between two nodes', () => {
   it('fail with connectionLost when their stream ends', () => {
     const { peer } = setup();
     peer.attach(new FakeLink());
-    const answers: unknown[] = [];
-    peer.call(1, 1, 1, body, (error) => answers.push(error));
+    const responses: unknown[] = [];
+    peer.call(1, 1, 1, body, (error) => responses.push(error));
     peer.detach();
-    expect(answers).toEqual([errors.connectionLost()]);
+    expect(responses).toEqual([errors.connectionLost()]);
   });
 });
 

@@ -130,7 +130,7 @@ export class Peer {
     this.liveness.lost();
     const lost = this.#pending;
     this.#pending = new PassingMap();
-    for (const answer of lost.values()) answer(errors.connectionLost(), NOTHING);
+    for (const onResponse of lost.values()) onResponse(errors.connectionLost(), NOTHING);
   }
 
   close(): void {
@@ -175,13 +175,13 @@ export class Peer {
     this.#events.wantsFlush();
   }
 
-  call(group: number, method: number, term: number, body: Uint8Array, answer: PeerResponseFn): void {
-    if (this.#link === undefined) return answer(errors.connectionLost(), NOTHING);
+  call(group: number, method: number, term: number, body: Uint8Array, onResponse: PeerResponseFn): void {
+    if (this.#link === undefined) return onResponse(errors.connectionLost(), NOTHING);
     if (this.#pending.size >= limits.peerCallsPendingMax || this.#queuedBytes > limits.peerQueueBytesMax) {
-      return answer(errors.tooManyRequests(), NOTHING);
+      return onResponse(errors.tooManyRequests(), NOTHING);
     }
     const id = this.#nextCall++;
-    this.#pending.set(id, answer);
+    this.#pending.set(id, onResponse);
     this.#calls.push({ id, group, method, term, body });
     this.#queued(body.length);
   }
@@ -248,10 +248,10 @@ export class Peer {
     for (const beat of heartbeatAcksOf(frame, this.id, this.#self)) this.#events.raft(beat);
     for (const call of frame.calls) this.#events.call(this.id, call);
     for (const { id, code, error, body, retryAfterMs } of frame.replies) {
-      const answer = this.#pending.get(id);
-      if (answer === undefined) continue;
+      const onResponse = this.#pending.get(id);
+      if (onResponse === undefined) continue;
       this.#pending.delete(id);
-      answer(code === 0 ? undefined : decodeError(code, error, retryAfterMs), body);
+      onResponse(code === 0 ? undefined : decodeError(code, error, retryAfterMs), body);
     }
     if (frame.beat !== undefined) this.liveness.heard(frame.beat);
   }

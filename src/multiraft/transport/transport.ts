@@ -27,7 +27,7 @@ const PROTOCOL_VERSION = 3;
  */
 const GROWING_PROTOCOL_VERSION = 4;
 
-export { askMember } from './member-query.js';
+export { queryMember } from './member-query.js';
 export { LogVersion };
 
 const REDIAL_MIN_MS = 20;
@@ -63,7 +63,7 @@ export interface TransportOptions {
 export interface TransportEvents extends PeerEvents {
   up(peer: NodeId): void;
   down(peer: NodeId): void;
-  /** Responds to a query from a node that need not be a peer; see askMember. */
+  /** Responds to a query from a node that need not be a peer; see queryMember. */
   query(query: MemberQuery): MemberAnswerInit;
   /** Called when a peer reports that this member was removed from the cluster. */
   removed(): void;

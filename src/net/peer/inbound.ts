@@ -49,7 +49,7 @@ export class AcceptedLink extends PeerLink {
       return;
     }
     if (stream <= this.#lastStream || stream % 2 === 0)
-      throw new ConnectionError(H2Code.protocolError, 'a used stream');
+      throw new ConnectionError(H2Code.protocolError, 'invalid or reused stream ID');
     this.#lastStream = stream;
     const fields = new Map(headers);
     if (this.stream !== 0) this.sendReset(stream, H2Code.refusedStream);

@@ -18,26 +18,26 @@ it.each(SIDES)('the %s reassembles a frame however it was split', (side) => {
   line.leave();
 });
 
-it.each<[what: string, sent: Buffer, answer: string]>([
-  ['a message longer than all may be', data(Buffer.concat([Buffer.from([0]), uint32(100_001)])), 'enhanceYourCalm'],
+it.each<[what: string, sent: Buffer, expectedCode: string]>([
+  ['a message above the size limit', data(Buffer.concat([Buffer.from([0]), uint32(100_001)])), 'enhanceYourCalm'],
   ['a compressed message', data(Buffer.from([1, 0, 0, 0, 1, 0])), 'protocolError'],
-  ['a window without end', frame(FrameType.windowUpdate, 0, 1, uint32(0x7fffffff)), 'flowControlError'],
-  ['a window of nothing', frame(FrameType.windowUpdate, 0, 0, uint32(0)), 'flowControlError'],
-  ['an initial window too large', frame(FrameType.settings, 0, 0, settings([[4, 2 ** 31]])), 'flowControlError'],
   [
-    'a header block that is none',
-    frame(FrameType.headers, Flag.endHeaders, 1, Buffer.from([0xff])),
-    'compressionError',
+    'a window update that overflows the window',
+    frame(FrameType.windowUpdate, 0, 1, uint32(0x7fffffff)),
+    'flowControlError',
   ],
-  ['a stream pushed', frame(FrameType.pushPromise, 0, 1, Buffer.alloc(8)), 'protocolError'],
-  ['a frame too large', Buffer.from([0xff, 0, 0, 0, 0, 0, 0, 0, 1]), 'frameSizeError'],
-])('%s', async (_, sent, answer) => {
+  ['a window update of zero', frame(FrameType.windowUpdate, 0, 0, uint32(0)), 'flowControlError'],
+  ['an oversized initial window', frame(FrameType.settings, 0, 0, settings([[4, 2 ** 31]])), 'flowControlError'],
+  ['a malformed header block', frame(FrameType.headers, Flag.endHeaders, 1, Buffer.from([0xff])), 'compressionError'],
+  ['a PUSH_PROMISE frame', frame(FrameType.pushPromise, 0, 1, Buffer.alloc(8)), 'protocolError'],
+  ['an oversized frame', Buffer.from([0xff, 0, 0, 0, 0, 0, 0, 0, 1]), 'frameSizeError'],
+])('%s', async (_, sent, expectedCode) => {
   for (const side of SIDES) {
     const line = new PeerLine(side).begin(side);
     line.send(data(message('before')));
     line.send(sent);
     line.send(data(message('behind')));
-    expect([side, await line.last()]).toEqual([side, `goaway ${answer}`]);
+    expect([side, await line.last()]).toEqual([side, `goaway ${expectedCode}`]);
     expect([line.frames, line.closed.length, line.assembling.bytes]).toEqual([['before'], 1, 0]);
     line.leave();
   }

@@ -64,33 +64,36 @@ async function connected(dialling: 'former' | 'today'): Promise<{ former: Former
 const SIZES = [1, 0, 300, 20_000, 3_000_000, 5, 16_379, 16_380, 70_000, 1];
 const sized = (size: number): Buffer => Buffer.alloc(size, String(size));
 
-it.each(['former', 'today'] as const)('frames of any size cross a stream that the %s side has dialled', async (who) => {
-  const { former, today, ends } = await connected(who);
-  const [there, here]: [Buffer[], Buffer[]] = [[], []];
-  former.on('data', (frame) => there.push(frame));
-  today.onFrame((frame) => here.push(Buffer.from(frame)));
-  for (const size of SIZES) {
-    today.send(sized(size));
-    former.write(sized(size));
-  }
-  const expected = SIZES.map(sized);
-  const toFormer = who === 'today' ? [Buffer.from('hello'), ...expected] : expected;
-  const toToday = who === 'former' ? [Buffer.from('hello'), ...expected] : expected;
-  await vi.waitFor(() => expect([there.length, here.length]).toEqual([toFormer.length, toToday.length]), 10_000);
-  expect(Buffer.concat(there).equals(Buffer.concat(toFormer))).toBe(true);
-  expect(Buffer.concat(here).equals(Buffer.concat(toToday))).toBe(true);
-  // Both sides send keepalive pings and get responses.
-  await new Promise((resolve) => setTimeout(resolve, 1_000));
-  expect(ends).toEqual([]);
-});
+it.each(['former', 'today'] as const)(
+  'frames of any size cross a stream that the %s side has dialled',
+  async (dialler) => {
+    const { former, today, ends } = await connected(dialler);
+    const [there, here]: [Buffer[], Buffer[]] = [[], []];
+    former.on('data', (frame) => there.push(frame));
+    today.onFrame((frame) => here.push(Buffer.from(frame)));
+    for (const size of SIZES) {
+      today.send(sized(size));
+      former.write(sized(size));
+    }
+    const expected = SIZES.map(sized);
+    const toFormer = dialler === 'today' ? [Buffer.from('hello'), ...expected] : expected;
+    const toToday = dialler === 'former' ? [Buffer.from('hello'), ...expected] : expected;
+    await vi.waitFor(() => expect([there.length, here.length]).toEqual([toFormer.length, toToday.length]), 10_000);
+    expect(Buffer.concat(there).equals(Buffer.concat(toFormer))).toBe(true);
+    expect(Buffer.concat(here).equals(Buffer.concat(toToday))).toBe(true);
+    // Both sides send keepalive pings and get responses.
+    await new Promise((resolve) => setTimeout(resolve, 1_000));
+    expect(ends).toEqual([]);
+  },
+);
 
 it.each([
   ['former', 'former'],
   ['former', 'today'],
   ['today', 'former'],
   ['today', 'today'],
-] as const)('a stream that the %s side has dialled is ended by the %s side', async (who, ending) => {
-  const { former, today, ends } = await connected(who);
+] as const)('a stream that the %s side has dialled is ended by the %s side', async (dialler, ending) => {
+  const { former, today, ends } = await connected(dialler);
   former.resume();
   today.onFrame(() => {});
   if (ending === 'today') today.close();

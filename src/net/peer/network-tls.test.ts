@@ -48,7 +48,7 @@ async function serve(identity: TlsIdentity): Promise<void> {
 }
 
 /** Sends a frame. Resolves with its echo, or with 'closed' if the connection closes. */
-function ask(network: GrpcNetwork, at = address): Promise<string> {
+function request(network: GrpcNetwork, at = address): Promise<string> {
   const link = network.dial(at);
   links.push(link);
   return new Promise((resolve) => {
@@ -63,7 +63,7 @@ const undated = (text: string): string =>
 
 it('members with certificates from the same CA can communicate', async () => {
   await serve(await identify(authority.issue('a'), { allowedCommonNames: ['a', 'b'] }));
-  expect(await ask(by(await identify(authority.issue('b'))))).toBe('hello');
+  expect(await request(by(await identify(authority.issue('b'))))).toBe('hello');
   expect(log).toEqual([]);
 });
 
@@ -112,13 +112,13 @@ it.each<Case>([
     CUT,
   ],
   [
-    'that belongs elsewhere',
+    'that is issued for another address',
     () => identify(authority.issue('b', { hosts: ['192.0.2.1'] })),
     'the certificate "b" is not valid for the source address 127.0.0.1',
     CUT,
   ],
   [
-    'that trusts others',
+    'that trusts a different CA',
     () => identify(authority.issue('b'), { trustedCaFile: stranger.caFile }),
     undefined,
     'its certificate is signed by a CA that is not trusted here: give the certificate of that CA with --peer-trusted-ca-file',
@@ -132,7 +132,7 @@ it.each<Case>([
 ])('a member %s is rejected, and both sides log why', async (_, make, there, here) => {
   const crlFile = authority.revoke([]);
   await serve(await identify(authority.issue('a'), { crlFile, allowedCommonNames: ['a', 'b'] }));
-  expect(await ask(by(await make()))).toBe('closed');
+  expect(await request(by(await make()))).toBe('closed');
   const reasons = log.filter((line) => !line.startsWith('certificate')).map(undated);
   expect(reasons.sort()).toEqual([
     ...(here === undefined
@@ -145,8 +145,8 @@ it.each<Case>([
 
 it('a peer without a certificate is rejected', async () => {
   await serve(await identify(authority.issue('a')));
-  expect(await ask(new GrpcNetwork(), address.slice('https://'.length))).toBe('closed');
-  expect(await ask(new GrpcNetwork())).toBe('closed');
+  expect(await request(new GrpcNetwork(), address.slice('https://'.length))).toBe('closed');
+  expect(await request(new GrpcNetwork())).toBe('closed');
   expect(links.length).toBe(2);
 });
 
@@ -154,20 +154,20 @@ it('a new certificate is presented on the next connection, even to a member that
   await serve(await identify(authority.issue('a')));
   const own = stranger.issue('b');
   const network = by(await identify(own));
-  expect(await ask(network)).toBe('closed');
+  expect(await request(network)).toBe('closed');
   const good = authority.issue('b');
   copyFileSync(good.certFile, own.certFile);
   copyFileSync(good.keyFile, own.keyFile);
-  expect(await ask(network)).toBe('hello');
+  expect(await request(network)).toBe('hello');
 });
 
 it('a CA that is added to the CA file at run time is trusted', async () => {
   const trustedCaFile = authority.write('trusted.pem', authority.ca.cert);
   await serve(await identify(authority.issue('a'), { trustedCaFile }));
   const network = by(await identify(stranger.issue('b')));
-  expect(await ask(network)).toBe('closed');
+  expect(await request(network)).toBe('closed');
   authority.write('trusted.pem', authority.ca.cert + stranger.ca.cert);
-  expect(await ask(network)).toBe('hello');
+  expect(await request(network)).toBe('hello');
 });
 
 it('auto TLS generates a self-signed certificate and encrypts without a CA', async () => {
@@ -175,7 +175,7 @@ it('auto TLS generates a self-signed certificate and encrypts without a CA', asy
   const keyFile = join(authority.folder, 'made', 'key.pem');
   const identity = await TlsIdentity.open({ certFile, keyFile, selfMade: { hosts: ['127.0.0.1'], years: 1 } });
   await serve(identity);
-  expect(await ask(by(identity))).toBe('hello');
+  expect(await request(by(identity))).toBe('hello');
   expect(statSync(keyFile).mode & 0o777).toBe(0o600);
 });
 
@@ -194,12 +194,12 @@ it('a connection closes when the certificate of the peer is revoked, whichever s
   };
   await serve(a);
   const dialled = open(by(await identify(b)));
-  const stays = ask(by(await identify(authority.issue('d'))));
+  const stays = request(by(await identify(authority.issue('d'))));
   expect(await stays).toBe('hello');
   const first = listener;
   await serve(await identify(c));
   const dialling = open(by(a));
-  expect(await ask(by(a))).toBe('hello');
+  expect(await request(by(a))).toBe('hello');
   authority.revoke([b, c], 'later.pem');
   await Promise.all([dialled, dialling]);
   const reasons = log.filter((line) => line.includes('revoked'));

@@ -133,9 +133,9 @@ it('resolves the host name of a member again on each dial', { timeout: 60_000 },
 });
 
 it('does not use a proxy by default', async () => {
-  let asked = 0;
+  let calls = 0;
   const proxy = createServer((socket) => {
-    asked++;
+    calls++;
     socket.destroy();
   });
   await new Promise<void>((resolve) => proxy.listen(0, '127.0.0.1', resolve));
@@ -150,7 +150,7 @@ it('does not use a proxy by default', async () => {
   onEnd.push(() => link.close());
   link.send(Buffer.from('hello'));
   await vi.waitFor(() => expect(links).toHaveLength(1), 5_000);
-  expect(asked).toBe(0);
+  expect(calls).toBe(0);
 });
 
 it('keeps listening after an accept fails', async () => {

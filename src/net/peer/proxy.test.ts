@@ -21,10 +21,10 @@ it.each<[host: string, env: Record<string, string>, proxy: string | undefined]>(
 });
 
 it('sends CONNECT with credentials, and keeps the bytes that follow the response', async () => {
-  const asked: unknown[] = [];
+  const received: unknown[] = [];
   const proxy = createServer();
   proxy.on('connect', ({ url, headers }, socket: Socket) => {
-    asked.push(url, headers['proxy-authorization']);
+    received.push(url, headers['proxy-authorization']);
     if (url === 'b:1') socket.end('HTTP/1.1 502 Bad Gateway\r\nContent-Length: 0\r\n\r\n');
     else socket.write('HTTP/1.1 200 OK\r\n\r\nhello');
   });
@@ -34,7 +34,7 @@ it('sends CONNECT with credentials, and keeps the bytes that follow the response
     () => proxy.closeAllConnections(),
   );
   const url = new URL(`http://me:p%40ss@127.0.0.1:${(proxy.address() as AddressInfo).port}`);
-  const ask = (target: string): Promise<string> =>
+  const connectTo = (target: string): Promise<string> =>
     new Promise((resolve) => {
       const opened = (socket: Socket): void => {
         onEnd.push(() => socket.destroy());
@@ -42,9 +42,9 @@ it('sends CONNECT with credentials, and keeps the bytes that follow the response
       };
       connectThrough(url, target, opened, resolve);
     });
-  expect(await ask('a:1')).toBe('hello');
-  expect(await ask('b:1')).toBe(`the proxy ${url.host} responded with status 502`);
-  expect(asked).toEqual(['a:1', 'Basic bWU6cEBzcw==', 'b:1', 'Basic bWU6cEBzcw==']);
+  expect(await connectTo('a:1')).toBe('hello');
+  expect(await connectTo('b:1')).toBe(`the proxy ${url.host} responded with status 502`);
+  expect(received).toEqual(['a:1', 'Basic bWU6cEBzcw==', 'b:1', 'Basic bWU6cEBzcw==']);
 });
 
 it('reports an unreachable proxy', async () => {

@@ -28,19 +28,19 @@ it('a peer that disconnects during the reverse DNS lookup causes no error', asyn
     checksOrigin: true,
   });
   const onConnection = vi.fn();
-  const door = createTlsAcceptor({ identity, logger, caller: 'peer', protocols: ['h2'], onConnection });
+  const acceptor = createTlsAcceptor({ identity, logger, caller: 'peer', protocols: ['h2'], onConnection });
   const accepted: Socket[] = [];
   const server = createServer((socket) => {
     accepted.push(socket);
-    door.accept(socket);
+    acceptor.accept(socket);
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
-  let answer: (names: string[]) => void = () => {};
-  const asked = new Promise<void>((resolve) => {
+  let resolveLookup: (names: string[]) => void = () => {};
+  const lookupStarted = new Promise<void>((resolve) => {
     vi.spyOn(dns, 'reverse').mockImplementation(() => {
       resolve();
       return new Promise((answered) => {
-        answer = answered;
+        resolveLookup = answered;
       });
     });
   });
@@ -49,13 +49,13 @@ it('a peer that disconnects during the reverse DNS lookup causes no error', asyn
   const socket = connectPlain((server.address() as AddressInfo).port, '127.0.0.1');
   const { cert, key } = own;
   connect({ socket, cert, key, rejectUnauthorized: false }).on('error', () => {});
-  await asked;
+  await lookupStarted;
   const gone = once(accepted[0] as Socket, 'close');
   socket.resetAndDestroy();
   await gone;
   const failed = vi.fn();
   process.once('unhandledRejection', failed);
-  answer(['member.example']);
+  resolveLookup(['member.example']);
   await new Promise((resolve) => setImmediate(resolve));
   process.off('unhandledRejection', failed);
   expect([failed.mock.calls, onConnection.mock.calls]).toEqual([[], []]);
@@ -79,8 +79,8 @@ it('a generated self-signed certificate is regenerated when it has expired', asy
 
 it('the minimum TLS version still applies after the files are reloaded', async () => {
   const identity = await TlsIdentity.open({ ...authority.issue('strict'), minVersion: 'TLSv1.3' });
-  const door = createTlsAcceptor({ identity, logger, caller: 'client', protocols: ['h2'], onConnection() {} });
-  const server = createServer((socket) => door.accept(socket));
+  const acceptor = createTlsAcceptor({ identity, logger, caller: 'client', protocols: ['h2'], onConnection() {} });
+  const server = createServer((socket) => acceptor.accept(socket));
   await once(server.listen(0, '127.0.0.1'), 'listening');
   authority.issue('strict');
   const { port } = server.address() as AddressInfo;
@@ -93,8 +93,8 @@ it('sessions are never resumed, which would skip verification, even after the fi
   const own = authority.issue('renewed');
   const identity = await TlsIdentity.open({ ...own, trustedCaFile: authority.caFile, clientCertAuth: true });
   const onConnection = (socket: Socket): void => void socket.end();
-  const door = createTlsAcceptor({ identity, logger, caller: 'client', protocols: ['h2'], onConnection });
-  const server = createServer((socket) => door.accept(socket));
+  const acceptor = createTlsAcceptor({ identity, logger, caller: 'client', protocols: ['h2'], onConnection });
+  const server = createServer((socket) => acceptor.accept(socket));
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const { cert, key } = own;
   const tickets: unknown[] = [];

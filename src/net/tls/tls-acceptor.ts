@@ -20,7 +20,7 @@ const FAILURES: Readonly<Record<string, string>> = {
   ERR_SSL_WRONG_VERSION_NUMBER: 'it does not speak TLS',
   ERR_SSL_UNSUPPORTED_PROTOCOL: 'it supports none of the allowed TLS versions',
   ERR_SSL_NO_SHARED_CIPHER: 'it supports none of the allowed cipher suites',
-  ERR_SSL_TLSV1_ALERT_UNKNOWN_CA: "it does not trust this server's certificate: it needs the CA that has signed it",
+  ERR_SSL_TLSV1_ALERT_UNKNOWN_CA: "it does not trust this server's certificate: it needs the issuing CA",
   ERR_SSL_SSLV3_ALERT_CERTIFICATE_UNKNOWN: "it does not accept this server's certificate",
   ERR_SSL_SSLV3_ALERT_BAD_CERTIFICATE:
     "it does not accept this server's certificate: does it cover the host name that was dialled?",

@@ -7,7 +7,7 @@ import { ConfigError, errors, RpcError } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { Group } from '../../multiraft/replica/group.js';
 import { refuseRestartWithoutData } from '../../multiraft/transport/admission.js';
-import { askMember, queryStanding } from '../../multiraft/transport/member-query.js';
+import { queryMember, queryStanding } from '../../multiraft/transport/member-query.js';
 import { encodeMemberChange, MemberAction } from '../../mvcc/tables/member-table.js';
 import { CommandKind } from '../../mvcc/types.js';
 import type { NodeId } from '../../raft/types.js';
@@ -67,7 +67,7 @@ export async function requestJoin(options: JoinOptions): Promise<MemberAnswer> {
   let refused: string | undefined;
   do {
     for (const address of addresses) {
-      const response = await askMember(runtime, address, { peerUrls: [...peerUrls], partitions, ...rules });
+      const response = await queryMember(runtime, address, { peerUrls: [...peerUrls], partitions, ...rules });
       if (response !== undefined && response.refused === '') return response;
       if (response !== undefined) refused = response.refused;
       // A refusal that includes the cluster's settings is final, so do not retry.

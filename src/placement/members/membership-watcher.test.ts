@@ -22,7 +22,7 @@ function scene(initial: readonly PeerAddress[] = []) {
   };
   const routing = new RoutingRecord();
   const store = { memberTable: table, confState: { ...NO_CONF, voters: [1n, 2n, 9n] }, routing };
-  const told: PeerAddress[][] = [];
+  const updates: PeerAddress[][] = [];
   let removals = 0;
   let changes = 0;
   const following = new MembershipWatcher({
@@ -31,7 +31,7 @@ function scene(initial: readonly PeerAddress[] = []) {
     partitions: 4,
     grows: false,
     system: { store, leadership: { leader: 1n } } as unknown as GroupHandle,
-    transport: { update: (peers: PeerAddress[]) => void told.push(peers) } as unknown as Transport,
+    transport: { update: (peers: PeerAddress[]) => void updates.push(peers) } as unknown as Transport,
     runtime: new Scheduler().host().runtime as Runtime,
     initial,
     electionMs: 1_000,
@@ -39,7 +39,7 @@ function scene(initial: readonly PeerAddress[] = []) {
     onChanged: () => void changes++,
     onRemoved: () => void removals++,
   });
-  const ask = (query: object) =>
+  const sendQuery = (query: object) =>
     following.answer({
       clusterId: 0n,
       memberId: 0n,
@@ -50,19 +50,19 @@ function scene(initial: readonly PeerAddress[] = []) {
       knowsGrowing: true,
       ...query,
     });
-  return { following, table, told, ask, removals: () => removals, changes: () => changes };
+  return { following, table, updates, sendQuery, removals: () => removals, changes: () => changes };
 }
 
 describe('a node that queries a member', () => {
   it('gets its own ID and the member list', () => {
-    expect(scene().ask({ peerUrls: [url(4)] })).toEqual({
+    expect(scene().sendQuery({ peerUrls: [url(4)] })).toEqual({
       clusterId: CLUSTER,
       memberId: 4n,
       partitions: 4,
       grows: false,
       members: [1, 2, 4].map((n) => ({ memberId: BigInt(n), peerUrls: [url(n)] })),
     });
-    expect(scene().ask({ peerUrls: [url(4)], partitions: 4 })).toMatchObject({ memberId: 4n });
+    expect(scene().sendQuery({ peerUrls: [url(4)], partitions: 4 })).toMatchObject({ memberId: 4n });
   });
 
   it.each([
@@ -82,12 +82,12 @@ describe('a node that queries a member', () => {
     ],
     ['that ran before and has lost its data', { peerUrls: [url(2)] }, 'run "kvctl member remove 2" and add it again'],
   ])('%s is refused', (_, query, why) => {
-    expect(scene().ask(query).refused).toContain(why);
+    expect(scene().sendQuery(query).refused).toContain(why);
   });
 
   it('learns whether it has been removed', () => {
-    expect(scene().ask({ clusterId: CLUSTER, memberId: 3n }).removed).toBe(true);
-    expect(scene().ask({ clusterId: CLUSTER, memberId: 2n }).removed).toBe(false);
+    expect(scene().sendQuery({ clusterId: CLUSTER, memberId: 3n }).removed).toBe(true);
+    expect(scene().sendQuery({ clusterId: CLUSTER, memberId: 2n }).removed).toBe(false);
   });
 });
 
@@ -124,16 +124,16 @@ describe('a node that watches the member table', () => {
   });
 
   it('updates the transport when the table changes, and reports its own removal once', () => {
-    const { following, table, told, removals } = scene();
+    const { following, table, updates, removals } = scene();
     following.follow();
     following.follow();
-    expect(told).toHaveLength(1);
+    expect(updates).toHaveLength(1);
     table.version++;
     table.removed.add(1n);
     following.follow();
     table.version++;
     following.follow();
-    expect(told).toHaveLength(3);
+    expect(updates).toHaveLength(3);
     expect(removals()).toBe(1);
   });
 });

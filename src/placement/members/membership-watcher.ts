@@ -3,7 +3,7 @@
 import type { MemberAnswer, MemberAnswerInit, MemberQuery } from '../../../proto/gen/peer.js';
 import type { Member } from '../../../proto/gen/rpc.js';
 import { addressOf } from '../../config.js';
-import { askMember, type PeerAddress, type Transport } from '../../multiraft/transport/transport.js';
+import { type PeerAddress, queryMember, type Transport } from '../../multiraft/transport/transport.js';
 import type { GroupHandle } from '../../multiraft/types.js';
 import { membersOf } from '../../raft/conf-change.js';
 import type { NodeId } from '../../raft/types.js';
@@ -99,7 +99,7 @@ export class MembershipWatcher {
     const first = initial.filter(({ id }) => members.size === 0 || voting.has(id));
     const addresses = new Map<NodeId, readonly string[]>(first.map((p) => [p.id, p.addresses]));
     for (const [id, { peerURLs }] of members) if (peerURLs.length > 0) addresses.set(id, peerURLs.map(addressOf));
-    for (const [id, heard] of this.#learnedAddresses) addresses.set(id, heard);
+    for (const [id, learned] of this.#learnedAddresses) addresses.set(id, learned);
     return [...addresses]
       .filter(([id]) => id !== self && !removed.has(id))
       .map(([id, addresses]) => ({ id, addresses }));
@@ -166,7 +166,9 @@ export class MembershipWatcher {
     const peer = peers[this.#queryCount++ % Math.max(1, peers.length)];
     const address = peer?.addresses[this.#queryCount % peer.addresses.length];
     if (address === undefined) return;
-    void askMember(runtime, address, { clusterId, memberId: self }).then((answer) => this.#onQueryResponse(answer));
+    void queryMember(runtime, address, { clusterId, memberId: self }).then((response) =>
+      this.#onQueryResponse(response),
+    );
   }
 
   /**
@@ -180,17 +182,18 @@ export class MembershipWatcher {
     for (const { id, addresses } of this.peers()) {
       if (transport.peers.get(id)?.up === true) continue;
       const lineage = transport.admission?.describe(id);
-      for (const address of addresses) void askMember(runtime, address, { clusterId, memberId: self }, lineage);
+      for (const address of addresses) void queryMember(runtime, address, { clusterId, memberId: self }, lineage);
     }
   }
 
-  #onQueryResponse(answer: MemberAnswer | undefined): void {
-    if (answer === undefined || answer.clusterId !== this.#options.clusterId) return;
+  #onQueryResponse(response: MemberAnswer | undefined): void {
+    if (response === undefined || response.clusterId !== this.#options.clusterId) return;
     // Ignore a different incarnation: it has other members, and may have removed one with this ID.
-    if (this.#options.transport.admission?.examine(answer.lineage) !== undefined) return;
-    if (answer.removed) return this.wasRemoved();
+    if (this.#options.transport.admission?.examine(response.lineage) !== undefined) return;
+    if (response.removed) return this.wasRemoved();
     if (this.#options.system.leadership.leader !== 0n) return;
-    for (const { memberId, peerUrls } of answer.members) this.#learnedAddresses.set(memberId, peerUrls.map(addressOf));
+    for (const { memberId, peerUrls } of response.members)
+      this.#learnedAddresses.set(memberId, peerUrls.map(addressOf));
     this.#options.transport.update(this.peers(), this.#options.system.store.memberTable.removed);
   }
 }

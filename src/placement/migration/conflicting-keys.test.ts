@@ -27,8 +27,8 @@ async function* keysFrom(from: Uint8Array, end: Uint8Array, onRead: (count: numb
   }
 }
 
-/** Calls `answered` for each page with the number of keys read. If it throws, the page fails with that error. */
-function groupsOf(answered: (read: number) => void): readonly GroupHandle[] {
+/** Calls `onRead` for each page with the number of keys read. If it throws, the page fails with that error. */
+function groupsOf(onRead: (read: number) => void): readonly GroupHandle[] {
   return Array.from({ length: P }, (_, i) => {
     const id = i + 1;
     let read = 0;
@@ -41,7 +41,7 @@ function groupsOf(answered: (read: number) => void): readonly GroupHandle[] {
       const { table, page } = RoutingFollow.decode(body);
       read = 0;
       const found = await findConflictingKeys({ id, store }, P, table as RoutingTable, page);
-      answered(read);
+      onRead(read);
       return RoutingFollowed.encode(found);
     };
     return { id, callLeader } as unknown as GroupHandle;
@@ -90,9 +90,9 @@ it('rejects if a partition does not respond while the caller still has time', as
 });
 
 it('rejects if a partition returns no page at all, even when the caller has a short timeout', async () => {
-  let asked = 0;
+  let requests = 0;
   const groups = groupsOf((read) => {
-    if (read > 0 && ++asked === 1) throw errors.timeout();
+    if (read > 0 && ++requests === 1) throw errors.timeout();
   });
   await expect(countConflictingKeys(groups, TABLE, () => 1_000, timers)).rejects.toThrow(
     errors.rulesUnanswered().message,
@@ -100,12 +100,12 @@ it('rejects if a partition returns no page at all, even when the caller has a sh
 });
 
 it('does not keep retrying a page that times out just before the deadline of the caller', async () => {
-  let asked = 0;
+  let requests = 0;
   const groups = groupsOf((read) => {
-    if (read > 0 && ++asked > 1 && asked < 100) throw errors.timeout();
+    if (read > 0 && ++requests > 1 && requests < 100) throw errors.timeout();
   });
   const { isPart } = await countConflictingKeys(groups, TABLE, () => 15, timers);
-  expect([isPart, asked]).toEqual([true, 2]);
+  expect([isPart, requests]).toEqual([true, 2]);
 });
 
 it('H2: a partition stops scanning once the count reaches its limit', async () => {

@@ -174,9 +174,9 @@ describe('a change of the rules', () => {
     const old = world.partition(OLD);
     // The partition reports no conflicting key; one is then put before the change reaches its log.
     const { callLeader } = old;
-    let asked = 0;
+    let requested = 0;
     old.callLeader = async (method, body) => {
-      if (method === PeerMethod.routingFollow && ++asked === 2) await world.put(OLD, KEY);
+      if (method === PeerMethod.routingFollow && ++requested === 2) await world.put(OLD, KEY);
       return callLeader.call(old, method, body);
     };
     const added = world.edit(ADD);
@@ -354,8 +354,8 @@ it('a cluster with a fixed single partition rejects a split', async () => {
   const only = await FakeTxnGroup.open({ id: 1, take: async () => 1, timers: runtime.timers });
   const changes = new RuleChanges({ groups: [only], system: only, runtime });
   await only.lead();
-  const asked = only.callLeader(PeerMethod.routingChange, RoutingEdit.encode({ slots: { from: 1, to: 2 } }));
-  await expect(asked).rejects.toThrow(errors.onePartition().message);
+  const requested = only.callLeader(PeerMethod.routingChange, RoutingEdit.encode({ slots: { from: 1, to: 2 } }));
+  await expect(requested).rejects.toThrow(errors.onePartition().message);
   changes.close();
 });
 

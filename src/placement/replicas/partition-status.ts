@@ -13,7 +13,7 @@ import type { Clock, Workload } from '../../runtime/ports.js';
  * Serves status requests on the partition's leader. The returned configuration is at least as new as the request. With
  * a `tablesIndex`, the response also guarantees that no configuration change based on older tables is in progress.
  */
-export function serveStanding(group: GroupHandle, self: NodeId, system: GroupHandle, workload: Workload): void {
+export function servePartitionStatus(group: GroupHandle, self: NodeId, system: GroupHandle, workload: Workload): void {
   group.setLeaderHandler(PeerMethod.standing, async (body) => {
     const { tablesIndex, unconfirmed } = StandingQuery.decode(body);
     if (system.store.appliedIndex < tablesIndex) throw errors.noLeader();
@@ -48,16 +48,16 @@ export async function queryStanding(
 
 export const confOf = ({ configuration }: Standing): ConfState => configuration ?? NO_CONF;
 
-interface CachedStanding {
+interface CachedStatus {
   conf: ConfState;
   leader: NodeId;
   atMs: number;
-  asking: boolean;
+  isQuerying: boolean;
 }
 
 export class Standings {
   readonly #clock: Clock;
-  readonly #cache = new Map<number, CachedStanding>();
+  readonly #cache = new Map<number, CachedStatus>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -73,32 +73,32 @@ export class Standings {
   }
 
   /** Call periodically to refresh the cache. `moving`: the configuration may be changing, so refresh more often. */
-  look(group: GroupHandle, moving: boolean): void {
+  poll(group: GroupHandle, moving: boolean): void {
     if (group.isHere) return void this.#cache.delete(group.id);
     let cached = this.#cache.get(group.id);
     if (cached === undefined) {
-      cached = { conf: NO_CONF, leader: 0n, atMs: Number.NEGATIVE_INFINITY, asking: false };
+      cached = { conf: NO_CONF, leader: 0n, atMs: Number.NEGATIVE_INFINITY, isQuerying: false };
       this.#cache.set(group.id, cached);
     }
     const age = this.#clock.monotonicMs() - cached.atMs;
-    if (cached.asking || age < (moving ? limits.standingFreshMs : limits.standingOldMs)) return;
+    if (cached.isQuerying || age < (moving ? limits.standingFreshMs : limits.standingOldMs)) return;
     this.#query(group, cached);
   }
 
-  #query(group: GroupHandle, cached: CachedStanding): void {
-    cached.asking = true;
+  #query(group: GroupHandle, cached: CachedStatus): void {
+    cached.isQuerying = true;
     queryStanding(group, limits.standingAskMs)
-      .then((standing) => {
-        const conf = confOf(standing);
+      .then((status) => {
+        const conf = confOf(status);
         // Keep the same object while nothing has changed, because callers detect changes by identity.
         if (!sameConf(conf, cached.conf)) cached.conf = conf;
-        cached.leader = standing.leaderMemberId;
+        cached.leader = status.leaderMemberId;
         cached.atMs = this.#clock.monotonicMs();
       })
       // Keep the cached status: the configuration cannot change while there is no leader.
       .catch(() => {})
       .finally(() => {
-        cached.asking = false;
+        cached.isQuerying = false;
       });
   }
 }
@@ -114,7 +114,7 @@ interface Departure {
   readonly index: number;
   /** Partitions that have not yet confirmed that the member is no longer a voter. */
   readonly open: Set<GroupHandle>;
-  readonly asked: Set<GroupHandle>;
+  readonly inFlight: Set<GroupHandle>;
 }
 
 /**
@@ -137,7 +137,7 @@ export class Departures {
   }
 
   /** Call periodically while this node leads the system group. */
-  look(): void {
+  poll(): void {
     const { store, leadership } = this.#system;
     const { leaving } = store.memberTable;
     for (const [id, { term }] of this.#departures) {
@@ -155,18 +155,18 @@ export class Departures {
     let departure = this.#departures.get(id);
     if (departure === undefined) {
       const { term } = leadership;
-      departure = { term, index: store.appliedIndex, open: new Set(this.#partitions()), asked: new Set() };
+      departure = { term, index: store.appliedIndex, open: new Set(this.#partitions()), inFlight: new Set() };
       this.#departures.set(id, departure);
     }
-    for (const group of departure.open) if (!departure.asked.has(group)) void this.#query(group, id, departure);
+    for (const group of departure.open) if (!departure.inFlight.has(group)) void this.#query(group, id, departure);
   }
 
-  async #query(group: GroupHandle, id: NodeId, { index, open, asked }: Departure): Promise<void> {
-    asked.add(group);
-    // This fails if the partition has no leader or its leader's tables are too old. The next `look` retries.
-    const standing = await queryStanding(group, limits.standingAskMs, { tablesIndex: index }).catch(() => undefined);
-    if (standing !== undefined && !votesIn(confOf(standing), id)) open.delete(group);
-    asked.delete(group);
+  async #query(group: GroupHandle, id: NodeId, { index, open, inFlight }: Departure): Promise<void> {
+    inFlight.add(group);
+    // This fails if the partition has no leader or its leader's tables are too old. The next `poll` retries.
+    const status = await queryStanding(group, limits.standingAskMs, { tablesIndex: index }).catch(() => undefined);
+    if (status !== undefined && !votesIn(confOf(status), id)) open.delete(group);
+    inFlight.delete(group);
   }
 
   hasLeft(id: NodeId): boolean {

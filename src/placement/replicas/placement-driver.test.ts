@@ -47,32 +47,32 @@ function start() {
     standings: { conf: () => ({ ...NO_CONF, voters: [1n, 2n, 3n] }) },
   });
   /** Advances the clock by `ms`, runs the driver once and returns what it wrote. */
-  const lookAfter = async (ms: number): Promise<string[]> => {
+  const pollAfter = async (ms: number): Promise<string[]> => {
     await scheduler.advance(ms);
-    driver.look();
+    driver.poll();
     await scheduler.settle();
     return written.splice(0);
   };
-  return { leadership, voters, down, lookAfter };
+  return { leadership, voters, down, pollAfter };
 }
 
 it('replaces a member only after it has been down long enough within the current term', async () => {
-  const { leadership, down, lookAfter } = start();
+  const { leadership, down, pollAfter } = start();
   down.add(3n);
-  expect(await lookAfter(0)).toEqual([]);
+  expect(await pollAfter(0)).toEqual([]);
   leadership.term = 3;
-  expect(await lookAfter(REPLACE_AFTER_MS)).toEqual([]);
-  expect(await lookAfter(REPLACE_AFTER_MS - 1)).toEqual([]);
-  expect(await lookAfter(1)).toEqual([expect.stringMatching(/^1 2 [45]$/)]);
+  expect(await pollAfter(REPLACE_AFTER_MS)).toEqual([]);
+  expect(await pollAfter(REPLACE_AFTER_MS - 1)).toEqual([]);
+  expect(await pollAfter(1)).toEqual([expect.stringMatching(/^1 2 [45]$/)]);
 });
 
 it('gives each replica move its full timeout before rolling it back, even directly after another move', async () => {
-  const { voters, lookAfter } = start();
+  const { voters, pollAfter } = start();
   voters.set(1, [1n, 2n, 4n]);
-  expect(await lookAfter(0)).toEqual([]);
-  expect(await lookAfter(limits.replicaMoveTimeoutMs - 1)).toEqual([]);
+  expect(await pollAfter(0)).toEqual([]);
+  expect(await pollAfter(limits.replicaMoveTimeoutMs - 1)).toEqual([]);
   voters.set(1, [1n, 2n, 5n]);
-  expect(await lookAfter(1)).toEqual([]);
-  expect(await lookAfter(limits.replicaMoveTimeoutMs - 1)).toEqual([]);
-  expect(await lookAfter(1)).toEqual(['1 2 3']);
+  expect(await pollAfter(1)).toEqual([]);
+  expect(await pollAfter(limits.replicaMoveTimeoutMs - 1)).toEqual([]);
+  expect(await pollAfter(1)).toEqual(['1 2 3']);
 });

@@ -130,7 +130,7 @@ export class PlacementDriver {
   }
 
   /** Call periodically while this node leads the system group. */
-  look(): void {
+  poll(): void {
     const { system } = this.#options;
     const { term } = system.leadership;
     if (term !== this.#term) this.#begin(term);

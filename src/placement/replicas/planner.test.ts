@@ -65,10 +65,10 @@ describe('the planner', () => {
     ],
   ])('spreads the partitions that own keys, %j, and then the reserve', (owners, expected) => {
     const table = Object.fromEntries(Array.from({ length: 10 }, (_, i) => [i + 1, [1, 2, 3]]));
-    for (let looks = 0; ; looks++) {
+    for (let polls = 0; ; polls++) {
       const change = nextPlacement({ ...settled(table, places(5)), owners });
       if (change === undefined) break;
-      expect(looks).toBeLessThan(10);
+      expect(polls).toBeLessThan(10);
       for (const p of change.partitions ?? []) table[p.partition ?? 0] = (p.voters ?? []).map(Number);
     }
     const held = (numbers: readonly number[]): number[] =>

@@ -7,13 +7,13 @@ import { type PlacedGroup, Reconfigurer } from './reconfigurer.js';
 const QUIET: Logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {}, child: () => QUIET };
 const CONF: ConfState = { ...NO_CONF, voters: [1n, 2n, 3n], learners: [4n] };
 const WANTED = { voters: new Set([1n, 2n, 3n, 4n]), learners: new Set<bigint>() };
-const WRITES_PER_LOOK = 20;
+const WRITES_PER_POLL = 20;
 
 /**
- * Number of steps until a learner is promoted if it lags by `looksBehind` steps under constant writes. Undefined: not
+ * Number of steps until a learner is promoted if it lags by `pollsBehind` steps under constant writes. Undefined: not
  * within 100.
  */
-function votesAfter(looksBehind: number): number | undefined {
+function votesAfter(pollsBehind: number): number | undefined {
   let commit = 1_000;
   let changes: readonly ConfChange[] = [];
   const progress = (match: number) => ({ match, recentlyActive: true });
@@ -27,28 +27,28 @@ function votesAfter(looksBehind: number): number | undefined {
       progress: new Map([
         [2n, progress(commit)],
         [3n, progress(commit)],
-        [4n, progress(commit - looksBehind * WRITES_PER_LOOK)],
+        [4n, progress(commit - pollsBehind * WRITES_PER_POLL)],
       ]),
     }),
-    changeConf: (asked: readonly ConfChange[]) => {
-      changes = asked;
+    changeConf: (requested: readonly ConfChange[]) => {
+      changes = requested;
       return { ok: true };
     },
   } as unknown as PlacedGroup;
   const reconfigurer = new Reconfigurer(group, 1n, QUIET);
-  for (let look = 1; look <= 100; look++) {
-    commit += WRITES_PER_LOOK;
+  for (let poll = 1; poll <= 100; poll++) {
+    commit += WRITES_PER_POLL;
     reconfigurer.step(WANTED);
-    if (changes.length > 0) return look;
+    if (changes.length > 0) return poll;
   }
   return undefined;
 }
 
-it.each<[what: string, looksBehind: number, votes: boolean]>([
+it.each<[what: string, pollsBehind: number, votes: boolean]>([
   ['is near', 0, true],
   ['is far away', 3, true],
   ['is an election timeout behind', 10, true],
   ['cannot keep up', 11, false],
-])('a learner that %s under constant writes', (_, looksBehind, votes) => {
-  expect(votesAfter(looksBehind) !== undefined).toBe(votes);
+])('a learner that %s under constant writes', (_, pollsBehind, votes) => {
+  expect(votesAfter(pollsBehind) !== undefined).toBe(votes);
 });

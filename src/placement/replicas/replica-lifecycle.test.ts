@@ -8,7 +8,7 @@ import { type MovableGroup, ReplicaLifecycle, type ReplicaLifecycleOptions } fro
 it('keeps a replica for the grace period each time it becomes unwanted', async () => {
   const scheduler = new Scheduler();
   const voters = new Map<number, readonly NodeId[]>([[1, [2n, 3n]]]);
-  let asked = 0;
+  let queries = 0;
   const group = {
     id: 1,
     isHere: true,
@@ -17,7 +17,7 @@ it('keeps a replica for the grace period each time it becomes unwanted', async (
     setElsewhere: () => {},
     // Called to check whether the replica may be discarded.
     callLeader: async () => {
-      asked++;
+      queries++;
       throw errors.noLeader();
     },
   } as unknown as MovableGroup;
@@ -30,17 +30,17 @@ it('keeps a replica for the grace period each time it becomes unwanted', async (
     runtime: scheduler.host().runtime,
     fail: (error) => expect.fail(String(error)),
   });
-  const lookAfter = async (ms: number): Promise<number> => {
+  const pollAfter = async (ms: number): Promise<number> => {
     await scheduler.advance(ms);
-    lifecycle.look();
-    return asked;
+    lifecycle.poll();
+    return queries;
   };
-  expect(await lookAfter(0)).toBe(0);
+  expect(await pollAfter(0)).toBe(0);
   voters.set(1, [1n, 2n]);
-  await lookAfter(limits.replicaKeepMs - 1);
+  await pollAfter(limits.replicaKeepMs - 1);
   voters.set(1, [2n, 3n]);
-  expect(await lookAfter(1)).toBe(0);
-  expect(await lookAfter(limits.replicaKeepMs - 1)).toBe(0);
-  expect(await lookAfter(1)).toBe(1);
+  expect(await pollAfter(1)).toBe(0);
+  expect(await pollAfter(limits.replicaKeepMs - 1)).toBe(0);
+  expect(await pollAfter(1)).toBe(1);
   lifecycle.close();
 });

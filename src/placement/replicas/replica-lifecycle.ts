@@ -80,7 +80,7 @@ export class ReplicaLifecycle {
   }
 
   /** Call periodically. */
-  look(): void {
+  poll(): void {
     for (const group of this.#options.groups) this.#reconcile(group, this.#states.get(group.id) as ReplicaState);
   }
 
@@ -191,7 +191,7 @@ export class ReplicaLifecycle {
 
   /** Whether the group's configuration includes this replica. Assumes so if the leader does not respond. */
   async #isInConfiguration(group: MovableGroup): Promise<boolean> {
-    const standing = await queryStanding(group, limits.standingAskMs).catch(() => undefined);
-    return standing === undefined || membersOf(confOf(standing)).has(this.#options.self);
+    const status = await queryStanding(group, limits.standingAskMs).catch(() => undefined);
+    return status === undefined || membersOf(confOf(status)).has(this.#options.self);
   }
 }

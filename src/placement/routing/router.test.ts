@@ -24,8 +24,8 @@ function closed(table: RoutingTableInit, knows: RoutingTableInit, ...revisions: 
     const store = { revision, appliedIndex: 1, routing: { ownsKeys } };
     return { id: i + 1, isHere: true, store, closed: new ClosedRevisionTracker(store) } as unknown as GroupHandle;
   });
-  const isTold = areClosedRevisionsUsable({ view: viewOf(table), ownsSince: new Map() } as unknown as Routes, groups);
-  return isTold && groups.map((group) => group.closed.revision);
+  const isUsable = areClosedRevisionsUsable({ view: viewOf(table), ownsSince: new Map() } as unknown as Routes, groups);
+  return isUsable && groups.map((group) => group.closed.revision);
 }
 
 it('H8: a partition that has lost its keys takes the closed revision of the owners once it has applied all its writes', () => {
@@ -68,9 +68,9 @@ function setup() {
     changed = fn;
   };
   const routing = { table: tableOf(1, 3), onChange, ownsKeys: true };
-  const asked: number[] = [];
+  const requested: number[] = [];
   const groups = [1, 2, 3].map((id) => {
-    const reader = { closedRevision: async () => asked.push(id) };
+    const reader = { closedRevision: async () => requested.push(id) };
     return { id, isHere: true, store: { routing }, reader, closed: { revision: 0 } } as unknown as GroupHandle;
   });
   const router = createRouter(groups);
@@ -78,7 +78,7 @@ function setup() {
     routing.table = tableOf(version, ...partitions);
     changed();
   };
-  return { router, follow, asked };
+  return { router, follow, requested };
 }
 
 it('H6: later reads use a revision at or after all completed key moves', () => {
@@ -105,16 +105,16 @@ it('H8: the partitions in use are the key owners and the home partitions of leas
 it('H8: a new owner is usable once it has closed what the others had closed when the node learned of it, even after further changes', () => {
   const { router, follow } = setup();
   const [, heir, giver] = router.groups as [GroupHandle, GroupHandle, GroupHandle];
-  const isToldAt = (revision: number): boolean => {
+  const isUsableAt = (revision: number): boolean => {
     Object.assign(heir.closed, { revision });
     return areClosedRevisionsUsable(router.routes, [heir]);
   };
   Object.assign(giver.closed, { revision: 50 });
   follow(2, 2);
-  expect([1, 49, 50].map(isToldAt)).toEqual([false, false, true]);
+  expect([1, 49, 50].map(isUsableAt)).toEqual([false, false, true]);
   Object.assign(giver.closed, { revision: 70 });
   follow(3, 2);
-  expect([49, 50].map(isToldAt)).toEqual([false, true]);
+  expect([49, 50].map(isUsableAt)).toEqual([false, true]);
 });
 
 it('H8: a new owner must reach the highest closed revision of the previous owners', () => {
@@ -124,19 +124,19 @@ it('H8: a new owner must reach the highest closed revision of the previous owner
   Object.assign(behind.closed, { revision: 10 });
   Object.assign(ahead.closed, { revision: 50 });
   follow(3, 1, 3, 2);
-  const isToldAt = (revision: number): boolean => {
+  const isUsableAt = (revision: number): boolean => {
     Object.assign(heir.closed, { revision });
     return areClosedRevisionsUsable(router.routes, [heir, ahead]);
   };
-  expect([10, 49, 50].map(isToldAt)).toEqual([false, false, true]);
+  expect([10, 49, 50].map(isUsableAt)).toEqual([false, false, true]);
 });
 
 it('H8: work on all partitions in use is accepted only if an owner knows of no newer table afterwards', async () => {
-  const { router, follow, asked } = setup();
+  const { router, follow, requested } = setup();
   const rerouting = { run: <T>(attempt: (leftMs: number) => Promise<T>) => attempt(1) };
   const work = async (groups: readonly GroupHandle[]) => idsOf(groups);
   expect(await withGroupsInUse({ router, rerouting }, work)).toEqual([1, 3]);
-  expect(asked).toEqual([3]);
+  expect(requested).toEqual([3]);
   const overtaken = withGroupsInUse({ router, rerouting }, async () => follow(2, 2));
   await expect(overtaken).rejects.toThrow(errors.misrouted().message);
 });

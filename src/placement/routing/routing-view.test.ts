@@ -97,9 +97,15 @@ describe('H8: in a cluster that began with one partition', () => {
   it('queries only partitions that own keys, or owned some at the revision', () => {
     const two = split(first, { from: 1, to: 3, all: false }, 10);
     const one = split(two, { from: 1, to: 3, all: true }, 20);
-    const asked = (table: RoutingTable, revision?: number) => viewOf(table).partitionsOf(...EVERYTHING, revision);
-    expect([asked(first), asked(two), asked(two, 5), asked(one)]).toEqual([[1], [1, 3], [1, 3], [3]]);
-    expect([asked(one, 21), asked(one, 20), viewOf(one).holdersSince(0)]).toEqual([[3], [1, 3], [1, 3]]);
+    const partitionsAt = (table: RoutingTable, revision?: number) =>
+      viewOf(table).partitionsOf(...EVERYTHING, revision);
+    expect([partitionsAt(first), partitionsAt(two), partitionsAt(two, 5), partitionsAt(one)]).toEqual([
+      [1],
+      [1, 3],
+      [1, 3],
+      [3],
+    ]);
+    expect([partitionsAt(one, 21), partitionsAt(one, 20), viewOf(one).holdersSince(0)]).toEqual([[3], [1, 3], [1, 3]]);
     expect([21, 20].map((revision) => viewOf(one).holdersSince(revision))).toEqual([[3], [1, 3]]);
     // Check the first and the last of the moved slots.
     const { slots } = viewOf(two);
@@ -109,7 +115,7 @@ describe('H8: in a cluster that began with one partition', () => {
       expect(viewOf(two).partitionsOf(bytes(`k${n}`), NO_END, 5)).toEqual([1, 3]);
     }
     // A table written by an older release does not record the holders.
-    expect(asked({ ...two, holdersKnown: false })).toEqual(ALL);
+    expect(partitionsAt({ ...two, holdersKnown: false })).toEqual(ALL);
   });
 
   it('queries the partition that held a key at a revision, whatever has moved since', () => {

@@ -12,7 +12,7 @@ function start() {
   const scheduler = new Scheduler();
   const { runtime } = scheduler.host();
   const alarms: unknown[] = [];
-  const asked: string[] = [];
+  const requested: string[] = [];
   const system = {
     leadership: { ready: true },
     store: {
@@ -27,7 +27,7 @@ function start() {
     },
     callLeader: async (_: unknown, body: Uint8Array) => {
       const { slots } = RoutingEdit.decode(body);
-      asked.push(`${slots?.from} to ${slots?.to} after ${scheduler.nowMs / limits.growthLookMs} looks`);
+      requested.push(`${slots?.from} to ${slots?.to} after ${scheduler.nowMs / limits.growthLookMs} polls`);
     },
   };
   const callLeader = async () => Standing.encode({ leaderMemberId: 1n, busy: 900, appliedIndex: scheduler.nowMs });
@@ -39,24 +39,24 @@ function start() {
   } as unknown as Router;
   const creator = { has: (partition: number) => partition === 1, foundersFor: () => [2n, 3n, 4n] };
   const growth = new Growth({ router, creator, self: 1n, runtime, isConnected: () => true });
-  const looks = (count: number) => scheduler.advance(count * limits.growthLookMs);
-  return { growth, alarms, asked, looks };
+  const polls = (count: number) => scheduler.advance(count * limits.growthLookMs);
+  return { growth, alarms, requested, polls };
 }
 
 it('requests a split after enough consecutive samples, and counts again from zero afterwards', async () => {
-  const { growth, alarms, asked, looks } = start();
+  const { growth, alarms, requested, polls } = start();
   // The first sample gives no write rate yet.
   const first = 1 + limits.growthLooksToSplit;
-  await looks(first + limits.growthLooksToSplit);
+  await polls(first + limits.growthLooksToSplit);
   const steps = [first, first + limits.growthLooksToSplit];
-  expect(asked).toEqual(steps.map((look) => `1 to 2 after ${look} looks`));
-  await looks(limits.growthLooksToSplit - 1);
+  expect(requested).toEqual(steps.map((poll) => `1 to 2 after ${poll} polls`));
+  await polls(limits.growthLooksToSplit - 1);
   alarms.push('no space');
-  await looks(1);
+  await polls(1);
   alarms.pop();
-  await looks(limits.growthLooksToSplit - 1);
-  expect(asked).toHaveLength(2);
-  await looks(1);
-  expect(asked).toHaveLength(3);
+  await polls(limits.growthLooksToSplit - 1);
+  expect(requested).toHaveLength(2);
+  await polls(1);
+  expect(requested).toHaveLength(3);
   growth.close();
 });

@@ -96,10 +96,10 @@ export class Growth {
     const about = { number: group.id, slots, voters };
     // Do not query empty partitions: that would wake their quiescent groups.
     if (slots === 0) return { ...about, leader: 0n, writes: 0, sizeBytes: 0 };
-    const standing = await queryStanding(group, limits.standingAskMs, { unconfirmed: true }).catch(() => undefined);
-    if (standing === undefined) return undefined;
-    const { leaderMemberId: leader, appliedIndex: index, sizeBytes } = standing;
-    busy.set(leader, standing.busy / 1_000);
+    const status = await queryStanding(group, limits.standingAskMs, { unconfirmed: true }).catch(() => undefined);
+    if (status === undefined) return undefined;
+    const { leaderMemberId: leader, appliedIndex: index, sizeBytes } = status;
+    busy.set(leader, status.busy / 1_000);
     const before = this.#marks.get(group.id);
     const atMs = runtime.clock.monotonicMs();
     this.#marks.set(group.id, { index, atMs });

@@ -58,10 +58,10 @@ it.runIf(process.platform !== 'win32')(
     const writer = openSync(pipe, constants.O_WRONLY | constants.O_NONBLOCK);
     const logger = createLogger('info', writer);
     const count = 10_000;
-    for (let n = 0; n < count; n++) logger.info({ n }, 'a pipe that nobody reads');
+    for (let n = 0; n < count; n++) logger.info({ n }, 'a pipe without a reader');
     let text = '';
     const chunk = Buffer.alloc(1 << 20);
-    const isTold = (): boolean => {
+    const isReported = (): boolean => {
       try {
         for (let bytes = readSync(reader, chunk); bytes > 0; bytes = readSync(reader, chunk)) {
           text += chunk.toString('utf8', 0, bytes);
@@ -71,13 +71,13 @@ it.runIf(process.platform !== 'win32')(
       }
       return text.includes('"dropped"') && text.endsWith('\n');
     };
-    await expect.poll(isTold, { timeout: 20_000 }).toBe(true);
+    await expect.poll(isReported, { timeout: 20_000 }).toBe(true);
     const lines = parse(text);
-    const told = lines.pop();
+    const report = lines.pop();
     // Lines arrive complete and in order, and every missing line is counted.
     expect(lines.map((line) => line.n)).toEqual(lines.map((_, i) => i));
     expect(lines.length).toBeGreaterThan(1_000);
-    expect(told).toMatchObject({ level: 'warn', dropped: count - lines.length });
+    expect(report).toMatchObject({ level: 'warn', dropped: count - lines.length });
     closeSync(reader);
     // The pipe has no reader any more. Its write end stays open, and further lines are queued.
     for (let n = 0; n < 10; n++) logger.info({ n }, 'into a broken pipe');
