@@ -27,7 +27,7 @@ async function start(over: Partial<NodeConfig> = {}): Promise<void> {
   await auth.enable();
 }
 
-const who = (token: string, commonName?: string): string => {
+const identify = (token: string, commonName?: string): string => {
   const metadata = new Map(token === '' ? [] : [['token', token]]);
   try {
     return auth.identify({ metadata, commonName }).user.name;
@@ -35,26 +35,26 @@ const who = (token: string, commonName?: string): string => {
     return (error as Error).message.replace('etcdserver: ', '');
   }
 };
-/** Permits go on being renewed meanwhile. */
-const pass = (seconds: number) => node.scheduler.advance(seconds * 1_000);
+/** Advances the clock. Authorization leases keep being renewed meanwhile. */
+const advanceSeconds = (seconds: number) => node.scheduler.advance(seconds * 1_000);
 
 beforeEach(() => start());
 
 describe('a simple token', () => {
-  it('is good for its time after the last use', async () => {
+  it('expires one TTL after its last use', async () => {
     const token = await auth.authenticate('bob', 'bob');
-    await pass(1);
+    await advanceSeconds(1);
     const unused = await auth.authenticate('bob', 'bob');
     for (let i = 0; i < 3; i++) {
-      await pass(250);
-      expect(who(token)).toBe('bob');
+      await advanceSeconds(250);
+      expect(identify(token)).toBe('bob');
     }
-    expect(who(unused)).toBe('invalid auth token');
-    await pass(301);
-    expect(who(token)).toBe('invalid auth token');
+    expect(identify(unused)).toBe('invalid auth token');
+    await advanceSeconds(301);
+    expect(identify(token)).toBe('invalid auth token');
   });
 
-  it('stays good while it is used, however many others are', () => {
+  it('stays valid while in use, even if other tokens overflow the cache', () => {
     let nowMs = 0;
     const open = (token: string) => ({ name: token, expiresMs: Number(token) + 10, slides: true });
     const tokens = new KnownTokens({ issue: () => '', open }, 10, () => nowMs);
@@ -65,39 +65,39 @@ describe('a simple token', () => {
     }
   });
 
-  it('is void when it was changed, and when its user or his password is another one', async () => {
+  it('is invalid if it is altered, or if its user is recreated or gets a new password', async () => {
     const token = await auth.authenticate('bob', 'bob');
     const [name = '', ...rest] = token.split('.');
     expect(name).toBe(Buffer.from('bob').toString('base64url'));
-    expect(who([Buffer.from('root').toString('base64url'), ...rest].join('.'))).toBe('invalid auth token');
-    expect(who(`${token.slice(0, -1)}${token.endsWith('A') ? 'B' : 'A'}`)).toBe('invalid auth token');
+    expect(identify([Buffer.from('root').toString('base64url'), ...rest].join('.'))).toBe('invalid auth token');
+    expect(identify(`${token.slice(0, -1)}${token.endsWith('A') ? 'B' : 'A'}`)).toBe('invalid auth token');
     for (const odd of ['', '.', 'a.b.c.d', 'x'.repeat(10_000)])
-      expect(who(odd)).toMatch(/invalid auth token|name is empty/);
+      expect(identify(odd)).toMatch(/invalid auth token|name is empty/);
     await auth.change(UserAction.changePassword, {
       user: 'bob',
       password: await auth.hashOf({ password: 'x', hashedPassword: '' }),
     });
-    expect(who(token)).toBe('invalid auth token');
+    expect(identify(token)).toBe('invalid auth token');
     const later = await auth.authenticate('bob', 'x');
     await auth.change(UserAction.deleteUser, { user: 'bob' });
     await auth.change(UserAction.addUser, {
       user: 'bob',
       password: await auth.hashOf({ password: 'x', hashedPassword: '' }),
     });
-    expect(who(later)).toBe('invalid auth token');
+    expect(identify(later)).toBe('invalid auth token');
   });
 
-  it('is void when users were turned off and on again', async () => {
+  it('is invalid after authentication is disabled and enabled again', async () => {
     const token = await auth.authenticate('root', 'root');
     await auth.change(UserAction.disable, {});
     await expect(auth.authenticate('root', 'root')).rejects.toThrow('authentication is not enabled');
     await auth.enable();
-    expect(who(token)).toBe('invalid auth token');
+    expect(identify(token)).toBe('invalid auth token');
   });
 
-  it('is void so also at a member that hears of both at once, with a snapshot', async () => {
+  it('is also invalid on a member that learns of the disabling and enabling from one snapshot', async () => {
     const token = await auth.authenticate('root', 'root');
-    expect(who(token)).toBe('root');
+    expect(identify(token)).toBe('root');
     const table = node.store.users as UserTable;
     const { enabled, users, roles } = table;
     const revision = table.revision + 2;
@@ -109,7 +109,7 @@ describe('a simple token', () => {
       roles: [...roles.values()],
     });
     table.load({ getSync: () => record } as unknown as GroupState);
-    expect(who(token)).toBe('invalid auth token');
+    expect(identify(token)).toBe('invalid auth token');
   });
 });
 
@@ -125,28 +125,28 @@ describe('a JSON Web Token', () => {
 
   beforeEach(() => start({ authToken: { ttlSeconds: 60, jwt } }));
 
-  it('is good until its end, and until any user changes', async () => {
+  it('is valid until it expires or the user table changes', async () => {
     const token = await auth.authenticate('bob', 'bob');
-    expect(who(token)).toBe('bob');
-    await pass(50);
-    expect(who(token)).toBe('bob');
-    await pass(11);
-    expect(who(token)).toBe('invalid auth token');
+    expect(identify(token)).toBe('bob');
+    await advanceSeconds(50);
+    expect(identify(token)).toBe('bob');
+    await advanceSeconds(11);
+    expect(identify(token)).toBe('invalid auth token');
     const next = await auth.authenticate('bob', 'bob');
     await auth.change(UserAction.addRole, { role: 'r' });
-    expect(who(next)).toBe('revision of auth store is old');
+    expect(identify(next)).toBe('revision of auth store is old');
   });
 
-  it('is for nobody whose password was changed while it was compared', async () => {
+  it('is not issued if the password changes while it is being verified', async () => {
     const password = await auth.hashOf({ password: 'x', hashedPassword: '' });
     const login = expect(auth.authenticate('bob', 'bob')).rejects.toThrow('authentication failed');
     await auth.change(UserAction.changePassword, { user: 'bob', password });
     await login;
   });
 
-  it('may be made by others, and is refused unless it is signed, complete and of our algorithm', () => {
+  it('may come from another issuer, but must be signed, have all claims and use the configured algorithm', () => {
     const claims = { username: 'bob', revision: 99, exp: 9_999 };
-    expect(who(signed(head, claims))).toBe('bob');
+    expect(identify(signed(head, claims))).toBe('bob');
     const unsigned = `${json({ alg: 'none' })}.${json(claims)}.`;
     const wrong = [
       unsigned,
@@ -160,14 +160,14 @@ describe('a JSON Web Token', () => {
       `${signed(head, claims)}x`,
       `${json(head)}.bm8.${mac(`${json(head)}.bm8`).toString('base64url')}`,
     ];
-    expect(wrong.map((token) => who(token))).toEqual(wrong.map(() => 'invalid auth token'));
+    expect(wrong.map((token) => identify(token))).toEqual(wrong.map(() => 'invalid auth token'));
   });
 });
 
-it('a certificate names a user only where the server asks for certificates', async () => {
-  expect(who('', 'bob')).toBe('user name is empty');
+it('a client certificate identifies a user only if client certificate authentication is enabled', async () => {
+  expect(identify('', 'bob')).toBe('user name is empty');
   await start({ clientTls: { certFile: 'c', keyFile: 'k', clientCertAuth: true } });
-  expect([who('', 'bob'), who('', 'nobody'), who('x', 'bob')]).toEqual([
+  expect([identify('', 'bob'), identify('', 'nobody'), identify('x', 'bob')]).toEqual([
     'bob',
     'permission denied',
     'invalid auth token',
@@ -175,7 +175,7 @@ it('a certificate names a user only where the server asks for certificates', asy
 });
 
 describe('passwords', () => {
-  it('nobody learns whether it is the name or the password that is wrong', async () => {
+  it('a wrong name and a wrong password give the same error', async () => {
     await auth.change(UserAction.addUser, { user: 'cert' });
     for (const [name, password] of [
       ['bob', 'x'],
@@ -189,12 +189,12 @@ describe('passwords', () => {
     }
   });
 
-  it('are hashed a few at a time, for unknown users, too', async () => {
-    let [running, most, computed] = [0, 0, 0];
+  it('are hashed with limited concurrency, also for unknown users', async () => {
+    let [running, runningMax, computed] = [0, 0, 0];
     const passwords = new Passwords({
       random: node.host.runtime.random,
       scrypt: async (...given) => {
-        most = Math.max(most, ++running);
+        runningMax = Math.max(runningMax, ++running);
         computed++;
         await new Promise((resolve) => setImmediate(resolve));
         running--;
@@ -202,12 +202,12 @@ describe('passwords', () => {
       },
     });
     const hashed = await passwords.hash('p');
-    const answers = await Promise.all(
+    const results = await Promise.all(
       ['p', 'q', 'p', 'p', 'q'].map((word, i) => passwords.isRight(i === 3 ? undefined : hashed, word)),
     );
-    expect(answers).toEqual([true, false, true, false, false]);
-    expect([most, computed]).toEqual([limits.passwordHashesMax, 6]);
-    // Of those that have to wait, none is computed for whom nobody waits any more.
+    expect(results).toEqual([true, false, true, false, false]);
+    expect([runningMax, computed]).toEqual([limits.passwordHashesMax, 6]);
+    // A hash is not computed if its caller has stopped waiting.
     const given = await Promise.allSettled(
       Array.from({ length: 5 }, () => passwords.isRight(hashed, 'p', () => false)),
     );

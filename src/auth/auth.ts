@@ -1,5 +1,6 @@
-// Who calls, and what he may do: the users of the system group, as this node knows them. The check itself is
-// src/server/interceptor.ts; docs/design/auth.md tells how a change takes effect everywhere at once.
+// Authenticates callers and changes users and roles, using this node's replica of the system group's user table.
+// src/server/interceptor.ts enforces the permissions. docs/design/auth.md explains how a change takes effect on all
+// members at once.
 
 import type { Caller, UserChangeInit } from '../../proto/gen/users.js';
 import { EMPTY } from '../../proto/wire.js';
@@ -21,14 +22,14 @@ import { Principal } from './permissions.js';
 import { Permits } from './permits.js';
 import { KnownTokens, SimpleTokens } from './tokens.js';
 
-/** etcd's --auth-token-ttl. */
+/** The default of etcd's --auth-token-ttl. */
 const TOKEN_TTL_SECONDS = 300;
 const SECRET_BYTES = 32;
 
-/** What a caller shows of himself. */
+/** The credentials that a caller presents. */
 export interface Identity {
   readonly metadata: ReadonlyMap<string, string>;
-  /** Of a client certificate that was verified. */
+  /** The common name of the verified client certificate. */
   readonly commonName?: string | undefined;
 }
 
@@ -40,15 +41,15 @@ export interface AuthOptions {
   readonly clusterId: bigint;
   readonly config: Pick<NodeConfig, 'electionMs' | 'authToken' | 'clientTls'>;
   readonly runtime: Pick<Runtime, 'clock' | 'timers' | 'random' | 'scrypt' | 'logger'>;
-  /** Whether a member is known to understand entries of the log about users. */
+  /** Whether a member is known to support log entries that change users. */
   readonly understands: (member: NodeId) => boolean;
 }
 
-/** What is open at this node: the interceptor's. */
+/** The RPCs in flight on this node. The interceptor implements this interface. */
 export interface OpenCalls {
-  /** Rights have changed. Resolves when nothing goes on that would be refused now. */
+  /** Called when permissions have changed. Resolves when every RPC that would now be denied has ended. */
   recheck(): Promise<void>;
-  /** This member may not serve any more. */
+  /** Called when this member's authorization lease has expired, so it must stop serving. */
   lapsed(): void;
 }
 
@@ -61,7 +62,7 @@ export interface Reauthorizable {
 const NO_PARTITIONS: Partitions = { groups: [], exists: () => false };
 
 export class Auth {
-  /** Whether users count. Everything else here is asked only if they do. */
+  /** Whether authentication is enabled. Callers are identified and checked only if it is. */
   enabled = false;
   readonly #options: AuthOptions;
   readonly #table: UserTableView;
@@ -69,9 +70,9 @@ export class Auth {
   readonly #permits: Permits;
   readonly #fences: Fences;
   readonly #tokens: KnownTokens;
-  /** Made when they are asked for. Invariant: as the table has them. */
+  /** Cache by user name, filled on demand and cleared whenever the user table changes. */
   #principals = new Map<string, Principal>();
-  /** By which the tokens that are known here were signed. */
+  /** The secret that signed the cached tokens. */
   #secret: Uint8Array = EMPTY;
   #open: OpenCalls | undefined;
 
@@ -98,14 +99,15 @@ export class Auth {
     this.#changed();
   }
 
-  /** One, whose calls are open here. */
+  /** Registers the RPCs in flight on this node. A second call replaces the first. */
   serve(open: OpenCalls): void {
     this.#open = open;
   }
 
   #changed(): void {
     const { enabled, secret } = this.#table;
-    // Also where users were turned off and on again, and this member hears of both at once.
+    // A new secret means that authentication was disabled and enabled again, even if this member learns of both at
+    // once.
     if (this.enabled !== enabled || Buffer.compare(this.#secret, secret) !== 0) this.#tokens.clear();
     this.enabled = enabled;
     this.#secret = secret;
@@ -114,8 +116,9 @@ export class Auth {
   }
 
   /**
-   * U3: the leader is told of a revision when everything that is open here is checked by it. That begins at once, also while an
-   * earlier one is still waited for: streams go by what their caller may do now as soon as he asks for more.
+   * U3: reports a revision of the user table to the leader once all RPCs in flight have been rechecked against it. The
+   * recheck starts immediately, even if an earlier one is still pending, so that the next request on a stream is
+   * checked against the caller's current permissions.
    */
   async #follow(): Promise<void> {
     const { revision } = this.#table;
@@ -123,19 +126,22 @@ export class Auth {
     if (revision === this.#table.revision) this.#permits.follow(revision, this.enabled);
   }
 
-  // ---- who calls ----
+  // ---- authentication ----
 
-  /** U1. Throws noLeader: other members may serve. */
+  /** U1: throws noLeader if this member's authorization lease has expired, so that the client tries another member. */
   checkPermit(): void {
     if (!this.#permits.isValid) throw errors.noLeader();
   }
 
-  /** Throws invalidAuthToken, authRevisionOld, userEmpty, and permissionDenied for a certificate of nobody. */
+  /**
+   * Returns the caller. Throws invalidAuthToken, authRevisionOld, userEmpty, or permissionDenied if the certificate
+   * names an unknown user.
+   */
   identify({ metadata, commonName }: Identity): Principal {
     const token = metadata.get('token') ?? metadata.get('authorization');
     if (token === undefined) {
-      const isKnown = this.#options.config.clientTls?.clientCertAuth === true;
-      if (!isKnown || commonName === undefined || commonName === '') throw errors.userEmpty();
+      const trustsCertificates = this.#options.config.clientTls?.clientCertAuth === true;
+      if (!trustsCertificates || commonName === undefined || commonName === '') throw errors.userEmpty();
       const principal = this.#principal(commonName);
       if (principal === undefined) throw errors.permissionDenied();
       return principal;
@@ -148,16 +154,19 @@ export class Auth {
     return principal;
   }
 
-  /** A caller who was identified before, by what holds now: his token may have run out meanwhile. Undefined: he is gone. */
+  /**
+   * Returns the current permissions of a caller that was identified earlier, even if its token has expired since.
+   * Undefined if the user was deleted or has a new password.
+   */
   now({ user }: Principal): Principal | undefined {
     const principal = this.#principal(user.name);
     return principal?.user.since === user.since ? principal : undefined;
   }
 
-  /** Checks an admitted request again. Undefined: authentication is disabled. Throws an access error. */
+  /** Checks an admitted request again. Returns undefined if authentication is disabled. Throws an access error. */
   reauthorize(context: CallContext & Partial<Reauthorizable>): Principal | undefined {
     if (!this.enabled) return undefined;
-    // It arrived before authentication was enabled.
+    // The request arrived before authentication was enabled.
     if (context.reauthorize === undefined) throw errors.userEmpty();
     return context.reauthorize();
   }
@@ -166,7 +175,7 @@ export class Auth {
     return () => this.reauthorize(context);
   }
 
-  /** U5: for the log entry of an administrative request. Throws an access error. */
+  /** U5: returns the caller to record in the log entry of an administrative request. Throws an access error. */
   callerOf(context: CallContext): Caller {
     return callerOf(this.requesterOf(context));
   }
@@ -183,25 +192,26 @@ export class Auth {
   }
 
   /**
-   * A token for who knows the password. Nobody is told whether it is the name that is wrong. `isWanted`: whether the caller still
-   * waits.
+   * Verifies the password and issues a token. A wrong name and a wrong password give the same error. `isWanted` returns
+   * whether the caller is still waiting.
    */
   async authenticate(name: string, password: string, isWanted?: () => boolean): Promise<string> {
     if (!this.enabled) throw errors.authNotEnabled();
     this.checkPermit();
     if (this.#table.secret.length === 0) await this.enable();
     const user = this.#table.users.get(name);
-    const isRight = await this.#passwords.isRight(user?.password, password, isWanted);
+    const isCorrect = await this.#passwords.isRight(user?.password, password, isWanted);
     if (!this.enabled) throw errors.authNotEnabled();
     this.checkPermit();
-    // He may have been removed, or have another password, since it was compared.
-    if (!isRight || user === undefined || this.#table.users.get(name)?.since !== user.since) throw errors.authFailed();
+    // The user may have been deleted, or have got a new password, during the verification.
+    if (!isCorrect || user === undefined || this.#table.users.get(name)?.since !== user.since)
+      throw errors.authFailed();
     return this.#tokens.issue(user);
   }
 
   // ---- users and roles ----
 
-  /** The table with everything that was acknowledged before this call. */
+  /** Linearizable read of the user table: it includes every change acknowledged before this call. */
   async read(): Promise<UserTableView> {
     await this.#options.system.readIndex();
     return this.#table;
@@ -212,7 +222,7 @@ export class Auth {
     return this.change(UserAction.enable, { secret }, undefined, requester);
   }
 
-  /** What is kept of a password; empty where there is to be none. */
+  /** Returns the hash to store: `hashedPassword` if it is given and well formed, otherwise the hash of `password`. */
   async hashOf({ password, hashedPassword }: { password: string; hashedPassword: string }): Promise<string> {
     if (hashedPassword === '') return this.#passwords.hash(password);
     if (!this.#passwords.isHash(hashedPassword)) throw errors.badPasswordHash();
@@ -220,8 +230,8 @@ export class Auth {
   }
 
   /**
-   * Resolves when the change holds at every member that serves, and in every partition. `applied`: it is made, and only waits for
-   * them.
+   * Changes the user table. Resolves when the change is in effect on every serving member and in every partition.
+   * `applied` is called earlier, as soon as the system group has applied the change.
    */
   async change(
     action: UserAction,
@@ -238,13 +248,13 @@ export class Auth {
     if (error !== undefined) throw error;
     applied?.();
     if (wasEnabled || this.enabled) await this.#permits.settle(this.#table.revision);
-    // A repeated AuthEnable changes nothing, but the first one may have timed out here.
+    // A retried AuthEnable changes nothing, but the first attempt may have timed out before it raised the fences.
     if (this.#table.fence > fenceBefore || action === UserAction.enable) await this.#fences.raise();
   }
 
   /**
-   * Members of releases that know no users stop at the first entry about them. Once there is one, they are refused when they
-   * connect.
+   * Releases without authentication stop at the first log entry about users, so all members must support such entries
+   * before one is written. After that, older members are refused when they connect.
    */
   #requireSupportByAllMembers(): void {
     const { system, self, understands } = this.#options;

@@ -1,5 +1,6 @@
-// Carries the system group's fence to the partitions (rule U6 of docs/design/rules.md). Behind that entry a partition rejects every
-// write that was authorized before the change of permissions, however long it was queued and whether or not its caller still waits.
+// Propagates the system group's authorization fence to the partitions (rule U6 of docs/design/rules.md). After logging
+// the fence, a partition rejects every write that was authorized before the permission change, however long the write
+// was queued and whether or not its caller is still waiting.
 
 import { EMPTY } from '../../proto/wire.js';
 import { type LeaderTerm, WhileLeading } from '../multiraft/leadership/leader-term.js';
@@ -43,7 +44,10 @@ export class Fences {
     await Promise.all(behind.map((group) => group.propose(CommandKind.raiseFence, EMPTY, undefined, 0, { fence })));
   }
 
-  /** Each leader also follows by itself: its partition may be new, or have been unavailable when the change was made. */
+  /**
+   * Each partition leader also raises its own fence, because the partition may be new or may have been unavailable
+   * during the change. Returns a function that checks the fence again.
+   */
   #lead(group: GroupHandle, term: LeaderTerm): () => void {
     const { users } = this.#system.store;
     let isBusy = false;

@@ -1,16 +1,18 @@
-// Hashes of passwords: slow on purpose, and hungry for memory. Few are computed at a time, so that whoever guesses passwords, or
-// has forgotten his, takes neither the processor nor the threads of the disk from others.
+// Password hashing, which is deliberately slow and memory-intensive. Concurrency is limited, so that a flood of failed
+// logins cannot monopolize the CPU or the threads that disk I/O uses.
 //
-// A hash is written as `scrypt:LOG2_OF_N:R:P:SALT:HASH`, so that later ones may cost more.
+// A hash is stored as `scrypt:LOG2_OF_N:R:P:SALT:HASH`, so that the cost of new hashes can be raised.
 
 import { timingSafeEqual } from 'node:crypto';
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
 import type { Random, Runtime, ScryptCost } from '../runtime/ports.js';
 
-/** 16 MiB, and about as much time as etcd's bcrypt: clients of etcd wait two seconds for a token, also while much is to do. */
+/**
+ * Takes 16 MiB and about as long as etcd's bcrypt. etcd's clients wait only two seconds for a token, even under load.
+ */
 const COST: ScryptCost = { log2N: 14, r: 8, p: 1 };
-/** Nobody makes a server compute for hours, or take gigabytes. */
+/** The highest cost accepted in a supplied hash, so that verifying it cannot take hours or gigabytes. */
 const COST_MAX: ScryptCost = { log2N: 17, r: 8, p: 4 };
 const SALT_BYTES = 16;
 const HASH_BYTES = 32;
@@ -27,13 +29,13 @@ function parse(text: string): Hashed | undefined {
   const [, log2N, r, p, salt = '', hash = ''] = PATTERN.exec(text) ?? [];
   if (log2N === undefined) return undefined;
   const cost = { log2N: Number(log2N), r: Number(r), p: Number(p) };
-  const isBearable = (Object.keys(cost) as (keyof ScryptCost)[]).every((k) => cost[k] >= 1 && cost[k] <= COST_MAX[k]);
-  if (!isBearable) return undefined;
+  const isAcceptable = (Object.keys(cost) as (keyof ScryptCost)[]).every((k) => cost[k] >= 1 && cost[k] <= COST_MAX[k]);
+  if (!isAcceptable) return undefined;
   return { cost, salt: Buffer.from(salt, 'base64url'), hash: Buffer.from(hash, 'base64url') };
 }
 
-/** Compared with where there is no user or no password, so that it takes as long to say no. */
-const NOBODY: Hashed = { cost: COST, salt: Buffer.alloc(SALT_BYTES), hash: Buffer.alloc(HASH_BYTES) };
+/** Dummy hash that is verified if the user is unknown or has no password, so that the rejection takes equally long. */
+const DUMMY_HASH: Hashed = { cost: COST, salt: Buffer.alloc(SALT_BYTES), hash: Buffer.alloc(HASH_BYTES) };
 
 export function randomBytes(random: Pick<Random, 'uint64'>, count: number): Buffer {
   const out = Buffer.alloc(count);
@@ -50,7 +52,7 @@ export class Passwords {
     this.#runtime = runtime;
   }
 
-  /** Rejects with tooManyRequests. */
+  /** Hashes a password with a new salt. Rejects with tooManyRequests if too many hashes are queued. */
   async hash(password: string): Promise<string> {
     const salt = randomBytes(this.#runtime.random, SALT_BYTES);
     const hash = await this.#compute(password, salt, COST);
@@ -58,24 +60,24 @@ export class Passwords {
     return `scrypt:${log2N}:${r}:${p}:${salt.toString('base64url')}:${hash.toString('base64url')}`;
   }
 
-  /** Whether it is a hash of this server's. */
+  /** Whether `text` is a hash in this server's format, with an acceptable cost. */
   isHash(text: string): boolean {
     return parse(text) !== undefined;
   }
 
-  /** `hashed`: undefined or empty where nobody, or no password, is known. */
+  /** Verifies a password. `hashed` is undefined or empty if the user is unknown or has no password. */
   async isRight(hashed: string | undefined, password: string, isWanted = (): boolean => true): Promise<boolean> {
     const known = parse(hashed ?? '');
-    const { cost, salt, hash } = known ?? NOBODY;
+    const { cost, salt, hash } = known ?? DUMMY_HASH;
     const isSame = timingSafeEqual(await this.#compute(password, salt, cost, isWanted), hash);
     return isSame && known !== undefined;
   }
 
-  /** Rejects, and computes nothing, if nobody wants it any more when its turn comes. */
+  /** Runs scrypt when a slot is free. Rejects without computing if `isWanted` returns false by then. */
   async #compute(password: string, salt: Buffer, cost: ScryptCost, isWanted = (): boolean => true): Promise<Buffer> {
     if (this.#running >= limits.passwordHashesMax) {
       if (this.#waiting.length >= limits.passwordHashesWaitingMax) throw errors.tooManyRequests();
-      // Whoever ends hands his place over.
+      // A computation that finishes passes its slot to the next waiter, so the count does not change.
       await new Promise<void>((resolve) => this.#waiting.push(resolve));
     } else this.#running++;
     try {

@@ -3,7 +3,7 @@ import { Type as PermissionType } from '../../proto/gen/permission.js';
 import { EMPTY } from '../../proto/wire.js';
 import { Rights } from './permissions.js';
 
-it('a permission allows what its kind says, and one of an unknown kind nothing', () => {
+it('a permission grants the access of its type, and an unknown type grants none', () => {
   const key = Buffer.from('k');
   const { READ, WRITE, READWRITE } = PermissionType;
   const allowed = [READ, WRITE, READWRITE, 7 as PermissionType].map((permType) => {

@@ -1,4 +1,5 @@
-// What a user may do: the permissions of all his roles, merged, so that two which lie side by side allow a range over both.
+// A user's effective permissions. The permissions of all roles are merged, so that two adjacent ones allow a range that
+// spans both.
 
 import { Type as PermissionType } from '../../proto/gen/permission.js';
 import type { Role, User } from '../../proto/gen/users.js';
@@ -9,7 +10,7 @@ import { ROOT } from '../mvcc/tables/user-table.js';
 
 export type Access = 'read' | 'write';
 
-/** Sorted; none touches another. */
+/** Sorts the intervals and merges those that overlap or are adjacent. */
 function merged(intervals: readonly Interval[]): readonly Interval[] {
   const out: { start: string; end: string }[] = [];
   for (const { start, end } of [...intervals].sort((a, b) => (a.start < b.start ? -1 : 1))) {
@@ -29,7 +30,7 @@ export class Rights {
       for (const { key, rangeEnd, permType } of permissions) {
         const span = watchSpan(key, rangeEnd);
         if (span === undefined) continue;
-        // One of a kind that there is not allows nothing (etcd).
+        // As in etcd, a permission of an unknown type allows nothing.
         const isBoth = permType === PermissionType.READWRITE;
         if (isBoth || permType === PermissionType.READ) given.read.push(intervalOf(span));
         if (isBoth || permType === PermissionType.WRITE) given.write.push(intervalOf(span));
@@ -38,7 +39,7 @@ export class Rights {
     this.#intervals = { read: merged(given.read), write: merged(given.write) };
   }
 
-  /** `rangeEnd` as in a RangeRequest. */
+  /** Whether the whole range is permitted. `rangeEnd` has the same meaning as in a RangeRequest. */
   allow(access: Access, key: Uint8Array, rangeEnd: Uint8Array): boolean {
     const intervals = this.#intervals[access];
     if (intervals.length === 0) return false;
@@ -47,12 +48,12 @@ export class Rights {
     return isWithin(intervals, start, rangeEnd.length === 1 && rangeEnd[0] === 0 ? NO_END : toName(rangeEnd));
   }
 
-  /** Sorted and disjoint. */
+  /** The permitted key intervals, sorted and disjoint. */
   intervals(access: Access): readonly Interval[] {
     return this.#intervals[access];
   }
 
-  /** Whether these allow all that `others` do. */
+  /** Whether these permissions include all of `others`. */
   cover(others: Rights): boolean {
     const covers = (access: Access): boolean =>
       others.#intervals[access].every(({ start, end }) => isWithin(this.#intervals[access], start, end));
@@ -60,7 +61,7 @@ export class Rights {
   }
 }
 
-/** A user, as he stands in the table now. */
+/** A user and the user's effective permissions, at one revision of the user table. */
 export class Principal implements Permissions {
   readonly user: User;
   readonly isRoot: boolean;
@@ -80,7 +81,7 @@ export class Principal implements Permissions {
     return this.rights.intervals(access);
   }
 
-  /** Whether he may still do all that he could as `before`, and is the same user with the same password. */
+  /** Whether this is the same user as `before`, with the same password and at least the same permissions. */
   keeps(before: Principal): boolean {
     if (this.user.since !== before.user.since) return false;
     return this.isRoot || (!before.isRoot && this.rights.cover(before.rights));

@@ -1,4 +1,5 @@
-// U4 of docs/design/rules.md for removed members: one that is cut off keeps serving until its last permit expires.
+// Rule U4 of docs/design/rules.md for removed members: a disconnected one keeps serving until its last authorization
+// lease (permit) expires.
 
 import { expect, it } from 'vitest';
 import { Scheduler } from '../../test/fakes/scheduler.js';
@@ -14,7 +15,7 @@ it.each([
   ['just before', 0, PERMIT_MS],
   ['one permit period before', PERMIT_MS, PERMIT_MS],
   ['long before', 2 * PERMIT_MS, 0],
-])('a change of users outlasts the permit of a member removed %s the election', async (_, agoMs, waitMs) => {
+])('a user change waits for any permit of a member that was removed %s the election', async (_, agoMs, waitMs) => {
   const scheduler = new Scheduler();
   const { runtime } = scheduler.host();
   const system = await FakeTxnGroup.open({ id: 0, take: async () => 1, timers: runtime.timers });

@@ -1,5 +1,6 @@
-// Why nothing is answered by old users once a change of them is acknowledged, on whichever member (rules U1 to U4 of
-// docs/design/rules.md). While users count, a member serves by a permit of the system group's leader, which ends by itself.
+// Authorization leases ("permits"). They guarantee that once a change of the user table is acknowledged, no member
+// serves from the old table (rules U1 to U4 of docs/design/rules.md). While authentication is enabled, a member serves
+// only while it holds an unexpired permit from the system group's leader.
 
 import { Permit, PermitRequest, UsersSettled } from '../../proto/gen/users.js';
 import { limits } from '../limits.js';
@@ -17,11 +18,11 @@ export interface PermitsOptions {
   readonly electionMs: number;
 }
 
-/** Election timeouts for which a permit lasts: longer than it takes to find a new leader. */
+/** Duration of a permit, in election timeouts. It is long enough to outlast an election. */
 const PERMIT_TIMEOUTS = 4;
 const RENEWALS_PER_PERMIT = 4;
 
-/** The time by which tokens are made: the leader's time of day, which never goes back where one member has told another. */
+/** The clock for tokens: the leader's wall clock, exchanged with each permit. A member only ever moves it forward. */
 class SharedTime {
   readonly #clock: Runtime['clock'];
   #aheadMs = Number.NEGATIVE_INFINITY;
@@ -30,7 +31,7 @@ class SharedTime {
     this.#clock = clock;
   }
 
-  /** 0: nobody has told it. */
+  /** 0 until this member has learned the time. */
   get nowMs(): number {
     return Math.max(0, Math.trunc(this.#clock.monotonicMs() + this.#aheadMs));
   }
@@ -42,39 +43,40 @@ class SharedTime {
 
 export class Permits {
   readonly #options: PermitsOptions;
-  readonly #lastsMs: number;
+  readonly #durationMs: number;
   readonly #time: SharedTime;
-  readonly #office: WhileLeading<PermitOffice>;
+  readonly #granter: WhileLeading<PermitGranter>;
   /** When this member first noticed each removal. */
   readonly #removedAtMs = new Map<NodeId, number>();
-  /** By the monotonic clock. */
+  /** When this member's permit expires, on the monotonic clock. */
   #untilMs = Number.NEGATIVE_INFINITY;
-  /** Of the users by which all is checked that is open here. */
-  #followed = 0;
-  #isAsking = false;
-  #asksAgain = false;
+  /** The revision of the user table against which all RPCs in flight on this member have been checked. */
+  #checkedRevision = 0;
+  #isRenewing = false;
+  #renewsAgain = false;
   #timer: Timer | undefined;
-  #lapse: Timer | undefined;
+  #expiryTimer: Timer | undefined;
   #isClosed = false;
-  /** The permit has ended. */
+  /** Called when the permit expires. */
   onLapse: () => void = () => {};
 
   constructor(options: PermitsOptions) {
     const { system, runtime, electionMs } = options;
     this.#options = options;
-    this.#lastsMs = electionMs * PERMIT_TIMEOUTS;
+    this.#durationMs = electionMs * PERMIT_TIMEOUTS;
     this.#time = new SharedTime(runtime.clock);
     this.#noteRemovals();
     const removedAtMs = this.#removedAtMs;
-    const office = new WhileLeading(
+    const granter = new WhileLeading(
       system,
-      (term) => new PermitOffice({ term, system, runtime, lastsMs: this.#lastsMs, time: this.#time, removedAtMs }),
+      (term) =>
+        new PermitGranter({ term, system, runtime, durationMs: this.#durationMs, time: this.#time, removedAtMs }),
     );
-    this.#office = office;
-    system.store.users.onChange(() => office.now?.changed());
-    system.setLeaderHandler(PeerMethod.usersPermit, (body) => office.get().grant(PermitRequest.decode(body)));
+    this.#granter = granter;
+    system.store.users.onChange(() => granter.now?.changed());
+    system.setLeaderHandler(PeerMethod.usersPermit, (body) => granter.get().grant(PermitRequest.decode(body)));
     system.setLeaderHandler(PeerMethod.usersSettled, async (body) => {
-      await office.get().settled(UsersSettled.decode(body).revision);
+      await granter.get().settled(UsersSettled.decode(body).revision);
       return NOTHING;
     });
   }
@@ -86,7 +88,10 @@ export class Permits {
     }
   }
 
-  /** Asked before every answer: a process may have stood still since its timers last ran. */
+  /**
+   * Checked before every response, because the process may have been paused and the expiry timer may not have fired
+   * yet.
+   */
   get isValid(): boolean {
     return this.#options.runtime.clock.monotonicMs() < this.#untilMs;
   }
@@ -95,96 +100,105 @@ export class Permits {
     return this.#time.nowMs;
   }
 
-  /** U3: everything that is open here is checked by the users of this revision. `enabled`: permits are needed from now on. */
+  /**
+   * U3: reports that all RPCs in flight have been checked against this revision of the user table. The permit is
+   * renewed periodically if authentication is `enabled`.
+   */
   follow(revision: number, enabled: boolean): void {
-    this.#followed = revision;
+    this.#checkedRevision = revision;
     if (!enabled) {
       this.#timer?.cancel();
       this.#timer = undefined;
     } else
-      this.#timer ??= this.#options.runtime.timers.every(this.#lastsMs / RENEWALS_PER_PERMIT, () => void this.#ask());
-    void this.#ask();
+      this.#timer ??= this.#options.runtime.timers.every(
+        this.#durationMs / RENEWALS_PER_PERMIT,
+        () => void this.#renew(),
+      );
+    void this.#renew();
   }
 
-  /** Resolves when no member answers by older users any more. Rejects with RpcError: the change holds all the same. */
+  /**
+   * Resolves when no member serves from a user table older than `revision`. Rejects with RpcError; the change stays
+   * applied even then.
+   */
   async settle(revision: number): Promise<void> {
-    // It may have to wait for the permit of a member that is gone.
-    const timeoutMs = this.#lastsMs + limits.requestTimeoutMs;
+    // The leader may have to wait until the permit of an unreachable member expires.
+    const timeoutMs = this.#durationMs + limits.requestTimeoutMs;
     await this.#options.system.callLeader(PeerMethod.usersSettled, UsersSettled.encode({ revision }), timeoutMs);
   }
 
-  async #ask(): Promise<void> {
+  async #renew(): Promise<void> {
     if (this.#isClosed) return;
-    if (this.#isAsking) {
-      this.#asksAgain = true;
+    if (this.#isRenewing) {
+      this.#renewsAgain = true;
       return;
     }
     this.#noteRemovals();
-    this.#isAsking = true;
-    this.#asksAgain = false;
+    this.#isRenewing = true;
+    this.#renewsAgain = false;
     const { system, self, runtime } = this.#options;
-    // U1: from before it is asked for.
-    const askedMs = runtime.clock.monotonicMs();
-    const body = PermitRequest.encode({ memberId: self, revision: this.#followed, nowMs: this.#time.nowMs });
+    // U1: the permit's duration counts from before the request is sent.
+    const requestedMs = runtime.clock.monotonicMs();
+    const body = PermitRequest.encode({ memberId: self, revision: this.#checkedRevision, nowMs: this.#time.nowMs });
     try {
-      const answer = await system.callLeader(PeerMethod.usersPermit, body, this.#lastsMs);
-      const { granted, nowMs } = Permit.decode(answer);
+      const response = await system.callLeader(PeerMethod.usersPermit, body, this.#durationMs);
+      const { granted, nowMs } = Permit.decode(response);
       this.#time.learn(nowMs);
-      if (granted) this.#extend(askedMs + this.#lastsMs * (1 - 2 * limits.clockRateErrorMax));
+      if (granted) this.#extend(requestedMs + this.#durationMs * (1 - 2 * limits.clockRateErrorMax));
     } catch {
-      // It is asked for again with the next tick.
+      // The next periodic renewal retries.
     }
-    this.#isAsking = false;
-    if (this.#asksAgain) void this.#ask();
+    this.#isRenewing = false;
+    if (this.#renewsAgain) void this.#renew();
   }
 
   #extend(untilMs: number): void {
     const { clock, timers } = this.#options.runtime;
     this.#untilMs = Math.max(this.#untilMs, untilMs);
-    this.#lapse?.cancel();
-    this.#lapse = timers.after(Math.max(0, this.#untilMs - clock.monotonicMs()), () => this.onLapse());
+    this.#expiryTimer?.cancel();
+    this.#expiryTimer = timers.after(Math.max(0, this.#untilMs - clock.monotonicMs()), () => this.onLapse());
   }
 
   close(): void {
     this.#isClosed = true;
     this.#timer?.cancel();
-    this.#lapse?.cancel();
-    this.#office.close();
+    this.#expiryTimer?.cancel();
+    this.#granter.close();
   }
 }
 
-interface OfficeOptions {
+interface GranterOptions {
   readonly term: LeaderTerm;
   readonly system: GroupHandle;
   readonly runtime: PermitsOptions['runtime'];
-  readonly lastsMs: number;
+  readonly durationMs: number;
   readonly time: SharedTime;
   readonly removedAtMs: ReadonlyMap<NodeId, number>;
 }
 
-/** What a member has told this leader, and what it was given. */
+/** The leader's record of a member: the user table revision that the member reported, and when its permit expires. */
 interface Holder {
   revision: number;
   untilMs: number;
 }
 
-/** At the leader of the system group, for one term. */
-class PermitOffice {
-  readonly #options: OfficeOptions;
+/** Grants permits. Runs on the system group's leader, for one term. */
+class PermitGranter {
+  readonly #options: GranterOptions;
   readonly #holders = new Map<NodeId, Holder>();
-  /** Until then any member may serve that this leader knows nothing of. */
+  /** Until this time, a member may be serving without a permit from this leader. */
   #unknownUntilMs: number;
-  /** Until then permits of earlier leaders may be valid. */
+  /** Until this time, permits from earlier leaders may be valid. */
   readonly #inheritedUntilMs: number;
   #wasEnabled: boolean;
   readonly #waiting = new Set<() => void>();
 
-  constructor(options: OfficeOptions) {
-    const { system, term, runtime, lastsMs, time } = options;
+  constructor(options: GranterOptions) {
+    const { system, term, runtime, durationMs, time } = options;
     this.#options = options;
     time.learn(runtime.clock.wallMs());
-    // U4: an earlier leader may have given permits until this one was confirmed.
-    this.#inheritedUntilMs = this.#nowMs + lastsMs;
+    // U4: an earlier leader may have granted permits until this leader was confirmed.
+    this.#inheritedUntilMs = this.#nowMs + durationMs;
     this.#unknownUntilMs = this.#inheritedUntilMs;
     this.#wasEnabled = system.store.users.enabled;
     term.onEnd(() => this.#wake());
@@ -194,33 +208,35 @@ class PermitOffice {
     return this.#options.runtime.clock.monotonicMs();
   }
 
-  /** Users, here. */
+  /** Called when this member applies a change of the user table. */
   changed(): void {
-    const { system, lastsMs } = this.#options;
+    const { system, durationMs } = this.#options;
     const { enabled } = system.store.users;
     if (enabled === this.#wasEnabled) return;
     this.#wasEnabled = enabled;
-    // Nobody needs a permit while users do not count. One that is cut off goes on so until it hears of this.
-    if (enabled) this.#unknownUntilMs = Math.max(this.#unknownUntilMs, this.#nowMs + lastsMs);
+    // Members need no permit while authentication is disabled. A disconnected member keeps serving without one until it
+    // learns of this change.
+    if (enabled) this.#unknownUntilMs = Math.max(this.#unknownUntilMs, this.#nowMs + durationMs);
   }
 
   async grant({ memberId, revision, nowMs }: PermitRequest): Promise<Uint8Array> {
-    const { term, system, time, lastsMs } = this.#options;
-    // U2: the permit counts from before the question, so a successor must not have been there by then.
+    const { term, system, time, durationMs } = this.#options;
+    // U2: the permit counts from before the request was sent, so the leader must confirm that it had no successor by
+    // then.
     await system.confirmLeadership();
     term.check();
     time.learn(nowMs);
     const holder = this.#holders.get(memberId) ?? { revision: 0, untilMs: Number.NEGATIVE_INFINITY };
     this.#holders.set(memberId, holder);
-    // It may have started anew, from an older state.
+    // The revision can decrease, because the member may have restarted from an older state.
     holder.revision = revision;
     const granted = revision >= system.store.users.revision;
-    if (granted) holder.untilMs = this.#nowMs + lastsMs;
+    if (granted) holder.untilMs = this.#nowMs + durationMs;
     this.#wake();
     return Permit.encode({ granted, nowMs: time.nowMs });
   }
 
-  /** U4. */
+  /** U4: resolves when every member has reported `revision` or can no longer hold a valid permit. */
   async settled(revision: number): Promise<void> {
     const { term, runtime } = this.#options;
     for (;;) {
@@ -240,7 +256,7 @@ class PermitOffice {
     }
   }
 
-  /** Until then somebody may answer by users older than `revision`. */
+  /** Returns the time until which some member may serve from a user table older than `revision`. */
   #servedUntilMs(revision: number): number {
     const { members, removed } = this.#options.system.store.memberTable;
     let untilMs = Number.NEGATIVE_INFINITY;
@@ -258,8 +274,8 @@ class PermitOffice {
    * the removal later than this member did.
    */
   #removedUntilMs(id: NodeId): number {
-    const { removedAtMs, lastsMs } = this.#options;
-    return Math.min(this.#inheritedUntilMs, (removedAtMs.get(id) ?? Number.POSITIVE_INFINITY) + 2 * lastsMs);
+    const { removedAtMs, durationMs } = this.#options;
+    return Math.min(this.#inheritedUntilMs, (removedAtMs.get(id) ?? Number.POSITIVE_INFINITY) + 2 * durationMs);
   }
 
   #wake(): void {

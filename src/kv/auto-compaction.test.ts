@@ -16,7 +16,7 @@ async function start(autoCompaction: AutoCompaction) {
     write: async (times: number) => {
       for (let i = 0; i < times; i++) await node.group.propose(CommandKind.put, put);
     },
-    /** One write in each of so many minutes. */
+    /** Advances by `count` minutes, with one write per minute. */
     minutes: async (count: number) => {
       for (let i = 0; i < count; i++) {
         await node.group.propose(CommandKind.put, put);
@@ -28,8 +28,8 @@ async function start(autoCompaction: AutoCompaction) {
 
 const MINUTE_MS = 60_000;
 
-describe('periodic', () => {
-  it('keeps what is younger than the retention', async () => {
+describe('periodic auto-compaction', () => {
+  it('keeps revisions that are younger than the retention period', async () => {
     const { node, minutes } = await start({ mode: 'periodic', retentionMs: 10 * MINUTE_MS });
     await minutes(10);
     // Revision 1 is ten minutes old, and there is nothing before it.
@@ -38,13 +38,13 @@ describe('periodic', () => {
     expect(node.store.revision).toBe(21);
     expect(node.store.compactRevision).toBe(11);
     await minutes(5);
-    // Not again before an interval has passed.
+    // The next compaction waits for a full interval.
     expect(node.store.compactRevision).toBe(11);
     await minutes(5);
     expect(node.store.compactRevision).toBe(21);
   });
 
-  it('looks once an hour when the retention is longer', async () => {
+  it('runs once an hour if the retention period is longer', async () => {
     const { node, minutes } = await start({ mode: 'periodic', retentionMs: 180 * MINUTE_MS });
     await minutes(181);
     expect(node.store.compactRevision).toBeLessThanOrEqual(1);
@@ -52,7 +52,7 @@ describe('periodic', () => {
     expect(node.store.compactRevision).toBe(61);
   });
 
-  it('compacts at the leader only, which knows the age of what it did not lead', async () => {
+  it('runs only on the leader, which also knows the age of revisions from before its term', async () => {
     const { node, minutes } = await start({ mode: 'periodic', retentionMs: 10 * MINUTE_MS });
     node.lead(2n);
     await minutes(25);
@@ -62,7 +62,7 @@ describe('periodic', () => {
     expect(node.store.compactRevision).toBe(17);
   });
 
-  it('repeats what failed', async () => {
+  it('retries a failed compaction', async () => {
     const { node, minutes } = await start({ mode: 'periodic', retentionMs: 10 * MINUTE_MS });
     await minutes(19);
     const { propose } = node.group;
@@ -76,8 +76,8 @@ describe('periodic', () => {
   });
 });
 
-describe('by revision', () => {
-  it('keeps so many', async () => {
+describe('auto-compaction by revision', () => {
+  it('keeps the configured number of revisions', async () => {
     const { node, write } = await start({ mode: 'revision', retention: 10 });
     await write(5);
     await node.scheduler.advance(5 * MINUTE_MS);
@@ -88,8 +88,8 @@ describe('by revision', () => {
   });
 });
 
-describe('off and closed', () => {
-  it('do nothing', async () => {
+describe('auto-compaction that is disabled or closed', () => {
+  it('does nothing', async () => {
     const off = await start({ mode: 'off' });
     await off.minutes(30);
     const closed = await start({ mode: 'revision', retention: 1 });

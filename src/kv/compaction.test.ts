@@ -7,10 +7,10 @@ import { compact } from './compaction.js';
 type Services = Parameters<typeof compact>[0];
 type Outcome = Awaited<ReturnType<GroupHandle['propose']>>;
 
-/** Partitions whose disks are damaged where history is removed. */
+/** Two partitions on which the physical removal of history fails because of disk corruption. */
 function damaged(): Services {
   const removal = Promise.reject(new Error('damaged'));
-  // The store logs it.
+  // The real store handles this rejection by logging it.
   removal.catch(() => {});
   const response = { kind: 'compact', physical: removal } as const;
   const outcome: Outcome = { index: 1, term: 1, revision: 0, error: undefined, response };
@@ -22,8 +22,8 @@ function damaged(): Services {
   return { router: fakeRouter(groups, ways), rerouting, revisions: { known: 9 } } as unknown as Services;
 }
 
-describe('compaction over partitions', () => {
-  it('is done before history is removed; damage that is met there concerns only who waits for it', async () => {
+describe('compaction of several partitions', () => {
+  it('resolves before history is physically removed, and reports a removal error only to a caller that waits for it', async () => {
     const { physical } = await compact(damaged(), 5);
     // An unhandled rejection would fail the run.
     await setImmediate();

@@ -1,4 +1,4 @@
-// Compaction of the cluster: the system group decides, every partition follows.
+// Cluster-wide compaction: the system group commits the compaction revision, and then every partition applies it.
 
 import { CompactionRequest } from '../../proto/gen/rpc.js';
 import { errors } from '../errors.js';
@@ -11,8 +11,9 @@ import type { NodeServices } from './node-services.js';
 type Services = Pick<NodeServices, 'router' | 'revisions' | 'rerouting'>;
 
 /**
- * `physical` resolves when what was compacted is gone from this member's disk. Only who waits for it makes the promise: one
- * that nobody waits for would end the process when a damaged record is met.
+ * `physical` resolves when the compacted history is removed from this member's disk. It is a function so that the
+ * promise exists only if a caller awaits it: otherwise a corrupt record would cause an unhandled rejection and end the
+ * process.
  */
 interface Compacted {
   physical(): Promise<unknown>;
@@ -21,8 +22,8 @@ interface Compacted {
 const DONE: Compacted = { physical: async () => {} };
 
 /**
- * Resolves when history below `revision` is gone for every reader. Throws RpcError: compacted, futureRevision.
- * `raw`: the encoded request with its caller, if a client made it.
+ * Resolves when no reader can see history below `revision`. Throws RpcError: compacted, futureRevision. `raw` is the
+ * encoded request with its caller, if the request came from a client.
  */
 export async function compact(services: Services, revision: number, raw?: Uint8Array): Promise<Compacted> {
   const { router, revisions } = services;
@@ -44,7 +45,7 @@ async function propose(group: GroupHandle, payload: Uint8Array): Promise<Compact
   return response.kind === 'compact' ? { physical: () => response.physical } : DONE;
 }
 
-/** A partition that was compacted as far by somebody else has done its part. */
+/** Compacts a partition. It counts as success if the partition is already compacted that far. */
 async function follow(group: GroupHandle, payload: Uint8Array): Promise<Compacted> {
   try {
     return await propose(group, payload);
@@ -56,9 +57,9 @@ async function follow(group: GroupHandle, payload: Uint8Array): Promise<Compacte
 
 type WithRuntime = Services & Pick<NodeServices, 'config' | 'runtime'>;
 
-/** What compacts without being asked. */
+/** Starts the background tasks: auto-compaction, and the completion of interrupted compactions. */
 export function startCompaction(services: WithRuntime): { close(): void } {
-  const timers = [compactItself(services), services.revisions && followCompactions(services)];
+  const timers = [startAutoCompaction(services), services.revisions && followCompactions(services)];
   return {
     close: () => {
       for (const timer of timers) timer?.cancel();
@@ -69,8 +70,8 @@ export function startCompaction(services: WithRuntime): { close(): void } {
 const FOLLOW_MS = 1_000;
 
 /**
- * Completes what a node that failed in the middle of a compaction left undone: leaders of partitions look whether
- * the system group has decided more than their partition knows.
+ * Completes a compaction whose coordinating node failed midway. Each partition leader periodically checks whether the
+ * system group has a higher compaction revision than the partition.
  */
 function followCompactions({ router, runtime }: WithRuntime): Timer {
   const following = new Set<GroupHandle>();
@@ -80,38 +81,42 @@ function followCompactions({ router, runtime }: WithRuntime): Timer {
       if (!group.leadership.ready || group.store.compactRevision >= revision || following.has(group)) continue;
       following.add(group);
       follow(group, CompactionRequest.encode({ revision }))
-        .catch((error: unknown) => runtime.logger.warn({ error: String(error) }, 'compaction is repeated'))
+        .catch((error: unknown) =>
+          runtime.logger.warn({ error: String(error) }, 'partition compaction failed; retrying'),
+        )
         .finally(() => following.delete(group));
     }
   });
 }
 
 const HOUR_MS = 3_600_000;
-/** How often the revision mode looks (etcd's figure). */
+/** Interval between checks in revision mode, as in etcd. */
 const REVISION_CHECK_MS = 5 * 60_000;
-/** Samples in one interval of the periodic mode: how finely age is known (etcd's figure). */
+/**
+ * Revision samples per interval in periodic mode, as in etcd. This sets how precisely the age of a revision is known.
+ */
 const SAMPLES_PER_INTERVAL = 10;
 
-/** By age or by number of revisions (etcd's two modes), at the leader of the group that decides. */
-function compactItself(services: WithRuntime): Timer | undefined {
+/** Auto-compaction by age or by number of revisions (etcd's two modes). Only the system group's leader compacts. */
+function startAutoCompaction(services: WithRuntime): Timer | undefined {
   const { config, router, revisions, runtime } = services;
   const { clock, timers, logger } = runtime;
   const { system } = router;
   const newest = (): number => revisions?.known ?? system.store.revision;
   let isRunning = false;
-  /** Resolves to whether `revision` is compacted now. */
+  /** Resolves to false if the compaction was skipped or failed. */
   const compactAt = async (revision: number): Promise<boolean> => {
     if (isRunning || !system.leadership.ready || revision <= system.store.compactRevision) return false;
     isRunning = true;
     try {
       await compact(services, revision).catch((error: unknown) => {
-        // Somebody else did it.
+        // Ignore the error if another request has already compacted this revision.
         if (!errors.compacted.is(error)) throw error;
       });
       logger.info({ revision }, 'auto-compaction: compacted');
       return true;
     } catch (error) {
-      logger.warn({ error: String(error) }, 'auto-compaction failed; it will be repeated');
+      logger.warn({ error: String(error) }, 'auto-compaction failed; retrying');
       return false;
     } finally {
       isRunning = false;
@@ -129,12 +134,12 @@ function compactItself(services: WithRuntime): Timer | undefined {
   const { retentionMs } = mode;
   const intervalMs = Math.min(retentionMs, HOUR_MS);
   let lastMs = clock.monotonicMs();
-  // Noted on every member, so that a new leader knows how old its history is.
+  // Every member takes samples, so that a new leader knows the age of the history.
   const samples = [{ atMs: lastMs, revision: newest() }];
   return timers.every(intervalMs / SAMPLES_PER_INTERVAL, async () => {
     const nowMs = clock.monotonicMs();
     samples.push({ atMs: nowMs, revision: newest() });
-    // The first sample stays the newest one that is old enough.
+    // Drop samples until the first is the newest one that is older than the retention period.
     while (samples[1] !== undefined && nowMs - samples[1].atMs >= retentionMs) samples.shift();
     const [old] = samples;
     if (old === undefined || nowMs - old.atMs < retentionMs || nowMs - lastMs < intervalMs) return;

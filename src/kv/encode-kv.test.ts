@@ -7,7 +7,7 @@ const NUMBERS = [0, 1, 127, 128, 300, 2 ** 31 - 1, 2 ** 31, 2 ** 32, 2 ** 40 + 5
 const LEASES = [0n, 1n, 127n, 128n, 7_587_862_094_592_417_813n, 2n ** 63n - 1n, -1n, -(2n ** 63n)];
 const LENGTHS = [0, 1, 127, 128, 20_000];
 
-it('encodes key-values as their codec does', () => {
+it('encodes key-values to the same bytes as the generated codec', () => {
   for (const [i, number] of NUMBERS.entries()) {
     for (const lease of LEASES) {
       const [key, value] = [0, 2].map((shift) => Buffer.alloc(LENGTHS[(i + shift) % LENGTHS.length] as number, i));

@@ -1,8 +1,8 @@
-// Key-values as the wire has them, written by hand: a long range has hundreds of thousands.
+// A specialized protobuf encoder for KeyValue, for speed: a large range has hundreds of thousands of them.
 
 import type { KeyValue } from '../../proto/gen/kv.js';
 
-/** Writes a number in [0, 2^53) as a varint; returns the position behind it. */
+/** Writes a number in [0, 2^53) as a varint. Returns the offset after it. */
 export function writeVarint(out: Buffer, start: number, value: number): number {
   let at = start;
   let rest = value;
@@ -24,11 +24,11 @@ export function varintBytes(value: number): number {
   return bytes;
 }
 
-/** Of a field that is left out when it is zero, with its tag. */
+/** Encoded size of a numeric field, including its tag. A zero is omitted. */
 const numberBytes = (value: number): number => (value === 0 ? 0 : 1 + varintBytes(value));
 const bytesBytes = ({ length }: Uint8Array): number => (length === 0 ? 0 : 1 + varintBytes(length) + length);
 
-/** Seven bits a byte, of the two's complement. */
+/** Encoded size of the lease field: a tag, and the ID's two's complement at seven bits per byte. */
 function leaseBytes(lease: bigint): number {
   if (lease === 0n) return 0;
   let bytes = 2;
@@ -60,7 +60,7 @@ function writeLease(out: Buffer, start: number, lease: bigint): number {
   return at;
 }
 
-/** Without the length before it. */
+/** Encoded size of a KeyValue, without its tag and length prefix. */
 export const kvBytes = (kv: KeyValue): number =>
   bytesBytes(kv.key) +
   numberBytes(kv.createRevision) +
@@ -69,10 +69,10 @@ export const kvBytes = (kv: KeyValue): number =>
   bytesBytes(kv.value) +
   leaseBytes(kv.lease);
 
-/** What stands before a message in a field: its tag, and its length. */
+/** Maximum size of the tag and length prefix of an embedded message. */
 export const FIELD_HEAD_BYTES_MAX = 1 + 5;
 
-/** Writes `kv`, of `bytes` as kvBytes tells, as a field with `tag`; returns the position behind it. */
+/** Writes `kv` as a field with `tag`. `bytes` must be `kvBytes(kv)`. Returns the offset after the field. */
 export function writeKv(out: Buffer, start: number, tag: number, kv: KeyValue, bytes: number): number {
   out[start] = tag;
   let at = writeVarint(out, start + 1, bytes);

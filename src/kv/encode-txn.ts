@@ -1,5 +1,5 @@
-// Encodes the response of a transaction that has read much into one buffer of the right size. The generated encoder grows its
-// buffer by doubling, which takes three times the memory.
+// Encodes a large transaction response into one buffer of the exact size. The generated encoder grows its buffer by
+// doubling, which takes three times the memory.
 
 import type { KeyValue } from '../../proto/gen/kv.js';
 import { RangeResponse, ResponseOp, TxnResponse } from '../../proto/gen/rpc.js';
@@ -11,7 +11,7 @@ const Tag = { op: 0x1a, range: 0x0a, txn: 0x22, kv: 0x12 } as const;
 
 interface Part {
   readonly bytes: number;
-  /** Returns the position behind it. */
+  /** Writes the part at offset `at`. Returns the offset after it. */
   write(out: Buffer, at: number): number;
 }
 

@@ -6,8 +6,11 @@ import type { GroupHandle } from '../multiraft/types.js';
 import { CommandKind } from '../mvcc/types.js';
 import { retainAnswers } from './idempotency-retention.js';
 
-/** A group that this node leads, and which entries' answers it was told to forget. */
-function led() {
+/**
+ * A group that this node leads. `forgotten` collects the log indexes up to which it is told to drop idempotency
+ * records.
+ */
+function ledGroup() {
   const forgotten: number[] = [];
   const store = { appliedIndex: 0, answers: { hasIdleSince: () => true } };
   const propose = async (kind: CommandKind, payload: Uint8Array): Promise<void> => {
@@ -18,10 +21,10 @@ function led() {
   return { group, store, forgotten };
 }
 
-it('keeps answers for a minute by the clock, also on a node that stood still meanwhile', async () => {
+it('keeps idempotency records for a minute of clock time, even if the node was paused', async () => {
   const scheduler = new Scheduler();
   const host = scheduler.host();
-  const { group, store, forgotten } = led();
+  const { group, store, forgotten } = ledGroup();
   retainAnswers({ system: group, groups: [group] }, host.runtime);
   await scheduler.advance(limits.answersKeptMs);
   host.frozen = true;

@@ -1,5 +1,5 @@
-// Drops answers to writes with idempotency keys that nobody can ask for any more (G3 of docs/design/rules.md): by the
-// leader of each group, through the log.
+// Expires idempotency records that no retry can need any more (rule G3 of docs/design/rules.md). The leader of each
+// group proposes the expiry through the log.
 
 import { limits } from '../limits.js';
 import { packNumbers } from '../multiraft/transport/wire.js';
@@ -8,10 +8,10 @@ import { CommandKind } from '../mvcc/types.js';
 import type { Router } from '../placement/types.js';
 import type { Runtime } from '../runtime/ports.js';
 
-/** Far less than what they are kept for, which is to be hardly exceeded. */
-const LOOK_MS = limits.answersKeptMs / 10;
+/** Much shorter than the retention period, so that a check comes soon after that period ends. */
+const CHECK_INTERVAL_MS = limits.answersKeptMs / 10;
 
-/** What a replica had applied at a moment. */
+/** A replica's applied index at a point in time. */
 interface Mark {
   readonly index: number;
   readonly atMs: number;
@@ -21,22 +21,22 @@ export function retainAnswers(
   { system, groups }: Pick<Router, 'system' | 'groups'>,
   { clock, timers }: Pick<Runtime, 'clock' | 'timers'>,
 ): { close(): void } {
-  /** Answers to writes over partitions are the system group's, which may be none of the partitions. */
+  /** The system group stores the records of cross-partition writes, and may not be one of the partitions. */
   const all = new Set([system, ...groups]);
-  /** Of each replica here, whoever led then: the next leader need not begin to count. */
+  /** Followers record marks too, so that a new leader does not have to restart the retention period. */
   const marks = new Map<GroupHandle, Mark>();
-  const look = (group: GroupHandle): void => {
+  const check = (group: GroupHandle): void => {
     const { leadership, store } = group;
     const nowMs = clock.monotonicMs();
     const mark = marks.get(group);
-    // By the clock, not by the looks: after a node stood still, two of them follow each other closely.
+    // Measure elapsed time instead of counting checks: after a process pause, two checks can run in quick succession.
     if (mark !== undefined && nowMs - mark.atMs < limits.answersKeptMs) return;
     marks.set(group, { index: store.appliedIndex, atMs: nowMs });
     if (mark === undefined || !leadership.ready || !store.answers.hasIdleSince(mark.index)) return;
-    // If it fails, the next mark asks for more.
+    // A failure is ignored, because the proposal for the next mark covers these records too.
     const index = packNumbers(mark.index);
     group.propose(CommandKind.forgetAnswers, index, limits.requestTimeoutMs, leadership.term).catch(() => {});
   };
-  const timer = timers.every(LOOK_MS, () => all.forEach(look));
+  const timer = timers.every(CHECK_INTERVAL_MS, () => all.forEach(check));
   return { close: () => timer.cancel() };
 }

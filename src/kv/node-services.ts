@@ -1,4 +1,4 @@
-// What the RPC services are built on; node.ts provides it.
+// The components of a node that the RPC handlers use. src/node/services.ts creates them.
 
 import type { Auth } from '../auth/auth.js';
 import type { NodeConfig } from '../config.js';
@@ -19,19 +19,19 @@ export interface NodeServices {
   readonly runtime: Runtime;
   readonly router: Router;
   readonly rerouting: Pick<Rerouting, 'run'>;
-  /** Undefined with one partition, whose store numbers everything itself. */
+  /** Undefined with a single partition, whose store assigns revisions itself. */
   readonly revisions: CurrentRevision | undefined;
-  /** Over several partitions; undefined with one. */
+  /** Cross-partition transactions. Undefined with a single partition. */
   readonly transactions: Pick<Transactions, 'execute'> | undefined;
   readonly watch: WatchHub;
   readonly lessor: Lessor;
   readonly auth: Auth;
-  /** Whether a member is known to understand all entries of the log that this release writes. */
+  /** Whether a member is known to support the log entries that set limits (`LogVersion.limits`). */
   understands(member: bigint): boolean;
   readonly placement: Pick<PlacementOperations, 'show' | 'ring' | 'move' | 'balance'>;
   /** Whether a partition has a Raft group, as far as this member knows. */
   hasGroup(partition: number): boolean;
-  /** How many more members may fail while every request still finds its quorum. */
+  /** How many more members can fail before some request loses its quorum. */
   failuresTolerated(): number;
   readonly membership: Pick<Membership, 'add' | 'update' | 'promote' | 'remove'>;
   /** Bytes that the data directory occupies on disk. */

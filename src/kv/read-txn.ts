@@ -1,4 +1,4 @@
-// Transactions that only read, evaluated on this member's state at one revision.
+// Evaluates read-only transactions against a snapshot at one revision.
 
 import {
   CompareTarget,
@@ -12,25 +12,26 @@ import { errors, InvariantViolation } from '../errors.js';
 import { evaluateTxn, finish, type TxnSource } from '../mvcc/eval/evaluate.js';
 import type { ReadSnapshot } from '../txn/read-snapshots.js';
 
-/** No put and no delete in any branch. */
+/** Whether no branch contains a put or a delete. */
 export function isReadOnly(request: TxnRequest): boolean {
   const reads = (op: RequestOp): boolean =>
     op.requestRange !== undefined || (op.requestTxn !== undefined && isReadOnly(op.requestTxn));
   return request.success.every(reads) && request.failure.every(reads);
 }
 
-/** There are reads, and every one asks for a serializable answer. Compares alone do not ask for that. */
+/**
+ * Whether the transaction has operations and all of them are serializable ranges. A transaction with only compares is
+ * linearizable.
+ */
 export function isSerializable(request: TxnRequest): boolean {
   const ops = [...request.success, ...request.failure];
   return ops.length > 0 && ops.every((op) => op.requestRange?.serializable === true);
 }
 
-/** Compactions that may overtake one evaluation before it gives up. */
+/** How often a read is attempted if compactions keep invalidating its snapshot. */
 const ATTEMPTS_MAX = 3;
 
-/**
- * Reads a snapshot. `snapshot` is asked again when its revision has been compacted between two reads.
- */
+/** Runs `read` on a snapshot. Retries with a new snapshot if the revision is compacted during the read. */
 export async function readAt<T>(
   snapshot: () => ReadSnapshot | Promise<ReadSnapshot>,
   read: (now: ReadSnapshot) => Promise<T>,
@@ -65,5 +66,5 @@ const readsAt = (readRevision: number): TxnSource<RangeRequest, RangeResponse> =
 });
 
 function refuse(): never {
-  throw new InvariantViolation('a transaction that only reads was to write');
+  throw new InvariantViolation('a read-only transaction attempted a write');
 }

@@ -9,21 +9,21 @@ import type { NodeServices } from './node-services.js';
 import { Reads } from './reads.js';
 import type { Answers } from './responses.js';
 
-/** What leaders tell. */
+/** The revision that the leaders report. */
 const NEWEST = 300;
 
-/** The partitions that are asked for each key. */
-type Ways = Readonly<Record<string, readonly number[]>>;
+/** The partitions that a read of each key is routed to. */
+type KeyRoutes = Readonly<Record<string, readonly number[]>>;
 
-/** Partitions that are closed so far on this node. */
-function setup(revisions: readonly number[], atFirst: Ways) {
-  const told = { revision: NEWEST };
-  const newest = async () => told.revision;
+/** Creates one partition per element of `revisions`, which is that partition's closed revision on this node. */
+function setup(revisions: readonly number[], atFirst: KeyRoutes) {
+  const reported = { revision: NEWEST };
+  const newest = async () => reported.revision;
   const groups = revisions.map((revision, i) => {
     const store = { revision, compactRevision: 0, routing: { ownsKeys: true }, rangeFast: RangeResponse.empty };
     const reader = {
       closedRevision: newest,
-      range: async () => ({ response: RangeResponse.empty(), ...told }),
+      range: async () => ({ response: RangeResponse.empty(), ...reported }),
       rangeAt: async () => RangeResponse.empty(),
     };
     const closed = { revision, asOfMs: Number.NEGATIVE_INFINITY };
@@ -31,8 +31,9 @@ function setup(revisions: readonly number[], atFirst: Ways) {
     return { id: i + 1, isHere: true, leadership, closed, store, reader, readIndex: newest } as unknown as GroupHandle;
   });
   const first = groups[0] as GroupHandle;
-  const routerOf = (ways: Ways) => {
-    const forRange = (key: Uint8Array) => groups.filter(({ id }) => ways[Buffer.from(key).toString()]?.includes(id));
+  const routerOf = (keyRoutes: KeyRoutes) => {
+    const forRange = (key: Uint8Array) =>
+      groups.filter(({ id }) => keyRoutes[Buffer.from(key).toString()]?.includes(id));
     return fakeRouter(groups, { forKey: () => first, forLease: () => first, forRange });
   };
   const router = routerOf(atFirst);
@@ -51,45 +52,48 @@ function setup(revisions: readonly number[], atFirst: Ways) {
   /** Resolves to the revision of a serializable read. */
   const read = async (key: string, metadata = new Map<string, string>()): Promise<unknown> =>
     reads.range(rangeOf(key), { metadata } as unknown as CallContext);
-  /** The same in a transaction. */
+  /** Like `read`, but in a transaction. */
   const readInTxn = (key: string): Promise<unknown> => {
     const request = TxnRequest.decode(TxnRequest.encode({ success: [{ requestRange: rangeOf(key) }] }));
     return reads.txn(request, { metadata: new Map() } as unknown as CallContext);
   };
-  const reroute = (ways: Ways): void => void Object.assign(router, { routes: routerOf(ways).routes });
+  const reroute = (keyRoutes: KeyRoutes): void => void Object.assign(router, { routes: routerOf(keyRoutes).routes });
   const close = (partition: number, revision: number): void => {
     Object.assign(groups[partition - 1]?.closed ?? {}, { revision });
   };
-  return { read, readInTxn, reroute, close, first, told };
+  return { read, readInTxn, reroute, close, first, told: reported };
 }
 
 it.each([
   ['one partition', [1], 200],
-  ['several', [1, 3], 195],
-])('H8: a serializable read of %s asks the leaders where a change would take it back', async (_, before, shown) => {
-  const { read, reroute, close } = setup([200, 190, 195], { k: before });
-  expect(await read('k')).toBe(shown);
-  reroute({ k: [...before, 2] });
-  expect(await read('k')).toBe(NEWEST);
-  close(2, shown);
-  expect(await read('k')).toBe(shown);
-});
+  ['several partitions', [1, 3], 195],
+])(
+  'H8: a serializable read of %s goes to the leaders if a routing change would make it return an older revision',
+  async (_, before, shown) => {
+    const { read, reroute, close } = setup([200, 190, 195], { k: before });
+    expect(await read('k')).toBe(shown);
+    reroute({ k: [...before, 2] });
+    expect(await read('k')).toBe(NEWEST);
+    close(2, shown);
+    expect(await read('k')).toBe(shown);
+  },
+);
 
-it('H8: a serializable transaction asks the leaders where a change would take it back', async () => {
+it('H8: a serializable transaction goes to the leaders if a routing change would make it return an older revision', async () => {
   const { readInTxn, reroute } = setup([200, 190], { k: [1] });
   expect(await readInTxn('k')).toBe(200);
   reroute({ k: [1, 2] });
   expect(await readInTxn('k')).toBe(NEWEST);
 });
 
-it('H8: what a read was shown counts also where another one was shown less after it', async () => {
+it('H8: the revision returned to a read is remembered even if a later read returned a lower one', async () => {
   const { read, reroute } = setup([200, 190], { k: [1], all: [1, 2] });
   expect([await read('k'), await read('all')]).toEqual([200, 190]);
   reroute({ k: [1, 2] });
   expect(await read('k')).toBe(NEWEST);
 });
 
-it('H8: what a read was shown counts after both steps of a change, with only other reads between them', async () => {
+it('H8: the revision returned to a read is remembered across both steps of a routing change', async () => {
   const { read, reroute } = setup([200, 190, 250], { k: [1] });
   expect(await read('k')).toBe(200);
   for (const _step of ['pending', 'decided']) {
@@ -99,7 +103,7 @@ it('H8: what a read was shown counts after both steps of a change, with only oth
   expect(await read('k')).toBe(NEWEST);
 });
 
-it('H8: what leaders have told such a read counts at the next change', async () => {
+it('H8: a revision obtained from the leaders is remembered at the next routing change', async () => {
   const { read, reroute } = setup([200, 190, 250], { k: [1] });
   await read('k');
   reroute({ k: [1, 2] });
@@ -109,22 +113,25 @@ it('H8: what leaders have told such a read counts at the next change', async () 
 });
 
 it.each([
-  ['by the copy here', true],
-  ['by its leader', false],
-])('H8: a read of limited age that one partition has answered %s does not go back', async (_, isHere) => {
-  const { read, reroute, first, told } = setup([NEWEST, NEWEST], { k: [1], all: [1, 2] });
-  const limited = new Map([[MAX_STALENESS_MS, '1000']]);
-  // From here on the node knows that what it has of both is young enough.
-  await read('all', limited);
-  told.revision = NEWEST + 10;
-  Object.assign(first, { isHere });
-  expect(await read('k', limited)).toBe(NEWEST + 10);
-  Object.assign(first, { isHere: true });
-  reroute({ k: [1, 2] });
-  expect(await read('k', limited)).toBe(NEWEST + 10);
-});
+  ['from the local replica', true],
+  ['from its leader', false],
+])(
+  'H8: a bounded-staleness read does not return an older revision after one partition served it %s',
+  async (_, isHere) => {
+    const { read, reroute, first, told: reported } = setup([NEWEST, NEWEST], { k: [1], all: [1, 2] });
+    const limited = new Map([[MAX_STALENESS_MS, '1000']]);
+    // After this read, the node knows that its replicas of both partitions are fresh enough.
+    await read('all', limited);
+    reported.revision = NEWEST + 10;
+    Object.assign(first, { isHere });
+    expect(await read('k', limited)).toBe(NEWEST + 10);
+    Object.assign(first, { isHere: true });
+    reroute({ k: [1, 2] });
+    expect(await read('k', limited)).toBe(NEWEST + 10);
+  },
+);
 
-it('a read does not show a copy that was given up while it waited', async () => {
+it('a read does not use a replica that was removed while the read waited', async () => {
   const { read, first } = setup([200], { k: [1] });
   const emptied = vi.spyOn(first.store, 'rangeFast');
   vi.spyOn(first, 'readIndex').mockImplementation(async () => {
@@ -135,7 +142,7 @@ it('a read does not show a copy that was given up while it waited', async () => 
   expect(emptied).not.toHaveBeenCalled();
 });
 
-it('H5: a read whose snapshot was compacted meanwhile is not repeated by routes that are no longer current', async () => {
+it('H5: a read whose snapshot was compacted is not retried with outdated routes', async () => {
   const { read, reroute, first } = setup([200, 190, 250], { k: [1, 2] });
   vi.spyOn(first.reader, 'rangeAt').mockImplementationOnce(async () => {
     reroute({ k: [2, 3] });
@@ -144,10 +151,10 @@ it('H5: a read whose snapshot was compacted meanwhile is not repeated by routes 
   await expect(read('k')).rejects.toThrow(errors.misrouted().message);
 });
 
-it('H5: nor is a read of limited age that the node answers alone', async () => {
+it('H5: a bounded-staleness read that is served locally is not retried with outdated routes', async () => {
   const { read, reroute, first } = setup([NEWEST, NEWEST, NEWEST], { k: [1, 2] });
   const limited = new Map([[MAX_STALENESS_MS, '1000']]);
-  // The first one asks the leaders.
+  // The first read goes to the leaders.
   await read('k', limited);
   vi.spyOn(first.reader, 'rangeAt').mockImplementationOnce(async () => {
     reroute({ k: [2, 3] });

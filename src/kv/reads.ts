@@ -1,4 +1,5 @@
-// Ranges, and transactions that only read, over the whole cluster: checked, routed, read as of one revision, answered.
+// Serves ranges and read-only transactions: validates the request, routes it, reads all its partitions at one revision,
+// and encodes the response.
 
 import {
   type RangeRequest,
@@ -22,32 +23,35 @@ import { revisionNamed } from '../txn/evaluation.js';
 import { atNewest, LINEARIZABLE, type ReadSnapshot, ReadSnapshots, SERIALIZABLE } from '../txn/read-snapshots.js';
 import type { NodeServices } from './node-services.js';
 import { evaluateReads, isSerializable, readAt } from './read-txn.js';
+import { groupsOfTxn, WHOLE_NUMBER } from './request-helpers.js';
 import { lacksLeader, rangeBytesMax, type TurnOptions, UnknownResponses } from './response-bounds.js';
 import type { Answers, Encoded } from './responses.js';
 import { type GroupsBy, ShownRevisions } from './shown-revisions.js';
 import { bounded, bytesOf, rangesOf } from './txn-reads.js';
-import { groupsOfTxn, WHOLE_NUMBER } from './writes.js';
 
 const shownBy = ({ revision }: ReadAnswer): number => revision;
 
-/** Scans that are encoded as they go hold little. More than this many would only lengthen the ticks of the event loop. */
+/**
+ * Scans that encode as they read hold little memory, so this many may run at once. More would only lengthen event-loop
+ * ticks.
+ */
 const STREAMED_SCANS = 16;
 const isInKeyOrder = ({ sortTarget, sortOrder }: RangeRequest): boolean =>
   sortTarget === SortTarget.KEY && sortOrder !== SortOrder.DESCEND;
 
-/** Each rejects with misrouted where the routing rules have changed meanwhile. */
+/** The read handlers. Each rejects with misrouted if the routing rules change during the read. */
 export class Reads {
   readonly #services: NodeServices;
-  readonly #answers: Answers;
+  readonly #responses: Answers;
   readonly #snapshots: ReadSnapshots;
   readonly #shown = new ShownRevisions();
   #unknownResponses: UnknownResponses | undefined;
-  /** Memory that was granted to a call for a value which it then reads again. */
+  /** Bytes already granted to a request that waited for memory and is about to read its value again. */
   readonly #grantedBytes = new WeakMap<CallContext, number>();
 
   constructor(services: NodeServices, answers: Answers) {
     this.#services = services;
-    this.#answers = answers;
+    this.#responses = answers;
     this.#snapshots = new ReadSnapshots(services.runtime.clock, services.revisions);
   }
 
@@ -58,32 +62,35 @@ export class Reads {
     const ageMsMax = ageMsMaxOf(request.serializable, context);
     const groups = routes.forRange(request.key, request.rangeEnd, request.revision);
     const [group] = groups;
-    invariant(group !== undefined, 'a range lies in no partition');
+    invariant(group !== undefined, 'no partition owns the range');
     if (groups.length === 1 && (request.revision === 0 || revisions === undefined)) {
       if (!this.#snapshots.isWithin(groups, ageMsMax)) {
         const replica = group.isHere ? ReplicaView.of(group) : undefined;
         return replica === undefined
-          ? this.#elsewhere(group, request, routes, ageMsMax, context)
-          : this.#confirmed(group, replica, request, routes, ageMsMax, context);
+          ? this.#forwardToLeader(group, request, routes, ageMsMax, context)
+          : this.#readLinearizable(group, replica, request, routes, ageMsMax, context);
       }
-      // H6: else the keys lay anywhere at that moment.
+      // H6: below `pastUntil`, the keys may have been in other partitions, so this shortcut does not apply.
       const { revision } = group.closed;
       if (revision >= routes.view.pastUntil) {
         this.#shown.note(routes, groups, revision);
-        return this.#here(group, request, revision, context);
+        return this.#readLocal(group, request, revision, context);
       }
     }
     const groupsBy: GroupsBy = (by) => by.forRange(request.key, request.rangeEnd, request.revision);
     const snapshot = () => this.#snapshot(routes, groups, ageMsMax, request.revision, groupsBy);
     const read = (now: ReadSnapshot) =>
-      this.#inTurn(context, [request], async () =>
-        this.#answer(await now.range(request), group, now.revision, context),
+      this.#withMemoryLimit(context, [request], async () =>
+        this.#encodeRange(await now.range(request), group, now.revision, context),
       );
     return readAt(snapshot, read).then(({ response }) => response);
   };
 
-  /** Runs `read`, which holds all of `ranges` in memory before any of it is charged, and then their encoding too. */
-  #inTurn<T>(
+  /**
+   * Runs `read`, limiting its concurrency if the result can be large. `read` holds all of `ranges` in memory before
+   * they are charged to the budget, and then their encoding too.
+   */
+  #withMemoryLimit<T>(
     context: CallContext,
     ranges: readonly RangeRequest[],
     read: () => Promise<T>,
@@ -97,15 +104,18 @@ export class Reads {
     return this.#unknownResponses.run(memory, 2 * bytes, context, read, options);
   }
 
-  /** Several keys are charged while they are encoded; a single one is charged here. */
-  #answer(response: RangeResponse, group: GroupHandle, revision: number, context: CallContext): Encoded {
-    const answer = (): Encoded => this.#answers.range(response, group, revision, context);
+  /**
+   * Encodes a range response. Several keys are charged to the memory budget during encoding; a single large key is
+   * charged here.
+   */
+  #encodeRange(response: RangeResponse, group: GroupHandle, revision: number, context: CallContext): Encoded {
+    const respond = (): Encoded => this.#responses.range(response, group, revision, context);
     const bytes = response.kvs.length === 1 ? bytesOf(response) : 0;
-    return (bytes > limits.largeMessageBytes ? context.memory?.grow(bytes)?.then(answer) : undefined) ?? answer();
+    return (bytes > limits.largeMessageBytes ? context.memory?.grow(bytes)?.then(respond) : undefined) ?? respond();
   }
 
-  /** Linearizable, by this member's replica: its leader tells up to where that must have applied the log. */
-  #confirmed(
+  /** Linearizable read from this member's replica, after a ReadIndex request to the partition's leader. */
+  #readLinearizable(
     group: GroupHandle,
     replica: ReplicaView,
     request: RangeRequest,
@@ -115,25 +125,26 @@ export class Reads {
   ): Encoded {
     return atNewest(this.#services.revisions, () => group.readIndex()).then(
       (revision) => {
-        if (replica.isGone) return this.#elsewhere(group, request, routes, ageMsMax, context);
+        if (replica.isGone) return this.#forwardToLeader(group, request, routes, ageMsMax, context);
         this.#checkRoutes(routes);
         if (ageMsMax !== LINEARIZABLE) this.#shown.note(routes, [group], Math.max(revision, replica.store.revision));
-        return this.#here(group, request, revision, context);
+        return this.#readLocal(group, request, revision, context);
       },
       (error) => {
-        if (errors.replicaGone.is(error)) return this.#elsewhere(group, request, routes, ageMsMax, context);
+        if (errors.replicaGone.is(error)) return this.#forwardToLeader(group, request, routes, ageMsMax, context);
         throw error;
       },
     );
   }
 
-  /** By this member's replica, which has applied everything up to `closed`. */
-  #here(group: GroupHandle, request: RangeRequest, closed: number, context: CallContext): Encoded {
+  /** Reads from this member's replica, which has applied every write up to revision `closed`. */
+  #readLocal(group: GroupHandle, request: RangeRequest, closed: number, context: CallContext): Encoded {
     const { store } = group;
-    // Taken before the read: the answer must show everything at or below the header's revision.
+    // Taken before the read, because the response must include every write at or below the header's revision.
     const revision = Math.max(closed, store.revision);
     const { memory } = context;
-    // Even the fast way may read large values from the disk, synchronously.
+    // Defer the read if this event-loop tick has used its budget: even the fast path may read large values from disk
+    // synchronously.
     if (memory?.isTickSpent === true && !this.#grantedBytes.has(context)) {
       return this.#inNextTick(group, request, closed, context);
     }
@@ -142,9 +153,10 @@ export class Reads {
     const fast = isQueued ? undefined : store.rangeFast(request);
     if (fast !== undefined && (fast.kvs.length < 2 || bytesOf(fast) <= limits.smallCallBytes)) {
       const granted = fast.kvs.length === 1 ? this.#chargeValue(fast, context) : undefined;
-      // The value is not kept while the call waits: a thousand calls may each have read another one.
+      // Drop the value while waiting for memory and read it again later: a thousand waiting requests could each hold a
+      // different one.
       if (granted !== undefined) return granted.then(() => this.range(request, context));
-      return this.#answers.range(fast, group, revision, context);
+      return this.#responses.range(fast, group, revision, context);
     }
     const { routes } = this.#services.router;
     const replica = ReplicaView.of(group);
@@ -153,27 +165,30 @@ export class Reads {
       if (hasWaited) this.#checkRoutes(routes);
       if (hasWaited && replica?.isGone !== false) throw errors.misrouted();
       const cached = hasWaited || isQueued ? store.rangeFast(request) : fast;
-      if (cached !== undefined) return this.#answer(cached, group, Math.max(revision, store.revision), context);
-      return this.#answers.rangeFrom((take) => store.range(request, take), group, revision, context);
+      if (cached !== undefined) return this.#encodeRange(cached, group, Math.max(revision, store.revision), context);
+      return this.#responses.rangeFrom((take) => store.range(request, take), group, revision, context);
     };
-    const answer = isInKeyOrder(request)
-      ? this.#inTurn(context, [request], scan, { concurrentMin: STREAMED_SCANS })
-      : this.#inTurn(context, [request], scan);
+    const response = isInKeyOrder(request)
+      ? this.#withMemoryLimit(context, [request], scan, { concurrentMin: STREAMED_SCANS })
+      : this.#withMemoryLimit(context, [request], scan);
     hasWaited = true;
-    return answer;
+    return response;
   }
 
-  /** Deferred reads keep their order, so that a small one waits only for the large ones that came before it. */
+  /**
+   * Defers a read to the next event-loop tick. Deferred reads keep their order, so a small one waits only for large
+   * ones that arrived earlier.
+   */
   async #inNextTick(group: GroupHandle, request: RangeRequest, closed: number, context: CallContext) {
     const { router, runtime } = this.#services;
     const { routes } = router;
     const replica = ReplicaView.of(group);
     await new Promise<void>((resolve) => runtime.timers.defer(resolve));
-    // A second read index would send it to the end of the queue.
+    // A read that is already confirmed skips a second ReadIndex, which would move it to the end of the queue.
     const isConfirmed = ageMsMaxOf(request.serializable, context) === LINEARIZABLE && replica?.isGone === false;
     if (!isConfirmed) return this.range(request, context);
     this.#checkRoutes(routes);
-    return this.#here(group, request, closed, context);
+    return this.#readLocal(group, request, closed, context);
   }
 
   #chargeValue(found: RangeResponse, context: CallContext): Promise<void> | undefined {
@@ -186,24 +201,27 @@ export class Reads {
     return memory?.grow(missing)?.then(() => void this.#grantedBytes.set(context, bytes));
   }
 
-  /** By the partition's leader: this member has no replica. */
-  #elsewhere(group: GroupHandle, request: RangeRequest, routes: Routes, ageMsMax: number, context: CallContext) {
+  /** Forwards the read to the partition's leader, because this member has no replica. */
+  #forwardToLeader(group: GroupHandle, request: RangeRequest, routes: Routes, ageMsMax: number, context: CallContext) {
     const read = () => group.reader.range(request);
     const forward = async () => {
       const { response, revision } = await atNewest(this.#services.revisions, read, shownBy);
       this.#checkRoutes(routes);
       if (ageMsMax !== LINEARIZABLE) this.#shown.note(routes, [group], revision);
-      return this.#answer(response, group, revision, context);
+      return this.#encodeRange(response, group, revision, context);
     };
-    return this.#inTurn(context, [request], forward, { isStalled: () => lacksLeader(group) });
+    return this.#withMemoryLimit(context, [request], forward, { isStalled: () => lacksLeader(group) });
   }
 
-  /** H5: the groups that were asked have applied what they knew when they were asked, and with it other rules. */
+  /**
+   * H5: throws misrouted if the routes are outdated. Catching up with the groups for a read may also have applied new
+   * routing rules.
+   */
   #checkRoutes(routes: Routes): void {
     if (!this.#services.router.isCurrent(routes)) throw errors.misrouted();
   }
 
-  /** One that only reads. Not through the log: what changes nothing needs no entry, and a serializable one no quorum. */
+  /** Serves a read-only transaction. It needs no log entry, and no quorum if it is serializable. */
   async txn(request: TxnRequest, context: CallContext): Promise<Uint8Array> {
     const { config, router } = this.#services;
     checkTxn(request, config.maxTxnOps);
@@ -213,14 +231,16 @@ export class Reads {
     const groupsBy: GroupsBy = (by) => groupsOf(by, request, false);
     const snapshot = () => this.#snapshot(routes, groups, ageMsMax, revisionNamed(request), groupsBy);
     const read = (now: ReadSnapshot) =>
-      this.#inTurn(context, rangesOf(request), async () => {
+      this.#withMemoryLimit(context, rangesOf(request), async () => {
         const response = await evaluateReads(bounded(router, now, context.memory), request);
-        return this.#answers.encode(TxnResponse, response, groups[0] as GroupHandle, now.revision);
+        return this.#responses.encode(TxnResponse, response, groups[0] as GroupHandle, now.revision);
       });
     return (await readAt(snapshot, read)).response;
   }
 
-  /** As ReadSnapshots.of, also while routing rules change; by `routes` the keys lie in `groups`. */
+  /**
+   * Like `ReadSnapshots.of`, but also correct while routing rules change. `groups` hold the keys according to `routes`.
+   */
   #snapshot(
     routes: Routes,
     groups: readonly GroupHandle[],
@@ -228,10 +248,10 @@ export class Reads {
     named: number,
     groupsBy: GroupsBy,
   ): ReadSnapshot | Promise<ReadSnapshot> {
-    // H5: a second attempt comes later, and this node may have applied a change since.
+    // H5: on a retry, this node may have applied a routing change since the first attempt.
     if (routes !== this.#services.router.routes) throw errors.misrouted();
-    const isTold = ageMsMax !== LINEARIZABLE && areClosedRevisionsUsable(routes, groups);
-    let snapshot = this.#snapshots.of(groups, isTold ? ageMsMax : LINEARIZABLE, named);
+    const mayReadLocally = ageMsMax !== LINEARIZABLE && areClosedRevisionsUsable(routes, groups);
+    let snapshot = this.#snapshots.of(groups, mayReadLocally ? ageMsMax : LINEARIZABLE, named);
     if (!(snapshot instanceof Promise) && this.#shown.goesBack(routes, groups, snapshot.revision, groupsBy)) {
       snapshot = this.#snapshots.of(groups, LINEARIZABLE, named);
     }
@@ -242,7 +262,7 @@ export class Reads {
         return now;
       });
     }
-    // H6: this node's own state may be from before a change. Then the keys may have lain elsewhere.
+    // H6: the local snapshot may predate a routing change, so also read the partitions that held the keys then.
     const holders = snapshot.revision >= routes.view.pastUntil ? [] : routes.holdersSince(snapshot.revision);
     if (holders.some((group) => !groups.includes(group))) {
       return this.#snapshot(routes, [...new Set([...groups, ...holders])], ageMsMax, named, groupsBy);
@@ -252,7 +272,10 @@ export class Reads {
   }
 }
 
-/** How old an answer may be, in ms. A bound holds for serializable reads, too. Throws badStaleness. */
+/**
+ * Returns the maximum staleness of a response, in ms. A bound in the metadata also applies to serializable reads.
+ * Throws badStaleness.
+ */
 function ageMsMaxOf(serializable: boolean, { metadata }: CallContext): number {
   const given = metadata.get(MAX_STALENESS_MS);
   if (given === undefined) return serializable ? SERIALIZABLE : LINEARIZABLE;

@@ -1,4 +1,4 @@
-// Responses whose size is unknown until they have been read: the worst case decides how many are produced at a time.
+// Limits the concurrency of reads whose response size is unknown in advance, based on their worst-case size.
 
 import type { GroupHandle } from '../multiraft/types.js';
 import { NO_NODE } from '../raft/types.js';
@@ -7,7 +7,7 @@ import type { CallContext } from '../rpc/handlers.js';
 import type { MemoryBudget, MemoryHold } from '../rpc/memory-budget.js';
 import type { NodeServices } from './node-services.js';
 
-/** However large the data, one caller may have this many in progress. */
+/** One caller may have at least this many reads in progress, however large the data is. */
 const CONCURRENT_MIN = 3;
 
 interface Span {
@@ -16,7 +16,10 @@ interface Span {
   readonly countOnly?: boolean;
 }
 
-/** The most that a read of `span` can return. The size of a partition without a replica here is unknown. */
+/**
+ * Estimates the most bytes that a read of the span can return. A partition without a local replica has an unknown size
+ * and counts as `maxRequestBytes`.
+ */
 export function rangeBytesMax({ router, config }: NodeServices, { rangeEnd, limit = 0, countOnly }: Span): number {
   if (countOnly === true) return 0;
   let stored = 0;

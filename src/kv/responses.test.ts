@@ -31,36 +31,36 @@ function encode(shared: LongAnswers, response: RangeResponse, caller = context()
   );
 }
 
-describe('the answer to a range', () => {
+describe('a range response', () => {
   it.each([
-    ['nothing', 0, 0],
+    ['no keys', 0, 0],
     ['a few keys', 10, 100],
     ['many keys', 30_000, 20],
     ['long values', 5, 1_000_000],
-  ])('of %s is what its codec makes of it, over gRPC and as JSON', async (_what, count, valueBytes) => {
+  ])('with %s matches the generated codec, over gRPC and as JSON', async (_what, count, valueBytes) => {
     const caller = context();
     const response = { header: undefined, kvs: kvs(count, valueBytes), more: count > 10, count: 2 * count };
-    const answer = await encode({ timers: realTimers }, response, caller);
+    const encoded = await encode({ timers: realTimers }, response, caller);
     const expected = Buffer.concat([HEADER, RangeResponse.encode(response)]);
-    expect(answer instanceof LongMessage).toBe(expected.length > 64 * 1024);
-    const pieces = answer instanceof LongMessage ? answer.pieces : [answer];
+    expect(encoded instanceof LongMessage).toBe(expected.length > 64 * 1024);
+    const pieces = encoded instanceof LongMessage ? encoded.pieces : [encoded];
     expect(Buffer.concat(pieces).equals(expected)).toBe(true);
     const type = messagesOf('/etcdserverpb.KV/Range').response;
     expect([...jsonOfPieces(type, pieces)].join('') === [...jsonOf(type, expected)].join('')).toBe(true);
-    if (answer instanceof LongMessage) {
-      expect(answer.bytes).toBe(expected.length);
-      expect(caller.memory.bytes).toBeGreaterThan(answer.bytes / 2);
+    if (encoded instanceof LongMessage) {
+      expect(encoded.bytes).toBe(expected.length);
+      expect(caller.memory.bytes).toBeGreaterThan(encoded.bytes / 2);
     }
   });
 
-  it('leaves others their turns while it is made', async () => {
-    let turns = 0;
-    const timers = { ...realTimers, defer: (fn: () => void) => realTimers.defer(() => ++turns && fn()) };
+  it('yields to the event loop while it is encoded', async () => {
+    let yields = 0;
+    const timers = { ...realTimers, defer: (fn: () => void) => realTimers.defer(() => ++yields && fn()) };
     await encode({ timers }, { header: undefined, kvs: kvs(100, 100_000), more: false, count: 100 });
-    expect(turns).toBeGreaterThan(15);
+    expect(yields).toBeGreaterThan(15);
   });
 
-  it('waits for memory, and alone may exceed the budget', async () => {
+  it('waits for memory, and may exceed the budget if it is the only one', async () => {
     const budget = new MemoryBudget(1_800_000, realTimers);
     const response = { header: undefined, kvs: kvs(20, 100_000), more: false, count: 20 };
     const [first, second] = [context(budget), context(budget)];
@@ -71,12 +71,12 @@ describe('the answer to a range', () => {
     expect(await waiting).toBeInstanceOf(LongMessage);
   });
 
-  it('is given up when its caller has gone', async () => {
+  it('is abandoned when the caller cancels', async () => {
     const shared = { timers: realTimers };
     const caller = context();
-    const answer = encode(shared, { header: undefined, kvs: kvs(100, 100_000), more: false, count: 0 }, caller);
+    const encoded = encode(shared, { header: undefined, kvs: kvs(100, 100_000), more: false, count: 0 }, caller);
     caller.cancel();
-    await expect(answer).rejects.toThrow('context canceled');
+    await expect(encoded).rejects.toThrow('context canceled');
     expect(caller.memory.bytes).toBe(0);
   });
 });

@@ -1,5 +1,5 @@
-// The answers of this member: their header, and ranges, which are encoded while they are read. What is long is neither kept as
-// objects nor copied together, and others have their turn while it is made.
+// Encodes response headers and range responses. A large range is encoded while it is read: it is neither held as
+// objects nor concatenated, and the encoder yields to the event loop between slices.
 
 import type { KeyValue } from '../../proto/gen/kv.js';
 import { RangeResponse, ResponseHeader, TxnResponse } from '../../proto/gen/rpc.js';
@@ -15,13 +15,13 @@ import { encodeLongTxn, isLong } from './encode-txn.js';
 import type { NodeServices } from './node-services.js';
 
 type Message = Uint8Array | LongMessage;
-/** An answer that is encoded, or will be. */
+/** An encoded response, or a promise of one. */
 export type Encoded = Message | Promise<Message>;
 
-/** Two identifiers of at most ten bytes and two numbers of at most eight, each with its tag. */
+/** Two IDs of at most ten bytes and two numbers of at most eight, each with its tag. */
 const HEADER_BYTES_MAX = 2 * 11 + 2 * 9;
 
-/** A response that carries a header, which is added here. */
+/** A response message with a header field. */
 interface WithHeader {
   header?: ResponseHeader | undefined;
 }
@@ -29,7 +29,7 @@ interface WithHeader {
 export class Answers implements LongAnswers {
   readonly timers: Timers;
   readonly #services: Pick<NodeServices, 'clusterId' | 'memberId' | 'router' | 'revisions'>;
-  /** The encoded identifiers: the same in every header. */
+  /** The encoded cluster ID and member ID, which are the same in every header. */
   readonly #identity: Uint8Array;
 
   constructor(services: Pick<NodeServices, 'clusterId' | 'memberId' | 'router' | 'revisions' | 'runtime'>) {
@@ -50,25 +50,28 @@ export class Answers implements LongAnswers {
     return { clusterId, memberId, revision, raftTerm: group.leadership.term };
   }
 
-  /** Of an answer that is about no key. */
+  /** The header for a response that does not involve any key. */
   headerNow(): ResponseHeader {
     return this.header(this.#services.router.main, this.revision);
   }
 
-  /** Of a partition's answer: it may be behind what the cluster has handed out; with one partition both are the same. */
+  /**
+   * Raises a partition's revision to the newest one that this node knows, because a partition can lag behind the
+   * cluster. With a single partition the two are equal.
+   */
   newest(revision: number): number {
     return this.#services.revisions === undefined ? revision : Math.max(revision, this.revision);
   }
 
   /**
-   * What this node has answered with is part of what it knows: so its next linearizable answer is about no older revision,
-   * whatever partition that is of (C1).
+   * C1: records a revision that this node returns, so that its next linearizable response, from any partition, has no
+   * lower revision.
    */
   #learn(revision: number): void {
     this.#services.revisions?.learn(revision);
   }
 
-  /** A whole message whose only field is the header, number 1. */
+  /** Encodes a complete message that contains only the header (field 1). */
   message(group: GroupHandle, revision: number): Buffer {
     this.#learn(revision);
     const out = Buffer.allocUnsafe(2 + HEADER_BYTES_MAX);
@@ -88,7 +91,7 @@ export class Answers implements LongAnswers {
     return out.subarray(0, at);
   }
 
-  /** Encodes `response` with the header put before it; what `response.header` holds is left out. */
+  /** Encodes `response` with a new header. `response.header` is ignored. */
   encode<T extends WithHeader>(codec: Codec<T, T>, response: T, group: GroupHandle, revision: number): Uint8Array {
     const txn = codec.name === TxnResponse.name ? (response as unknown as TxnResponse) : undefined;
     if (txn !== undefined && isLong(txn)) return encodeLongTxn({ ...txn, header: this.header(group, revision) });
@@ -98,7 +101,7 @@ export class Answers implements LongAnswers {
     return codec.encodeTo(body, writer).finish();
   }
 
-  /** To a range. */
+  /** Encodes a range response that is already in memory. */
   range(response: RangeResponse, group: GroupHandle, revision: number, context: CallContext): Encoded {
     if (isShort(response)) return this.encode(RangeResponse, response, group, revision);
     return new RangeAnswer(this, context).from(
@@ -107,39 +110,39 @@ export class Answers implements LongAnswers {
     );
   }
 
-  /** To a range whose keys `read` gives to `take` as it finds them. */
+  /** Encodes a range response incrementally: `read` passes keys to `take` as it finds them. */
   rangeFrom(
     read: (take: TakeKeys) => Promise<RangeResponse>,
     group: GroupHandle,
     revision: number,
     context: CallContext,
   ): Encoded {
-    const answer = new RangeAnswer(this, context);
-    return answer.from(
-      () => read(answer.take),
+    const encoder = new RangeAnswer(this, context);
+    return encoder.from(
+      () => read(encoder.take),
       ({ header }) => this.message(group, Math.max(header?.revision ?? 0, revision)),
     );
   }
 }
 
-/** The first piece; each is twice as long as the one before it, up to the last number. */
+/** Size of the first output buffer. Each further one is twice as large, up to PIECE_BYTES_MAX. */
 const PIECE_BYTES_MIN = 4 * 1024;
 const PIECE_BYTES_MAX = 256 * 1024;
-/** Encoded in one turn of the event loop. */
+/** Bytes that are encoded per event-loop tick. */
 const SLICE_BYTES = 128 * 1024;
-/** An answer up to here is one piece: to copy it costs less than to hold it apart. */
+/** A response up to this size is concatenated into one buffer, which is cheaper than keeping separate pieces. */
 const WHOLE_BYTES_MAX = 64 * 1024;
-/** `kvs` of a RangeResponse. */
+/** The tag of `RangeResponse.kvs`. */
 const KVS_TAG = 0x12;
-/** `more` and `count`. */
+/** Maximum encoded size of the fields `more` and `count`. */
 const TAIL_BYTES_MAX = 2 + 9;
 
-/** What the long answers to all callers share. */
+/** Dependencies that the encoders of all large responses share. */
 export interface LongAnswers {
   readonly timers: Timers;
 }
 
-/** Whether it is encoded in less than a slice. */
+/** Whether the response is small enough, or has few enough keys, to be encoded in one step. */
 function isShort({ kvs }: RangeResponse): boolean {
   if (kvs.length < 2) return true;
   let bytes = 0;
@@ -154,7 +157,7 @@ export class RangeAnswer {
   readonly #shared: LongAnswers;
   readonly #memory: MemoryHold | undefined;
   readonly #pieces: Uint8Array[] = [];
-  /** Of the pieces. */
+  /** Total size of `#pieces`. */
   #bytes = 0;
   #piece: Buffer = Buffer.alloc(0);
   #end = 0;
@@ -162,19 +165,22 @@ export class RangeAnswer {
   #heldBytes = 0;
   /** Pending while the memory budget has not granted the last piece. */
   #granted: Promise<void> | undefined;
-  /** Of the turn that has begun. */
+  /** Bytes that may still be encoded in the current event-loop tick. */
   #leftBytes = SLICE_BYTES;
-  #isGone = false;
+  #isCancelled = false;
 
   constructor(shared: LongAnswers, context: CallContext) {
     this.#shared = shared;
     this.#memory = context.memory;
     context.onCancel(() => {
-      this.#isGone = true;
+      this.#isCancelled = true;
     });
   }
 
-  /** `read` gives keys to `take`, and the rest of the answer back; `header` is encoded after that. */
+  /**
+   * Encodes the response. `read` passes keys to `take` and returns the rest of the response; `header` is called after
+   * that.
+   */
   async from(
     read: () => RangeResponse | Promise<RangeResponse>,
     header: (read: RangeResponse) => Buffer,
@@ -182,7 +188,7 @@ export class RangeAnswer {
     try {
       const response = await read();
       if (response.kvs.length > 0) await this.take(response.kvs);
-      this.#checkCaller();
+      this.#throwIfCancelled();
       return this.#finish(header(response), response);
     } catch (error) {
       this.#memory?.add(-this.#heldBytes);
@@ -190,7 +196,7 @@ export class RangeAnswer {
     }
   }
 
-  /** Keys of the answer, in their order. Resolves when more may come. */
+  /** Encodes the next keys, in order. If it returns a promise, the reader must await it before passing more. */
   readonly take = (kvs: readonly KeyValue[]): Promise<void> | undefined => {
     const end = this.#slice(kvs, 0);
     return end === kvs.length && this.#granted === undefined ? undefined : this.#rest(kvs, end);
@@ -205,9 +211,12 @@ export class RangeAnswer {
     }
   }
 
-  /** Up to where the turn is over. */
+  /**
+   * Encodes keys until this tick's budget is used or memory must be awaited. Returns the index of the first key not
+   * encoded.
+   */
   #slice(kvs: readonly KeyValue[], from: number): number {
-    this.#checkCaller();
+    this.#throwIfCancelled();
     let at = from;
     for (; at < kvs.length && this.#leftBytes > 0 && this.#granted === undefined; at++) {
       const kv = kvs[at] as KeyValue;
@@ -243,9 +252,9 @@ export class RangeAnswer {
     if (this.#granted === undefined) held();
   }
 
-  /** Nobody waits for what is read from here on. */
-  #checkCaller(): void {
-    if (this.#isGone) throw errors.contextCanceled();
+  /** Throws if the caller has cancelled, so that the read stops. */
+  #throwIfCancelled(): void {
+    if (this.#isCancelled) throw errors.contextCanceled();
   }
 
   #finish(header: Buffer, { more, count }: RangeResponse): Uint8Array | LongMessage {

@@ -1,27 +1,31 @@
-// A change of routing lets a read ask more partitions than before, and one of them may be closed less far here. So that the same
-// read does not show an older state then, this remembers how far partitions have been shown (H8 of docs/design/rules.md).
+// Keeps stale reads monotonic across routing changes (rule H8 of docs/design/rules.md). After a change, a read may
+// involve an additional partition whose closed revision on this node is lower. To detect that, this file remembers the
+// highest revision returned for each partition.
 
 import type { GroupHandle } from '../multiraft/types.js';
 import type { Routes } from '../placement/types.js';
 
-/** The partitions that one read asks, by any routes. */
+/** Returns the partitions that a given read involves under `routes`. */
 export type GroupsBy = (routes: Routes) => readonly GroupHandle[];
 
-/** What reads were shown while these routes were the current ones. */
+/** The highest revisions that reads returned while `routes` were current. */
 interface Shown {
   readonly routes: Routes;
   readonly revisions: Map<GroupHandle, number>;
   highest: number;
 }
 
-/** Closed revisions catch up within two heartbeat intervals, and a change has two steps. */
+/**
+ * How many versions of the routes are remembered. Few are needed: closed revisions catch up within two heartbeat
+ * intervals, and a change has two steps.
+ */
 const ROUTES_MAX = 8;
 
 export class ShownRevisions {
-  /** The newest first. */
+  /** Newest routes first. */
   #shown: readonly Shown[] = [];
 
-  /** A read that allows an old answer shows `groups` at `revision`. `routes` are the current ones. */
+  /** Records that a serializable or bounded-staleness read returns `groups` at `revision`. `routes` must be current. */
   note(routes: Routes, groups: readonly GroupHandle[], revision: number): void {
     let shown = this.#shown[0];
     if (shown?.routes !== routes) {
@@ -32,13 +36,16 @@ export class ShownRevisions {
     for (const group of groups) if (revision > (shown.revisions.get(group) ?? 0)) shown.revisions.set(group, revision);
   }
 
-  /** Whether a read of `groups` asked not all of them by earlier routes, and may have been shown more than `revision` then. */
+  /**
+   * Whether serving the read at `revision` could go back in time: under earlier routes it did not involve all of
+   * `groups`, and may have returned a higher revision.
+   */
   goesBack(routes: Routes, groups: readonly GroupHandle[], revision: number, groupsBy: GroupsBy): boolean {
     return this.#shown.some((shown) => {
       if (shown.routes === routes || shown.highest <= revision) return false;
-      const then = groupsBy(shown.routes);
-      if (then.length === 0 || groups.every((group) => then.includes(group))) return false;
-      return then.every((group) => (shown.revisions.get(group) ?? 0) > revision);
+      const earlierGroups = groupsBy(shown.routes);
+      if (earlierGroups.length === 0 || groups.every((group) => earlierGroups.includes(group))) return false;
+      return earlierGroups.every((group) => (shown.revisions.get(group) ?? 0) > revision);
     });
   }
 }

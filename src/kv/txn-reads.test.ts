@@ -16,20 +16,20 @@ const reading = (count: number): TxnRequest =>
   TxnRequest.decode(TxnRequest.encode({ success: [{ requestTxn: { failure: Array(count).fill(range) } }] }));
 
 describe('a transaction', () => {
-  it('that writes may read everything once, and nobody looks; not again and again', async () => {
+  it('that writes may read all data once without being measured, but not many times', async () => {
     expect(checkReads(router, reading(1), true)).toBeUndefined();
     expect(checkReads(router, reading(3), false)).toBeUndefined();
     await expect(checkReads(router, reading(3), true)).rejects.toThrow('split the transaction');
     await expect(checkReads(router, reading(9), false)).rejects.toThrow('split the transaction');
   });
 
-  it('may read many short ranges', async () => {
+  it('may read many small ranges', async () => {
     const short = { ...group, store: { ...group.store, range: async () => ({ ...found, kvs: [] }) } };
     const few = { ...router, routes: { forRange: () => [short] } } as unknown as Router;
     await checkReads(few, reading(1_000), true);
   });
 
-  it('that only reads has a bound for its answer', async () => {
+  it('that is read-only has a limit on its response size', async () => {
     const snapshot = bounded(router, { revision: 1, range: async () => found });
     const read = async (): Promise<void> => {
       for (let i = 0; i < 13; i++) await snapshot.range(reading(1) as never);

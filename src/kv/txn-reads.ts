@@ -1,6 +1,6 @@
-// How much transactions read. One may name a range again and again. Whoever applies it reads each of them before anything else
-// goes on, and every replica keeps the answer of one that may be repeated. What is in the log is applied for ever: so it is looked
-// at before.
+// Limits how much a transaction reads, since it can name the same range many times. Applying it blocks the replica
+// until all ranges are read, and with an idempotency key every replica stores the response. A logged entry must always
+// be applied, so the check happens before the proposal.
 
 import { RangeRequest, type RangeResponse, type TxnRequest } from '../../proto/gen/rpc.js';
 import { toName } from '../bytes.js';
@@ -13,19 +13,22 @@ import type { Router } from '../placement/types.js';
 import type { MemoryHold } from '../rpc/memory-budget.js';
 import type { ReadSnapshot } from '../txn/read-snapshots.js';
 
-/** Ranges and keys of which nobody asks how long they are: programs have fewer, and the answer would take time. */
-const RANGES_FREE = 8;
-const KEYS_FREE = 400;
-/** What it takes to read nothing. */
+/**
+ * Up to this many ranges and keys are accepted without measuring their size. Typical transactions have fewer, and
+ * measuring takes time.
+ */
+const UNMEASURED_RANGES_MAX = 8;
+const UNMEASURED_KEYS_MAX = 400;
+/** The fixed cost charged for each read, even an empty one. */
 const READ_BYTES = 1_024;
 
-/** The objects of a key-value. */
+/** Memory overhead of the objects for one key-value. */
 const KV_BYTES = 300;
 
 export const bytesOf = ({ kvs }: RangeResponse): number =>
   kvs.reduce((sum, { key, value }) => sum + key.length + value.length, READ_BYTES);
 
-/** What a transaction may read: its conditions, and the ranges of both branches. */
+/** All ranges that a transaction may read: those of its compares and of both branches. */
 export const rangesOf = ({ compare, success, failure }: TxnRequest): RangeRequest[] => [
   ...compare.map(({ key, rangeEnd }) => ({ ...RangeRequest.empty(), key, rangeEnd })),
   ...[...success, ...failure].flatMap(({ requestRange, requestTxn }) =>
@@ -33,22 +36,23 @@ export const rangesOf = ({ compare, success, failure }: TxnRequest): RangeReques
   ),
 ];
 
-/** Of all that this member holds. */
+/** Total size of this member's partition replicas. */
 const storedBytes = ({ groups }: Pick<Router, 'groups'>): number =>
   groups.reduce((sum, { isHere, store }) => sum + (isHere ? store.sizeBytes : 0), 0);
 
 /**
- * Of a transaction that writes: undefined where it reads little enough, else a promise that tells, and rejects with readsTooMuch. It may
- * read everything once. `isKept`: its answer is.
+ * Checks the reads of a write transaction, which may read all stored data once. Returns undefined if they are clearly
+ * small enough; otherwise a promise that measures them and rejects with readsTooMuch. `isKept`: whether the response is
+ * stored as an idempotency record.
  */
 export function checkReads(router: Router, request: TxnRequest, isKept: boolean): Promise<void> | undefined {
   const reads = spansOf(request).filter(({ isPut }) => !isPut);
   const ranges = reads.filter(({ rangeEnd }) => !isSingle(rangeEnd)).length;
-  if (ranges === 0 && reads.length <= KEYS_FREE) return undefined;
+  if (ranges === 0 && reads.length <= UNMEASURED_KEYS_MAX) return undefined;
   const stored = storedBytes(router);
   const bytesMax = Math.max(limits.txnAnswerBytesMax, isKept ? Math.min(stored, limits.longAnswersBytesMax) : stored);
-  const isShort = ranges * stored <= bytesMax || (ranges <= RANGES_FREE && !isKept);
-  return isShort && reads.length <= KEYS_FREE ? undefined : measure(router, reads, bytesMax);
+  const isShort = ranges * stored <= bytesMax || (ranges <= UNMEASURED_RANGES_MAX && !isKept);
+  return isShort && reads.length <= UNMEASURED_KEYS_MAX ? undefined : measure(router, reads, bytesMax);
 }
 
 async function measure({ routes }: Router, reads: readonly Span[], bytesMax: number): Promise<void> {
@@ -68,7 +72,7 @@ async function measure({ routes }: Router, reads: readonly Span[], bytesMax: num
   }
 }
 
-/** What can not be read is for the transaction itself to find out. */
+/** Returns the size of a range in one partition. Read errors are ignored; the transaction itself reports them. */
 async function lengthIn({ isHere, store, reader }: GroupHandle, range: RangeRequest): Promise<number> {
   try {
     return bytesOf(isHere ? await store.range(range) : (await reader.range(range)).response);
@@ -78,8 +82,8 @@ async function lengthIn({ isHere, store, reader }: GroupHandle, range: RangeRequ
 }
 
 /**
- * Of one that only reads: `snapshot`, which throws readsTooMuch where the answer would become too long. `memory` is charged
- * with what is read, and with its encoding.
+ * Wraps the snapshot of a read-only transaction so that it throws readsTooMuch if the response grows too large.
+ * `memory` is charged for the data and for its encoding.
  */
 export function bounded(router: Router, snapshot: ReadSnapshot, memory?: MemoryHold): ReadSnapshot {
   let left = Math.max(limits.longAnswersBytesMax, storedBytes(router));

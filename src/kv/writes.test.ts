@@ -11,10 +11,10 @@ const given = (key: string, settled?: string) =>
   });
 
 describe('idempotency-key', () => {
-  it('names a write', () => {
+  it('is parsed into a write ID', () => {
     expect(writeIdOf({ metadata: new Map() })).toBeUndefined();
     expect(given('order 12')).toEqual({ name: '=order 12', number: 0, settled: 0, user: '', isolated: false });
-    // Without word of others it is no number.
+    // Without the settled number, a numeric suffix is just part of the name.
     expect(given('order.12')).toEqual({ name: '=order.12', number: 0, settled: 0, user: '', isolated: false });
     expect(given('a.b.12', '11')).toEqual({ name: '.a.b', number: 12, settled: 11, user: '', isolated: false });
   });
@@ -31,7 +31,7 @@ describe('idempotency-key', () => {
     ['a.3', '-1'],
     ['a.3', ''],
     ['.3', '1'],
-  ])('may not be %j, settled %j', (key, settled) => {
+  ])('is rejected if it is %j with settled number %j', (key, settled) => {
     expect(() => given(key, settled)).toThrow('idempotency-key must have 1 to 128');
   });
 });

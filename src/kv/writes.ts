@@ -1,4 +1,5 @@
-// Puts, deletes and transactions, over the whole cluster: checked, routed to their partitions, proposed, answered.
+// Serves puts, deletes and transactions: validates the request, routes it to its partitions, proposes it, and encodes
+// the response.
 
 import { OnceWrite, type WriteId } from '../../proto/gen/answers.js';
 import {
@@ -29,36 +30,38 @@ import {
   spansOf,
 } from '../mvcc/eval/request-checks.js';
 import { type ApplyResult, CommandKind } from '../mvcc/types.js';
-import { groupsOf } from '../placement/routing/router.js';
-import type { Router, Routes } from '../placement/types.js';
+import type { Routes } from '../placement/types.js';
 import type { CallContext } from '../rpc/handlers.js';
 import { revisionNamed } from '../txn/evaluation.js';
 import { type Touched, throttleWrite } from '../txn/move-throttle.js';
 import type { NodeServices } from './node-services.js';
 import { isReadOnly } from './read-txn.js';
 import type { Reads } from './reads.js';
+import { groupsOfTxn, WHOLE_NUMBER } from './request-helpers.js';
 import type { Answers, Encoded } from './responses.js';
 import { checkReads } from './txn-reads.js';
 
-/** What a lease is reckoned to take (etcd's figure). */
+export { groupsOfTxn };
+
+/** Bytes that a lease counts against the space quota, as in etcd. */
 export const LEASE_COST_BYTES = 64;
 
 /**
- * `leftMs`: how long a write may take. It is given when the write is routed again; else the caller's deadline says it. Each
- * rejects with misrouted where nothing has happened because the routing rules have changed.
+ * The write handlers. `leftMs` is the remaining time; it is passed on a retry, and otherwise derived from the caller's
+ * deadline. Each handler rejects with misrouted if the write had no effect because the routing rules changed.
  */
 export class Writes {
   readonly #services: NodeServices;
-  readonly #answers: Answers;
-  /** For transactions that only read. */
+  readonly #responses: Answers;
+  /** Serves read-only transactions. */
   readonly #reads: Pick<Reads, 'txn'>;
-  /** All that this member may have a replica of. */
+  /** The system group and all partitions. */
   readonly #groups: readonly GroupHandle[];
   #raising: Promise<void> | undefined;
 
   constructor(services: NodeServices, answers: Answers, reads: Pick<Reads, 'txn'>) {
     this.#services = services;
-    this.#answers = answers;
+    this.#responses = answers;
     this.#reads = reads;
     const { groups, system } = services.router;
     this.#groups = [...new Set([system, ...groups])];
@@ -81,13 +84,16 @@ export class Writes {
     return this.#propose(group, command, leasesOfPut(request), context, leftMs).then((result) => {
       if (result.error !== undefined) return this.#failed(result.error);
       const { response } = result;
-      invariant(response.kind === 'put', 'a put was answered by something else');
-      if (response.put.prevKv === undefined) return this.#answers.message(group, result.revision);
-      return this.#answers.encode(PutResponse, response.put, group, result.revision);
+      invariant(response.kind === 'put', 'a put returned a response of the wrong kind');
+      if (response.put.prevKv === undefined) return this.#responses.message(group, result.revision);
+      return this.#responses.encode(PutResponse, response.put, group, result.revision);
     });
   }
 
-  /** Leases may need the partition's consent first. */
+  /**
+   * Proposes a write. If it uses leases, it goes through the lessor, which may first have to register them with the
+   * partition.
+   */
   #propose(
     group: GroupHandle,
     [kind, payload]: ReturnType<typeof commandOf>,
@@ -100,7 +106,10 @@ export class Writes {
     return fence === 0 ? group.propose(kind, payload, leftMs) : group.propose(kind, payload, leftMs, 0, { fence });
   }
 
-  /** U6: the request may have waited since it was admitted, so it is checked by the table whose fence it carries. */
+  /**
+   * U6: returns the authorization fence for a write. The request may have waited since its admission, so it is checked
+   * again against the user table that the fence comes from.
+   */
   #fenceFor(context: CallContext): number {
     const { auth, router } = this.#services;
     if (auth.enabled) auth.reauthorize(context);
@@ -110,21 +119,21 @@ export class Writes {
   readonly deleteRange = (request: DeleteRangeRequest, context: CallContext, leftMs = timeLeft(context)): Encoded => {
     checkDelete(request);
     const [group, ...others] = this.#services.router.routes.forWrite(request.key, request.rangeEnd);
-    invariant(group !== undefined, 'a range lies in no partition');
+    invariant(group !== undefined, 'no partition owns the range');
     this.#checkSize(context);
     this.#throttle([request]);
-    if (others.length > 0) return this.#deleteOver([group, ...others], request, context, leftMs);
+    if (others.length > 0) return this.#deleteAcrossPartitions([group, ...others], request, context, leftMs);
     const command = commandOf(CommandKind.deleteRange, context, group, this.#isolatesUsers);
     return this.#propose(group, command, NO_LEASES, context, leftMs).then((result) => {
       if (result.error !== undefined) throw result.error;
       const { response } = result;
-      invariant(response.kind === 'deleteRange', 'a delete was answered by something else');
-      return this.#answers.encode(DeleteRangeResponse, response.deleteRange, group, result.revision);
+      invariant(response.kind === 'deleteRange', 'a delete returned a response of the wrong kind');
+      return this.#responses.encode(DeleteRangeResponse, response.deleteRange, group, result.revision);
     });
   };
 
-  /** As a transaction of this one operation. */
-  async #deleteOver(
+  /** Runs a cross-partition delete as a transaction with one operation. */
+  async #deleteAcrossPartitions(
     groups: readonly GroupHandle[],
     requestDeleteRange: DeleteRangeRequest,
     context: CallContext,
@@ -133,8 +142,8 @@ export class Writes {
     const request = TxnRequest.encode({ success: [{ requestDeleteRange }] });
     const { response, revision } = await this.#execute(groups, request, context, leftMs);
     const deleted = response.responses[0]?.responseDeleteRange;
-    invariant(deleted !== undefined, 'a delete was answered by something else');
-    return this.#answers.encode(DeleteRangeResponse, deleted, groups[0] as GroupHandle, revision);
+    invariant(deleted !== undefined, 'a delete returned a response of the wrong kind');
+    return this.#responses.encode(DeleteRangeResponse, deleted, groups[0] as GroupHandle, revision);
   }
 
   readonly txn = (request: TxnRequest, context: CallContext, leftMs?: number): Encoded => {
@@ -153,7 +162,7 @@ export class Writes {
 
   #txn(groups: readonly GroupHandle[], request: TxnRequest, context: CallContext, leftMs = timeLeft(context)): Encoded {
     const [group, ...others] = groups as [GroupHandle, ...GroupHandle[]];
-    if (others.length > 0) return this.#txnOver(groups, request, context, leftMs);
+    if (others.length > 0) return this.#txnAcrossPartitions(groups, request, context, leftMs);
     const command = commandOf(CommandKind.txn, context, group, this.#isolatesUsers);
     const propose = (timeoutMs: number) => this.#propose(group, command, leasesOf(request), context, timeoutMs);
     const { transactions } = this.#services;
@@ -161,15 +170,15 @@ export class Writes {
     return (mayBeBehind ? this.#atNewestRevision(propose, leftMs) : propose(leftMs)).then((result) => {
       if (result.error !== undefined) return this.#failed(result.error);
       const { response } = result;
-      invariant(response.kind === 'txn', 'a txn was answered by something else');
-      return this.#answers.encode(TxnResponse, response.txn, group, result.revision);
+      invariant(response.kind === 'txn', 'a txn returned a response of the wrong kind');
+      return this.#responses.encode(TxnResponse, response.txn, group, result.revision);
     });
   }
 
   /**
-   * C4: a partition compares a requested revision with that of its own last entry, and other partitions may have acknowledged
-   * higher ones. A rejected entry changes no key but raises the partition to its own revision, which was taken after the request
-   * came. The second result is therefore final.
+   * C4: proposes again after a futureRevision error. A partition compares a requested revision with that of its own
+   * last entry, but other partitions may have acknowledged higher ones. The rejected entry changes no key, yet advances
+   * the partition to a revision assigned after the request arrived, so the second result is final.
    */
   async #atNewestRevision(propose: (timeoutMs: number) => Promise<ApplyResult>, leftMs: number): Promise<ApplyResult> {
     const { clock } = this.#services.runtime;
@@ -178,7 +187,7 @@ export class Writes {
     return errors.futureRevision.is(result.error) ? propose(Math.max(1, giveUpMs - clock.monotonicMs())) : result;
   }
 
-  async #txnOver(
+  async #txnAcrossPartitions(
     groups: readonly GroupHandle[],
     request: TxnRequest,
     context: CallContext,
@@ -191,7 +200,8 @@ export class Writes {
       this.#execute(groups, context.raw, context, timeoutMs, routes.view.rank).then(
         (answer) => ({ answer, error: undefined }),
         (error) => {
-          // H9, for coordinators of earlier releases: `wanted` holds for one table only.
+          // H9, for coordinators of earlier releases: `wanted` is valid only for the routing table that it was computed
+          // from.
           const isStale = errors.leaseNotFound.is(error) && !router.isCurrent(routes);
           return { answer: undefined, error: isStale ? errors.misrouted() : error };
         },
@@ -199,12 +209,12 @@ export class Writes {
     const isWithLeases = wanted.some(({ leases }) => leases.length > 0);
     const { answer, error } = await (isWithLeases ? lessor.attempt(wanted, leftMs, execute) : execute(leftMs));
     if (answer === undefined) throw error;
-    return this.#answers.encode(TxnResponse, answer.response, groups[0] as GroupHandle, answer.revision);
+    return this.#responses.encode(TxnResponse, answer.response, groups[0] as GroupHandle, answer.revision);
   }
 
   #execute(groups: readonly GroupHandle[], request: Uint8Array, context: CallContext, timeoutMs: number, rank = 0) {
     const { transactions } = this.#services;
-    invariant(transactions !== undefined, 'several partitions without transactions over them');
+    invariant(transactions !== undefined, 'a cross-partition write has no transaction coordinator');
     const id = writeIdOf(context, this.#isolatesUsers);
     return transactions.execute(groups, request, timeoutMs, id, rank, this.#fenceFor(context));
   }
@@ -223,37 +233,43 @@ export class Writes {
     if (raw.length > this.#services.config.maxRequestBytes) throw errors.requestTooLarge();
   }
 
-  // ---- the space quota: a member that would pass it raises the NOSPACE alarm, and all refuse writes until it is disarmed ----
+  // ---- space quota: a member that would exceed it raises the NOSPACE alarm, and all members reject writes until it is
+  // disarmed ----
 
   /**
-   * Undefined: a write of `bytes` may go ahead. Else a promise that tells, and rejects with noSpace or corrupt. What other
-   * members hold their leaders know.
+   * Returns undefined if a write of `bytes` may proceed at once; otherwise a promise that resolves if it may, or
+   * rejects with noSpace or corrupt. Only local replicas are checked here; the leaders of other partitions check
+   * theirs.
    */
   admit(bytes: number): Promise<void> | undefined {
     const { store } = this.#services.router.system;
-    if (store.alarms.length > 0 || exceedsQuota(this.#groups, bytes)) return this.#decide(bytes);
+    if (store.alarms.length > 0 || exceedsQuota(this.#groups, bytes)) return this.#admitSlowly(bytes);
     return undefined;
   }
 
-  async #decide(bytes: number): Promise<void> {
+  async #admitSlowly(bytes: number): Promise<void> {
     const { system } = this.#services.router;
-    // Alarms lie in one log and writes in others: one that was disarmed before this call must not count.
+    // Alarms and writes are in different logs, so catch up first: an alarm that was disarmed before this request must
+    // not reject it.
     if (system.store.alarms.length > 0) await system.readIndex();
     if (system.store.hasAlarm(AlarmType.NOSPACE)) throw errors.noSpace();
     if (corruptionStopsWrites(system.store.alarms, system.store.memberTable.incarnation)) throw errors.corrupt();
     if (!exceedsQuota(this.#groups, bytes)) return;
-    await this.#raise();
+    await this.#raiseNoSpaceAlarm();
     throw errors.noSpace();
   }
 
-  /** The error of an applied write; the first that found no space raises the alarm. */
+  /** Throws the error of an applied write, after raising the NOSPACE alarm if the error is noSpace. */
   async #failed(error: RpcError): Promise<never> {
-    if (errors.noSpace.is(error)) await this.#raise();
+    if (errors.noSpace.is(error)) await this.#raiseNoSpaceAlarm();
     throw error;
   }
 
-  /** Unless that is under way or done. A failure is left to the next write that finds no space. */
-  #raise(): Promise<void> {
+  /**
+   * Raises the NOSPACE alarm unless it is active or being raised. After a failure, the next write that exceeds the
+   * quota retries.
+   */
+  #raiseNoSpaceAlarm(): Promise<void> {
     const { router, memberId, runtime } = this.#services;
     if (router.system.store.hasAlarm(AlarmType.NOSPACE)) return Promise.resolve();
     const request = { action: AlarmAction.ACTIVATE, memberID: memberId, alarm: AlarmType.NOSPACE };
@@ -270,13 +286,16 @@ export class Writes {
   }
 }
 
-/** Nothing is proposed, or proposed again, when the caller has stopped waiting for it. */
+/**
+ * The timeout of a write. It is capped by the caller's deadline, so nothing is proposed or retried after the caller has
+ * stopped waiting.
+ */
 const timeLeft = ({ deadlineMs }: CallContext): number =>
   deadlineMs === undefined ? limits.requestTimeoutMs : Math.min(deadlineMs, limits.requestTimeoutMs);
 
 /**
- * `handle`, run again when it is refused because the routing rules or the permissions have changed on its way. Its caller does not
- * notice, unless the request is no longer permitted.
+ * Wraps `handle` so that it is retried if the routing rules or permissions changed while the request was in flight. The
+ * caller notices only if the request is no longer permitted.
  */
 export function rerouted<Req>(
   { rerouting, router, runtime }: Pick<NodeServices, 'rerouting' | 'router' | 'runtime'>,
@@ -286,7 +305,7 @@ export function rerouted<Req>(
     const giveUpMs = runtime.clock.monotonicMs() + timeLeft(context);
     const leftMs = (): number => giveUpMs - runtime.clock.monotonicMs();
     for (let last = error; ; ) {
-      // U6: this member may not have applied the change yet.
+      // U6: this member may not have applied the permission change yet.
       if (errors.authRevisionOld.is(last)) await router.system.readIndex(leftMs());
       try {
         return await rerouting.run(async (ms) => handle(request, context, ms), Math.max(1, leftMs()));
@@ -310,18 +329,14 @@ export function rerouted<Req>(
   };
 }
 
-/** The groups of a transaction that has been checked. One that touches nothing belongs to the first. */
-export function groupsOfTxn({ groups, routes }: Router, request: TxnRequest, writes: boolean): readonly GroupHandle[] {
-  if (groups.length === 1) return groups;
-  const touched = groupsOf(routes, request, writes);
-  return touched.length > 0 ? touched : groups.slice(0, 1);
-}
-
 /** Whether a group owns the key now, or will after any later page of a pending move. */
 const mayOwn = (routes: Routes, group: GroupHandle, key: Uint8Array): boolean =>
   routes.forKey(key) === group || (routes.view.table.moving && routes.view.next.partitionOf(key) === group.id);
 
-/** The leases that a transaction may attach keys to, each once; with `includes`, by puts of those keys only. */
+/**
+ * The distinct leases that a transaction may attach keys to. If `includes` is given, only puts of keys that it accepts
+ * count.
+ */
 function leasesOf(request: TxnRequest, includes?: (key: Uint8Array) => boolean): readonly bigint[] {
   const found = new Set<bigint>();
   for (const put of putsOf(request)) {
@@ -331,14 +346,12 @@ function leasesOf(request: TxnRequest, includes?: (key: Uint8Array) => boolean):
   return found.size === 0 ? NO_LEASES : [...found];
 }
 
-// ---- writes that may be repeated ----
+// ---- idempotency keys ----
 
 const KEY = /^[\x20-\x7e]{1,128}$/;
 const NUMBERED = /^(.+)\.([1-9]\d{0,14})$/;
-/** In the metadata of a call. */
-export const WHOLE_NUMBER = /^\d{1,15}$/;
 
-/** What the metadata of a call says about that; undefined without a key. Throws badIdempotencyKey. */
+/** Parses the idempotency key in a request's metadata. Returns undefined if there is none. Throws badIdempotencyKey. */
 export function writeIdOf(
   { metadata, user = '' }: Pick<CallContext, 'metadata' | 'user'>,
   isolated = false,
@@ -347,7 +360,7 @@ export function writeIdOf(
   if (key === undefined) return undefined;
   if (!KEY.test(key)) throw errors.badIdempotencyKey();
   const settled = metadata.get(IDEMPOTENCY_SETTLED);
-  // Its own name: somebody else's numbers may look the same.
+  // The `=` prefix separates plain keys from numbered ones, which could otherwise have the same name.
   if (settled === undefined) return { name: `=${key}`, number: 0, settled: 0, user, isolated };
   const [, name, number] = NUMBERED.exec(key) ?? [];
   if (name === undefined || !WHOLE_NUMBER.test(settled) || Number(settled) >= Number(number)) {
@@ -356,7 +369,10 @@ export function writeIdOf(
   return { name: `.${name}`, number: Number(number), settled: Number(settled), user, isolated };
 }
 
-/** The log entry of a write, as the client sent it. Throws tooManyAnswers where its partition has no room for its answer. */
+/**
+ * Builds the log entry of a write from the client's raw request. Throws tooManyAnswers if the partition cannot store
+ * another idempotency record.
+ */
 function commandOf(
   kind: CommandKind,
   context: CallContext,

@@ -3,10 +3,10 @@
 
 import type { NodeConfig } from '../config.js';
 import { removeFolder, temporaryFolder } from '../disk/os/temporary-folder.js';
-import { limits } from '../limits.js';
 import { freePorts } from '../net/free-ports.js';
 import { createFront } from '../net/listener/listener.js';
 import { type Node, startNode } from './node.js';
+import { createNodeConfig } from './node-config.js';
 import { createRealRuntime } from './real-runtime.js';
 
 export interface EmbeddedOptions {
@@ -51,9 +51,6 @@ function check(options: EmbeddedOptions): void {
     if (!isValid) throw new RangeError(`${name} is ${String(value)}: give ${minimum} or more`);
   }
 }
-
-const HEARTBEATS_PER_ELECTION = 10;
-const SNAPSHOT_COUNT = 10_000;
 
 export class EmbeddedCluster implements AsyncDisposable {
   readonly #slots: readonly NodeSlot[];
@@ -154,29 +151,17 @@ function slotsOf(count: number, ports: readonly number[], folder: string, option
     endpoint: client.slice('http://'.length),
     node: undefined,
     ended: Promise.resolve(),
-    config: {
+    config: createNodeConfig({
       name,
       dataDir: `${folder}/${name}`,
       clusterToken: folder,
       initialCluster,
-      initialClusterState: 'new',
       listenPeerUrls: [peer],
-      advertisePeerUrls: [peer],
       listenClientUrls: [client],
-      advertiseClientUrls: [client],
-      listenMetricsUrls: [],
       partitions,
       ...(replicationFactor === undefined ? {} : { replicationFactor }),
-      heartbeatMs: electionMs / HEARTBEATS_PER_ELECTION,
       electionMs,
-      preVote: true,
-      snapshotCount: SNAPSHOT_COUNT,
-      quotaBytes: 0,
-      maxTxnOps: limits.txnOpsMax,
-      maxRequestBytes: limits.requestBytesMax,
-      autoCompaction: { mode: 'off' },
-      watchProgressIntervalMs: limits.watchProgressIntervalMs,
       unsafeNoFsync: true,
-    },
+    }),
   }));
 }

@@ -1,8 +1,9 @@
 // Assembles the real implementations of all ports.
 
+import type { NodeConfig } from '../config.js';
 import { RealDisk } from '../disk/real-disk.js';
 import { GrpcNetwork } from '../net/peer/network.js';
-import type { TlsIdentity } from '../net/tls/credentials.js';
+import { TlsIdentity } from '../net/tls/credentials.js';
 import { EventLoop } from '../runtime/event-loop.js';
 import { type LogDestination, openLogOutputs } from '../runtime/logging/log-output.js';
 import type { LogRotation } from '../runtime/logging/log-rotation.js';
@@ -51,4 +52,17 @@ export function createRealRuntime(options: RealRuntimeOptions): Runtime {
     logger,
     workload,
   };
+}
+
+/** The options of a runtime that a node's configuration does not determine. */
+export type RuntimeOptions = Omit<RealRuntimeOptions, 'electionMs' | 'peerTls' | 'unsafeNoFsync'>;
+
+/** Creates a real runtime that matches `config`. Rejects with ConfigError if the peer TLS files are unusable. */
+export async function openRuntime(config: NodeConfig, options: RuntimeOptions): Promise<Runtime> {
+  return createRealRuntime({
+    ...options,
+    electionMs: config.electionMs,
+    peerTls: config.peerTls && (await TlsIdentity.open(config.peerTls)),
+    unsafeNoFsync: config.unsafeNoFsync,
+  });
 }

@@ -8,6 +8,7 @@ import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
 import { ROOT } from '../harness/paths.js';
+import { namesIn, RELEASED } from './released.js';
 
 const run = promisify(execFile);
 /** Runs a command and returns both stdout and stderr, where warnings appear. */
@@ -29,6 +30,22 @@ async function use({ Client, RpcError }, { startCluster }, { KV, grpc }) {
   client.close();
   await cluster.close();
 }
+
+// Starts a member twice on the same data directory. Each run prints what the previous one wrote.
+async function serve({ Client }, { createFront, createNodeConfig, openRuntime, startNode }, dataDir) {
+  const urls = ['http://127.0.0.1:0'];
+  const config = createNodeConfig({ dataDir, listenClientUrls: urls, listenPeerUrls: urls });
+  for (const run of ['first', 'second']) {
+    const runtime = await openRuntime(config, { logLevel: 'error', logDestination: 'stderr' });
+    const node = await startNode(config, runtime, { createFront });
+    await node.ready;
+    const client = new Client({ endpoints: node.clientAddresses });
+    console.log(String((await client.kv.get('run'))?.value));
+    await client.kv.put('run', run);
+    client.close();
+    await node.stop();
+  }
+}
 `;
 
 const FILES = {
@@ -36,11 +53,14 @@ const FILES = {
 import * as library from 'hexkeep';
 import * as embedded from 'hexkeep/embedded';
 import * as bare from 'hexkeep/grpc';
+import * as server from 'hexkeep/server';
 ${USE}
 await use(library, embedded, bare);
+await serve(library, server, 'esm-data');
 `,
   'use.cjs': `${USE}
-use(require('hexkeep'), require('hexkeep/embedded'), require('hexkeep/grpc'));
+use(require('hexkeep'), require('hexkeep/embedded'), require('hexkeep/grpc'))
+  .then(() => serve(require('hexkeep'), require('hexkeep/server'), 'cjs-data'));
 `,
 };
 
@@ -48,19 +68,34 @@ const TYPED = `
 import { Client, type KeyValue, op, when } from 'hexkeep';
 import { type EmbeddedCluster, startCluster } from 'hexkeep/embedded';
 import { grpc, KV } from 'hexkeep/grpc';
-import { type Node, startNode } from 'hexkeep/server';
+import { createFront, createNodeConfig, type Node, openRuntime, startNode } from 'hexkeep/server';
 
 export async function use(cluster: EmbeddedCluster): Promise<KeyValue | undefined> {
   const client = new Client({ endpoints: cluster.endpoints });
   const limits = await client.kv.getJson<{ perDriver: number }>('limits');
   await client.kv.txn().if(when.missing('a')).do(op.put('a', String(limits?.perDriver))).commit();
   new KV('a:1', grpc.credentials.createInsecure()).range({ key: Buffer.from('a') }, (_, answer) => answer?.kvs[0]?.value);
-  // @ts-expect-error A number is no value.
+  // @ts-expect-error A number is not a valid value.
   await client.kv.put('a', 20);
   return client.kv.get('a');
 }
-export const others: [typeof startCluster, typeof startNode, Node?] = [startCluster, startNode];
+export const start: () => Promise<EmbeddedCluster> = startCluster;
+
+export async function serve(dataDir: string, urls: string[]): Promise<Node> {
+  // @ts-expect-error The listen URLs are required.
+  createNodeConfig({ dataDir });
+  const config = createNodeConfig({ dataDir, listenClientUrls: urls, listenPeerUrls: urls, electionMs: 500 });
+  return startNode(config, await openRuntime(config, { logLevel: 'warn', logDestination: 'stderr' }), { createFront });
+}
 `;
+
+/** Imports every released export under an alias, so that the compiler reports any that is missing. */
+const RELEASED_IMPORTS = Object.entries(RELEASED.exports)
+  .map(([entry, { values, types }], i) => {
+    const names = namesIn(`${values} ${types}`).map((name) => `${name} as ${name}${i}`);
+    return `import type { ${names.join(', ')} } from '${entry}';\n`;
+  })
+  .join('');
 
 const RESOLUTIONS = [
   ['node16', 'node16', 'use.mts', 'use.cts'],
@@ -86,7 +121,7 @@ async function install(name: string, source: string): Promise<[project: string, 
 async function expectUsable(project: string): Promise<void> {
   for (const [file, text] of Object.entries(FILES)) {
     writeFileSync(join(project, file), text);
-    expect([file, await output(project, process.execPath, file)]).toEqual([file, '{"b":1} true\n']);
+    expect([file, await output(project, process.execPath, file)]).toEqual([file, '{"b":1} true\nundefined\nfirst\n']);
   }
 }
 
@@ -122,7 +157,7 @@ describe('the package', () => {
         join(ROOT, 'node_modules', types === 'node' ? '@types/node' : types),
         join(project, 'node_modules', types === 'node' ? '@types/node' : types),
       );
-    for (const file of ['use.mts', 'use.cts']) writeFileSync(join(project, file), TYPED);
+    for (const file of ['use.mts', 'use.cts']) writeFileSync(join(project, file), RELEASED_IMPORTS + TYPED);
     const tsc = join(ROOT, 'node_modules', '.bin', 'tsc');
     for (const [module, moduleResolution, ...files] of RESOLUTIONS) {
       const options = [
@@ -150,7 +185,7 @@ describe('the package', () => {
     await output(repository, 'git', 'init', '-q');
     await output(repository, 'git', 'add', '-A');
     const author = ['-c', 'user.name=test', '-c', 'user.email=test@localhost'];
-    await output(repository, 'git', ...author, 'commit', '-q', '-m', 'As it is');
+    await output(repository, 'git', ...author, 'commit', '-q', '-m', 'Snapshot of the working tree');
     const [project, log] = await install('git', `git+file://${repository}`);
     expect(log).not.toMatch(/warn/i);
     await expectUsable(project);

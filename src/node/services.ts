@@ -1,0 +1,133 @@
+// Creates the services of a node on top of its open Raft groups.
+
+import { Auth } from '../auth/auth.js';
+import { minTtlSeconds, type NodeConfig } from '../config.js';
+import type { DataDirectory } from '../data-directory/data-directory.js';
+import type { NodeServices } from '../kv/node-services.js';
+import { createKeyMover } from '../lease/key-mover.js';
+import { createLessor } from '../lease/lessor.js';
+import { limits } from '../limits.js';
+import type { MultiRaft } from '../multiraft/host.js';
+import { LogVersion } from '../multiraft/log-version.js';
+import type { Group } from '../multiraft/replica/group.js';
+import { hasCaughtUp, votesWhereNeeded } from '../placement/members/joining.js';
+import { Membership } from '../placement/members/membership.js';
+import { followRules, RuleChanges } from '../placement/migration/rule-changes.js';
+import { Placement } from '../placement/placement.js';
+import { failuresTolerated } from '../placement/replicas/failure-tolerance.js';
+import { createRouter, Rerouting } from '../placement/routing/router.js';
+import { Growth } from '../placement/splits/growth.js';
+import { type Revisions, Sequencer } from '../sequencer/sequencer.js';
+import { Transactions } from '../txn/coordinator.js';
+import { createWatchHub } from '../watch/hub.js';
+import { VersionPolicy } from './version-policy.js';
+
+export interface ServicesOptions {
+  readonly config: NodeConfig;
+  readonly data: DataDirectory;
+  readonly host: MultiRaft;
+  /** The groups of all partitions. */
+  readonly groups: readonly Group[];
+  readonly system: Group;
+  /** The client of the sequencer. Undefined with a single partition. */
+  readonly revisions: Revisions | undefined;
+  /** Called for each component that must be closed when the node stops, in order of creation. Returns its argument. */
+  readonly register: <T extends { close(): void }>(component: T) => T;
+}
+
+/**
+ * Also returns the full `Membership`, which the node notifies of its own removal.
+ * Constructors start timers and register listeners, so changing their order changes what a simulation seed replays.
+ */
+export function createServices(options: ServicesOptions): { services: NodeServices; membership: Membership } {
+  const { config, data, host, groups, system, revisions, register } = options;
+  const { runtime } = data;
+  const { clusterId, memberId: self, grows } = data.identity;
+  const fail = (error: unknown): void => host.fail(error);
+  if (revisions !== undefined) new Sequencer({ system, seen: host.seen, fail });
+  const router = createRouter(groups, system, host.seen);
+  revisions?.follow(router);
+  for (const group of groups) followRules(group, groups.length);
+  const watch = register(
+    createWatchHub({
+      router,
+      runtime,
+      known: revisions && (() => revisions.known),
+      progressIntervalMs: config.watchProgressIntervalMs,
+    }),
+  );
+  const transactions = revisions && register(new Transactions({ groups, system, router, revisions, runtime }));
+  const lessor = register(
+    createLessor({ router, runtime, minTtlSeconds: minTtlSeconds(config), transactions, revisions }),
+  );
+  const versions = new VersionPolicy(host, system, self);
+  const auth = register(
+    new Auth({
+      system,
+      partitions: { groups, exists: (partition): boolean => placement.existing.has(partition) },
+      self,
+      clusterId,
+      config,
+      runtime,
+      understands: (id) => versions.supports(id, LogVersion.users),
+    }),
+  );
+  versions.enforceMinimum();
+  const isPossible = (): boolean => versions.canMoveKeys();
+  const supportsHolders = (): boolean => versions.canRecordHolders();
+  const mover = transactions && createKeyMover({ transactions, lessor, isPossible, supportsHolders });
+  const isConnected = (id: bigint): boolean => host.peer(id)?.up === true;
+  const placement = register(
+    new Placement({
+      groups,
+      system,
+      owners: () => router.routes.view.owners,
+      self,
+      runtime,
+      intervalMs: config.heartbeatMs,
+      fail,
+      grows,
+      replicationFactor: config.replicationFactor,
+      replaceAfterMs: config.replaceAfterMs ?? limits.replaceAfterMsDefault,
+      isConnected,
+    }),
+  );
+  const { creator } = placement;
+  register(new RuleChanges({ groups, system, runtime, mover, creator }));
+  if (grows && config.autoSplit !== false && creator !== undefined)
+    register(new Growth({ router, creator, self, runtime, isConnected }));
+  const membership = new Membership({
+    system,
+    self,
+    runtime,
+    strict: config.strictReconfigCheck ?? true,
+    learnersMax: config.learnersMax ?? limits.learnersMax,
+    connectedSinceMs: (id) => {
+      const peer = host.peer(id);
+      return peer?.up === true ? peer.upSinceMs : undefined;
+    },
+    hasCaughtUp: (id) => hasCaughtUp(router, placement.operations, id),
+    votes: (id) => votesWhereNeeded(router, id),
+    kick: () => placement.kick(),
+  });
+  const services: NodeServices = {
+    clusterId,
+    memberId: self,
+    config,
+    runtime,
+    router,
+    rerouting: new Rerouting(router, runtime),
+    revisions,
+    transactions,
+    watch,
+    lessor,
+    auth,
+    understands: (id) => versions.supports(id, LogVersion.limits),
+    membership,
+    placement: placement.operations,
+    hasGroup: (partition) => placement.existing.has(partition),
+    failuresTolerated: () => failuresTolerated(router, (id) => id === self || isConnected(id)),
+    diskBytes: () => data.usedBytes(),
+  };
+  return { services, membership };
+}

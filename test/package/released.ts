@@ -1,0 +1,21 @@
+// The public names of the released commit 36151dd. Names may be added to the package, but none of these may disappear.
+
+import { readFileSync } from 'node:fs';
+
+interface Released {
+  /** By entry point. `types` are the exports that exist only in TypeScript. */
+  readonly exports: Readonly<Record<string, { readonly values: string; readonly types: string }>>;
+  readonly protos: string;
+  readonly programs: string;
+  /** Includes aliases. */
+  readonly kvdFlags: string;
+  readonly kvdObsoleteFlags: string;
+  readonly kvctlGlobalFlags: string;
+  /** The flags of each command, including those of its group. */
+  readonly kvctlCommands: Readonly<Record<string, string>>;
+}
+
+/** Each string is a space-separated list of names. */
+export const RELEASED: Released = JSON.parse(readFileSync(new URL('released.json', import.meta.url), 'utf8'));
+
+export const namesIn = (list: string): string[] => list.split(' ').filter((name) => name !== '');
