@@ -9,7 +9,7 @@ import { limits } from '../../src/limits.js';
 import { createFront } from '../../src/net/listener/listener.js';
 import { TlsIdentity } from '../../src/net/tls/credentials.js';
 import { type Node, startNode } from '../../src/node/node.js';
-import { createRealRuntime } from '../../src/node/real-runtime.js';
+import { openRuntime } from '../../src/node/real-runtime.js';
 import { RotatingFile } from '../../src/runtime/logging/rotating-file.js';
 import { securityWarnings, toAuditSettings, toLogSettings, toNodeConfig } from './config.js';
 import { fatalLine } from './fatal.js';
@@ -85,15 +85,12 @@ async function serve(settings: Settings, env: NodeJS.ProcessEnv, warnings: strin
   const signalled = untilSignal();
   await checkClientTls(config);
   await lowerMergingThread();
-  const runtime = createRealRuntime({
+  const runtime = await openRuntime(config, {
     isProxied: process.env['grpc_proxy'] !== undefined,
     logLevel: log.level,
     logDestination: log.outputs,
     logRotation: log.rotation,
     logFormat: log.format,
-    electionMs: config.electionMs,
-    peerTls: config.peerTls && (await TlsIdentity.open(config.peerTls)),
-    unsafeNoFsync: config.unsafeNoFsync,
   });
   const { logger } = runtime;
   for (const warning of [...warnings.splice(0), ...securityWarnings(settings, config)]) logger.warn({}, warning);

@@ -41,8 +41,6 @@ import { groupsOfTxn, WHOLE_NUMBER } from './request-helpers.js';
 import type { Answers, Encoded } from './responses.js';
 import { checkReads } from './txn-reads.js';
 
-export { groupsOfTxn };
-
 /** Bytes that a lease counts against the space quota, as in etcd. */
 export const LEASE_COST_BYTES = 64;
 

@@ -3,8 +3,8 @@
 
 import { AuthService } from '../../../proto/gen/auth.js';
 import { KVService, type PutRequest, type TxnRequest } from '../../../proto/gen/rpc.js';
+import { groupsOfTxn } from '../../kv/request-helpers.js';
 import { lacksLeader, rangeBytesMax, UnknownResponses } from '../../kv/response-bounds.js';
-import { groupsOfTxn } from '../../kv/writes.js';
 import { limits } from '../../limits.js';
 import { Turnstile } from '../../rpc/fair-queue.js';
 import { type CallContext, LongMessage, type RpcMethod, type ServerStream } from '../../rpc/handlers.js';
