@@ -2,6 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
+import { importCycles } from './architecture/cycles.js';
 import { check, checkErrors, forbidden, LAYERS } from './architecture/rules.js';
 import { scan } from './architecture/scan.js';
 
@@ -41,6 +42,10 @@ describe('the sources', () => {
   it('take every RpcError from the error tables', () => {
     const programs = files.filter((path) => /^(src|cli)\//.test(path) && !isTest(path));
     expect(programs.flatMap((path) => checkErrors(path, read(path)))).toEqual([]);
+  });
+
+  it('have no import cycles', () => {
+    expect(importCycles(new Map(files.map((path) => [path, read(path)])))).toEqual([]);
   });
 
   it(`have at most ${LINES_MAX} lines a file`, () => {
@@ -140,5 +145,23 @@ describe('the rules', () => {
   it('report the line of a violation', () => {
     expect(check('src/raft/a.ts', '/*\n\n*/\nconst x = `\n`;\nMath.random();')[0]).toMatch(/^src\/raft\/a\.ts:6: /);
     expect(check('src/raft/a.ts', "\n\nimport 'node:fs';")[0]).toMatch(/^src\/raft\/a\.ts:3: /);
+  });
+});
+
+describe('the cycle check', () => {
+  const cyclesOf = (...texts: string[]): string[] => importCycles(new Map(texts.map((text, i) => [`${i}.ts`, text])));
+
+  it.each([
+    "import { x } from './0.js';",
+    "import type { X } from './0.js';",
+    "export * from './0.js';",
+    "await import('./0.js');",
+    "type X = import('./0.js').X;",
+  ])('finds a cycle that is closed by %s', (last) => {
+    expect(cyclesOf("import './1.js';", "import './2.js';", last)).toEqual(['0.ts -> 1.ts -> 2.ts -> 0.ts']);
+  });
+
+  it('accepts two paths to the same file', () => {
+    expect(cyclesOf("import './1.js'; import './2.js';", "import './2.js';", '')).toEqual([]);
   });
 });
