@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { Code, decodeError, errors, RpcError, toldOf } from './errors.js';
+import { Code, decodeError, errors, RpcError, statusOfError } from './errors.js';
 
 /** The table entries that have a fixed message. */
 const known = Object.entries(errors).flatMap(([name, kind]) => ('is' in kind ? [{ name, kind }] : []));
@@ -19,13 +19,13 @@ describe('errors', () => {
     (character) => {
       const text = `the prefix "${character.repeat(100_000)}" is too long`;
       for (const error of [new RpcError(Code.invalidArgument, text), new Error(text)]) {
-        const { message } = toldOf(error);
+        const { message } = statusOfError(error);
         expect(message).toMatch(
           new RegExp(`^the prefix "${character}+\\[... \\d+ bytes omitted ...\\]${character}+" is too long$`, 'u'),
         );
         expect(Buffer.byteLength(message)).toBeLessThan(2_000);
       }
-      expect(toldOf(new RpcError(Code.invalidArgument, text)).code).toBe(Code.invalidArgument);
+      expect(statusOfError(new RpcError(Code.invalidArgument, text)).code).toBe(Code.invalidArgument);
     },
   );
 
@@ -41,10 +41,10 @@ describe('errors', () => {
 // Changing one of these messages breaks clusters and clients that mix releases.
 describe('messages that other releases match', () => {
   it.each([
-    [errors.rightsChanged, 'hexkeep: the rights of the user have changed: ask again'],
+    [errors.permissionsChanged, 'hexkeep: the rights of the user have changed: ask again'],
     [errors.unnumbered, 'hexkeep: that write came without its revision'],
     [errors.replicaGone, 'hexkeep: this member holds no copy of the partition: ask again'],
-    [errors.restGone, 'hexkeep: the rest of that answer is gone: read again'],
+    [errors.rangeCursorGone, 'hexkeep: the rest of that answer is gone: read again'],
     [errors.misrouted, 'hexkeep: by the routing rules those keys lie elsewhere'],
     [
       errors.keysMoving,

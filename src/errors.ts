@@ -30,7 +30,7 @@ export interface ErrorStatus {
 }
 
 /** Converts any thrown value to the status for the response. Anything but an RpcError gets the code Unknown. */
-export function toldOf(error: unknown): ErrorStatus {
+export function statusOfError(error: unknown): ErrorStatus {
   if (!(error instanceof RpcError)) {
     return { code: Code.unknown, message: truncated(error instanceof Error ? error.message : String(error)) };
   }
@@ -60,7 +60,7 @@ export interface TlsNames {
 }
 
 /** Node's messages for failed TLS handshakes, each with an explanation in which "it" is the server. */
-const TLS_TROUBLES: readonly (readonly [RegExp, (names: TlsNames, detail: string) => string])[] = [
+const TLS_EXPLANATIONS: readonly (readonly [RegExp, (names: TlsNames, detail: string) => string])[] = [
   [/certificate has expired/, () => 'its certificate has expired: it needs a new one'],
   [/certificate is not yet valid/, () => 'its certificate is not valid yet: is a clock wrong?'],
   [
@@ -88,8 +88,8 @@ const TLS_TROUBLES: readonly (readonly [RegExp, (names: TlsNames, detail: string
 ];
 
 /** Explains a TLS error message. Returns undefined if `text` is not a known TLS error. */
-export function tlsTrouble(text: string, names: TlsNames): string | undefined {
-  for (const [pattern, meaning] of TLS_TROUBLES) {
+export function explainTlsError(text: string, names: TlsNames): string | undefined {
+  for (const [pattern, meaning] of TLS_EXPLANATIONS) {
     const match = pattern.exec(text);
     if (match !== null) return meaning(names, match[1] ?? '');
   }

@@ -8,7 +8,7 @@ export const limits = {
   /** Default of --max-request-bytes, as in etcd. A larger request is rejected with `request is too large`. */
   requestBytesMax: 1.5 * MiB,
   /** Bytes that one transaction may read. A read-only transaction may read more if the member stores more than this. */
-  longAnswersBytesMax: 512 * MiB,
+  txnReadBytesMax: 512 * MiB,
   /** Upper bound for the default of --memory-budget-bytes, which is derived from the memory available to the process. */
   memoryBudgetBytesDefaultMax: 768 * MiB,
   /** The smallest allowed value of --memory-budget-bytes. */
@@ -37,11 +37,11 @@ export const limits = {
   /** Requests in flight on one connection while the member is overloaded; further requests are rejected immediately. */
   overloadedCallsMax: 1_000,
   /** Minimum time budget per event-loop iteration for reading from busy connections. Each connection is read at least once. */
-  readingTurnMs: 10,
+  readBudgetMs: 10,
   /** Requests in flight on one pipeline; at this number the server applies backpressure. */
   pipelinedCallsMax: 20_000,
   /** A pipeline yields to the event loop after starting requests for this long. */
-  pipelineTurnMs: 20,
+  pipelineYieldMs: 20,
   /** Bytes of pipelined responses that are batched into one message; a larger response gets its own message. */
   pipelineMessageBytes: 64 * KiB,
   /** How often the server checks the deadlines of pipelined requests. Clients enforce their deadlines themselves. */
@@ -55,14 +55,14 @@ export const limits = {
   /** Default of --quota-backend-bytes, as in etcd. */
   quotaBytesDefault: 2 * 1024 * MiB,
   /** Load shedding: a request is rejected immediately if it has waited, or is expected to wait, for this fraction of its timeout. */
-  lateShare: 0.5,
+  shedTimeoutFraction: 0.5,
   /** Load shedding rejects a write only if at least this many proposals are pending in its partition. */
   proposalsQueueMin: 256,
   /**
    * Client writes that one node may have appended to a partition's log and not yet completed; further writes wait. The window
    * grows beyond this when the latency between members is high.
    */
-  proposalsPlacedMax: 1_000,
+  proposalWindowMin: 1_000,
   /**
    * With several partitions and a busy leader, client writes are batched in rounds. This is the longest wait for a round, before
    * each of a write's two steps.
@@ -89,61 +89,61 @@ export const limits = {
    * A partition leader repeats its request for revisions after this long without a response. Reads of the partition may wait
    * meanwhile.
    */
-  revisionAskTimeoutMs: 200,
+  revisionRetryMs: 200,
   /** The timeout of one request to the sequencer; the retry goes to the current leader. */
   revisionCallTimeoutMs: 2_000,
   /**
    * How long reads wait for a new sequencer after one is lost. After that, response headers carry the latest revision that the
    * partition knows.
    */
-  sequencerAwaitedMs: 1_000,
+  sequencerWaitMs: 1_000,
   /** The interval between probes for an available sequencer. */
   sequencerProbeMs: 100,
   /** Revisions that the sequencer reserves with one entry in the system group's log. */
   revisionStride: 100_000,
   /** Pending requests for revisions on one node. */
-  revisionAsksPendingMax: 10_000,
+  revisionRequestsPendingMax: 10_000,
 
   /** Count and request bytes of the cross-partition transactions queued at the coordinator; further ones are rejected. */
   txnsWaitingMax: 20_000,
   txnsWaitingBytesMax: 64 * MiB,
   /** Cross-partition transactions that are decided in one batch. */
-  txnsTogetherMax: 500,
+  txnsPerBatchMax: 500,
   /**
    * The initial prepare timeout. A partition that misses it is excluded until it responds, so that it does not delay other
    * transactions.
    */
-  txnPatienceMs: 500,
+  txnPrepareTimeoutMsMin: 500,
   /** The maximum prepare timeout. The timeout doubles each time an excluded partition turns out to be merely slow. */
   txnPrepareTimeoutMs: 3_000,
   /**
    * How long the coordinator waits for its local replica to apply the prepare entry before it reads from the partition's leader
    * instead.
    */
-  txnCopyWaitMs: 100,
+  txnReplicaWaitMs: 100,
   /** A transaction that gets no revision within this time is aborted, because its partitions serve no reads while it waits. */
   txnRevisionTimeoutMs: 1_000,
   /** A partition that has been prepared for this long starts polling the coordinator for the outcome. */
-  txnOutcomeAskMs: 500,
+  txnOutcomePollMs: 500,
   /** The timeout for sending a transaction's outcome to a partition, and the delay before the retry. */
-  txnTellTimeoutMs: 2_000,
-  txnTellPauseMs: 50,
+  txnNotifyTimeoutMs: 2_000,
+  txnNotifyRetryMs: 50,
   /** Bytes of keys and values that one batch of cross-partition transactions may write. The batch is a single log entry. */
   txnChangesBytesMax: 8 * MiB,
   /** Bytes of the responses of such a batch, which must fit in a message between nodes. */
-  txnAnswerBytesMax: 32 * MiB,
+  txnResponseBytesMax: 32 * MiB,
 
   /** Bytes of idempotency records in one partition; beyond this, writes with idempotency keys are rejected. */
-  answersBytesMax: 64 * MiB,
+  idempotencyBytesMax: 64 * MiB,
   /**
    * Bytes of idempotency records guaranteed to each user, whatever other users store. Replicas must agree on this value and the
    * next.
    */
-  answersPerUserBytesMin: 256 * 1024,
+  idempotencyPerUserBytesMin: 256 * 1024,
   /** A response up to this size is always stored with its idempotency key; a larger one only if the user's share has space. */
-  answerSmallBytesMax: 1024,
+  idempotencySmallResponseBytesMax: 1024,
   /** Idempotency records are retained for at least this long, and at most about twice as long. Clients stop retrying a write sooner. */
-  answersKeptMs: 60_000,
+  idempotencyRetentionMs: 60_000,
 
   /** Raft: total bytes of the entries in one append message. */
   appendBytesMax: 1 * MiB,
@@ -163,7 +163,7 @@ export const limits = {
    * Log entries that are still needed are retained up to this multiple of the normal retention, so that a reader that never
    * catches up cannot fill the disk.
    */
-  logHeldTimes: 10,
+  logRetentionFactorMax: 10,
   /** Bytes of recent log entries cached in memory, in total for all groups of a node. */
   logCacheBytesMax: 16 * MiB,
 
@@ -178,7 +178,7 @@ export const limits = {
   snapshotBlockRecords: 500,
 
   /** A member that is being removed keeps participating for this long, so that its clients can switch to other members. */
-  leaverDrainMs: 300,
+  removedMemberDrainMs: 300,
   /** How long a joining node keeps contacting the existing members before it gives up. */
   joinTimeoutMs: 10_000,
   /** etcd's HealthInterval: a member counts as healthy once it has been connected for this long. */
@@ -194,7 +194,7 @@ export const limits = {
   /** Leases whose ownership check is cached on one stream; at this size the cache is cleared. */
   leasesCheckedMax: 100_000,
   /** Verified auth tokens that a node caches, so that it checks each signature only once. */
-  tokensKnownMax: 10_000,
+  tokensCachedMax: 10_000,
 
   /** Named limits (rate limits and quotas) in a cluster. */
   callLimitsMax: 256,
@@ -237,15 +237,15 @@ export const limits = {
   /** Routing rule changes that may be queued. */
   routingChangesWaitingMax: 16,
   /** The time for all partitions to report keys that conflict with a rule change; after it the change is aborted. */
-  routingAnswersTimeoutMs: 3_000,
+  routingCheckTimeoutMs: 3_000,
   /** Each partition stops counting conflicting keys at this number: one key is enough to reject the change, and time is limited. */
   routingKeysCountedMax: 10_000,
   /** For a request that only counts conflicting keys: the approximate number of keys and bytes that a partition scans per page. */
   routingPageKeys: 5_000,
   routingPageBytes: 16 * MiB,
   /** The timeout for notifying a partition of a routing change, and the delay before the retry. */
-  routingTellTimeoutMs: 2_000,
-  routingTellPauseMs: 50,
+  routingNotifyTimeoutMs: 2_000,
+  routingNotifyRetryMs: 50,
   /** Requests that may wait for a routing change, and the longest delay before they retry without having been notified. */
   reroutedWaitingMax: 20_000,
   reroutePauseMs: 100,
@@ -258,19 +258,19 @@ export const limits = {
   movePageKeysMin: 32,
   /** Bytes moved for one page, and keys scanned for one page. */
   movePageBytes: 256 * 1024,
-  movePageLooked: 1_000,
+  movePageScanKeys: 1_000,
   /**
    * The time allowed for registering a page's leases in the target partitions first; keys whose leases take longer are left for
    * the next page.
    */
   moveLeasesMs: 500,
   /** Approximate bytes of idempotency records that move with one page. */
-  movePageAnswersBytes: 1024 * 1024,
+  movePageIdempotencyBytes: 1024 * 1024,
   /**
-   * The pause between two pages is `movePauseOfPage` times the duration of the page, capped at `movePauseMsMax`, which is enough
+   * The pause between two pages is `movePauseFactor` times the duration of the page, capped at `movePauseMsMax`, which is enough
    * for the delayed writes to finish. While pages are slower than usual, the pause is multiplied by up to `movePauseStretchMax`.
    */
-  movePauseOfPage: 6,
+  movePauseFactor: 6,
   movePauseMsMax: 80,
   movePauseStretchMax: 8,
   /** The delay before retrying a page that failed to move. */
@@ -282,8 +282,8 @@ export const limits = {
   moveStallsRepeat: 32,
   /** A throttle ends after this time unless another page renews it, so a move that is stuck does not block writes. */
   moveThrottleMs: 2_000,
-  /** Keys that a page scans in addition to `movePageLooked`, to pass those that were created since the previous page. */
-  movePageLookedExtraMax: 64_000,
+  /** Keys that a page scans in addition to `movePageScanKeys`, to pass those that were created since the previous page. */
+  movePageScanExtraKeysMax: 64_000,
   /** The maximum number of partitions in a cluster that splits partitions automatically. */
   partitionsGrownMax: 24,
   /**
@@ -296,11 +296,11 @@ export const limits = {
   /** Two partitions may be merged automatically if together they write at most this many log entries per second. */
   partitionMergeWrites: 5,
   /** The interval at which partition load is sampled, and the consecutive samples that must call for the same split or merge. */
-  growthLookMs: 5_000,
-  growthLooksToSplit: 3,
-  growthLooksToMerge: 120,
+  growthSampleMs: 5_000,
+  growthSamplesToSplit: 3,
+  growthSamplesToMerge: 120,
   /** A partition whose keys a split would not divide is not considered for splitting again for this long. */
-  growthWholeMs: 10 * 60_000,
+  growthIndivisibleMs: 10 * 60_000,
   /** Voters per partition unless an operator sets the replication factor. In a smaller cluster every member is a voter. */
   replicationFactorDefault: 5,
   /** Partitions whose replicas may be moved concurrently. */
@@ -316,13 +316,13 @@ export const limits = {
   /** A replica ignores all messages for this long before it is deleted, so that none of its own messages are still in flight. */
   replicaDormantMs: 1_000,
   /**
-   * How long the system group's leader caches the status of a partition of which it has no replica: `standingFreshMs` while the
-   * status may be changing, otherwise `standingOldMs`.
+   * How long the system group's leader caches the status of a partition of which it has no replica: `partitionStatusChangingTtlMs` while the
+   * status may be changing, otherwise `partitionStatusTtlMs`.
    */
-  standingFreshMs: 150,
-  standingOldMs: 5_000,
+  partitionStatusChangingTtlMs: 150,
+  partitionStatusTtlMs: 5_000,
   /** The timeout for querying that status. */
-  standingAskMs: 1_000,
+  partitionStatusTimeoutMs: 1_000,
   /** The replicas of a member that is down for longer than this are recreated on other members. */
   replaceAfterMsDefault: 300_000,
 
@@ -335,10 +335,10 @@ export const limits = {
 
   /**
    * Bytes of keys and values in one response to a node that has no replica. Larger responses are sent in parts, and at most
-   * `remoteAnswersOpenMax` of them may be unfinished.
+   * `remoteCursorsMax` of them may be unfinished.
    */
-  remoteAnswerBytesMax: 4 * MiB,
-  remoteAnswersOpenMax: 64,
+  remoteResponseBytesMax: 4 * MiB,
+  remoteCursorsMax: 64,
   /** A long poll for events from a node without a replica gets a response after this time even if there are no events. */
   remoteFollowMs: 2_000,
 
@@ -347,7 +347,7 @@ export const limits = {
   /** Bytes of a group's in-memory key index; a larger index is discarded. */
   keyIndexBytesMax: 64 * MiB,
   /** A range of up to this many keys is served synchronously from the key index if all the values are cached. */
-  rangeAtOnceKeys: 1_000,
+  rangeFastPathKeysMax: 1_000,
   /** Keys that a range request reads from disk per batch. */
   rangeBatchKeys: 1_000,
 
@@ -371,7 +371,7 @@ export const limits = {
   watchClaimRetryMs: 30,
   watchProgressIntervalMs: 600_000,
   /** How often to check whether the watches that replay history from earlier routing rules have caught up. */
-  watchHomingMs: 500,
+  watchReplayCheckMs: 500,
 
   leaseTtlSecondsMax: 9_000_000_000,
   /** The minimum TTL of a lease that is granted in milliseconds (hexkeep.v1.Sessions). */
@@ -387,7 +387,7 @@ export const limits = {
   /** Keep-alive requests on one node that await the leader's response. Time-to-live requests have a separate limit of the same size. */
   leaseCallsPendingMax: 100_000,
   /** Requests on one node that wait for a lock. Election campaigns have a separate limit of the same size. */
-  turnWaitersMax: 100_000,
+  lockWaitersMax: 100_000,
   /** The Lock and Election services each log at most one key that blocks a queue in this time. */
   foreignKeyLogIntervalMs: 60_000,
   /** Leader values queued for one election observer; beyond this, the oldest is dropped. */

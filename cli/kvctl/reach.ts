@@ -6,7 +6,7 @@ import { parseEndpoint } from '../../src/client/connection/endpoints.js';
 import { createSecurer } from '../../src/client/connection/tls.js';
 import type { TlsOptions } from '../../src/client/index.js';
 import { socketHostOf } from '../../src/config.js';
-import { tlsTrouble } from '../../src/errors.js';
+import { explainTlsError } from '../../src/errors.js';
 
 /** Timeout of one probe. It adds to the run time of a command that has already failed. */
 const PROBE_TIMEOUT_MS = 1_000;
@@ -40,7 +40,7 @@ type HttpGet = (path: string) => Promise<HttpResult>;
 function failureText(error: NodeJS.ErrnoException & { readonly rawPacket?: Buffer }): string {
   const { code = '', message, rawPacket } = error;
   if (rawPacket !== undefined) return rawPacket[0] === TLS_ALERT ? TLS_REQUIRED : NO_SERVER;
-  return tlsTrouble(message, FLAGS) ?? CONNECTION[code] ?? message.trim();
+  return explainTlsError(message, FLAGS) ?? CONNECTION[code] ?? message.trim();
 }
 
 /**

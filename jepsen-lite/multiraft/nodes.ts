@@ -76,7 +76,7 @@ export class TestNode {
       isInstalling: () => false,
       ticks: () => this.ticks,
       needsTicks: (needed) => this.#nodes.said(`${this.id} is ${needed ? 'awake' : 'quiet'}`),
-      answerLeader: (leader, term) => this.#send(message(MessageType.heartbeatResponse, leader, term)),
+      respondToLeader: (leader, term) => this.#send(message(MessageType.heartbeatResponse, leader, term)),
       idleBeats: IDLE_BEATS,
     });
   }

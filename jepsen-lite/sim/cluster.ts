@@ -15,7 +15,7 @@ import { SimNetwork } from '../runtime/sim-network.js';
 import { SimNode } from '../runtime/sim-node.js';
 import { SimWorld } from '../runtime/sim-world.js';
 import { simEnvironment } from './environment.js';
-import { simFront } from './front.js';
+import { simListener } from './front.js';
 import { RotatingKeys } from './rotating-keys.js';
 
 const CLIENT_CALL_MS = 4_000;
@@ -166,7 +166,7 @@ export class SimCluster {
     try {
       const runtime = machine.runtime(this.#logger(name));
       const node = await startNode(this.#configOf(name), runtime, {
-        createFront: simFront(runtime),
+        createFront: simListener(runtime),
         processMetrics: false,
       });
       if (machine.life !== life) return;

@@ -4,9 +4,9 @@ import { Code, RpcError } from '../../src/errors.js';
 import {
   type CallContext,
   type ClientStream,
-  encodeAnswer,
-  type Front,
-  type FrontOptions,
+  encodeRpcResponse,
+  type RpcListener,
+  type RpcListenerOptions,
   type RpcMethod,
   type ServerStream,
 } from '../../src/rpc/handlers.js';
@@ -20,7 +20,7 @@ type BidiMethod = Extract<RpcMethod, { kind: 'bidi' }>;
 type StreamMethod = Extract<RpcMethod, { kind: 'serverStream' }>;
 
 /** For `startNode`: creates a listener on the simulated network of `runtime`. */
-export function simFront(runtime: Runtime): (options: FrontOptions) => Promise<Front> {
+export function simListener(runtime: Runtime): (options: RpcListenerOptions) => Promise<RpcListener> {
   return async (options) => {
     const methods = new Map(options.methods.map((m) => [m.path, m]));
     const connections = new Set<Connection>();
@@ -194,7 +194,7 @@ class ServedCall implements CallContext, ServerStream<unknown>, ClientStream<unk
     }
     const respond = (result: unknown): void => {
       if (this.#ended) return;
-      const bytes = encodeAnswer(method, result);
+      const bytes = encodeRpcResponse(method, result);
       this.#finish();
       this.#send(encodeFrame(Kind.end, this.#frame.call, '', 0, bytes));
     };
@@ -253,7 +253,7 @@ class ServedCall implements CallContext, ServerStream<unknown>, ClientStream<unk
 
   send(response: unknown): boolean {
     if (this.#ended) return true;
-    const bytes = encodeAnswer(this.#method, response);
+    const bytes = encodeRpcResponse(this.#method, response);
     return this.#send(encodeFrame(Kind.message, this.#frame.call, '', 0, bytes)) && !this.#held;
   }
 

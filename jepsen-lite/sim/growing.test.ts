@@ -26,7 +26,7 @@ function loseReserve(cluster: SimCluster): void {
 }
 
 it('splits under load and merges again, without affecting clients', { timeout: 120_000 }, async () => {
-  await withLimits({ partitionsGrownMax: 3, partitionSplitWrites: 10, growthLooksToMerge: 6 }, async () => {
+  await withLimits({ partitionsGrownMax: 3, partitionSplitWrites: 10, growthSamplesToMerge: 6 }, async () => {
     const cluster = new SimCluster(1, 4, { partitions: 0, grows: true, replicationFactor: 3 });
     await cluster.startAll();
     const { world } = cluster;

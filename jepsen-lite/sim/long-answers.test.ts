@@ -28,7 +28,7 @@ const groupAt = (name: string) => {
 
 beforeEach(async () => {
   // With the default limits, only responses of megabytes would be split.
-  Object.assign(limits, { remoteAnswerBytesMax: 1_000, snapshotBlockRecords: 10 });
+  Object.assign(limits, { remoteResponseBytesMax: 1_000, snapshotBlockRecords: 10 });
   cluster = new SimCluster(1, 4, { partitions: 4, replicationFactor: 3 });
   await cluster.startAll();
   await cluster.world.until('replicas are placed', 120_000, () => cluster.isPlaced, 100);

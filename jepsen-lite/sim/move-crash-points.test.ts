@@ -86,8 +86,8 @@ class Moves {
     return call.then(
       () => 'completed',
       (error: Error) => {
-        if (error.message.includes(errors.rulesUnanswered().message)) return 'rolled back';
-        if (error.message.includes(errors.routingOpen().message)) return undefined;
+        if (error.message.includes(errors.routingCheckTimedOut().message)) return 'rolled back';
+        if (error.message.includes(errors.routingOutcomeUnknown().message)) return undefined;
         throw error;
       },
     );

@@ -8,7 +8,7 @@ import { SeenRevision } from '../../src/multiraft/seen-revision.js';
 import type { GroupHandle, LeaderHandler, Leadership, PeerMethod } from '../../src/multiraft/types.js';
 import { encodeCommand, stamp, takesRevision } from '../../src/mvcc/format/command.js';
 import { type MvccStore, openMvcc } from '../../src/mvcc/state-machine.js';
-import type { BelongingBy } from '../../src/mvcc/tables/routing-record.js';
+import type { KeyOwnershipOf } from '../../src/mvcc/tables/routing-record.js';
 import type { ApplyResult, CommandKind } from '../../src/mvcc/types.js';
 import { type Entry, EntryType, type RaftStatus } from '../../src/raft/types.js';
 import type { Runtime } from '../../src/runtime/ports.js';
@@ -89,12 +89,12 @@ export class PlainReplica implements GroupHandle {
     node: number,
     runtime: Runtime,
     stores: StateStore,
-    belongingBy: BelongingBy,
+    keyOwnershipOf: KeyOwnershipOf,
   ): Promise<PlainReplica> {
     const state = await stores.openGroup(group.id);
     const self = BigInt(node + 1);
     const sequenced = group.id > 0;
-    const store = await openMvcc({ self, state, quotaBytes: 0, sequenced, belongingBy });
+    const store = await openMvcc({ self, state, quotaBytes: 0, sequenced, keyOwnershipOf });
     return new PlainReplica(group, node, runtime, store);
   }
 

@@ -83,13 +83,13 @@ describe.each([1, 4])('a retried write, with %i partitions', (partitions) => {
     );
     await world.wait(kv.put('k1', 'x', { idempotencyKey: 'one' }), CALL_MS);
     cluster.closeClients();
-    await world.advance(limits.answersKeptMs / 2);
+    await world.advance(limits.idempotencyRetentionMs / 2);
     expect(cluster.names.map((name) => idempotencyRecordsAt(cluster, name))).toEqual([2, 2, 2]);
-    await world.advance(limits.answersKeptMs);
+    await world.advance(limits.idempotencyRetentionMs);
     // The next leader also knows the age of the records.
     const { leader } = cluster;
     cluster.crash(leader as string);
-    await world.advance(limits.answersKeptMs);
+    await world.advance(limits.idempotencyRetentionMs);
     const others = cluster.names.filter((name) => name !== leader);
     expect(others.map((name) => idempotencyRecordsAt(cluster, name))).toEqual([0, 0]);
   });

@@ -85,8 +85,8 @@ describe('a simulated run', () => {
         keyIndexBytesMax: 1_123,
         movePageKeys: 1,
         movePageBytes: 35,
-        movePageLooked: 9,
-        movePageAnswersBytes: 235,
+        movePageScanKeys: 9,
+        movePageIdempotencyBytes: 235,
         moveRetryMs: 40,
       },
     };
@@ -127,8 +127,8 @@ describe('a simulated run', () => {
         observedEventsMax: 5,
         movePageKeys: 4,
         movePageBytes: 440,
-        movePageLooked: 10,
-        movePageAnswersBytes: 139,
+        movePageScanKeys: 10,
+        movePageIdempotencyBytes: 139,
         moveRetryMs: 16,
       },
     };
@@ -214,8 +214,8 @@ describe('a simulated run', () => {
         replicaMoveTimeoutMs: 7_123,
         movePageKeys: 2,
         movePageBytes: 439,
-        movePageLooked: 1,
-        movePageAnswersBytes: 322,
+        movePageScanKeys: 1,
+        movePageIdempotencyBytes: 322,
         moveRetryMs: 59,
       },
     };

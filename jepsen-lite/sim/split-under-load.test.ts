@@ -46,13 +46,13 @@ it('finishes during retryable writes of large values, without throttling', SLOW,
 });
 
 it('throttles writes whose idempotency records accumulate faster than pages copy them', SLOW, () =>
-  withLimits({ movePageAnswersBytes: 1_000 }, async () => {
+  withLimits({ movePageIdempotencyBytes: 1_000 }, async () => {
     expect(await splitWhile(8, 0, replace(LAST, 2_000))).toBe(true);
   }),
 );
 
 it('does not wait for the idempotency records of keys that stay', SLOW, () =>
-  withLimits({ movePageAnswersBytes: 20_000 }, async () => {
+  withLimits({ movePageIdempotencyBytes: 20_000 }, async () => {
     expect(await splitWhile(8, 0, replace(STAYING, 20_000))).toBe(false);
   }),
 );
@@ -78,7 +78,7 @@ it('overtakes writers that append moving keys ahead of the cursor', SLOW, async 
 });
 
 it('overtakes writers that append non-moving keys ahead of the cursor, without throttling', SLOW, () =>
-  withLimits({ movePageLooked: 100 }, async () => {
+  withLimits({ movePageScanKeys: 100 }, async () => {
     expect(await splitWhile(1, 20, append(STAYING))).toBe(false);
   }),
 );

@@ -26,7 +26,7 @@ const RANGES: Partial<Record<LimitName, readonly [least: number, most: number]>>
   leaseMessagesInFlightMax: [1, 3],
   observedEventsMax: [1, 5],
   keyIndexBytesMax: [500, 5_000],
-  rangeAtOnceKeys: [1, 5],
+  rangeFastPathKeysMax: [1, 5],
 };
 /** Placement limits, tightened only in plans that move replicas. */
 const PLACEMENT_RANGES: typeof RANGES = {
@@ -38,7 +38,7 @@ const PLACEMENT_RANGES: typeof RANGES = {
  * Limits on data sent in parts to members without a replica. Drawn separately, so that existing seeds keep their plans.
  */
 const PARTS_RANGES: typeof RANGES = {
-  remoteAnswerBytesMax: [100, 1_000],
+  remoteResponseBytesMax: [100, 1_000],
   snapshotBlockRecords: [1, 5],
 };
 /** Maximum number of partitions of a growing cluster. The plan sets it; it is not drawn. */
@@ -47,8 +47,8 @@ const GROWTH_RANGES: typeof RANGES = { partitionsGrownMax: [1, 8] };
 const PAGE_RANGES: typeof RANGES = {
   movePageKeys: [1, 4],
   movePageBytes: [1, 500],
-  movePageLooked: [1, 10],
-  movePageAnswersBytes: [1, 500],
+  movePageScanKeys: [1, 10],
+  movePageIdempotencyBytes: [1, 500],
   moveRetryMs: [10, 90],
 };
 /** Page and table sizes of encrypted data. */

@@ -54,7 +54,7 @@ export class Place {
   }
 }
 
-interface TurnOptions<T extends Turn> {
+interface ReadLimitOptions<T extends Turn> {
   /** The history's function names for acquiring and releasing. */
   readonly functions: readonly [ask: string, giveUp: string];
   /** `{lock: …}` or `{election: …}`. */
@@ -68,7 +68,11 @@ interface TurnOptions<T extends Turn> {
   giveUp(turn: T): Promise<unknown>;
 }
 
-export async function takeTurn<T extends Turn>(world: World, worker: Worker, options: TurnOptions<T>): Promise<void> {
+export async function takeTurn<T extends Turn>(
+  world: World,
+  worker: Worker,
+  options: ReadLimitOptions<T>,
+): Promise<void> {
   const { functions, of, asked, had, take, work, giveUp } = options;
   let turn: T | undefined;
   await operate(world, worker, functions[0], { ...of, ...asked }, 'read', async (): Promise<Json> => {

@@ -59,7 +59,7 @@ describe('a simple token', () => {
     const open = (token: string) => ({ name: token, expiresMs: Number(token) + 10, slides: true });
     const tokens = new KnownTokens({ issue: () => '', open }, 10, () => nowMs);
     for (; nowMs < 20; nowMs += 5) tokens.open('0');
-    for (let i = 1; i <= limits.tokensKnownMax; i++) {
+    for (let i = 1; i <= limits.tokensCachedMax; i++) {
       tokens.open(`${nowMs}.${i}1`);
       if (i % 1_000 === 0) expect(tokens.open('0').name).toBe('0');
     }

@@ -21,7 +21,7 @@ function merged(intervals: readonly Interval[]): readonly Interval[] {
   return out;
 }
 
-export class Rights {
+export class KeyPermissions {
   readonly #intervals: Readonly<Record<Access, readonly Interval[]>>;
 
   constructor(roles: Iterable<Role>) {
@@ -54,7 +54,7 @@ export class Rights {
   }
 
   /** Whether these permissions include all of `others`. */
-  cover(others: Rights): boolean {
+  cover(others: KeyPermissions): boolean {
     const covers = (access: Access): boolean =>
       others.#intervals[access].every(({ start, end }) => isWithin(this.#intervals[access], start, end));
     return covers('read') && covers('write');
@@ -65,12 +65,12 @@ export class Rights {
 export class Principal implements Permissions {
   readonly user: User;
   readonly isRoot: boolean;
-  readonly rights: Rights;
+  readonly rights: KeyPermissions;
 
   constructor(user: User, roles: ReadonlyMap<string, Role>) {
     this.user = user;
     this.isRoot = user.roles.includes(ROOT);
-    this.rights = new Rights(user.roles.flatMap((name) => roles.get(name) ?? []));
+    this.rights = new KeyPermissions(user.roles.flatMap((name) => roles.get(name) ?? []));
   }
 
   may(access: Access, key: Uint8Array, rangeEnd: Uint8Array): boolean {

@@ -116,7 +116,7 @@ export class KnownTokens {
     const claims = this.#tokens.open(token);
     if (nowMs >= claims.expiresMs) throw errors.invalidAuthToken();
     const [oldest] = this.#known.keys();
-    if (this.#known.size >= limits.tokensKnownMax && oldest !== undefined) this.#known.delete(oldest);
+    if (this.#known.size >= limits.tokensCachedMax && oldest !== undefined) this.#known.delete(oldest);
     const known = { claims, usedMs: nowMs };
     this.#known.set(token, known);
     return known;

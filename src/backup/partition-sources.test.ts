@@ -160,7 +160,7 @@ describe('a part from another node', () => {
     expect(views).toBe(1);
     await world.advance(limits.requestTimeoutMs + 1);
     expect(views).toBe(0);
-    for (let i = 0; i < limits.remoteAnswersOpenMax; i++) await handler(ReadPart.encode({ revision: REVISION }));
+    for (let i = 0; i < limits.remoteCursorsMax; i++) await handler(ReadPart.encode({ revision: REVISION }));
     await expect(handler(ReadPart.encode({ revision: REVISION }))).rejects.toThrow('too many requests');
   });
 

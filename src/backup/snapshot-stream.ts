@@ -6,7 +6,7 @@ import { errors, invariant } from '../errors.js';
 import type { NodeServices } from '../kv/node-services.js';
 import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/types.js';
-import { usersToKeep } from '../mvcc/tables/user-table.js';
+import { usersForSnapshot } from '../mvcc/tables/user-table.js';
 import { areClosedRevisionsUsable, withGroupsInUse } from '../placement/routing/router.js';
 import { closedIn, newestRevision } from '../txn/read-snapshots.js';
 import { reportedBy, VERSION } from '../version.js';
@@ -93,7 +93,7 @@ export class SnapshotService {
     runtime.logger.info({ revision: head.revision, unconfirmed }, 'sending a snapshot to a client');
     try {
       const { store } = router.system;
-      const users = withUsers ? usersToKeep(store.users) : undefined;
+      const users = withUsers ? usersForSnapshot(store.users) : undefined;
       const { revision, limits: named } = store.limits;
       const limitTable = revision > 0 ? { revision, limits: [...named] } : undefined;
       yield { ...first, head: { ...head, serverVersion: VERSION, unconfirmed, users, limits: limitTable } };

@@ -38,7 +38,7 @@ export class Locks {
 
   /**
    * Waits until the caller holds the lock. Aborting `signal` removes the caller's key. Resolves to undefined if
-   * `onlyTry` is set and the lock is taken. Throws RpcError: leaseNotFound, heldOtherwise, canceled, or sessionExpired
+   * `onlyTry` is set and the lock is taken. Throws RpcError: leaseNotFound, heldInOtherMode, canceled, or sessionExpired
    * if the key was deleted during the wait.
    */
   async acquire(request: LockAcquisition, signal: CallerSignal, requester = SERVER): Promise<HeldLock | undefined> {

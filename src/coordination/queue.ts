@@ -117,8 +117,8 @@ export class Place implements QueueStore {
    * Waits until the candidate is admitted. Resolves to the revision at which it joined if it was admitted immediately,
    * otherwise to the revision at which its admission was confirmed. Resolves to undefined if it would have to wait and
    * `mayWait` is false.
-   * Rejects with RpcError: canceled if `signal` is aborted, tooManyRequests if limits.turnWaitersMax requests already
-   * wait on this node, heldOtherwise, or the error of `#lost` if the key is gone. A candidate that is not admitted
+   * Rejects with RpcError: canceled if `signal` is aborted, tooManyRequests if limits.lockWaitersMax requests already
+   * wait on this node, heldInOtherMode, or the error of `#lost` if the key is gone. A candidate that is not admitted
    * leaves the queue.
    */
   async turn(signal: CallerSignal, mayWait = true): Promise<number | undefined> {
@@ -182,7 +182,7 @@ export class Place implements QueueStore {
     const all = await readCandidates(this.#queue.services, this.#prefix, admission.beside === 0, this.createRevision);
     // A lease that queues for the same lock in both shared and exclusive mode would wait for itself.
     const otherKey = candidateKey(this.#prefix, admission === shared ? exclusive : shared, lease);
-    if (this.#queue.kind === 'lock' && all.some(({ key }) => isSame(key, otherKey))) throw errors.heldOtherwise();
+    if (this.#queue.kind === 'lock' && all.some(({ key }) => isSame(key, otherKey))) throw errors.heldInOtherMode();
     const { rangeEnd } = admission.counts(this.#prefix);
     return {
       isPresent: all.some((kv) => kv.createRevision === this.createRevision && isSame(kv.key, this.key)),
@@ -209,7 +209,7 @@ export class Place implements QueueStore {
     this.#queue.foreignKeys.inspect(this.#prefix, seen.ahead.slice(-1));
     // Rewriting the key makes this request its owner.
     if (!this.#isOwn) await this.#write();
-    if (this.#queue.waiting >= limits.turnWaitersMax) throw errors.tooManyRequests();
+    if (this.#queue.waiting >= limits.lockWaitersMax) throw errors.tooManyRequests();
     this.#queue.waiting++;
     try {
       await this.#event(change, seen);

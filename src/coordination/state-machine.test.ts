@@ -11,7 +11,7 @@ import {
 } from '../../proto/gen/rpc.js';
 import { FakeNode } from '../../test/fakes/node.js';
 import { short, WatchClient } from '../../test/fakes/watch-client.js';
-import { encodeLives } from '../mvcc/format/command.js';
+import { encodeLeaseIncarnations } from '../mvcc/format/command.js';
 import { CommandKind, type LeaseLife } from '../mvcc/types.js';
 import { createElectionService } from './election.js';
 import { createLockService, Locks } from './lock.js';
@@ -70,7 +70,7 @@ describe('Watch', () => {
     const client = new WatchClient(node.services.watch);
     client.create('', { end: '\0' });
     const life = node.group.store.lease(7n) as LeaseLife;
-    await node.group.propose(CommandKind.leaseExpireLives, encodeLives([life]));
+    await node.group.propose(CommandKind.leaseExpireIncarnations, encodeLeaseIncarnations([life]));
     await node.scheduler.advance(10);
     expect(client.take()).toEqual(['0@3 created', '0@4 -a -b']);
   });

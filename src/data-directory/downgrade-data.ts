@@ -5,7 +5,7 @@ import { RoutingTable } from '../../proto/gen/routing.js';
 import { keyFileIn } from '../disk/encryption/open-disk.js';
 import { ConfigError, CorruptionError, DAMAGE_REMEDY } from '../errors.js';
 import { decodeCommand } from '../mvcc/format/command.js';
-import { separateAll } from '../mvcc/format/version-blocks.js';
+import { splitAllBlocks } from '../mvcc/format/version-blocks.js';
 import { forgetOwners } from '../mvcc/tables/lease-table.js';
 import { LimitTable } from '../mvcc/tables/limit-table.js';
 import { forgetIncarnation } from '../mvcc/tables/member-table.js';
@@ -169,7 +169,7 @@ async function convert(
     }
     if (format !== FORMAT_WITH_LEVEL_LOG) return;
     // A release with format 2 stores one record per change, and keeps its log in LevelDB.
-    for (const group of groups) await separateAll(group);
+    for (const group of groups) await splitAllBlocks(group);
     await giveBack(runtime.disk, logFolder, log, logs);
   } finally {
     await log.close().finally(() => state.close());

@@ -73,7 +73,7 @@ export const errors = {
   notEnoughStarted: etcd(Code.failedPrecondition, 're-configuration failed due to not enough started members'),
   memberNotLearner: etcd(Code.failedPrecondition, 'can only promote a learner member'),
   learnerNotReady: etcd(Code.failedPrecondition, 'can only promote a learner member which is in sync with leader'),
-  answerTooLarge: (bytes: number, max: number): RpcError =>
+  responseTooLarge: (bytes: number, max: number): RpcError =>
     new RpcError(Code.resourceExhausted, `trying to send message larger than max (${bytes} vs. ${max})`),
   tooManyLearners: etcd(Code.failedPrecondition, 'too many learner members in cluster'),
   unhealthy: etcd(Code.unavailable, 'unhealthy cluster'),
@@ -132,7 +132,7 @@ export const errors = {
    * The user's permissions changed while the request was in flight. Older releases match this message: do not change
    * it.
    */
-  rightsChanged: define(Code.unavailable, 'hexkeep: the rights of the user have changed: ask again', true),
+  permissionsChanged: define(Code.unavailable, 'hexkeep: the rights of the user have changed: ask again', true),
   badPasswordHash: define(
     Code.invalidArgument,
     'hexkeep: hashedPassword is not in the hash format of this server: send the plain password instead',
@@ -156,8 +156,8 @@ export const errors = {
    * The cursor for the remainder of a remote range response no longer exists. Older releases match this message: do not
    * change it.
    */
-  restGone: define(Code.unavailable, 'hexkeep: the rest of that answer is gone: read again', true),
-  txnOver: define(Code.aborted, 'hexkeep: the transaction has already ended'),
+  rangeCursorGone: define(Code.unavailable, 'hexkeep: the rest of that answer is gone: read again', true),
+  txnEnded: define(Code.aborted, 'hexkeep: the transaction has already ended'),
   txnTooLarge: define(
     Code.resourceExhausted,
     'hexkeep: the writes or the response of a cross-partition transaction are too large: split the transaction',
@@ -175,7 +175,7 @@ export const errors = {
     'hexkeep: idempotency-key must have 1 to 128 printable characters; with idempotency-settled, it must end with a dot and a number greater than that value',
   ),
   badPermits: define(Code.invalidArgument, 'hexkeep: a semaphore must have between 1 and 10000 permits'),
-  heldOtherwise: define(
+  heldInOtherMode: define(
     Code.failedPrecondition,
     'hexkeep: this lease already holds or waits for the lock in a different mode: release it first, or use another lease',
   ),
@@ -183,7 +183,7 @@ export const errors = {
     Code.failedPrecondition,
     'hexkeep: the key has another holder: the fencing token does not match, so nothing was released',
   ),
-  pipelinedTwice: define(
+  duplicatePipelineNumber: define(
     Code.invalidArgument,
     'hexkeep: two requests in flight on one pipeline have the same number: use a unique number for each',
   ),
@@ -199,7 +199,7 @@ export const errors = {
     Code.alreadyExists,
     'hexkeep: the write with this idempotency key has taken effect, but its response was too large to store for a retry',
   ),
-  tooManyAnswers: define(
+  tooManyIdempotencyRecords: define(
     Code.resourceExhausted,
     'hexkeep: the partition stores too many idempotency records: retry in a minute, or write without an idempotency key',
     true,
@@ -228,17 +228,17 @@ export const errors = {
     true,
   ),
   noRoutingRule: define(Code.invalidArgument, 'hexkeep: a routing rule is required'),
-  rulesUnanswered: define(
+  routingCheckTimedOut: define(
     Code.unavailable,
     'hexkeep: a partition did not report in time whether it holds keys that would move; the routing rules are unchanged; retry',
     true,
   ),
   /** The change may have started, or may still start. */
-  routingOpen: define(
+  routingOutcomeUnknown: define(
     Code.unavailable,
     'hexkeep: the outcome of the routing change is unknown because a partition or its leader did not respond in time: check "kvctl routing list" and "kvctl partition list" before you retry',
   ),
-  countingLate: define(
+  keyCountTimedOut: define(
     Code.deadlineExceeded,
     'hexkeep: there are too many keys to scan before the deadline: use a longer timeout',
   ),
@@ -247,12 +247,12 @@ export const errors = {
     Code.failedPrecondition,
     'hexkeep: keys are moving between partitions already: wait until they have, which "kvctl routing list" shows',
   ),
-  keysStay: define(
+  moveBlockedByAlarm: define(
     Code.failedPrecondition,
     'hexkeep: keys cannot move between partitions while an alarm is active: check "kvctl alarm list", resolve the cause, and disarm the alarm',
   ),
   /** A member runs an older release, or its release is unknown. */
-  movesUnknown: define(
+  keyMovesUnsupported: define(
     Code.failedPrecondition,
     'hexkeep: moving keys between partitions requires all members to be running a release that supports it: upgrade or start the other members first',
   ),

@@ -4,7 +4,7 @@ import { limits } from '../limits.js';
 import { unpackNumbers } from '../multiraft/transport/wire.js';
 import type { GroupHandle } from '../multiraft/types.js';
 import { CommandKind } from '../mvcc/types.js';
-import { retainAnswers } from './idempotency-retention.js';
+import { startIdempotencyExpiry } from './idempotency-retention.js';
 
 /**
  * A group that this node leads. `forgotten` collects the log indexes up to which it is told to drop idempotency
@@ -14,7 +14,7 @@ function ledGroup() {
   const forgotten: number[] = [];
   const store = { appliedIndex: 0, answers: { hasIdleSince: () => true } };
   const propose = async (kind: CommandKind, payload: Uint8Array): Promise<void> => {
-    expect(kind).toBe(CommandKind.forgetAnswers);
+    expect(kind).toBe(CommandKind.expireIdempotencyRecords);
     forgotten.push(unpackNumbers(payload, 1)[0] as number);
   };
   const group = { store, propose, leadership: { ready: true, term: 1 } } as unknown as GroupHandle;
@@ -25,14 +25,14 @@ it('keeps idempotency records for a minute of clock time, even if the node was p
   const scheduler = new Scheduler();
   const host = scheduler.host();
   const { group, store, forgotten } = ledGroup();
-  retainAnswers({ system: group, groups: [group] }, host.runtime);
-  await scheduler.advance(limits.answersKeptMs);
+  startIdempotencyExpiry({ system: group, groups: [group] }, host.runtime);
+  await scheduler.advance(limits.idempotencyRetentionMs);
   host.frozen = true;
-  await scheduler.advance(2 * limits.answersKeptMs);
+  await scheduler.advance(2 * limits.idempotencyRetentionMs);
   store.appliedIndex = 10;
   host.frozen = false;
-  await scheduler.advance(0.9 * limits.answersKeptMs);
+  await scheduler.advance(0.9 * limits.idempotencyRetentionMs);
   expect(Math.max(0, ...forgotten)).toBe(0);
-  await scheduler.advance(1.2 * limits.answersKeptMs);
+  await scheduler.advance(1.2 * limits.idempotencyRetentionMs);
   expect(Math.max(0, ...forgotten)).toBe(10);
 });

@@ -9,7 +9,7 @@ import type { Router } from '../placement/types.js';
 import type { Runtime } from '../runtime/ports.js';
 
 /** Much shorter than the retention period, so that a check comes soon after that period ends. */
-const CHECK_INTERVAL_MS = limits.answersKeptMs / 10;
+const CHECK_INTERVAL_MS = limits.idempotencyRetentionMs / 10;
 
 /** A replica's applied index at a point in time. */
 interface Mark {
@@ -17,7 +17,7 @@ interface Mark {
   readonly atMs: number;
 }
 
-export function retainAnswers(
+export function startIdempotencyExpiry(
   { system, groups }: Pick<Router, 'system' | 'groups'>,
   { clock, timers }: Pick<Runtime, 'clock' | 'timers'>,
 ): { close(): void } {
@@ -30,12 +30,14 @@ export function retainAnswers(
     const nowMs = clock.monotonicMs();
     const mark = marks.get(group);
     // Measure elapsed time instead of counting checks: after a process pause, two checks can run in quick succession.
-    if (mark !== undefined && nowMs - mark.atMs < limits.answersKeptMs) return;
+    if (mark !== undefined && nowMs - mark.atMs < limits.idempotencyRetentionMs) return;
     marks.set(group, { index: store.appliedIndex, atMs: nowMs });
     if (mark === undefined || !leadership.ready || !store.answers.hasIdleSince(mark.index)) return;
     // A failure is ignored, because the proposal for the next mark covers these records too.
     const index = packNumbers(mark.index);
-    group.propose(CommandKind.forgetAnswers, index, limits.requestTimeoutMs, leadership.term).catch(() => {});
+    group
+      .propose(CommandKind.expireIdempotencyRecords, index, limits.requestTimeoutMs, leadership.term)
+      .catch(() => {});
   };
   const timer = timers.every(CHECK_INTERVAL_MS, () => all.forEach(check));
   return { close: () => timer.cancel() };

@@ -7,7 +7,7 @@ import type { GroupHandle } from '../multiraft/types.js';
 import type { CallContext } from '../rpc/handlers.js';
 import type { NodeServices } from './node-services.js';
 import { Reads } from './reads.js';
-import type { Answers } from './responses.js';
+import type { ResponseEncoder } from './responses.js';
 
 /** The revision that the leaders report. */
 const NEWEST = 300;
@@ -47,7 +47,7 @@ function setup(revisions: readonly number[], atFirst: KeyRoutes) {
     range: (_: unknown, __: unknown, revision: number) => revision,
     encode: (...given: unknown[]) => given.at(-1),
   };
-  const reads = new Reads(services as unknown as NodeServices, answers as unknown as Answers);
+  const reads = new Reads(services as unknown as NodeServices, answers as unknown as ResponseEncoder);
   const rangeOf = (key: string) => ({ ...RangeRequest.empty(), key: Buffer.from(key), serializable: true });
   /** Resolves to the revision of a serializable read. */
   const read = async (key: string, metadata = new Map<string, string>()): Promise<unknown> =>

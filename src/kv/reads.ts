@@ -19,13 +19,13 @@ import { checkRange, checkTxn } from '../mvcc/eval/request-checks.js';
 import { areClosedRevisionsUsable, groupsOf } from '../placement/routing/router.js';
 import type { Routes } from '../placement/types.js';
 import type { CallContext } from '../rpc/handlers.js';
-import { revisionNamed } from '../txn/evaluation.js';
+import { highestRequestedRevision } from '../txn/evaluation.js';
 import { atNewest, LINEARIZABLE, type ReadSnapshot, ReadSnapshots, SERIALIZABLE } from '../txn/read-snapshots.js';
 import type { NodeServices } from './node-services.js';
 import { evaluateReads, isSerializable, readAt } from './read-txn.js';
 import { groupsOfTxn, WHOLE_NUMBER } from './request-helpers.js';
-import { lacksLeader, rangeBytesMax, type TurnOptions, UnknownResponses } from './response-bounds.js';
-import type { Answers, Encoded } from './responses.js';
+import { lacksLeader, type ReadLimitOptions, rangeBytesMax, UnsizedReadLimiter } from './response-bounds.js';
+import type { Encoded, ResponseEncoder } from './responses.js';
 import { type GroupsBy, ShownRevisions } from './shown-revisions.js';
 import { bounded, bytesOf, rangesOf } from './txn-reads.js';
 
@@ -42,14 +42,14 @@ const isInKeyOrder = ({ sortTarget, sortOrder }: RangeRequest): boolean =>
 /** The read handlers. Each rejects with misrouted if the routing rules change during the read. */
 export class Reads {
   readonly #services: NodeServices;
-  readonly #responses: Answers;
+  readonly #responses: ResponseEncoder;
   readonly #snapshots: ReadSnapshots;
   readonly #shown = new ShownRevisions();
-  #unknownResponses: UnknownResponses | undefined;
+  #unknownResponses: UnsizedReadLimiter | undefined;
   /** Bytes already granted to a request that waited for memory and is about to read its value again. */
   readonly #grantedBytes = new WeakMap<CallContext, number>();
 
-  constructor(services: NodeServices, answers: Answers) {
+  constructor(services: NodeServices, answers: ResponseEncoder) {
     this.#services = services;
     this.#responses = answers;
     this.#snapshots = new ReadSnapshots(services.runtime.clock, services.revisions);
@@ -94,13 +94,13 @@ export class Reads {
     context: CallContext,
     ranges: readonly RangeRequest[],
     read: () => Promise<T>,
-    options?: TurnOptions,
+    options?: ReadLimitOptions,
   ): Promise<T> {
     const { memory } = context;
     if (memory === undefined) return read();
     const bytes = ranges.reduce((sum, range) => sum + rangeBytesMax(this.#services, range), 0);
     if (bytes <= limits.largeMessageBytes) return read();
-    this.#unknownResponses ??= new UnknownResponses(memory.budget);
+    this.#unknownResponses ??= new UnsizedReadLimiter(memory.budget);
     return this.#unknownResponses.run(memory, 2 * bytes, context, read, options);
   }
 
@@ -229,7 +229,7 @@ export class Reads {
     const groups = groupsOfTxn(router, request, false);
     const ageMsMax = ageMsMaxOf(isSerializable(request), context);
     const groupsBy: GroupsBy = (by) => groupsOf(by, request, false);
-    const snapshot = () => this.#snapshot(routes, groups, ageMsMax, revisionNamed(request), groupsBy);
+    const snapshot = () => this.#snapshot(routes, groups, ageMsMax, highestRequestedRevision(request), groupsBy);
     const read = (now: ReadSnapshot) =>
       this.#withMemoryLimit(context, rangesOf(request), async () => {
         const response = await evaluateReads(bounded(router, now, context.memory), request);

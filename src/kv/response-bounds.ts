@@ -30,13 +30,13 @@ export function rangeBytesMax({ router, config }: NodeServices, { rangeEnd, limi
 
 export const lacksLeader = ({ leadership }: GroupHandle): boolean => leadership.leader === NO_NODE;
 
-export interface TurnOptions {
+export interface ReadLimitOptions {
   readonly concurrentMin?: number;
   /** Whether the work would wait for a partition that has no leader. */
   readonly isStalled?: () => boolean;
 }
 
-export class UnknownResponses {
+export class UnsizedReadLimiter {
   readonly #capacity: number;
   readonly #turnstile: Turnstile;
 
@@ -51,7 +51,7 @@ export class UnknownResponses {
     bytes: number,
     context: CallContext,
     work: () => T | Promise<T>,
-    { concurrentMin = CONCURRENT_MIN, isStalled = () => false }: TurnOptions = {},
+    { concurrentMin = CONCURRENT_MIN, isStalled = () => false }: ReadLimitOptions = {},
   ): Promise<T> {
     const weight = Math.max(1, Math.floor(Math.min(bytes, this.#capacity / concurrentMin)));
     return this.#turnstile.runOrDivert(account, weight, context, isStalled, work);

@@ -7,7 +7,7 @@ import { MemoryBudget } from '../rpc/memory-budget.js';
 import { realTimers } from '../runtime/real.js';
 import { messagesOf } from '../server/gateway/message-types.js';
 import { jsonOf, jsonOfPieces } from '../server/gateway/message-writer.js';
-import { type LongAnswers, RangeAnswer } from './responses.js';
+import { RangeEncoder, type RangeEncoderDeps } from './responses.js';
 
 const HEADER = RangeResponse.encode({ header: { clusterId: 5n, revision: 7 } }) as Buffer;
 const context = (budget = new MemoryBudget(2 ** 30, realTimers)) =>
@@ -24,8 +24,12 @@ function kvs(count: number, valueBytes: number): KeyValue[] {
   }));
 }
 
-function encode(shared: LongAnswers, response: RangeResponse, caller = context()): Promise<Uint8Array | LongMessage> {
-  return new RangeAnswer(shared, caller).from(
+function encode(
+  shared: RangeEncoderDeps,
+  response: RangeResponse,
+  caller = context(),
+): Promise<Uint8Array | LongMessage> {
+  return new RangeEncoder(shared, caller).from(
     () => response,
     () => HEADER,
   );

@@ -26,7 +26,7 @@ interface WithHeader {
   header?: ResponseHeader | undefined;
 }
 
-export class Answers implements LongAnswers {
+export class ResponseEncoder implements RangeEncoderDeps {
   readonly timers: Timers;
   readonly #services: Pick<NodeServices, 'clusterId' | 'memberId' | 'router' | 'revisions'>;
   /** The encoded cluster ID and member ID, which are the same in every header. */
@@ -104,7 +104,7 @@ export class Answers implements LongAnswers {
   /** Encodes a range response that is already in memory. */
   range(response: RangeResponse, group: GroupHandle, revision: number, context: CallContext): Encoded {
     if (isShort(response)) return this.encode(RangeResponse, response, group, revision);
-    return new RangeAnswer(this, context).from(
+    return new RangeEncoder(this, context).from(
       () => response,
       () => this.message(group, revision),
     );
@@ -117,7 +117,7 @@ export class Answers implements LongAnswers {
     revision: number,
     context: CallContext,
   ): Encoded {
-    const encoder = new RangeAnswer(this, context);
+    const encoder = new RangeEncoder(this, context);
     return encoder.from(
       () => read(encoder.take),
       ({ header }) => this.message(group, Math.max(header?.revision ?? 0, revision)),
@@ -138,7 +138,7 @@ const KVS_TAG = 0x12;
 const TAIL_BYTES_MAX = 2 + 9;
 
 /** Dependencies that the encoders of all large responses share. */
-export interface LongAnswers {
+export interface RangeEncoderDeps {
   readonly timers: Timers;
 }
 
@@ -153,8 +153,8 @@ function isShort({ kvs }: RangeResponse): boolean {
 /** The transport returns the memory of a response as it sends it. */
 const releaseNothing = (): void => {};
 
-export class RangeAnswer {
-  readonly #shared: LongAnswers;
+export class RangeEncoder {
+  readonly #shared: RangeEncoderDeps;
   readonly #memory: MemoryHold | undefined;
   readonly #pieces: Uint8Array[] = [];
   /** Total size of `#pieces`. */
@@ -169,7 +169,7 @@ export class RangeAnswer {
   #leftBytes = SLICE_BYTES;
   #isCancelled = false;
 
-  constructor(shared: LongAnswers, context: CallContext) {
+  constructor(shared: RangeEncoderDeps, context: CallContext) {
     this.#shared = shared;
     this.#memory = context.memory;
     context.onCancel(() => {

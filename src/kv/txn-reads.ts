@@ -50,7 +50,7 @@ export function checkReads(router: Router, request: TxnRequest, isKept: boolean)
   const ranges = reads.filter(({ rangeEnd }) => !isSingle(rangeEnd)).length;
   if (ranges === 0 && reads.length <= UNMEASURED_KEYS_MAX) return undefined;
   const stored = storedBytes(router);
-  const bytesMax = Math.max(limits.txnAnswerBytesMax, isKept ? Math.min(stored, limits.longAnswersBytesMax) : stored);
+  const bytesMax = Math.max(limits.txnResponseBytesMax, isKept ? Math.min(stored, limits.txnReadBytesMax) : stored);
   const isShort = ranges * stored <= bytesMax || (ranges <= UNMEASURED_RANGES_MAX && !isKept);
   return isShort && reads.length <= UNMEASURED_KEYS_MAX ? undefined : measure(router, reads, bytesMax);
 }
@@ -86,7 +86,7 @@ async function lengthIn({ isHere, store, reader }: GroupHandle, range: RangeRequ
  * `memory` is charged for the data and for its encoding.
  */
 export function bounded(router: Router, snapshot: ReadSnapshot, memory?: MemoryHold): ReadSnapshot {
-  let left = Math.max(limits.longAnswersBytesMax, storedBytes(router));
+  let left = Math.max(limits.txnReadBytesMax, storedBytes(router));
   return {
     revision: snapshot.revision,
     async range(request) {

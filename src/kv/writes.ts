@@ -32,13 +32,13 @@ import {
 import { type ApplyResult, CommandKind } from '../mvcc/types.js';
 import type { Routes } from '../placement/types.js';
 import type { CallContext } from '../rpc/handlers.js';
-import { revisionNamed } from '../txn/evaluation.js';
+import { highestRequestedRevision } from '../txn/evaluation.js';
 import { type Touched, throttleWrite } from '../txn/move-throttle.js';
 import type { NodeServices } from './node-services.js';
 import { isReadOnly } from './read-txn.js';
 import type { Reads } from './reads.js';
 import { groupsOfTxn, WHOLE_NUMBER } from './request-helpers.js';
-import type { Answers, Encoded } from './responses.js';
+import type { Encoded, ResponseEncoder } from './responses.js';
 import { checkReads } from './txn-reads.js';
 
 /** Bytes that a lease counts against the space quota, as in etcd. */
@@ -50,14 +50,14 @@ export const LEASE_COST_BYTES = 64;
  */
 export class Writes {
   readonly #services: NodeServices;
-  readonly #responses: Answers;
+  readonly #responses: ResponseEncoder;
   /** Serves read-only transactions. */
   readonly #reads: Pick<Reads, 'txn'>;
   /** The system group and all partitions. */
   readonly #groups: readonly GroupHandle[];
   #raising: Promise<void> | undefined;
 
-  constructor(services: NodeServices, answers: Answers, reads: Pick<Reads, 'txn'>) {
+  constructor(services: NodeServices, answers: ResponseEncoder, reads: Pick<Reads, 'txn'>) {
     this.#services = services;
     this.#responses = answers;
     this.#reads = reads;
@@ -164,7 +164,7 @@ export class Writes {
     const command = commandOf(CommandKind.txn, context, group, this.#isolatesUsers);
     const propose = (timeoutMs: number) => this.#propose(group, command, leasesOf(request), context, timeoutMs);
     const { transactions } = this.#services;
-    const mayBeBehind = transactions !== undefined && revisionNamed(request) > 0;
+    const mayBeBehind = transactions !== undefined && highestRequestedRevision(request) > 0;
     return (mayBeBehind ? this.#atNewestRevision(propose, leftMs) : propose(leftMs)).then((result) => {
       if (result.error !== undefined) return this.#failed(result.error);
       const { response } = result;
@@ -368,7 +368,7 @@ export function writeIdOf(
 }
 
 /**
- * Builds the log entry of a write from the client's raw request. Throws tooManyAnswers if the partition cannot store
+ * Builds the log entry of a write from the client's raw request. Throws tooManyIdempotencyRecords if the partition cannot store
  * another idempotency record.
  */
 function commandOf(
@@ -379,6 +379,6 @@ function commandOf(
 ): readonly [kind: CommandKind, payload: Uint8Array] {
   const id = writeIdOf(context, isolated);
   if (id === undefined) return [kind, context.raw];
-  store.answers.checkRoomFor(id);
+  store.answers.checkCapacityFor(id);
   return [CommandKind.once, OnceWrite.encode({ id, kind, request: context.raw })];
 }

@@ -4,7 +4,7 @@
 
 import type { LeaderTerm } from '../multiraft/leadership/leader-term.js';
 import type { GroupHandle } from '../multiraft/types.js';
-import { encodeLives } from '../mvcc/format/command.js';
+import { encodeLeaseIncarnations } from '../mvcc/format/command.js';
 import { CommandKind } from '../mvcc/types.js';
 import type { Clock, Runtime, Timer } from '../runtime/ports.js';
 import type { Deadlines, LeaseDeadline } from './deadlines.js';
@@ -117,7 +117,7 @@ export class Expiry {
     this.#propose(ending.filter(isSpread), CommandKind.leaseRevoking);
     this.#propose(
       ending.filter((lease) => !isSpread(lease)),
-      CommandKind.leaseExpireLives,
+      CommandKind.leaseExpireIncarnations,
     );
   }
 
@@ -128,7 +128,7 @@ export class Expiry {
     const incarnations = ending.map(({ id }) => group.store.lease(id)).filter((lease) => lease !== undefined);
     // The command is bound to this term. If a later leader appended it, it could expire leases that this later leader
     // has renewed.
-    term.log(kind, encodeLives(incarnations)).then(
+    term.log(kind, encodeLeaseIncarnations(incarnations)).then(
       () => this.#retryRemaining(ending, undefined),
       (error: unknown) => this.#retryRemaining(ending, error),
     );

@@ -8,7 +8,12 @@ import { type LeaderTerm, WhileLeading } from '../multiraft/leadership/leader-te
 import { packNumbers, unpackNumbers } from '../multiraft/transport/wire.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/types.js';
 import { encodeCheck } from '../mvcc/apply/authorization.js';
-import { decodeLeaseIds, decodeLives, encodeLeaseIds, encodeLives } from '../mvcc/format/command.js';
+import {
+  decodeLeaseIds,
+  decodeLeaseIncarnations,
+  encodeLeaseIds,
+  encodeLeaseIncarnations,
+} from '../mvcc/format/command.js';
 import { CommandKind, type LeaseLife } from '../mvcc/types.js';
 import type { Router } from '../placement/types.js';
 import type { Runtime } from '../runtime/ports.js';
@@ -58,11 +63,11 @@ export class LeasePartition {
     this.#leading = new WhileLeading(group, (term) => ({ term, byLease: new Map() }));
     group.setLeaderHandler(PeerMethod.leaseAttach, (body) => this.#attach(body));
     group.setLeaderHandler(PeerMethod.leaseCut, async (body) => {
-      await this.#cut(this.#leading.get(), decodeLives(body));
+      await this.#cut(this.#leading.get(), decodeLeaseIncarnations(body));
       return NOTHING;
     });
     group.setLeaderHandler(PeerMethod.leaseSettle, async (body) => {
-      await this.#settle(this.#leading.get(), decodeLives(body));
+      await this.#settle(this.#leading.get(), decodeLeaseIncarnations(body));
       return NOTHING;
     });
     this.#timer = timers.every(limits.leaseStubCheckIntervalMs, () => void this.#checkStubs());
@@ -102,7 +107,7 @@ export class LeasePartition {
     if (incarnation === GONE || incarnation === UNDECIDED) return incarnation;
     // F2: a cut arrived meanwhile and may already be in the log. The stub must not be appended after it.
     if (state.cancelled || term.isOver) return UNDECIDED;
-    state.stub = term.log(CommandKind.leaseStub, encodeLives([{ id, incarnation }]));
+    state.stub = term.log(CommandKind.leaseStub, encodeLeaseIncarnations([{ id, incarnation }]));
     await state.stub;
     // A cut may already have removed the stub.
     return this.#group.store.leaseStub(id) === incarnation ? ATTACHED : UNDECIDED;
@@ -122,7 +127,7 @@ export class LeasePartition {
     const [version = UNDECIDED] = unpackNumbers(response, 1);
     if (version === UNDECIDED || term.isOver) return UNDECIDED;
     // F9: the home has deleted this incarnation. The next attempt finds out whether the ID was granted again.
-    if (version === GONE) await term.log(CommandKind.leaseCut, encodeLives([life]));
+    if (version === GONE) await term.log(CommandKind.leaseCut, encodeLeaseIncarnations([life]));
     else await term.log(CommandKind.leaseReopenStub, encodeCheck({ ...life, version, permitted: [] }));
     return store.acceptsLease(life.id) ? ATTACHED : UNDECIDED;
   }
@@ -151,7 +156,7 @@ export class LeasePartition {
   async #cut(attempts: Attempts, lives: readonly LeaseLife[]): Promise<void> {
     await this.#settle(attempts, lives);
     // F3: log the cut even if there is no stub, because one may be in the log but not yet applied.
-    await attempts.term.log(CommandKind.leaseCut, encodeLives(lives));
+    await attempts.term.log(CommandKind.leaseCut, encodeLeaseIncarnations(lives));
   }
 
   // ---- F9: periodic cleanup of stubs whose lease was deleted without this partition being notified ----

@@ -9,7 +9,7 @@ import { errors } from '../errors.js';
 import { limits } from '../limits.js';
 import { unpackNumbers } from '../multiraft/transport/wire.js';
 import { PeerMethod } from '../multiraft/types.js';
-import { encodeLeaseIds, encodeLives } from '../mvcc/format/command.js';
+import { encodeLeaseIds, encodeLeaseIncarnations } from '../mvcc/format/command.js';
 import { CommandKind } from '../mvcc/types.js';
 import type { Transactions } from '../txn/coordinator.js';
 import { createLessor, type Lessor } from './lessor.js';
@@ -279,15 +279,15 @@ describe('revocation and expiry', () => {
     await now(lessors[0]!.grant(LEASE, 60));
     expect(await now(put('2/new'))).toEqual({ value: 'ok' });
     for (const kind of [CommandKind.leaseRevoking, CommandKind.leaseForget]) {
-      await now(leader(HOME).group.propose(kind, encodeLives([old])));
+      await now(leader(HOME).group.propose(kind, encodeLeaseIncarnations([old])));
     }
-    await now(leader(2).callHere(PeerMethod.leaseCut, encodeLives([old])));
+    await now(leader(2).callHere(PeerMethod.leaseCut, encodeLeaseIncarnations([old])));
     expect(has('2/new')).toBe(true);
     expect(leader(HOME).store.lease(LEASE)?.revoking).toBe(false);
   });
 
   it('F9: removes a stale stub whose lease no longer exists', async () => {
-    await now(leader(2).group.propose(CommandKind.leaseStub, encodeLives([{ id: 6n, incarnation: 77 }])));
+    await now(leader(2).group.propose(CommandKind.leaseStub, encodeLeaseIncarnations([{ id: 6n, incarnation: 77 }])));
     leader(2).store.put('2/left', '', 6n);
     await world.scheduler.advance(limits.leaseStubCheckIntervalMs + 100);
     expect(has('2/left')).toBe(false);
@@ -388,8 +388,8 @@ describe('a lease that is being revoked', () => {
     await world.scheduler.advance(100);
     second.next();
     // A transaction that was presumed failed revokes the lease after all, and the ID is granted again.
-    await now(leader(3).group.propose(CommandKind.leaseCut, encodeLives([life])));
-    await now(leader(HOME).group.propose(CommandKind.leaseForget, encodeLives([life])));
+    await now(leader(3).group.propose(CommandKind.leaseCut, encodeLeaseIncarnations([life])));
+    await now(leader(HOME).group.propose(CommandKind.leaseForget, encodeLeaseIncarnations([life])));
     await now(lessors[0]!.grant(LEASE, 60));
     await now(Promise.all([put('2/b'), put('3/b')]));
     const revoked = track(lessors[0]!.revoke(LEASE));
@@ -456,7 +456,7 @@ describe('a revocation that races with a registration', () => {
     const release = holdCalls(HOME, PeerMethod.leaseRegister, 'after');
     const answer = track(put('2/a'));
     await world.scheduler.advance(50);
-    await now(leader(2).callHere(PeerMethod.leaseCut, encodeLives([{ id: LEASE, incarnation: 0 }])));
+    await now(leader(2).callHere(PeerMethod.leaseCut, encodeLeaseIncarnations([{ id: LEASE, incarnation: 0 }])));
     release();
     await world.scheduler.advance(200);
     expect(answer.value).toBe('ok');

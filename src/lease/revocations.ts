@@ -9,7 +9,7 @@
 import { limits } from '../limits.js';
 import type { LeaderTerm } from '../multiraft/leadership/leader-term.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/types.js';
-import { encodeLives } from '../mvcc/format/command.js';
+import { encodeLeaseIncarnations } from '../mvcc/format/command.js';
 import { CommandKind, type LeaseLife, type LeaseRecord } from '../mvcc/types.js';
 import type { Runtime } from '../runtime/ports.js';
 import { sleep } from '../runtime/sleep.js';
@@ -107,7 +107,7 @@ export class Revocations {
   async #revokeAtomically(leases: readonly LeaseRecord[]): Promise<void> {
     const { home, partition, transactions } = this.#options;
     const others = [...new Set(leases.flatMap(({ partitions }) => partitions))].map(partition);
-    const lives = encodeLives(leases);
+    const lives = encodeLeaseIncarnations(leases);
     // F2: cancel pending registrations first. This also avoids locking partitions for a transaction while one of them
     // has no leader.
     const settled = others.map((group) => group.callLeader(PeerMethod.leaseSettle, lives, limits.leaseSettleTimeoutMs));
@@ -138,7 +138,7 @@ export class Revocations {
     if (cuts === undefined) {
       const group = this.#options.partition(partition);
       cuts = this.#retryingBatches(
-        (lives) => group.callLeader(PeerMethod.leaseCut, encodeLives(lives)),
+        (lives) => group.callLeader(PeerMethod.leaseCut, encodeLeaseIncarnations(lives)),
         (lives) => this.#acknowledged(partition, lives),
       );
       this.#cuts.set(partition, cuts);
@@ -157,7 +157,7 @@ export class Revocations {
 
   #logged(kind: CommandKind): Batches<LeaseLife> {
     return this.#retryingBatches(
-      (lives) => this.#term.log(kind, encodeLives(lives)),
+      (lives) => this.#term.log(kind, encodeLeaseIncarnations(lives)),
       () => {},
     );
   }

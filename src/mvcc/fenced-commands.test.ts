@@ -11,7 +11,7 @@ import {
 import { EMPTY } from '../../proto/wire.js';
 import { Replica } from '../../test/fakes/replica.js';
 import { encodeCheck } from './apply/authorization.js';
-import { encodeGrant, encodeLives, encodeOwnedGrant } from './format/command.js';
+import { encodeGrant, encodeLeaseIncarnations, encodeOwnedGrant } from './format/command.js';
 import { NO_END } from './format/key-range.js';
 import { CommandKind } from './types.js';
 
@@ -35,7 +35,7 @@ it.each<[keyof typeof CommandKind, Uint8Array]>([
 ])('U6: %s is rejected if it was authorized before a loss of permissions', async (kind, payload) => {
   const replica = await Replica.on();
   await replica.run(CommandKind.leaseGrant, LeaseGrantRequest.encode({ ID: LEASE, TTL: 5 }));
-  await replica.run(CommandKind.leaseStub, encodeLives([STUB]));
+  await replica.run(CommandKind.leaseStub, encodeLeaseIncarnations([STUB]));
   await replica.run(CommandKind.put, PutRequest.encode({ key, lease: LEASE }));
   await replica.run(CommandKind.raiseFence, EMPTY, 0, FENCE);
   const { revision } = replica.store;

@@ -7,7 +7,7 @@ import { putConf } from './format/state-records.js';
 import { putFirstTable } from './tables/routing-record.js';
 
 /** Returns the initial state's records. The same arguments give the same records on every member. */
-export function firstState(conf: ConfState, routing: RoutingTable | undefined): [Uint8Array, Uint8Array][] {
+export function initialStateRecords(conf: ConfState, routing: RoutingTable | undefined): [Uint8Array, Uint8Array][] {
   const records: [Uint8Array, Uint8Array][] = [];
   const batch: StateBatch = {
     put: (key, value) => void records.push([key, value]),

@@ -283,7 +283,7 @@ describe('the state machine', () => {
     for (let seed = 1; seed <= 60; seed++) {
       const state = new MemoryState();
       // For half of the seeds, every range is read from disk.
-      (limits as { rangeAtOnceKeys: number }).rangeAtOnceKeys = seed % 2 === 0 ? 0 : 1_000;
+      (limits as { rangeFastPathKeysMax: number }).rangeFastPathKeysMax = seed % 2 === 0 ? 0 : 1_000;
       const trial = new Trial(
         seed,
         new Driver(state, await Driver.open(state), await Driver.open(new MemoryState(), 2n)),

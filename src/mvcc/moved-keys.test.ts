@@ -333,7 +333,7 @@ it('uncached keys move out even if they are further apart than one scan reads', 
   const part = new Partition();
   await part.open();
   const leaving = Array.from({ length: 10 }, (_, i) => [`a${i}`, `c${i}`]).flat();
-  const staying = Array.from({ length: limits.movePageLooked }, (_, i) => `b${i}`);
+  const staying = Array.from({ length: limits.movePageScanKeys }, (_, i) => `b${i}`);
   await part.outcome(
     1,
     2,

@@ -148,7 +148,7 @@ describe('replicas that crash, lag or receive snapshots converge to the same sta
     it(name, { timeout: 60_000 }, async () => {
       for (let seed = 1; seed <= SEEDS; seed++) {
         // For half of the seeds, every range is read from disk.
-        (limits as { rangeAtOnceKeys: number }).rangeAtOnceKeys = seed % 2 === 0 ? 0 : 1_000;
+        (limits as { rangeFastPathKeysMax: number }).rangeFastPathKeysMax = seed % 2 === 0 ? 0 : 1_000;
         // For two thirds of the seeds, keys are not cached, so commands must wait for disk reads.
         (limits as { mvccCacheBytesMax: number }).mvccCacheBytesMax = seed % 3 === 0 ? 1_000_000 : 1;
         await run(seed, sequenced).catch((error: Error) => {

@@ -17,7 +17,7 @@ import { encodeCommand } from './format/command.js';
 import { CommandKind, type RevisionEvents } from './types.js';
 
 // Force every range read to scan the disk.
-(limits as { rangeAtOnceKeys: number }).rangeAtOnceKeys = 0;
+(limits as { rangeFastPathKeysMax: number }).rangeFastPathKeysMax = 0;
 
 const KEY = Buffer.from('a/1');
 const FOLDER = { key: Buffer.from('a/'), rangeEnd: Buffer.from('a0') };

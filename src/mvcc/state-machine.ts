@@ -22,7 +22,7 @@ import { invariant } from '../errors.js';
 import { type ConfState, type Entry, EntryType, type NodeId } from '../raft/types.js';
 import type { Logger } from '../runtime/ports.js';
 import type { StateReplacement, StateSnapshot } from '../storage/types.js';
-import { Executor, Unread } from './apply/executor.js';
+import { DiskReadNeeded, Executor } from './apply/executor.js';
 import { decodeCommand } from './format/command.js';
 import { getConf } from './format/state-records.js';
 import { type MvccOptions, MvccReads } from './read/state-reader.js';
@@ -76,7 +76,7 @@ export class MvccStore extends MvccReads {
   }
 
   async load(): Promise<void> {
-    this.memory.goOver(await loadTables(this.state));
+    this.memory.switchToLoaded(await loadTables(this.state));
     this.#buildKeyIndex();
     this.#removeHistory();
   }
@@ -148,7 +148,7 @@ export class MvccStore extends MvccReads {
     try {
       const writing = this.writes.begin();
       if (writing !== undefined) await writing;
-      this.#executor.hasTime = entries.length <= FEW_ENTRIES;
+      this.#executor.hasShortQueue = entries.length <= FEW_ENTRIES;
       for (const entry of entries) {
         invariant(
           entry.index === memory.appliedIndex + 1,
@@ -173,7 +173,7 @@ export class MvccStore extends MvccReads {
   }
 
   /** Executes a command atomically. If it needs a disk read first, changes nothing and returns that read. */
-  #run(entry: Entry, command: Command): Unread | undefined {
+  #run(entry: Entry, command: Command): DiskReadNeeded | undefined {
     const { memory } = this;
     memory.midway = true;
     this.#executor.term = entry.term;
@@ -184,7 +184,7 @@ export class MvccStore extends MvccReads {
       this.#finish(entry, command, outcome);
       return undefined;
     } catch (error) {
-      if (!(error instanceof Unread)) throw error;
+      if (!(error instanceof DiskReadNeeded)) throw error;
       memory.midway = false;
       return error;
     }
@@ -252,7 +252,7 @@ export class MvccStore extends MvccReads {
     if (this.state.appliedIndex < this.appliedIndex) this.#generation++;
     // D1: switch and notify listeners in the same tick. They must know of the reset before any later closed revision of
     // this group takes effect.
-    this.memory.goOver(tables);
+    this.memory.switchToLoaded(tables);
     this.#buildKeyIndex();
     const resumed = this.writes.resume();
     this.#removeHistory();
@@ -267,7 +267,7 @@ export class MvccStore extends MvccReads {
 
   async close(): Promise<void> {
     await this.writes.close();
-    this.memory.versions.forgetKeys();
+    this.memory.versions.dropKeyIndex();
     await this.#indexBuild;
     await this.#removal.idle();
   }

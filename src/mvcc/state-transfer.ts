@@ -10,7 +10,7 @@ import { errors, invariant } from '../errors.js';
 import { limits } from '../limits.js';
 import type { GroupState, StateBatch, StateSnapshot } from '../storage/types.js';
 import { batches, type Entry } from './format/feed.js';
-import { singlePast } from './format/key-history.js';
+import { splitHistoryRecord } from './format/key-history.js';
 import {
   ALL_HISTORY,
   attachmentKey,
@@ -46,7 +46,7 @@ import { type LeaseLife, type LeaseRecord, SUB_BY_KEY } from './types.js';
 async function* singleRecords(view: StateSnapshot): AsyncGenerator<readonly Entry[]> {
   const [first, second, third, last] = plainRanges;
   for (const range of [first, second]) yield* batches(view.iterate(range));
-  for await (const entries of batches(view.iterate(ALL_HISTORY))) yield entries.flatMap(singlePast);
+  for await (const entries of batches(view.iterate(ALL_HISTORY))) yield entries.flatMap(splitHistoryRecord);
   yield* batches(view.iterate(third));
   yield* scanChanges(view, 0, Number.MAX_SAFE_INTEGER - 1);
   yield* batches(view.iterate(last));

@@ -23,7 +23,7 @@ export const CommandKind = {
   alarm: 7,
   /** Payload: Member, with the name and client URLs that a member publishes about itself. */
   publishMember: 8,
-  /** Only in logs of earlier releases: like `leaseExpireLives`, but with lease IDs and no incarnations. */
+  /** Only in logs of earlier releases: like `leaseExpireIncarnations`, but with lease IDs and no incarnations. */
   leaseExpire: 9,
   /** System group: allows revisions up to this bound (f64 LE) to be assigned. */
   raiseBound: 10,
@@ -38,7 +38,7 @@ export const CommandKind = {
    */
   once: 14,
   /** Drops the idempotency records of callers that have written nothing after this log index (f64 LE). */
-  forgetAnswers: 15,
+  expireIdempotencyRecords: 15,
   /**
    * Cross-partition leases, at the home partition; the encodings are in format/command.ts. leaseRegister records that a
    * partition will hold keys of the leases. leaseRevoking starts their revocation. leaseForget deletes them once all
@@ -54,7 +54,7 @@ export const CommandKind = {
   leaseStub: 23,
   leaseCut: 24,
   /** At the home partition: expires these lease incarnations. */
-  leaseExpireLives: 25,
+  leaseExpireIncarnations: 25,
   /**
    * Like leaseForget, for leases without keys in the home partition. It takes no revision, which saves a request to the
    * sequencer.

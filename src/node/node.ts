@@ -8,7 +8,7 @@ import { DivergenceChecker } from '../divergence/checker.js';
 import { followCorruptAlarm } from '../divergence/quarantine.js';
 import { ConfigError, REMOVED, RemovedError } from '../errors.js';
 import { startCompaction } from '../kv/compaction.js';
-import { retainAnswers } from '../kv/idempotency-retention.js';
+import { startIdempotencyExpiry } from '../kv/idempotency-retention.js';
 import type { NodeServices } from '../kv/node-services.js';
 import { limits } from '../limits.js';
 import { MultiRaft } from '../multiraft/host.js';
@@ -25,7 +25,7 @@ import { RoutingView } from '../placement/routing/routing-view.js';
 import type { Runtime } from '../runtime/ports.js';
 import { Revisions } from '../sequencer/sequencer.js';
 import { Health } from '../server/health.js';
-import { type Doors, type Server, startServer } from '../server/server.js';
+import { type ListenerDeps, type Server, startServer } from '../server/server.js';
 import { minorOf, reportedBy } from '../version.js';
 import { watchMembership } from './cluster-membership.js';
 import { createServices } from './services.js';
@@ -37,7 +37,7 @@ const STOP_GRACE_MS = 1_000;
 /** How long a removed member keeps running, as in etcd. */
 const REMOVED_GRACE_MS = 1_000;
 
-export interface NodeDeps extends Doors {
+export interface NodeDeps extends ListenerDeps {
   /** Whether to export `process_*` metrics. Disable it if several nodes share a process. Default true. */
   readonly processMetrics?: boolean;
 }
@@ -187,9 +187,9 @@ class RunningNode implements Node {
       host: this.#host,
       routing: firstTable([], grows),
       sequenced: partitions > 1,
-      askRevisions: revisions && ((count) => revisions.take(count)),
+      requestRevisions: revisions && ((count) => revisions.take(count)),
       candidacyNumber: candidacyNumber(id, grows, this.#config),
-      belongingBy: (table) => new RoutingView(partitions, table).belongingTo(id),
+      keyOwnershipOf: (table) => new RoutingView(partitions, table).belongingTo(id),
     });
   }
 
@@ -263,7 +263,7 @@ class RunningNode implements Node {
     if (this.#stopping !== undefined || this.#server === undefined) return;
     health.joined();
     this.#clientAddresses = this.#server.clients.addresses;
-    this.#components.push(startCompaction(services), retainAnswers(services.router, runtime));
+    this.#components.push(startCompaction(services), startIdempotencyExpiry(services.router, runtime));
     // These log lines match etcd's, because scripts wait for them before they connect.
     const published = `published {Name:${name} ClientURLs:[${advertiseClientUrls.join(' ')}]} to cluster`;
     const { logger } = runtime;

@@ -25,7 +25,7 @@ export interface SyncTimes {
 }
 
 export interface Metrics {
-  /** For FrontOptions.observer. */
+  /** For RpcListenerOptions.observer. */
   readonly observer: CallObserver;
   readonly contentType: string;
   /** Returns all metrics in the Prometheus text format. */

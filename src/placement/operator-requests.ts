@@ -21,7 +21,7 @@ import { CommandKind } from '../mvcc/types.js';
 import { membersOf, NO_CONF } from '../raft/conf-change.js';
 import type { ConfState, NodeId } from '../raft/types.js';
 import type { PartitionGroups } from './replicas/partition-groups.js';
-import type { Standings } from './replicas/partition-status.js';
+import type { PartitionStatusCache } from './replicas/partition-status.js';
 import type { PlacementDriver } from './replicas/placement-driver.js';
 import { isSettled, type Place, Ring, targetsOf } from './replicas/planner.js';
 import { followingMembers, setByOperator, shownFactor } from './replicas/replication-factor.js';
@@ -39,7 +39,7 @@ export interface OperationsOptions {
   /** This member's `--replication-factor`; undefined: it is not set. */
   readonly replicationFactor: number | undefined;
   readonly isConnected: (id: NodeId) => boolean;
-  readonly standings: Pick<Standings, 'conf' | 'leader'>;
+  readonly standings: Pick<PartitionStatusCache, 'conf' | 'leader'>;
 }
 
 const NOTHING = Buffer.alloc(0);

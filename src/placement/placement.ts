@@ -11,7 +11,7 @@ import type { Runtime, Timer } from '../runtime/ports.js';
 import { PlacementOperations } from './operator-requests.js';
 import { GroupCreator } from './replicas/group-creator.js';
 import { PartitionGroups } from './replicas/partition-groups.js';
-import { Departures, Standings, servePartitionStatus } from './replicas/partition-status.js';
+import { Departures, PartitionStatusCache, servePartitionStatus } from './replicas/partition-status.js';
 import { type DriverOptions, PlacementDriver } from './replicas/placement-driver.js';
 import { desiredConfiguration, type PlacedGroup, Reconfigurer } from './replicas/reconfigurer.js';
 import { type MovableGroup, ReplicaLifecycle } from './replicas/replica-lifecycle.js';
@@ -49,7 +49,7 @@ export class Placement {
   readonly #driven: readonly Driven[];
   /** The partitions' groups, without the system group. */
   readonly #partitions: readonly PlacedGroup[];
-  readonly #statuses: Standings;
+  readonly #statuses: PartitionStatusCache;
   readonly #lifecycle: ReplicaLifecycle;
   readonly #departures: Departures;
   /** Undefined if the cluster has a single partition, which every member then holds. */
@@ -75,7 +75,7 @@ export class Placement {
     const existing = new PartitionGroups(system, groups.length, options.grows === true);
     this.existing = existing;
     this.#departures = new Departures(system, () => existing.among(partitions));
-    this.#statuses = new Standings(runtime.clock);
+    this.#statuses = new PartitionStatusCache(runtime.clock);
     this.#lifecycle = new ReplicaLifecycle({ ...options, existing, groups: partitions });
     this.#driven = [system, ...this.#partitions].map((group) => ({
       group,
@@ -193,7 +193,7 @@ export class Placement {
     const now = runtime.clock.monotonicMs();
     const since = this.#leavingSince.get(id) ?? now;
     this.#leavingSince.set(id, since);
-    return (id === self || isConnected(id)) && now - since < limits.leaverDrainMs;
+    return (id === self || isConnected(id)) && now - since < limits.removedMemberDrainMs;
   }
 
   #completeRemovals(): void {

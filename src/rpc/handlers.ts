@@ -138,7 +138,7 @@ type MethodOfKind =
     };
 
 /** Encodes a handler's response into a single buffer. */
-export function encodeAnswer({ response }: RpcMethod, answer: unknown): Uint8Array {
+export function encodeRpcResponse({ response }: RpcMethod, answer: unknown): Uint8Array {
   if (answer instanceof Uint8Array) return answer;
   if (!(answer instanceof LongMessage)) return response.encode(answer);
   answer.release();
@@ -223,7 +223,7 @@ export interface CallObserver {
   memory?(budget: Pick<MemoryBudget, 'bytes' | 'bytesMax' | 'refused' | 'delayed'>): void;
 }
 
-export interface FrontOptions {
+export interface RpcListenerOptions {
   /**
    * Each address is `host:port`, `https://host:port` for TLS, `unix://path` or `unixs://path`. Port 0 picks a free
    * port.
@@ -251,7 +251,7 @@ export interface FrontOptions {
   readonly grpcAfter?: Promise<void> | undefined;
 }
 
-export interface Front {
+export interface RpcListener {
   /** The bound addresses, in the order of the `listen` option. */
   readonly addresses: readonly string[];
   /** Maximum number of client connections; undefined if unlimited. */

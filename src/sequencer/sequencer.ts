@@ -38,7 +38,7 @@ class RequestQueue<T> {
 
   /** Queues a request until the next `pump`. Rejects it if too many are pending. */
   add(request: RevisionRequest<T>): void {
-    if (this.#waiting.length >= limits.revisionAsksPendingMax) return request.reject(errors.tooManyRequests());
+    if (this.#waiting.length >= limits.revisionRequestsPendingMax) return request.reject(errors.tooManyRequests());
     this.#waiting.push(request);
     if (request.count > 0) this.#takesWait = true;
   }
@@ -321,7 +321,7 @@ export class Revisions {
     const system = this.#system;
     if (system === undefined) throw errors.noLeader();
     // Without a leader, use a separate timeout: a successor is either elected soon or not at all.
-    const timeoutMs = system.leadership.leader === NO_NODE ? limits.sequencerAwaitedMs : limits.revisionCallTimeoutMs;
+    const timeoutMs = system.leadership.leader === NO_NODE ? limits.sequencerWaitMs : limits.revisionCallTimeoutMs;
     const call = system.callLeader(PeerMethod.sequence, packNumbers(this.#seen.revision, count), timeoutMs);
     let abandon = (): void => {};
     const abandoned = new Promise<never>((_, reject) => {

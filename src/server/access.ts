@@ -3,7 +3,7 @@
 
 import type { OpenCalls, Reauthorizable } from '../auth/auth.js';
 import type { Principal } from '../auth/permissions.js';
-import { Code, type ErrorKind, errors, toldOf } from '../errors.js';
+import { Code, type ErrorKind, errors, statusOfError } from '../errors.js';
 import type { NodeServices } from '../kv/node-services.js';
 import { type Inspection, isUnrestrictedOwner } from '../lease/lease-permissions.js';
 import { limits } from '../limits.js';
@@ -11,7 +11,7 @@ import type { LeaseOwner } from '../mvcc/types.js';
 import { type Answer, type CallContext, LongMessage, type UnaryHandler, type UnaryResult } from '../rpc/handlers.js';
 import type { Caller } from './caller.js';
 import type { LeaseUse, MethodInfo } from './method-info.js';
-import { PassedContext } from './passed-context.js';
+import { DelegatingContext } from './passed-context.js';
 
 const ACCESS_ERRORS: readonly ErrorKind[] = [
   errors.permissionDenied,
@@ -25,7 +25,7 @@ export const isAccessError = (error: unknown): boolean => ACCESS_ERRORS.some((ki
 
 /** The part of an open stream that authorization needs. `InterceptedStream` implements it. */
 interface AuthorizedStream {
-  readonly isForAll: boolean;
+  readonly isPublic: boolean;
   readonly caller: Principal | undefined;
   readonly leases: Set<bigint>;
   cut(error: unknown): void;
@@ -73,7 +73,7 @@ export class Access implements OpenCalls {
    * Throws if authentication is enabled and this member's authorization lease has expired. Call it before sending a
    * response.
    */
-  checkAnswer(): void {
+  checkMayRespond(): void {
     if (this.#auth.enabled) this.#auth.checkPermit();
   }
 
@@ -99,7 +99,7 @@ export class Access implements OpenCalls {
     });
     const checkOpen = (): void => {
       // The stream ended during the check: its caller lost a permission or disconnected.
-      if (!this.streams.has(stream)) throw errors.rightsChanged();
+      if (!this.streams.has(stream)) throw errors.permissionsChanged();
     };
     if (leaseCheck !== undefined) return leaseCheck.then(checkOpen);
     checkOpen();
@@ -173,12 +173,12 @@ export class Access implements OpenCalls {
       .catch((error: unknown) => {
         // A write with an unknown outcome may have taken effect while it was still permitted, so it keeps its
         // UNAVAILABLE error.
-        if (method.waits || toldOf(error).code !== Code.unavailable) call.check();
+        if (method.waits || statusOfError(error).code !== Code.unavailable) call.check();
         throw error;
       })
       .then((response) => {
         try {
-          this.checkAnswer();
+          this.checkMayRespond();
         } catch (error) {
           if (response instanceof LongMessage) response.release();
           // A write has already taken effect, so report an unknown outcome instead of an error that implies it failed.
@@ -198,7 +198,7 @@ export class Access implements OpenCalls {
    * Tracks a call that began while authentication was disabled. Enabling authentication waits for such calls, and their
    * responses are withheld once it is enabled.
    */
-  readonly runForAll = <Res>(result: UnaryResult<Res>): UnaryResult<Res> => {
+  readonly trackAnonymousCall = <Res>(result: UnaryResult<Res>): UnaryResult<Res> => {
     // With authentication enabled, only requests that need no login reach this function.
     if (!(result instanceof Promise) || this.#auth.enabled) return result;
     this.#anonymousCalls++;
@@ -235,10 +235,10 @@ export class Access implements OpenCalls {
 
   async recheck(): Promise<void> {
     for (const stream of [...this.streams]) {
-      if (stream.isForAll || !this.#auth.enabled) continue;
+      if (stream.isPublic || !this.#auth.enabled) continue;
       const now = stream.caller && this.#auth.now(stream.caller);
       // The client opens a new stream, on which each request is authorized again.
-      if (now?.keeps(stream.caller as Principal) !== true) stream.cut(errors.rightsChanged());
+      if (now?.keeps(stream.caller as Principal) !== true) stream.cut(errors.permissionsChanged());
     }
     const refused = [...this.#calls].filter((call) => !call.isAllowed());
     for (const call of refused) call.refuse();
@@ -250,7 +250,7 @@ export class Access implements OpenCalls {
   }
 
   lapsed(): void {
-    for (const stream of [...this.streams]) if (!stream.isForAll) stream.cut(errors.noLeader());
+    for (const stream of [...this.streams]) if (!stream.isPublic) stream.cut(errors.noLeader());
   }
 }
 
@@ -264,7 +264,7 @@ function allows<Req>(who: Principal, method: MethodInfo<Req>, request: Req): boo
  * The context of a call whose permission may be revoked while it runs. The handler sees the revocation as a
  * cancellation.
  */
-class RunningCall extends PassedContext implements CallContext, Reauthorizable {
+class RunningCall extends DelegatingContext implements CallContext, Reauthorizable {
   readonly user: string | undefined;
   readonly isAllowed: () => boolean;
   readonly reauthorize: () => Principal;

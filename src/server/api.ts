@@ -2,7 +2,7 @@
 
 import type { NodeServices } from '../kv/node-services.js';
 import { Reads } from '../kv/reads.js';
-import { Answers } from '../kv/responses.js';
+import { ResponseEncoder } from '../kv/responses.js';
 import { Writes } from '../kv/writes.js';
 import type { Audit } from './audit/audit.js';
 import { Health } from './health.js';
@@ -12,13 +12,13 @@ export interface Api {
   readonly services: NodeServices;
   readonly interceptor: Interceptor;
   readonly health: Health;
-  readonly answers: Answers;
+  readonly answers: ResponseEncoder;
   readonly reads: Reads;
   readonly writes: Writes;
 }
 
 export function createApi(services: NodeServices, audit?: Audit, health = new Health(services)): Api {
-  const answers = new Answers(services);
+  const answers = new ResponseEncoder(services);
   const reads = new Reads(services, answers);
   const writes = new Writes(services, answers, reads);
   return { services, interceptor: new Interceptor(services, audit, health), health, answers, reads, writes };

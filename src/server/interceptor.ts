@@ -2,7 +2,7 @@
 
 import type { MethodDescriptor } from '../../proto/wire.js';
 import type { Principal } from '../auth/permissions.js';
-import { Code, errors, toldOf } from '../errors.js';
+import { Code, errors, statusOfError } from '../errors.js';
 import type { NodeServices } from '../kv/node-services.js';
 import { limits } from '../limits.js';
 import type {
@@ -23,8 +23,8 @@ import { metadataOf, refusal } from './gateway/over-http.js';
 import { Health } from './health.js';
 import { LeaderlessStreams } from './leaderless-streams.js';
 import { CallLimits } from './limits/call-limits.js';
-import { isAboutUsers, isServedInQuarantine, type MethodInfo, methodInfo, routeInfo } from './method-info.js';
-import { PassedContext } from './passed-context.js';
+import { isAuthMethod, isServedInQuarantine, type MethodInfo, methodInfo, routeInfo } from './method-info.js';
+import { DelegatingContext } from './passed-context.js';
 
 /** Metadata with which a client refuses to be served by a member that knows no leader. */
 const REQUIRE_LEADER = 'hasleader';
@@ -61,7 +61,7 @@ export class Interceptor {
     this.limits = new CallLimits(services);
     this.#leaderless = new LeaderlessStreams(services);
     health.onQuarantined(() => {
-      for (const stream of [...this.#access.streams]) if (!stream.isForAll) stream.cut(errors.memberCorrupt());
+      for (const stream of [...this.#access.streams]) if (!stream.isPublic) stream.cut(errors.memberCorrupt());
     });
   }
 
@@ -130,8 +130,8 @@ export class Interceptor {
     const method = methodInfo(descriptor);
     const audit = this.#audit;
     // Enabling authentication waits for calls in flight. Auth RPCs are exempt, or AuthEnable would wait for itself.
-    const isAwaited = method.callers !== 'everybody' && !isAboutUsers(descriptor);
-    const trackAnonymous = isAwaited ? this.#access.runForAll : <Res>(result: Res): Res => result;
+    const isAwaited = method.callers !== 'everybody' && !isAuthMethod(descriptor);
+    const trackAnonymous = isAwaited ? this.#access.trackAnonymousCall : <Res>(result: Res): Res => result;
     const serve = this.limits.reserving<Req, ResInit>((message, context) => {
       const who = this.admit(method, message, context);
       if (who === undefined && !method.waits) return trackAnonymous(handler(message, context));
@@ -241,13 +241,13 @@ export class Interceptor {
 // ---- streams as handlers see them ----
 
 /** A stream that the server can terminate with `cut`. The handler sees that as a cancellation. */
-export class InterceptedStream extends PassedContext implements CallContext, ServerStream<unknown> {
+export class InterceptedStream extends DelegatingContext implements CallContext, ServerStream<unknown> {
   readonly #out: ServerStream<unknown>;
   readonly #onEnd: (call: InterceptedStream) => void;
-  readonly #access: Pick<Access, 'checkAnswer'>;
+  readonly #access: Pick<Access, 'checkMayRespond'>;
   readonly #cancels: ((byCaller: boolean) => void)[] = [];
   /** The method needs no authentication, so changes to users do not affect the stream. */
-  readonly isForAll: boolean;
+  readonly isPublic: boolean;
   /**
    * The authenticated caller, if authentication is enabled. Invariant: the caller is permitted everything requested on
    * this stream. The stream is terminated before the loss of a permission takes effect.
@@ -261,13 +261,13 @@ export class InterceptedStream extends PassedContext implements CallContext, Ser
   constructor(
     context: CallContext,
     out: ServerStream<unknown>,
-    isForAll: boolean,
-    access: Pick<Access, 'checkAnswer'>,
+    isPublic: boolean,
+    access: Pick<Access, 'checkMayRespond'>,
     onEnd: (call: InterceptedStream) => void,
   ) {
     super(context);
     this.#out = out;
-    this.isForAll = isForAll;
+    this.isPublic = isPublic;
     this.#access = access;
     this.#onEnd = onEnd;
     context.onCancel((byCaller) => this.#cancel(byCaller));
@@ -287,7 +287,7 @@ export class InterceptedStream extends PassedContext implements CallContext, Ser
 
   send(response: unknown): boolean {
     try {
-      if (!this.isForAll) this.#access.checkAnswer();
+      if (!this.isPublic) this.#access.checkMayRespond();
     } catch (error) {
       this.cut(error);
       return true;
@@ -361,7 +361,7 @@ export class AdmittedInput<Req> implements ClientStream<Req> {
   }
 
   #refused(error: unknown, message: Req): void {
-    const isAboutMessage = isAccessError(error) || toldOf(error).code === Code.resourceExhausted;
+    const isAboutMessage = isAccessError(error) || statusOfError(error).code === Code.resourceExhausted;
     if (!isAboutMessage || !this.#reportRefusal(message, error)) this.#cut(error);
   }
 

@@ -289,7 +289,7 @@ const SERVED_IN_QUARANTINE: ReadonlySet<string> = new Set(
 export const isServedInQuarantine = ({ path, isPlainHttp }: MethodInfo<never>): boolean =>
   isPlainHttp === true || SERVED_IN_QUARANTINE.has(path);
 
-export const isAboutUsers = ({ path }: { readonly path: string }): boolean =>
+export const isAuthMethod = ({ path }: { readonly path: string }): boolean =>
   Object.values(AuthService).some((method) => method.path === path);
 
 export function methodInfo<Req, ReqInit, Res, ResInit>({

@@ -3,7 +3,7 @@
 import type { CallContext } from '../rpc/handlers.js';
 
 /** Delegates everything to the wrapped context except `onCancel`, which subclasses implement. */
-export class PassedContext implements Omit<CallContext, 'onCancel'> {
+export class DelegatingContext implements Omit<CallContext, 'onCancel'> {
   protected readonly context: CallContext;
 
   constructor(context: CallContext) {

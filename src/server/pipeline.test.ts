@@ -181,7 +181,7 @@ describe('a pipeline', () => {
       request: PutRequest,
       response: PutRequest,
       handler: () => {
-        nowMs += limits.pipelineTurnMs / 2;
+        nowMs += limits.pipelineYieldMs / 2;
         return new Promise(() => {});
       },
     } as const;

@@ -9,14 +9,14 @@ import {
   PipelineService,
 } from '../../proto/gen/hexkeep.js';
 import { Writer } from '../../proto/wire.js';
-import { Code, errors, toldOf, truncated } from '../errors.js';
+import { Code, errors, statusOfError, truncated } from '../errors.js';
 import { limits } from '../limits.js';
 import {
   type CallContext,
   type CallObserver,
   type ClientStream,
   decodeRequest,
-  encodeAnswer,
+  encodeRpcResponse,
   LongMessage,
   type RpcMethod,
   type ServerStream,
@@ -131,14 +131,14 @@ class Pipeline {
       this.#method = '';
       for (const number of message.cancelled) this.#open.get(number)?.end(true);
     } else if (this.#open.has(call.number)) {
-      this.#out.fail(errors.pipelinedTwice());
+      this.#out.fail(errors.duplicatePipelineNumber());
       this.#cancelAll(false);
     } else {
       if (call.method !== '') this.#method = call.method;
       this.#begin(this.#method, call);
     }
     // Reading the clock is a noticeable part of a call's cost, so check only every 16th call.
-    if (this.#next % 16 === 0 && clock.monotonicMs() - this.#busySinceMs > limits.pipelineTurnMs) this.#yield();
+    if (this.#next % 16 === 0 && clock.monotonicMs() - this.#busySinceMs > limits.pipelineYieldMs) this.#yield();
   }
 
   #yield(): void {
@@ -184,11 +184,11 @@ class Pipeline {
     };
     memory?.retain();
     const succeed = (result: unknown): void => {
-      finish(Code.ok, result instanceof LongMessage ? result : { number, response: encodeAnswer(method, result) });
+      finish(Code.ok, result instanceof LongMessage ? result : { number, response: encodeRpcResponse(method, result) });
       if (result instanceof LongMessage) result.release();
     };
     const fail = (error: unknown): void => {
-      const { code, message, retryAfterMs = 0 } = toldOf(error);
+      const { code, message, retryAfterMs = 0 } = statusOfError(error);
       finish(code, { number, code, error: message, retryAfterMs });
     };
     const run = (): void => {

@@ -3,7 +3,7 @@
 import { addressOf } from '../config.js';
 import type { NodeServices } from '../kv/node-services.js';
 import { limits } from '../limits.js';
-import type { CallObserver, Front, FrontOptions, HttpRoutes } from '../rpc/handlers.js';
+import type { CallObserver, HttpRoutes, RpcListener, RpcListenerOptions } from '../rpc/handlers.js';
 import { defaultBudgetBytes, MemoryBudget } from '../rpc/memory-budget.js';
 import type { RecordFile } from '../runtime/ports.js';
 import { createApi } from './api.js';
@@ -16,8 +16,8 @@ import { createHttpRoutes, createPageRoutes, type MetricsText } from './http.js'
 import { createMethods } from './methods.js';
 import { withOriginPolicy } from './origin-policy.js';
 
-export interface Doors {
-  readonly createFront: (options: FrontOptions) => Promise<Front>;
+export interface ListenerDeps {
+  readonly createFront: (options: RpcListenerOptions) => Promise<RpcListener>;
   /** Additional HTTP routes on the client port. */
   readonly pages?: HttpRoutes;
   /**
@@ -29,7 +29,7 @@ export interface Doors {
 
 export interface Server {
   /** The listener that gRPC clients connect to. */
-  readonly clients: Front;
+  readonly clients: RpcListener;
   /** Closes all listeners, as Front.close does for one. */
   close(graceMs: number): Promise<void>;
 }
@@ -41,7 +41,7 @@ export interface Server {
 export async function startServer(
   services: NodeServices,
   metrics: MetricsText & { readonly observer: CallObserver },
-  { createFront, pages = new Map(), auditFile }: Doors,
+  { createFront, pages = new Map(), auditFile }: ListenerDeps,
   health = new Health(services),
 ): Promise<Server> {
   const { config, runtime } = services;
@@ -65,14 +65,14 @@ export async function startServer(
   const served = jsonGateway ? heldRoutes(boundedRoutes(gateway, callsPerConnectionMax), health) : [];
   const http = withOriginPolicy(new Map([...plain, ...served, ...createPageRoutes(api, pages)]), config);
 
-  const fronts: Front[] = [];
+  const fronts: RpcListener[] = [];
   const close = async (graceMs: number): Promise<void> => {
     await Promise.all(fronts.map((front) => front.close(graceMs)));
     audit?.close();
   };
   const listen = async (
     urls: readonly string[],
-    options: Pick<FrontOptions, 'methods' | 'http' | 'callsPerConnectionMax' | 'observer' | 'grpcAfter'>,
+    options: Pick<RpcListenerOptions, 'methods' | 'http' | 'callsPerConnectionMax' | 'observer' | 'grpcAfter'>,
   ) => {
     const { logger } = runtime;
     const front = await createFront({ ...options, listen: urls.map(addressOf), tls, logger, receiveBytesMax, budget });

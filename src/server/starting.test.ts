@@ -7,20 +7,20 @@ import { FakeNode, MEMBER } from '../../test/fakes/node.js';
 import { turn } from '../../test/fakes/scheduler.js';
 import { limits } from '../limits.js';
 import { createMetrics } from '../observability/metrics.js';
-import type { FrontOptions, HttpResponse } from '../rpc/handlers.js';
+import type { HttpResponse, RpcListenerOptions } from '../rpc/handlers.js';
 import { Health } from './health.js';
 import { startServer } from './server.js';
 
 let node: FakeNode;
 let health: Health;
-let fronts: FrontOptions[];
+let fronts: RpcListenerOptions[];
 
 beforeEach(async () => {
   node = await FakeNode.create({ listenClientUrls: ['http://a:1'], listenMetricsUrls: ['http://a:2'] });
   node.lead(0n);
   health = new Health(node.services, false);
   fronts = [];
-  const createFront = async (options: FrontOptions) => {
+  const createFront = async (options: RpcListenerOptions) => {
     fronts.push(options);
     return { addresses: [], close: async () => {} };
   };

@@ -29,7 +29,7 @@ class CallSignal implements CallerSignal {
 }
 
 /** Settles like `work`, but rejects with CANCELED if the call is cancelled first. The work itself continues. */
-export const whileWanted = <T>(work: Promise<T>, context: CallContext): Promise<T> =>
+export const untilCancelled = <T>(work: Promise<T>, context: CallContext): Promise<T> =>
   Promise.race([work, new Promise<never>((_, reject) => context.onCancel(() => reject(errors.contextCanceled())))]);
 
 /** Returns a send function. On backpressure, that function returns a promise to await before the next message. */
@@ -57,7 +57,7 @@ export function pacedSend<Res>(
  * Limits a stream's requests that await a response, and ends the stream once the input has ended and all responses are
  * sent.
  */
-export class Unanswered {
+export class PendingResponses {
   readonly #input: Pick<ClientStream<never>, 'pause' | 'resume'>;
   readonly #out: Pick<ServerStream<never>, 'end' | 'fail'>;
   #waiting = 0;

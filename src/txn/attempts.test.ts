@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest';
 import { TxnExecute } from '../../proto/gen/txn.js';
-import { AnswerTable } from '../mvcc/tables/idempotency-table.js';
+import { IdempotencyTable } from '../mvcc/tables/idempotency-table.js';
 import { CommandKind } from '../mvcc/types.js';
 import { Attempts } from './waiting-txns.js';
 
 const OTHERS = 'already used for a different write';
 
 it('users with the same idempotency key run their transactions independently', () => {
-  const attempts = new Attempts(new AnswerTable());
+  const attempts = new Attempts(new IdempotencyTable());
   const run = (user: string, isolated = true) => {
     const asked = { ...TxnExecute.empty(), once: { name: 'a', number: 1, settled: 0, user, isolated } };
     return attempts.run(asked, () => new Promise(() => {}));
@@ -20,7 +20,7 @@ it('users with the same idempotency key run their transactions independently', (
 });
 
 it('only the user who started an attempt in flight can join it', () => {
-  const answers = new AnswerTable();
+  const answers = new IdempotencyTable();
   const attempts = new Attempts(answers);
   const run = (user: string, name = 'a', number = 1) => {
     const asked = { ...TxnExecute.empty(), once: { name, number, settled: 0, user, isolated: false } };

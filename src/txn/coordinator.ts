@@ -23,7 +23,7 @@ import { type LeaderTerm, WhileLeading } from '../multiraft/leadership/leader-te
 import { ReplicaView } from '../multiraft/remote/replica-view.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/types.js';
 import { spansOf } from '../mvcc/eval/request-checks.js';
-import { decodeLives, encodeLives } from '../mvcc/format/command.js';
+import { decodeLeaseIncarnations, encodeLeaseIncarnations } from '../mvcc/format/command.js';
 import { nameIn, txnId } from '../mvcc/tables/txn-table.js';
 import { CommandKind } from '../mvcc/types.js';
 import type { PageOutcome, PagePlan } from '../placement/migration/key-move.js';
@@ -115,7 +115,7 @@ export class Transactions {
 
   /**
    * Revokes leases that have keys in several `groups`: deletes all their keys in one revision, and the leases in their
-   * home partition. `leases` is the output of `encodeLives`. Rejects with RpcError, in which case the revocation may
+   * home partition. `leases` is the output of `encodeLeaseIncarnations`. Rejects with RpcError, in which case the revocation may
    * still have committed.
    */
   async endLeases(groups: readonly GroupHandle[], leases: Uint8Array): Promise<void> {
@@ -166,8 +166,8 @@ function idempotencyRecordsOf(outcomes: BatchResult['outcomes'], { view }: Route
  * response.
  */
 function leasesToRevoke(txns: readonly WaitingTxn[]): Uint8Array {
-  const lives = txns.flatMap(({ leases }) => decodeLives(leases));
-  return encodeLives([...new Map(lives.map((life) => [`${life.id} ${life.incarnation}`, life])).values()]);
+  const lives = txns.flatMap(({ leases }) => decodeLeaseIncarnations(leases));
+  return encodeLeaseIncarnations([...new Map(lives.map((life) => [`${life.id} ${life.incarnation}`, life])).values()]);
 }
 
 /** The coordinator for one leader term of the system group. */
@@ -182,7 +182,7 @@ class Coordinator {
   readonly #active = new Set<string>();
   /** Partitions that failed to prepare in time. They are excluded from batches until they respond. */
   readonly #excluded = new Set<number>();
-  #prepareTimeoutMs: number = limits.txnPatienceMs;
+  #prepareTimeoutMs: number = limits.txnPrepareTimeoutMsMin;
   #next = 1;
   #isBusy = false;
 
@@ -361,7 +361,7 @@ class Coordinator {
     // Adapt the timeout, so that a slow partition succeeds eventually. If all partitions are slow, aborting would only
     // add load.
     const nextMs = allPrepared ? PREPARE_TIMEOUT_FACTOR * (clock.monotonicMs() - beganMs) : 2 * patienceMs;
-    this.#prepareTimeoutMs = Math.min(Math.max(nextMs, limits.txnPatienceMs), limits.txnPrepareTimeoutMs);
+    this.#prepareTimeoutMs = Math.min(Math.max(nextMs, limits.txnPrepareTimeoutMsMin), limits.txnPrepareTimeoutMs);
     return allPrepared ? prepared : undefined;
   }
 
@@ -384,7 +384,7 @@ class Coordinator {
     const { timers } = this.#parts.runtime;
     const reached = async (group: TxnGroup, index: number): Promise<ReplicaView | undefined> => {
       if (ReplicaView.of(group) !== undefined && group.store.appliedIndex < index) {
-        await within(group.whenApplied(index), limits.txnCopyWaitMs, timers).catch(() => {});
+        await within(group.whenApplied(index), limits.txnReplicaWaitMs, timers).catch(() => {});
       }
       return ReplicaView.of(group, { index });
     };
@@ -429,7 +429,7 @@ class Coordinator {
     const body = TxnOutcome.encode({ name, state: TxnState.ABORTED });
     for (const group of groups) {
       if (this.#excluded.has(group.id)) void this.#abortAndReadmit(group, body);
-      else group.callLeader(PeerMethod.txnOutcome, body, limits.txnTellTimeoutMs).catch(() => {});
+      else group.callLeader(PeerMethod.txnOutcome, body, limits.txnNotifyTimeoutMs).catch(() => {});
     }
   }
 

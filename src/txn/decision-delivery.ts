@@ -63,7 +63,7 @@ export class Delivery {
 
   /** Sends `outcome` to the leader of `group`, retrying until it responds or the term ends. */
   sendOutcome(group: TxnGroup, outcome: Uint8Array): Promise<void> {
-    return this.#retry(() => group.callLeader(PeerMethod.txnOutcome, outcome, limits.txnTellTimeoutMs));
+    return this.#retry(() => group.callLeader(PeerMethod.txnOutcome, outcome, limits.txnNotifyTimeoutMs));
   }
 
   async #retry(attempt: () => Promise<unknown>): Promise<void> {
@@ -74,7 +74,7 @@ export class Delivery {
         return;
       } catch {
         // Retry after any error: the outcome is final and must be applied.
-        await sleep(timers, limits.txnTellPauseMs);
+        await sleep(timers, limits.txnNotifyRetryMs);
       }
     }
   }

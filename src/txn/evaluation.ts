@@ -22,7 +22,7 @@ import { leasesOfPut, putsOf, spansOf } from '../mvcc/eval/request-checks.js';
 import { type BaseState, type Scan, WriteTxn } from '../mvcc/eval/write-txn.js';
 import type { Current } from '../mvcc/format/state-records.js';
 import type { MvccStore } from '../mvcc/state-machine.js';
-import { type AnswersOfGroup, AnswerTable } from '../mvcc/tables/idempotency-table.js';
+import { IdempotencyTable, type IdempotencyTableView } from '../mvcc/tables/idempotency-table.js';
 import { nameIn } from '../mvcc/tables/txn-table.js';
 import { CommandKind } from '../mvcc/types.js';
 import { groupsOf } from '../placement/routing/router.js';
@@ -32,7 +32,7 @@ import type { WaitingTxn } from './batch-types.js';
 export interface PartitionState {
   readonly id: number;
   readonly store: Pick<MvccStore, 'current' | 'acceptsLease' | 'rangeAt' | 'compactRevision' | 'revision'> & {
-    readonly answers: Pick<AnswersOfGroup, 'find'>;
+    readonly answers: Pick<IdempotencyTableView, 'find'>;
   };
 }
 
@@ -198,10 +198,10 @@ export async function evaluateBatch(
       const evaluated = await evaluation.run(txn.request, first + effects.length);
       const response = TxnResponse.encode(evaluated.response);
       const size = bytesOf(evaluated.changes);
-      if (size > limits.txnChangesBytesMax || response.length > limits.txnAnswerBytesMax) throw errors.txnTooLarge();
+      if (size > limits.txnChangesBytesMax || response.length > limits.txnResponseBytesMax) throw errors.txnTooLarge();
       bytes.changes += size;
       bytes.answers += response.length;
-      if (bytes.changes > limits.txnChangesBytesMax || bytes.answers > limits.txnAnswerBytesMax) {
+      if (bytes.changes > limits.txnChangesBytesMax || bytes.answers > limits.txnResponseBytesMax) {
         return { outcomes, rest: txns.slice(at), changes: merged(effects), revision: evaluation.revision };
       }
       if (evaluated.changes.size > 0) {
@@ -241,9 +241,9 @@ function merged(effects: readonly Evaluated[]): Map<number, TxnChange[]> {
 }
 
 /** The highest revision that a range inside `request` names; 0: none does. */
-export function revisionNamed(request: TxnRequest): number {
+export function highestRequestedRevision(request: TxnRequest): number {
   const ofOp = (op: RequestOp): number =>
-    op.requestTxn === undefined ? (op.requestRange?.revision ?? 0) : revisionNamed(op.requestTxn);
+    op.requestTxn === undefined ? (op.requestRange?.revision ?? 0) : highestRequestedRevision(op.requestTxn);
   return Math.max(0, ...request.success.map(ofOp), ...request.failure.map(ofOp));
 }
 
@@ -312,7 +312,7 @@ class RemoteState {
   readonly #name: TxnName;
   readonly #group: GroupHandle;
   readonly #current = new Map<string, Current | null>();
-  readonly answers = new AnswerTable();
+  readonly answers = new IdempotencyTable();
   #leases: ReadonlySet<bigint> = new Set();
   revision = 0;
   compactRevision = -1;
@@ -334,7 +334,7 @@ class RemoteState {
     }
     const writes = txns.flatMap(({ once }) => once?.id ?? []);
     const fetched = await this.#fetch({ keys: [...names].map(fromName), leases: [...leases], writes });
-    this.answers.keepCopied(fetched.answers, 0);
+    this.answers.storeCopied(fetched.answers, 0);
     for (const name of names) this.#current.set(name, null);
     this.#remember(fetched.kvs);
     this.#leases = new Set(fetched.leases);
@@ -377,7 +377,7 @@ class RemoteState {
 export async function readFrozen({ store }: GroupHandle, body: Uint8Array): Promise<TxnFrozenInit> {
   const read = TxnRead.decode(body);
   const isPrepared = (): boolean => store.txns.isPrepared(nameIn(read));
-  if (!isPrepared()) throw errors.txnOver();
+  if (!isPrepared()) throw errors.txnEnded();
   const { revision, compactRevision } = store;
   const { range, at, keys, leases } = read;
   if (range === undefined) {
@@ -389,8 +389,8 @@ export async function readFrozen({ store }: GroupHandle, body: Uint8Array): Prom
   }
   const { kvs } = await store.rangeAt(range, at === 0 ? NEWEST : at);
   // The transaction may have committed or aborted during the read.
-  if (!isPrepared()) throw errors.txnOver();
-  if (kvs.reduce((sum, kv) => sum + kv.key.length + kv.value.length, 0) > limits.txnAnswerBytesMax) {
+  if (!isPrepared()) throw errors.txnEnded();
+  if (kvs.reduce((sum, kv) => sum + kv.key.length + kv.value.length, 0) > limits.txnResponseBytesMax) {
     throw errors.txnTooLarge();
   }
   return { kvs, revision, compactRevision };

@@ -16,7 +16,7 @@ import { track } from '../../test/fakes/txn-cluster.js';
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
 import { PeerMethod } from '../multiraft/types.js';
-import { encodeLives } from '../mvcc/format/command.js';
+import { encodeLeaseIncarnations } from '../mvcc/format/command.js';
 import { CommandKind } from '../mvcc/types.js';
 import { parseRule } from '../placement/routing/routing-rules.js';
 
@@ -91,8 +91,8 @@ describe('a split', () => {
     const keys = await start(10);
     cluster.partition(2).cutOff = true;
     const split = cluster.edit({ slots: { from: 1, to: 3, all: true } });
-    await cluster.scheduler.advance(limits.routingAnswersTimeoutMs);
-    expect(split.error).toBe(errors.rulesUnanswered().message);
+    await cluster.scheduler.advance(limits.routingCheckTimeoutMs);
+    expect(split.error).toBe(errors.routingCheckTimedOut().message);
     expect(cluster.system.store.routing.table).toMatchObject({ pending: false, slots: [] });
     await cluster.partition(2).heal();
     await cluster.scheduler.advance(LONG_MS);
@@ -112,8 +112,8 @@ describe('a split', () => {
     silent.callLeader = (method, body) =>
       method === PeerMethod.routingFollow && ++asked > 1 ? new Promise(() => {}) : callLeader(method, body);
     const back = cluster.edit({ slots: { from: 3, to: 1, all: true } });
-    await cluster.scheduler.advance(limits.routingAnswersTimeoutMs);
-    expect(back.error).toBe(errors.rulesUnanswered().message);
+    await cluster.scheduler.advance(limits.routingCheckTimeoutMs);
+    expect(back.error).toBe(errors.routingCheckTimedOut().message);
     expect(keys.map((key) => cluster.placesOf(key))).toEqual(keys.map(() => [3]));
     expect(keys.map(ownerOf)).toEqual(keys.map(() => 3));
   });
@@ -148,7 +148,7 @@ describe('a split', () => {
     cluster.canMove = false;
     const split = cluster.edit({ slots: { from: 1, to: 3 } });
     await cluster.scheduler.settle();
-    expect(split.error).toBe(errors.movesUnknown().message);
+    expect(split.error).toBe(errors.keyMovesUnsupported().message);
   });
 
   it('does not start during an alarm, and is dropped if an alarm is raised before the first page', async () => {
@@ -161,7 +161,7 @@ describe('a split', () => {
     await alarm(AlarmAction.ACTIVATE);
     const refused = cluster.edit({ slots: { from: 1, to: 3 } });
     await cluster.scheduler.settle();
-    expect(refused.error).toBe(errors.keysStay().message);
+    expect(refused.error).toBe(errors.moveBlockedByAlarm().message);
     await alarm(AlarmAction.DEACTIVATE);
     cluster.partition(3).lost.add(PeerMethod.txnMove);
     cluster.edit({ slots: { from: 1, to: 3 } });
@@ -266,7 +266,7 @@ describe('leases', () => {
     const ahead = track(cluster.transactions.leasesToMove(cluster.plan));
     await cluster.scheduler.settle();
     expect(ahead.value?.map(({ group, leases }) => [group.id, leases])).toEqual([[3, [ID]]]);
-    await cluster.partition(3).propose(CommandKind.leaseStub, encodeLives([{ id: ID, incarnation }]));
+    await cluster.partition(3).propose(CommandKind.leaseStub, encodeLeaseIncarnations([{ id: ID, incarnation }]));
     await cluster.scheduler.advance(5_000);
     expect(cluster.placesOf(key)).toEqual([3]);
     expect(cluster.partition(3).store.leaseKeys(ID).map(String)).toEqual([key]);
@@ -357,14 +357,14 @@ describe('reading keys ahead, before writers are blocked', () => {
     const keys = await start(600);
     const { store } = cluster.partition(1);
     const others = keys.slice(-20);
-    const { movePageLooked } = limits;
+    const { movePageScanKeys } = limits;
     let whilePrepared = 0;
     const read = store.keys.bind(store);
     store.keys = (...range) => {
       if (store.txns.prepared !== undefined) whilePrepared++;
       return read(...range);
     };
-    Object.assign(limits, { movePageLooked: 10 });
+    Object.assign(limits, { movePageScanKeys: 10 });
     try {
       afterLook(async () => {
         for (const key of others) await cluster.put(1, key, 'new');
@@ -372,20 +372,20 @@ describe('reading keys ahead, before writers are blocked', () => {
       cluster.edit({ slots: { from: 1, to: 3, all: true } });
       await cluster.scheduler.settle();
     } finally {
-      Object.assign(limits, { movePageLooked });
+      Object.assign(limits, { movePageScanKeys });
     }
     expect([whilePrepared, cluster.placesOf(keys[0] as string)]).toEqual([0, [3]]);
   });
 
   it('scans staying keys only once, however many there are', async () => {
     const keys = await start(200);
-    const { movePageLooked } = limits;
-    Object.assign(limits, { movePageLooked: 10 });
+    const { movePageScanKeys } = limits;
+    Object.assign(limits, { movePageScanKeys: 10 });
     try {
       cluster.edit({ slots: { from: 1, to: 3 } });
       await cluster.scheduler.advance(LONG_MS);
     } finally {
-      Object.assign(limits, { movePageLooked });
+      Object.assign(limits, { movePageScanKeys });
     }
     expect(cluster.system.store.routing.table).toMatchObject({ version: 1, pending: false });
     expect(keys.filter((key) => `${cluster.placesOf(key)}` !== `${ownerOf(key)}`)).toEqual([]);
@@ -393,8 +393,8 @@ describe('reading keys ahead, before writers are blocked', () => {
 
   it('is repeated if too many keys have changed since', async () => {
     const keys = await start(10);
-    const { movePageLooked } = limits;
-    Object.assign(limits, { movePageLooked: 2 });
+    const { movePageScanKeys } = limits;
+    Object.assign(limits, { movePageScanKeys: 2 });
     try {
       afterLook(async () => {
         for (const key of keys) await cluster.put(1, key, 'new');
@@ -402,7 +402,7 @@ describe('reading keys ahead, before writers are blocked', () => {
       cluster.edit({ slots: { from: 1, to: 3, all: true } });
       await cluster.scheduler.advance(LONG_MS);
     } finally {
-      Object.assign(limits, { movePageLooked });
+      Object.assign(limits, { movePageScanKeys });
     }
     expect(keys.map((key) => `${cluster.partition(3).store.current(key)?.kv.value}`)).toEqual(keys.map(() => 'new'));
   });

@@ -176,7 +176,7 @@ export class KeyMoves {
     const [revision, answers] = await Promise.all([pendingRevision, this.#collect(groups, view, plan, name)]);
     if (answers.some((response) => revision <= response.revision)) throw errors.timeout();
     const after = before.get(SYSTEM_GROUP)?.answersIndex ?? 0;
-    const own = store.answers.since(after, table.version, limits.movePageAnswersBytes);
+    const own = store.answers.since(after, table.version, limits.movePageIdempotencyBytes);
     // I4: no key moves until all idempotency records are copied. Leaders of earlier releases report only whether
     // records are left, not their size.
     const recordsLeftBytes = answers.reduce(

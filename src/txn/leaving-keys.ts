@@ -12,7 +12,7 @@ import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/types.js';
 import { spansOf } from '../mvcc/eval/request-checks.js';
 import { rangeContains } from '../mvcc/format/key-range.js';
-import type { AnswersSince } from '../mvcc/tables/idempotency-table.js';
+import type { IdempotencyRecordPage } from '../mvcc/tables/idempotency-table.js';
 import { stampOf } from '../mvcc/tables/routing-stamp.js';
 import { nameIn } from '../mvcc/tables/txn-table.js';
 import { CommandKind, type MvccEvent, type RevisionEvents } from '../mvcc/types.js';
@@ -39,7 +39,7 @@ interface Move {
 }
 
 const SCAN_BYTES_PER_KEY = 16 * 1024;
-const NO_RECORDS: AnswersSince = { answers: [], index: 0, isWhole: true, leftBytes: 0 };
+const NO_RECORDS: IdempotencyRecordPage = { answers: [], index: 0, isWhole: true, leftBytes: 0 };
 
 interface ReadAhead extends Found {
   /**
@@ -108,7 +108,7 @@ export class LeavingKeys {
     if (this.#group.leadership.isLeader) for (const event of events) this.#weigh(move, event);
     if (changed === undefined) return;
     for (const { kv } of events) if (ahead === undefined || isWithin(ahead, kv.key)) changed.add(toName(kv.key));
-    if (changed.size > limits.movePageLooked) this.#discardReadAhead();
+    if (changed.size > limits.movePageScanKeys) this.#discardReadAhead();
   }
 
   #weigh({ view, ranges }: Move, { type, kv, prev }: MvccEvent): void {
@@ -132,7 +132,7 @@ export class LeavingKeys {
     const query = TxnMove.decode(body);
     if (query.name === undefined) await this.#waitForStep(query.plannedOn?.step ?? 0);
     const move = this.#move;
-    if (move === undefined) throw errors.txnOver();
+    if (move === undefined) throw errors.txnEnded();
     return query.name === undefined ? this.#readAhead(move, query) : this.#prepared(move, query);
   }
 
@@ -148,7 +148,7 @@ export class LeavingKeys {
         this.#waiting.delete(wake);
         resolve();
       };
-      const timer = this.#timers.after(limits.txnPatienceMs, wake);
+      const timer = this.#timers.after(limits.txnPrepareTimeoutMsMin, wake);
       this.#waiting.add(wake);
     });
   }
@@ -172,11 +172,11 @@ export class LeavingKeys {
     const { store } = this.#group;
     const { term } = this.#group.leadership;
     const isPrepared = (): boolean => store.txns.isPrepared(nameIn(query));
-    if (!isPrepared()) throw errors.txnOver();
+    if (!isPrepared()) throw errors.txnEnded();
     const { answers, index, isWhole, leftBytes } = this.#records(move, query, term);
     const found = await this.#find(move, query);
     // The transaction may have committed or aborted during the read.
-    if (!isPrepared()) throw errors.txnOver();
+    if (!isPrepared()) throw errors.txnEnded();
     this.#addedBytes += Math.max(0, Math.ceil(this.#grownBytes));
     this.#grownBytes = 0;
     return {
@@ -196,9 +196,9 @@ export class LeavingKeys {
    * twice that many while the writers are blocked.
    */
   async #find(move: Move, query: TxnMove): Promise<Found> {
-    const [ahead, extra] = [this.#ahead, Math.min(2 * this.#scanExtra, limits.movePageLookedExtraMax)];
+    const [ahead, extra] = [this.#ahead, Math.min(2 * this.#scanExtra, limits.movePageScanExtraKeysMax)];
     this.#scanExtra = 0;
-    const isEnough = ahead?.isScanLimit !== true || extra <= limits.movePageLooked;
+    const isEnough = ahead?.isScanLimit !== true || extra <= limits.movePageScanKeys;
     return ahead?.table === move.view.table && isEnough ? this.#current(move, ahead) : this.#read(move, query, extra);
   }
 
@@ -206,10 +206,10 @@ export class LeavingKeys {
    * I4: the next idempotency records to copy. The caller's position in them is valid only in the term in which this
    * replica reported it.
    */
-  #records({ view, ranges }: Move, query: TxnMove, term: number): AnswersSince {
+  #records({ view, ranges }: Move, query: TxnMove, term: number): IdempotencyRecordPage {
     if (ranges.length === 0) return NO_RECORDS;
     const { table, slots, next } = view;
-    const bytesMax = limits.movePageAnswersBytes / sourcePartitions(table, slots, next).length;
+    const bytesMax = limits.movePageIdempotencyBytes / sourcePartitions(table, slots, next).length;
     const byCaller = query.plannedOn === undefined;
     const after = byCaller || query.answersTerm === term ? query.answersAfter : 0;
     return this.#group.store.answers.since(after, table.version, bytesMax, byCaller);
@@ -218,7 +218,7 @@ export class LeavingKeys {
   async #read({ view, ranges }: Move, query: TxnMove, extra = 0): Promise<Found> {
     const { id, store } = this.#group;
     const kvs: KeyValue[] = [];
-    const costMax = limits.movePageLooked + extra;
+    const costMax = limits.movePageScanKeys + extra;
     let [cost, bytes] = [0, 0];
     for (const range of ranges) {
       // Read twice the page's key limit at a time, because about half of the keys stay in a split.

@@ -139,7 +139,7 @@ class Participant {
     const found = this.#preparing.get(id);
     if (found !== undefined) return found.done;
     // E9: a duplicate prepare may arrive after the transaction has ended.
-    if (txns.hasSeen(name)) throw errors.txnOver();
+    if (txns.hasSeen(name)) throw errors.txnEnded();
     const ticket = this.#lock.acquire(waitMs);
     const done = this.#prepare(name, ticket).finally(() => this.#preparing.delete(id));
     this.#preparing.set(id, { ticket, done });
@@ -190,7 +190,7 @@ class Participant {
     const kind = commit === undefined ? CommandKind.txnAbort : CommandKind.txnCommit;
     // I4: the partition is locked, so no other user can claim one of these idempotency keys before the entry is
     // applied.
-    const copied = group.store.answers.ofSameUsers(commit?.copied ?? []);
+    const copied = group.store.answers.withoutUserConflicts(commit?.copied ?? []);
     const payload = commit === undefined ? TxnName.encode(name) : TxnOutcome.encode({ name, state, ...commit, copied });
     // E7: writes resume once the outcome is appended; reads and closed revisions wait until it is applied.
     const onAppended = (): void => this.#lock.release(revision);
@@ -206,7 +206,7 @@ class Participant {
   #scheduleQuery(name: TxnName): void {
     if (this.#term.isOver) return;
     this.#outcomePoll?.timer.cancel();
-    const timer = this.#parts.runtime.timers.after(limits.txnOutcomeAskMs, () => {
+    const timer = this.#parts.runtime.timers.after(limits.txnOutcomePollMs, () => {
       this.#queryOutcome(name)
         .catch(() => {}) // Retried below.
         .finally(() => {
@@ -219,7 +219,7 @@ class Participant {
   async #queryOutcome(name: TxnName): Promise<void> {
     const { group, system } = this.#parts;
     const query = TxnQuery.encode({ name, group: group.id });
-    const body = await system.callLeader(PeerMethod.txnQuery, query, limits.txnTellTimeoutMs);
+    const body = await system.callLeader(PeerMethod.txnQuery, query, limits.txnNotifyTimeoutMs);
     const outcome = outcomeOf(body);
     this.#term.check();
     if (outcome !== undefined) await this.end(outcome);
@@ -354,7 +354,7 @@ class PartitionLock {
     timer = this.#timers.after(timeoutMs, () => leave(errors.timeout()));
     this.#queue.push(waiter);
     this.#next();
-    return { granted, cancel: () => leave(errors.txnOver()) };
+    return { granted, cancel: () => leave(errors.txnEnded()) };
   }
 
   /** `revision` is that of the holder's commit entry, or 0 if it did not commit. */

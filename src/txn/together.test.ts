@@ -5,7 +5,7 @@ import { CompareResult, CompareTarget } from '../../proto/gen/rpc.js';
 import { TxnDecision } from '../../proto/gen/txn.js';
 import { TxnCluster } from '../../test/fakes/txn-cluster.js';
 import { limits } from '../limits.js';
-import { decodeCommand, decodeLives, encodeLives } from '../mvcc/format/command.js';
+import { decodeCommand, decodeLeaseIncarnations, encodeLeaseIncarnations } from '../mvcc/format/command.js';
 import { CommandKind } from '../mvcc/types.js';
 
 let cluster: TxnCluster;
@@ -59,7 +59,7 @@ describe('a cross-partition transaction', () => {
   it('batches lease revocations without duplicates, and separately from requests', async () => {
     const { scheduler, groups, transactions, system } = await start();
     const ends = [1n, 2n, 2n].map((id) =>
-      transactions.endLeases(groups.slice(0, 2), encodeLives([{ id, incarnation: 1 }])),
+      transactions.endLeases(groups.slice(0, 2), encodeLeaseIncarnations([{ id, incarnation: 1 }])),
     );
     const put = cluster.put(['a', 'b'], 'x');
     await scheduler.settle();
@@ -67,14 +67,14 @@ describe('a cross-partition transaction', () => {
     const decisions = system.log
       .map(({ data }) => decodeCommand(data))
       .filter(({ kind }) => kind === CommandKind.txnDecide)
-      .map(({ payload }) => decodeLives(TxnDecision.decode(payload).leases).map(({ id }) => id));
+      .map(({ payload }) => decodeLeaseIncarnations(TxnDecision.decode(payload).leases).map(({ id }) => id));
     expect(decisions).toEqual([[], [1n, 2n]]);
     expect(put.value?.response.succeeded).toBe(true);
   });
 
   it('extends the prepare timeout for slow partitions instead of aborting repeatedly', async () => {
     const { scheduler, groups } = await start();
-    const slowMs = limits.txnPatienceMs - 50;
+    const slowMs = limits.txnPrepareTimeoutMsMin - 50;
     const prepared = (): number =>
       groups[1]!.log.filter(({ data }) => decodeCommand(data).kind === CommandKind.txnPrepare).length;
     for (const delayMs of [slowMs, 2 * slowMs]) {
@@ -113,13 +113,13 @@ describe('a cross-partition transaction', () => {
     groups[2]!.cutOff = true;
     const waits = cluster.put(['a', 'c'], 'x');
     const goes = cluster.put(['a', 'b'], 'y');
-    await scheduler.advance(limits.txnPatienceMs + 10);
+    await scheduler.advance(limits.txnPrepareTimeoutMsMin + 10);
     expect([waits, goes.value?.revision]).toEqual([{}, 11]);
     const late = [cluster.put(['b', 'c'], 'z'), cluster.put(['a', 'b'], 'y')];
     await scheduler.settle();
     expect([late[0], late[1]?.value?.revision]).toEqual([{}, 12]);
     await groups[2]!.heal();
-    await scheduler.advance(limits.txnTellTimeoutMs + limits.txnTellPauseMs);
+    await scheduler.advance(limits.txnNotifyTimeoutMs + limits.txnNotifyRetryMs);
     expect([waits.value?.revision, late[0]?.value?.revision]).toEqual([13, 14]);
   });
 });

@@ -14,7 +14,7 @@ import { PLENTY_MS, TxnCluster, track } from '../../test/fakes/txn-cluster.js';
 import type { FakeTxnGroup } from '../../test/fakes/txn-group.js';
 import { limits } from '../limits.js';
 import { PeerMethod } from '../multiraft/types.js';
-import { encodeLives } from '../mvcc/format/command.js';
+import { encodeLeaseIncarnations } from '../mvcc/format/command.js';
 import { CommandKind, SUB_BY_KEY } from '../mvcc/types.js';
 
 let cluster: TxnCluster;
@@ -180,7 +180,7 @@ describe('a cross-partition transaction', () => {
     expect(cluster.value('b')).toBe(undefined);
     expect([...system.store.txns.decisions()]).toHaveLength(1);
     system.lost.clear();
-    await scheduler.advance(limits.txnOutcomeAskMs);
+    await scheduler.advance(limits.txnOutcomePollMs);
     expect(cluster.value('b')).toBe('x@11');
     groups[1]!.lost.clear();
     await scheduler.advance(1_000);
@@ -251,7 +251,7 @@ describe('a cross-partition transaction', () => {
       CommandKind.leaseGrant,
       LeaseGrantRequest.encode({ ID: 5n, TTL: 60 }),
     );
-    const lives = encodeLives([{ id: 5n, incarnation }]);
+    const lives = encodeLeaseIncarnations([{ id: 5n, incarnation }]);
     for (const group of [second, third]) await group.propose(CommandKind.leaseStub, lives);
     const putWithLease = (key: string) =>
       track(cluster.groupOf(key).propose(CommandKind.put, PutRequest.encode({ key: Buffer.from(key), lease: 5n })));
@@ -280,7 +280,7 @@ describe('a cross-partition transaction', () => {
   it('does not lock partitions for a lease revocation while no revision is available', async () => {
     const { scheduler, groups } = await start();
     cluster.current = () => new Promise(() => {});
-    const ended = track(cluster.transactions.endLeases(groups, encodeLives([{ id: 5n, incarnation: 1 }])));
+    const ended = track(cluster.transactions.endLeases(groups, encodeLeaseIncarnations([{ id: 5n, incarnation: 1 }])));
     await scheduler.advance(limits.txnRevisionTimeoutMs);
     expect(ended.error).toBe('etcdserver: request timed out');
     expect(groups.map(({ log }) => log.length)).toEqual([0, 0, 0]);

@@ -5,11 +5,11 @@ import { TxnRequest } from '../../proto/gen/rpc.js';
 import type { TxnAnswer, TxnExecute } from '../../proto/gen/txn.js';
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
-import { type AnswersOfGroup, belongsToOther, fingerprintOf } from '../mvcc/tables/idempotency-table.js';
+import { belongsToOther, fingerprintOf, type IdempotencyTableView } from '../mvcc/tables/idempotency-table.js';
 import { CommandKind } from '../mvcc/types.js';
 import type { Clock } from '../runtime/ports.js';
 import type { WaitingTxn, Work } from './batch-types.js';
-import { revisionNamed } from './evaluation.js';
+import { highestRequestedRevision } from './evaluation.js';
 
 interface Item extends WaitingTxn {
   readonly bytes: number;
@@ -50,7 +50,7 @@ export class WaitingTxns {
         deadlineMs: this.#clock.monotonicMs() + waitMs,
         // A read at an explicit revision runs alone: that revision could belong to a transaction in the same batch,
         // which is not in the history yet.
-        isAlone: revisionNamed(decoded) > 0,
+        isAlone: highestRequestedRevision(decoded) > 0,
       });
     });
   }
@@ -110,7 +110,7 @@ function joins(taken: readonly Item[], item: Item): boolean {
   const [first] = taken;
   if (first === undefined) return true;
   const isAlike = first.leases.length > 0 === item.leases.length > 0;
-  return isAlike && !first.isAlone && !item.isAlone && taken.length < limits.txnsTogetherMax;
+  return isAlike && !first.isAlone && !item.isAlone && taken.length < limits.txnsPerBatchMax;
 }
 
 interface Running {
@@ -124,11 +124,11 @@ interface Running {
  * the coordinator.
  */
 export class Attempts {
-  readonly #answers: AnswersOfGroup;
+  readonly #answers: IdempotencyTableView;
   /** Attempts in flight by idempotency key. Several users may use the same key at once. */
   readonly #running = new Map<string, Set<Running>>();
 
-  constructor(answers: AnswersOfGroup) {
+  constructor(answers: IdempotencyTableView) {
     this.#answers = answers;
   }
 
@@ -148,7 +148,7 @@ export class Attempts {
     const same = rivals.find((other) => other.fingerprint === fingerprint && !belongsToOther(other.id, id));
     if (same !== undefined) return same.answer;
     if (rivals.length > 0) throw errors.idempotencyKeyReused();
-    this.#answers.checkRoomFor(id);
+    this.#answers.checkCapacityFor(id);
     const answer = execute().finally(() => {
       all.delete(running);
       if (all.size === 0) this.#running.delete(name);

@@ -100,7 +100,7 @@ describe('a watch whose keys move', () => {
     moving.client.create('a', { end: 'b' });
     await moving.events();
     await moving.move(2);
-    await moving.cluster.scheduler.advance(2 * limits.watchHomingMs);
+    await moving.cluster.scheduler.advance(2 * limits.watchReplayCheckMs);
     const [first, second, third] = moving.cluster.partitions;
     const claims = [first, third].map((p) => p?.claims);
     second?.put('a2');
@@ -115,7 +115,7 @@ describe('a watch whose keys move', () => {
     moving.partition(3).put('a3');
     moving.client.create('a', { end: 'b', startRevision: 2 });
     expect(await moving.events()).toEqual(['a1@2', 'a2@3', 'a3@4']);
-    await moving.cluster.scheduler.advance(2 * limits.watchHomingMs);
+    await moving.cluster.scheduler.advance(2 * limits.watchReplayCheckMs);
     const claims = moving.partition(1).claims;
     moving.partition(3).put('a4');
     expect(await moving.events()).toEqual(['a4@5']);
@@ -176,7 +176,7 @@ it('gets every event once and in order, wherever its keys move', async () => {
           expected.push(`b${step}@${moving.partition(place).put(`b${step}`)}`);
           before.put('x');
         });
-      } else if (dice < 0.9) await cluster.scheduler.advance(random.below(2) * limits.watchHomingMs);
+      } else if (dice < 0.9) await cluster.scheduler.advance(random.below(2) * limits.watchReplayCheckMs);
       else seen = seen.concat(await moving.events());
     }
     client.drain(Number.POSITIVE_INFINITY);

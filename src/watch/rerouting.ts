@@ -53,7 +53,7 @@ export class WatchRerouting {
 
   #note(watcher: Watcher): void {
     this.#away.add(watcher);
-    this.#timer ??= this.#timers.after(limits.watchHomingMs, () => {
+    this.#timer ??= this.#timers.after(limits.watchReplayCheckMs, () => {
       this.#timer = undefined;
       const away = this.#away;
       this.#away = new Set();

@@ -19,7 +19,7 @@ export interface ConnectOptions {
 }
 
 /**
- * OpenSSL's error texts for the common cases. `tlsTrouble` in errors.ts matches them, and operators search for them.
+ * OpenSSL's error texts for the common cases. `explainTlsError` in errors.ts matches them, and operators search for them.
  */
 const USUAL_WORDS: Readonly<Partial<Record<Rejection['kind'], string>>> = {
   expired: 'certificate has expired',

@@ -4,7 +4,7 @@ import { Code, RpcError } from '../../src/errors.js';
 import {
   type CallContext,
   type ClientStream,
-  encodeAnswer,
+  encodeRpcResponse,
   type RpcMethod,
   type ServerStream,
 } from '../../src/rpc/handlers.js';
@@ -60,7 +60,7 @@ export class FakeStream implements ServerStream<unknown>, ClientStream<unknown> 
 
   send(response: unknown): boolean {
     if (this.status !== undefined) throw new Error('sent after the end');
-    const bytes = encodeAnswer(this.#method, response);
+    const bytes = encodeRpcResponse(this.#method, response);
     this.sent.push(this.#method.response.decode(bytes));
     return !this.full;
   }
@@ -119,7 +119,7 @@ export class FakeCaller {
     if (method.kind !== 'unary') throw new Error(`${path} is a stream`);
     const raw = method.request.encode(request);
     const result = await method.handler(method.request.decode(raw), new FakeContext(raw, metadata));
-    return method.response.decode(encodeAnswer(method, result));
+    return method.response.decode(encodeRpcResponse(method, result));
   }
 
   /** A unary call that the test can cancel. */

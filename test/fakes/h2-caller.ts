@@ -4,11 +4,11 @@
 import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import { FRAME_HEADER_BYTES, FrameType, frame, H2Code, PREFACE } from '../../src/net/http2/frames.js';
-import { ReadingTurns } from '../../src/net/listener/backlog.js';
-import { answeringBy } from '../../src/net/listener/exchange.js';
+import { ReadScheduler } from '../../src/net/listener/backlog.js';
+import { httpHandlerFor } from '../../src/net/listener/exchange.js';
 import { Connection } from '../../src/net/listener/http2-connection.js';
-import { Turns } from '../../src/net/listener/http2-stream.js';
-import type { ServerShared } from '../../src/net/listener/listener-context.js';
+import { SendScheduler } from '../../src/net/listener/http2-stream.js';
+import type { ListenerContext } from '../../src/net/listener/listener-context.js';
 import type { RpcMethod } from '../../src/rpc/handlers.js';
 import { MemoryBudget } from '../../src/rpc/memory-budget.js';
 import { realTimers } from '../../src/runtime/real.js';
@@ -40,7 +40,7 @@ export class H2Caller {
   #reads = true;
   /** Completes the server's write that is blocked while this side is not reading. */
   #goOn: (() => void) | undefined;
-  readonly #shared: ServerShared;
+  readonly #shared: ListenerContext;
   readonly #socket: Duplex;
   readonly #connection: Connection;
   #rest: Buffer = Buffer.alloc(0);
@@ -66,12 +66,12 @@ export class H2Caller {
     this.#shared = {
       methods: new Map(methods.map((method) => [method.path, method])),
       services: new Set(['t.S']),
-      answering: answeringBy(new Map()),
+      httpHandler: httpHandlerFor(new Map()),
       observer: { started: () => this.open++, finished: () => this.open--, received() {}, sent() {} },
       receiveBytesMax,
       callsPerConnectionMax: undefined,
-      turns: new Turns(),
-      reading: new ReadingTurns(),
+      turns: new SendScheduler(),
+      reading: new ReadScheduler(),
       now: () => this.nowMs,
       budget,
     };

@@ -39,7 +39,7 @@ export class MovingCluster {
         id,
         take: (count) => cluster.take(count),
         timers: runtime.timers,
-        belongingBy: (table) => (id === 0 ? undefined : new RoutingView(PARTITIONS, table).belongingTo(id)),
+        keyOwnershipOf: (table) => (id === 0 ? undefined : new RoutingView(PARTITIONS, table).belongingTo(id)),
       });
     const all = await Promise.all(Array.from({ length: PARTITIONS + 1 }, (_, id) => open(id)));
     cluster = new MovingCluster(scheduler, all, runtime);

@@ -15,7 +15,7 @@ import { type MvccStore, openMvcc } from '../../src/mvcc/state-machine.js';
 import type { ApplyResult, CommandKind } from '../../src/mvcc/types.js';
 import { PlacementOperations } from '../../src/placement/operator-requests.js';
 import { PartitionGroups } from '../../src/placement/replicas/partition-groups.js';
-import { Standings } from '../../src/placement/replicas/partition-status.js';
+import { PartitionStatusCache } from '../../src/placement/replicas/partition-status.js';
 import { createRouter, Rerouting } from '../../src/placement/routing/router.js';
 import { EntryType, type RaftStatus } from '../../src/raft/types.js';
 import type { Runtime } from '../../src/runtime/ports.js';
@@ -144,7 +144,7 @@ export class FakeNode {
         replicationFactor: undefined,
         driver: undefined,
         isConnected: () => true,
-        standings: new Standings(this.host.runtime.clock),
+        standings: new PartitionStatusCache(this.host.runtime.clock),
       }),
       hasGroup: () => true,
       failuresTolerated: () => 0,

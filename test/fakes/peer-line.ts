@@ -3,7 +3,7 @@
 import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import { FRAME_HEADER_BYTES, FrameType, frame, H2Code, PREFACE } from '../../src/net/http2/frames.js';
-import type { Assembling } from '../../src/net/http2/messages.js';
+import type { AssemblyBudget } from '../../src/net/http2/messages.js';
 import { AcceptedLink } from '../../src/net/peer/inbound.js';
 import { EXCHANGE } from '../../src/net/peer/link.js';
 import { CallingLink } from '../../src/net/peer/outbound.js';
@@ -11,7 +11,7 @@ import type { Link } from '../../src/runtime/ports.js';
 import { block, type ReceivedFrame } from './h2-caller.js';
 
 export class PeerLine {
-  readonly assembling: Assembling = { bytesMax: 100_000, bytes: 0 };
+  readonly assembling: AssemblyBudget = { bytesMax: 100_000, bytes: 0 };
   readonly link: Link;
   readonly frames: string[] = [];
   readonly closed: string[] = [];

@@ -20,7 +20,7 @@ import {
 import { TxnDecision, TxnName, TxnOutcome, TxnState } from '../../proto/gen/txn.js';
 import { RpcError } from '../../src/errors.js';
 import { checkDelete, checkPut, checkTxn } from '../../src/mvcc/eval/request-checks.js';
-import { encodeLives, encodeRegistration } from '../../src/mvcc/format/command.js';
+import { encodeLeaseIncarnations, encodeRegistration } from '../../src/mvcc/format/command.js';
 import type { MvccStore } from '../../src/mvcc/state-machine.js';
 import { CommandKind, type LeaseLife } from '../../src/mvcc/types.js';
 
@@ -76,7 +76,7 @@ export class RandomCommands {
       return { kind: CommandKind.txnDecide, payload: TxnDecision.encode({ name: this.#nextName(), parts }) };
     }
     if (dice < 0.35) return this.#leaseStep();
-    if (dice < 0.4) return this.#forgetAnswers();
+    if (dice < 0.4) return this.#expireIdempotencyRecords();
     return this.next();
   }
 
@@ -167,10 +167,10 @@ export class RandomCommands {
     return { kind: CommandKind.compact, payload: CompactionRequest.encode({ revision }) };
   }
 
-  #forgetAnswers(): RandomCommand {
+  #expireIdempotencyRecords(): RandomCommand {
     const payload = Buffer.alloc(8);
     payload.writeDoubleLE(Math.max(0, this.#store.appliedIndex - this.#random.below(30)));
-    return { kind: CommandKind.forgetAnswers, payload };
+    return { kind: CommandKind.expireIdempotencyRecords, payload };
   }
 
   // ---- leases ----
@@ -191,14 +191,15 @@ export class RandomCommands {
   }
 
   #leaseStep(): RandomCommand {
-    const { leaseRegister, leaseRevoking, leaseForget, leaseDrop, leaseExpireLives, leaseStub, leaseCut } = CommandKind;
+    const { leaseRegister, leaseRevoking, leaseForget, leaseDrop, leaseExpireIncarnations, leaseStub, leaseCut } =
+      CommandKind;
     const dice = this.#random.float();
     if (dice < 0.2) return { kind: leaseRegister, payload: encodeRegistration(2, [this.#life(HOME_LEASES)]) };
     if (dice < 0.5) {
-      const kind = this.#pick([leaseRevoking, leaseForget, leaseDrop, leaseExpireLives]);
-      return { kind, payload: encodeLives([this.#life(HOME_LEASES), this.#life(HOME_LEASES)]) };
+      const kind = this.#pick([leaseRevoking, leaseForget, leaseDrop, leaseExpireIncarnations]);
+      return { kind, payload: encodeLeaseIncarnations([this.#life(HOME_LEASES), this.#life(HOME_LEASES)]) };
     }
-    return { kind: dice < 0.8 ? leaseStub : leaseCut, payload: encodeLives([this.#life(FAR_LEASES)]) };
+    return { kind: dice < 0.8 ? leaseStub : leaseCut, payload: encodeLeaseIncarnations([this.#life(FAR_LEASES)]) };
   }
 
   // ---- cross-partition transactions ----
@@ -212,7 +213,7 @@ export class RandomCommands {
     if (this.#chance(0.3)) return { kind: CommandKind.txnAbort, payload: TxnName.encode(name) };
     const state = TxnState.COMMITTED;
     if (this.#chance(0.3)) {
-      const leases = encodeLives([this.#life(LEASES)]);
+      const leases = encodeLeaseIncarnations([this.#life(LEASES)]);
       return { kind: CommandKind.txnCommit, payload: TxnOutcome.encode({ name, state, leases }), revisions: 1 };
     }
     const revisions = 1 + this.#random.below(3);

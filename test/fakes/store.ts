@@ -300,7 +300,7 @@ export class FakeStore {
         return { kind: 'leaseGrant', id: ID, ttlSeconds: TTL };
       }
       case CommandKind.leaseRevoke:
-      case CommandKind.leaseExpireLives:
+      case CommandKind.leaseExpireIncarnations:
       case CommandKind.leaseRegister:
       case CommandKind.leaseRevoking:
       case CommandKind.leaseForget:

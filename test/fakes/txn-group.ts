@@ -9,7 +9,7 @@ import { RevisionAssigner } from '../../src/multiraft/replica/revision-assigner.
 import type { EntryOptions, LeaderHandler, Leadership, OpenWork, PeerMethod } from '../../src/multiraft/types.js';
 import { encodeCommand, stamp, takesRevision } from '../../src/mvcc/format/command.js';
 import { type MvccStore, openMvcc } from '../../src/mvcc/state-machine.js';
-import type { BelongingBy } from '../../src/mvcc/tables/routing-record.js';
+import type { KeyOwnershipOf } from '../../src/mvcc/tables/routing-record.js';
 import type { ApplyResult, CommandKind } from '../../src/mvcc/types.js';
 import { type Entry, EntryType, type ProposeResult, type RaftStatus } from '../../src/raft/types.js';
 import type { Timers } from '../../src/runtime/ports.js';
@@ -22,7 +22,7 @@ export interface FakeTxnGroupOptions {
   readonly id: number;
   readonly take: (count: number) => Promise<number>;
   readonly timers: Timers;
-  readonly belongingBy?: BelongingBy;
+  readonly keyOwnershipOf?: KeyOwnershipOf;
 }
 
 export class FakeTxnGroup implements TxnGroup {
@@ -48,8 +48,8 @@ export class FakeTxnGroup implements TxnGroup {
 
   static async open(options: FakeTxnGroupOptions): Promise<FakeTxnGroup> {
     const state = new MemoryState();
-    const { belongingBy } = options;
-    const store = await openMvcc({ self: SELF, state, quotaBytes: 1e9, sequenced: true, belongingBy });
+    const { keyOwnershipOf } = options;
+    const store = await openMvcc({ self: SELF, state, quotaBytes: 1e9, sequenced: true, keyOwnershipOf });
     return new FakeTxnGroup(options, store);
   }
 

@@ -7,7 +7,7 @@ import type { Random } from '../../src/runtime/ports.js';
 import { realClock, realTimers } from '../../src/runtime/real.js';
 import { createApi } from '../../src/server/api.js';
 import { readJson } from '../../src/server/gateway/json.js';
-import { JsonPieces } from '../../src/server/gateway/json-pieces.js';
+import { JsonSplitter } from '../../src/server/gateway/json-pieces.js';
 import { encodeJson } from '../../src/server/gateway/message-reader.js';
 import { type FieldType, type MessageType, messagesOf } from '../../src/server/gateway/message-types.js';
 import { jsonOf } from '../../src/server/gateway/message-writer.js';
@@ -105,7 +105,7 @@ export function cutJson(random: Random): void {
     messageFor(random, messagesOf(oneOf(random, PATHS)).request),
   );
   const all = Buffer.from(texts.join(oneOf(random, ['', '\n', ' '])));
-  const pieces = new JsonPieces();
+  const pieces = new JsonSplitter();
   const found: string[] = [];
   for (let at = 0; at < all.length; ) {
     const end = at + 1 + random.below(40);

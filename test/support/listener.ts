@@ -5,7 +5,7 @@ import { Client, credentials, Metadata, type ServiceError } from '@grpc/grpc-js'
 import { afterEach } from 'vitest';
 import { KeyValue } from '../../proto/gen/kv.js';
 import { createFront } from '../../src/net/listener/listener.js';
-import type { CallContext, Front, HttpRequest, RpcMethod } from '../../src/rpc/handlers.js';
+import type { CallContext, HttpRequest, RpcListener, RpcMethod } from '../../src/rpc/handlers.js';
 
 export const RECEIVE_MAX = 64 * 1024;
 
@@ -19,8 +19,8 @@ export const unary = (path: string, handler: (request: KeyValue, context: CallCo
 export const key = (text: string) => ({ key: Buffer.from(text) });
 
 /** The current test's listener. */
-let listener: Front | undefined;
-export const served = (): Front | undefined => listener;
+let listener: RpcListener | undefined;
+export const served = (): RpcListener | undefined => listener;
 const clients: Client[] = [];
 
 export async function serve(

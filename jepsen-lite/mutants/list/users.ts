@@ -39,7 +39,7 @@ export const usersMutants: readonly Mutant[] = [
     patches: [
       {
         file: 'src/server/access.ts',
-        find: 'if (now?.keeps(stream.caller as Principal) !== true) stream.cut(errors.rightsChanged());',
+        find: 'if (now?.keeps(stream.caller as Principal) !== true) stream.cut(errors.permissionsChanged());',
         replace: '',
       },
     ],

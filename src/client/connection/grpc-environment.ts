@@ -3,7 +3,7 @@
 
 import { isIP } from 'node:net';
 import * as grpc from '@grpc/grpc-js';
-import { Code, clientErrors, type RpcError, tlsTrouble } from '../../errors.js';
+import { Code, clientErrors, explainTlsError, type RpcError } from '../../errors.js';
 import { NODE_TIMER_MS_MAX, startTimer } from '../../timer.js';
 import type {
   CallMetadata,
@@ -168,7 +168,7 @@ class GrpcChannel implements Channel {
       this.unary('/grpc.health.v1.Health/Check', new Uint8Array(), performance.now() + PROBE_TIMEOUT_MS, resolve);
     });
     const text = LAST_ERROR.exec(error?.message ?? '')?.[1];
-    return text && (tlsTrouble(text, TLS_NAMES) ?? text.trim());
+    return text && (explainTlsError(text, TLS_NAMES) ?? text.trim());
   }
 
   unary(

@@ -19,7 +19,7 @@ export function checkCredentials(credentials: Credentials): void {
 }
 
 /** These errors mean that the token has expired or permissions have changed. The request had no effect. */
-const OUTDATED = [errors.invalidAuthToken, errors.authRevisionOld, errors.rightsChanged];
+const OUTDATED = [errors.invalidAuthToken, errors.authRevisionOld, errors.permissionsChanged];
 /**
  * The maximum age of the token for a new stream. A stream may not learn of an expired token until it is too late to
  * retry. etcd's tokens live for 300 s.

@@ -20,7 +20,7 @@ export interface QuiescenceHost {
   /** Starts or stops Raft ticks for the group. */
   needsTicks(needed: boolean): void;
   /** Tells the leader that this replica is awake. */
-  answerLeader(leader: NodeId, term: number): void;
+  respondToLeader(leader: NodeId, term: number): void;
   /** Idle heartbeat intervals after which the leader offers quiescence. */
   readonly idleBeats: number;
 }
@@ -207,14 +207,14 @@ export class Quiescence implements Relying {
     }
     this.#leave(agreed, this.#host.liveness(agreed.leader)?.silentTicks ?? Number.POSITIVE_INFINITY);
     // Notify the leader, which would otherwise not know that this replica needs heartbeats again.
-    if (from !== agreed.leader) this.#host.answerLeader(agreed.leader, agreed.term);
+    if (from !== agreed.leader) this.#host.respondToLeader(agreed.leader, agreed.term);
   }
 
   unconfirmed(silentTicks: number): void {
     const agreed = this.#agreement;
     if (agreed === undefined) return this.#withdraw();
     this.#leave(agreed, silentTicks);
-    this.#host.answerLeader(agreed.leader, agreed.term);
+    this.#host.respondToLeader(agreed.leader, agreed.term);
   }
 
   #leave(agreed: Agreement, silentTicks: number): void {

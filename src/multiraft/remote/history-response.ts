@@ -25,7 +25,8 @@ export function wireHistory(all: readonly RevisionEvents[], covered: number): Hi
   let bytes = 0;
   for (const batch of all) {
     bytes += bytesOf(batch);
-    if (bytes > limits.remoteAnswerBytesMax && revisions.length > 0) return { revisions, covered: batch.revision - 1 };
+    if (bytes > limits.remoteResponseBytesMax && revisions.length > 0)
+      return { revisions, covered: batch.revision - 1 };
     revisions.push(wireOf(batch));
   }
   return { revisions, covered };

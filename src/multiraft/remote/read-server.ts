@@ -118,7 +118,7 @@ export class ReadServer {
     let bytes = 0;
     const end = kvs.findIndex((kv, i) => {
       bytes += sizeOf(kv);
-      return i > 0 && bytes > limits.remoteAnswerBytesMax;
+      return i > 0 && bytes > limits.remoteResponseBytesMax;
     });
     if (end < 0) return { kvs, cursor: 0 };
     this.#remainders.refuseWhenFull();
@@ -127,7 +127,7 @@ export class ReadServer {
 
   #rest(cursor: number): RangePartInit {
     const rest = this.#remainders.take(cursor);
-    if (rest === undefined) throw errors.restGone();
+    if (rest === undefined) throw errors.rangeCursorGone();
     return this.#first(rest);
   }
 
@@ -217,7 +217,7 @@ export class Cursors<T> {
 
   /** Call it before starting a response that needs a cursor. Throws tooManyRequests if too many are open. */
   refuseWhenFull(): void {
-    if (this.#kept.size >= limits.remoteAnswersOpenMax) throw errors.tooManyRequests();
+    if (this.#kept.size >= limits.remoteCursorsMax) throw errors.tooManyRequests();
   }
 
   /** Stores a remainder and returns its cursor, which is never 0. */

@@ -92,7 +92,7 @@ export class ReplicaReader implements GroupReader {
       } catch (error) {
         // The node with the remainder restarted or is unreachable. Start over, because parts of different responses
         // cannot be combined.
-        if (!errors.restGone.is(error) || attempt === ATTEMPTS_MAX) throw error;
+        if (!errors.rangeCursorGone.is(error) || attempt === ATTEMPTS_MAX) throw error;
       }
     }
   }

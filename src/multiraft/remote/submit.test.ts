@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { OnceWrite } from '../../../proto/gen/answers.js';
 import { TxnRequest } from '../../../proto/gen/rpc.js';
 import { errors, RpcError } from '../../errors.js';
-import { AnswerTable } from '../../mvcc/tables/idempotency-table.js';
+import { IdempotencyTable } from '../../mvcc/tables/idempotency-table.js';
 import { type ApplyResult, CommandKind } from '../../mvcc/types.js';
 import type { GroupHandle, LeaderHandler } from '../types.js';
 import { PeerMethod } from '../types.js';
@@ -19,7 +19,7 @@ const applied = (index: number): ApplyResult => ({
 /** A fake leader that proposes the commands it receives. */
 function leader(
   propose: (payload: string) => Promise<ApplyResult>,
-  answers = new AnswerTable(),
+  answers = new IdempotencyTable(),
   held: readonly unknown[] = [],
 ): (call: ReturnType<typeof submitted>) => unknown {
   const handlers = new Map<PeerMethod, LeaderHandler>();
@@ -55,7 +55,7 @@ describe('commands for a partition without a local replica', () => {
   });
 
   it('are rejected if their idempotency key belongs to another user', async () => {
-    const answers = new AnswerTable();
+    const answers = new IdempotencyTable();
     const id = { name: 'a', number: 1, settled: 0, user: 'anna', isolated: false };
     const response = Buffer.alloc(0);
     answers.keep(
@@ -93,7 +93,7 @@ describe('commands for a partition without a local replica', () => {
     ['a compaction', false, CommandKind.compact, key],
   ])('are rejected by a full leader if they need space: %s, %s', async (_, isRefused, kind, payload) => {
     const full = { isHere: true, store: { quotaBytes: 1_000, sizeBytes: 1_000 } };
-    const call = leader(() => Promise.resolve(applied(7)), new AnswerTable(), [full]);
+    const call = leader(() => Promise.resolve(applied(7)), new IdempotencyTable(), [full]);
     for (const count of [1, 2]) {
       const commands = Array.from({ length: count }, () => ({ kind, payload, waitMs: 100 }));
       const outcomes = outcomesOf((await call(submitted(commands))) as Uint8Array, count) as ApplyResult[];

@@ -11,8 +11,8 @@ import {
   SubmittedMany,
 } from '../../../proto/gen/remote.js';
 import { TxnRequest } from '../../../proto/gen/rpc.js';
-import { decodeError, errors, type RpcError, toldOf } from '../../errors.js';
-import { hasPut, roomIn } from '../../mvcc/eval/request-checks.js';
+import { decodeError, errors, type RpcError, statusOfError } from '../../errors.js';
+import { hasPut, quotaBytesLeft } from '../../mvcc/eval/request-checks.js';
 import { type ApplyResult, CommandKind } from '../../mvcc/types.js';
 import { type GroupHandle, PeerMethod } from '../types.js';
 
@@ -28,17 +28,17 @@ export function serveSubmitted(group: GroupHandle, all: () => Iterable<GroupHand
         return Promise.resolve({ index, term, revision, error: errors.noSpace(), response: { kind: 'none' } });
       }
       const write = kind === CommandKind.once ? OnceWrite.decode(payload).id : undefined;
-      if (write !== undefined) store.answers.checkRoomFor(write);
+      if (write !== undefined) store.answers.checkCapacityFor(write);
     } catch (error) {
       return Promise.reject(error);
     }
     return group.propose(kind as CommandKind, payload, waitMs, 0, { fence });
   };
   group.setLeaderHandler(PeerMethod.submit, async (body) =>
-    Submitted.encode(toWire(await propose(Submit.decode(body), roomIn(all())))),
+    Submitted.encode(toWire(await propose(Submit.decode(body), quotaBytesLeft(all())))),
   );
   group.setLeaderHandler(PeerMethod.submitMany, async (body) => {
-    const bytesLeft = roomIn(all());
+    const bytesLeft = quotaBytesLeft(all());
     const settled = await Promise.allSettled(SubmitMany.decode(body).commands.map((one) => propose(one, bytesLeft)));
     return SubmittedMany.encode({ outcomes: settled.map(outcomeOf) });
   });
@@ -46,7 +46,7 @@ export function serveSubmitted(group: GroupHandle, all: () => Iterable<GroupHand
 
 function outcomeOf(settled: PromiseSettledResult<ApplyResult>): SubmitOutcomeInit {
   if (settled.status === 'fulfilled') return { applied: toWire(settled.value) };
-  const { code, message, retryAfterMs = 0 } = toldOf(settled.reason);
+  const { code, message, retryAfterMs = 0 } = statusOfError(settled.reason);
   return { code, error: message, retryAfterMs };
 }
 

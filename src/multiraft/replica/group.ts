@@ -87,14 +87,14 @@ export class Group implements GroupHandle {
     this.#raft = parts.raft;
     this.#appliedTerm = parts.store.appliedTerm;
     this.firstElection = new FirstElection(parts, host);
-    const { askRevisions } = parts;
+    const { requestRevisions } = parts;
     const { rounds } = host;
-    this.proposals = new Proposals(host.self, host.runtime.random, () => this.#now(), askRevisions && rounds);
+    this.proposals = new Proposals(host.self, host.runtime.random, () => this.#now(), requestRevisions && rounds);
     this.#leader = new LeaderClient(parts.id, parts.raft, host);
     this.callLeader = this.#leader.call;
     this.setLeaderHandler = this.#leader.setHandler;
     this.reader = new ReplicaReader(this, host.seen);
-    if (askRevisions !== undefined) {
+    if (requestRevisions !== undefined) {
       const { self, seen, runtime } = host;
       new ReadServer({ group: this, self, seen, runtime, groups: () => host.groups });
     }
@@ -107,8 +107,8 @@ export class Group implements GroupHandle {
     };
     const after = host.runtime.timers.after.bind(host.runtime.timers);
     this.assigner =
-      askRevisions &&
-      new RevisionAssigner({ ask: askRevisions, append, after, rounds, applied: () => parts.store.revision });
+      requestRevisions &&
+      new RevisionAssigner({ ask: requestRevisions, append, after, rounds, applied: () => parts.store.revision });
     const replica = {
       group: parts.id,
       raft: parts.raft,
@@ -152,7 +152,7 @@ export class Group implements GroupHandle {
       isInstalling: () => this.#installer.busy,
       ticks: () => host.ticks,
       needsTicks: (needed) => host.needsTicks(this, needed),
-      answerLeader: (leader, term) => {
+      respondToLeader: (leader, term) => {
         const response = message(MessageType.heartbeatResponse, leader, term, { from: host.self });
         host.peer(leader)?.sendRaft(parts.id, response, 0);
       },

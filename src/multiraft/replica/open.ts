@@ -5,7 +5,7 @@ import type { Member } from '../../../proto/gen/rpc.js';
 import { electionTicks, hasLeases, type NodeConfig, TICKS_PER_HEARTBEAT } from '../../config.js';
 import { limits } from '../../limits.js';
 import { openMvcc } from '../../mvcc/state-machine.js';
-import type { BelongingBy } from '../../mvcc/tables/routing-record.js';
+import type { KeyOwnershipOf } from '../../mvcc/tables/routing-record.js';
 import { firstConf } from '../../raft/conf-change.js';
 import { type LeaseConfig, LeasedRaft } from '../../raft/leased.js';
 import { createRaft } from '../../raft/raft.js';
@@ -33,8 +33,8 @@ export interface OpenGroupOptions {
   /** Whether revisions are cluster-wide rather than per group. */
   readonly sequenced: boolean;
   /** Requests revisions for the group's writes; undefined if the group assigns its own or has no writes. */
-  readonly askRevisions?: RequestRevisions | undefined;
-  readonly belongingBy?: BelongingBy | undefined;
+  readonly requestRevisions?: RequestRevisions | undefined;
+  readonly keyOwnershipOf?: KeyOwnershipOf | undefined;
   readonly candidacyNumber?: number | undefined;
 }
 
@@ -47,8 +47,8 @@ export async function openGroup(options: OpenGroupOptions): Promise<Group> {
   // As in etcd's --quota-backend-bytes, a negative value means no quota. The store uses 0 for that.
   const quotaBytes = config.quotaBytes === 0 ? limits.quotaBytesDefault : Math.max(0, config.quotaBytes);
   const { logger, timers } = host.runtime;
-  const { sequenced, belongingBy } = options;
-  const store = await openMvcc({ self, state, quotaBytes, sequenced, belongingBy, logger, timers });
+  const { sequenced, keyOwnershipOf } = options;
+  const store = await openMvcc({ self, state, quotaBytes, sequenced, keyOwnershipOf, logger, timers });
   // An initial voter that has discarded its replica must not bootstrap the group again.
   if (store.confState.voters.length === 0 && options.voters.length > 0 && !log.isDiscarded) {
     store.setConfState(firstConf(options.voters));
@@ -77,7 +77,7 @@ export async function openGroup(options: OpenGroupOptions): Promise<Group> {
     readIndexPendingMax: limits.readIndexPendingMax,
   };
   // Only the system group uses a leader lease. It pays off there, because that leader assigns revisions.
-  const isLeased = sequenced && options.askRevisions === undefined && hasLeases(config);
+  const isLeased = sequenced && options.requestRevisions === undefined && hasLeases(config);
   const raft = isLeased ? new LeasedRaft(raftConfig, leasesOf(host)) : createRaft(raftConfig);
   const truncateEveryEntries = config.snapshotCount;
   const catchUpEntries = config.catchUpEntries ?? limits.logCatchUpEntries;
@@ -92,7 +92,7 @@ export async function openGroup(options: OpenGroupOptions): Promise<Group> {
     truncateEveryEntries,
     catchUpEntries,
     sync,
-    askRevisions: options.askRevisions,
+    requestRevisions: options.requestRevisions,
     candidacyNumber: options.candidacyNumber,
   });
 }

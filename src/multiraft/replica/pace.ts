@@ -70,7 +70,7 @@ export class Pace {
     const completed = this.#former.completed + this.#count.completed;
     if (isSilent || completed < limits.proposalsQueueMin) return undefined;
     const waitMs = (waiting * (this.#former.ms + this.#count.ms)) / completed;
-    const patienceMs = limits.lateShare * (deadlineMs - nowMs);
+    const patienceMs = limits.shedTimeoutFraction * (deadlineMs - nowMs);
     return waitMs > patienceMs ? Math.ceil(waitMs - patienceMs / 2) : undefined;
   }
 }

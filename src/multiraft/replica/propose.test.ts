@@ -73,7 +73,7 @@ describe('proposals', () => {
 
   it('limits the writes in flight, but places lease commands at once', () => {
     const { proposals, add } = setup();
-    const max = limits.proposalsPlacedMax;
+    const max = limits.proposalWindowMin;
     const kinds = [CommandKind.put, CommandKind.deleteRange, CommandKind.txn, CommandKind.once];
     for (let i = 0; i < max + 10; i++) add(1_000, 0, kinds[i % kinds.length]);
     add(1_000, 0, CommandKind.leaseGrant);
@@ -110,8 +110,8 @@ describe('proposals', () => {
       for (const { request } of batch) proposals.completed(request, result);
       sizes.push(batch.length);
     }
-    expect(sizes[0]).toBe(limits.proposalsPlacedMax);
-    expect(sizes[3]).toBeGreaterThan(3 * limits.proposalsPlacedMax);
+    expect(sizes[0]).toBe(limits.proposalWindowMin);
+    expect(sizes[3]).toBeGreaterThan(3 * limits.proposalWindowMin);
   });
 
   it('ignores a late refusal of a command that has been placed again', async () => {
@@ -220,7 +220,7 @@ describe('proposals', () => {
 
   it('does not place a held write whose deadline has passed', () => {
     const { proposals, add } = setup();
-    for (let i = 0; i < limits.proposalsPlacedMax; i++) add();
+    for (let i = 0; i < limits.proposalWindowMin; i++) add();
     const batch = proposals.takeUnplaced(0);
     proposals.placed(batch, 2);
     add(100);
@@ -244,7 +244,7 @@ it.each([
   ['none', false],
 ])('held writes proceed when earlier ones fail at the leader: with %s', (_, isHere) => {
   const { proposals, add } = setup();
-  for (let i = 0; i < limits.proposalsPlacedMax + 5; i++) add();
+  for (let i = 0; i < limits.proposalWindowMin + 5; i++) add();
   const calls: ((error: Error) => void)[] = [];
   const peer = { has: () => true, call: (...args: unknown[]) => void calls.push(args.at(-1) as () => void) };
   let turns = 0;

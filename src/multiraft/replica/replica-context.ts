@@ -16,5 +16,5 @@ export interface GroupParts extends FirstElectionParts {
   readonly catchUpEntries: number;
   readonly sync: boolean;
   /** Requests revisions from the sequencer; undefined if the state machine assigns consecutive revisions itself. */
-  readonly askRevisions?: RequestRevisions | undefined;
+  readonly requestRevisions?: RequestRevisions | undefined;
 }

@@ -111,7 +111,7 @@ export class Appender {
     if (this.#isCutting || store.appliedIndex - this.#cutAt < keptMax) return;
     const { appliedIndex } = state;
     const neededAfter = raft.needs?.neededAfter ?? Number.POSITIVE_INFINITY;
-    const needed = Math.max(neededAfter, appliedIndex - limits.logHeldTimes * keptMax);
+    const needed = Math.max(neededAfter, appliedIndex - limits.logRetentionFactorMax * keptMax);
     // Keep the entries that the state machine has not written yet; they are replayed after a crash.
     const index = Math.min(appliedIndex - catchUpEntries, needed);
     const term = log.term(index);

@@ -72,7 +72,7 @@ describe('writes of a held partition', () => {
     assigner.hold(3, () => {
       quiet = true;
     });
-    await scheduler.advance(limits.revisionAskTimeoutMs);
+    await scheduler.advance(limits.revisionRetryMs);
     expect(quiet).toBe(true);
     requests[0]?.respond(11);
     await scheduler.settle();

@@ -164,7 +164,7 @@ export class RevisionAssigner {
     this.#queue = [];
     this.#queuedBytes = 0;
     this.#isUrgent = false;
-    const timer = this.#host.after(limits.revisionAskTimeoutMs, () => this.#retry(request));
+    const timer = this.#host.after(limits.revisionRetryMs, () => this.#retry(request));
     const request: RevisionRequest = { items, timer, settled: [] };
     this.#inFlight = request;
     const count = items.reduce((sum, item) => sum + item.commands.length, 0);

@@ -6,7 +6,7 @@ import { type PeerCall, SnapshotChunk } from '../../../proto/gen/peer.js';
 import type { RoutingTable } from '../../../proto/gen/routing.js';
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
-import { firstState } from '../../mvcc/initial-state.js';
+import { initialStateRecords } from '../../mvcc/initial-state.js';
 import type { MvccStore } from '../../mvcc/state-machine.js';
 import { firstConf } from '../../raft/conf-change.js';
 import { message } from '../../raft/message.js';
@@ -248,7 +248,7 @@ export class Installer {
   async installFirst(term: number, voters: readonly NodeId[], routing: RoutingTable | undefined): Promise<void> {
     const meta = { index: 1, term, confState: firstConf(voters), id: 0 };
     const replacement = this.#parts.state.replace();
-    await replacement.put(firstState(meta.confState, routing));
+    await replacement.put(initialStateRecords(meta.confState, routing));
     await this.#offer({ from: NO_NODE, term, meta, replacement, nextSeq: 0 });
   }
 

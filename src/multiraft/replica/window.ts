@@ -43,6 +43,6 @@ export class PlacementWindow {
    * can still grow.
    */
   size(perMs: number): number {
-    return Math.max(limits.proposalsPlacedMax, 2 * perMs * this.#leastMs);
+    return Math.max(limits.proposalWindowMin, 2 * perMs * this.#leastMs);
   }
 }

@@ -10,7 +10,7 @@ import {
   type PeerReplyInit,
   type RaftMessageInit,
 } from '../../../proto/gen/peer.js';
-import { decodeError, type ErrorStatus, errors, type RpcError, toldOf } from '../../errors.js';
+import { decodeError, type ErrorStatus, errors, type RpcError, statusOfError } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { PassingMap } from '../../passing-map.js';
 import { type Message, MessageType, type NodeId } from '../../raft/types.js';
@@ -194,7 +194,7 @@ export class Peer {
     const link = this.#link;
     return (error, body = NOTHING, isPatient = false) => {
       if (link === undefined || this.#link !== link) return;
-      const { code, message, retryAfterMs = 0 } = error === undefined ? OK : toldOf(error);
+      const { code, message, retryAfterMs = 0 } = error === undefined ? OK : statusOfError(error);
       this.#replies.push({ id, code, error: message, body, retryAfterMs });
       this.#queued(body.length, isPatient);
     };

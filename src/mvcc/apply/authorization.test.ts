@@ -8,7 +8,7 @@ import type { Caller, UserChangeInit } from '../../../proto/gen/users.js';
 import { EMPTY } from '../../../proto/wire.js';
 import { MemoryState } from '../../../test/fakes/memory-state.js';
 import { Replica } from '../../../test/fakes/replica.js';
-import { encodeLives, encodeOwnedGrant, encodeRegistration } from '../format/command.js';
+import { encodeLeaseIncarnations, encodeOwnedGrant, encodeRegistration } from '../format/command.js';
 import { type Interval, isKeyWithin, NO_END } from '../format/key-range.js';
 import { forgetOwners, LeaseTable } from '../tables/lease-table.js';
 import { encodeIncarnation } from '../tables/member-table.js';
@@ -145,14 +145,14 @@ describe('U7', () => {
   });
 
   it('a closed stub accepts no new key until the home has a higher lease version', async () => {
-    await replica.run(CommandKind.leaseStub, encodeLives([LIFE]));
+    await replica.run(CommandKind.leaseStub, encodeLeaseIncarnations([LIFE]));
     await put('b1', LEASE);
     expect(await outcome(CommandKind.leaseCloseStub, check(1))).toBe(DENIED);
     await put('b1');
     await put('a1', LEASE);
     expect(await outcome(CommandKind.leaseCloseStub, check(1))).toBe('ok');
     await restart();
-    await replica.run(CommandKind.leaseStub, encodeLives([LIFE]));
+    await replica.run(CommandKind.leaseStub, encodeLeaseIncarnations([LIFE]));
     await replica.run(CommandKind.leaseReopenStub, check(1));
     expect([await put('a1', LEASE), await put('b1', LEASE)]).toEqual(['ok', 'etcdserver: requested lease not found']);
     await replica.run(CommandKind.leaseReopenStub, check(2));
@@ -163,7 +163,7 @@ describe('U7', () => {
     await grant();
     await replica.run(CommandKind.leaseRegister, encodeRegistration(2, [LIFE]));
     const other = { id: 8n, incarnation: 1 };
-    await replica.run(CommandKind.leaseStub, encodeLives([other]));
+    await replica.run(CommandKind.leaseStub, encodeLeaseIncarnations([other]));
     await replica.run(CommandKind.leaseCloseStub, encodeCheck({ ...other, version: 1, permitted: [] }));
     await outcome(CommandKind.raiseFence, EMPTY, 9);
     await restart(async (state) => {

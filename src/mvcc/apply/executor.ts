@@ -57,7 +57,7 @@ const namesOf = (spans: readonly Pick<Span, 'key' | 'rangeEnd'>[]): string[] => 
  * the read. This is not an Error: in a large state most puts throw one, and capturing a stack trace would take as long
  * as the put.
  */
-export class Unread {
+export class DiskReadNeeded {
   /**
    * Performs the read. Nothing may be applied until it resolves, so that it reads the state that the command will
    * change.
@@ -92,7 +92,7 @@ export class Executor {
   /** Number of writes rejected because their revision was out of order. Stays 0 unless a leader has a bug. */
   revisionsRefused = 0;
   /** True if few commands are waiting behind the current one, so it can afford an asynchronous read. */
-  hasTime = false;
+  hasShortQueue = false;
   /** Raft term of the entry being executed. */
   term = 0;
   /** Set after an asynchronous evaluation. Commits its result when the command is executed again. */
@@ -111,7 +111,7 @@ export class Executor {
     };
   }
 
-  /** Executes one command. If a disk read is needed, throws `Unread` before changing anything. */
+  /** Executes one command. If a disk read is needed, throws `DiskReadNeeded` before changing anything. */
   execute(command: Command): Outcome {
     try {
       const { counters, txns, registry } = this.#memory;
@@ -151,7 +151,7 @@ export class Executor {
           txn.isHeard = command.origin === this.#host.self;
           return this.#txn(txn, payload);
         });
-      case CommandKind.forgetAnswers:
+      case CommandKind.expireIdempotencyRecords:
         answers.forget(Buffer.from(payload).readDoubleLE(0));
         return NONE;
       case CommandKind.compact:
@@ -162,7 +162,7 @@ export class Executor {
         return this.#grant(decodeGrant(command));
       case CommandKind.leaseRevoke:
       case CommandKind.leaseExpire:
-      case CommandKind.leaseExpireLives:
+      case CommandKind.leaseExpireIncarnations:
       case CommandKind.leaseRegister:
       case CommandKind.leaseRevoking:
       case CommandKind.leaseForget:
@@ -181,7 +181,7 @@ export class Executor {
         counters.revisionBound = Math.max(counters.revisionBound, Buffer.from(payload).readDoubleLE(0));
         return NONE;
       case CommandKind.txnPrepare:
-        if (!txns.prepare(batch, TxnName.decode(payload), this.#index)) throw errors.txnOver();
+        if (!txns.prepare(batch, TxnName.decode(payload), this.#index)) throw errors.txnEnded();
         return NONE;
       case CommandKind.txnDecide:
         return this.#decide(TxnDecision.decode(payload));
@@ -259,7 +259,7 @@ export class Executor {
    */
   get #shouldPrefetch(): boolean {
     return (
-      this.hasTime &&
+      this.hasShortQueue &&
       cachedBytes(this.#memory.counters) > limits.mvccCacheBytesMax &&
       this.#prefetchedIndex !== this.#index
     );
@@ -275,7 +275,7 @@ export class Executor {
    * one scan.
    */
   #suspendForRead(runs: readonly (readonly string[])[]): never {
-    throw new Unread(async () => {
+    throw new DiskReadNeeded(async () => {
       for (const names of runs) await this.#memory.versions.read(names);
       this.#prefetchedIndex = this.#index;
     });
@@ -316,7 +316,7 @@ export class Executor {
       const known = at > 0 ? undefined : this.#memory.versions.known(key, end);
       if (known === undefined) {
         const unread = step;
-        throw new Unread(() => this.#evaluate(txn, evaluation, unread));
+        throw new DiskReadNeeded(() => this.#evaluate(txn, evaluation, unread));
       }
       step = evaluation.next(known);
     }
@@ -380,7 +380,7 @@ export class Executor {
     // H9: a rejected page leaves no decision, so its participants abort.
     checkStamp(decision.plannedOn, registry.routing.table, this.term);
     if (decision.fenceBelow > 0 && registry.users.fence >= decision.fenceBelow) throw errors.authRevisionOld();
-    answers.keepDecided(decision.answers, this.#index);
+    answers.storeDecided(decision.answers, this.#index);
     txns.decide({ ...decision, answers: [] });
     if (decision.route !== undefined) registry.routing.change(batch, decision.route);
     return NONE;
@@ -396,7 +396,7 @@ export class Executor {
     this.#prefetchMovedOut(changes);
     if (leases.length > 0) endLeases(this.#leaseState, leases, command.revision);
     else this.#applyChanges(changes, command.revision);
-    this.#memory.answers.keepCopied(copied, this.#index);
+    this.#memory.answers.storeCopied(copied, this.#index);
     this.#memory.txns.end(this.#memory.batch, name);
     // Change the routing last: it notifies listeners, which read the rest of the state.
     if (route !== undefined) this.#memory.registry.routing.change(this.#memory.batch, route);

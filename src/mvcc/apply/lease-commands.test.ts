@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { StateBatch } from '../../storage/types.js';
-import { encodeLives } from '../format/command.js';
+import { encodeLeaseIncarnations } from '../format/command.js';
 import { LeaseTable } from '../tables/lease-table.js';
 import { CommandKind } from '../types.js';
 import { type LeaseState, runLeaseCommand } from './lease-commands.js';
@@ -19,8 +19,8 @@ function stateWith(partitions: readonly number[]): { state: LeaseState; table: L
 }
 
 function expire(state: LeaseState, incarnation: number, revision = 0): void {
-  const payload = encodeLives([{ id: ID, incarnation }]);
-  runLeaseCommand(state, { kind: CommandKind.leaseExpireLives, origin: 1n, request: 1, revision, payload });
+  const payload = encodeLeaseIncarnations([{ id: ID, incarnation }]);
+  runLeaseCommand(state, { kind: CommandKind.leaseExpireIncarnations, origin: 1n, request: 1, revision, payload });
 }
 
 describe('lease expiry', () => {

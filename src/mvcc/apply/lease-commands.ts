@@ -3,7 +3,7 @@
 import { LeaseRevokeRequest } from '../../../proto/gen/rpc.js';
 import { errors } from '../../errors.js';
 import type { StateBatch } from '../../storage/types.js';
-import { decodeLeaseIds, decodeLives, decodeRegistration } from '../format/command.js';
+import { decodeLeaseIds, decodeLeaseIncarnations, decodeRegistration } from '../format/command.js';
 import { type LeaseTable, versionOf } from '../tables/lease-table.js';
 import { type ApplyResult, type Command, CommandKind, type LeaseLife, type LeaseRecord } from '../types.js';
 import { type Check, decodeCheck } from './authorization.js';
@@ -44,9 +44,9 @@ export function runLeaseCommand(state: LeaseState, { kind, payload, revision }: 
     case CommandKind.leaseExpire:
       expire(state, decodeLeaseIds(payload), revision);
       return NONE;
-    case CommandKind.leaseExpireLives: {
+    case CommandKind.leaseExpireIncarnations: {
       // F6: since this was proposed, the lease may have been revoked and its ID granted again.
-      const alive = decodeLives(payload).filter((life) => state.table.isAlive(life));
+      const alive = decodeLeaseIncarnations(payload).filter((life) => state.table.isAlive(life));
       expire(state, idsOf(alive), revision);
       return NONE;
     }
@@ -56,25 +56,25 @@ export function runLeaseCommand(state: LeaseState, { kind, payload, revision }: 
       return NONE;
     }
     case CommandKind.leaseRevoking:
-      for (const life of decodeLives(payload)) state.table.revoking(state.batch(), life);
+      for (const life of decodeLeaseIncarnations(payload)) state.table.revoking(state.batch(), life);
       return NONE;
     case CommandKind.leaseForget:
-      end(state, idsOf(decodeLives(payload).filter((life) => state.table.isEnding(life))), revision);
+      end(state, idsOf(decodeLeaseIncarnations(payload).filter((life) => state.table.isEnding(life))), revision);
       return NONE;
     case CommandKind.leaseDrop:
-      for (const life of decodeLives(payload)) {
+      for (const life of decodeLeaseIncarnations(payload)) {
         if (state.table.isEnding(life) && state.table.keys(life.id).length === 0) {
           state.table.revoke(state.batch(), life.id);
         }
       }
       return NONE;
     case CommandKind.leaseStub:
-      for (const life of decodeLives(payload)) state.table.addStub(state.batch(), life);
+      for (const life of decodeLeaseIncarnations(payload)) state.table.addStub(state.batch(), life);
       return NONE;
     default:
       // leaseCut. F3: it is logged even if there is no stub. F6: it does not affect the stub of another lease
       // incarnation.
-      endHere(state, [], decodeLives(payload), revision);
+      endHere(state, [], decodeLeaseIncarnations(payload), revision);
       return NONE;
   }
 }
@@ -137,7 +137,7 @@ function end(state: LeaseState, ids: readonly bigint[], revision: number): void 
  * have a stub, or no longer have either.
  */
 export function endLeases(state: LeaseState, payload: Uint8Array, revision: number): void {
-  const lives = decodeLives(payload);
+  const lives = decodeLeaseIncarnations(payload);
   endHere(state, lives, lives, revision);
 }
 

@@ -135,7 +135,7 @@ interface HostedGroup {
 }
 
 /** Bytes left in the quota of the member that hosts `groups`. A write of this size or more exceeds the quota. */
-export function roomIn(groups: Iterable<HostedGroup>): number {
+export function quotaBytesLeft(groups: Iterable<HostedGroup>): number {
   let used = KEY_OVERHEAD_BYTES;
   let quota = 0;
   for (const { isHere, store } of groups) {
@@ -145,7 +145,7 @@ export function roomIn(groups: Iterable<HostedGroup>): number {
   return quota > 0 ? quota - used : Number.POSITIVE_INFINITY;
 }
 
-export const exceedsQuota = (groups: Iterable<HostedGroup>, bytes: number): boolean => bytes >= roomIn(groups);
+export const exceedsQuota = (groups: Iterable<HostedGroup>, bytes: number): boolean => bytes >= quotaBytesLeft(groups);
 
 /** A key or range that a transaction touches, in a compare or in either branch. */
 export interface Span {

@@ -39,7 +39,7 @@ const WRITES: ReadonlySet<number> = new Set([
   // U7: a prepared transaction may attach a key, so the check waits for it.
   CommandKind.leaseCloseStub,
   CommandKind.leaseExpire,
-  CommandKind.leaseExpireLives,
+  CommandKind.leaseExpireIncarnations,
   CommandKind.leaseForget,
   CommandKind.leaseCut,
   // H3: a routing change is ordered with the writes, and a prepared partition queues it with them.
@@ -116,7 +116,7 @@ export function decodeLeaseIds(payload: Uint8Array): bigint[] {
 const LIFE_BYTES = 16;
 
 /** Payload of leaseRevoking, leaseForget, leaseStub and leaseCut: [lease i64][incarnation f64] each. */
-export function encodeLives(lives: readonly LeaseLife[]): Buffer {
+export function encodeLeaseIncarnations(lives: readonly LeaseLife[]): Buffer {
   const out = Buffer.allocUnsafe(lives.length * LIFE_BYTES);
   lives.forEach(({ id, incarnation }, i) => {
     out.writeBigInt64LE(id, i * LIFE_BYTES);
@@ -125,7 +125,7 @@ export function encodeLives(lives: readonly LeaseLife[]): Buffer {
   return out;
 }
 
-export function decodeLives(payload: Uint8Array): LeaseLife[] {
+export function decodeLeaseIncarnations(payload: Uint8Array): LeaseLife[] {
   invariant(payload.length % LIFE_BYTES === 0, 'malformed lease incarnations');
   const bytes = asBuffer(payload);
   const lives: LeaseLife[] = [];
@@ -166,14 +166,14 @@ export function decodeGrant({ kind, payload }: Pick<Command, 'kind' | 'payload'>
   return isOwned ? { ...grant, owner: { name: bytes.toString('utf8', 24), revision: bytes.readDoubleLE(16) } } : grant;
 }
 
-/** Payload of leaseRegister: [partition u32], then the leases as `encodeLives` writes them. */
+/** Payload of leaseRegister: [partition u32], then the leases as `encodeLeaseIncarnations` writes them. */
 export function encodeRegistration(partition: number, lives: readonly LeaseLife[]): Buffer {
   const head = Buffer.allocUnsafe(4);
   head.writeUInt32LE(partition, 0);
-  return Buffer.concat([head, encodeLives(lives)]);
+  return Buffer.concat([head, encodeLeaseIncarnations(lives)]);
 }
 
 export function decodeRegistration(payload: Uint8Array): { partition: number; lives: LeaseLife[] } {
   invariant(payload.length >= 4, 'malformed lease registration');
-  return { partition: asBuffer(payload).readUInt32LE(0), lives: decodeLives(payload.subarray(4)) };
+  return { partition: asBuffer(payload).readUInt32LE(0), lives: decodeLeaseIncarnations(payload.subarray(4)) };
 }

@@ -24,7 +24,7 @@ const HISTORY_PUT = Buffer.from([0]);
  * Writes one history record for consecutive versions of a key. `places` holds their (revision, sub) pairs in order. All
  * versions but the first were overwritten before they were flushed.
  */
-export function putPast(batch: StateBatch, key: Uint8Array, places: readonly number[]): void {
+export function putHistoryRecord(batch: StateBatch, key: Uint8Array, places: readonly number[]): void {
   const [revision = 0, sub = 0] = places;
   let value = HISTORY_PUT;
   if (places.length > 2) {
@@ -46,7 +46,7 @@ export interface HistoryEntry {
 }
 
 /** Splits a history record into one record per version. */
-export function singlePast(entry: readonly [Uint8Array, Uint8Array]): (readonly [Uint8Array, Uint8Array])[] {
+export function splitHistoryRecord(entry: readonly [Uint8Array, Uint8Array]): (readonly [Uint8Array, Uint8Array])[] {
   if (entry[1].length === 1) return [entry];
   return decodeHistory(entry).map(({ key, revision, sub }) => [historyKey(key, revision, sub), HISTORY_PUT]);
 }
@@ -72,7 +72,7 @@ const historyBefore = (key: Uint8Array, revision: number, sub: number): { gte: B
  * The versions listed in the last history record of `key` that starts before (revision, sub); undefined if there is
  * none.
  */
-export async function pastBefore(
+export async function historyRecordBefore(
   view: View,
   key: Uint8Array,
   revision: number,
@@ -83,10 +83,15 @@ export async function pastBefore(
 }
 
 /**
- * Whether `pastBefore` would find a record. A backward seek that finds none makes LevelDB skip over all deleted records
+ * Whether `historyRecordBefore` would find a record. A backward seek that finds none makes LevelDB skip over all deleted records
  * of the preceding keys, until it has compacted its tables. This forward seek stops at the next record, which for a
  * deleted key is its tombstone.
  */
-export async function hasPastBefore(view: View, key: Uint8Array, revision: number, sub: number): Promise<boolean> {
+export async function hasHistoryRecordBefore(
+  view: View,
+  key: Uint8Array,
+  revision: number,
+  sub: number,
+): Promise<boolean> {
   return (await firstOf(view, historyBefore(key, revision, sub))) !== undefined;
 }

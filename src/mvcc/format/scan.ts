@@ -6,7 +6,7 @@ import { CorruptionError, DAMAGE_REMEDY, invariant } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { StoreIterator } from '../../runtime/ports.js';
 import { batches, Feed, type View } from './feed.js';
-import { decodeHistory, type HistoryEntry, pastBefore } from './key-history.js';
+import { decodeHistory, type HistoryEntry, historyRecordBefore } from './key-history.js';
 import { isSingle, upperBound } from './key-range.js';
 import {
   type Change,
@@ -20,7 +20,7 @@ import {
   keyOfCurrent,
   sinceOf,
 } from './state-records.js';
-import { readBlocked } from './version-blocks.js';
+import { readFromBlock } from './version-blocks.js';
 
 /** Scans the current versions on disk in [key, end), in order, as of this call. Not for single keys. */
 export function scanCurrent(
@@ -61,7 +61,7 @@ async function* currentAt(view: View, key: Uint8Array, end: Uint8Array): AsyncGe
 
 /** Reads the change at (revision, sub), from its own record or from a block. */
 async function readChange(view: View, revision: number, sub: number): Promise<Change> {
-  const record = view.getSync(changeKey(revision, sub)) ?? (await readBlocked(view, revision, sub));
+  const record = view.getSync(changeKey(revision, sub)) ?? (await readFromBlock(view, revision, sub));
   if (record === undefined) {
     throw new CorruptionError('member/state', -1, `the change ${revision}.${sub} is missing`, DAMAGE_REMEDY);
   }
@@ -147,7 +147,7 @@ async function* scanHistory(
   revision: number,
 ): AsyncGenerator<HistoryEntry[]> {
   if (isSingle(end)) {
-    const past = await pastBefore(view, key, revision + 1, 0);
+    const past = await historyRecordBefore(view, key, revision + 1, 0);
     if (past !== undefined) yield past;
     return;
   }
@@ -159,7 +159,7 @@ async function* scanHistory(
 /** The version of `key` before `revision`, if the key existed then. */
 export async function readPrevious(view: View, key: Uint8Array, revision: number): Promise<KeyValue | undefined> {
   // A history record can list several versions, and some may be newer than `revision`.
-  const at = (await pastBefore(view, key, revision, 0))?.findLast((past) => past.revision < revision);
+  const at = (await historyRecordBefore(view, key, revision, 0))?.findLast((past) => past.revision < revision);
   if (at === undefined || at.tombstone) return undefined;
   const change = await readChange(view, at.revision, at.sub);
   invariant(change.type === 'put', 'a history record lists a delete as a put');

@@ -148,9 +148,9 @@ export const metaKey = (name: string): Buffer => Buffer.from(`${String.fromCharC
 const only = (tag: number): { gte: Buffer; lt: Buffer } => ({ gte: Buffer.from([tag]), lt: Buffer.from([tag + 1]) });
 export const txnKey = (name: string): Buffer => Buffer.from(`${String.fromCharCode(T)}${name}`);
 export const nameOfTxnKey = (record: Uint8Array): string => asBuffer(record).toString('latin1', 1);
-export const answersKey = (name: string): Buffer => Buffer.from(`${String.fromCharCode(W)}${name}`, 'latin1');
-export const nameOfAnswersKey = (record: Uint8Array): string => asBuffer(record).toString('latin1', 1);
-export const answersRange = only(W);
+export const idempotencyRecordKey = (name: string): Buffer => Buffer.from(`${String.fromCharCode(W)}${name}`, 'latin1');
+export const nameOfIdempotencyRecordKey = (record: Uint8Array): string => asBuffer(record).toString('latin1', 1);
+export const idempotencyRecordRange = only(W);
 export const leaseRange = only(L);
 export const stubRange = only(S);
 export const attachmentRange = only(A);

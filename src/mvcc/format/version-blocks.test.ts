@@ -13,7 +13,7 @@ import { type MvccStore, openMvcc } from '../state-machine.js';
 import { decodeChunk } from '../state-transfer.js';
 import { CommandKind } from '../types.js';
 import { encodeCommand } from './command.js';
-import { separateAll } from './version-blocks.js';
+import { splitAllBlocks } from './version-blocks.js';
 
 const KEYS = ['a', 'b', 'b\0'].map((key) => Buffer.from(key));
 const SEEDS = Number(process.env['HEXKEEP_MVCC_SEEDS'] ?? 8);
@@ -111,7 +111,7 @@ it('a store that batches flushes matches one that flushes each command, across c
     await joined.close();
     const whole = await exported(single);
     const [written, synced] = [vi.spyOn(many, 'write'), vi.spyOn(many, 'sync')];
-    await separateAll(many);
+    await splitAllBlocks(many);
     const [lastWrite = 0, lastSync] = [written, synced].map(({ mock }) => mock.invocationCallOrder.at(-1));
     expect(lastSync).toBeGreaterThan(lastWrite);
     const records = await many.iterate({ gte: Buffer.from('b'), lt: Buffer.from('c') }).nextMany(1);

@@ -12,7 +12,7 @@ import { asBuffer, toName } from '../../bytes.js';
 import { limits } from '../../limits.js';
 import type { GroupState, StateBatch } from '../../storage/types.js';
 import { batches, type Entry, Feed, firstOf, type View } from './feed.js';
-import { pastBefore, putPast } from './key-history.js';
+import { historyRecordBefore, putHistoryRecord } from './key-history.js';
 import {
   ALL_BLOCKS,
   blockKey,
@@ -85,7 +85,7 @@ function lastBlock(view: View, revision: number, sub: number): Promise<Entry | u
 }
 
 /** Reads a change's record from the block that contains it; undefined if no block does. */
-export async function readBlocked(view: View, revision: number, sub: number): Promise<Uint8Array | undefined> {
+export async function readFromBlock(view: View, revision: number, sub: number): Promise<Uint8Array | undefined> {
   const block = await lastBlock(view, revision, sub);
   const wanted = changeKey(revision, sub);
   return block && changesIn(block[1]).find(([key]) => wanted.equals(key))?.[1];
@@ -164,14 +164,14 @@ export async function blocksOf(view: View, end: number): Promise<Entry[]> {
 export async function separate(view: View, blocks: readonly Entry[]): Promise<(batch: StateBatch) => void> {
   const changes = blocks.flatMap(([, block]) => changesIn(block));
   /** The versions in each history record, indexed by the key and position of the first version. */
-  const historyRecords = new Map<string, NonNullable<Awaited<ReturnType<typeof pastBefore>>>>();
+  const historyRecords = new Map<string, NonNullable<Awaited<ReturnType<typeof historyRecordBefore>>>>();
   const known = new Set<string>();
   const nameOf = (key: Uint8Array, revision: number, sub: number): string => `${revision}.${sub} ${toName(key)}`;
   for (const [place, record] of changes) {
     const [revision, sub] = [revisionOfChange(place), subOfChange(place)];
     const { key } = decodeChange(revision, record).kv;
     if (known.has(nameOf(key, revision, sub))) continue;
-    const past = await pastBefore(view, key, revision, sub + 1);
+    const past = await historyRecordBefore(view, key, revision, sub + 1);
     if (past === undefined) continue;
     for (const one of past) known.add(nameOf(key, one.revision, one.sub));
     historyRecords.set(nameOf(key, past[0].revision, past[0].sub), past);
@@ -180,7 +180,7 @@ export async function separate(view: View, blocks: readonly Entry[]): Promise<(b
     for (const [key] of blocks) batch.del(key);
     for (const [key, record] of changes) batch.put(key, record);
     for (const past of historyRecords.values())
-      for (const { key, revision, sub } of past) putPast(batch, key, [revision, sub]);
+      for (const { key, revision, sub } of past) putHistoryRecord(batch, key, [revision, sub]);
   };
 }
 
@@ -205,7 +205,7 @@ export async function blocksUpTo(
  * Splits all blocks into single records, so that releases without blocks can read the state. Resolves when the result
  * is on stable storage.
  */
-export async function separateAll(state: GroupState): Promise<void> {
+export async function splitAllBlocks(state: GroupState): Promise<void> {
   let window: Entry[] = [];
   const write = async (): Promise<void> => {
     const batch = state.batch();

@@ -17,12 +17,12 @@ import { rangeAt, scanAt } from '../format/scan.js';
 import type { Current } from '../format/state-records.js';
 import { Memory } from '../state/memory.js';
 import { WriteBehind } from '../state/write-behind.js';
-import type { AnswersOfGroup } from '../tables/idempotency-table.js';
+import type { IdempotencyTableView } from '../tables/idempotency-table.js';
 import type { LimitTableView } from '../tables/limit-table.js';
 import type { MemberTableView } from '../tables/member-table.js';
 import type { PlacementView } from '../tables/registry.js';
-import type { BelongingBy, RoutingRecordView } from '../tables/routing-record.js';
-import type { TxnsOfGroup } from '../tables/txn-table.js';
+import type { KeyOwnershipOf, RoutingRecordView } from '../tables/routing-record.js';
+import type { TxnTableView } from '../tables/txn-table.js';
 import type { UserTableView } from '../tables/user-table.js';
 import type { HashResult, LeaseLife, LeaseObserver, LeaseRecord, RevisionEvents, TakeKeys } from '../types.js';
 import { hashState, readHistory } from './history.js';
@@ -36,7 +36,7 @@ export interface MvccOptions {
    */
   readonly sequenced?: boolean;
   /** With several partitions: which keys belong to this group. */
-  readonly belongingBy?: BelongingBy | undefined;
+  readonly keyOwnershipOf?: KeyOwnershipOf | undefined;
   readonly logger?: Logger;
   /** Timers for delayed flushes. Without them, every batch is flushed as soon as it is applied. */
   readonly timers?: Timers;
@@ -53,11 +53,11 @@ export class MvccReads {
   /** The member's storage quota, shared by all of its groups. */
   readonly quotaBytes: number;
 
-  constructor({ state, quotaBytes, sequenced = false, belongingBy, timers }: MvccOptions) {
+  constructor({ state, quotaBytes, sequenced = false, keyOwnershipOf, timers }: MvccOptions) {
     this.state = state;
     this.sequenced = sequenced;
     this.quotaBytes = quotaBytes;
-    this.memory = new Memory(state, belongingBy);
+    this.memory = new Memory(state, keyOwnershipOf);
     this.writes = new WriteBehind(this.memory, state, timers, WRITE_AFTER_MS);
   }
 
@@ -103,11 +103,11 @@ export class MvccReads {
   // ---- tables ----
 
   /** Cross-partition transactions, as of the last applied entry. */
-  get txns(): TxnsOfGroup {
+  get txns(): TxnTableView {
     return this.memory.txns;
   }
 
-  get answers(): AnswersOfGroup {
+  get answers(): IdempotencyTableView {
     return this.memory.answers;
   }
 

@@ -4,7 +4,7 @@
 import type { KeyValue } from '../../../proto/gen/kv.js';
 import { fromName } from '../../bytes.js';
 import type { StateBatch } from '../../storage/types.js';
-import { HISTORY_TOMBSTONE, putPast } from '../format/key-history.js';
+import { HISTORY_TOMBSTONE, putHistoryRecord } from '../format/key-history.js';
 import {
   type Change,
   type Current,
@@ -40,7 +40,7 @@ const HOT_SHARE = 0.04;
 
 const NO_PLACES: number[] = [];
 
-export class Unwritten {
+export class DirtyKeys {
   /** True if each flush covers whole revisions (a window), so overwritten versions may go into blocks. */
   readonly #hasWindows: boolean;
   readonly #keys = new Map<string, Changed>();
@@ -132,6 +132,6 @@ export class Unwritten {
 }
 
 function writeHistory(changed: Changed, key: Uint8Array, batch: StateBatch): void {
-  if (changed.past.length > 0) putPast(batch, key, changed.past);
+  if (changed.past.length > 0) putHistoryRecord(batch, key, changed.past);
   changed.past = NO_PLACES;
 }

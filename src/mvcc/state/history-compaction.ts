@@ -10,7 +10,7 @@
 import type { KeyRange } from '../../runtime/ports.js';
 import type { StateSnapshot } from '../../storage/types.js';
 import { batches, type Entry } from '../format/feed.js';
-import { hasPastBefore, pastBefore } from '../format/key-history.js';
+import { hasHistoryRecordBefore, historyRecordBefore } from '../format/key-history.js';
 import {
   changeKey,
   changeRange,
@@ -140,8 +140,8 @@ async function collectObsolete(
   let bytes = 0;
   // There may be no previous version: the last removal handled the changes at `from`, and may have started on `from +
   // 1` before a restart.
-  const isFirst = revision <= from + 1 && !(await hasPastBefore(view, kv.key, revision, sub));
-  const before = isFirst ? undefined : await pastBefore(view, kv.key, revision, sub);
+  const isFirst = revision <= from + 1 && !(await hasHistoryRecordBefore(view, kv.key, revision, sub));
+  const before = isFirst ? undefined : await historyRecordBefore(view, kv.key, revision, sub);
   // Skip a tombstone that is handled as its own change, so that it is not counted twice. Keep a version that a
   // transaction put and deleted at the compaction revision, for watchers that start there.
   if (before !== undefined && before[0].revision < (before[0].tombstone ? from : to)) {

@@ -3,24 +3,24 @@ import type { GroupState, StateBatch } from '../../storage/types.js';
 import type { BaseState } from '../eval/write-txn.js';
 import { batches, type View } from '../format/feed.js';
 import {
-  answersRange,
   attachmentRange,
   type Current,
   getCounters,
+  idempotencyRecordRange,
   keyOfAttachment,
   leaseOfKey,
   leaseRange,
-  nameOfAnswersKey,
+  nameOfIdempotencyRecordKey,
   nameOfTxnKey,
   newCounters,
   putCounters,
   stubRange,
   txnRange,
 } from '../format/state-records.js';
-import { AnswerTable } from '../tables/idempotency-table.js';
+import { IdempotencyTable } from '../tables/idempotency-table.js';
 import { LeaseTable } from '../tables/lease-table.js';
 import { Registry } from '../tables/registry.js';
-import type { BelongingBy } from '../tables/routing-record.js';
+import type { KeyOwnershipOf } from '../tables/routing-record.js';
 import { TxnTable } from '../tables/txn-table.js';
 import { Versions } from './versions.js';
 
@@ -30,7 +30,7 @@ export class Memory implements BaseState {
   readonly registry: Registry;
   readonly leases = new LeaseTable();
   readonly txns = new TxnTable();
-  readonly answers = new AnswerTable();
+  readonly answers = new IdempotencyTable();
   counters = newCounters();
   appliedIndex = 0;
   appliedTerm = 0;
@@ -42,10 +42,10 @@ export class Memory implements BaseState {
   /** Records for the next flush, except those that the tables buffer themselves. */
   batch: StateBatch;
 
-  constructor(state: GroupState, belongingBy: BelongingBy | undefined) {
+  constructor(state: GroupState, keyOwnershipOf: KeyOwnershipOf | undefined) {
     this.#state = state;
     this.versions = new Versions(state, true);
-    this.registry = new Registry(belongingBy);
+    this.registry = new Registry(keyOwnershipOf);
     this.batch = state.batch();
   }
 
@@ -68,7 +68,7 @@ export class Memory implements BaseState {
   }
 
   /** Switches atomically to the state on disk, from which the given tables were loaded. */
-  goOver({ leases, txns, answers }: Tables): void {
+  switchToLoaded({ leases, txns, answers }: Tables): void {
     const state = this.#state;
     this.versions.clear();
     this.versions.readFrom(state);
@@ -121,17 +121,17 @@ export class Memory implements BaseState {
 export interface Tables {
   readonly leases: LeaseTable;
   readonly txns: TxnTable;
-  readonly answers: AnswerTable;
+  readonly answers: IdempotencyTable;
 }
 
 /** Loads the tables into new objects, so that the live tables keep serving until loading is complete. */
 export async function loadTables(view: View): Promise<Tables> {
-  const [leases, txns, answers] = [new LeaseTable(), new TxnTable(), new AnswerTable()];
+  const [leases, txns, answers] = [new LeaseTable(), new TxnTable(), new IdempotencyTable()];
   await each(view, leaseRange, (key, value) => leases.loaded(key, value));
   await each(view, stubRange, (key, value) => leases.loadedStub(key, value));
   await each(view, attachmentRange, (key) => leases.loadedKey(leaseOfKey(key), keyOfAttachment(key)));
   await each(view, txnRange, (key, value) => txns.loaded(nameOfTxnKey(key), value));
-  await each(view, answersRange, (key, value) => answers.loaded(nameOfAnswersKey(key), value));
+  await each(view, idempotencyRecordRange, (key, value) => answers.loaded(nameOfIdempotencyRecordKey(key), value));
   return { leases, txns, answers };
 }
 

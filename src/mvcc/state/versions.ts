@@ -21,7 +21,7 @@ import {
 } from '../format/state-records.js';
 import { own } from '../types.js';
 import { CurrentCache } from './cache.js';
-import { Unwritten } from './dirty-keys.js';
+import { DirtyKeys } from './dirty-keys.js';
 import { KeyIndex } from './key-index.js';
 
 /** Notified when keys are attached to a lease or detached from it. */
@@ -70,15 +70,15 @@ export class Versions {
   readonly #cache = new CurrentCache(limits.mvccCacheBytesMax);
   readonly #index = new KeyIndex();
   readonly #hasWindows: boolean;
-  #unwritten: Unwritten;
+  #unwritten: DirtyKeys;
   /** The changes in the flush that is in flight. They are older than `#unwritten`. */
-  #beingWritten: Unwritten | undefined;
+  #beingWritten: DirtyKeys | undefined;
 
   /** `hasWindows` is true if no revision is ever split across flushes. */
   constructor(disk: View, hasWindows: boolean) {
     this.#disk = disk;
     this.#hasWindows = hasWindows;
-    this.#unwritten = new Unwritten(hasWindows);
+    this.#unwritten = new DirtyKeys(hasWindows);
   }
 
   get unwrittenRecords(): number {
@@ -126,7 +126,7 @@ export class Versions {
     const sorted = [...names].sort();
     const range = currentRange(fromName(sorted[0] as string), fromName(`${sorted.at(-1)}\0`));
     // Limit the scan: looking past the end of the range would skip over all deleted records there.
-    const limit = names.length === 1 ? 1 : limits.movePageLooked;
+    const limit = names.length === 1 ? 1 : limits.movePageScanKeys;
     for await (const entries of batches(this.#disk.iterate({ ...range, limit }), limit)) {
       for (const [k, record] of entries) {
         const name = toName(keyOfCurrent(k));
@@ -221,7 +221,7 @@ export class Versions {
    */
   known(key: Uint8Array, end: Uint8Array, wanted = Number.POSITIVE_INFINITY): KeyValue[] | undefined {
     const count = this.count(key, end);
-    if (count === undefined || Math.min(count, wanted) > limits.rangeAtOnceKeys) return undefined;
+    if (count === undefined || Math.min(count, wanted) > limits.rangeFastPathKeysMax) return undefined;
     const kvs: KeyValue[] = [];
     const read = { keys: 0, bytes: 0 };
     for (const name of this.#index.names(toName(key), endOf(end), wanted)) {
@@ -258,7 +258,7 @@ export class Versions {
     return `the disk holds ${size} keys, but the key counter is ${counters.keyCount}`;
   }
 
-  forgetKeys(): void {
+  dropKeyIndex(): void {
     this.#index.clear();
   }
 
@@ -300,7 +300,7 @@ export class Versions {
   writeUnwritten(batch: StateBatch): void {
     this.#unwritten.write(batch);
     this.#beingWritten = this.#unwritten;
-    this.#unwritten = new Unwritten(this.#hasWindows);
+    this.#unwritten = new DirtyKeys(this.#hasWindows);
   }
 
   /** Called when the batch from `writeUnwritten` is on disk. */
@@ -315,7 +315,7 @@ export class Versions {
   }
 
   clear(): void {
-    this.#unwritten = new Unwritten(this.#hasWindows);
+    this.#unwritten = new DirtyKeys(this.#hasWindows);
     this.#beingWritten = undefined;
     this.#cache.clear();
     this.#index.clear();

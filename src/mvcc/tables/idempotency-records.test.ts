@@ -6,10 +6,10 @@ import { Replica } from '../../../test/fakes/replica.js';
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { CommandKind } from '../types.js';
-import { AnswerTable, fingerprintOf } from './idempotency-table.js';
+import { fingerprintOf, IdempotencyTable } from './idempotency-table.js';
 
 const REUSED = errors.idempotencyKeyReused().message;
-const FULL = errors.tooManyAnswers().message;
+const FULL = errors.tooManyIdempotencyRecords().message;
 
 const id = (user: string, over: Partial<WriteId> = {}): WriteId => ({
   name: 'order',
@@ -65,8 +65,8 @@ describe('idempotency keys of different users', () => {
   it('stay apart when a key move copies them', async () => {
     const source = await Store.open();
     for (const user of ['anna', 'bob']) await source.put(id(user));
-    const target = new AnswerTable();
-    target.keepCopied(target.ofSameUsers(source.store.answers.since(0, 1, 1e6).answers), 1);
+    const target = new IdempotencyTable();
+    target.storeCopied(target.withoutUserConflicts(source.store.answers.since(0, 1, 1e6).answers), 1);
     const found = ['anna', 'bob', 'carl'].map((user) => target.find(id(user), CommandKind.put, requestOf('k')));
     expect(found.map((answer) => answer?.revision)).toEqual([2, 3, undefined]);
   });
@@ -93,7 +93,7 @@ describe('a retry is not applied twice', () => {
 
 describe('stored responses', () => {
   it('are dropped if they exceed the share; the write still takes effect once', async () => {
-    Object.assign(limits, { answersBytesMax: 10_000, answersPerUserBytesMin: 1_000 });
+    Object.assign(limits, { idempotencyBytesMax: 10_000, idempotencyPerUserBytesMin: 1_000 });
     const replica = await Store.open();
     await replica.put(id('anna', { name: 'fill' }), 'k', 'x'.repeat(20_000));
     expect(await replica.put(id('anna'))).toBe(3);
@@ -107,7 +107,7 @@ describe('stored responses', () => {
   });
 
   it('of any number of greedy users still leave every other user the minimum share', async () => {
-    Object.assign(limits, { answersBytesMax: 4_000, answersPerUserBytesMin: 300 });
+    Object.assign(limits, { idempotencyBytesMax: 4_000, idempotencyPerUserBytesMin: 300 });
     let replica = await Store.open();
     const accepted: number[] = [];
     for (const user of ['a', 'b', 'c', 'd', 'e']) {
@@ -115,7 +115,7 @@ describe('stored responses', () => {
       while ((await replica.put(id(user, { name: `n${count}` }), `${user}${count}`)) !== FULL) count++;
       accepted.push(count);
       replica = await replica.restarted();
-      expect(() => replica.store.answers.checkRoomFor(id(user))).toThrow(FULL);
+      expect(() => replica.store.answers.checkCapacityFor(id(user))).toThrow(FULL);
     }
     expect(accepted).toEqual([30, 7, 3, 3, 3]);
     expect(await replica.put(id('a', { name: 'n0' }), 'a0')).toBe(2);

@@ -1,4 +1,4 @@
-// The in-memory form of idempotency records in `AnswerTable`: a namespace for each user, its callers, and their stored
+// The in-memory form of idempotency records in `IdempotencyTable`: a namespace for each user, its callers, and their stored
 // responses.
 
 import { crc32 } from 'node:zlib';
@@ -81,7 +81,7 @@ export const settledRecord = (number: number): Answer => ({
   responseDropped: false,
 });
 
-export const keptOf = (answer: Answer, index: number, exemptFrom: number): Kept => {
+export const toStoredRecord = (answer: Answer, index: number, exemptFrom: number): Kept => {
   const { number, fingerprint, kind, revision, response, copied, responseDropped } = answer;
   return { number, fingerprint, kind, revision, response, copied, responseDropped, index, exemptFrom };
 };
@@ -105,7 +105,7 @@ export const idIn = ({ name, user, namespace }: Caller, number: number, settled:
 });
 
 /** Returns `answer` in the form that this request expects; undefined if it belongs to a different request. */
-export function answerTo(answer: Answer, kind: CommandKind, request: Uint8Array): Answer | undefined {
+export function recordForRequest(answer: Answer, kind: CommandKind, request: Uint8Array): Answer | undefined {
   const fingerprint = answer.responseDropped ? inverted(answer.fingerprint) : answer.fingerprint;
   if (fingerprint === fingerprintOf(kind, request)) return answer;
   const other = otherFormOf(kind, request);

@@ -6,7 +6,7 @@ import { MemoryState } from '../../../test/fakes/memory-state.js';
 import { Replica } from '../../../test/fakes/replica.js';
 import { limits } from '../../limits.js';
 import { type ApplyResult, CommandKind } from '../types.js';
-import { AnswerTable, fingerprintOf } from './idempotency-table.js';
+import { fingerprintOf, IdempotencyTable } from './idempotency-table.js';
 
 const KEY = Buffer.from('k');
 const put = (value: string): Uint8Array => PutRequest.encode({ key: KEY, value: Buffer.from(value), prevKv: true });
@@ -103,7 +103,7 @@ describe('idempotency records', () => {
   });
 
   it('stay dropped after a restart if a record copied from another partition settled them', async () => {
-    const before = new AnswerTable();
+    const before = new IdempotencyTable();
     const answer = {
       ...{ number: 1, fingerprint: 0, kind: CommandKind.put },
       revision: 2,
@@ -119,15 +119,15 @@ describe('idempotency records', () => {
     };
     before.keep(id(1), answer, 1);
     before.write(batch);
-    before.keepCopied([{ id: id(1, 1), answer }], 2);
+    before.storeCopied([{ id: id(1, 1), answer }], 2);
     before.write(batch);
-    const after = new AnswerTable();
+    const after = new IdempotencyTable();
     for (const record of records.values()) after.loaded('a', record);
     expect([before, after].map((answers) => answers.known(id(1)))).toEqual([undefined, undefined]);
   });
 
   it('are dropped correctly whether few or many are settled at once, and in any arrival order', () => {
-    const answers = new AnswerTable();
+    const answers = new IdempotencyTable();
     const kept = new Set<number>();
     const write = (number: number, settled = 0): void => {
       const answer = {
@@ -166,7 +166,7 @@ describe('idempotency records', () => {
     const until = Buffer.alloc(8);
     until.writeDoubleLE(1);
     expect([replica.store.answers.hasIdleSince(0), replica.store.answers.hasIdleSince(1)]).toEqual([false, true]);
-    await replica.run(CommandKind.forgetAnswers, until);
+    await replica.run(CommandKind.expireIdempotencyRecords, until);
     expect(replica.store.answers.callers).toBe(1);
     expect(await replica.put(id(1, 0, 'new'), 'y')).toBe('x@3 2');
     expect(await replica.put(id(1, 0, 'old'), 'x')).toBe('y@4 3');
@@ -181,7 +181,7 @@ describe('idempotency records', () => {
     const { answers } = replica.store;
     expect(await replica.put(id(1, 0, 'x', 'bob'), '1')).toContain('already used for a different write');
     // Nor can another user drop the records by settling them.
-    expect(() => answers.checkRoomFor(id(2, 1, 'x', 'bob'))).toThrow('already used for a different write');
+    expect(() => answers.checkCapacityFor(id(2, 1, 'x', 'bob'))).toThrow('already used for a different write');
     expect(await replica.put(id(1, 0, 'x', 'anna'), '1')).toBe('-@2 1');
     // A retry is still the same write if authentication was disabled or enabled in between.
     expect(await replica.put(id(1, 0, 'x'), '1')).toBe('-@2 1');
@@ -197,22 +197,22 @@ describe('idempotency records', () => {
 
   it('are limited in total size', async () => {
     const replica = await Keys.open();
-    const before = limits.answersBytesMax;
+    const before = limits.idempotencyBytesMax;
     try {
-      Object.assign(limits, { answersBytesMax: 150 });
+      Object.assign(limits, { idempotencyBytesMax: 150 });
       await replica.put(id(1), 'x'.repeat(60));
       await replica.put(id(2), 'y');
       expect(await replica.put(id(3), 'z')).toContain('too many idempotency records');
       // A retry still gets its stored response when the table is full.
       expect(await replica.put(id(2), 'y')).toContain('@3 2');
     } finally {
-      Object.assign(limits, { answersBytesMax: before });
+      Object.assign(limits, { idempotencyBytesMax: before });
     }
   });
 
   it('of one user leave space for other users', () => {
-    const answers = new AnswerTable();
-    const response = Buffer.alloc(0.8 * limits.answersBytesMax);
+    const answers = new IdempotencyTable();
+    const response = Buffer.alloc(0.8 * limits.idempotencyBytesMax);
     const answer = {
       number: 1,
       fingerprint: 0,
@@ -223,32 +223,32 @@ describe('idempotency records', () => {
       responseDropped: false,
     };
     answers.keep(id(1, 0, 'a', 'anna'), answer, 1);
-    expect(() => answers.checkRoomFor(id(2, 0, 'a', 'anna'))).toThrow('too many idempotency records');
-    expect(() => answers.checkRoomFor(id(1, 0, 'b', 'bob'))).not.toThrow();
+    expect(() => answers.checkCapacityFor(id(2, 0, 'a', 'anna'))).toThrow('too many idempotency records');
+    expect(() => answers.checkCapacityFor(id(1, 0, 'b', 'bob'))).not.toThrow();
     answers.forget(1);
-    expect(() => answers.checkRoomFor(id(2, 0, 'a', 'anna'))).not.toThrow();
+    expect(() => answers.checkCapacityFor(id(2, 0, 'a', 'anna'))).not.toThrow();
   });
 
   it('with empty responses count toward the limit that is checked before proposing', async () => {
     const replica = await Keys.open();
-    const before = limits.answersBytesMax;
+    const before = limits.idempotencyBytesMax;
     try {
-      Object.assign(limits, { answersBytesMax: 400 });
+      Object.assign(limits, { idempotencyBytesMax: 400 });
       const request = PutRequest.encode({ key: KEY });
       for (const number of [1, 2, 3, 4, 5]) await replica.once(id(number), request);
       const { answers } = replica.store;
-      expect(() => answers.checkRoomFor(id(6))).toThrow('too many idempotency records');
-      expect(() => answers.checkRoomFor(id(5))).not.toThrow();
+      expect(() => answers.checkCapacityFor(id(6))).toThrow('too many idempotency records');
+      expect(() => answers.checkCapacityFor(id(5))).not.toThrow();
       // Entries that are already in the log are not subject to this check.
       expect((await replica.once(id(6, 5), request)).error).toBeUndefined();
-      expect(() => answers.checkRoomFor(id(7))).not.toThrow();
+      expect(() => answers.checkCapacityFor(id(7))).not.toThrow();
     } finally {
-      Object.assign(limits, { answersBytesMax: before });
+      Object.assign(limits, { idempotencyBytesMax: before });
     }
   });
 
   it('are copied to other partitions in pages that never split a log entry', () => {
-    const answers = new AnswerTable();
+    const answers = new IdempotencyTable();
     const response = Buffer.alloc(50);
     for (const [i, name] of ['a', 'b', 'c', 'd', 'e', 'f'].entries()) {
       const answer = {

@@ -15,32 +15,32 @@ import { EMPTY } from '../../../proto/wire.js';
 import { errors, invariant, type RpcError } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { StateBatch } from '../../storage/types.js';
-import { answersKey } from '../format/state-records.js';
+import { idempotencyRecordKey } from '../format/state-records.js';
 import { type Command, CommandKind, type Outcome } from '../types.js';
 import {
-  answerTo,
   belongsToOther,
   type Caller,
   fingerprintOf,
   idIn,
-  keptOf,
   type Namespace,
   newNamespace,
   ownerOf,
+  recordForRequest,
   recordNameOf,
   SEPARATOR,
   SHARED,
   settledRecord,
   settlesUnexempt,
+  toStoredRecord,
   withoutResponse,
 } from './idempotency-records.js';
 
 export { belongsToOther, fingerprintOf };
 
 /** The part of the table that code outside the state machine may use. */
-export type AnswersOfGroup = Pick<
-  AnswerTable,
-  'find' | 'known' | 'since' | 'ofSameUsers' | 'hasIdleSince' | 'checkRoomFor' | 'callers' | 'exemptWith'
+export type IdempotencyTableView = Pick<
+  IdempotencyTable,
+  'find' | 'known' | 'since' | 'withoutUserConflicts' | 'hasIdleSince' | 'checkCapacityFor' | 'callers' | 'exemptWith'
 >;
 
 /** Estimated overhead per caller, including that of its first record. */
@@ -54,7 +54,7 @@ const LARGE_SHARE_OF_FREE = 2;
 /** The part of the table that one user may fill in the shared namespace. */
 const SHARE_OF_TABLE = 0.75;
 
-export interface AnswersSince {
+export interface IdempotencyRecordPage {
   readonly answers: readonly DecidedAnswer[];
   /** Log index up to which the records are included. */
   readonly index: number;
@@ -77,7 +77,7 @@ interface Uncopied {
 
 const bytesOf = ({ answer }: Uncopied): number => RECORD_OVERHEAD_BYTES + answer.response.length;
 
-export class AnswerTable {
+export class IdempotencyTable {
   /** Namespaces by owner. Empty namespaces are removed. */
   #namespaces = new Map<string, Namespace>();
   /** Callers with unflushed changes, by record name. An undefined value means that the caller was deleted. */
@@ -133,7 +133,7 @@ export class AnswerTable {
       }
       const stored = caller.answers.get(id.number);
       if (stored === undefined) continue;
-      const answer = answerTo(stored, kind, request);
+      const answer = recordForRequest(stored, kind, request);
       if (answer !== undefined && !isForeign) {
         if (answer.responseDropped) throw errors.responseNotKept();
         return answer;
@@ -172,7 +172,7 @@ export class AnswerTable {
    * `byCaller` is for coordinators of earlier releases, which may pass another replica's result. All records of a
    * caller then count as stored by its newest write.
    */
-  since(index: number, version: number, bytesMax: number, byCaller = false): AnswersSince {
+  since(index: number, version: number, bytesMax: number, byCaller = false): IdempotencyRecordPage {
     const uncopied = this.#uncopied(index, version, byCaller).sort((a, b) => a.index - b.index);
     const answers: DecidedAnswer[] = [];
     let [bytes, leftBytes, end] = [0, 0, index];
@@ -213,7 +213,7 @@ export class AnswerTable {
    * here. Call it before proposing the records, because members of earlier releases store everything that an entry
    * contains.
    */
-  ofSameUsers(copied: readonly DecidedAnswer[]): DecidedAnswer[] {
+  withoutUserConflicts(copied: readonly DecidedAnswer[]): DecidedAnswer[] {
     const users = new Map<string, string>();
     return copied.filter(({ id }) => {
       if (id === undefined) return false;
@@ -237,7 +237,7 @@ export class AnswerTable {
    */
   #shareBytes(factor: number, added = 0): number {
     const used = this.#bytes + RECORD_OVERHEAD_BYTES * (this.#records - this.#callers) + added;
-    return Math.max(limits.answersPerUserBytesMin, factor * (limits.answersBytesMax - used));
+    return Math.max(limits.idempotencyPerUserBytesMin, factor * (limits.idempotencyBytesMax - used));
   }
 
   #heldBytes(owner: string): number {
@@ -246,31 +246,31 @@ export class AnswerTable {
   }
 
   /**
-   * Called before a write is proposed. Throws tooManyAnswers, or idempotencyKeyReused if a shared key belongs to
+   * Called before a write is proposed. Throws tooManyIdempotencyRecords, or idempotencyKeyReused if a shared key belongs to
    * another user.
    */
-  checkRoomFor(id: WriteId): void {
+  checkCapacityFor(id: WriteId): void {
     const caller = this.#callerIn(ownerOf(id), id.name);
     // Otherwise this user could drop the other user's records by settling them.
     if (caller !== undefined && belongsToOther(caller, id)) throw errors.idempotencyKeyReused();
     const isFull = id.isolated
       ? this.#heldBytes(id.user) > this.#shareBytes(SHARE_OF_FREE)
-      : this.#bytes + RECORD_OVERHEAD_BYTES * (this.#records - this.#callers) > limits.answersBytesMax ||
-        (this.#sharedBytesOf.get(id.user) ?? 0) > SHARE_OF_TABLE * limits.answersBytesMax;
-    if (isFull && this.known(id) === undefined) throw errors.tooManyAnswers();
+      : this.#bytes + RECORD_OVERHEAD_BYTES * (this.#records - this.#callers) > limits.idempotencyBytesMax ||
+        (this.#sharedBytesOf.get(id.user) ?? 0) > SHARE_OF_TABLE * limits.idempotencyBytesMax;
+    if (isFull && this.known(id) === undefined) throw errors.tooManyIdempotencyRecords();
   }
 
-  /** Called when a write is applied, so it must decide the same on every replica. Throws tooManyAnswers. */
+  /** Called when a write is applied, so it must decide the same on every replica. Throws tooManyIdempotencyRecords. */
   admit(id: WriteId): void {
     const isFull = id.isolated
       ? this.#heldBytes(id.user) > this.#shareBytes(SHARE_OF_FREE)
-      : this.#bytes > limits.answersBytesMax;
-    if (isFull) throw errors.tooManyAnswers();
+      : this.#bytes > limits.idempotencyBytesMax;
+    if (isFull) throw errors.tooManyIdempotencyRecords();
   }
 
   /** The size of a response is known only after the write has taken effect, when it is too late to refuse it. */
   #fitsResponse(id: WriteId, { response: { length } }: Answer): boolean {
-    if (!id.isolated || length <= limits.answerSmallBytesMax) return true;
+    if (!id.isolated || length <= limits.idempotencySmallResponseBytesMax) return true;
     return this.#heldBytes(id.user) + length <= this.#shareBytes(LARGE_SHARE_OF_FREE, length);
   }
 
@@ -306,7 +306,7 @@ export class AnswerTable {
     if (exemptFrom === 0 || settlesUnexempt(caller, settled, exemptFrom)) caller.settledIndex = index;
     this.#settle(caller, settled);
     this.#drop(caller, number);
-    const kept = keptOf(this.#fitsResponse(id, answer) ? answer : withoutResponse(answer), index, exemptFrom);
+    const kept = toStoredRecord(this.#fitsResponse(id, answer) ? answer : withoutResponse(answer), index, exemptFrom);
     caller.answers.set(number, kept);
     caller.first = Math.min(caller.first, number);
     this.#count(caller, kept.response.length, 1);
@@ -332,7 +332,7 @@ export class AnswerTable {
     this.#count(caller, -answer.response.length, -1);
   }
 
-  keepDecided(answers: readonly DecidedAnswer[], index: number): void {
+  storeDecided(answers: readonly DecidedAnswer[], index: number): void {
     for (const { id, answer } of answers) {
       invariant(id !== undefined && answer !== undefined, 'a decision contains an incomplete idempotency record');
       this.keep(id, answer, index);
@@ -340,7 +340,7 @@ export class AnswerTable {
   }
 
   /** Stores records copied from other partitions, for writes whose keys have moved here or may do so. */
-  keepCopied(answers: readonly DecidedAnswer[], index: number): void {
+  storeCopied(answers: readonly DecidedAnswer[], index: number): void {
     for (const { id, answer } of answers) {
       if (id === undefined || answer === undefined) continue;
       const caller = this.#callerIn(ownerOf(id), id.name);
@@ -373,14 +373,18 @@ export class AnswerTable {
    */
   write(batch: StateBatch): void {
     for (const [name, caller] of this.#changed) {
-      if (caller === undefined) batch.del(answersKey(name));
-      else batch.put(answersKey(name), CallerAnswers.encode({ ...caller, answers: [...caller.answers.values()] }));
+      if (caller === undefined) batch.del(idempotencyRecordKey(name));
+      else
+        batch.put(
+          idempotencyRecordKey(name),
+          CallerAnswers.encode({ ...caller, answers: [...caller.answers.values()] }),
+        );
     }
     this.#changed.clear();
   }
 
   /** Atomically takes over the contents of `loaded`, which must not be used afterwards. */
-  become(loaded: AnswerTable): void {
+  become(loaded: IdempotencyTable): void {
     this.#namespaces = loaded.#namespaces;
     this.#changed.clear();
     this.#bytes = loaded.#bytes;
@@ -395,7 +399,7 @@ export class AnswerTable {
     const caller = this.#addCaller(owner === undefined ? SHARED : user, name, user, index, 0);
     caller.settled = settled;
     for (const answer of answers) {
-      caller.answers.set(answer.number, keptOf(answer, index, answer.copied));
+      caller.answers.set(answer.number, toStoredRecord(answer, index, answer.copied));
       this.#count(caller, answer.response.length, 1);
     }
   }
@@ -407,7 +411,7 @@ const idOf = ({ id }: OnceWrite): WriteId => {
 };
 
 interface Applying {
-  readonly answers: AnswerTable;
+  readonly answers: IdempotencyTable;
   readonly appliedIndex: number;
   readonly revision: number;
 }

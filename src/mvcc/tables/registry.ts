@@ -14,7 +14,7 @@ import { getConf, metaKey, pack, putConf, unpack } from '../format/state-records
 import { type Command, CommandKind } from '../types.js';
 import { LimitTable } from './limit-table.js';
 import { MemberTable } from './member-table.js';
-import { type BelongingBy, RoutingRecord } from './routing-record.js';
+import { type KeyOwnershipOf, RoutingRecord } from './routing-record.js';
 import { UserTable } from './user-table.js';
 
 const PLACEMENT = metaKey('placement');
@@ -95,8 +95,8 @@ export class Registry {
   #conf: ConfState = NO_CONF;
   #confChanged = false;
 
-  constructor(belongingBy?: BelongingBy) {
-    this.routing = new RoutingRecord(belongingBy);
+  constructor(keyOwnershipOf?: KeyOwnershipOf) {
+    this.routing = new RoutingRecord(keyOwnershipOf);
   }
 
   load(state: GroupState): void {

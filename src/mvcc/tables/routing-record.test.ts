@@ -9,14 +9,14 @@ import { EntryType } from '../../raft/types.js';
 import { encodeCommand } from '../format/command.js';
 import { type MvccStore, openMvcc } from '../state-machine.js';
 import { CommandKind } from '../types.js';
-import type { Belonging } from './routing-record.js';
+import type { KeyOwnership } from './routing-record.js';
 
 const SELF = 1n;
 const b = (text: string): Buffer => Buffer.from(text);
 const MISROUTED = errors.misrouted().message;
 
 /** The partition owns the keys that start with `m`. From version 2 on, it accepts no puts. */
-const belongingBy = ({ version }: RoutingTable): Belonging | undefined =>
+const keyOwnershipOf = ({ version }: RoutingTable): KeyOwnership | undefined =>
   version === 0
     ? undefined
     : {
@@ -27,7 +27,8 @@ const belongingBy = ({ version }: RoutingTable): Belonging | undefined =>
           key[0] === 0x6d && rangeEnd.length === 0 && (revision === 0 || revision > 5),
       };
 
-const open = (state: MemoryState): Promise<MvccStore> => openMvcc({ self: SELF, state, quotaBytes: 1e9, belongingBy });
+const open = (state: MemoryState): Promise<MvccStore> =>
+  openMvcc({ self: SELF, state, quotaBytes: 1e9, keyOwnershipOf });
 
 async function apply(store: MvccStore, kind: CommandKind, payload: Uint8Array): Promise<string | undefined> {
   const index = store.appliedIndex + 1;

@@ -13,7 +13,7 @@ import { metaKey } from '../format/state-records.js';
 import { Followed } from './observable-record.js';
 
 /** Which keys a routing table assigns to one group. */
-export interface Belonging {
+export interface KeyOwnership {
   /** The group may own keys, under the current rules or a pending change. */
   readonly isOwner: boolean;
   /**
@@ -44,7 +44,7 @@ export const Numbering = {
 } as const;
 
 /** Derives a group's key ownership from a table. Returns undefined if no key can belong to another group. */
-export type BelongingBy = (table: RoutingTable) => Belonging | undefined;
+export type KeyOwnershipOf = (table: RoutingTable) => KeyOwnership | undefined;
 
 export type RoutingRecordView = Readonly<
   Pick<RoutingRecord, 'table' | 'onChange' | 'numbersItself' | 'isInReserve' | 'ownsKeys'>
@@ -55,7 +55,7 @@ export const rankOf = ({ version, pending }: Pick<RoutingTable, 'version' | 'pen
   2 * version + (pending ? 0 : 1);
 
 /** Whether `table` is a later step of the same pending change as `before`, with more keys moved. */
-export const followsOn = (table: RoutingTable, before: RoutingTable): boolean =>
+export const isLaterStepOf = (table: RoutingTable, before: RoutingTable): boolean =>
   rankOf(table) === rankOf(before) && table.step > before.step;
 
 const ROUTING = metaKey('routing');
@@ -83,11 +83,11 @@ export const storedTable = (state: Pick<GroupState, 'getSync'>): RoutingTable =>
 
 export class RoutingRecord extends Followed {
   table = RoutingTable.empty();
-  readonly #by: BelongingBy;
+  readonly #by: KeyOwnershipOf;
   /** Invariant: derived from the current `table`. */
-  #belonging: Belonging | undefined;
+  #belonging: KeyOwnership | undefined;
 
-  constructor(by: BelongingBy = () => undefined) {
+  constructor(by: KeyOwnershipOf = () => undefined) {
     super();
     this.#by = by;
   }
@@ -98,7 +98,7 @@ export class RoutingRecord extends Followed {
 
   /** Stores a newer table. A stale or duplicate table is ignored. */
   change(batch: StateBatch, table: RoutingTable): void {
-    if (rankOf(table) <= rankOf(this.table) && !followsOn(table, this.table)) return;
+    if (rankOf(table) <= rankOf(this.table) && !isLaterStepOf(table, this.table)) return;
     batch.put(ROUTING, RoutingTable.encode(table));
     this.#set(table);
   }

@@ -31,7 +31,7 @@ export interface Prepared {
 }
 
 /** The part of the table that code outside the state machine may use. */
-export type TxnsOfGroup = Readonly<Pick<TxnTable, 'prepared' | 'isPrepared' | 'hasSeen' | 'decision' | 'decisions'>>;
+export type TxnTableView = Readonly<Pick<TxnTable, 'prepared' | 'isPrepared' | 'hasSeen' | 'decision' | 'decisions'>>;
 
 export class TxnTable {
   /**

@@ -280,7 +280,7 @@ export class UserTable extends Followed implements UserTableView {
  * The user table for a cluster snapshot. The secret is omitted so that the file cannot be used to forge tokens; a
  * restored cluster gets a new one.
  */
-export const usersToKeep = ({ revision, enabled, users, roles }: UserTableView): Record => ({
+export const usersForSnapshot = ({ revision, enabled, users, roles }: UserTableView): Record => ({
   revision,
   enabled,
   fence: 0,

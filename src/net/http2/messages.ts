@@ -11,13 +11,13 @@ export const MESSAGE_HEADER_BYTES = 5;
 const INITIAL_BUFFER_BYTES_MAX = 1024 * 1024;
 
 /** Bytes allocated for partly received messages, and their limit, shared by several readers. */
-export interface Assembling {
+export interface AssemblyBudget {
   readonly bytesMax: number;
   bytes: number;
 }
 
 export class MessageReader {
-  readonly #assembling: Assembling;
+  readonly #assembling: AssemblyBudget;
   readonly #deliver: (message: Buffer) => void;
   readonly #header = Buffer.alloc(MESSAGE_HEADER_BYTES);
   #headerFilled = 0;
@@ -28,7 +28,7 @@ export class MessageReader {
   #filled = 0;
   #isEnded = false;
 
-  constructor(assembling: Assembling, deliver: (message: Buffer) => void) {
+  constructor(assembling: AssemblyBudget, deliver: (message: Buffer) => void) {
     this.#assembling = assembling;
     this.#deliver = deliver;
   }

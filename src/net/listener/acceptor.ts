@@ -1,38 +1,38 @@
 // Accepts HTTP/2 connections and serves gRPC on them, without a server library.
 
-import type { FrontOptions } from '../../rpc/handlers.js';
+import type { RpcListenerOptions } from '../../rpc/handlers.js';
 import type { MemoryBudget } from '../../rpc/memory-budget.js';
 import type { Timer } from '../../runtime/ports.js';
 import { realTimers } from '../../runtime/real.js';
-import { ReadingTurns } from './backlog.js';
-import { answeringBy, plain } from './exchange.js';
+import { ReadScheduler } from './backlog.js';
+import { httpHandlerFor, plain } from './exchange.js';
 import { Connection } from './http2-connection.js';
-import { Turns } from './http2-stream.js';
-import type { ServerShared } from './listener-context.js';
+import { SendScheduler } from './http2-stream.js';
+import type { ListenerContext } from './listener-context.js';
 import type { Acceptor } from './protocol-acceptor.js';
 
 /** How often deadlines are checked. Clients enforce their own deadlines, so the check only frees abandoned calls. */
 const EXPIRE_INTERVAL_MS = 50;
 
-export function createGrpcAcceptor(options: FrontOptions, budget: MemoryBudget): Acceptor {
-  const shared: ServerShared = {
+export function createGrpcAcceptor(options: RpcListenerOptions, budget: MemoryBudget): Acceptor {
+  const shared: ListenerContext = {
     methods: new Map(options.methods.map((method) => [method.path, method])),
     services: new Set(options.methods.map((method) => method.path.slice(1, method.path.lastIndexOf('/')))),
-    answering: answeringBy(options.http),
+    httpHandler: httpHandlerFor(options.http),
     observer: options.observer,
     receiveBytesMax: options.receiveBytesMax,
     callsPerConnectionMax: options.callsPerConnectionMax,
     now: () => performance.now(),
     budget,
-    turns: new Turns(),
-    reading: new ReadingTurns(),
+    turns: new SendScheduler(),
+    reading: new ReadScheduler(),
   };
   const connections = new Set<Connection>();
   let expiry: Timer | undefined;
   return {
     accept(socket, head, { commonName, refusal } = {}) {
       const served =
-        refusal === undefined ? shared : { ...shared, refusal, answering: async () => plain(403, `${refusal}\n`) };
+        refusal === undefined ? shared : { ...shared, refusal, httpHandler: async () => plain(403, `${refusal}\n`) };
       const connection = new Connection(
         socket,
         served,

@@ -4,7 +4,7 @@ import { KVService, LeaseService, WatchService } from '../../../proto/gen/rpc.js
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { RpcMethod } from '../../rpc/handlers.js';
-import { Backlog, ReadingTurns } from './backlog.js';
+import { Backlog, ReadScheduler } from './backlog.js';
 
 const handler = () => ({});
 const put: RpcMethod = { kind: 'unary', ...KVService.put, isBulk: true, handler };
@@ -42,7 +42,7 @@ function connect() {
     },
   };
   const pings: number[] = [];
-  const backlog = new Backlog(socket as unknown as Socket, { reading: new ReadingTurns(), now: () => nowMs }, () =>
+  const backlog = new Backlog(socket as unknown as Socket, { reading: new ReadScheduler(), now: () => nowMs }, () =>
     pings.push(nowMs),
   );
   return { socket, pings, backlog };
@@ -216,7 +216,7 @@ describe('Backlog', () => {
   it('does not resume a held socket on the next tick', () => {
     const { socket, backlog } = connect();
     backlog.read(READ_BYTES);
-    nowMs = 2 * limits.readingTurnMs;
+    nowMs = 2 * limits.readBudgetMs;
     backlog.read(READ_BYTES);
     expect(socket.isPaused).toBe(true);
     backlog.hold();

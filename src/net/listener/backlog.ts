@@ -29,7 +29,7 @@ const COOLDOWN_MS_MAX = 30_000;
  * thousands of requests. A busy socket is therefore paused until the next tick, so that peers and other clients are
  * served in between.
  */
-export class ReadingTurns {
+export class ReadScheduler {
   readonly #waiting = new Set<Socket>();
   /** Time of the first full-size read in this tick; undefined if there was none. */
   #sinceMs: number | undefined;
@@ -43,7 +43,7 @@ export class ReadingTurns {
       // Long ticks are infrequent, so each must read more. Otherwise unread requests would age and get their responses
       // too late.
       const tickMs = Math.min(nowMs - (this.#previousSinceMs ?? nowMs), TICK_MS_MAX);
-      this.#allowedMs = Math.max(limits.readingTurnMs, READING_SHARE * tickMs);
+      this.#allowedMs = Math.max(limits.readBudgetMs, READING_SHARE * tickMs);
       setImmediate(this.#next);
     } else if (nowMs - this.#sinceMs > this.#allowedMs) {
       socket.pause();
@@ -70,7 +70,7 @@ export class Backlog {
   /** Lower bound on how long the data now being read has waited. */
   waitedMs = 0;
   readonly #socket: Socket;
-  readonly #scheduler: ReadingTurns;
+  readonly #scheduler: ReadScheduler;
   readonly #ping: () => void;
   readonly #now: () => number;
   readonly #readBytes: number;
@@ -88,7 +88,7 @@ export class Backlog {
   /** Number of bulk calls in flight. Only bulk calls can be rejected. */
   #bulkInFlight = 0;
 
-  constructor(socket: Socket, shared: { readonly reading: ReadingTurns; now(): number }, ping: () => void) {
+  constructor(socket: Socket, shared: { readonly reading: ReadScheduler; now(): number }, ping: () => void) {
     this.#now = shared.now;
     this.#socket = socket;
     this.#scheduler = shared.reading;
@@ -160,10 +160,10 @@ export class Backlog {
    */
   refuses(method: RpcMethod, timeoutMs: number | undefined): boolean {
     const waited = timeoutMs === undefined ? 0 : this.waitedMs / timeoutMs;
-    if (waited <= limits.lateShare && this.#lateMs === undefined) return false;
+    if (waited <= limits.shedTimeoutFraction && this.#lateMs === undefined) return false;
     if (!isBulk(method)) return false;
     const nowMs = this.#now();
-    if (waited > (this.#isDraining ? DRAINED_SHARE : limits.lateShare)) {
+    if (waited > (this.#isDraining ? DRAINED_SHARE : limits.shedTimeoutFraction)) {
       this.#isDraining = true;
       this.#recordLateCall(nowMs);
       return true;

@@ -1,11 +1,11 @@
 import { connect as connectHttp2 } from 'node:http2';
 import { connect, type Socket } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
-import type { CallObserver, ConnectionCounts, Front } from '../../rpc/handlers.js';
+import type { CallObserver, ConnectionCounts, RpcListener } from '../../rpc/handlers.js';
 import { Connections, connectionsFor } from './connection-limit.js';
 import { createFront } from './listener.js';
 
-let front: Front | undefined;
+let front: RpcListener | undefined;
 const sockets: Socket[] = [];
 
 afterEach(async () => {

@@ -71,10 +71,10 @@ export interface RequestLine extends Pick<HttpRequest, 'method' | 'headers' | 'p
 }
 
 /** Produces the response to a request. Rejects if the route's handler rejects. */
-export type Answering = (request: RequestLine, exchange: Exchange) => Promise<HttpResponse>;
+export type HttpHandler = (request: RequestLine, exchange: Exchange) => Promise<HttpResponse>;
 
-export const answeringBy =
-  (routes: HttpRoutes): Answering =>
+export const httpHandlerFor =
+  (routes: HttpRoutes): HttpHandler =>
   async ({ target, ...request }, exchange) => {
     // The base URL is needed only to parse a bare path and is otherwise unused.
     const url = URL.canParse(target, 'http://localhost') ? new URL(target, 'http://localhost') : undefined;

@@ -1,12 +1,12 @@
 // One gRPC call on an HTTP/2 stream: its context, request and response messages, and final status.
 
-import { Code, errors, isOverloaded, type RpcError, toldOf } from '../../errors.js';
+import { Code, errors, isOverloaded, type RpcError, statusOfError } from '../../errors.js';
 import { limits } from '../../limits.js';
 import {
   type CallContext,
   type ClientStream,
   decodeRequest,
-  encodeAnswer,
+  encodeRpcResponse,
   LongMessage,
   type RpcMethod,
   type ServerStream,
@@ -190,7 +190,7 @@ export class Call extends Stream implements CallContext, ServerStream<unknown>, 
     if (this.#ended) return;
     let bytes: Uint8Array;
     try {
-      bytes = encodeAnswer(this.method, result);
+      bytes = encodeRpcResponse(this.method, result);
     } catch (error) {
       this.fail(error);
       return;
@@ -219,7 +219,7 @@ export class Call extends Stream implements CallContext, ServerStream<unknown>, 
   #succeedLong(message: LongMessage): void {
     if (message.bytes > MESSAGE_BYTES_MAX) {
       message.release();
-      this.fail(errors.answerTooLarge(message.bytes, MESSAGE_BYTES_MAX));
+      this.fail(errors.responseTooLarge(message.bytes, MESSAGE_BYTES_MAX));
       return;
     }
     if (!this.#end(Code.ok)) {
@@ -235,7 +235,7 @@ export class Call extends Stream implements CallContext, ServerStream<unknown>, 
 
   send(response: unknown): boolean {
     if (this.#ended) return true;
-    const bytes = encodeAnswer(this.method, response);
+    const bytes = encodeRpcResponse(this.method, response);
     this.connection.observer?.sent(bytes.length);
     this.#enqueueMessage(bytes);
     this.connection.send(this);
@@ -253,7 +253,7 @@ export class Call extends Stream implements CallContext, ServerStream<unknown>, 
   }
 
   fail(error: unknown): void {
-    const { code, message, retryAfterMs } = toldOf(this.#forStream(error));
+    const { code, message, retryAfterMs } = statusOfError(this.#forStream(error));
     const extra = pushbackOf(retryAfterMs);
     const overloaded = isOverloaded(error) ? error : undefined;
     if (overloaded !== undefined) this.connection.backlog.overloaded();
@@ -365,7 +365,7 @@ export class Call extends Stream implements CallContext, ServerStream<unknown>, 
   }
 
   refused(error: unknown): void {
-    const { code, message, retryAfterMs } = toldOf(this.#forStream(error));
+    const { code, message, retryAfterMs } = statusOfError(this.#forStream(error));
     this.refuse(
       code,
       message,

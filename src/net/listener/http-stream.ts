@@ -1,10 +1,10 @@
 // Plain HTTP on an HTTP/2 stream, which browsers and curl use over TLS.
 
-import { Code, toldOf } from '../../errors.js';
+import { Code, statusOfError } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { HttpResponse } from '../../rpc/handlers.js';
 import type { MemoryHold } from '../../rpc/memory-budget.js';
-import { type Answering, Exchange, plain } from './exchange.js';
+import { Exchange, type HttpHandler, plain } from './exchange.js';
 import { Stream, type StreamConnection } from './http2-stream.js';
 import type { RequestHead } from './request-headers.js';
 
@@ -73,7 +73,7 @@ class Body implements AsyncIterable<Uint8Array> {
 export class HttpStream extends Stream {
   /** Memory charged for the stream's buffers. The route charges its own work separately. */
   readonly memory: MemoryHold;
-  readonly #handleRequest: Answering;
+  readonly #handleRequest: HttpHandler;
   readonly #exchange = new Exchange(this);
   readonly #body = new Body((bytes) => {
     this.memory.add(-bytes);
@@ -82,9 +82,9 @@ export class HttpStream extends Stream {
   #response: HttpResponse | undefined;
   #onDrain = (): void => {};
 
-  constructor(connection: StreamConnection, id: number, head: RequestHead, answering: Answering) {
+  constructor(connection: StreamConnection, id: number, head: RequestHead, httpHandler: HttpHandler) {
     super(connection, id, head);
-    this.#handleRequest = answering;
+    this.#handleRequest = httpHandler;
     this.memory = connection.memoryBudget.forAddress(connection.peer);
   }
 
@@ -165,8 +165,8 @@ export class HttpStream extends Stream {
 
   /** Responds with 500, or resets the stream if the response has already started. */
   fail(error: unknown): void {
-    if (this.#response === undefined) this.#respond(plain(500, `${toldOf(error).message}\n`));
-    else if (!this.#exchange.isOver) this.connection.breakOff(this);
+    if (this.#response === undefined) this.#respond(plain(500, `${statusOfError(error).message}\n`));
+    else if (!this.#exchange.isOver) this.connection.abortStream(this);
   }
 
   protected headBlock(): Buffer {

@@ -2,10 +2,10 @@
 
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
-import { toldOf } from '../../errors.js';
+import { statusOfError } from '../../errors.js';
 import type { HttpResponse, HttpRoutes } from '../../rpc/handlers.js';
 import type { MemoryBudget } from '../../rpc/memory-budget.js';
-import { type Answering, answeringBy, type Carrier, Exchange, plain } from './exchange.js';
+import { type Carrier, Exchange, type HttpHandler, httpHandlerFor, plain } from './exchange.js';
 import type { Acceptor } from './protocol-acceptor.js';
 import { createWebSocketAcceptor, isWebSocket, withoutUpgrade } from './websocket.js';
 
@@ -40,7 +40,7 @@ function createCarrier(request: IncomingMessage, response: ServerResponse): Carr
     answer,
     fail: (error) => {
       if (response.headersSent) response.destroy();
-      else answer(plain(500, `${toldOf(error).message}\n`));
+      else answer(plain(500, `${statusOfError(error).message}\n`));
     },
     onClose: (fn) => {
       response.once('finish', () => request.resume());
@@ -62,14 +62,14 @@ const WAITING_MAX = 100;
 const UNREAD_TIMEOUT_MS = 60_000;
 
 class HttpAcceptor implements Acceptor {
-  readonly #handleRequest: Answering;
+  readonly #handleRequest: HttpHandler;
   readonly #server: Server;
   /** Open connections. A node:http server does not track them unless it listens itself. */
   readonly #connections = new Map<Socket, Connection>();
   #isClosing = false;
 
   constructor(routes: HttpRoutes, bodyBytesMax: number, budget: MemoryBudget) {
-    this.#handleRequest = answeringBy(routes);
+    this.#handleRequest = httpHandlerFor(routes);
     this.#server = createServer({ noDelay: true, keepAliveTimeout: 0 }, (request, response) => {
       void this.#serve(request, request.method, createCarrier(request, response));
     });

@@ -30,7 +30,7 @@ import { Backlog } from './backlog.js';
 import { Call } from './grpc-call.js';
 import { HttpStream } from './http-stream.js';
 import { EndedEarly, type Stream, type StreamConnection } from './http2-stream.js';
-import type { ServerShared } from './listener-context.js';
+import type { ListenerContext } from './listener-context.js';
 import { HeadReader, type RequestHead, unknownMethod } from './request-headers.js';
 import { ResponseBlocks } from './response-headers.js';
 
@@ -52,7 +52,7 @@ export class Connection implements FrameHandler, StreamConnection {
   isClosed = false;
 
   readonly #socket: Socket;
-  readonly #shared: ServerShared;
+  readonly #shared: ListenerContext;
   readonly #reader = new FrameReader(this);
   readonly #heads: HeadReader;
   /** Open streams by ID. */
@@ -71,7 +71,7 @@ export class Connection implements FrameHandler, StreamConnection {
   #goingAway = false;
 
   /** `commonName` is that of the client's certificate; see CallContext. */
-  constructor(socket: Socket, shared: ServerShared, onClose: () => void, commonName?: string) {
+  constructor(socket: Socket, shared: ListenerContext, onClose: () => void, commonName?: string) {
     this.#socket = socket;
     this.#shared = shared;
     this.commonName = commonName;
@@ -153,7 +153,7 @@ export class Connection implements FrameHandler, StreamConnection {
     }
     const stream = this.#streams.get(id);
     if (stream === undefined) {
-      if (!this.#endedEarly.excuses(id, isLast)) this.#sendReset(id, H2Code.streamClosed);
+      if (!this.#endedEarly.toleratesFrame(id, isLast)) this.#sendReset(id, H2Code.streamClosed);
       return;
     }
     stream.receiveWindow -= framedBytes;
@@ -184,7 +184,7 @@ export class Connection implements FrameHandler, StreamConnection {
     const hasTrailers = this.#heads.readTrailers(block);
     const stream = this.#streams.get(id);
     if (stream === undefined) {
-      if (!this.#endedEarly.excuses(id, isLast))
+      if (!this.#endedEarly.toleratesFrame(id, isLast))
         throw new ConnectionError(H2Code.streamClosed, 'HEADERS on a closed stream');
     } else if (stream.remoteEnded) this.#drop(stream, H2Code.streamClosed);
     else if (!isLast || !hasTrailers || !stream.count(0, true)) {
@@ -204,9 +204,9 @@ export class Connection implements FrameHandler, StreamConnection {
 
   #open(id: number, head: RequestHead, isLast: boolean): void {
     const { method } = head;
-    const { answering, refusal, services } = this.#shared;
+    const { httpHandler, refusal, services } = this.#shared;
     if (!head.isGrpc) {
-      this.#start(new HttpStream(this, id, head, answering), isLast);
+      this.#start(new HttpStream(this, id, head, httpHandler), isLast);
     } else if (refusal !== undefined || method === undefined || Number.isNaN(head.timeoutMs)) {
       let [code, text]: readonly [Code, string] = [Code.internal, 'malformed grpc-timeout'];
       if (refusal !== undefined) [code, text] = [Code.unauthenticated, refusal];
@@ -424,7 +424,7 @@ export class Connection implements FrameHandler, StreamConnection {
     stream.cancel();
   }
 
-  breakOff(stream: Stream): void {
+  abortStream(stream: Stream): void {
     this.#drop(stream, H2Code.internalError);
   }
 

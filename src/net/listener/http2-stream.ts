@@ -40,7 +40,7 @@ export interface StreamConnection {
   /** Removes a stream that has sent its last frame. */
   finished(stream: Stream): void;
   /** Resets a stream whose response cannot be completed. */
-  breakOff(stream: Stream): void;
+  abortStream(stream: Stream): void;
 }
 
 /** Base class for streams: flow control in both directions, the send queue, and the content-length check. */
@@ -227,7 +227,7 @@ export class EndedEarly {
   }
 
   /** Whether a frame on a closed stream may have been sent before the client saw the reset, and so is not an error. */
-  excuses(id: number, isLast: boolean): boolean {
+  toleratesFrame(id: number, isLast: boolean): boolean {
     const wasReset = id === this.#last || this.#streams.has(id);
     if (isLast) this.delete(id);
     return wasReset;
@@ -246,7 +246,7 @@ interface Sender {
 }
 
 /** Lets connections send their slices round-robin. */
-export class Turns {
+export class SendScheduler {
   readonly #waiting = new Set<Sender>();
   #isScheduled = false;
 

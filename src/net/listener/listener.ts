@@ -5,7 +5,7 @@ import { createServer, type Server, type Socket } from 'node:net';
 import { hostAndPort, isSecure, socketPathOf } from '../../config.js';
 import { ConfigError } from '../../errors.js';
 import { limits } from '../../limits.js';
-import type { Front, FrontOptions } from '../../rpc/handlers.js';
+import type { RpcListener, RpcListenerOptions } from '../../rpc/handlers.js';
 import { defaultBudgetBytes, MemoryBudget } from '../../rpc/memory-budget.js';
 import type { Timer } from '../../runtime/ports.js';
 import { processMemory } from '../../runtime/process-memory.js';
@@ -110,7 +110,7 @@ function listenError(address: string, error: NodeJS.ErrnoException): string {
 
 /** Returns undefined if no address uses TLS. Rejects with ConfigError if the certificates are missing or unusable. */
 async function openTlsAcceptor(
-  { listen, tls, logger }: FrontOptions,
+  { listen, tls, logger }: RpcListenerOptions,
   onConnection: (socket: Socket, caller: Caller) => void,
 ): Promise<TlsAcceptor | undefined> {
   const address = listen.find(isSecure);
@@ -126,7 +126,10 @@ async function openTlsAcceptor(
  * Listens on every address in `options.listen`, and rejects with ConfigError if one cannot be bound. `connections`
  * enforces the connection limit; the default is shared by the whole process.
  */
-export async function createFront(options: FrontOptions, connections = connectionsOfProcess()): Promise<Front> {
+export async function createFront(
+  options: RpcListenerOptions,
+  connections = connectionsOfProcess(),
+): Promise<RpcListener> {
   const budget = options.budget ?? new MemoryBudget(defaultBudgetBytes(processMemory()), realTimers);
   const grpc = createGrpcAcceptor(options, budget);
   const http = createHttpAcceptor(options.http, options.receiveBytesMax * limits.jsonBytesPerByte, budget);

@@ -6,7 +6,7 @@ import type { Link } from '../../runtime/ports.js';
 import { startTimer } from '../../timer.js';
 import { ConnectionError, H2Code } from '../http2/frames.js';
 import { type Header, literal, TABLE_EMPTIED } from '../http2/hpack.js';
-import type { Assembling } from '../http2/messages.js';
+import type { AssemblyBudget } from '../http2/messages.js';
 import { EXCHANGE, PeerLink } from './link.js';
 
 /** A connection that has not started its gRPC call within this time is closed. */
@@ -31,7 +31,7 @@ export class AcceptedLink extends PeerLink {
   #lastStream = 0;
 
   /** `accept` is called when the peer starts its gRPC call. */
-  constructor(socket: Socket, assembling: Assembling, accept: (link: Link) => void) {
+  constructor(socket: Socket, assembling: AssemblyBudget, accept: (link: Link) => void) {
     super('server', assembling);
     this.#accept = accept;
     const late = startTimer(CALL_TIMEOUT_MS, () => {

@@ -22,7 +22,7 @@ import {
   writeFrameHeader,
 } from '../http2/frames.js';
 import { type Header, HpackDecoder, HpackError } from '../http2/hpack.js';
-import { type Assembling, MESSAGE_HEADER_BYTES, MessageReader } from '../http2/messages.js';
+import { type AssemblyBudget, MESSAGE_HEADER_BYTES, MessageReader } from '../http2/messages.js';
 import { Output } from '../http2/output.js';
 
 export const EXCHANGE = '/hexkeep.peer.v1.Peer/Exchange';
@@ -86,7 +86,7 @@ export abstract class PeerLink implements Link, FrameHandler {
   #onClose: ((reason: string) => void) | undefined;
 
   /** `assembling` counts the bytes of partly received messages, across all connections. */
-  constructor(side: ReadingSide, assembling: Assembling) {
+  constructor(side: ReadingSide, assembling: AssemblyBudget) {
     this.#side = side;
     this.#messages = new MessageReader(assembling, (message) => this.#deliver(message));
     this.#reader = new FrameReader(this, side);

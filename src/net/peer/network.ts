@@ -4,11 +4,11 @@
 import { lookup } from 'node:dns/promises';
 import { connect, createServer, isIP, type Server, type Socket } from 'node:net';
 import { hostAndPort, hostOf, isSecure, socketHostOf, socketPathOf } from '../../config.js';
-import { ConfigError, tlsTrouble } from '../../errors.js';
+import { ConfigError, explainTlsError } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { every } from '../../runtime/intervals.js';
 import type { Link, Listener, Logger, Network, Timer } from '../../runtime/ports.js';
-import type { Assembling } from '../http2/messages.js';
+import type { AssemblyBudget } from '../http2/messages.js';
 import type { TlsIdentity } from '../tls/credentials.js';
 import { secureToPeer } from '../tls/dial.js';
 import { createTlsAcceptor, RefusalLog, type TlsAcceptor } from '../tls/tls-acceptor.js';
@@ -106,7 +106,7 @@ export class GrpcNetwork implements Network {
   readonly #refused: RefusalLog | undefined;
   /** Links that are still open. */
   readonly #links = new Set<PeerLink>();
-  readonly #assembling: Assembling = { bytesMax: limits.peerFramesAssemblingBytesMax, bytes: 0 };
+  readonly #assembling: AssemblyBudget = { bytesMax: limits.peerFramesAssemblingBytesMax, bytes: 0 };
   #livenessTimer: Timer | undefined;
 
   constructor({ silenceMs = SILENCE_MS_MIN, isProxied = false, tls }: NetworkOptions = {}) {
@@ -244,6 +244,7 @@ export class GrpcNetwork implements Network {
   /** Logs why a TLS connection failed. Otherwise a certificate problem would cause endless silent retries. */
   #explain(address: string, error: Failure | undefined): void {
     if (error === undefined) this.#refused?.add(address, UNTRUSTED);
-    else if (!isNetworkFailure(error)) this.#refused?.add(address, tlsTrouble(error.message, FLAGS) ?? error.message);
+    else if (!isNetworkFailure(error))
+      this.#refused?.add(address, explainTlsError(error.message, FLAGS) ?? error.message);
   }
 }

@@ -3,7 +3,7 @@
 import type { Socket } from 'node:net';
 import { H2Code, PREFACE, Setting } from '../http2/frames.js';
 import { type Header, literal, TABLE_EMPTIED } from '../http2/hpack.js';
-import type { Assembling } from '../http2/messages.js';
+import type { AssemblyBudget } from '../http2/messages.js';
 import { EXCHANGE, PeerLink } from './link.js';
 
 /** A connection attempt in progress, which can be aborted. */
@@ -15,7 +15,7 @@ export interface CallingOptions {
   /** `host:port` */
   readonly authority: string;
   readonly scheme: 'http' | 'https';
-  readonly assembling: Assembling;
+  readonly assembling: AssemblyBudget;
   /** Called once, when the link closes. */
   readonly onEnd: () => void;
 }

@@ -85,7 +85,7 @@ it('rejects if a partition does not respond while the caller still has time', as
     throw errors.timeout();
   });
   await expect(countConflictingKeys(groups, TABLE, () => 60_000, timers)).rejects.toThrow(
-    errors.rulesUnanswered().message,
+    errors.routingCheckTimedOut().message,
   );
 });
 
@@ -95,7 +95,7 @@ it('rejects if a partition returns no page at all, even when the caller has a sh
     if (read > 0 && ++requests === 1) throw errors.timeout();
   });
   await expect(countConflictingKeys(groups, TABLE, () => 1_000, timers)).rejects.toThrow(
-    errors.rulesUnanswered().message,
+    errors.routingCheckTimedOut().message,
   );
 });
 

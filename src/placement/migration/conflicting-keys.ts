@@ -61,7 +61,7 @@ export interface KeysCounted {
 
 /**
  * Counts in all partitions page by page, so that scanning stops soon after the caller gives up. `leftMs` returns the
- * caller's remaining time. Rejects with rulesUnanswered if a partition does not respond.
+ * caller's remaining time. Rejects with routingCheckTimedOut if a partition does not respond.
  */
 export async function countConflictingKeys(
   groups: readonly GroupHandle[],
@@ -91,7 +91,7 @@ async function countIn(
     const remainingMs = leftMs();
     if (remainingMs <= 0) return { keys, example, isPart: true };
     const body = RoutingFollow.encode({ table: { ...table, moved }, countsOnly: true, page: true });
-    const timeoutMs = Math.min(remainingMs, limits.routingAnswersTimeoutMs);
+    const timeoutMs = Math.min(remainingMs, limits.routingCheckTimeoutMs);
     try {
       const call = group.callLeader(PeerMethod.routingFollow, body, timeoutMs);
       const page = RoutingFollowed.decode(await within(call, timeoutMs, timers));
@@ -102,8 +102,8 @@ async function countIn(
       moved = page.moreFrom;
     } catch (error) {
       const hasResponded = moved !== table.moved;
-      const isCallerGone = timeoutMs < limits.routingAnswersTimeoutMs && errors.timeout.is(error);
-      if (!hasResponded || !isCallerGone) throw errors.rulesUnanswered();
+      const isCallerGone = timeoutMs < limits.routingCheckTimeoutMs && errors.timeout.is(error);
+      if (!hasResponded || !isCallerGone) throw errors.routingCheckTimedOut();
       return { keys, example, isPart: true };
     }
   }

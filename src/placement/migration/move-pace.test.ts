@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { limits } from '../../limits.js';
 import { MovePace } from './move-pace.js';
 
-const { movePauseOfPage, movePauseMsMax, movePauseStretchMax } = limits;
+const { movePauseFactor, movePauseMsMax, movePauseStretchMax } = limits;
 
 /** A MovePace after `pages` pages that took `ms` each. */
 function used(pages: number, ms: number): MovePace {
@@ -13,8 +13,8 @@ function used(pages: number, ms: number): MovePace {
 
 describe('the pause between two pages', () => {
   it('is proportional to the duration of a page', () => {
-    expect(new MovePace().pauseMs(10)).toBe(10 * movePauseOfPage);
-    expect(used(100, 5).pauseMs(5)).toBe(5 * movePauseOfPage);
+    expect(new MovePace().pauseMs(10)).toBe(10 * movePauseFactor);
+    expect(used(100, 5).pauseMs(5)).toBe(5 * movePauseFactor);
   });
 
   it('is capped when network latency makes every page slow', () => {
@@ -23,21 +23,21 @@ describe('the pause between two pages', () => {
 
   it('is longer while pages are slower than the baseline', () => {
     const pace = used(100, 5);
-    expect(pace.pauseMs(10)).toBeGreaterThan(1.9 * 10 * movePauseOfPage);
+    expect(pace.pauseMs(10)).toBeGreaterThan(1.9 * 10 * movePauseFactor);
     expect(pace.pauseMs(10_000)).toBe(movePauseMsMax * movePauseStretchMax);
-    expect(pace.pauseMs(5)).toBe(5 * movePauseOfPage);
+    expect(pace.pauseMs(5)).toBe(5 * movePauseFactor);
   });
 
   it('returns to its normal share when pages stay slower', () => {
     const pace = used(100, 4);
     for (let i = 0; i < 100; i++) pace.pauseMs(12);
-    expect(pace.pauseMs(12)).toBe(12 * movePauseOfPage);
+    expect(pace.pauseMs(12)).toBe(12 * movePauseFactor);
   });
 
   it('does not keep the slow first pages of a process as the baseline', () => {
     const pace = used(1, 100);
     for (let i = 0; i < 80; i++) pace.pauseMs(5);
-    expect(pace.pauseMs(10)).toBeGreaterThan(1.9 * 10 * movePauseOfPage);
+    expect(pace.pauseMs(10)).toBeGreaterThan(1.9 * 10 * movePauseFactor);
   });
 });
 

@@ -37,7 +37,7 @@ export class MovePace {
     this.#fastestMs = Math.min(ms, this.#fastestMs || ms);
     const baselineMs = this.#baselineMs || ms;
     this.#baselineMs = ms > baselineMs ? baselineMs * UP : Math.max(ms, baselineMs * DOWN);
-    const pause = Math.min(limits.movePauseOfPage * ms, limits.movePauseMsMax);
+    const pause = Math.min(limits.movePauseFactor * ms, limits.movePauseMsMax);
     return pause * Math.min(Math.max(1, ms / this.#baselineMs), limits.movePauseStretchMax);
   }
 }

@@ -60,7 +60,7 @@ class World {
         id,
         take,
         timers: runtime.timers,
-        belongingBy: (table) => (id === 0 ? undefined : new RoutingView(P, table).belongingTo(id)),
+        keyOwnershipOf: (table) => (id === 0 ? undefined : new RoutingView(P, table).belongingTo(id)),
       });
     const [system, ...groups] = await Promise.all(Array.from({ length: P + 1 }, (_, id) => open(id)));
     for (const group of groups) followRules(group, P);
@@ -195,11 +195,11 @@ describe('a change of the rules', () => {
     // Meanwhile no partition accepts the key.
     expect(world.tables[0]).toBe('1?');
     expect(await world.put(OLD, KEY)).toBe(MISROUTED);
-    await scheduler.advance(limits.routingAnswersTimeoutMs);
-    expect(added.error).toBe(errors.rulesUnanswered().message);
+    await scheduler.advance(limits.routingCheckTimeoutMs);
+    expect(added.error).toBe(errors.routingCheckTimedOut().message);
     expect(await world.put(OLD, KEY)).toBeUndefined();
     await late.heal();
-    await scheduler.advance(limits.routingTellTimeoutMs + limits.routingTellPauseMs);
+    await scheduler.advance(limits.routingNotifyTimeoutMs + limits.routingNotifyRetryMs);
     expect(world.tables).toEqual(everywhere('1'));
   });
 
@@ -228,7 +228,7 @@ describe('a change of the rules', () => {
       return propose.call(system, kind, ...rest);
     };
     const added = world.edit(ADD);
-    await scheduler.advance(limits.routingTellPauseMs);
+    await scheduler.advance(limits.routingNotifyRetryMs);
     expect(added.value).toMatchObject({ keys: 0, table: { version: 1, pending: false } });
     expect(world.tables).toEqual(everywhere('1 cells/ +1'));
   });
@@ -263,7 +263,7 @@ describe('a change of the rules', () => {
     system.depose(false);
     await system.lead();
     late.lost.clear();
-    await scheduler.advance(limits.routingTellPauseMs);
+    await scheduler.advance(limits.routingNotifyRetryMs);
     const { log } = late;
     expect(log.length).toBe(late.store.appliedIndex);
     expect(world.tables).toEqual(everywhere('1 cells/ +1'));
@@ -317,7 +317,7 @@ describe('while the first partition owns all keys and assigns revisions', () => 
     expect(numbering()).toEqual([Numbering.passing, Numbering.first]);
     system.depose(false);
     world.partition(1).lost.clear();
-    await scheduler.advance(limits.routingTellTimeoutMs);
+    await scheduler.advance(limits.routingNotifyTimeoutMs);
     await system.lead();
     await scheduler.settle();
     expect(numbering()).toEqual([Numbering.settled, Numbering.settled]);
@@ -343,7 +343,7 @@ describe('while the first partition owns all keys and assigns revisions', () => 
     );
     const edited = world.edit({ slots: { from: 1, to: 2 } });
     await scheduler.settle();
-    expect(edited.error).toBe(errors.keysStay().message);
+    expect(edited.error).toBe(errors.moveBlockedByAlarm().message);
     expect(numbering()).toEqual([Numbering.first, Numbering.first]);
   });
 });
@@ -399,8 +399,8 @@ describe('H8: partitions in reserve', () => {
       return callLeader.call(one, method, body);
     };
     const edited = cluster.edit({ slots: { from: 1, to: 3 } });
-    await cluster.scheduler.advance(limits.routingAnswersTimeoutMs);
-    expect(edited.error).toBe(errors.rulesUnanswered().message);
+    await cluster.scheduler.advance(limits.routingCheckTimeoutMs);
+    expect(edited.error).toBe(errors.routingCheckTimedOut().message);
     expect(tableOf(three)).toMatchObject({ version: 2, pending: false });
     cluster.close();
   });

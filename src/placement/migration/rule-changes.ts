@@ -143,7 +143,7 @@ export class RuleChanges {
     const { slots } = edit;
     const supportsMoves = !edit.first && mover?.isPossible() === true;
     if (slots !== undefined && groups.length === 1) throw errors.onePartition();
-    if (slots !== undefined && !supportsMoves) throw errors.movesUnknown();
+    if (slots !== undefined && !supportsMoves) throw errors.keyMovesUnsupported();
     const table =
       slots === undefined || edit.countsOnly ? system.store.routing.table : await this.#settleFor(slots, term);
     if (table.moving) {
@@ -159,7 +159,7 @@ export class RuleChanges {
       slots === undefined ? table.slots : movedSlots(new RoutingView(groups.length, table).slots, slots);
     const canMove = supportsMoves && table.numbering === Numbering.settled;
     // The move would stall until the alarm is disarmed, and would block the deletions that free space.
-    if (canMove && !edit.countsOnly && system.store.alarms.length > 0) throw errors.keysStay();
+    if (canMove && !edit.countsOnly && system.store.alarms.length > 0) throw errors.moveBlockedByAlarm();
     const pending = { ...table, version: table.version + 1, pending: true, next, nextSlots, moving: canMove };
     if (edit.countsOnly && edit.plan) return { table: { ...pending, moving: false }, canMove };
     if (slots !== undefined && !edit.countsOnly) await this.#options.creator?.create(slots.to, term);
@@ -196,7 +196,7 @@ export class RuleChanges {
       term.check();
       if (!isKnown) {
         await this.#drop(moving, term);
-        throw errors.rulesUnanswered();
+        throw errors.routingCheckTimedOut();
       }
     }
     this.#move(moving.version, term).catch(() => {}); // Rejects when the term ends.
@@ -248,7 +248,7 @@ export class RuleChanges {
     const { table } = system.store.routing;
     if (table.numbering === Numbering.first) {
       movedSlots(new RoutingView(groups.length, table).slots, slots);
-      if (system.store.alarms.length > 0) throw errors.keysStay();
+      if (system.store.alarms.length > 0) throw errors.moveBlockedByAlarm();
       this.#options.creator?.check(slots.to);
     }
     return this.#settle(term);
@@ -295,7 +295,7 @@ export class RuleChanges {
       const report = await this.#query({ table }, this.#options.groups.slice(0, 1)).catch(() => undefined);
       term.check();
       if (report !== undefined) return report;
-      await sleep(this.#options.runtime.timers, limits.routingTellPauseMs);
+      await sleep(this.#options.runtime.timers, limits.routingNotifyRetryMs);
     }
   }
 
@@ -309,12 +309,12 @@ export class RuleChanges {
     const table = report?.keys === 0 ? changed(pending, report, this.#options.groups.length) : dropped(pending);
     await this.#write(pending, table, term);
     this.#broadcast(table, term);
-    if (report === undefined) throw errors.rulesUnanswered();
+    if (report === undefined) throw errors.routingCheckTimedOut();
     return { table, keys: report.keys, example: report.example };
   }
 
   /**
-   * Sends the table to `groups`, by default the partitions that own keys or will (H8). Rejects with rulesUnanswered if
+   * Sends the table to `groups`, by default the partitions that own keys or will (H8). Rejects with routingCheckTimedOut if
    * one does not respond in time.
    */
   async #query(
@@ -323,7 +323,7 @@ export class RuleChanges {
   ): Promise<PartitionsReport> {
     const { runtime } = this.#options;
     const body = RoutingFollow.encode(request);
-    const timeoutMs = limits.routingAnswersTimeoutMs;
+    const timeoutMs = limits.routingCheckTimeoutMs;
     if (!request.countsOnly) for (const group of groups) this.#involved.add(group);
     const responses = await Promise.all(
       groups.map(async (group) => {
@@ -337,7 +337,7 @@ export class RuleChanges {
       }),
     ).catch((error: unknown) => {
       runtime.logger.warn({ error: String(error) }, 'a partition did not respond to a routing change');
-      throw errors.rulesUnanswered();
+      throw errors.routingCheckTimedOut();
     });
     return {
       keys: responses.reduce((sum, { keys }) => sum + keys, 0),
@@ -371,7 +371,7 @@ export class RuleChanges {
       } catch (error) {
         if (term.isOver || !errors.tooManyRequests.is(error)) throw error;
       }
-      await sleep(this.#options.runtime.timers, limits.routingTellPauseMs);
+      await sleep(this.#options.runtime.timers, limits.routingNotifyRetryMs);
       term.check();
     }
   }
@@ -383,8 +383,8 @@ export class RuleChanges {
     const isNewest = (): boolean => system.store.routing.table.version === table.version;
     const notify = async (group: GroupHandle): Promise<void> => {
       while (!term.isOver && isNewest()) {
-        const call = group.callLeader(PeerMethod.routingFollow, body, limits.routingTellTimeoutMs);
-        const isDelivered = await within(call, limits.routingTellTimeoutMs, runtime.timers).then(
+        const call = group.callLeader(PeerMethod.routingFollow, body, limits.routingNotifyTimeoutMs);
+        const isDelivered = await within(call, limits.routingNotifyTimeoutMs, runtime.timers).then(
           () => true,
           () => false,
         );
@@ -392,7 +392,7 @@ export class RuleChanges {
           if (isNewest()) this.#involved.delete(group);
           return;
         }
-        await sleep(runtime.timers, limits.routingTellPauseMs);
+        await sleep(runtime.timers, limits.routingNotifyRetryMs);
       }
     };
     const holders = new RoutingView(groups.length, table).holdersSince(0);
@@ -463,7 +463,7 @@ export function followRules(group: GroupHandle, partitions: number): void {
 async function follow(group: GroupHandle, table: RoutingTable): Promise<void> {
   if (rankOf(group.store.routing.table) >= rankOf(table)) return;
   const payload = RoutingTable.encode(table);
-  const { error } = await group.propose(CommandKind.route, payload, limits.routingTellTimeoutMs);
+  const { error } = await group.propose(CommandKind.route, payload, limits.routingNotifyTimeoutMs);
   if (error !== undefined) throw error;
 }
 

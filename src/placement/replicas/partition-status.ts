@@ -55,7 +55,7 @@ interface CachedStatus {
   isQuerying: boolean;
 }
 
-export class Standings {
+export class PartitionStatusCache {
   readonly #clock: Clock;
   readonly #cache = new Map<number, CachedStatus>();
 
@@ -81,13 +81,13 @@ export class Standings {
       this.#cache.set(group.id, cached);
     }
     const age = this.#clock.monotonicMs() - cached.atMs;
-    if (cached.isQuerying || age < (moving ? limits.standingFreshMs : limits.standingOldMs)) return;
+    if (cached.isQuerying || age < (moving ? limits.partitionStatusChangingTtlMs : limits.partitionStatusTtlMs)) return;
     this.#query(group, cached);
   }
 
   #query(group: GroupHandle, cached: CachedStatus): void {
     cached.isQuerying = true;
-    queryStanding(group, limits.standingAskMs)
+    queryStanding(group, limits.partitionStatusTimeoutMs)
       .then((status) => {
         const conf = confOf(status);
         // Keep the same object while nothing has changed, because callers detect changes by identity.
@@ -164,7 +164,9 @@ export class Departures {
   async #query(group: GroupHandle, id: NodeId, { index, open, inFlight }: Departure): Promise<void> {
     inFlight.add(group);
     // This fails if the partition has no leader or its leader's tables are too old. The next `poll` retries.
-    const status = await queryStanding(group, limits.standingAskMs, { tablesIndex: index }).catch(() => undefined);
+    const status = await queryStanding(group, limits.partitionStatusTimeoutMs, { tablesIndex: index }).catch(
+      () => undefined,
+    );
     if (status !== undefined && !votesIn(confOf(status), id)) open.delete(group);
     inFlight.delete(group);
   }

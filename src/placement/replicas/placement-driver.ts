@@ -9,7 +9,7 @@ import { isJoint, NO_CONF } from '../../raft/conf-change.js';
 import type { ConfState, NodeId } from '../../raft/types.js';
 import type { Runtime } from '../../runtime/ports.js';
 import type { PartitionGroups } from './partition-groups.js';
-import type { Standings } from './partition-status.js';
+import type { PartitionStatusCache } from './partition-status.js';
 import { isSettled, nextPlacement, type PlannerView, targetsOf } from './planner.js';
 import { nextFactor } from './replication-factor.js';
 
@@ -29,7 +29,7 @@ export interface DriverOptions {
   /** A member that has been down for this long is replaced. */
   readonly replaceAfterMs: number;
   readonly isConnected: (id: NodeId) => boolean;
-  readonly standings: Pick<Standings, 'conf'>;
+  readonly standings: Pick<PartitionStatusCache, 'conf'>;
 }
 
 /**

@@ -191,7 +191,7 @@ export class ReplicaLifecycle {
 
   /** Whether the group's configuration includes this replica. Assumes so if the leader does not respond. */
   async #isInConfiguration(group: MovableGroup): Promise<boolean> {
-    const status = await queryStanding(group, limits.standingAskMs).catch(() => undefined);
+    const status = await queryStanding(group, limits.partitionStatusTimeoutMs).catch(() => undefined);
     return status === undefined || membersOf(confOf(status)).has(this.#options.self);
   }
 }

@@ -9,7 +9,7 @@ import { limits } from '../../limits.js';
 import { SeenRevision } from '../../multiraft/seen-revision.js';
 import type { GroupHandle } from '../../multiraft/types.js';
 import { spansOf } from '../../mvcc/eval/request-checks.js';
-import { followsOn, Numbering, rankOf } from '../../mvcc/tables/routing-record.js';
+import { isLaterStepOf, Numbering, rankOf } from '../../mvcc/tables/routing-record.js';
 import type { Runtime } from '../../runtime/ports.js';
 import type { Router, Routes } from '../types.js';
 import { RoutingView } from './routing-view.js';
@@ -101,7 +101,7 @@ class NodeRouter implements Router {
       this.routes = new ViewRoutes(this.groups, table, this.routes);
       // H6: all later reads must use a revision at or after the change.
       this.#known.learn(this.routes.view.pastUntil);
-    } else if (followsOn(table, this.routes.view.table)) this.routes.view.moveOn(table);
+    } else if (isLaterStepOf(table, this.routes.view.table)) this.routes.view.moveOn(table);
     for (const listener of this.#listeners) listener();
   }
 

@@ -2,7 +2,7 @@
 
 import type { RoutingPast, RoutingTable } from '../../../proto/gen/routing.js';
 import { overlaps, SlotMap } from '../../../proto/slots.js';
-import { type Belonging, rankOf } from '../../mvcc/tables/routing-record.js';
+import { type KeyOwnership, rankOf } from '../../mvcc/tables/routing-record.js';
 
 /** `runs` holds pairs of first and last slot. An empty list matches all slots. */
 function isAmong(slot: number | undefined, runs: readonly number[]): boolean {
@@ -123,7 +123,7 @@ export class RoutingView {
    * H1: describes which keys belong to `partition`. Undefined if there is one partition or the routing has never
    * changed.
    */
-  belongingTo(partition: number): Belonging | undefined {
+  belongingTo(partition: number): KeyOwnership | undefined {
     if (this.table.version === 0 || this.slots.partitions === 1) return undefined;
     return {
       isOwner: this.owners.includes(partition),

@@ -27,7 +27,7 @@ function start() {
     },
     callLeader: async (_: unknown, body: Uint8Array) => {
       const { slots } = RoutingEdit.decode(body);
-      requested.push(`${slots?.from} to ${slots?.to} after ${scheduler.nowMs / limits.growthLookMs} polls`);
+      requested.push(`${slots?.from} to ${slots?.to} after ${scheduler.nowMs / limits.growthSampleMs} polls`);
     },
   };
   const callLeader = async () => Standing.encode({ leaderMemberId: 1n, busy: 900, appliedIndex: scheduler.nowMs });
@@ -39,22 +39,22 @@ function start() {
   } as unknown as Router;
   const creator = { has: (partition: number) => partition === 1, foundersFor: () => [2n, 3n, 4n] };
   const growth = new Growth({ router, creator, self: 1n, runtime, isConnected: () => true });
-  const polls = (count: number) => scheduler.advance(count * limits.growthLookMs);
+  const polls = (count: number) => scheduler.advance(count * limits.growthSampleMs);
   return { growth, alarms, requested, polls };
 }
 
 it('requests a split after enough consecutive samples, and counts again from zero afterwards', async () => {
   const { growth, alarms, requested, polls } = start();
   // The first sample gives no write rate yet.
-  const first = 1 + limits.growthLooksToSplit;
-  await polls(first + limits.growthLooksToSplit);
-  const steps = [first, first + limits.growthLooksToSplit];
+  const first = 1 + limits.growthSamplesToSplit;
+  await polls(first + limits.growthSamplesToSplit);
+  const steps = [first, first + limits.growthSamplesToSplit];
   expect(requested).toEqual(steps.map((poll) => `1 to 2 after ${poll} polls`));
-  await polls(limits.growthLooksToSplit - 1);
+  await polls(limits.growthSamplesToSplit - 1);
   alarms.push('no space');
   await polls(1);
   alarms.pop();
-  await polls(limits.growthLooksToSplit - 1);
+  await polls(limits.growthSamplesToSplit - 1);
   expect(requested).toHaveLength(2);
   await polls(1);
   expect(requested).toHaveLength(3);

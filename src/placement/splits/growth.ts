@@ -40,7 +40,7 @@ export class Growth {
 
   constructor(options: GrowthOptions) {
     this.#options = options;
-    this.#timer = options.runtime.timers.every(limits.growthLookMs, () => void this.#sample());
+    this.#timer = options.runtime.timers.every(limits.growthSampleMs, () => void this.#sample());
   }
 
   close(): void {
@@ -96,7 +96,9 @@ export class Growth {
     const about = { number: group.id, slots, voters };
     // Do not query empty partitions: that would wake their quiescent groups.
     if (slots === 0) return { ...about, leader: 0n, writes: 0, sizeBytes: 0 };
-    const status = await queryStanding(group, limits.standingAskMs, { unconfirmed: true }).catch(() => undefined);
+    const status = await queryStanding(group, limits.partitionStatusTimeoutMs, { unconfirmed: true }).catch(
+      () => undefined,
+    );
     if (status === undefined) return undefined;
     const { leaderMemberId: leader, appliedIndex: index, sizeBytes } = status;
     busy.set(leader, status.busy / 1_000);
@@ -113,7 +115,7 @@ export class Growth {
     const { router, runtime } = this.#options;
     const group = router.groups[partition - FIRST_PARTITION] as GroupHandle;
     if (await isDivisible(group.reader, router.routes.view.slots)) return true;
-    this.#indivisibleUntil.set(partition, runtime.clock.monotonicMs() + limits.growthWholeMs);
+    this.#indivisibleUntil.set(partition, runtime.clock.monotonicMs() + limits.growthIndivisibleMs);
     runtime.logger.warn(
       { partition },
       'cannot split a busy partition: nearly all of its keys hash to one slot; a routing rule can spread them',
@@ -138,4 +140,4 @@ export class Growth {
 }
 
 const samplesNeeded = ({ kind }: GrowthStep): number =>
-  kind === 'split' ? limits.growthLooksToSplit : limits.growthLooksToMerge;
+  kind === 'split' ? limits.growthSamplesToSplit : limits.growthSamplesToMerge;

@@ -3,7 +3,7 @@
 import { AuthService } from '../../../proto/gen/auth.js';
 import { KVService } from '../../../proto/gen/rpc.js';
 import type { Principal } from '../../auth/permissions.js';
-import { Code, toldOf } from '../../errors.js';
+import { Code, statusOfError } from '../../errors.js';
 import type { NodeServices } from '../../kv/node-services.js';
 import type { RecordFile } from '../../runtime/ports.js';
 import { isAccessError } from '../access.js';
@@ -92,7 +92,7 @@ export class Audit {
     const failed = (error: unknown, wasAdmitted = true): void => {
       tracked?.failed();
       if (!isChosen && !isAccessError(error)) return;
-      const record = audited(toldOf(error).code, isChosen ? user : nameOf());
+      const record = audited(statusOfError(error).code, isChosen ? user : nameOf());
       // Invariant: a request that may have changed something is never folded into a summary, or a flood could hide it.
       if (wasAdmitted && method.isWrite(request) && !isRefusal(path, record.code)) this.#record(record);
       else this.#recordRefusal(record);

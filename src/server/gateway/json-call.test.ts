@@ -6,11 +6,11 @@ import { errors } from '../../errors.js';
 import { createFront } from '../../net/listener/listener.js';
 import {
   type BidiHandler,
-  type Front,
   type HttpOutput,
   type HttpRequest,
   type HttpResponse,
   LongMessage,
+  type RpcListener,
   type RpcMethod,
   type UnaryHandler,
 } from '../../rpc/handlers.js';
@@ -20,7 +20,7 @@ import { createGatewayRoutes } from './routes.js';
 const RECEIVE_MAX = 64 * 1024;
 const runtime = { clock: realClock, timers: realTimers };
 
-let front: Front | undefined;
+let front: RpcListener | undefined;
 
 async function serve(...methods: RpcMethod[]): Promise<string> {
   const http = createGatewayRoutes(methods, { runtime, receiveBytesMax: RECEIVE_MAX });

@@ -1,7 +1,7 @@
 // One RPC over the JSON gateway: decodes its requests, encodes its responses, and handles deadlines and cancellation.
 
 import { EMPTY } from '../../../proto/wire.js';
-import { Code, errors, toldOf } from '../../errors.js';
+import { Code, errors, statusOfError } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { parseTimeout } from '../../net/listener/request-headers.js';
 import {
@@ -9,7 +9,7 @@ import {
   type CallObserver,
   type ClientStream,
   decodeRequest,
-  encodeAnswer,
+  encodeRpcResponse,
   type HttpOutput,
   type HttpRequest,
   type HttpResponse,
@@ -20,7 +20,7 @@ import {
 import type { MemoryBudget, MemoryHold } from '../../rpc/memory-budget.js';
 import type { Runtime, Timer } from '../../runtime/ports.js';
 import { readJson } from './json.js';
-import { JsonPieces } from './json-pieces.js';
+import { JsonSplitter } from './json-pieces.js';
 import { encodeJson } from './message-reader.js';
 import type { MessageType } from './message-types.js';
 import { jsonOf, jsonOfPieces } from './message-writer.js';
@@ -159,7 +159,7 @@ export class GatewayCall implements CallContext, ServerStream<unknown>, ClientSt
   /** Yields the messages of the request body in their protobuf encoding. */
   async *#messages(): AsyncGenerator<Uint8Array, undefined> {
     const shared = this.#shared;
-    const pieces = new JsonPieces();
+    const pieces = new JsonSplitter();
     const { memory } = this;
     const max = shared.receiveBytesMax * limits.jsonBytesPerByte;
     let held = 0;
@@ -231,7 +231,7 @@ export class GatewayCall implements CallContext, ServerStream<unknown>, ClientSt
       this.#shared.observer?.sent(response.bytes);
       return jsonOfPieces(type, response.pieces);
     }
-    const encoded = encodeAnswer(method, response);
+    const encoded = encodeRpcResponse(method, response);
     // The response of a write was not charged in advance.
     if (method.kind === 'unary') this.memory.add(Math.max(0, encoded.length - this.memory.bytes));
     this.#shared.observer?.sent(encoded.length);
@@ -311,7 +311,7 @@ export class GatewayCall implements CallContext, ServerStream<unknown>, ClientSt
 
   fail(error: unknown): void {
     if (this.#isOver) return;
-    this.#finish(toldOf(error).code);
+    this.#finish(statusOfError(error).code);
     if (!this.#hasResponded) {
       this.#respond(refusal(error));
       return;

@@ -9,7 +9,7 @@ const isOpening = (byte: number): boolean => byte === 0x7b || byte === 0x5b;
 const isClosing = (byte: number): boolean => byte === 0x7d || byte === 0x5d;
 
 /** Finds only the boundaries of values. The parser validates them later. */
-export class JsonPieces {
+export class JsonSplitter {
   /** Chunks of the value that is not complete yet. */
   #pieces: Buffer[] = [];
   #bytes = 0;

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { JSON_DEPTH_MAX, type Json, JsonNumber, readJson } from './json.js';
-import { JsonPieces } from './json-pieces.js';
+import { JsonSplitter } from './json-pieces.js';
 
 /** Converts to the form that JSON.parse returns. */
 function plain(json: Json | undefined): unknown {
@@ -96,7 +96,7 @@ describe('chunked JSON', () => {
     fc.assert(
       fc.property(bodies, ([values, sizes]) => {
         const body = Buffer.from(values.join('\n'));
-        const pieces = new JsonPieces();
+        const pieces = new JsonSplitter();
         const found: string[] = [];
         for (let at = 0, i = 0; at < body.length; i++) {
           const size = sizes[i % sizes.length] as number;
@@ -111,14 +111,14 @@ describe('chunked JSON', () => {
   });
 
   it('needs no separator between objects, and does not buffer trailing white space', () => {
-    const pieces = new JsonPieces();
+    const pieces = new JsonSplitter();
     expect(pieces.push(Buffer.from('{"a":"}\\""}{}[1] {'))).toEqual(['{"a":"}\\""}', '{}', '[1]']);
     expect(pieces.push(Buffer.from('}    '))).toEqual([' {}']);
     expect([pieces.bytes, pieces.rest()]).toEqual([0, undefined]);
   });
 
   it('is split in linear time, even with many escapes', () => {
-    const pieces = new JsonPieces();
+    const pieces = new JsonSplitter();
     const chunk = Buffer.from('\\"'.repeat(500_000));
     expect(pieces.push(Buffer.from('"'))).toEqual([]);
     expect(pieces.push(chunk)).toEqual([]);

@@ -1,7 +1,7 @@
 // Maps gRPC metadata and errors to HTTP, as etcd 3.4 does.
 
 import { IDEMPOTENCY_KEY } from '../../../proto/metadata.js';
-import { Code, toldOf } from '../../errors.js';
+import { Code, statusOfError } from '../../errors.js';
 import type { HttpRequest, HttpResponse } from '../../rpc/handlers.js';
 
 export const CORS = {
@@ -33,7 +33,7 @@ const statusOf = (code: number): readonly [status: number, text: string] =>
 
 /** The complete HTTP response for an error. */
 export function refusal(error: unknown): HttpResponse {
-  const { code, message, retryAfterMs: afterMs } = toldOf(error);
+  const { code, message, retryAfterMs: afterMs } = statusOfError(error);
   return {
     status: statusOf(code)[0],
     headers: afterMs === undefined ? HEADERS : { ...HEADERS, 'retry-after': String(Math.ceil(afterMs / 1_000)) },
@@ -43,7 +43,7 @@ export function refusal(error: unknown): HttpResponse {
 
 /** The final line that reports an error on a stream whose HTTP status has already been sent. */
 export function lastLine(error: unknown): string {
-  const { code, message } = toldOf(error);
+  const { code, message } = statusOfError(error);
   const [status, text] = statusOf(code);
   return `${JSON.stringify({ error: { grpc_code: code, http_code: status, message, http_status: text } })}\n`;
 }

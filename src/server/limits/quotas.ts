@@ -8,7 +8,7 @@ import { errors } from '../../errors.js';
 import type { NodeServices } from '../../kv/node-services.js';
 import { limits } from '../../limits.js';
 import type { GroupHandle } from '../../multiraft/types.js';
-import { roomIn } from '../../mvcc/eval/request-checks.js';
+import { quotaBytesLeft } from '../../mvcc/eval/request-checks.js';
 import { within } from '../../runtime/within.js';
 import type { MethodInfo } from '../method-info.js';
 import { type Additions, additionsOf, candidatePrefixOf } from './additions.js';
@@ -149,7 +149,7 @@ export class Quotas {
 
   /** The size that a history of `usedBytes` may grow to on this member. Infinite without a space quota. */
   #historyShareBytes(usedBytes: number): number {
-    const availableBytes = usedBytes + Math.max(0, roomIn(this.#groups));
+    const availableBytes = usedBytes + Math.max(0, quotaBytesLeft(this.#groups));
     return Math.floor((availableBytes * HISTORY_PER_FREE_BYTE) / (HISTORY_PER_FREE_BYTE + 1));
   }
 

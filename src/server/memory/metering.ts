@@ -4,14 +4,14 @@
 import { AuthService } from '../../../proto/gen/auth.js';
 import { KVService, type PutRequest, type TxnRequest } from '../../../proto/gen/rpc.js';
 import { groupsOfTxn } from '../../kv/request-helpers.js';
-import { lacksLeader, rangeBytesMax, UnknownResponses } from '../../kv/response-bounds.js';
+import { lacksLeader, rangeBytesMax, UnsizedReadLimiter } from '../../kv/response-bounds.js';
 import { limits } from '../../limits.js';
 import { Turnstile } from '../../rpc/fair-queue.js';
 import { type CallContext, LongMessage, type RpcMethod, type ServerStream } from '../../rpc/handlers.js';
 import type { MemoryBudget } from '../../rpc/memory-budget.js';
 import type { Api } from '../api.js';
 import { type MethodInfo, methodInfo } from '../method-info.js';
-import { PassedContext } from '../passed-context.js';
+import { DelegatingContext } from '../passed-context.js';
 import { createGate } from './gate.js';
 import { encodedBytes } from './message-size.js';
 import { MeteredStream } from './metered-stream.js';
@@ -24,12 +24,12 @@ export class Metering {
   readonly #largeWrites = new Turnstile(limits.largeWritesBytesMax);
   /** Limits concurrent logins, so that one caller cannot fill the password hashing queue. */
   readonly #logins = new Turnstile(2 * limits.passwordHashesMax, limits.passwordHashesWaitingMax);
-  readonly #readingWrites: UnknownResponses;
+  readonly #readingWrites: UnsizedReadLimiter;
 
   constructor(api: Api, budget: MemoryBudget) {
     this.#api = api;
     this.#budget = budget;
-    this.#readingWrites = new UnknownResponses(budget);
+    this.#readingWrites = new UnsizedReadLimiter(budget);
   }
 
   /** `method` must already include the interceptor, so that permissions are checked after any wait for memory. */
@@ -158,7 +158,7 @@ function chargingResponse(info: MethodInfo<never>, handler: Handler): Handler {
 }
 
 /** A context that also cancels its handler when the stream is ended for lack of memory. */
-class MeteredContext extends PassedContext implements CallContext {
+class MeteredContext extends DelegatingContext implements CallContext {
   readonly #cancels: ((byCaller: boolean) => void)[] = [];
 
   onCancel(fn: (byCaller: boolean) => void): void {

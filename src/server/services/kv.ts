@@ -6,7 +6,7 @@ import { rerouted } from '../../kv/writes.js';
 import { withCaller } from '../../mvcc/apply/authorization.js';
 import type { RpcMethod } from '../../rpc/handlers.js';
 import type { Api } from '../api.js';
-import { whileWanted } from '../streams.js';
+import { untilCancelled } from '../streams.js';
 
 export const createKvMethods = ({ interceptor, services, answers, reads, writes }: Api): RpcMethod[] => [
   interceptor.unary(KVService.range, rerouted(services, reads.range)),
@@ -16,7 +16,7 @@ export const createKvMethods = ({ interceptor, services, answers, reads, writes 
   interceptor.unary(KVService.compact, async ({ revision, physical }, context) => {
     const payload = withCaller(CompactionRequest.encode({ revision }), services.auth.callerOf(context));
     const compacted = await compact(services, revision, payload);
-    if (physical) await whileWanted(compacted.physical(), context);
+    if (physical) await untilCancelled(compacted.physical(), context);
     return CompactionResponse.encode({ header: answers.headerNow() });
   }),
 ];

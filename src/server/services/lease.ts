@@ -6,7 +6,7 @@ import { errors } from '../../errors.js';
 import { LEASE_COST_BYTES } from '../../kv/writes.js';
 import type { RpcMethod } from '../../rpc/handlers.js';
 import type { Api } from '../api.js';
-import { Unanswered } from '../streams.js';
+import { PendingResponses } from '../streams.js';
 
 export function createLeaseMethods(api: Api): RpcMethod[] {
   const { interceptor, answers, writes } = api;
@@ -24,7 +24,7 @@ export function createLeaseMethods(api: Api): RpcMethod[] {
       return { header: answers.header(home, answers.newest(revision)) };
     }),
     interceptor.bidi(LeaseService.leaseKeepAlive, (input, out) => {
-      const unanswered = new Unanswered(input, out);
+      const unanswered = new PendingResponses(input, out);
       input.onMessage(({ ID }) => {
         // Take the header first, so that the response's revision is not newer than the renewal.
         const before = answers.headerNow();

@@ -21,7 +21,7 @@ import type { CallContext, RpcMethod } from '../../rpc/handlers.js';
 import { coalesced } from '../../runtime/serial.js';
 import { clusterVersionOf, reportedBy } from '../../version.js';
 import type { Api } from '../api.js';
-import { callSignal, pacedSend, whileWanted } from '../streams.js';
+import { callSignal, pacedSend, untilCancelled } from '../streams.js';
 
 /**
  * Hashes the keys at one revision. With a single partition this uses only local state. With several, the member first
@@ -115,7 +115,7 @@ export function createMaintenanceMethods(api: Api): RpcMethod[] {
       };
     }),
     interceptor.unary(MaintenanceService.defragment, async (_request, context) => {
-      await whileWanted(defragment(), context);
+      await untilCancelled(defragment(), context);
       // etcd 3.4 sends this response without a header.
       return { header: undefined };
     }),

@@ -39,7 +39,7 @@ export function createPartitionMethods(api: Api): RpcMethod[] {
    * placement table.
    */
   const describeRemote = async (group: GroupHandle): Promise<PartitionInit> => {
-    const remoteStatus = await queryStanding(group, limits.standingAskMs).catch(() => undefined);
+    const remoteStatus = await queryStanding(group, limits.partitionStatusTimeoutMs).catch(() => undefined);
     if (remoteStatus === undefined) return { voters: [...(system.store.placement.voters.get(group.id) ?? [])] };
     const { voters, learners } = confOf(remoteStatus);
     return { ...remoteStatus, voters: [...voters], learners: [...learners] };

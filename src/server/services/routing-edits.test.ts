@@ -120,7 +120,7 @@ describe('the client learns the outcome of', () => {
     const asked = ask(request, noWait);
     await cluster.scheduler.advance(1_000);
     expect(cluster.system.store.routing.table).toMatchObject({ version: 1, pending: false, rules: [], slots: [] });
-    expect(asked).toEqual({ error: errors.keysStay().message });
+    expect(asked).toEqual({ error: errors.moveBlockedByAlarm().message });
   });
 
   it('a change that the next leader aborts', async () => {
@@ -131,8 +131,8 @@ describe('the client learns the outcome of', () => {
     cluster.system.depose(false);
     cluster.partition(2).lost.add(PeerMethod.routingFollow);
     await cluster.system.lead();
-    await cluster.scheduler.advance(limits.routingAnswersTimeoutMs);
-    expect(asked).toEqual({ error: errors.rulesUnanswered().message });
+    await cluster.scheduler.advance(limits.routingCheckTimeoutMs);
+    expect(asked).toEqual({ error: errors.routingCheckTimedOut().message });
   });
 
   it('a change that has moved its first keys, which is when noWait returns', async () => {
@@ -151,7 +151,7 @@ describe('the client learns the outcome of', () => {
     cluster.partition(1).lost.add(PeerMethod.txnMove);
     const asked = ask(SPLIT, noWait, 2_000);
     await cluster.scheduler.advance(2_000);
-    expect(asked).toEqual({ error: errors.routingOpen().message });
+    expect(asked).toEqual({ error: errors.routingOutcomeUnknown().message });
   });
 
   it('a completed change, even if the next one has begun', async () => {

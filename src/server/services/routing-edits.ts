@@ -57,7 +57,7 @@ export class RoutingEdits {
         return RoutingEdited.decode(await system.callLeader(PeerMethod.routingChange, body, timeoutMs, once));
       } catch (error) {
         if (request.countsOnly !== true && UNKNOWN_OUTCOME_ERRORS.some((kind) => kind.is(error)))
-          throw errors.routingOpen();
+          throw errors.routingOutcomeUnknown();
         if (!errors.keysMoving.is(error) || noWait) throw error;
         await this.#pause();
         // A retry without enough time for its response would turn this definite failure into an unknown outcome.
@@ -83,7 +83,7 @@ export class RoutingEdits {
   /**
    * Resolves when all keys of this change have moved, or the caller stops waiting. With `noWait`, resolves once the
    * first keys have moved, because the change may be aborted until then (I5). Rejects with the reason for an abort, or
-   * with routingOpen if the outcome is unknown.
+   * with routingOutcomeUnknown if the outcome is unknown.
    */
   async whenDone(edited: RoutingEdited, noWait: boolean, context: CallContext): Promise<Outcome> {
     const begun = tableOf(edited);
@@ -107,14 +107,14 @@ export class RoutingEdits {
     while (isUnderWay(last) && !(noWait && isBegun()) && leftMs() > 0) await this.#pause();
     this.#tableListeners.delete(follow);
     if (isUnderWay(last)) {
-      if (!isBegun()) throw errors.routingOpen();
+      if (!isBegun()) throw errors.routingOutcomeUnknown();
       return last;
     }
     const { rules } = last;
     if (isInForce(begun, last)) return { rules, pending: false };
     // This node missed the outcome of the change, and later changes have been applied since.
-    if (last.version !== begun.version) throw errors.routingOpen();
-    throw hasAlarm ? errors.keysStay() : errors.rulesUnanswered();
+    if (last.version !== begun.version) throw errors.routingOutcomeUnknown();
+    throw hasAlarm ? errors.moveBlockedByAlarm() : errors.routingCheckTimedOut();
   }
 
   #pause(): Promise<void> {

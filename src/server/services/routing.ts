@@ -51,7 +51,7 @@ export function createRoutingMethods(api: Api): RpcMethod[] {
         return { header: answers.headerNow(), refused: error.message.replace('hexkeep: ', '') };
       }
       const { keys, example, isPart: more, canMove } = found;
-      if (more && keys === 0 && !canMove) throw errors.countingLate();
+      if (more && keys === 0 && !canMove) throw errors.keyCountTimedOut();
       const refused = refusalOf(found, `the rule "${formatRule(add)}"`, more);
       return { header: answers.headerNow(), refused, keys, example, more };
     }),

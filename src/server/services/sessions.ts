@@ -8,7 +8,7 @@ import type { Abandoned } from '../../lease/wire.js';
 import type { CallContext, RpcMethod } from '../../rpc/handlers.js';
 import type { Api } from '../api.js';
 import { InterceptedStream } from '../interceptor.js';
-import { Unanswered } from '../streams.js';
+import { PendingResponses } from '../streams.js';
 
 /** A lease that is bound to a stream. */
 interface Held {
@@ -53,7 +53,7 @@ export function createSessionMethods(api: Api): RpcMethod[] {
     interceptor.bidi(SessionsService.keep, (input, out, context) => {
       /** The leases bound to this stream. */
       const held = new Map<bigint, Held>();
-      const unanswered = new Unanswered(input, out);
+      const unanswered = new PendingResponses(input, out);
       /** The client disconnected or cancelled without half-closing the stream. */
       let isGone = false;
       const renewed = (id: bigint, { renewal }: Renewal, graceMs: number): Held => {

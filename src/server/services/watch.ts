@@ -1,14 +1,14 @@
 // etcdserverpb.Watch: connects a client's stream to the watch hub.
 
 import { WatchResponse, WatchService } from '../../../proto/gen/rpc.js';
-import { CODE_NAMES, toldOf } from '../../errors.js';
+import { CODE_NAMES, statusOfError } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { RpcMethod } from '../../rpc/handlers.js';
 import { eventBytes } from '../../watch/response.js';
 import type { Api } from '../api.js';
 
 /** Formats a cancel reason as a Go gRPC error string. etcd sends this form, and Go clients parse it. */
-const toGoErrorText = ({ code, message }: ReturnType<typeof toldOf>): string =>
+const toGoErrorText = ({ code, message }: ReturnType<typeof statusOfError>): string =>
   `rpc error: code = ${CODE_NAMES[code]} desc = ${message}`;
 
 export function createWatchMethods(api: Api): RpcMethod[] {
@@ -36,7 +36,7 @@ export function createWatchMethods(api: Api): RpcMethod[] {
       context.onCancel(() => stream.close());
       input.onRefused(({ createRequest }, error) => {
         // Reject only this watch; the stream's other watches continue.
-        if (createRequest !== undefined) stream.refuse(toGoErrorText(toldOf(error)));
+        if (createRequest !== undefined) stream.refuse(toGoErrorText(statusOfError(error)));
         return createRequest !== undefined;
       });
       input.onMessage((request) => stream.request(request));
