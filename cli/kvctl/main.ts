@@ -5,7 +5,7 @@ import { optionsOf, type ParsedFlags, parseFlags, takesNext, UsageError } from '
 import type { CommandSpec, GroupSpec } from './command-spec.js';
 import { COMMANDS, GROUPS, REFUSED } from './commands.js';
 import { Context } from './context.js';
-import { EnvironmentConflict, withEnvironment } from './environment.js';
+import { EnvironmentConflict, withEnvironment } from './environment-flags.js';
 import { Exit, ExitError, refuse, refuseFormat, SilentExit } from './exit.js';
 import { type Flag, GLOBAL_FLAGS } from './flag.js';
 import { commandHelp, groupHelp, rootHelp } from './help.js';

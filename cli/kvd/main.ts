@@ -12,12 +12,12 @@ import { type Node, startNode } from '../../src/node/node.js';
 import { openRuntime } from '../../src/node/real-runtime.js';
 import { RotatingFile } from '../../src/runtime/logging/rotating-file.js';
 import { securityWarnings, toAuditSettings, toLogSettings, toNodeConfig } from './config.js';
+import { pages } from './dashboard-files.js';
 import { fatalLine } from './fatal.js';
 import { textOf } from './file-text.js';
 import { helpText, versionText } from './help.js';
+import { expandPath, expandPaths } from './home-paths.js';
 import { checkResolvedOwnUrls } from './own-urls.js';
-import { pages } from './pages.js';
-import { expandPath, expandPaths } from './paths.js';
 import { parseArguments, parseConfigFile, parseEnvironment, type Settings, type Warn } from './settings.js';
 import { notifyReady } from './systemd.js';
 

@@ -16,7 +16,7 @@ import {
   type NodeId,
   type RaftCore,
   type Ready,
-} from '../../src/raft/types.js';
+} from '../../src/raft/raft-types.js';
 import { MemoryLog } from '../raft/memory-log.js';
 
 export const ELECTION_TICKS = 10;

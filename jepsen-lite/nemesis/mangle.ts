@@ -3,8 +3,8 @@
 // outcome: without a delay, the window between its decision and its completion is too short to test.
 
 import { Frame, type FrameInit, type PeerCall } from '../../proto/gen/peer.js';
+import { PeerMethod } from '../../src/multiraft/group-handle.js';
 import { HEARTBEAT_ACK_NUMBERS, HEARTBEAT_NUMBERS } from '../../src/multiraft/transport/wire.js';
-import { PeerMethod } from '../../src/multiraft/types.js';
 import type { MangledFrame, Mangler } from '../runtime/sim-network.js';
 import type { Random } from '../workloads/types.js';
 

@@ -1,7 +1,7 @@
 // Adds and removes routing rules, and splits and merges partitions, during a run.
 
 import { RoutingEdit, RoutingEdited, type RoutingEditInit } from '../../proto/gen/routing.js';
-import { type GroupHandle, PeerMethod } from '../../src/multiraft/types.js';
+import { type GroupHandle, PeerMethod } from '../../src/multiraft/group-handle.js';
 import { sleep } from '../../src/runtime/sleep.js';
 import type { SimRandom } from '../runtime/random.js';
 import type { SimCluster } from '../sim/cluster.js';

@@ -1,6 +1,6 @@
 // Injects a schedule of faults into a simulated cluster, and ends each of them.
 
-import type { GroupHandle } from '../../src/multiraft/types.js';
+import type { GroupHandle } from '../../src/multiraft/group-handle.js';
 import { sleep } from '../../src/runtime/sleep.js';
 import type { FaultBand } from '../report/types.js';
 import { SimRandom } from '../runtime/random.js';

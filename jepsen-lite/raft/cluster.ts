@@ -14,7 +14,7 @@ import {
   type RaftConfig,
   type RaftCore,
   type SnapshotMeta,
-} from '../../src/raft/types.js';
+} from '../../src/raft/raft-types.js';
 import type { Faults } from './faults.js';
 import { checkLeases, leasedCore } from './leases.js';
 import { Member, type Write } from './member.js';

@@ -2,7 +2,7 @@
 
 import { invariant } from '../../src/errors.js';
 import { LeasedRaft } from '../../src/raft/leased.js';
-import type { RaftConfig, RaftCore } from '../../src/raft/types.js';
+import type { RaftConfig, RaftCore } from '../../src/raft/raft-types.js';
 import type { Member } from './member.js';
 
 /** One ms is one simulation step; an election takes a few hundred. */

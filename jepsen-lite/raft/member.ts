@@ -1,6 +1,6 @@
 // One member of the simulated cluster: its Raft core, its log and its applied state.
 
-import type { ConfState, Entry, NodeId, RaftCore, Ready } from '../../src/raft/types.js';
+import type { ConfState, Entry, NodeId, RaftCore, Ready } from '../../src/raft/raft-types.js';
 import { MemoryLog } from './memory-log.js';
 
 export interface Write {

@@ -1,6 +1,6 @@
 // An in-memory log for tests of the core. A crash loses everything that was not flushed.
 
-import type { Entry, HardState, LogReader, SnapshotMeta } from '../../src/raft/types.js';
+import type { Entry, HardState, LogReader, SnapshotMeta } from '../../src/raft/raft-types.js';
 
 export class MemoryLog implements LogReader {
   #snapshot: SnapshotMeta;

@@ -3,7 +3,7 @@
 import type { ConnectionOptions } from '../../src/client/index.js';
 import type { NodeDisk } from './disk/types.js';
 import { type Need, REAL_FAULT_KINDS, REAL_FAULTS, type RealFaultKind } from './faults.js';
-import type { ClientProxies } from './network/doors.js';
+import type { ClientProxies } from './network/client-proxies.js';
 import type { NetworkFaults } from './network/faults.js';
 import type { Observed } from './observer.js';
 

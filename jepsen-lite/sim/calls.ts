@@ -3,7 +3,7 @@
 
 import type { PeerCall } from '../../proto/gen/peer.js';
 import { Transport } from '../../src/multiraft/transport/transport.js';
-import type { NodeId } from '../../src/raft/types.js';
+import type { NodeId } from '../../src/raft/raft-types.js';
 import type { SimRandom } from '../runtime/random.js';
 import { SimNetwork } from '../runtime/sim-network.js';
 import { SimNode } from '../runtime/sim-node.js';

@@ -3,7 +3,7 @@
 import { fromName } from '../../src/bytes.js';
 import type { Client } from '../../src/client/index.js';
 import type { Group } from '../../src/multiraft/replica/group.js';
-import type { NodeId } from '../../src/raft/types.js';
+import type { NodeId } from '../../src/raft/raft-types.js';
 import { StoredGroups } from '../../src/storage/stored-groups.js';
 import { type ClusterEvents, SimCluster } from './cluster.js';
 

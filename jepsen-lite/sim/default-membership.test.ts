@@ -10,8 +10,8 @@ import { errors } from '../../src/errors.js';
 import type { NodeServices } from '../../src/kv/node-services.js';
 import { limits } from '../../src/limits.js';
 import type { Group } from '../../src/multiraft/replica/group.js';
+import { CommandKind } from '../../src/mvcc/state-machine-types.js';
 import { firstTable, Numbering } from '../../src/mvcc/tables/routing-record.js';
-import { CommandKind } from '../../src/mvcc/types.js';
 import { CREATION_TERM } from '../../src/placement/replicas/partition-groups.js';
 import { peerUrlOf, SimCluster } from './cluster.js';
 

@@ -6,7 +6,7 @@ import type { NodeConfig } from '../../src/config.js';
 import type { NodeServices } from '../../src/kv/node-services.js';
 import { currentKey, decodeCurrent, encodeCurrent } from '../../src/mvcc/format/state-records.js';
 import { Health } from '../../src/server/health.js';
-import type { GroupState } from '../../src/storage/types.js';
+import type { GroupState } from '../../src/storage/storage-types.js';
 import { SimCluster } from './cluster.js';
 
 const KEY = Buffer.from('victim');

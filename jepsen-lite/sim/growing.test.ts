@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import { RoutingEdit, type RoutingEditInit } from '../../proto/gen/routing.js';
 import { SNAPSHOT_MAGIC, SnapshotFormat, SnapshotReader } from '../../src/backup/snapshot-file.js';
 import { errors } from '../../src/errors.js';
-import { PeerMethod } from '../../src/multiraft/types.js';
+import { PeerMethod } from '../../src/multiraft/group-handle.js';
 import { sleep } from '../../src/runtime/sleep.js';
 import { SimCluster } from './cluster.js';
 import { withLimits } from './tight-limits.js';

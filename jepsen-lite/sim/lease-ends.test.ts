@@ -5,7 +5,7 @@ import { Frame, type PeerCall } from '../../proto/gen/peer.js';
 import { TxnQuery } from '../../proto/gen/txn.js';
 import { homeOfLease } from '../../proto/slots.js';
 import { op } from '../../src/client/index.js';
-import { PeerMethod } from '../../src/multiraft/types.js';
+import { PeerMethod } from '../../src/multiraft/group-handle.js';
 import { SimCluster } from './cluster.js';
 
 const PARTITIONS = 4;

@@ -2,8 +2,8 @@
 
 import { describe, expect, it } from 'vitest';
 import type { Client } from '../../src/client/index.js';
-import type { GroupHandle } from '../../src/multiraft/types.js';
-import type { Router } from '../../src/placement/types.js';
+import type { GroupHandle } from '../../src/multiraft/group-handle.js';
+import type { Router } from '../../src/placement/routing/router-types.js';
 import { peerUrlOf, SimCluster } from './cluster.js';
 
 const CALL_MS = 20_000;

@@ -35,7 +35,8 @@ function clusterOf(theme: Theme, random: SimRandom): PlanOptions & Pick<Plan, 'd
   if (theme === 'moveBoth') return { nodes: 5, partitions: 2 + random.below(3) };
   if (theme === 'maintain') return { encrypted: random.float() < 0.7 };
   if (!isDefault) return {};
-  // An emptied member that was added later can only ask to join, so a second history needs several founders.
+  // `emptyMajority` wipes members so that they bootstrap a rival cluster. Only founders do that; added members ask to
+  // join. That theme therefore needs a cluster with several founders.
   return { partitions: 1, defaults: true, grownFromOne: grownFromOne && theme !== 'emptyMajority' };
 }
 

@@ -1,8 +1,8 @@
 // The last phase of a run: an idle cluster must become quiescent, and when a node then crashes or goes silent, the
 // others must take over its groups and serve. (docs/design/leader-balancing.md)
 
+import type { GroupHandle } from '../../src/multiraft/group-handle.js';
 import type { Group } from '../../src/multiraft/replica/group.js';
-import type { GroupHandle } from '../../src/multiraft/types.js';
 import { sleep } from '../../src/runtime/sleep.js';
 import { mangler } from '../nemesis/mangle.js';
 import { shuffled } from '../nemesis/partitions.js';

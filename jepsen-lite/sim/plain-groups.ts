@@ -2,15 +2,15 @@
 // Small worlds use them to test the layers above groups, at thousands of message and apply schedules a second.
 
 import { errors } from '../../src/errors.js';
+import type { GroupHandle, LeaderHandler, Leadership, PeerMethod } from '../../src/multiraft/group-handle.js';
 import { ReplicaReader } from '../../src/multiraft/remote/replica-reader.js';
 import { ClosedRevisionTracker } from '../../src/multiraft/replica/closed-revision.js';
 import { SeenRevision } from '../../src/multiraft/seen-revision.js';
-import type { GroupHandle, LeaderHandler, Leadership, PeerMethod } from '../../src/multiraft/types.js';
 import { encodeCommand, stamp, takesRevision } from '../../src/mvcc/format/command.js';
 import { type MvccStore, openMvcc } from '../../src/mvcc/state-machine.js';
+import type { ApplyResult, CommandKind } from '../../src/mvcc/state-machine-types.js';
 import type { KeyOwnershipOf } from '../../src/mvcc/tables/routing-record.js';
-import type { ApplyResult, CommandKind } from '../../src/mvcc/types.js';
-import { type Entry, EntryType, type RaftStatus } from '../../src/raft/types.js';
+import { type Entry, EntryType, type RaftStatus } from '../../src/raft/raft-types.js';
 import type { Runtime } from '../../src/runtime/ports.js';
 import { sleep } from '../../src/runtime/sleep.js';
 import type { StateStore } from '../../src/storage/shared-state.js';

@@ -2,7 +2,7 @@
 
 import { expect, it } from 'vitest';
 import { Frame, SnapshotChunk } from '../../proto/gen/peer.js';
-import { PeerMethod } from '../../src/multiraft/types.js';
+import { PeerMethod } from '../../src/multiraft/group-handle.js';
 import { peerUrlOf, SimCluster } from './cluster.js';
 
 const CALL_MS = 20_000;

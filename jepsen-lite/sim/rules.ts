@@ -7,7 +7,7 @@ import { EMPTY } from '../../proto/wire.js';
 import { errors } from '../../src/errors.js';
 import type { NodeServices } from '../../src/kv/node-services.js';
 import { limits } from '../../src/limits.js';
-import { PeerMethod } from '../../src/multiraft/types.js';
+import { PeerMethod } from '../../src/multiraft/group-handle.js';
 import { followRules, RuleChanges } from '../../src/placement/migration/rule-changes.js';
 import { createRouter, Rerouting } from '../../src/placement/routing/router.js';
 import { RoutingView } from '../../src/placement/routing/routing-view.js';

@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { RoutingEdit } from '../../proto/gen/routing.js';
-import { PeerMethod } from '../../src/multiraft/types.js';
+import { PeerMethod } from '../../src/multiraft/group-handle.js';
 import { SimCluster } from './cluster.js';
 import { withLimits } from './tight-limits.js';
 

@@ -3,7 +3,7 @@
 import { RoutingEdit, type RoutingEditInit, type RoutingTable } from '../../proto/gen/routing.js';
 import { SlotMap } from '../../proto/slots.js';
 import type { NodeServices } from '../../src/kv/node-services.js';
-import { type GroupHandle, PeerMethod } from '../../src/multiraft/types.js';
+import { type GroupHandle, PeerMethod } from '../../src/multiraft/group-handle.js';
 import { SimCluster } from './cluster.js';
 
 const WAIT_MS = 30_000;

@@ -6,7 +6,7 @@ import { FakeNode } from '../../test/fakes/node.js';
 import type { NodeConfig } from '../config.js';
 import { limits } from '../limits.js';
 import { UserAction, type UserTable } from '../mvcc/tables/user-table.js';
-import type { GroupState } from '../storage/types.js';
+import type { GroupState } from '../storage/storage-types.js';
 import type { Auth } from './auth.js';
 import { Passwords } from './passwords.js';
 import { KnownTokens } from './tokens.js';

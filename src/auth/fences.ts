@@ -3,9 +3,9 @@
 // was queued and whether or not its caller is still waiting.
 
 import { EMPTY } from '../../proto/wire.js';
+import type { GroupHandle } from '../multiraft/group-handle.js';
 import { type LeaderTerm, WhileLeading } from '../multiraft/leadership/leader-term.js';
-import type { GroupHandle } from '../multiraft/types.js';
-import { CommandKind } from '../mvcc/types.js';
+import { CommandKind } from '../mvcc/state-machine-types.js';
 import type { Timers } from '../runtime/ports.js';
 import { sleep } from '../runtime/sleep.js';
 

@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import { Scheduler } from '../../test/fakes/scheduler.js';
 import { track } from '../../test/fakes/txn-cluster.js';
 import { FakeTxnGroup } from '../../test/fakes/txn-group.js';
-import type { NodeId } from '../raft/types.js';
+import type { NodeId } from '../raft/raft-types.js';
 import { Permits } from './permits.js';
 
 const ELECTION_MS = 1_000;

@@ -4,9 +4,9 @@
 
 import { Permit, PermitRequest, UsersSettled } from '../../proto/gen/users.js';
 import { limits } from '../limits.js';
+import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
 import { type LeaderTerm, WhileLeading } from '../multiraft/leadership/leader-term.js';
-import { type GroupHandle, PeerMethod } from '../multiraft/types.js';
-import type { NodeId } from '../raft/types.js';
+import type { NodeId } from '../raft/raft-types.js';
 import type { Runtime, Timer } from '../runtime/ports.js';
 
 const NOTHING = Buffer.alloc(0);

@@ -3,7 +3,7 @@
 import type { SnapshotBlock, SnapshotChange, SnapshotHead, SnapshotLease } from '../../proto/gen/snapshot.js';
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
-import { byPlace } from '../mvcc/types.js';
+import { byPlace } from '../mvcc/state-machine-types.js';
 import type { ReadPart } from './partition-sources.js';
 
 export interface CutSource {

@@ -11,12 +11,12 @@ import { config } from '../../test/fakes/node.js';
 import { errors } from '../errors.js';
 import type { NodeServices } from '../kv/node-services.js';
 import { limits } from '../limits.js';
+import type { GroupHandle, LeaderHandler } from '../multiraft/group-handle.js';
 import { PartServer } from '../multiraft/remote/read-server.js';
-import type { GroupHandle, LeaderHandler } from '../multiraft/types.js';
 import { encodeCommand } from '../mvcc/format/command.js';
 import { type MvccStore, openMvcc } from '../mvcc/state-machine.js';
-import { CommandKind } from '../mvcc/types.js';
-import { EntryType } from '../raft/types.js';
+import { CommandKind } from '../mvcc/state-machine-types.js';
+import { EntryType } from '../raft/raft-types.js';
 import type { Runtime } from '../runtime/ports.js';
 import { partsOf } from './partition-sources.js';
 

@@ -6,13 +6,13 @@ import { spoolIn } from '../data-directory/spool-folder.js';
 import { CorruptionError, errors, invariant } from '../errors.js';
 import type { NodeServices } from '../kv/node-services.js';
 import { limits } from '../limits.js';
+import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
 import { ReplicaView } from '../multiraft/remote/replica-view.js';
-import { type GroupHandle, PeerMethod } from '../multiraft/types.js';
 import { stateAt } from '../mvcc/state-transfer.js';
-import type { NodeId } from '../raft/types.js';
+import type { NodeId } from '../raft/raft-types.js';
 import type { Disk, OrderedStore } from '../runtime/ports.js';
 import { SerialQueue } from '../runtime/serial.js';
-import type { StateSnapshot } from '../storage/types.js';
+import type { StateSnapshot } from '../storage/storage-types.js';
 
 type Blocks = AsyncGenerator<SnapshotBlock, void, void>;
 

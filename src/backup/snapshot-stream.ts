@@ -5,7 +5,7 @@ import type { SnapshotBlock, SnapshotHead } from '../../proto/gen/snapshot.js';
 import { errors, invariant } from '../errors.js';
 import type { NodeServices } from '../kv/node-services.js';
 import { limits } from '../limits.js';
-import type { GroupHandle } from '../multiraft/types.js';
+import type { GroupHandle } from '../multiraft/group-handle.js';
 import { usersForSnapshot } from '../mvcc/tables/user-table.js';
 import { areClosedRevisionsUsable, withGroupsInUse } from '../placement/routing/router.js';
 import { closedIn, newestRevision } from '../txn/read-snapshots.js';

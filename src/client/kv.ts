@@ -14,7 +14,7 @@ import {
   writeOptions,
 } from './connection/options.js';
 import { putExpiring } from './lease/expiring.js';
-import { PAGE_KEYS_DEFAULT, readPages } from './pages.js';
+import { PAGE_KEYS_DEFAULT, readPages } from './paged-range.js';
 import { type GetOptions, keySelection, type RangeOptions, rangeRequest, rangeSelection } from './range-options.js';
 import { Txn } from './txn.js';
 

@@ -6,7 +6,7 @@ import { seeded } from '../../test/fakes/scheduler.js';
 import type { FakeStore } from '../../test/fakes/store.js';
 import { Code, errors } from '../errors.js';
 import { limits } from '../limits.js';
-import { CommandKind } from '../mvcc/types.js';
+import { CommandKind } from '../mvcc/state-machine-types.js';
 import type { ElectionService } from './election.js';
 import type { LockService } from './lock.js';
 

@@ -9,9 +9,9 @@ import { candidatePrefix, exclusive } from '../queue/candidate.js';
 import { type ObservedStore, observe, type Sighting } from '../queue/observe.js';
 import { createdAt, leave, write } from '../queue/place.js';
 import type { Subscription, SubscriptionRange } from '../watch/hub.js';
+import { type CallerSignal, type CoordinationServices, withEtcdErrorCodes } from './dependencies.js';
 import { Queue, sessionLease } from './queue.js';
 import { commit, firstCreated, snapshotUnder } from './queue-store.js';
-import { type CallerSignal, type CoordinationServices, withEtcdErrorCodes } from './services.js';
 
 /**
  * Receives the leader's key-value and the revision at which it was seen. A returned promise delays the next call

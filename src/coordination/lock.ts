@@ -3,12 +3,12 @@
 import { DeleteRangeRequest, RangeRequest } from '../../proto/gen/rpc.js';
 import { errors } from '../errors.js';
 import { authorized, SERVER } from '../multiraft/requester.js';
-import { CommandKind } from '../mvcc/types.js';
+import { CommandKind } from '../mvcc/state-machine-types.js';
 import { type Admission, candidateKey, candidatePrefix, exclusive } from '../queue/candidate.js';
 import { createdAt, leave } from '../queue/place.js';
+import { type CallerSignal, type CoordinationServices, withEtcdErrorCodes } from './dependencies.js';
 import { Queue } from './queue.js';
 import { commit, snapshotUnder } from './queue-store.js';
-import { type CallerSignal, type CoordinationServices, withEtcdErrorCodes } from './services.js';
 
 export interface LockAcquisition {
   readonly name: Uint8Array;

@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { KeyValue } from '../../proto/gen/kv.js';
 import { RoutingTable } from '../../proto/gen/routing.js';
-import type { GroupHandle } from '../multiraft/types.js';
+import type { GroupHandle } from '../multiraft/group-handle.js';
 import { RoutingRecord } from '../mvcc/tables/routing-record.js';
 import { createRouter } from '../placement/routing/router.js';
 import { candidatePrefix } from '../queue/candidate.js';
+import type { CoordinationServices } from './dependencies.js';
 import { groupsUnder, onlyCandidate, readCandidates } from './queue-store.js';
-import type { CoordinationServices } from './services.js';
 
 const newGroups = () => Array.from({ length: 8 }, (_, i) => ({ id: i + 1, store: { routing: new RoutingRecord() } }));
 const groups = newGroups() as unknown as GroupHandle[];

@@ -4,16 +4,16 @@ import type { KeyValue } from '../../proto/gen/kv.js';
 import type { TxnRequestInit } from '../../proto/gen/rpc.js';
 import { RangeRequest, type RangeResponse, SortOrder, SortTarget, TxnRequest } from '../../proto/gen/rpc.js';
 import { errors, invariant } from '../errors.js';
+import type { GroupHandle } from '../multiraft/group-handle.js';
 import { localOrRemote, ReplicaView } from '../multiraft/remote/replica-view.js';
 import { authorized, type Requester } from '../multiraft/requester.js';
-import type { GroupHandle } from '../multiraft/types.js';
-import { CommandKind } from '../mvcc/types.js';
-import type { Routes } from '../placement/types.js';
+import { CommandKind } from '../mvcc/state-machine-types.js';
+import type { Routes } from '../placement/routing/router-types.js';
 import { candidatesUnder } from '../queue/candidate.js';
 import { foundBy } from '../queue/place.js';
 import { throttleWrite } from '../txn/move-throttle.js';
 import { newestSnapshot, type ReadSnapshot } from '../txn/read-snapshots.js';
-import type { CoordinationServices } from './services.js';
+import type { CoordinationServices } from './dependencies.js';
 
 /**
  * The groups that hold keys under `prefix`. This is a single group, except for the empty name and names that a routing

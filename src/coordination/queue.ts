@@ -7,9 +7,9 @@ import { type Requester, SERVER } from '../multiraft/requester.js';
 import { type Admission, candidateKey, candidatePrefix, exclusive, shared } from '../queue/candidate.js';
 import { createdAt, enter, leave, write, writtenAt } from '../queue/place.js';
 import { type Change, type QueueStore, takeTurn, type View } from '../queue/turn.js';
+import type { CallerSignal, CoordinationServices } from './dependencies.js';
 import { ForeignKeyLog } from './foreign-keys.js';
 import { commit, commitIn, onlyCandidate, readCandidates, snapshotUnder } from './queue-store.js';
-import type { CallerSignal, CoordinationServices } from './services.js';
 
 /** TTL of the lease that is granted for a request without one (etcd's default for sessions). */
 const SESSION_TTL_SECONDS = 60;

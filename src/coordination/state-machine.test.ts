@@ -12,7 +12,7 @@ import {
 import { FakeNode } from '../../test/fakes/node.js';
 import { short, WatchClient } from '../../test/fakes/watch-client.js';
 import { encodeLeaseIncarnations } from '../mvcc/format/command.js';
-import { CommandKind, type LeaseLife } from '../mvcc/types.js';
+import { CommandKind, type LeaseLife } from '../mvcc/state-machine-types.js';
 import { createElectionService } from './election.js';
 import { createLockService, Locks } from './lock.js';
 

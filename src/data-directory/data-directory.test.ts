@@ -21,7 +21,7 @@ import { config as base } from '../../test/fakes/node.js';
 import type { NodeConfig } from '../config.js';
 import { RealDisk } from '../disk/real-disk.js';
 import { createRealRuntime } from '../node/real-runtime.js';
-import { EntryType } from '../raft/types.js';
+import { EntryType } from '../raft/raft-types.js';
 import type { Disk, Runtime } from '../runtime/ports.js';
 import { type DataDirectory, openDataDirectory } from './data-directory.js';
 

@@ -6,15 +6,15 @@ import { LimitTable } from '../../proto/gen/limits.js';
 import { RoutingTable } from '../../proto/gen/routing.js';
 import { UserTable } from '../../proto/gen/users.js';
 import { encodeCommand } from '../mvcc/format/command.js';
+import { CommandKind } from '../mvcc/state-machine-types.js';
 import { putFirstLimits } from '../mvcc/tables/limit-table.js';
 import { putFirstTable } from '../mvcc/tables/routing-record.js';
 import { putFirstUsers } from '../mvcc/tables/user-table.js';
-import { CommandKind } from '../mvcc/types.js';
-import { EntryType } from '../raft/types.js';
+import { EntryType } from '../raft/raft-types.js';
 import type { Runtime } from '../runtime/ports.js';
 import { LockedDirectory } from '../storage/locked-directory.js';
+import type { StateBatch } from '../storage/storage-types.js';
 import { openStores } from '../storage/stores.js';
-import type { StateBatch } from '../storage/types.js';
 import { writeEarlierFormat } from './downgrade-data.js';
 import { identityFileIn } from './member-identity.js';
 

@@ -5,9 +5,9 @@ import { StateHashRequest, StateHashResponse } from '../../proto/gen/divergence.
 import type { AlarmMember } from '../../proto/gen/rpc.js';
 import type { NodeConfig } from '../config.js';
 import { limits } from '../limits.js';
-import { type GroupHandle, PeerMethod } from '../multiraft/types.js';
+import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
 import { WHOLE_CLUSTER } from '../mvcc/apply/corrupt-alarm.js';
-import type { Router } from '../placement/types.js';
+import type { Router } from '../placement/routing/router-types.js';
 import type { Timer } from '../runtime/ports.js';
 import { sleep } from '../runtime/sleep.js';
 import { Comparison, type ComparisonHost } from './comparison.js';

@@ -3,14 +3,14 @@
 import { StateHashRequest, StateHashResponse } from '../../proto/gen/divergence.js';
 import { AlarmAction, AlarmRequest, AlarmType } from '../../proto/gen/rpc.js';
 import { limits } from '../limits.js';
+import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
 import type { MultiRaft } from '../multiraft/host.js';
 import { LogVersion } from '../multiraft/log-version.js';
 import type { Peer } from '../multiraft/transport/peer.js';
-import { type GroupHandle, PeerMethod } from '../multiraft/types.js';
 import { hasCorruptAlarm, WHOLE_CLUSTER } from '../mvcc/apply/corrupt-alarm.js';
-import { CommandKind } from '../mvcc/types.js';
+import { CommandKind } from '../mvcc/state-machine-types.js';
 import { isJoint, membersOf } from '../raft/conf-change.js';
-import type { NodeId } from '../raft/types.js';
+import type { NodeId } from '../raft/raft-types.js';
 import { within } from '../runtime/within.js';
 import type { Hasher } from './hasher.js';
 import { HASH_FORMAT, NO_HASHES } from './state-hash.js';

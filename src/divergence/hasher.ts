@@ -3,8 +3,8 @@
 import type { StateHashRequest, StateHashResponse } from '../../proto/gen/divergence.js';
 import { CorruptionError, errors } from '../errors.js';
 import { limits } from '../limits.js';
-import type { GroupHandle } from '../multiraft/types.js';
-import type { NodeId } from '../raft/types.js';
+import type { GroupHandle } from '../multiraft/group-handle.js';
+import type { NodeId } from '../raft/raft-types.js';
 import type { Runtime } from '../runtime/ports.js';
 import { sleep } from '../runtime/sleep.js';
 import { HASH_FORMAT, hashReplica, NO_HASHES } from './state-hash.js';

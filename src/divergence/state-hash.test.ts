@@ -9,8 +9,8 @@ import { limits } from '../limits.js';
 import { encodeCommand, stamp, takesRevision } from '../mvcc/format/command.js';
 import { changeKey, currentKey, leaseKey } from '../mvcc/format/state-records.js';
 import { type MvccStore, openMvcc } from '../mvcc/state-machine.js';
-import { CommandKind } from '../mvcc/types.js';
-import { type Entry, EntryType } from '../raft/types.js';
+import { CommandKind } from '../mvcc/state-machine-types.js';
+import { type Entry, EntryType } from '../raft/raft-types.js';
 import { Hasher } from './hasher.js';
 import { HASH_FORMAT, hashReplica, type Pace } from './state-hash.js';
 

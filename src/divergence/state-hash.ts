@@ -22,7 +22,7 @@ import {
 } from '../mvcc/format/state-records.js';
 import { scanChanges } from '../mvcc/format/version-blocks.js';
 import type { MvccStore } from '../mvcc/state-machine.js';
-import type { StateSnapshot } from '../storage/types.js';
+import type { StateSnapshot } from '../storage/storage-types.js';
 
 /** Must be incremented whenever the same state would produce different hashes. */
 export const HASH_FORMAT = 1;

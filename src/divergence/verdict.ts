@@ -1,7 +1,7 @@
 // Derives a verdict from the state hashes of a group's replicas.
 
 import type { StateHashResponse } from '../../proto/gen/divergence.js';
-import type { NodeId } from '../raft/types.js';
+import type { NodeId } from '../raft/raft-types.js';
 
 export type Verdict =
   /** A quorum of voters has the same keys, and no replica that responded differs in anything. */

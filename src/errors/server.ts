@@ -4,7 +4,7 @@
 // are etcd's, and its clients match them byte for byte. Rolling upgrades depend on the entries marked "do not change".
 
 import { grpcErrors } from './grpc.js';
-import { peerErrors } from './peer.js';
+import { peerErrors } from './peer-errors.js';
 import { Code, define, RpcError, withRetryDelay } from './rpc-error.js';
 
 const etcd = (code: Code, text: string, retryable = false) => define(code, `etcdserver: ${text}`, retryable);

@@ -3,7 +3,7 @@ import { PutRequest } from '../../proto/gen/rpc.js';
 import { FakeNode } from '../../test/fakes/node.js';
 import type { AutoCompaction } from '../config.js';
 import { errors } from '../errors.js';
-import { CommandKind } from '../mvcc/types.js';
+import { CommandKind } from '../mvcc/state-machine-types.js';
 import { startCompaction } from './compaction.js';
 
 async function start(autoCompaction: AutoCompaction) {

@@ -2,8 +2,8 @@
 
 import { CompactionRequest } from '../../proto/gen/rpc.js';
 import { errors } from '../errors.js';
-import type { GroupHandle } from '../multiraft/types.js';
-import { CommandKind } from '../mvcc/types.js';
+import type { GroupHandle } from '../multiraft/group-handle.js';
+import { CommandKind } from '../mvcc/state-machine-types.js';
 import { withGroupsInUse } from '../placement/routing/router.js';
 import type { Timer } from '../runtime/ports.js';
 import type { NodeServices } from './node-services.js';

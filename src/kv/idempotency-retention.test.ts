@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
 import { Scheduler } from '../../test/fakes/scheduler.js';
 import { limits } from '../limits.js';
+import type { GroupHandle } from '../multiraft/group-handle.js';
 import { unpackNumbers } from '../multiraft/transport/wire.js';
-import type { GroupHandle } from '../multiraft/types.js';
-import { CommandKind } from '../mvcc/types.js';
+import { CommandKind } from '../mvcc/state-machine-types.js';
 import { startIdempotencyExpiry } from './idempotency-retention.js';
 
 /**

@@ -2,10 +2,10 @@
 // group proposes the expiry through the log.
 
 import { limits } from '../limits.js';
+import type { GroupHandle } from '../multiraft/group-handle.js';
 import { packNumbers } from '../multiraft/transport/wire.js';
-import type { GroupHandle } from '../multiraft/types.js';
-import { CommandKind } from '../mvcc/types.js';
-import type { Router } from '../placement/types.js';
+import { CommandKind } from '../mvcc/state-machine-types.js';
+import type { Router } from '../placement/routing/router-types.js';
 import type { Runtime } from '../runtime/ports.js';
 
 /** Much shorter than the retention period, so that a check comes soon after that period ends. */

@@ -1,4 +1,4 @@
-// The components of a node that the RPC handlers use. src/node/services.ts creates them.
+// The components of a node that the RPC handlers use. src/node/create-services.ts creates them.
 
 import type { Auth } from '../auth/auth.js';
 import type { NodeConfig } from '../config.js';
@@ -6,7 +6,7 @@ import type { Lessor } from '../lease/lessor.js';
 import type { Membership } from '../placement/members/membership.js';
 import type { PlacementOperations } from '../placement/operator-requests.js';
 import type { Rerouting } from '../placement/routing/router.js';
-import type { Router } from '../placement/types.js';
+import type { Router } from '../placement/routing/router-types.js';
 import type { Runtime } from '../runtime/ports.js';
 import type { Transactions } from '../txn/coordinator.js';
 import type { CurrentRevision } from '../txn/read-snapshots.js';

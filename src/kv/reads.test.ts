@@ -3,7 +3,7 @@ import { RangeRequest, RangeResponse, TxnRequest } from '../../proto/gen/rpc.js'
 import { MAX_STALENESS_MS } from '../../proto/metadata.js';
 import { fakeRouter } from '../../test/fakes/router.js';
 import { errors } from '../errors.js';
-import type { GroupHandle } from '../multiraft/types.js';
+import type { GroupHandle } from '../multiraft/group-handle.js';
 import type { CallContext } from '../rpc/handlers.js';
 import type { NodeServices } from './node-services.js';
 import { Reads } from './reads.js';

@@ -12,12 +12,12 @@ import {
 import { MAX_STALENESS_MS } from '../../proto/metadata.js';
 import { errors, invariant } from '../errors.js';
 import { limits } from '../limits.js';
+import type { GroupHandle } from '../multiraft/group-handle.js';
 import type { ReadAnswer } from '../multiraft/remote/replica-reader.js';
 import { ReplicaView } from '../multiraft/remote/replica-view.js';
-import type { GroupHandle } from '../multiraft/types.js';
 import { checkRange, checkTxn } from '../mvcc/eval/request-checks.js';
 import { areClosedRevisionsUsable, groupsOf } from '../placement/routing/router.js';
-import type { Routes } from '../placement/types.js';
+import type { Routes } from '../placement/routing/router-types.js';
 import type { CallContext } from '../rpc/handlers.js';
 import { highestRequestedRevision } from '../txn/evaluation.js';
 import { atNewest, LINEARIZABLE, type ReadSnapshot, ReadSnapshots, SERIALIZABLE } from '../txn/read-snapshots.js';

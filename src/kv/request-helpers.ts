@@ -1,9 +1,9 @@
 // Request routing and parsing that reads and writes share.
 
 import type { TxnRequest } from '../../proto/gen/rpc.js';
-import type { GroupHandle } from '../multiraft/types.js';
+import type { GroupHandle } from '../multiraft/group-handle.js';
 import { groupsOf } from '../placement/routing/router.js';
-import type { Router } from '../placement/types.js';
+import type { Router } from '../placement/routing/router-types.js';
 
 /** The partitions that a validated transaction touches. A transaction without keys goes to the first partition. */
 export function groupsOfTxn({ groups, routes }: Router, request: TxnRequest, writes: boolean): readonly GroupHandle[] {

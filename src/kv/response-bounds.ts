@@ -1,8 +1,8 @@
 // Limits the concurrency of reads whose response size is unknown in advance, based on their worst-case size.
 
-import type { GroupHandle } from '../multiraft/types.js';
-import { NO_NODE } from '../raft/types.js';
-import { Turnstile } from '../rpc/fair-queue.js';
+import type { GroupHandle } from '../multiraft/group-handle.js';
+import { NO_NODE } from '../raft/raft-types.js';
+import { FairQueue } from '../rpc/fair-queue.js';
 import type { CallContext } from '../rpc/handlers.js';
 import type { MemoryBudget, MemoryHold } from '../rpc/memory-budget.js';
 import type { NodeServices } from './node-services.js';
@@ -38,11 +38,11 @@ export interface ReadLimitOptions {
 
 export class UnsizedReadLimiter {
   readonly #capacity: number;
-  readonly #turnstile: Turnstile;
+  readonly #queue: FairQueue;
 
   constructor({ bytesMax }: MemoryBudget) {
     this.#capacity = Math.floor(bytesMax / 2);
-    this.#turnstile = new Turnstile(this.#capacity);
+    this.#queue = new FairQueue(this.#capacity);
   }
 
   /** Runs `work`, which may produce up to `bytes`, when there is capacity for that. */
@@ -54,10 +54,10 @@ export class UnsizedReadLimiter {
     { concurrentMin = CONCURRENT_MIN, isStalled = () => false }: ReadLimitOptions = {},
   ): Promise<T> {
     const weight = Math.max(1, Math.floor(Math.min(bytes, this.#capacity / concurrentMin)));
-    return this.#turnstile.runOrDivert(account, weight, context, isStalled, work);
+    return this.#queue.runOrDivert(account, weight, context, isStalled, work);
   }
 
   hasWaiting({ account }: MemoryHold): boolean {
-    return this.#turnstile.hasWaiting(account);
+    return this.#queue.hasWaiting(account);
   }
 }

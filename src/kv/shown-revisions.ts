@@ -2,8 +2,8 @@
 // involve an additional partition whose closed revision on this node is lower. To detect that, this file remembers the
 // highest revision returned for each partition.
 
-import type { GroupHandle } from '../multiraft/types.js';
-import type { Routes } from '../placement/types.js';
+import type { GroupHandle } from '../multiraft/group-handle.js';
+import type { Routes } from '../placement/routing/router-types.js';
 
 /** Returns the partitions that a given read involves under `routes`. */
 export type GroupsBy = (routes: Routes) => readonly GroupHandle[];

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { KeyValue } from '../../proto/gen/kv.js';
 import { type RangeResponse, type RequestOpInit, TxnRequest } from '../../proto/gen/rpc.js';
-import type { GroupHandle } from '../multiraft/types.js';
-import type { Router } from '../placement/types.js';
+import type { GroupHandle } from '../multiraft/group-handle.js';
+import type { Router } from '../placement/routing/router-types.js';
 import { bounded, checkReads } from './txn-reads.js';
 
 const MiB = 1024 * 1024;

@@ -6,10 +6,10 @@ import { RangeRequest, type RangeResponse, type TxnRequest } from '../../proto/g
 import { toName } from '../bytes.js';
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
-import type { GroupHandle } from '../multiraft/types.js';
+import type { GroupHandle } from '../multiraft/group-handle.js';
 import { type Span, spansOf } from '../mvcc/eval/request-checks.js';
 import { isSingle } from '../mvcc/format/key-range.js';
-import type { Router } from '../placement/types.js';
+import type { Router } from '../placement/routing/router-types.js';
 import type { MemoryHold } from '../rpc/memory-budget.js';
 import type { ReadSnapshot } from '../txn/read-snapshots.js';
 

@@ -16,7 +16,7 @@ import {
 import { IDEMPOTENCY_KEY, IDEMPOTENCY_SETTLED } from '../../proto/metadata.js';
 import { errors, invariant, type RpcError } from '../errors.js';
 import { limits } from '../limits.js';
-import type { GroupHandle } from '../multiraft/types.js';
+import type { GroupHandle } from '../multiraft/group-handle.js';
 import { corruptionStopsWrites } from '../mvcc/apply/corrupt-alarm.js';
 import {
   checkDelete,
@@ -29,8 +29,8 @@ import {
   putsOf,
   spansOf,
 } from '../mvcc/eval/request-checks.js';
-import { type ApplyResult, CommandKind } from '../mvcc/types.js';
-import type { Routes } from '../placement/types.js';
+import { type ApplyResult, CommandKind } from '../mvcc/state-machine-types.js';
+import type { Routes } from '../placement/routing/router-types.js';
 import type { CallContext } from '../rpc/handlers.js';
 import { highestRequestedRevision } from '../txn/evaluation.js';
 import { type Touched, throttleWrite } from '../txn/move-throttle.js';

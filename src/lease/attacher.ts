@@ -4,12 +4,12 @@
 
 import { errors, type RpcError } from '../errors.js';
 import { limits } from '../limits.js';
-import { type GroupHandle, PeerMethod } from '../multiraft/types.js';
-import type { ApplyResult, CommandKind } from '../mvcc/types.js';
-import type { Router } from '../placement/types.js';
+import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
+import type { ApplyResult, CommandKind } from '../mvcc/state-machine-types.js';
+import type { Router } from '../placement/routing/router-types.js';
 import type { Runtime } from '../runtime/ports.js';
 import { HomeCalls, LeaderCalls, waitBeforeRetry } from './calls.js';
-import { ATTACHED, GONE } from './wire.js';
+import { ATTACHED, GONE } from './lease-messages.js';
 
 /** A group, and the leases that a write may attach its keys to. */
 interface Attachment {

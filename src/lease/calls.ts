@@ -2,10 +2,10 @@
 
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
+import type { GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
 import { unpackNumbers } from '../multiraft/transport/wire.js';
-import type { GroupHandle, PeerMethod } from '../multiraft/types.js';
 import { encodeLeaseIds } from '../mvcc/format/command.js';
-import type { Router } from '../placement/types.js';
+import type { Router } from '../placement/routing/router-types.js';
 import type { Runtime, Timers } from '../runtime/ports.js';
 import { sleep } from '../runtime/sleep.js';
 

@@ -2,10 +2,10 @@
 // renewed the lease. So a lease expires only after a leadership confirmation that started after its deadline, and the
 // expiry command takes effect only in the same term.
 
+import type { GroupHandle } from '../multiraft/group-handle.js';
 import type { LeaderTerm } from '../multiraft/leadership/leader-term.js';
-import type { GroupHandle } from '../multiraft/types.js';
 import { encodeLeaseIncarnations } from '../mvcc/format/command.js';
-import { CommandKind } from '../mvcc/types.js';
+import { CommandKind } from '../mvcc/state-machine-types.js';
 import type { Clock, Runtime, Timer } from '../runtime/ports.js';
 import type { Deadlines, LeaseDeadline } from './deadlines.js';
 

@@ -3,18 +3,18 @@
 
 import { invariant } from '../errors.js';
 import { limits } from '../limits.js';
+import { type GroupHandle, type LeaderHandler, PeerMethod } from '../multiraft/group-handle.js';
 import { type LeaderTerm, WhileLeading } from '../multiraft/leadership/leader-term.js';
 import { packNumbers } from '../multiraft/transport/wire.js';
-import { type GroupHandle, type LeaderHandler, PeerMethod } from '../multiraft/types.js';
 import { decodeCheck } from '../mvcc/apply/authorization.js';
 import { decodeLeaseIds, encodeRegistration } from '../mvcc/format/command.js';
+import { CommandKind, type LeaseRecord } from '../mvcc/state-machine-types.js';
 import { versionOf } from '../mvcc/tables/lease-table.js';
-import { CommandKind, type LeaseRecord } from '../mvcc/types.js';
 import type { Runtime } from '../runtime/ports.js';
 import { Deadlines, type LeaseDeadline } from './deadlines.js';
 import { Expiry, RateLimit } from './expiry.js';
+import { decodeAbandoned, decodePartitionIds, GONE, UNDECIDED } from './lease-messages.js';
 import { Revocations, type RevocationsOptions } from './revocations.js';
-import { decodeAbandoned, decodePartitionIds, GONE, UNDECIDED } from './wire.js';
 
 const NOTHING = Buffer.alloc(0);
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { RoutingStamp } from '../../proto/gen/routing.js';
-import type { GroupHandle } from '../multiraft/types.js';
+import type { GroupHandle } from '../multiraft/group-handle.js';
 import { createKeyMover } from './key-mover.js';
 
 it.each([

@@ -3,14 +3,14 @@
 import { toName } from '../bytes.js';
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
+import type { GroupHandle } from '../multiraft/group-handle.js';
 import { attachmentsIn, type LeaseAttachments } from '../multiraft/remote/replica-reader.js';
 import type { Permissions } from '../multiraft/requester.js';
-import type { GroupHandle } from '../multiraft/types.js';
 import { encodeCheck } from '../mvcc/apply/authorization.js';
 import { type Interval, isKeyWithin } from '../mvcc/format/key-range.js';
+import { type ApplyResult, CommandKind, type LeaseOwner } from '../mvcc/state-machine-types.js';
 import { isSameTable } from '../mvcc/tables/routing-stamp.js';
-import { type ApplyResult, CommandKind, type LeaseOwner } from '../mvcc/types.js';
-import type { Router } from '../placement/types.js';
+import type { Router } from '../placement/routing/router-types.js';
 import type { Runtime } from '../runtime/ports.js';
 import type { Attacher } from './attacher.js';
 import { waitBeforeRetry } from './calls.js';

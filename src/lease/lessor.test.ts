@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { FakeCluster, type FakeMember } from '../../test/fakes/group.js';
 import { limits } from '../limits.js';
+import { PeerMethod } from '../multiraft/group-handle.js';
 import { unpackNumbers } from '../multiraft/transport/wire.js';
-import { PeerMethod } from '../multiraft/types.js';
 import { encodeLeaseIds } from '../mvcc/format/command.js';
 import { sleep } from '../runtime/sleep.js';
+import { KEEP_ALIVE_FIGURES, UNDECIDED } from './lease-messages.js';
 import { createLessor, type Lessor } from './lessor.js';
-import { KEEP_ALIVE_FIGURES, UNDECIDED } from './wire.js';
 
 function start(size = 1): { cluster: FakeCluster; lessors: Lessor[] } {
   const cluster = new FakeCluster(size);

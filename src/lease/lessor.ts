@@ -5,21 +5,27 @@ import { LeaseGrantRequest, LeaseRevokeRequest } from '../../proto/gen/rpc.js';
 import { toName } from '../bytes.js';
 import { errors, invariant } from '../errors.js';
 import { limits } from '../limits.js';
+import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
 import { ReplicaView } from '../multiraft/remote/replica-view.js';
 import { authorized, type Requester, SERVER } from '../multiraft/requester.js';
-import { type GroupHandle, PeerMethod } from '../multiraft/types.js';
 import { encodeGrant, encodeOwnedGrant } from '../mvcc/format/command.js';
-import { CommandKind, type LeaseLife, type LeaseOwner } from '../mvcc/types.js';
-import type { Router } from '../placement/types.js';
+import { CommandKind, type LeaseLife, type LeaseOwner } from '../mvcc/state-machine-types.js';
+import type { Router } from '../placement/routing/router-types.js';
 import type { Runtime, Timers } from '../runtime/ports.js';
 import type { Transactions } from '../txn/coordinator.js';
 import { type CurrentRevision, newestRevision } from '../txn/read-snapshots.js';
 import { Attacher } from './attacher.js';
 import { byHome, LeaderCalls, waitBeforeRetry } from './calls.js';
 import { LeaseHome } from './home.js';
+import {
+  type Abandoned,
+  encodeAbandoned,
+  KEEP_ALIVE_FIGURES,
+  TIME_TO_LIVE_FIGURES,
+  UNDECIDED,
+} from './lease-messages.js';
 import { asOwner, LeasePermissions } from './lease-permissions.js';
 import { LeasePartition } from './partition.js';
-import { type Abandoned, encodeAbandoned, KEEP_ALIVE_FIGURES, TIME_TO_LIVE_FIGURES, UNDECIDED } from './wire.js';
 
 export interface LessorOptions {
   readonly router: Router;

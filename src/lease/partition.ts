@@ -4,9 +4,9 @@
 
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
+import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
 import { type LeaderTerm, WhileLeading } from '../multiraft/leadership/leader-term.js';
 import { packNumbers, unpackNumbers } from '../multiraft/transport/wire.js';
-import { type GroupHandle, PeerMethod } from '../multiraft/types.js';
 import { encodeCheck } from '../mvcc/apply/authorization.js';
 import {
   decodeLeaseIds,
@@ -14,12 +14,12 @@ import {
   encodeLeaseIds,
   encodeLeaseIncarnations,
 } from '../mvcc/format/command.js';
-import { CommandKind, type LeaseLife } from '../mvcc/types.js';
-import type { Router } from '../placement/types.js';
+import { CommandKind, type LeaseLife } from '../mvcc/state-machine-types.js';
+import type { Router } from '../placement/routing/router-types.js';
 import type { Runtime } from '../runtime/ports.js';
 import { sleep } from '../runtime/sleep.js';
 import { byHome, HomeCalls, LeaderCalls } from './calls.js';
-import { ATTACHED, encodePartitionIds, GONE, UNDECIDED } from './wire.js';
+import { ATTACHED, encodePartitionIds, GONE, UNDECIDED } from './lease-messages.js';
 
 /** A registration in progress. */
 interface Registering {

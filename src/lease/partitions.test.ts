@@ -7,13 +7,13 @@ import type { FakeMember } from '../../test/fakes/group.js';
 import { FakeLeaseGroups } from '../../test/fakes/lease-groups.js';
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
+import { PeerMethod } from '../multiraft/group-handle.js';
 import { unpackNumbers } from '../multiraft/transport/wire.js';
-import { PeerMethod } from '../multiraft/types.js';
 import { encodeLeaseIds, encodeLeaseIncarnations } from '../mvcc/format/command.js';
-import { CommandKind } from '../mvcc/types.js';
+import { CommandKind } from '../mvcc/state-machine-types.js';
 import type { Transactions } from '../txn/coordinator.js';
+import { KEEP_ALIVE_FIGURES, UNDECIDED } from './lease-messages.js';
 import { createLessor, type Lessor } from './lessor.js';
-import { KEEP_ALIVE_FIGURES, UNDECIDED } from './wire.js';
 
 /** A lease ID whose home is the first of the three partitions. */
 const LEASE = 3n;

@@ -7,10 +7,10 @@
 // locks held in the others.
 
 import { limits } from '../limits.js';
+import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
 import type { LeaderTerm } from '../multiraft/leadership/leader-term.js';
-import { type GroupHandle, PeerMethod } from '../multiraft/types.js';
 import { encodeLeaseIncarnations } from '../mvcc/format/command.js';
-import { CommandKind, type LeaseLife, type LeaseRecord } from '../mvcc/types.js';
+import { CommandKind, type LeaseLife, type LeaseRecord } from '../mvcc/state-machine-types.js';
 import type { Runtime } from '../runtime/ports.js';
 import { sleep } from '../runtime/sleep.js';
 import type { Transactions } from '../txn/coordinator.js';

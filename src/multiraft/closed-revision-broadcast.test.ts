@@ -1,13 +1,13 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { errors } from '../errors.js';
 import { RoutingRecord } from '../mvcc/tables/routing-record.js';
-import type { NodeId, RaftCore } from '../raft/types.js';
+import type { NodeId, RaftCore } from '../raft/raft-types.js';
 import { ClosedRevisionBroadcast } from './closed-revision-broadcast.js';
+import type { Leadership } from './group-handle.js';
 import { GroupReads } from './replica/read.js';
 import type { RevisionAssigner } from './replica/revision-assigner.js';
 import { SeenRevision } from './seen-revision.js';
 import type { Peer, PeerResponseFn } from './transport/peer.js';
-import type { Leadership } from './types.js';
 
 const IDS: readonly NodeId[] = [1n, 2n, 3n];
 const CONF = { voters: IDS, learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false };

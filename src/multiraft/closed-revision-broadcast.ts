@@ -8,11 +8,11 @@ import { Notice, NoticeAnswer } from '../../proto/gen/peer.js';
 import { errors } from '../errors.js';
 import type { MvccStore } from '../mvcc/state-machine.js';
 import { isQuorum } from '../raft/quorum.js';
-import type { NodeId } from '../raft/types.js';
+import type { NodeId } from '../raft/raft-types.js';
+import { type Leadership, PeerMethod } from './group-handle.js';
 import type { GroupReads, ReadPoint, Round } from './replica/read.js';
 import type { SeenRevision } from './seen-revision.js';
 import type { Peer, ReplyFn } from './transport/peer.js';
-import { type Leadership, PeerMethod } from './types.js';
 
 export interface BroadcastGroup {
   readonly id: number;

@@ -3,8 +3,8 @@
 
 import type { Member } from '../../proto/gen/rpc.js';
 import { errors } from '../errors.js';
-import type { NodeId } from '../raft/types.js';
-import type { GroupHandle } from './types.js';
+import type { NodeId } from '../raft/raft-types.js';
+import type { GroupHandle } from './group-handle.js';
 
 /**
  * Finds another member that does not support the entries, or has not reported that it does. A member that is being

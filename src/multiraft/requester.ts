@@ -4,7 +4,7 @@
 import type { User } from '../../proto/gen/users.js';
 import { errors, type RpcError } from '../errors.js';
 import type { Interval } from '../mvcc/format/key-range.js';
-import type { GroupHandle } from './types.js';
+import type { GroupHandle } from './group-handle.js';
 
 /** A user and the combined permissions of the user's roles. */
 export interface Permissions {

@@ -6,10 +6,10 @@ import { DeleteRangeRequest, PutRequest, TxnRequest } from '../../proto/gen/rpc.
 import { SlowState } from '../../test/fakes/memory-state.js';
 import { Replica } from '../../test/fakes/replica.js';
 import { limits } from '../limits.js';
-import { EntryType } from '../raft/types.js';
+import { EntryType } from '../raft/raft-types.js';
 import { encodeCommand } from './format/command.js';
 import { KeyIndex } from './state/key-index.js';
-import { CommandKind } from './types.js';
+import { CommandKind } from './state-machine-types.js';
 
 (limits as { mvccCacheBytesMax: number }).mvccCacheBytesMax = 64 * 1024;
 

@@ -7,11 +7,11 @@ import { expect, it } from 'vitest';
 import { DeleteRangeRequest, TxnRequest } from '../../proto/gen/rpc.js';
 import { removeFolder, temporaryFolder } from '../disk/os/temporary-folder.js';
 import { RealDisk } from '../disk/real-disk.js';
-import { EntryType } from '../raft/types.js';
+import { EntryType } from '../raft/raft-types.js';
 import { openStateStore } from '../storage/shared-state.js';
 import { encodeCommand } from './format/command.js';
 import { type MvccStore, openMvcc } from './state-machine.js';
-import { CommandKind } from './types.js';
+import { CommandKind } from './state-machine-types.js';
 
 setFlagsFromString('--expose-gc');
 const collectGarbage = runInNewContext('gc') as () => void;

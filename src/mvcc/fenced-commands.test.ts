@@ -13,7 +13,7 @@ import { Replica } from '../../test/fakes/replica.js';
 import { encodeCheck } from './apply/authorization.js';
 import { encodeGrant, encodeLeaseIncarnations, encodeOwnedGrant } from './format/command.js';
 import { NO_END } from './format/key-range.js';
-import { CommandKind } from './types.js';
+import { CommandKind } from './state-machine-types.js';
 
 const FENCE = 9;
 const LEASE = 7n;

@@ -1,8 +1,8 @@
 // The initial state of a Raft group that is created while the cluster is running.
 
 import type { RoutingTable } from '../../proto/gen/routing.js';
-import type { ConfState } from '../raft/types.js';
-import type { StateBatch } from '../storage/types.js';
+import type { ConfState } from '../raft/raft-types.js';
+import type { StateBatch } from '../storage/storage-types.js';
 import { putConf } from './format/state-records.js';
 import { putFirstTable } from './tables/routing-record.js';
 

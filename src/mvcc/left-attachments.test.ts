@@ -8,8 +8,8 @@ import { MemoryState } from '../../test/fakes/memory-state.js';
 import { Replica } from '../../test/fakes/replica.js';
 import { encodeLeaseIncarnations } from './format/command.js';
 import { attachmentKey } from './format/state-records.js';
+import { CommandKind } from './state-machine-types.js';
 import { ATTACHED } from './tables/lease-table.js';
-import { CommandKind } from './types.js';
 
 const KEY = Buffer.from('k');
 const LEASE = 7n;

@@ -15,11 +15,11 @@ import {
 import { MemoryState } from '../../test/fakes/memory-state.js';
 import type { RpcError } from '../errors.js';
 import { limits } from '../limits.js';
-import { EntryType } from '../raft/types.js';
+import { EntryType } from '../raft/raft-types.js';
 import type { Timers } from '../runtime/ports.js';
 import { encodeCommand } from './format/command.js';
 import { type MvccStore, openMvcc } from './state-machine.js';
-import { type ApplyResult, CommandKind, type RevisionEvents } from './types.js';
+import { type ApplyResult, CommandKind, type RevisionEvents } from './state-machine-types.js';
 
 const SELF = 1n;
 const KEYS = ['a', 'a/1', 'a/1/x', 'a/2', 'b', 'b\0', 'b\0\0', 'c', '\xff'];

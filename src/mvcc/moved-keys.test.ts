@@ -9,14 +9,14 @@ import type { SnapshotBlock } from '../../proto/gen/snapshot.js';
 import { type TxnChangeInit, TxnName, TxnOutcome, TxnState } from '../../proto/gen/txn.js';
 import { MemoryState } from '../../test/fakes/memory-state.js';
 import { limits } from '../limits.js';
-import { EntryType } from '../raft/types.js';
+import { EntryType } from '../raft/raft-types.js';
 import type { KeyRange, StoreIterator, Timers } from '../runtime/ports.js';
-import type { StateSnapshot } from '../storage/types.js';
+import type { StateSnapshot } from '../storage/storage-types.js';
 import { encodeCommand, stamp } from './format/command.js';
 import { ALL_HISTORY, changeRange, historyKey } from './format/state-records.js';
 import { type MvccStore, openMvcc } from './state-machine.js';
+import { CommandKind, type RevisionEvents } from './state-machine-types.js';
 import { HistoryWriter, stateAt } from './state-transfer.js';
-import { CommandKind, type RevisionEvents } from './types.js';
 
 const SELF = 1n;
 const never = { cancel: () => {} };

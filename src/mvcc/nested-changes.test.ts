@@ -10,7 +10,7 @@ import {
   TxnRequest,
 } from '../../proto/gen/rpc.js';
 import { Replica } from '../../test/fakes/replica.js';
-import { CommandKind, type MvccEvent } from './types.js';
+import { CommandKind, type MvccEvent } from './state-machine-types.js';
 
 const KEY = Buffer.from('k');
 const LEASE = 7n;

@@ -9,7 +9,7 @@ import {
   TxnRequest,
 } from '../../proto/gen/rpc.js';
 import { Replica } from '../../test/fakes/replica.js';
-import { CommandKind } from './types.js';
+import { CommandKind } from './state-machine-types.js';
 
 const LEASE = 7n;
 const key = Buffer.from('k');

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { PutRequest, RangeRequest, type RangeRequestInit, TxnRequest } from '../../proto/gen/rpc.js';
 import { MemoryState } from '../../test/fakes/memory-state.js';
-import { type Entry, EntryType } from '../raft/types.js';
+import { type Entry, EntryType } from '../raft/raft-types.js';
 import { encodeCommand, stamp } from './format/command.js';
 import { openMvcc } from './state-machine.js';
-import { CommandKind } from './types.js';
+import { CommandKind } from './state-machine-types.js';
 
 const [a, b, c] = ['a', 'b', 'c'].map((key) => Buffer.from(key)) as [Buffer, Buffer, Buffer];
 

@@ -6,7 +6,7 @@ import { SimRandom } from '../../jepsen-lite/runtime/random.js';
 import { MemoryState, SlowState } from '../../test/fakes/memory-state.js';
 import { FAR_LEASES, HOME_LEASES, KEYS, RandomCommands } from '../../test/fakes/random-commands.js';
 import { limits } from '../limits.js';
-import { type Entry, EntryType } from '../raft/types.js';
+import { type Entry, EntryType } from '../raft/raft-types.js';
 import type { Timers } from '../runtime/ports.js';
 import { encodeCommand, stamp, takesRevision } from './format/command.js';
 import { type MvccStore, openMvcc } from './state-machine.js';

@@ -12,9 +12,9 @@ import {
 import { MemoryState, SlowState } from '../../test/fakes/memory-state.js';
 import { Replica } from '../../test/fakes/replica.js';
 import { limits } from '../limits.js';
-import { EntryType } from '../raft/types.js';
+import { EntryType } from '../raft/raft-types.js';
 import { encodeCommand } from './format/command.js';
-import { CommandKind, type RevisionEvents } from './types.js';
+import { CommandKind, type RevisionEvents } from './state-machine-types.js';
 
 // Force every range read to scan the disk.
 (limits as { rangeFastPathKeysMax: number }).rangeFastPathKeysMax = 0;

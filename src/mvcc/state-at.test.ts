@@ -12,11 +12,11 @@ import {
 } from '../../proto/gen/rpc.js';
 import type { SnapshotBlock, SnapshotHead } from '../../proto/gen/snapshot.js';
 import { MemoryState } from '../../test/fakes/memory-state.js';
-import { EntryType } from '../raft/types.js';
+import { EntryType } from '../raft/raft-types.js';
 import { encodeCommand } from './format/command.js';
 import { type MvccStore, openMvcc } from './state-machine.js';
+import { CommandKind } from './state-machine-types.js';
 import { HistoryWriter, stateAt } from './state-transfer.js';
-import { CommandKind } from './types.js';
 
 const KEYS = ['a', 'a/1', 'b', 'b\0', 'c', '\xff'];
 const ALL = { ...RangeRequest.empty(), key: Buffer.from([0]), rangeEnd: Buffer.from([0]) };

@@ -19,17 +19,17 @@
 import type { RoutingTable } from '../../proto/gen/routing.js';
 import type { Member } from '../../proto/gen/rpc.js';
 import { invariant } from '../errors.js';
-import { type ConfState, type Entry, EntryType, type NodeId } from '../raft/types.js';
+import { type ConfState, type Entry, EntryType, type NodeId } from '../raft/raft-types.js';
 import type { Logger } from '../runtime/ports.js';
-import type { StateReplacement, StateSnapshot } from '../storage/types.js';
+import type { StateReplacement, StateSnapshot } from '../storage/storage-types.js';
 import { DiskReadNeeded, Executor } from './apply/executor.js';
 import { decodeCommand } from './format/command.js';
 import { getConf } from './format/state-records.js';
 import { type MvccOptions, MvccReads } from './read/state-reader.js';
 import { Removal } from './state/history-compaction.js';
 import { loadTables } from './state/memory.js';
+import type { ApplyResult, Command, ExportedSnapshot, Outcome, RevisionEvents } from './state-machine-types.js';
 import { decodeChunk, exportChunks } from './state-transfer.js';
-import type { ApplyResult, Command, ExportedSnapshot, Outcome, RevisionEvents } from './types.js';
 
 /** An apply batch with more entries than this means that requests arrive faster than they are served. */
 const FEW_ENTRIES = 8;

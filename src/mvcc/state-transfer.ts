@@ -8,7 +8,7 @@ import type { UserTable } from '../../proto/gen/users.js';
 import { fromName, toName } from '../bytes.js';
 import { errors, invariant } from '../errors.js';
 import { limits } from '../limits.js';
-import type { GroupState, StateBatch, StateSnapshot } from '../storage/types.js';
+import type { GroupState, StateBatch, StateSnapshot } from '../storage/storage-types.js';
 import { batches, type Entry } from './format/feed.js';
 import { splitHistoryRecord } from './format/key-history.js';
 import {
@@ -31,11 +31,11 @@ import {
 } from './format/state-records.js';
 import { scanChanges } from './format/version-blocks.js';
 import { Versions } from './state/versions.js';
+import { type LeaseLife, type LeaseRecord, SUB_BY_KEY } from './state-machine-types.js';
 import { ATTACHED } from './tables/lease-table.js';
 import { putFirstLimits } from './tables/limit-table.js';
 import { putFirstTable } from './tables/routing-record.js';
 import { putFirstUsers } from './tables/user-table.js';
-import { type LeaseLife, type LeaseRecord, SUB_BY_KEY } from './types.js';
 
 // ---- snapshots for followers ----
 

@@ -28,7 +28,7 @@ import { Health } from '../server/health.js';
 import { type ListenerDeps, type Server, startServer } from '../server/server.js';
 import { minorOf, reportedBy } from '../version.js';
 import { watchMembership } from './cluster-membership.js';
-import { createServices } from './services.js';
+import { createServices } from './create-services.js';
 
 export type { NodeConfig } from '../config.js';
 

@@ -2,9 +2,9 @@
 
 import type { KeyMove } from '../../proto/gen/hexkeep.js';
 import { FIRST_PARTITION } from '../../proto/slots.js';
-import type { GroupHandle } from '../multiraft/types.js';
+import type { GroupHandle } from '../multiraft/group-handle.js';
 import { currentKeyMove } from '../placement/migration/key-move.js';
-import type { Router } from '../placement/types.js';
+import type { Router } from '../placement/routing/router-types.js';
 import type { Sources } from './sources.js';
 
 export function addPartitionMetrics(sources: Sources, router: Router): void {

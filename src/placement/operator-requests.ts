@@ -15,11 +15,11 @@ import {
 import { Placement, type PlacementInit } from '../../proto/gen/placement.js';
 import type { Caller } from '../../proto/gen/users.js';
 import { Code, errors } from '../errors.js';
-import { type GroupHandle, PeerMethod } from '../multiraft/types.js';
+import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
 import { callerIn, withCaller } from '../mvcc/apply/authorization.js';
-import { CommandKind } from '../mvcc/types.js';
+import { CommandKind } from '../mvcc/state-machine-types.js';
 import { membersOf, NO_CONF } from '../raft/conf-change.js';
-import type { ConfState, NodeId } from '../raft/types.js';
+import type { ConfState, NodeId } from '../raft/raft-types.js';
 import type { PartitionGroups } from './replicas/partition-groups.js';
 import type { PartitionStatusCache } from './replicas/partition-status.js';
 import type { PlacementDriver } from './replicas/placement-driver.js';

@@ -3,10 +3,10 @@
 // groups' configurations.
 
 import { limits } from '../limits.js';
+import { CommandKind } from '../mvcc/state-machine-types.js';
 import { encodeMemberChange, MemberAction } from '../mvcc/tables/member-table.js';
-import { CommandKind } from '../mvcc/types.js';
 import { membersOf } from '../raft/conf-change.js';
-import type { ConfState, NodeId } from '../raft/types.js';
+import type { ConfState, NodeId } from '../raft/raft-types.js';
 import type { Runtime, Timer } from '../runtime/ports.js';
 import { PlacementOperations } from './operator-requests.js';
 import { GroupCreator } from './replicas/group-creator.js';

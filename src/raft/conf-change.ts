@@ -1,7 +1,7 @@
 // Membership changes and their log entries (thesis chapter 4).
 
 import { invariant } from '../errors.js';
-import type { ConfChange, ConfState, NodeId } from './types.js';
+import type { ConfChange, ConfState, NodeId } from './raft-types.js';
 
 /** The configuration of a replica that has no state of its group yet. */
 export const NO_CONF: ConfState = { voters: [], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false };

@@ -3,7 +3,7 @@ import { firstOfThree } from '../../test/support/three-raft-members.js';
 import { encodeConfChange } from './conf-change.js';
 import { message } from './message.js';
 import { Raft } from './raft.js';
-import { type Entry, EntryType, type Message, MessageType } from './types.js';
+import { type Entry, EntryType, type Message, MessageType } from './raft-types.js';
 
 /** A follower of node 2 in term 1 that has a committed configuration change which it has not applied yet. */
 function follower() {

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { firstOfThree } from '../../test/support/three-raft-members.js';
 import { LeasedRaft } from './leased.js';
 import { message } from './message.js';
-import { EntryType, type Message, MessageType } from './types.js';
+import { EntryType, type Message, MessageType } from './raft-types.js';
 
 const HELD_MS = 100;
 const PROMISED_MS = 110;

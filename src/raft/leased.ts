@@ -16,7 +16,7 @@ import {
   type ProposeResult,
   type RaftConfig,
   type Ready,
-} from './types.js';
+} from './raft-types.js';
 
 export interface LeaseConfig {
   /** A monotonic clock that keeps running while the process is paused. */

@@ -1,7 +1,7 @@
 // The core's view of the log: the entries that the host stores, followed by a tail not yet handed to the host.
 
 import { invariant } from '../errors.js';
-import { type Entry, EntryType, type LogReader, type SnapshotMeta } from './types.js';
+import { type Entry, EntryType, type LogReader, type SnapshotMeta } from './raft-types.js';
 
 /** Chunk size for scanning entries. */
 const SCAN_BYTES = 1024 * 1024;

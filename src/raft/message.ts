@@ -1,6 +1,6 @@
 // Builds messages with their unused fields set to zero.
 
-import { type Message, type MessageType, NO_NODE, type NodeId } from './types.js';
+import { type Message, type MessageType, NO_NODE, type NodeId } from './raft-types.js';
 
 const NO_ENTRIES: Message['entries'] = [];
 

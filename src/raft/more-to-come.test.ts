@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { firstOfThree } from '../../test/support/three-raft-members.js';
 import { message } from './message.js';
 import { Raft } from './raft.js';
-import { type Entry, EntryType, type Message, MessageType } from './types.js';
+import { type Entry, EntryType, type Message, MessageType } from './raft-types.js';
 
 /** The leader of three voters in term 1. It always passes `moreToCome` to `ready`. */
 function leader() {

@@ -1,6 +1,6 @@
 // The leader's replication state for one follower.
 
-import type { NodeId, Progress } from './types.js';
+import type { NodeId, Progress } from './raft-types.js';
 
 /** Unacknowledged append messages: their last indexes and sizes, oldest first. */
 export class Inflights {

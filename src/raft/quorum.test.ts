@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { committedIndex, isQuorum, jointCommittedIndex, jointVoteOutcome, voteOutcome } from './quorum.js';
-import type { ConfState, NodeId } from './types.js';
+import type { ConfState, NodeId } from './raft-types.js';
 
 const INDEXES = 4;
 

@@ -1,6 +1,6 @@
 // Quorum calculations. A joint configuration needs a majority of both halves (thesis 4.3).
 
-import type { ConfState, NodeId } from './types.js';
+import type { ConfState, NodeId } from './raft-types.js';
 
 /**
  * Highest index that a majority of `voters` has reached. Infinity if there are no voters, so an empty half imposes no

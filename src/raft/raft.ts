@@ -6,8 +6,6 @@ import { changeConf, encodeConfChange, isJoint, keepsVoters, NO_CONF } from './c
 import { RaftLog } from './log.js';
 import { message } from './message.js';
 import { jointCommittedIndex, jointVoteOutcome } from './quorum.js';
-import { ReadRounds } from './read-index.js';
-import { COMMIT_ONLY, NEEDS_STATE, Outbox, Replication } from './replication.js';
 import {
   type ConfChange,
   type ConfState,
@@ -27,7 +25,9 @@ import {
   type Role,
   type SnapshotMeta,
   type SoftState,
-} from './types.js';
+} from './raft-types.js';
+import { ReadRounds } from './read-index.js';
+import { COMMIT_ONLY, NEEDS_STATE, Outbox, Replication } from './replication.js';
 
 export const createRaft = (config: RaftConfig): RaftCore => new Raft(config);
 

@@ -2,7 +2,7 @@
 // were sent. An acknowledgement of a later round also counts for earlier ones.
 
 import { isQuorum } from './quorum.js';
-import type { ConfState, NodeId, ReadState } from './types.js';
+import type { ConfState, NodeId, ReadState } from './raft-types.js';
 
 interface Round {
   readonly number: number;

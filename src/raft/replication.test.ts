@@ -3,8 +3,8 @@ import { MemoryLog } from '../../jepsen-lite/raft/memory-log.js';
 import { THREE } from '../../test/support/three-raft-members.js';
 import { RaftLog } from './log.js';
 import { message } from './message.js';
+import { EntryType, type Message, MessageType, type RaftConfig } from './raft-types.js';
 import { Replication } from './replication.js';
-import { EntryType, type Message, MessageType, type RaftConfig } from './types.js';
 
 const CONFIG = { id: 1n, electionTicks: 10, inflightAppendsMax: 1, inflightAppendBytesMax: 1_000, appendBytesMax: 1 };
 

@@ -14,7 +14,7 @@ import {
   type Progress,
   type RaftConfig,
   type ReadState,
-} from './types.js';
+} from './raft-types.js';
 
 /** `context` of an append that only carries the commit index. The follower responds only if it rejects the append. */
 export const COMMIT_ONLY = 1;

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { Turnstile } from './fair-queue.js';
+import { FairQueue } from './fair-queue.js';
 
-it('a turnstile bounds running work, serves the caller with least first, and skips cancelled work', async () => {
-  const turnstile = new Turnstile(2, 3);
+it('a queue bounds running work, serves the caller with least first, and skips cancelled work', async () => {
+  const queue = new FairQueue(2, 3);
   const callers = { a: {}, b: {} };
   const begun: string[] = [];
   const ends = new Map<string, () => void>();
@@ -13,7 +13,7 @@ it('a turnstile bounds running work, serves the caller with least first, and ski
       return new Promise((resolve) => ends.set(name, resolve));
     };
     const context = { onCancel: (fn: (byCaller: boolean) => void) => void cancels.set(name, fn) };
-    return turnstile.run(callers[name[0] as 'a' | 'b'], 1, context, work).catch(String);
+    return queue.run(callers[name[0] as 'a' | 'b'], 1, context, work).catch(String);
   };
   const end = async (name: string): Promise<void> => {
     ends.get(name)?.();

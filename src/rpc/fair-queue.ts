@@ -17,14 +17,14 @@ interface Lane {
  * Invariant: the running weights exceed the capacity only by one piece of work per caller. A caller with nothing running never
  * waits for others.
  */
-export class Turnstile {
+export class FairQueue {
   readonly #capacity: number;
   readonly #waitingMax: number;
   readonly #lanes = new Map<object, Lane>();
   readonly #blocked = new Set<Lane>();
   #running = 0;
   /** For work that can not make progress at present. */
-  #stalled: Turnstile | undefined;
+  #stalled: FairQueue | undefined;
 
   /** `waitingMax`: per caller. */
   constructor(capacity: number, waitingMax = Number.POSITIVE_INFINITY) {
@@ -77,7 +77,7 @@ export class Turnstile {
   }
 
   /**
-   * As `run`. If `isStalled` when its turn comes, the work moves to a second turnstile of the same capacity, where it does not
+   * As `run`. If `isStalled` when its turn comes, the work moves to a second queue of the same capacity, where it does not
    * block work that can make progress.
    */
   runOrDivert<T>(
@@ -90,7 +90,7 @@ export class Turnstile {
     return this.run(caller, weight, context, (leave) => {
       if (!isStalled()) return work(leave);
       leave();
-      this.#stalled ??= new Turnstile(this.#capacity, this.#waitingMax);
+      this.#stalled ??= new FairQueue(this.#capacity, this.#waitingMax);
       return this.#stalled.run(caller, weight, context, work);
     });
   }

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
+import { type GroupHandle, type LeaderHandler, type Leadership, PeerMethod } from '../multiraft/group-handle.js';
 import { SeenRevision } from '../multiraft/seen-revision.js';
 import { packNumbers, unpackNumbers } from '../multiraft/transport/wire.js';
-import { type GroupHandle, type LeaderHandler, type Leadership, PeerMethod } from '../multiraft/types.js';
 import { Numbering } from '../mvcc/tables/routing-record.js';
 import { realTimers } from '../runtime/real.js';
 import { Revisions, Sequencer } from './sequencer.js';

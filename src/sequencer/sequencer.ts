@@ -4,13 +4,13 @@
 import type { RoutingTable } from '../../proto/gen/routing.js';
 import { errors, invariant } from '../errors.js';
 import { limits } from '../limits.js';
+import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
 import { type LeaderTerm, WhileLeading } from '../multiraft/leadership/leader-term.js';
 import type { SeenRevision } from '../multiraft/seen-revision.js';
 import { packNumbers, unpackNumbers } from '../multiraft/transport/wire.js';
-import { type GroupHandle, PeerMethod } from '../multiraft/types.js';
+import { CommandKind } from '../mvcc/state-machine-types.js';
 import { Numbering } from '../mvcc/tables/routing-record.js';
-import { CommandKind } from '../mvcc/types.js';
-import { NO_NODE } from '../raft/types.js';
+import { NO_NODE } from '../raft/raft-types.js';
 import type { Timers } from '../runtime/ports.js';
 import { sleep } from '../runtime/sleep.js';
 

@@ -7,7 +7,7 @@ import { Code, type ErrorKind, errors, statusOfError } from '../errors.js';
 import type { NodeServices } from '../kv/node-services.js';
 import { type Inspection, isUnrestrictedOwner } from '../lease/lease-permissions.js';
 import { limits } from '../limits.js';
-import type { LeaseOwner } from '../mvcc/types.js';
+import type { LeaseOwner } from '../mvcc/state-machine-types.js';
 import { type Answer, type CallContext, LongMessage, type UnaryHandler, type UnaryResult } from '../rpc/handlers.js';
 import type { Caller } from './caller.js';
 import type { LeaseUse, MethodInfo } from './method-info.js';

@@ -4,9 +4,9 @@
 import { errors } from '../errors.js';
 import type { NodeServices } from '../kv/node-services.js';
 import { limits } from '../limits.js';
-import type { GroupHandle } from '../multiraft/types.js';
+import type { GroupHandle } from '../multiraft/group-handle.js';
 import { corruptionStopsWrites, hasCorruptAlarm } from '../mvcc/apply/corrupt-alarm.js';
-import { NO_NODE } from '../raft/types.js';
+import { NO_NODE } from '../raft/raft-types.js';
 import { within } from '../runtime/within.js';
 
 /** Why a linearizable read would fail. */

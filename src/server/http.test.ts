@@ -3,7 +3,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { AlarmRequest, PutRequest } from '../../proto/gen/rpc.js';
 import { FakeNode, MEMBER } from '../../test/fakes/node.js';
 import { errors } from '../errors.js';
-import { CommandKind } from '../mvcc/types.js';
+import { CommandKind } from '../mvcc/state-machine-types.js';
 import { createMetrics, type Metrics } from '../observability/metrics.js';
 import type { HttpRoutes } from '../rpc/handlers.js';
 import { createApi } from './api.js';

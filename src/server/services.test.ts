@@ -6,7 +6,7 @@ import { CLUSTER, FakeNode, MEMBER } from '../../test/fakes/node.js';
 import { SNAPSHOT_MAGIC } from '../backup/snapshot-file.js';
 import { Code, errors } from '../errors.js';
 import { limits } from '../limits.js';
-import { CommandKind } from '../mvcc/types.js';
+import { CommandKind } from '../mvcc/state-machine-types.js';
 import { createApi } from './api.js';
 import { createMethods } from './methods.js';
 

@@ -1,6 +1,6 @@
 // Helpers for handlers: cancellation, backpressure, and tracking of pending responses.
 
-import type { CallerSignal } from '../coordination/services.js';
+import type { CallerSignal } from '../coordination/dependencies.js';
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
 import type { CallContext, ClientStream, ServerStream } from '../rpc/handlers.js';

@@ -3,7 +3,7 @@
 // copy, and the disk may still hold the entries that they replace. The leader's limit on uncommitted entries bounds
 // their size.
 
-import type { Entry } from '../raft/types.js';
+import type { Entry } from '../raft/raft-types.js';
 
 const ENTRY_OVERHEAD_BYTES = 64;
 

@@ -1,13 +1,13 @@
 // The Raft log of one group. Reads include submitted writes that are not on disk yet.
 
 import { CorruptionError, DAMAGE_REMEDY, invariant } from '../errors.js';
-import type { Entry, HardState } from '../raft/types.js';
-import { NO_NODE } from '../raft/types.js';
+import type { Entry, HardState } from '../raft/raft-types.js';
+import { NO_NODE } from '../raft/raft-types.js';
 import { type EntryCache, GroupEntries } from './entry-cache.js';
 import type { LogLocations } from './log-index.js';
 import { entriesIn, RecordKind, type RecordWriter } from './log-records.js';
+import type { GroupLog, LogPoint, LogWrite } from './storage-types.js';
 import type { Terms } from './terms.js';
-import type { GroupLog, LogPoint, LogWrite } from './types.js';
 
 const NO_SNAPSHOT: LogPoint = {
   index: 0,

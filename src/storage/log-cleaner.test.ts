@@ -7,10 +7,10 @@ import { SimWorld } from '../../jepsen-lite/runtime/sim-world.js';
 import { EncryptedDisk } from '../disk/encryption/encrypted-disk.js';
 import { type DataKeys, Sealer } from '../disk/encryption/sealer.js';
 import type { SegmentFile } from '../disk/wal/segments.js';
-import type { Entry, HardState } from '../raft/types.js';
+import type { Entry, HardState } from '../raft/raft-types.js';
 import type { DiskLog, Timers } from '../runtime/ports.js';
 import { type LogStore, openLogStore } from './shared-log.js';
-import type { GroupLog } from './types.js';
+import type { GroupLog } from './storage-types.js';
 
 const GROUPS = 12;
 const ENTRY_BYTES = 200;

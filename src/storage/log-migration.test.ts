@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { SimDisk } from '../../jepsen-lite/runtime/sim-disk.js';
 import { SimWorld } from '../../jepsen-lite/runtime/sim-world.js';
-import type { Entry } from '../raft/types.js';
+import type { Entry } from '../raft/raft-types.js';
 import { giveBack } from './log-migration.js';
 import {
   encodeEntry,
@@ -12,7 +12,7 @@ import {
   snapshotKey,
 } from './record-checksums.js';
 import { type LogStore, openLogStore } from './shared-log.js';
-import type { GroupLog, LogPoint } from './types.js';
+import type { GroupLog, LogPoint } from './storage-types.js';
 
 const STEP_MS = 0.25;
 const GROUPS = [0, 1, 70_000];

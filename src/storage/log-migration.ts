@@ -10,7 +10,7 @@
 // | `left` | the LevelDB: the log was converted back |
 
 import { CorruptionError, DAMAGE_REMEDY } from '../errors.js';
-import type { Entry } from '../raft/types.js';
+import type { Entry } from '../raft/raft-types.js';
 import type { Disk, DiskLog, OrderedStore } from '../runtime/ports.js';
 import { checkStored, type SharedLog } from './group-log.js';
 import { Owner, RecordKind, RecordWriter } from './log-records.js';
@@ -26,8 +26,8 @@ import {
   kindOfKey,
   snapshotKey,
 } from './record-checksums.js';
+import type { GroupLog } from './storage-types.js';
 import type { StoredGroups } from './stored-groups.js';
-import type { GroupLog } from './types.js';
 
 const RECORDS = 1_000;
 const BATCH_BYTES = 1024 * 1024;

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { Entry } from '../raft/types.js';
+import type { Entry } from '../raft/raft-types.js';
 import { entriesIn, RecordKind, RecordWriter } from './log-records.js';
 
 it('does not return entries that a later record of the same batch has replaced', () => {

@@ -6,9 +6,9 @@
 // | 1 | group |
 // | 5 | length of the body, which starts at offset 9 |
 
-import type { Entry, EntryType, HardState } from '../raft/types.js';
+import type { Entry, EntryType, HardState } from '../raft/raft-types.js';
 import { fromPointText, toPointText } from './point-text.js';
-import type { LogPoint } from './types.js';
+import type { LogPoint } from './storage-types.js';
 
 export const RecordKind = {
   /** Consecutive entries of one term. They replace all existing entries from their first index on. */

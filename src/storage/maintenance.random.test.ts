@@ -17,7 +17,7 @@ import type { Disk, Random } from '../runtime/ports.js';
 import { SerialQueue } from '../runtime/serial.js';
 import { pause } from '../timer.js';
 import { StateStore } from './shared-state.js';
-import type { GroupState, StateReplacement } from './types.js';
+import type { GroupState, StateReplacement } from './storage-types.js';
 
 const SEEDS = Number(process.env['HEXKEEP_MAINTENANCE_SEEDS'] ?? 8);
 const LIVES = 3;

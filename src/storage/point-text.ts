@@ -1,7 +1,7 @@
 // Encodes a log's snapshot point as JSON text. All log formats use this encoding.
 
-import type { ConfState } from '../raft/types.js';
-import type { LogPoint } from './types.js';
+import type { ConfState } from '../raft/raft-types.js';
+import type { LogPoint } from './storage-types.js';
 
 const toText = (ids: readonly bigint[]): string[] => ids.map(String);
 const fromText = (ids: readonly string[]): bigint[] => ids.map(BigInt);

@@ -6,9 +6,9 @@
 
 import { crc32 } from 'node:zlib';
 import { CorruptionError, DAMAGE_REMEDY } from '../errors.js';
-import type { Entry, EntryType, HardState } from '../raft/types.js';
+import type { Entry, EntryType, HardState } from '../raft/raft-types.js';
 import { fromPointText, toPointText } from './point-text.js';
-import type { LogPoint } from './types.js';
+import type { LogPoint } from './storage-types.js';
 
 const HARD_STATE = 0;
 const SNAPSHOT = 1;

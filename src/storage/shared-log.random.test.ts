@@ -4,9 +4,9 @@
 import { expect, it } from 'vitest';
 import { SimDisk } from '../../jepsen-lite/runtime/sim-disk.js';
 import { SimWorld } from '../../jepsen-lite/runtime/sim-world.js';
-import type { Entry, HardState } from '../raft/types.js';
+import type { Entry, HardState } from '../raft/raft-types.js';
 import { type LogStore, openLogStore } from './shared-log.js';
-import type { GroupLog, LogPoint } from './types.js';
+import type { GroupLog, LogPoint } from './storage-types.js';
 
 const confState = { voters: [1n], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false };
 const RECENT_BYTES_MAX = 2_000;

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { SimDisk } from '../../jepsen-lite/runtime/sim-disk.js';
 import { SimWorld } from '../../jepsen-lite/runtime/sim-world.js';
-import type { Entry } from '../raft/types.js';
+import type { Entry } from '../raft/raft-types.js';
 import { type LogStore, openLogStore } from './shared-log.js';
-import type { GroupLog } from './types.js';
+import type { GroupLog } from './storage-types.js';
 
 const entry = (index: number, term: number, text = `e${index}.${term}`): Entry => ({
   index,

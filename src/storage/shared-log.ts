@@ -11,8 +11,8 @@ import { type Fill, StoredGroupLog } from './group-log.js';
 import { LogCleaner } from './log-cleaner.js';
 import { takeOver } from './log-migration.js';
 import { Owner, RecordWriter } from './log-records.js';
+import type { GroupLog } from './storage-types.js';
 import { StoredGroups } from './stored-groups.js';
-import type { GroupLog } from './types.js';
 
 /** A batch of this size accepts no more writes, because reading one entry reads its whole batch. */
 const BATCH_BYTES = 1024 * 1024;

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { SimDisk } from '../../jepsen-lite/runtime/sim-disk.js';
 import { SimWorld } from '../../jepsen-lite/runtime/sim-world.js';
 import { openStateStore, type StateStore } from './shared-state.js';
-import type { GroupState } from './types.js';
+import type { GroupState } from './storage-types.js';
 
 const b = (text: string): Buffer => Buffer.from(text);
 

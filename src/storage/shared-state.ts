@@ -7,7 +7,7 @@ import { asBuffer } from '../bytes.js';
 import { CorruptionError, DAMAGE_REMEDY, invariant } from '../errors.js';
 import type { KeyRange, OrderedStore, Runtime, StoreBatch, StoreIterator, StoreSnapshot } from '../runtime/ports.js';
 import { SerialQueue } from '../runtime/serial.js';
-import type { GroupState, StateBatch, StateReplacement, StateSnapshot } from './types.js';
+import type { GroupState, StateBatch, StateReplacement, StateSnapshot } from './storage-types.js';
 
 const STATE_CACHE_BYTES = 64 * 1024 * 1024;
 const STATE_WRITE_BUFFER_BYTES = 16 * 1024 * 1024;

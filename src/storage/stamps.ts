@@ -150,7 +150,12 @@ export class Stamps {
     } catch {
       // Invalid JSON is reported below, like a missing field.
     }
-    throw new CorruptionError(shown, 0, 'not a readable stamp', DAMAGE_REMEDY);
+    throw new CorruptionError(
+      shown,
+      0,
+      'this file records which member owns the folder, but its contents are invalid',
+      DAMAGE_REMEDY,
+    );
   }
 
   async #hasApplied(disk: Disk): Promise<boolean> {

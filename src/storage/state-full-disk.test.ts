@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { SimDisk } from '../../jepsen-lite/runtime/sim-disk.js';
 import { SimWorld } from '../../jepsen-lite/runtime/sim-world.js';
 import { openStateStore } from './shared-state.js';
-import type { GroupState } from './types.js';
+import type { GroupState } from './storage-types.js';
 
 const KEY = Buffer.from('a');
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { TxnExecute } from '../../proto/gen/txn.js';
+import { CommandKind } from '../mvcc/state-machine-types.js';
 import { IdempotencyTable } from '../mvcc/tables/idempotency-table.js';
-import { CommandKind } from '../mvcc/types.js';
 import { Attempts } from './waiting-txns.js';
 
 const OTHERS = 'already used for a different write';

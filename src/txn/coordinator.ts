@@ -19,15 +19,15 @@ import {
 } from '../../proto/gen/txn.js';
 import { errors, invariant } from '../errors.js';
 import { limits } from '../limits.js';
+import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
 import { type LeaderTerm, WhileLeading } from '../multiraft/leadership/leader-term.js';
 import { ReplicaView } from '../multiraft/remote/replica-view.js';
-import { type GroupHandle, PeerMethod } from '../multiraft/types.js';
 import { spansOf } from '../mvcc/eval/request-checks.js';
 import { decodeLeaseIncarnations, encodeLeaseIncarnations } from '../mvcc/format/command.js';
+import { CommandKind } from '../mvcc/state-machine-types.js';
 import { nameIn, txnId } from '../mvcc/tables/txn-table.js';
-import { CommandKind } from '../mvcc/types.js';
 import type { PageOutcome, PagePlan } from '../placement/migration/key-move.js';
-import type { Router, Routes } from '../placement/types.js';
+import type { Router, Routes } from '../placement/routing/router-types.js';
 import { within } from '../runtime/within.js';
 import type { Revisions } from '../sequencer/sequencer.js';
 import type { Decided, WaitingTxn, Work } from './batch-types.js';

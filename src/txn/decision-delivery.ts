@@ -4,10 +4,10 @@
 
 import { type TxnDecision, TxnName, TxnOutcome, type TxnPart, TxnState } from '../../proto/gen/txn.js';
 import { limits } from '../limits.js';
+import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
 import type { LeaderTerm } from '../multiraft/leadership/leader-term.js';
-import { type GroupHandle, PeerMethod } from '../multiraft/types.js';
+import { CommandKind } from '../mvcc/state-machine-types.js';
 import { nameIn, txnId } from '../mvcc/tables/txn-table.js';
-import { CommandKind } from '../mvcc/types.js';
 import { sleep } from '../runtime/sleep.js';
 import { type TxnGroup, type TxnRuntime, UNTIL_LEADERSHIP_ENDS } from './participant.js';
 

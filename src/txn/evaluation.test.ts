@@ -10,8 +10,8 @@ import { RpcError } from '../errors.js';
 import { checkTxn } from '../mvcc/eval/request-checks.js';
 import { encodeCommand, stamp } from '../mvcc/format/command.js';
 import { type MvccStore, openMvcc } from '../mvcc/state-machine.js';
-import { type ApplyResult, CommandKind, type MvccEvent } from '../mvcc/types.js';
-import { EntryType } from '../raft/types.js';
+import { type ApplyResult, CommandKind, type MvccEvent } from '../mvcc/state-machine-types.js';
+import { EntryType } from '../raft/raft-types.js';
 import { type Evaluated, Evaluation, type PartitionState, type Partitions } from './evaluation.js';
 
 const SELF = 1n;

@@ -15,18 +15,18 @@ import {
 import { fromName, toName } from '../bytes.js';
 import { errors, invariant, RpcError } from '../errors.js';
 import { limits } from '../limits.js';
+import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
 import type { ReplicaView } from '../multiraft/remote/replica-view.js';
-import { type GroupHandle, PeerMethod } from '../multiraft/types.js';
 import { evaluateTxn, finish } from '../mvcc/eval/evaluate.js';
 import { leasesOfPut, putsOf, spansOf } from '../mvcc/eval/request-checks.js';
 import { type BaseState, type Scan, WriteTxn } from '../mvcc/eval/write-txn.js';
 import type { Current } from '../mvcc/format/state-records.js';
 import type { MvccStore } from '../mvcc/state-machine.js';
+import { CommandKind } from '../mvcc/state-machine-types.js';
 import { IdempotencyTable, type IdempotencyTableView } from '../mvcc/tables/idempotency-table.js';
 import { nameIn } from '../mvcc/tables/txn-table.js';
-import { CommandKind } from '../mvcc/types.js';
 import { groupsOf } from '../placement/routing/router.js';
-import type { Routes } from '../placement/types.js';
+import type { Routes } from '../placement/routing/router-types.js';
 import type { WaitingTxn } from './batch-types.js';
 
 export interface PartitionState {

@@ -3,11 +3,11 @@ import { OnceWrite } from '../../proto/gen/answers.js';
 import { LeaseGrantRequest, PutRequest, TxnRequest } from '../../proto/gen/rpc.js';
 import { TxnFrozen, TxnName } from '../../proto/gen/txn.js';
 import { MemoryState } from '../../test/fakes/memory-state.js';
-import type { PeerMethod } from '../multiraft/types.js';
+import type { PeerMethod } from '../multiraft/group-handle.js';
 import { encodeCommand, stamp } from '../mvcc/format/command.js';
 import { openMvcc } from '../mvcc/state-machine.js';
-import { CommandKind } from '../mvcc/types.js';
-import { EntryType } from '../raft/types.js';
+import { CommandKind } from '../mvcc/state-machine-types.js';
+import { EntryType } from '../raft/raft-types.js';
 import { Evaluation, freezeStates, type Partitions, readFrozen } from './evaluation.js';
 import type { TxnGroup } from './participant.js';
 

@@ -15,9 +15,9 @@ import { MovingCluster, PARTITIONS } from '../../test/fakes/moving-cluster.js';
 import { track } from '../../test/fakes/txn-cluster.js';
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
-import { PeerMethod } from '../multiraft/types.js';
+import { PeerMethod } from '../multiraft/group-handle.js';
 import { encodeLeaseIncarnations } from '../mvcc/format/command.js';
-import { CommandKind } from '../mvcc/types.js';
+import { CommandKind } from '../mvcc/state-machine-types.js';
 import { parseRule } from '../placement/routing/routing-rules.js';
 
 const bytes = (text: string): Buffer => Buffer.from(text);

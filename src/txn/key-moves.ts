@@ -16,7 +16,7 @@ import {
 import { SYSTEM_GROUP } from '../../proto/slots.js';
 import { errors, invariant } from '../errors.js';
 import { limits } from '../limits.js';
-import { type GroupHandle, PeerMethod } from '../multiraft/types.js';
+import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
 import { checkStamp, isSameTable, stampForLog } from '../mvcc/tables/routing-stamp.js';
 import {
   type PageOutcome,
@@ -162,7 +162,7 @@ export class KeyMoves {
     return TxnMoving.decode(await call);
   }
 
-  /** Builds the page's decision. I1: the partitions are prepared, so they do not change meanwhile. */
+  /** Builds the transaction that moves the next page of keys. Its partitions are locked meanwhile (rule I1). */
   async #move(
     groups: readonly number[],
     plan: PagePlan,

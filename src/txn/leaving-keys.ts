@@ -9,13 +9,13 @@ import { type TxnLeavingInit, TxnMove, type TxnMovingInit } from '../../proto/ge
 import { fromName, toName } from '../bytes.js';
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
-import type { GroupHandle } from '../multiraft/types.js';
+import type { GroupHandle } from '../multiraft/group-handle.js';
 import { spansOf } from '../mvcc/eval/request-checks.js';
 import { rangeContains } from '../mvcc/format/key-range.js';
+import { CommandKind, type MvccEvent, type RevisionEvents } from '../mvcc/state-machine-types.js';
 import type { IdempotencyRecordPage } from '../mvcc/tables/idempotency-table.js';
 import { stampOf } from '../mvcc/tables/routing-stamp.js';
 import { nameIn } from '../mvcc/tables/txn-table.js';
-import { CommandKind, type MvccEvent, type RevisionEvents } from '../mvcc/types.js';
 import { type KeyRange, rangesToMove, sourcePartitions } from '../placement/migration/key-move.js';
 import { RoutingView } from '../placement/routing/routing-view.js';
 import type { Timers } from '../runtime/ports.js';

@@ -7,7 +7,7 @@ import type { RoutingTable } from '../../proto/gen/routing.js';
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
 import type { Span } from '../mvcc/eval/request-checks.js';
-import type { Routes } from '../placement/types.js';
+import type { Routes } from '../placement/routing/router-types.js';
 import type { Clock } from '../runtime/ports.js';
 
 /**

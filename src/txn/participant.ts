@@ -13,12 +13,12 @@ import {
 } from '../../proto/gen/txn.js';
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
+import { type GroupHandle, type OpenWork, PeerMethod } from '../multiraft/group-handle.js';
 import { type LeaderTerm, WhileLeading } from '../multiraft/leadership/leader-term.js';
 import { atLeader } from '../multiraft/remote/replica-view.js';
 import type { RevisionAssigner } from '../multiraft/replica/revision-assigner.js';
-import { type GroupHandle, type OpenWork, PeerMethod } from '../multiraft/types.js';
+import { CommandKind } from '../mvcc/state-machine-types.js';
 import { nameIn, txnId } from '../mvcc/tables/txn-table.js';
-import { CommandKind } from '../mvcc/types.js';
 import type { Runtime, Timer, Timers } from '../runtime/ports.js';
 import { readFrozen } from './evaluation.js';
 import { LeavingKeys } from './leaving-keys.js';

@@ -5,13 +5,13 @@ import { here } from '../../test/fakes/here.js';
 import { MemoryState } from '../../test/fakes/memory-state.js';
 import { turn } from '../../test/fakes/scheduler.js';
 import { errors } from '../errors.js';
+import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
 import { ClosedRevisionTracker } from '../multiraft/replica/closed-revision.js';
 import { packNumbers } from '../multiraft/transport/wire.js';
-import { type GroupHandle, PeerMethod } from '../multiraft/types.js';
 import { encodeCommand, stamp } from '../mvcc/format/command.js';
 import { type MvccStore, openMvcc } from '../mvcc/state-machine.js';
-import { CommandKind } from '../mvcc/types.js';
-import { EntryType } from '../raft/types.js';
+import { CommandKind } from '../mvcc/state-machine-types.js';
+import { EntryType } from '../raft/raft-types.js';
 import {
   type CurrentRevision,
   LINEARIZABLE,

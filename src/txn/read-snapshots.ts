@@ -5,7 +5,7 @@ import type { KeyValue } from '../../proto/gen/kv.js';
 import { RangeRequest, type RangeResponse, SortOrder, SortTarget } from '../../proto/gen/rpc.js';
 import { Code, errors, invariant, RpcError } from '../errors.js';
 import { limits } from '../limits.js';
-import type { GroupHandle } from '../multiraft/types.js';
+import type { GroupHandle } from '../multiraft/group-handle.js';
 import { fetchesAll, shapeRange } from '../mvcc/eval/range-response.js';
 import type { Clock } from '../runtime/ports.js';
 import type { Revisions } from '../sequencer/sequencer.js';

@@ -6,8 +6,8 @@ import { OnceWrite } from '../../proto/gen/answers.js';
 import { PutRequest } from '../../proto/gen/rpc.js';
 import { TxnMoving } from '../../proto/gen/txn.js';
 import { MovingCluster } from '../../test/fakes/moving-cluster.js';
-import { PeerMethod } from '../multiraft/types.js';
-import { CommandKind } from '../mvcc/types.js';
+import { PeerMethod } from '../multiraft/group-handle.js';
+import { CommandKind } from '../mvcc/state-machine-types.js';
 
 it('a new partition leader also sends the idempotency records before the position that its predecessor reported', async () => {
   const cluster = await MovingCluster.start();

@@ -6,9 +6,9 @@ import { TxnDecision } from '../../proto/gen/txn.js';
 import { MovingCluster } from '../../test/fakes/moving-cluster.js';
 import { track } from '../../test/fakes/txn-cluster.js';
 import { errors } from '../errors.js';
-import { PeerMethod } from '../multiraft/types.js';
+import { PeerMethod } from '../multiraft/group-handle.js';
+import { CommandKind } from '../mvcc/state-machine-types.js';
 import { encodeIncarnation } from '../mvcc/tables/member-table.js';
-import { CommandKind } from '../mvcc/types.js';
 
 const STALE = errors.stalePlan().message;
 const LONG_MS = 60_000;

@@ -6,7 +6,7 @@ import { TxnDecision } from '../../proto/gen/txn.js';
 import { TxnCluster } from '../../test/fakes/txn-cluster.js';
 import { limits } from '../limits.js';
 import { decodeCommand, decodeLeaseIncarnations, encodeLeaseIncarnations } from '../mvcc/format/command.js';
-import { CommandKind } from '../mvcc/types.js';
+import { CommandKind } from '../mvcc/state-machine-types.js';
 
 let cluster: TxnCluster;
 const start = async (): Promise<TxnCluster> => {

@@ -13,9 +13,9 @@ import { TxnOutcome, TxnPrepare, TxnQuery, TxnState } from '../../proto/gen/txn.
 import { PLENTY_MS, TxnCluster, track } from '../../test/fakes/txn-cluster.js';
 import type { FakeTxnGroup } from '../../test/fakes/txn-group.js';
 import { limits } from '../limits.js';
-import { PeerMethod } from '../multiraft/types.js';
+import { PeerMethod } from '../multiraft/group-handle.js';
 import { encodeLeaseIncarnations } from '../mvcc/format/command.js';
-import { CommandKind, SUB_BY_KEY } from '../mvcc/types.js';
+import { CommandKind, SUB_BY_KEY } from '../mvcc/state-machine-types.js';
 
 let cluster: TxnCluster;
 const start = async (): Promise<TxnCluster> => {

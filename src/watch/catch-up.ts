@@ -10,7 +10,7 @@
 import { toName } from '../bytes.js';
 import { Code, RpcError } from '../errors.js';
 import { limits } from '../limits.js';
-import type { RevisionEvents } from '../mvcc/types.js';
+import type { RevisionEvents } from '../mvcc/state-machine-types.js';
 import type { Runtime } from '../runtime/ports.js';
 import type { Feed, Receiver, Watcher, WatcherIndex } from './watcher.js';
 

@@ -1,6 +1,6 @@
 // The interface between a feed and the source of its events. See source.ts for the implementations.
 
-import type { RevisionEvents } from '../mvcc/types.js';
+import type { RevisionEvents } from '../mvcc/state-machine-types.js';
 
 /** Receives a source's notifications. */
 export interface SourceListener {

@@ -7,7 +7,7 @@
 
 import { toName } from '../bytes.js';
 import { invariant } from '../errors.js';
-import type { RevisionEvents } from '../mvcc/types.js';
+import type { RevisionEvents } from '../mvcc/state-machine-types.js';
 import type { Runtime } from '../runtime/ports.js';
 import { CatchUp } from './catch-up.js';
 import type { FeedSource } from './feed-source.js';

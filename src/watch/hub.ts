@@ -2,10 +2,10 @@
 
 import { errors, invariant } from '../errors.js';
 import { limits } from '../limits.js';
-import type { GroupHandle } from '../multiraft/types.js';
+import type { GroupHandle } from '../multiraft/group-handle.js';
 import { watchSpan } from '../mvcc/format/key-range.js';
-import type { MvccEvent } from '../mvcc/types.js';
-import type { Router } from '../placement/types.js';
+import type { MvccEvent } from '../mvcc/state-machine-types.js';
+import type { Router } from '../placement/routing/router-types.js';
 import type { Runtime, Timer } from '../runtime/ports.js';
 import type { FeedSource } from './feed-source.js';
 import { GroupFeed } from './group-feed.js';

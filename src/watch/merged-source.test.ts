@@ -2,7 +2,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { type FakePartition, FakePartitions } from '../../test/fakes/partitions.js';
 import { WatchClient } from '../../test/fakes/watch-client.js';
 import { limits } from '../limits.js';
-import type { MvccEvent } from '../mvcc/types.js';
+import type { MvccEvent } from '../mvcc/state-machine-types.js';
 import type { FeedSource, SourceListener } from './feed-source.js';
 import { createWatchHub, type WatchHub } from './hub.js';
 import { MergedSource } from './merged-source.js';

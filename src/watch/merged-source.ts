@@ -13,7 +13,7 @@
 import { invariant } from '../errors.js';
 import { limits } from '../limits.js';
 import { weightOfAll } from '../mvcc/read/history.js';
-import { byPlace, type MvccEvent, type RevisionEvents } from '../mvcc/types.js';
+import { byPlace, type MvccEvent, type RevisionEvents } from '../mvcc/state-machine-types.js';
 import type { Timers } from '../runtime/ports.js';
 import type { FeedSource, SourceListener } from './feed-source.js';
 import { mvccEventBytes } from './response.js';

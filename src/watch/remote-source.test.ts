@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { Followed, type FollowedInit } from '../../proto/gen/remote.js';
 import { Scheduler } from '../../test/fakes/scheduler.js';
-import type { GroupHandle } from '../multiraft/types.js';
+import type { GroupHandle } from '../multiraft/group-handle.js';
 import { RemoteSource } from './remote-source.js';
 
 it('H4: does not advance while the leader has routing rules that this node does not know', async () => {

@@ -3,9 +3,9 @@
 import { Follow, Followed } from '../../proto/gen/remote.js';
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
+import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
 import { eventsOf, historyAtLeader } from '../multiraft/remote/replica-reader.js';
-import { type GroupHandle, PeerMethod } from '../multiraft/types.js';
-import type { RevisionEvents } from '../mvcc/types.js';
+import type { RevisionEvents } from '../mvcc/state-machine-types.js';
 import type { Random, Timers } from '../runtime/ports.js';
 import { sleep } from '../runtime/sleep.js';
 import type { FeedSource, SourceListener } from './feed-source.js';

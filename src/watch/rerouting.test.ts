@@ -5,7 +5,7 @@ import { type FakePartition, FakePartitions } from '../../test/fakes/partitions.
 import { seeded } from '../../test/fakes/scheduler.js';
 import { WatchClient } from '../../test/fakes/watch-client.js';
 import { limits } from '../limits.js';
-import type { Routes } from '../placement/types.js';
+import type { Routes } from '../placement/routing/router-types.js';
 import { createWatchHub, type WatchHub } from './hub.js';
 
 /** A cluster in which the test decides which partitions hold the watched range. */

@@ -7,7 +7,7 @@
 
 import { limits } from '../limits.js';
 import { rangeOf } from '../mvcc/format/key-range.js';
-import type { Routes } from '../placement/types.js';
+import type { Routes } from '../placement/routing/router-types.js';
 import type { Timer, Timers } from '../runtime/ports.js';
 import type { Feed, Watcher } from './watcher.js';
 

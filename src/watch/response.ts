@@ -3,7 +3,7 @@
 import type { KeyValue } from '../../proto/gen/kv.js';
 import { type Event, EventType } from '../../proto/gen/kv.js';
 import type { WatchResponse } from '../../proto/gen/rpc.js';
-import type { MvccEvent } from '../mvcc/types.js';
+import type { MvccEvent } from '../mvcc/state-machine-types.js';
 
 /** Upper bound on the tags, lengths and numeric fields of one key-value. */
 const KEY_VALUE_OVERHEAD_BYTES = 64;

@@ -2,8 +2,8 @@
 // partitions merged (merged-source.ts).
 
 import { limits } from '../limits.js';
-import type { GroupHandle } from '../multiraft/types.js';
-import type { RevisionEvents } from '../mvcc/types.js';
+import type { GroupHandle } from '../multiraft/group-handle.js';
+import type { RevisionEvents } from '../mvcc/state-machine-types.js';
 import type { Timer, Timers } from '../runtime/ports.js';
 import type { FeedSource, SourceListener } from './feed-source.js';
 import { RemoteSource, type RemoteSourceOptions } from './remote-source.js';

@@ -6,7 +6,7 @@ import { FilterType, type WatchCreateRequest, type WatchRequest, type WatchRespo
 import { errors, invariant, type RpcError } from '../errors.js';
 import { limits } from '../limits.js';
 import { watchSpan } from '../mvcc/format/key-range.js';
-import type { MvccEvent } from '../mvcc/types.js';
+import type { MvccEvent } from '../mvcc/state-machine-types.js';
 import type { MemoryHold } from '../rpc/memory-budget.js';
 import { eventBytes, fragments, response, toWireEvent } from './response.js';
 import { type Feed, type Receiver, Watcher } from './watcher.js';

@@ -2,7 +2,7 @@
 
 import { invariant } from '../errors.js';
 import type { KeySpan } from '../mvcc/format/key-range.js';
-import type { MvccEvent } from '../mvcc/types.js';
+import type { MvccEvent } from '../mvcc/state-machine-types.js';
 import type { FeedSource } from './feed-source.js';
 import { RangeTree } from './range-tree.js';
 

@@ -2,12 +2,12 @@
 // leader. A member knows only the leader it was last notified of, so a deposed leader may still think that it leads.
 
 import { errors } from '../../src/errors.js';
+import type { GroupHandle, LeaderHandler, Leadership, PeerMethod } from '../../src/multiraft/group-handle.js';
 import { ClosedRevisionTracker } from '../../src/multiraft/replica/closed-revision.js';
-import type { GroupHandle, LeaderHandler, Leadership, PeerMethod } from '../../src/multiraft/types.js';
 import type { MvccStore } from '../../src/mvcc/state-machine.js';
-import type { ApplyResult, CommandKind } from '../../src/mvcc/types.js';
-import type { Router } from '../../src/placement/types.js';
-import type { RaftStatus } from '../../src/raft/types.js';
+import type { ApplyResult, CommandKind } from '../../src/mvcc/state-machine-types.js';
+import type { Router } from '../../src/placement/routing/router-types.js';
+import type { RaftStatus } from '../../src/raft/raft-types.js';
 import { here } from './here.js';
 import { fakeRouter } from './router.js';
 import { type ManualHost, Scheduler } from './scheduler.js';

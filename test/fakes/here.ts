@@ -1,7 +1,7 @@
 // Completes a fake group handle whose replica stays on this node permanently.
 
+import type { GroupHandle } from '../../src/multiraft/group-handle.js';
 import { ReplicaReader } from '../../src/multiraft/remote/replica-reader.js';
-import type { GroupHandle } from '../../src/multiraft/types.js';
 
 export function here(group: Omit<GroupHandle, 'isHere' | 'reader' | 'onMoved'>): GroupHandle {
   const whole = group as { -readonly [K in keyof GroupHandle]: GroupHandle[K] };

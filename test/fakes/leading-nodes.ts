@@ -5,7 +5,7 @@ import { seeded } from '../../jepsen-lite/raft/cluster.js';
 import { Beat } from '../../proto/gen/peer.js';
 import { type BalancedGroup, LeaderBalancer } from '../../src/multiraft/leadership/leader-balancer.js';
 import { Liveness } from '../../src/multiraft/quiescence/liveness.js';
-import { NO_NODE, type NodeId, type Progress, type RaftStatus } from '../../src/raft/types.js';
+import { NO_NODE, type NodeId, type Progress, type RaftStatus } from '../../src/raft/raft-types.js';
 
 export const BEATS_PER_ELECTION = 10;
 const TICKS_PER_BEAT = 4;

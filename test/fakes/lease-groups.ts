@@ -1,8 +1,8 @@
 // Several groups without Raft on the same nodes. A key belongs to the group whose number it starts with; a lease
 // belongs to the group given by its ID modulo the number of groups.
 
-import type { GroupHandle } from '../../src/multiraft/types.js';
-import type { Router } from '../../src/placement/types.js';
+import type { GroupHandle } from '../../src/multiraft/group-handle.js';
+import type { Router } from '../../src/placement/routing/router-types.js';
 import { FakeCluster, type FakeMember } from './group.js';
 import { fakeRouter } from './router.js';
 import { type ManualHost, Scheduler } from './scheduler.js';

@@ -1,7 +1,7 @@
 // A group's applied state in memory, for testing the layers above storage.
 
 import type { KeyRange, StoreIterator } from '../../src/runtime/ports.js';
-import type { GroupState, StateBatch, StateReplacement, StateSnapshot } from '../../src/storage/types.js';
+import type { GroupState, StateBatch, StateReplacement, StateSnapshot } from '../../src/storage/storage-types.js';
 
 const name = (key: Uint8Array): string => Buffer.from(key).toString('latin1');
 

@@ -4,14 +4,14 @@
 import { RoutingEdit, RoutingEdited, type RoutingEditInit } from '../../proto/gen/routing.js';
 import { PutRequest } from '../../proto/gen/rpc.js';
 import { SlotMap } from '../../proto/slots.js';
-import { PeerMethod } from '../../src/multiraft/types.js';
+import { PeerMethod } from '../../src/multiraft/group-handle.js';
+import { CommandKind } from '../../src/mvcc/state-machine-types.js';
 import { stampOf } from '../../src/mvcc/tables/routing-stamp.js';
-import { CommandKind } from '../../src/mvcc/types.js';
 import type { PagePlan } from '../../src/placement/migration/key-move.js';
 import { followRules, RuleChanges } from '../../src/placement/migration/rule-changes.js';
 import { createRouter } from '../../src/placement/routing/router.js';
+import type { Router } from '../../src/placement/routing/router-types.js';
 import { RoutingView } from '../../src/placement/routing/routing-view.js';
-import type { Router } from '../../src/placement/types.js';
 import { Transactions } from '../../src/txn/coordinator.js';
 import { Scheduler } from './scheduler.js';
 import { type Tracked, track } from './txn-cluster.js';

@@ -2,13 +2,13 @@
 // when the test says so; until then its partition closes no revision at or above it.
 
 import { errors } from '../../src/errors.js';
+import type { GroupHandle, LeaderHandler, PeerMethod } from '../../src/multiraft/group-handle.js';
 import { ReadServer } from '../../src/multiraft/remote/read-server.js';
 import { ReplicaReader } from '../../src/multiraft/remote/replica-reader.js';
 import { ClosedRevisionTracker } from '../../src/multiraft/replica/closed-revision.js';
 import { SeenRevision } from '../../src/multiraft/seen-revision.js';
-import type { GroupHandle, LeaderHandler, PeerMethod } from '../../src/multiraft/types.js';
 import type { MvccStore } from '../../src/mvcc/state-machine.js';
-import type { Router } from '../../src/placement/types.js';
+import type { Router } from '../../src/placement/routing/router-types.js';
 import { here } from './here.js';
 import { fakeRouter } from './router.js';
 import { type ManualHost, Scheduler } from './scheduler.js';

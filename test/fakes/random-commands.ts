@@ -22,7 +22,7 @@ import { RpcError } from '../../src/errors.js';
 import { checkDelete, checkPut, checkTxn } from '../../src/mvcc/eval/request-checks.js';
 import { encodeLeaseIncarnations, encodeRegistration } from '../../src/mvcc/format/command.js';
 import type { MvccStore } from '../../src/mvcc/state-machine.js';
-import { CommandKind, type LeaseLife } from '../../src/mvcc/types.js';
+import { CommandKind, type LeaseLife } from '../../src/mvcc/state-machine-types.js';
 
 export interface RandomCommand {
   readonly kind: CommandKind;

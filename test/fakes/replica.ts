@@ -2,8 +2,8 @@
 
 import { encodeCommand, stamp } from '../../src/mvcc/format/command.js';
 import { type MvccStore, openMvcc } from '../../src/mvcc/state-machine.js';
-import type { ApplyResult, CommandKind } from '../../src/mvcc/types.js';
-import { EntryType } from '../../src/raft/types.js';
+import type { ApplyResult, CommandKind } from '../../src/mvcc/state-machine-types.js';
+import { EntryType } from '../../src/raft/raft-types.js';
 import { MemoryState } from './memory-state.js';
 
 const SELF = 1n;

@@ -1,9 +1,9 @@
 // A router with test-supplied routing functions and rules that never change.
 
 import { RoutingTable } from '../../proto/gen/routing.js';
-import type { GroupHandle } from '../../src/multiraft/types.js';
+import type { GroupHandle } from '../../src/multiraft/group-handle.js';
+import type { Router, Routes } from '../../src/placement/routing/router-types.js';
 import { RoutingView } from '../../src/placement/routing/routing-view.js';
-import type { Router, Routes } from '../../src/placement/types.js';
 
 type RoutingFunctions = Pick<Router, 'forKey' | 'forLease'> & Pick<Routes, 'forRange'>;
 

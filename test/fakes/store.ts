@@ -22,9 +22,6 @@ import { type LeaseState, runLeaseCommand } from '../../src/mvcc/apply/lease-com
 import { decodeGrant } from '../../src/mvcc/format/command.js';
 import { type Interval, isKeyWithin } from '../../src/mvcc/format/key-range.js';
 import type { MvccStore } from '../../src/mvcc/state-machine.js';
-import { LeaseTable } from '../../src/mvcc/tables/lease-table.js';
-import { RoutingRecord } from '../../src/mvcc/tables/routing-record.js';
-import type { Prepared } from '../../src/mvcc/tables/txn-table.js';
 import {
   type ApplyResult,
   CommandKind,
@@ -33,8 +30,11 @@ import {
   type LeaseRecord,
   type MvccEvent,
   type RevisionEvents,
-} from '../../src/mvcc/types.js';
-import type { StateBatch } from '../../src/storage/types.js';
+} from '../../src/mvcc/state-machine-types.js';
+import { LeaseTable } from '../../src/mvcc/tables/lease-table.js';
+import { RoutingRecord } from '../../src/mvcc/tables/routing-record.js';
+import type { Prepared } from '../../src/mvcc/tables/txn-table.js';
+import type { StateBatch } from '../../src/storage/storage-types.js';
 
 const text = (b: Uint8Array): string => Buffer.from(b).toString('latin1');
 const inSpan = (key: string, r: { key: Uint8Array; rangeEnd: Uint8Array }): boolean => {

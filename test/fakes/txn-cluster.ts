@@ -2,7 +2,7 @@
 
 import { PutRequest, TxnRequest, type TxnRequestInit } from '../../proto/gen/rpc.js';
 import { decodeCommand } from '../../src/mvcc/format/command.js';
-import { CommandKind } from '../../src/mvcc/types.js';
+import { CommandKind } from '../../src/mvcc/state-machine-types.js';
 import { Transactions } from '../../src/txn/coordinator.js';
 import { fakeRouter } from './router.js';
 import { Scheduler } from './scheduler.js';

@@ -3,15 +3,21 @@
 // confirmed.
 
 import { errors } from '../../src/errors.js';
+import type {
+  EntryOptions,
+  LeaderHandler,
+  Leadership,
+  OpenWork,
+  PeerMethod,
+} from '../../src/multiraft/group-handle.js';
 import { ReplicaReader } from '../../src/multiraft/remote/replica-reader.js';
 import { ClosedRevisionTracker } from '../../src/multiraft/replica/closed-revision.js';
 import { RevisionAssigner } from '../../src/multiraft/replica/revision-assigner.js';
-import type { EntryOptions, LeaderHandler, Leadership, OpenWork, PeerMethod } from '../../src/multiraft/types.js';
 import { encodeCommand, stamp, takesRevision } from '../../src/mvcc/format/command.js';
 import { type MvccStore, openMvcc } from '../../src/mvcc/state-machine.js';
+import type { ApplyResult, CommandKind } from '../../src/mvcc/state-machine-types.js';
 import type { KeyOwnershipOf } from '../../src/mvcc/tables/routing-record.js';
-import type { ApplyResult, CommandKind } from '../../src/mvcc/types.js';
-import { type Entry, EntryType, type ProposeResult, type RaftStatus } from '../../src/raft/types.js';
+import { type Entry, EntryType, type ProposeResult, type RaftStatus } from '../../src/raft/raft-types.js';
 import type { Timers } from '../../src/runtime/ports.js';
 import type { TxnGroup } from '../../src/txn/participant.js';
 import { MemoryState } from './memory-state.js';

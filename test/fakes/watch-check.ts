@@ -4,7 +4,7 @@
 import { expect } from 'vitest';
 import { EventType } from '../../proto/gen/kv.js';
 import { FilterType, type WatchResponse } from '../../proto/gen/rpc.js';
-import type { RevisionEvents } from '../../src/mvcc/types.js';
+import type { RevisionEvents } from '../../src/mvcc/state-machine-types.js';
 
 export interface ExpectedWatch {
   readonly id: number;

@@ -2,7 +2,7 @@
 // output.
 
 import { TestNodes } from '../../jepsen-lite/multiraft/nodes.js';
-import type { NodeId } from '../../src/raft/types.js';
+import type { NodeId } from '../../src/raft/raft-types.js';
 
 /** Runs a script and returns it with the actual output. */
 export function play(script: string): string {

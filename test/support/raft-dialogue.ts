@@ -13,7 +13,7 @@ import {
   type NodeId,
   type RaftCore,
   type Ready,
-} from '../../src/raft/types.js';
+} from '../../src/raft/raft-types.js';
 
 interface Write {
   readonly rd: Ready;

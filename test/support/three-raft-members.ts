@@ -1,7 +1,7 @@
 // Test fixture: the first of three voters, with an empty log.
 
 import { MemoryLog } from '../../jepsen-lite/raft/memory-log.js';
-import type { ConfState, RaftConfig } from '../../src/raft/types.js';
+import type { ConfState, RaftConfig } from '../../src/raft/raft-types.js';
 
 export const THREE: ConfState = {
   voters: [1n, 2n, 3n],

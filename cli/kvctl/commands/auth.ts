@@ -1,6 +1,6 @@
 import { AuthService, type AuthStatusResponse } from '../../../proto/gen/auth.js';
 import { errors } from '../../../src/errors.js';
-import { requestAndPrint } from '../access.js';
+import { requestAndPrint } from '../auth-request.js';
 import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
 import { ExitError, refuse } from '../exit.js';

@@ -1,7 +1,7 @@
 // `downgrade validate|enable|cancel`: etcd's procedure for returning a cluster to its previous minor version.
 
 import { DowngradeAction, MaintenanceService } from '../../../proto/gen/rpc.js';
-import { requestAndPrint } from '../access.js';
+import { requestAndPrint } from '../auth-request.js';
 import type { Run } from '../command-spec.js';
 import { refuse } from '../exit.js';
 import { fromUtf8, toUtf8 } from '../text.js';

@@ -9,8 +9,8 @@ import { tlsOptions } from '../identity.js';
 import { KeyText, type ReportRecord, type ReportValue } from '../printers/report.js';
 import { untilInterrupted } from '../signals.js';
 import { fromBytes, fromUtf8, toBytes, write } from '../text.js';
+import { memberRows, Prefixes } from '../top/member-rates.js';
 import { type PartitionRow, picture, type Seen } from '../top/picture.js';
-import { memberRows, Prefixes } from '../top/rows.js';
 import { type Polled, type Sample, sample } from '../top/sample.js';
 import { isInUse } from './partition.js';
 

@@ -1,5 +1,5 @@
 import { AuthService, type AuthUserListResponse } from '../../../proto/gen/auth.js';
-import { requestAndPrint } from '../access.js';
+import { requestAndPrint } from '../auth-request.js';
 import type { Run } from '../command-spec.js';
 import { onlyArgument, refuse } from '../exit.js';
 import { askNewPassword } from '../identity.js';

@@ -4,7 +4,7 @@ import { escapeControlCharacters } from '../../../src/terminal-text.js';
 import { formatTable } from '../format-table.js';
 import { quote } from '../go-format.js';
 import { toUtf8 } from '../text.js';
-import type { MemberRow } from './rows.js';
+import type { MemberRow } from './member-rates.js';
 
 export interface PartitionRow {
   readonly partition: number;

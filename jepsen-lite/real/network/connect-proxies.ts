@@ -3,7 +3,7 @@
 
 import { createServer, type IncomingMessage, type Server } from 'node:http';
 import { type AddressInfo, connect, type Socket } from 'node:net';
-import { hostAndPort } from './doors.js';
+import { hostAndPort } from './client-proxies.js';
 import type { Lines } from './lines.js';
 import { Gate, tie } from './pipe.js';
 

@@ -3,8 +3,8 @@
 // might otherwise filter bridged traffic.
 
 import { end, isAlive, onExit } from '../leftovers.js';
+import { ClientProxies } from './client-proxies.js';
 import { attempt, output } from './command.js';
-import { ClientProxies } from './doors.js';
 import type { NetworkFaults } from './faults.js';
 import { CLIENTS, type Lines, OverlappingFaults } from './lines.js';
 import type { Availability, Network } from './types.js';

@@ -2,8 +2,8 @@
 // nodes thus share one --initial-cluster, and each proxy knows both ends of its connections.
 
 import { freePorts } from '../../../src/net/free-ports.js';
+import { ClientProxies } from './client-proxies.js';
 import { ConnectProxies } from './connect-proxies.js';
-import { ClientProxies } from './doors.js';
 import type { NetworkFaults } from './faults.js';
 import { CLIENTS, type Lines, OverlappingFaults } from './lines.js';
 import type { Network } from './types.js';

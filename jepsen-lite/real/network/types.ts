@@ -1,6 +1,6 @@
 // The network between the nodes of a real cluster.
 
-import type { ClientProxies } from './doors.js';
+import type { ClientProxies } from './client-proxies.js';
 import type { NetworkFaults } from './faults.js';
 
 export type NetworkKind = 'namespaces' | 'proxies';

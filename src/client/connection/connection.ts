@@ -17,9 +17,9 @@ import { type Endpoint, Endpoints, parseEndpoint } from './endpoints.js';
 import { type CallMetadata, type ClientEnvironment, tlsOptions } from './environment.js';
 import { grpcEnvironment } from './grpc-environment.js';
 import { type NamedWrite, WriteNames } from './idempotency-keys.js';
+import { keyOf, Routes } from './leader-cache.js';
 import { type Credentials, checkCredentials, Login, needsToken } from './login.js';
 import { type CallKind, type ConnectionOptions, connectionOptions, type UnaryOptions } from './options.js';
-import { keyOf, Routes } from './routes.js';
 import { type ClientStream, openStream, type StreamHandlers } from './stream.js';
 import { backoffMs, pause, whenAborted } from './timing.js';
 

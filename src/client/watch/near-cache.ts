@@ -17,7 +17,7 @@ import type { Connection } from '../connection/connection.js';
 import { type CallOptions, callOptions } from '../connection/options.js';
 import { pause, whenAborted } from '../connection/timing.js';
 import type { Kv } from '../kv.js';
-import { readPages } from '../pages.js';
+import { readPages } from '../paged-range.js';
 import type { Watches } from './watch.js';
 import { WatchCompactedError, type Watcher } from './watcher.js';
 

@@ -6,7 +6,7 @@ import { SimDisk } from '../../../jepsen-lite/runtime/sim-disk.js';
 import { SimWorld } from '../../../jepsen-lite/runtime/sim-world.js';
 import type { KeyRange, OrderedStore, StoreSnapshot } from '../../runtime/ports.js';
 import { EncryptedStore } from './encrypted-store.js';
-import { VALUE } from './pages.js';
+import { VALUE } from './page-cache.js';
 import { type DataKeys, Sealer } from './sealer.js';
 
 const key = { id: 1, secret: Buffer.alloc(32, 7) };

@@ -13,7 +13,7 @@ import { EMPTY_LEAF, referredBy, referTo } from './leaf.js';
 import { Entry, Table } from './memtable.js';
 import { loadFor, type Merged, merge } from './merge.js';
 import { MergedIterator } from './merged-iterator.js';
-import { keyOf, numberIn, PAGE, Pages, RECENT, VALUE } from './pages.js';
+import { keyOf, numberIn, PAGE, Pages, RECENT, VALUE } from './page-cache.js';
 import { reseal } from './reseal.js';
 import type { Sealer } from './sealer.js';
 import { Inner, Ref } from './tree.js';

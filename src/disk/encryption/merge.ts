@@ -3,7 +3,7 @@
 
 import type { OrderedStore } from '../../runtime/ports.js';
 import { type Change, Leaf } from './leaf.js';
-import { keyOf, PAGE, type Pages } from './pages.js';
+import { keyOf, PAGE, type Pages } from './page-cache.js';
 import type { Sealer } from './sealer.js';
 import { encode, Inner, type Node, type Ref, rewrite, share } from './tree.js';
 

@@ -3,7 +3,7 @@
 import { toName } from '../../bytes.js';
 import type { KeyRange, StoreIterator } from '../../runtime/ports.js';
 import type { Entry, Table } from './memtable.js';
-import type { Pages } from './pages.js';
+import type { Pages } from './page-cache.js';
 import type { TreeIterator } from './tree-iterator.js';
 
 /** Bytes after which nextMany returns early. */

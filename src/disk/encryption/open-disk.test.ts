@@ -8,7 +8,7 @@ import type { Disk, DiskLog, LogFields, OrderedStore } from '../../runtime/ports
 import { nameOfKey } from './data-keys.js';
 import { encryptedPath } from './encrypted-disk.js';
 import { keyFileIn, openDisk } from './open-disk.js';
-import { keyOf, PAGE } from './pages.js';
+import { keyOf, PAGE } from './page-cache.js';
 
 const DIR = '/data';
 const LOG = `${DIR}/member/log`;

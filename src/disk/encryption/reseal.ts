@@ -1,7 +1,7 @@
 // Re-encrypts pages and large values with the current data key.
 
 import type { OrderedStore } from '../../runtime/ports.js';
-import { keyOf, numberIn, PAGE } from './pages.js';
+import { keyOf, numberIn, PAGE } from './page-cache.js';
 import type { Sealer } from './sealer.js';
 
 /** Encryption blocks the event loop, so one step takes few records. */

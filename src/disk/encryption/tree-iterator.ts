@@ -2,7 +2,7 @@
 
 import type { KeyRange } from '../../runtime/ports.js';
 import { Leaf } from './leaf.js';
-import type { Pages } from './pages.js';
+import type { Pages } from './page-cache.js';
 import type { Inner, Node, Ref } from './tree.js';
 
 /** Bytes after which nextMany returns early. */

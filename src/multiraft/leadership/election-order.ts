@@ -1,6 +1,6 @@
 // The order in which voters campaign. It differs between groups, so that leaders spread over the nodes.
 
-import type { NodeId } from '../../raft/types.js';
+import type { NodeId } from '../../raft/raft-types.js';
 
 /** What one replica needs to know to find its place in the election order. */
 export interface Candidacy {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { NO_NODE, type NodeId, type Role } from '../../raft/types.js';
+import { NO_NODE, type NodeId, type Role } from '../../raft/raft-types.js';
 import { FirstElection } from './first-election.js';
 
 /** Returns which of three connected voters campaign. */

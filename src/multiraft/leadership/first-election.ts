@@ -1,6 +1,6 @@
 // Starts a group's first election, when the cluster starts or the group is created.
 
-import { type ConfState, NO_NODE, type NodeId, type RaftCore } from '../../raft/types.js';
+import { type ConfState, NO_NODE, type NodeId, type RaftCore } from '../../raft/raft-types.js';
 import { type Candidacy, isFirstToCampaign } from './election-order.js';
 
 export interface FirstElectionParts {

@@ -2,7 +2,7 @@
 // docs/design/rules.md).
 
 import { SYSTEM_GROUP } from '../../../proto/slots.js';
-import { NO_NODE, type NodeId } from '../../raft/types.js';
+import { NO_NODE, type NodeId } from '../../raft/raft-types.js';
 
 export interface VotingGroup {
   readonly id: number;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { BEATS_PER_ELECTION, HEALTHY_BEATS, Nodes, type TestGroup } from '../../../test/fakes/leading-nodes.js';
-import type { NodeId } from '../../raft/types.js';
+import type { NodeId } from '../../raft/raft-types.js';
 import { planHandOver } from './leader-balancer.js';
 
 const spread = (counts: readonly number[]): number => Math.max(...counts) - Math.min(...counts);

@@ -4,10 +4,10 @@
 
 import { FIRST_PARTITION, SYSTEM_GROUP } from '../../../proto/slots.js';
 import { isJoint } from '../../raft/conf-change.js';
-import { NO_NODE, type NodeId, type RaftStatus } from '../../raft/types.js';
+import { NO_NODE, type NodeId, type RaftStatus } from '../../raft/raft-types.js';
 import type { Random } from '../../runtime/ports.js';
+import type { GroupHandle } from '../group-handle.js';
 import type { Liveness } from '../quiescence/liveness.js';
-import type { GroupHandle } from '../types.js';
 import { gathering, votersOf } from './gathering.js';
 import { MeanLoad } from './mean-load.js';
 

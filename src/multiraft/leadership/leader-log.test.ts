@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { NO_NODE } from '../../raft/types.js';
+import { NO_NODE } from '../../raft/raft-types.js';
 import type { Logger } from '../../runtime/ports.js';
-import type { Leadership } from '../types.js';
+import type { Leadership } from '../group-handle.js';
 import { logLeaders } from './leader-log.js';
 
 it('logs each lost and each elected leader once', () => {

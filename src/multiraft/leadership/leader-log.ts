@@ -1,9 +1,9 @@
 // Logs leader changes, so that after an outage an operator can see when a group lost its leader and which member took
 // over.
 
-import { NO_NODE, type NodeId } from '../../raft/types.js';
+import { NO_NODE, type NodeId } from '../../raft/raft-types.js';
 import type { Logger } from '../../runtime/ports.js';
-import type { GroupHandle } from '../types.js';
+import type { GroupHandle } from '../group-handle.js';
 
 export function logLeaders(group: Pick<GroupHandle, 'id' | 'onLeadership'>, logger: Logger): void {
   let known: NodeId = NO_NODE;

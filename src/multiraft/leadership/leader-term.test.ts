@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { errors } from '../../errors.js';
-import { type ApplyResult, CommandKind } from '../../mvcc/types.js';
-import type { GroupHandle, Leadership } from '../types.js';
+import { type ApplyResult, CommandKind } from '../../mvcc/state-machine-types.js';
+import type { GroupHandle, Leadership } from '../group-handle.js';
 import { type LeaderTerm, WhileLeading } from './leader-term.js';
 
 function setup(first: Partial<Leadership> = {}) {

@@ -7,8 +7,8 @@
 
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
-import type { ApplyResult, CommandKind } from '../../mvcc/types.js';
-import type { EntryOptions, GroupHandle, Leadership } from '../types.js';
+import type { ApplyResult, CommandKind } from '../../mvcc/state-machine-types.js';
+import type { EntryOptions, GroupHandle, Leadership } from '../group-handle.js';
 
 /** One term in which this node is the leader. */
 export class LeaderTerm {

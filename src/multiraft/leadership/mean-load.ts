@@ -1,7 +1,7 @@
 // Averages the utilization of nodes. A single second, spent waiting for a peer or collecting garbage, does not reflect
 // a node's load.
 
-import type { NodeId } from '../../raft/types.js';
+import type { NodeId } from '../../raft/raft-types.js';
 
 /** Moving average over about `beats` samples, for the nodes included in the latest sample. */
 export class MeanLoad {

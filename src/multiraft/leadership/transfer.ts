@@ -1,11 +1,11 @@
 // Transfers the leadership of one group and waits for the outcome.
 
 import { errors } from '../../errors.js';
-import type { NodeId } from '../../raft/types.js';
+import type { NodeId } from '../../raft/raft-types.js';
 import { poll } from '../../runtime/poll.js';
+import type { GroupHandle } from '../group-handle.js';
 import type { GroupHost } from '../replica/group-host.js';
 import type { GroupParts } from '../replica/replica-context.js';
-import type { GroupHandle } from '../types.js';
 
 /** Implements GroupHandle.transferLeadership. Waits for at most two election timeouts. */
 export async function transferLeadership<G extends GroupHandle>(

@@ -3,7 +3,7 @@
 // See rules Q1 to Q7 of docs/design/rules.md.
 
 import { invariant } from '../../errors.js';
-import { type Message, MessageType, NO_NODE, type NodeId, type RaftCore, type Ready } from '../../raft/types.js';
+import { type Message, MessageType, NO_NODE, type NodeId, type RaftCore, type Ready } from '../../raft/raft-types.js';
 import type { Liveness, Relying } from './liveness.js';
 
 export interface QuiescenceHost {

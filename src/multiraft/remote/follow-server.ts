@@ -3,10 +3,10 @@
 
 import { Follow, Followed, type FollowedInit, type HistoryInit } from '../../../proto/gen/remote.js';
 import { limits } from '../../limits.js';
+import type { RevisionEvents } from '../../mvcc/state-machine-types.js';
 import { rankOf } from '../../mvcc/tables/routing-record.js';
-import type { RevisionEvents } from '../../mvcc/types.js';
 import type { Timers } from '../../runtime/ports.js';
-import { type GroupHandle, PeerMethod } from '../types.js';
+import { type GroupHandle, PeerMethod } from '../group-handle.js';
 import { historyOf, wireHistory } from './history-response.js';
 import { atLeader } from './replica-view.js';
 

@@ -2,7 +2,7 @@
 
 import type { RangeRequest, RangeResponse } from '../../../proto/gen/rpc.js';
 import type { Interval } from '../../mvcc/format/key-range.js';
-import type { HashResult, LeaseOwner } from '../../mvcc/types.js';
+import type { HashResult, LeaseOwner } from '../../mvcc/state-machine-types.js';
 
 export interface ReadAnswer {
   readonly response: RangeResponse;

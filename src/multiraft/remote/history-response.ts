@@ -4,8 +4,8 @@ import type { KeyValue } from '../../../proto/gen/kv.js';
 import type { HistoryInit, RevisionEventsInit } from '../../../proto/gen/remote.js';
 import { limits } from '../../limits.js';
 import { weightOfAll } from '../../mvcc/read/history.js';
-import type { RevisionEvents } from '../../mvcc/types.js';
-import type { GroupHandle } from '../types.js';
+import type { RevisionEvents } from '../../mvcc/state-machine-types.js';
+import type { GroupHandle } from '../group-handle.js';
 
 /** Reads the events of [from, to], in as many whole revisions as fit in one message. Throws compacted. */
 export async function historyOf(

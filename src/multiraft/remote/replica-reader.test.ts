@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { RangeRequest, RangeResponse } from '../../../proto/gen/rpc.js';
-import type { GroupHandle } from '../types.js';
+import type { GroupHandle } from '../group-handle.js';
 import { readNow } from './replica-reader.js';
 
 const ALL = RangeRequest.decode(RangeRequest.encode({ key: Buffer.from('\0'), rangeEnd: Buffer.from('\0') }));

@@ -16,12 +16,12 @@ import { encodeCheck } from '../../mvcc/apply/authorization.js';
 import { decodeLeaseIds, encodeLeaseIds } from '../../mvcc/format/command.js';
 import type { Interval } from '../../mvcc/format/key-range.js';
 import { weightOfAll } from '../../mvcc/read/history.js';
+import { type HashResult, type MvccEvent, ownerOf, type RevisionEvents } from '../../mvcc/state-machine-types.js';
 import { versionOf } from '../../mvcc/tables/lease-table.js';
-import { type HashResult, type MvccEvent, ownerOf, type RevisionEvents } from '../../mvcc/types.js';
-import type { NodeId } from '../../raft/types.js';
+import type { NodeId } from '../../raft/raft-types.js';
+import { type GroupHandle, PeerMethod } from '../group-handle.js';
 import { SeenRevision } from '../seen-revision.js';
 import { packNumbers, unpackNumbers } from '../transport/wire.js';
-import { type GroupHandle, PeerMethod } from '../types.js';
 import type { GroupReader, LeaseAttachments, ReadAnswer } from './group-reader.js';
 import { localOrRemote, ReplicaView } from './replica-view.js';
 

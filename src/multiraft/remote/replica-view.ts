@@ -7,7 +7,7 @@
 import { errors } from '../../errors.js';
 import type { MvccStore } from '../../mvcc/state-machine.js';
 import { rankOf } from '../../mvcc/tables/routing-record.js';
-import type { GroupHandle, LeaderHandler } from '../types.js';
+import type { GroupHandle, LeaderHandler } from '../group-handle.js';
 
 type Replica = Pick<GroupHandle, 'store' | 'isHere' | 'leadership'>;
 

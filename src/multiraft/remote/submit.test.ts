@@ -2,10 +2,10 @@ import { describe, expect, it } from 'vitest';
 import { OnceWrite } from '../../../proto/gen/answers.js';
 import { TxnRequest } from '../../../proto/gen/rpc.js';
 import { errors, RpcError } from '../../errors.js';
+import { type ApplyResult, CommandKind } from '../../mvcc/state-machine-types.js';
 import { IdempotencyTable } from '../../mvcc/tables/idempotency-table.js';
-import { type ApplyResult, CommandKind } from '../../mvcc/types.js';
-import type { GroupHandle, LeaderHandler } from '../types.js';
-import { PeerMethod } from '../types.js';
+import type { GroupHandle, LeaderHandler } from '../group-handle.js';
+import { PeerMethod } from '../group-handle.js';
 import { outcomesOf, serveSubmitted, submitted } from './submit.js';
 
 const applied = (index: number): ApplyResult => ({

@@ -13,8 +13,8 @@ import {
 import { TxnRequest } from '../../../proto/gen/rpc.js';
 import { decodeError, errors, type RpcError, statusOfError } from '../../errors.js';
 import { hasPut, quotaBytesLeft } from '../../mvcc/eval/request-checks.js';
-import { type ApplyResult, CommandKind } from '../../mvcc/types.js';
-import { type GroupHandle, PeerMethod } from '../types.js';
+import { type ApplyResult, CommandKind } from '../../mvcc/state-machine-types.js';
+import { type GroupHandle, PeerMethod } from '../group-handle.js';
 
 /** Registers the leader's handlers. The client side is in replica/propose.ts. */
 export function serveSubmitted(group: GroupHandle, all: () => Iterable<GroupHandle>): void {

@@ -1,8 +1,8 @@
 // What a replica needs from the node that runs it. MultiRaft (host.ts) implements it.
 
+import type { GroupHandle } from '../group-handle.js';
 import type { SeenRevision } from '../seen-revision.js';
 import type { LeaderClientHost } from '../transport/leader-client.js';
-import type { GroupHandle } from '../types.js';
 import type { WriteRounds } from '../write-rounds.js';
 
 /** `G` is the type of the host's groups. MultiRaft documents the members. */

@@ -6,7 +6,7 @@ import type { RoutingTable } from '../../../proto/gen/routing.js';
 import { errors, invariant } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { MvccStore } from '../../mvcc/state-machine.js';
-import type { ApplyResult } from '../../mvcc/types.js';
+import type { ApplyResult } from '../../mvcc/state-machine-types.js';
 import { message } from '../../raft/message.js';
 import {
   type ConfChange,
@@ -19,8 +19,9 @@ import {
   type RaftStatus,
   type Ready,
   type SnapshotMeta,
-} from '../../raft/types.js';
+} from '../../raft/raft-types.js';
 import { poll } from '../../runtime/poll.js';
+import { type GroupHandle, type Leadership, type OpenWork, PeerMethod } from '../group-handle.js';
 import { ticksUntilCampaign } from '../leadership/election-order.js';
 import { FirstElection } from '../leadership/first-election.js';
 import { transferLeadership } from '../leadership/transfer.js';
@@ -30,7 +31,6 @@ import { ReplicaReader } from '../remote/replica-reader.js';
 import { LeaderClient } from '../transport/leader-client.js';
 import type { Peer, ReplyFn } from '../transport/peer.js';
 import type { GroupMessage } from '../transport/wire.js';
-import { type GroupHandle, type Leadership, type OpenWork, PeerMethod } from '../types.js';
 import type { ClosedRevision } from './closed-revision.js';
 import type { GroupHost } from './group-host.js';
 import { Proposals, Proposer } from './propose.js';

@@ -9,7 +9,7 @@ import type { KeyOwnershipOf } from '../../mvcc/tables/routing-record.js';
 import { firstConf } from '../../raft/conf-change.js';
 import { type LeaseConfig, LeasedRaft } from '../../raft/leased.js';
 import { createRaft } from '../../raft/raft.js';
-import type { NodeId, RaftConfig } from '../../raft/types.js';
+import type { NodeId, RaftConfig } from '../../raft/raft-types.js';
 import type { LogStore } from '../../storage/shared-log.js';
 import type { StateStore } from '../../storage/shared-state.js';
 import type { MultiRaft } from '../host.js';

@@ -15,15 +15,15 @@ import { Code, errors, RpcError } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { decodeCommand, encodeCommand, isBulk, isBulkKind, stamp, takesRevision } from '../../mvcc/format/command.js';
 import type { MvccStore } from '../../mvcc/state-machine.js';
-import type { ApplyResult, CommandKind } from '../../mvcc/types.js';
+import type { ApplyResult, CommandKind } from '../../mvcc/state-machine-types.js';
 import { PassingMap } from '../../passing-map.js';
-import type { NodeId, ProposeResult, RaftCore } from '../../raft/types.js';
+import type { NodeId, ProposeResult, RaftCore } from '../../raft/raft-types.js';
 import type { Random } from '../../runtime/ports.js';
+import { type EntryOptions, PeerMethod } from '../group-handle.js';
 import { outcomesOf, submitted } from '../remote/submit.js';
 import type { LeaderClient } from '../transport/leader-client.js';
 import type { Peer, ReplyFn } from '../transport/peer.js';
 import { PeerFeature, packMany, unpackMany } from '../transport/wire.js';
-import { type EntryOptions, PeerMethod } from '../types.js';
 import type { WriteRounds } from '../write-rounds.js';
 import { Pace } from './pace.js';
 import type { Placement, RevisionAssigner } from './revision-assigner.js';
@@ -346,7 +346,7 @@ export class Proposer {
     });
   }
 
-  /** Schedules held writes after earlier ones have ended without a local apply, which would otherwise trigger that. */
+  /** Runs the group if writes wait to enter the log. Needed when earlier writes ended without being applied here. */
   #scheduleHeld(): void {
     if (this.#host.proposals.hasUnplaced) this.#host.schedule();
   }

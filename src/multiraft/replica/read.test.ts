@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { errors } from '../../errors.js';
-import type { Ready } from '../../raft/types.js';
+import type { Ready } from '../../raft/raft-types.js';
 import { GroupReads, type GroupReadsHost, Reads } from './read.js';
 
 const settled = () => new Promise<void>((resolve) => queueMicrotask(() => queueMicrotask(resolve)));

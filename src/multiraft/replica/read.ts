@@ -8,12 +8,12 @@ import type { PeerCall } from '../../../proto/gen/peer.js';
 import { errors, type RpcError } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { MvccStore } from '../../mvcc/state-machine.js';
-import type { RaftCore, Ready } from '../../raft/types.js';
+import type { RaftCore, Ready } from '../../raft/raft-types.js';
+import { type OpenWork, PeerMethod } from '../group-handle.js';
 import type { SeenRevision } from '../seen-revision.js';
 import type { LeaderClient } from '../transport/leader-client.js';
 import type { ReplyFn } from '../transport/peer.js';
 import { packNumbers, unpackNumbers } from '../transport/wire.js';
-import { type OpenWork, PeerMethod } from '../types.js';
 import { ClosedRevisionTracker } from './closed-revision.js';
 import type { RevisionAssigner } from './revision-assigner.js';
 

@@ -12,8 +12,8 @@
 
 import { CorruptionError, DAMAGE_REMEDY } from '../../errors.js';
 import { NO_CONF } from '../../raft/conf-change.js';
-import { type ConfState, type HardState, NO_NODE } from '../../raft/types.js';
-import type { GroupLog, GroupState, LogWrite } from '../../storage/types.js';
+import { type ConfState, type HardState, NO_NODE } from '../../raft/raft-types.js';
+import type { GroupLog, GroupState, LogWrite } from '../../storage/storage-types.js';
 
 const written = (log: GroupLog, write: LogWrite): Promise<void> => new Promise((done) => log.submit(write, true, done));
 

@@ -1,8 +1,8 @@
 // The components and settings from which a replica is built.
 
 import type { MvccStore } from '../../mvcc/state-machine.js';
-import type { RaftCore } from '../../raft/types.js';
-import type { GroupLog, GroupState } from '../../storage/types.js';
+import type { RaftCore } from '../../raft/raft-types.js';
+import type { GroupLog, GroupState } from '../../storage/storage-types.js';
 import type { FirstElectionParts } from '../leadership/first-election.js';
 import type { RequestRevisions } from './revision-assigner.js';
 

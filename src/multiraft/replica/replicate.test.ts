@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { turn } from '../../../test/fakes/scheduler.js';
 import type { MvccStore } from '../../mvcc/state-machine.js';
 import { NO_CONF } from '../../raft/conf-change.js';
-import { type Entry, EntryType, type RaftCore } from '../../raft/types.js';
+import { type Entry, EntryType, type RaftCore } from '../../raft/raft-types.js';
 import { Applier } from './replicate.js';
 
 const entry = (index: number, type: EntryType): Entry => ({ index, term: 1, type, data: Buffer.alloc(0) });

@@ -4,7 +4,14 @@
 
 import { limits } from '../../limits.js';
 import type { MvccStore } from '../../mvcc/state-machine.js';
-import { type Entry, EntryType, type Message, type RaftCore, type Ready, type SnapshotMeta } from '../../raft/types.js';
+import {
+  type Entry,
+  EntryType,
+  type Message,
+  type RaftCore,
+  type Ready,
+  type SnapshotMeta,
+} from '../../raft/raft-types.js';
 import type { GroupParts } from './replica-context.js';
 
 export interface AppenderHost {

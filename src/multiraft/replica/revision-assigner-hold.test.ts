@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { Scheduler } from '../../../test/fakes/scheduler.js';
 import { limits } from '../../limits.js';
 import { decodeCommand, encodeCommand } from '../../mvcc/format/command.js';
-import { CommandKind } from '../../mvcc/types.js';
+import { CommandKind } from '../../mvcc/state-machine-types.js';
 import { RevisionAssigner } from './revision-assigner.js';
 
 interface PendingRequest {

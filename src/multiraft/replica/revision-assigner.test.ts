@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { limits } from '../../limits.js';
 import { decodeCommand, encodeCommand } from '../../mvcc/format/command.js';
-import { CommandKind } from '../../mvcc/types.js';
+import { CommandKind } from '../../mvcc/state-machine-types.js';
 import { type Placement, RevisionAssigner, type RevisionAssignerHost } from './revision-assigner.js';
 
 const command = (name: string): Buffer => encodeCommand(CommandKind.put, 1n, 7, Buffer.from(name));

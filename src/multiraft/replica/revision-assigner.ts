@@ -3,7 +3,7 @@
 
 import { limits } from '../../limits.js';
 import { isBulk, stamp } from '../../mvcc/format/command.js';
-import type { ProposeResult } from '../../raft/types.js';
+import type { ProposeResult } from '../../raft/raft-types.js';
 import type { Timer } from '../../runtime/ports.js';
 import type { WriteRounds } from '../write-rounds.js';
 

@@ -17,14 +17,14 @@ import {
   NO_NODE,
   type NodeId,
   type SnapshotMeta,
-} from '../../raft/types.js';
+} from '../../raft/raft-types.js';
 import type { Runtime, Timers } from '../../runtime/ports.js';
 import { sleep } from '../../runtime/sleep.js';
-import type { GroupState, StateReplacement } from '../../storage/types.js';
+import type { GroupState, StateReplacement } from '../../storage/storage-types.js';
+import { PeerMethod } from '../group-handle.js';
 import { RETRY_MS } from '../transport/leader-client.js';
 import type { Peer, ReplyFn } from '../transport/peer.js';
 import { metaFromWire } from '../transport/wire.js';
-import { PeerMethod } from '../types.js';
 import { giveUp } from './reconcile.js';
 import type { GroupParts } from './replica-context.js';
 

@@ -3,7 +3,7 @@ import { SimNetwork } from '../../../jepsen-lite/runtime/sim-network.js';
 import { SimNode } from '../../../jepsen-lite/runtime/sim-node.js';
 import { SimWorld } from '../../../jepsen-lite/runtime/sim-world.js';
 import { message } from '../../raft/message.js';
-import { MessageType, type NodeId } from '../../raft/types.js';
+import { MessageType, type NodeId } from '../../raft/raft-types.js';
 import { Admission } from './admission.js';
 import { downgraded, LEGACY_DIRECTORY, type Lineage } from './lineage.js';
 import { queryStanding } from './member-query.js';

@@ -3,7 +3,7 @@
 
 import type { PeerLineage, PeerLineageInit } from '../../../proto/gen/peer.js';
 import { ConfigError, invariant, RemovedError } from '../../errors.js';
-import type { NodeId } from '../../raft/types.js';
+import type { NodeId } from '../../raft/raft-types.js';
 import type { Runtime } from '../../runtime/ports.js';
 import {
   areDifferentHistories,
@@ -187,7 +187,10 @@ export class Admission {
   applied(incarnation: bigint): void {
     const known = this.#lineage.incarnation;
     if (known === incarnation) return;
-    invariant(known === 0n, `the state belongs to incarnation ${hex(incarnation)}, identity.json to ${hex(known)}`);
+    invariant(
+      known === 0n,
+      `the cluster's incarnation ID is ${hex(incarnation)} in the state, but ${hex(known)} in identity.json`,
+    );
     this.#change({ ...this.#lineage, incarnation, formerIncarnation: 0n });
   }
 

@@ -6,10 +6,10 @@
 import type { PeerCall } from '../../../proto/gen/peer.js';
 import { type ErrorKind, errors } from '../../errors.js';
 import { limits } from '../../limits.js';
-import { NO_NODE, type NodeId, type RaftCore } from '../../raft/types.js';
+import { NO_NODE, type NodeId, type RaftCore } from '../../raft/raft-types.js';
 import type { Runtime, Timer } from '../../runtime/ports.js';
 import { sleep } from '../../runtime/sleep.js';
-import type { GroupHandle, LeaderHandler, PeerMethod } from '../types.js';
+import type { GroupHandle, LeaderHandler, PeerMethod } from '../group-handle.js';
 import type { Peer, ReplyFn } from './peer.js';
 import { packNode, unpackNode } from './wire.js';
 

@@ -1,7 +1,7 @@
 // A lineage identifies the cluster history that a member's data belongs to. See docs/design/incarnations.md.
 
 import type { PeerLineage } from '../../../proto/gen/peer.js';
-import type { NodeId } from '../../raft/types.js';
+import type { NodeId } from '../../raft/raft-types.js';
 
 export interface Lineage {
   /** 0 if not known yet. Invariant: any other value was committed by the system group. */

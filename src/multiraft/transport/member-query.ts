@@ -1,7 +1,7 @@
 // One request to a node's peer port and its response, on a stream of their own. The two nodes need not be peers.
 
 import { Frame, type MemberAnswer, type MemberQueryInit, type PeerLineageInit } from '../../../proto/gen/peer.js';
-import type { NodeId } from '../../raft/types.js';
+import type { NodeId } from '../../raft/raft-types.js';
 import type { Runtime } from '../../runtime/ports.js';
 
 const RESPONSE_TIMEOUT_MS = 2_000;

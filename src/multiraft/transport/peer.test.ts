@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { Frame, type PeerCall } from '../../../proto/gen/peer.js';
 import { errors } from '../../errors.js';
 import { message } from '../../raft/message.js';
-import { MessageType } from '../../raft/types.js';
+import { MessageType } from '../../raft/raft-types.js';
 import type { Link } from '../../runtime/ports.js';
 import { Peer } from './peer.js';
 import { decodeFrame, type GroupMessage } from './wire.js';

@@ -13,7 +13,7 @@ import {
 import { decodeError, type ErrorStatus, errors, type RpcError, statusOfError } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { PassingMap } from '../../passing-map.js';
-import { type Message, MessageType, type NodeId } from '../../raft/types.js';
+import { type Message, MessageType, type NodeId } from '../../raft/raft-types.js';
 import type { Link } from '../../runtime/ports.js';
 import { Liveness } from '../quiescence/liveness.js';
 import {

@@ -11,7 +11,7 @@ import {
   type PeerLineageInit,
 } from '../../../proto/gen/peer.js';
 import { REMOVED } from '../../errors.js';
-import type { NodeId } from '../../raft/types.js';
+import type { NodeId } from '../../raft/raft-types.js';
 import type { Link, Listener, Runtime, Timer } from '../../runtime/ports.js';
 import { VERSION } from '../../version.js';
 import { LOG_VERSION, LogVersion } from '../log-version.js';

@@ -17,7 +17,7 @@ import {
   MessageType,
   type NodeId,
   type SnapshotMeta,
-} from '../../raft/types.js';
+} from '../../raft/raft-types.js';
 
 /**
  * Feature bits that a node announces in its Hello, in addition to its protocol version. Earlier releases announce none.

@@ -10,10 +10,10 @@ import { MemoryState } from '../../../test/fakes/memory-state.js';
 import { Replica } from '../../../test/fakes/replica.js';
 import { encodeLeaseIncarnations, encodeOwnedGrant, encodeRegistration } from '../format/command.js';
 import { type Interval, isKeyWithin, NO_END } from '../format/key-range.js';
+import { CommandKind } from '../state-machine-types.js';
 import { forgetOwners, LeaseTable } from '../tables/lease-table.js';
 import { encodeIncarnation } from '../tables/member-table.js';
 import { encodeUserChange, forgetFence, UserAction } from '../tables/user-table.js';
-import { CommandKind } from '../types.js';
 import { encodeCheck, withCaller } from './authorization.js';
 
 const SERVER: Caller = { user: '', since: 0, isServer: true };

@@ -5,8 +5,8 @@ import { EMPTY } from '../../../proto/wire.js';
 import { fromName, toName } from '../../bytes.js';
 import { errors } from '../../errors.js';
 import { type Interval, NO_END } from '../format/key-range.js';
+import { CommandKind, type LeaseLife } from '../state-machine-types.js';
 import { ROOT, type UserTableView } from '../tables/user-table.js';
-import { CommandKind, type LeaseLife } from '../types.js';
 
 const kindSet = (kinds: readonly CommandKind[]): Uint8Array => {
   const set = new Uint8Array(256);

@@ -1,7 +1,7 @@
 // Decides which members refuse writes under a CORRUPT alarm (docs/design/divergence.md).
 
 import { type AlarmMember, AlarmType } from '../../../proto/gen/rpc.js';
-import type { NodeId } from '../../raft/types.js';
+import type { NodeId } from '../../raft/raft-types.js';
 
 /** etcd's member ID for an alarm that is about the whole cluster. */
 export const WHOLE_CLUSTER = 0n;

@@ -15,7 +15,7 @@ import { type TxnChange, TxnDecision, TxnName, TxnOutcome } from '../../../proto
 import { toName } from '../../bytes.js';
 import { errors, InvariantViolation, RpcError } from '../../errors.js';
 import { limits } from '../../limits.js';
-import type { NodeId } from '../../raft/types.js';
+import type { NodeId } from '../../raft/raft-types.js';
 import type { Logger } from '../../runtime/ports.js';
 import { evaluateTxn, finish } from '../eval/evaluate.js';
 import { hasPut, type Span, spansOf } from '../eval/request-checks.js';
@@ -24,9 +24,6 @@ import { decodeGrant, type Grant, isNumbered } from '../format/command.js';
 import { isSingle } from '../format/key-range.js';
 import { cachedBytes } from '../state/cache.js';
 import type { Memory } from '../state/memory.js';
-import { once } from '../tables/idempotency-table.js';
-import { checkStamp } from '../tables/routing-stamp.js';
-import { nameIn } from '../tables/txn-table.js';
 import {
   type ApplyResult,
   type Command,
@@ -36,7 +33,10 @@ import {
   type Outcome,
   type RevisionEvents,
   SUB_BY_KEY,
-} from '../types.js';
+} from '../state-machine-types.js';
+import { once } from '../tables/idempotency-table.js';
+import { checkStamp } from '../tables/routing-stamp.js';
+import { nameIn } from '../tables/txn-table.js';
 import { isAdministrative, isFenced } from './authorization.js';
 import { corruptionStopsWrites } from './corrupt-alarm.js';
 import { endLeases, type LeaseState, runLeaseCommand } from './lease-commands.js';

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import type { StateBatch } from '../../storage/types.js';
+import type { StateBatch } from '../../storage/storage-types.js';
 import { encodeLeaseIncarnations } from '../format/command.js';
+import { CommandKind } from '../state-machine-types.js';
 import { LeaseTable } from '../tables/lease-table.js';
-import { CommandKind } from '../types.js';
 import { type LeaseState, runLeaseCommand } from './lease-commands.js';
 
 const batch = { put: () => {}, del: () => {} } as unknown as StateBatch;

@@ -2,10 +2,16 @@
 
 import { LeaseRevokeRequest } from '../../../proto/gen/rpc.js';
 import { errors } from '../../errors.js';
-import type { StateBatch } from '../../storage/types.js';
+import type { StateBatch } from '../../storage/storage-types.js';
 import { decodeLeaseIds, decodeLeaseIncarnations, decodeRegistration } from '../format/command.js';
+import {
+  type ApplyResult,
+  type Command,
+  CommandKind,
+  type LeaseLife,
+  type LeaseRecord,
+} from '../state-machine-types.js';
 import { type LeaseTable, versionOf } from '../tables/lease-table.js';
-import { type ApplyResult, type Command, CommandKind, type LeaseLife, type LeaseRecord } from '../types.js';
 import { type Check, decodeCheck } from './authorization.js';
 
 /** The state that lease commands change. */

@@ -3,7 +3,7 @@
 import type { KeyValue } from '../../../proto/gen/kv.js';
 import { type RangeRequest, type RangeResponse, SortOrder, SortTarget } from '../../../proto/gen/rpc.js';
 import { EMPTY } from '../../../proto/wire.js';
-import type { TakeKeys } from '../types.js';
+import type { TakeKeys } from '../state-machine-types.js';
 
 export function hasFilters(r: RangeRequest): boolean {
   return r.minModRevision !== 0 || r.maxModRevision !== 0 || r.minCreateRevision !== 0 || r.maxCreateRevision !== 0;

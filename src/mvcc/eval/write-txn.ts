@@ -17,7 +17,7 @@ import { toName } from '../../bytes.js';
 import { errors } from '../../errors.js';
 import { isEmptyRange, isSingle, rangeContains } from '../format/key-range.js';
 import type { Current } from '../format/state-records.js';
-import { nextVersion, own } from '../types.js';
+import { nextVersion, own } from '../state-machine-types.js';
 import type { TxnSource } from './evaluate.js';
 import { shapeRange } from './range-response.js';
 

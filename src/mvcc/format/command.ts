@@ -5,8 +5,8 @@
 import { LeaseGrantRequest } from '../../../proto/gen/rpc.js';
 import { asBuffer } from '../../bytes.js';
 import { invariant } from '../../errors.js';
-import type { NodeId } from '../../raft/types.js';
-import { type Command, CommandKind, type LeaseLife, type LeaseOwner } from '../types.js';
+import type { NodeId } from '../../raft/raft-types.js';
+import { type Command, CommandKind, type LeaseLife, type LeaseOwner } from '../state-machine-types.js';
 
 const COMMAND_HEAD_BYTES = 17;
 const STAMPED = 0x80;

@@ -2,7 +2,7 @@
 
 import { limits } from '../../limits.js';
 import type { KeyRange, StoreIterator } from '../../runtime/ports.js';
-import type { StateSnapshot } from '../../storage/types.js';
+import type { StateSnapshot } from '../../storage/storage-types.js';
 
 export type View = Pick<StateSnapshot, 'getSync' | 'iterate'>;
 

@@ -1,7 +1,7 @@
 // History records, which list a key's old versions and tombstones: their encoding, and lookups for a single key.
 
 import { asBuffer } from '../../bytes.js';
-import type { StateBatch } from '../../storage/types.js';
+import type { StateBatch } from '../../storage/storage-types.js';
 import { firstOf, type View } from './feed.js';
 import { historyKey, POSITION_BYTES, readRevision, writeRevision } from './state-records.js';
 

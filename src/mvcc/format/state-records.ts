@@ -15,9 +15,9 @@ import type { KeyValue } from '../../../proto/gen/kv.js';
 import { EMPTY } from '../../../proto/wire.js';
 import { asBuffer } from '../../bytes.js';
 import { NO_CONF } from '../../raft/conf-change.js';
-import type { ConfState } from '../../raft/types.js';
-import type { GroupState, StateBatch, StateSnapshot } from '../../storage/types.js';
-import { type LeaseRecord, ownerOf } from '../types.js';
+import type { ConfState } from '../../raft/raft-types.js';
+import type { GroupState, StateBatch, StateSnapshot } from '../../storage/storage-types.js';
+import { type LeaseRecord, ownerOf } from '../state-machine-types.js';
 
 const K = 0x6b;
 const R = 0x72;

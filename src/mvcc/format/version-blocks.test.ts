@@ -7,11 +7,11 @@ import { SimRandom } from '../../../jepsen-lite/runtime/random.js';
 import type { KeyValue } from '../../../proto/gen/kv.js';
 import { CompactionRequest, DeleteRangeRequest, PutRequest, RangeRequest, TxnRequest } from '../../../proto/gen/rpc.js';
 import { MemoryState } from '../../../test/fakes/memory-state.js';
-import { type Entry, EntryType } from '../../raft/types.js';
+import { type Entry, EntryType } from '../../raft/raft-types.js';
 import type { Timers } from '../../runtime/ports.js';
 import { type MvccStore, openMvcc } from '../state-machine.js';
+import { CommandKind } from '../state-machine-types.js';
 import { decodeChunk } from '../state-transfer.js';
-import { CommandKind } from '../types.js';
 import { encodeCommand } from './command.js';
 import { splitAllBlocks } from './version-blocks.js';
 

@@ -10,7 +10,7 @@
 
 import { asBuffer, toName } from '../../bytes.js';
 import { limits } from '../../limits.js';
-import type { GroupState, StateBatch } from '../../storage/types.js';
+import type { GroupState, StateBatch } from '../../storage/storage-types.js';
 import { batches, type Entry, Feed, firstOf, type View } from './feed.js';
 import { historyRecordBefore, putHistoryRecord } from './key-history.js';
 import {

@@ -3,8 +3,8 @@ import { PutRequest, RangeRequest, TxnRequest } from '../../../proto/gen/rpc.js'
 import { MemoryState } from '../../../test/fakes/memory-state.js';
 import { Replica } from '../../../test/fakes/replica.js';
 import { limits } from '../../limits.js';
-import type { StateSnapshot } from '../../storage/types.js';
-import { CommandKind } from '../types.js';
+import type { StateSnapshot } from '../../storage/storage-types.js';
+import { CommandKind } from '../state-machine-types.js';
 import { weightOfAll } from './history.js';
 
 const VALUE_BYTES = 100_000;

@@ -4,11 +4,11 @@ import { crc32 } from 'node:zlib';
 import type { KeyValue } from '../../../proto/gen/kv.js';
 import { toName } from '../../bytes.js';
 import { limits } from '../../limits.js';
-import type { StateSnapshot } from '../../storage/types.js';
+import type { StateSnapshot } from '../../storage/storage-types.js';
 import { rangeAt, readPrevious } from '../format/scan.js';
 import { type Change, decodeChange, encodeChange, revisionOfChange, subOfChange } from '../format/state-records.js';
 import { scanChanges } from '../format/version-blocks.js';
-import type { MvccEvent, RevisionEvents } from '../types.js';
+import type { MvccEvent, RevisionEvents } from '../state-machine-types.js';
 
 /** How much an event counts toward `eventsMax`. Large events count as several. */
 const weightOf = ({ kv, prev }: MvccEvent): number => {

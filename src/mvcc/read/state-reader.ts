@@ -6,9 +6,9 @@ import type { AlarmMember, AlarmType, RangeRequest, RangeResponse } from '../../
 import { EMPTY } from '../../../proto/wire.js';
 import { toName } from '../../bytes.js';
 import { errors } from '../../errors.js';
-import type { ConfState, NodeId } from '../../raft/types.js';
+import type { ConfState, NodeId } from '../../raft/raft-types.js';
 import type { Logger, Timers } from '../../runtime/ports.js';
-import type { GroupState } from '../../storage/types.js';
+import type { GroupState } from '../../storage/storage-types.js';
 import { hasFilters, shapeRange, shapeScan, versionsRead, withRevision } from '../eval/range-response.js';
 import type { Scan } from '../eval/write-txn.js';
 import type { Interval } from '../format/key-range.js';
@@ -17,6 +17,14 @@ import { rangeAt, scanAt } from '../format/scan.js';
 import type { Current } from '../format/state-records.js';
 import { Memory } from '../state/memory.js';
 import { WriteBehind } from '../state/write-behind.js';
+import type {
+  HashResult,
+  LeaseLife,
+  LeaseObserver,
+  LeaseRecord,
+  RevisionEvents,
+  TakeKeys,
+} from '../state-machine-types.js';
 import type { IdempotencyTableView } from '../tables/idempotency-table.js';
 import type { LimitTableView } from '../tables/limit-table.js';
 import type { MemberTableView } from '../tables/member-table.js';
@@ -24,7 +32,6 @@ import type { PlacementView } from '../tables/registry.js';
 import type { KeyOwnershipOf, RoutingRecordView } from '../tables/routing-record.js';
 import type { TxnTableView } from '../tables/txn-table.js';
 import type { UserTableView } from '../tables/user-table.js';
-import type { HashResult, LeaseLife, LeaseObserver, LeaseRecord, RevisionEvents, TakeKeys } from '../types.js';
 import { hashState, readHistory } from './history.js';
 
 export interface MvccOptions {

@@ -3,7 +3,7 @@
 
 import type { KeyValue } from '../../../proto/gen/kv.js';
 import { fromName } from '../../bytes.js';
-import type { StateBatch } from '../../storage/types.js';
+import type { StateBatch } from '../../storage/storage-types.js';
 import { HISTORY_TOMBSTONE, putHistoryRecord } from '../format/key-history.js';
 import {
   type Change,

@@ -3,11 +3,11 @@
 import { expect, it } from 'vitest';
 import { CompactionRequest, DeleteRangeRequest, PutRequest, RangeRequest } from '../../../proto/gen/rpc.js';
 import { SlowState } from '../../../test/fakes/memory-state.js';
-import { EntryType } from '../../raft/types.js';
+import { EntryType } from '../../raft/raft-types.js';
 import type { Timers } from '../../runtime/ports.js';
 import { encodeCommand } from '../format/command.js';
 import { openMvcc } from '../state-machine.js';
-import { CommandKind } from '../types.js';
+import { CommandKind } from '../state-machine-types.js';
 
 const never = { cancel: () => {} };
 /** Timers that never fire, so changes are flushed in batches when a read needs them. */

@@ -8,7 +8,7 @@
 // before that flush, the records are found and counted again.
 
 import type { KeyRange } from '../../runtime/ports.js';
-import type { StateSnapshot } from '../../storage/types.js';
+import type { StateSnapshot } from '../../storage/storage-types.js';
 import { batches, type Entry } from '../format/feed.js';
 import { hasHistoryRecordBefore, historyRecordBefore } from '../format/key-history.js';
 import {

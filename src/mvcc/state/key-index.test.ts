@@ -4,10 +4,10 @@ import { DeleteRangeRequest, PutRequest, RangeRequest } from '../../../proto/gen
 import { MemoryState, SlowState } from '../../../test/fakes/memory-state.js';
 import { fromName, toName } from '../../bytes.js';
 import { limits } from '../../limits.js';
-import { EntryType } from '../../raft/types.js';
+import { EntryType } from '../../raft/raft-types.js';
 import { encodeCommand } from '../format/command.js';
 import { type MvccStore, openMvcc } from '../state-machine.js';
-import { CommandKind } from '../types.js';
+import { CommandKind } from '../state-machine-types.js';
 import { KeyIndex } from './key-index.js';
 
 const PREFIXES = ['a/', 'a/b/', 'b/', 'c/d/'];

@@ -1,5 +1,5 @@
 import type { KeyRange } from '../../runtime/ports.js';
-import type { GroupState, StateBatch } from '../../storage/types.js';
+import type { GroupState, StateBatch } from '../../storage/storage-types.js';
 import type { BaseState } from '../eval/write-txn.js';
 import { batches, type View } from '../format/feed.js';
 import {

@@ -5,7 +5,7 @@ import { EMPTY } from '../../../proto/wire.js';
 import { fromName, toName } from '../../bytes.js';
 import { invariant } from '../../errors.js';
 import { limits } from '../../limits.js';
-import type { StateBatch } from '../../storage/types.js';
+import type { StateBatch } from '../../storage/storage-types.js';
 import type { KeyChange } from '../eval/write-txn.js';
 import { batches, type View } from '../format/feed.js';
 import { isToLast, upperBound } from '../format/key-range.js';
@@ -19,7 +19,7 @@ import {
   decodeCurrent,
   keyOfCurrent,
 } from '../format/state-records.js';
-import { own } from '../types.js';
+import { own } from '../state-machine-types.js';
 import { CurrentCache } from './cache.js';
 import { DirtyKeys } from './dirty-keys.js';
 import { KeyIndex } from './key-index.js';

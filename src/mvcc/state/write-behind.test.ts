@@ -2,12 +2,12 @@ import { describe, expect, it } from 'vitest';
 import { SimRandom } from '../../../jepsen-lite/runtime/random.js';
 import { PutRequest, RangeRequest } from '../../../proto/gen/rpc.js';
 import { MemoryState } from '../../../test/fakes/memory-state.js';
-import { EntryType } from '../../raft/types.js';
+import { EntryType } from '../../raft/raft-types.js';
 import type { Timers } from '../../runtime/ports.js';
-import type { GroupState } from '../../storage/types.js';
+import type { GroupState } from '../../storage/storage-types.js';
 import { encodeCommand } from '../format/command.js';
 import { type MvccStore, openMvcc } from '../state-machine.js';
-import { CommandKind } from '../types.js';
+import { CommandKind } from '../state-machine-types.js';
 import type { Memory } from './memory.js';
 import { WriteBehind } from './write-behind.js';
 

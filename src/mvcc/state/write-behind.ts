@@ -4,7 +4,7 @@
 
 import { errors, invariant } from '../../errors.js';
 import type { StoreIterator, Timer, Timers } from '../../runtime/ports.js';
-import type { GroupState, StateSnapshot } from '../../storage/types.js';
+import type { GroupState, StateSnapshot } from '../../storage/storage-types.js';
 import type { Memory } from './memory.js';
 
 export interface Frozen {

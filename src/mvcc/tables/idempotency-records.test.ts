@@ -5,7 +5,7 @@ import { MemoryState } from '../../../test/fakes/memory-state.js';
 import { Replica } from '../../../test/fakes/replica.js';
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
-import { CommandKind } from '../types.js';
+import { CommandKind } from '../state-machine-types.js';
 import { fingerprintOf, IdempotencyTable } from './idempotency-table.js';
 
 const REUSED = errors.idempotencyKeyReused().message;

@@ -5,7 +5,7 @@ import { crc32 } from 'node:zlib';
 import type { Answer, WriteId } from '../../../proto/gen/answers.js';
 import { EMPTY } from '../../../proto/wire.js';
 import { toName } from '../../bytes.js';
-import { CommandKind } from '../types.js';
+import { CommandKind } from '../state-machine-types.js';
 import { otherFormOf } from './retried-deletion.js';
 
 /**

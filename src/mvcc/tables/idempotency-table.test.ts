@@ -5,7 +5,7 @@ import { TxnDecision } from '../../../proto/gen/txn.js';
 import { MemoryState } from '../../../test/fakes/memory-state.js';
 import { Replica } from '../../../test/fakes/replica.js';
 import { limits } from '../../limits.js';
-import { type ApplyResult, CommandKind } from '../types.js';
+import { type ApplyResult, CommandKind } from '../state-machine-types.js';
 import { fingerprintOf, IdempotencyTable } from './idempotency-table.js';
 
 const KEY = Buffer.from('k');

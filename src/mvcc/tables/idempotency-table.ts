@@ -14,9 +14,9 @@ import { DeleteRangeResponse, PutResponse, TxnResponse } from '../../../proto/ge
 import { EMPTY } from '../../../proto/wire.js';
 import { errors, invariant, type RpcError } from '../../errors.js';
 import { limits } from '../../limits.js';
-import type { StateBatch } from '../../storage/types.js';
+import type { StateBatch } from '../../storage/storage-types.js';
 import { idempotencyRecordKey } from '../format/state-records.js';
-import { type Command, CommandKind, type Outcome } from '../types.js';
+import { type Command, CommandKind, type Outcome } from '../state-machine-types.js';
 import {
   belongsToOther,
   type Caller,

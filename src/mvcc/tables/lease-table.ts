@@ -4,7 +4,7 @@
 // knows of every stub (rule F1), and deletes a lease only after all its stubs have been removed, or cut (F3).
 
 import { fromName, toName } from '../../bytes.js';
-import type { GroupState, StateBatch } from '../../storage/types.js';
+import type { GroupState, StateBatch } from '../../storage/storage-types.js';
 import { batches } from '../format/feed.js';
 import { type Interval, isKeyWithin, NO_END } from '../format/key-range.js';
 import {
@@ -21,7 +21,7 @@ import {
   stubRange,
 } from '../format/state-records.js';
 import { KeySet } from '../state/key-set.js';
-import type { LeaseLife, LeaseObserver, LeaseOwner, LeaseRecord } from '../types.js';
+import type { LeaseLife, LeaseObserver, LeaseOwner, LeaseRecord } from '../state-machine-types.js';
 
 /** A lease or stub to which keys can be attached. */
 interface Holder {

@@ -5,7 +5,7 @@ import { type LimitChange, type NamedLimit, LimitTable as Record } from '../../.
 import { EMPTY } from '../../../proto/wire.js';
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
-import type { GroupState, StateBatch } from '../../storage/types.js';
+import type { GroupState, StateBatch } from '../../storage/storage-types.js';
 import { metaKey } from '../format/state-records.js';
 import { Followed } from './observable-record.js';
 

@@ -7,8 +7,8 @@
 import { MemberChange, MemberRecords } from '../../../proto/gen/placement.js';
 import { Member, type MemberInit } from '../../../proto/gen/rpc.js';
 import { errors, InvariantViolation, invariant } from '../../errors.js';
-import type { NodeId } from '../../raft/types.js';
-import type { GroupState, StateBatch } from '../../storage/types.js';
+import type { NodeId } from '../../raft/raft-types.js';
+import type { GroupState, StateBatch } from '../../storage/storage-types.js';
 import { metaKey, pack, unpack } from '../format/state-records.js';
 
 export const MemberAction = {

@@ -7,11 +7,11 @@ import { AlarmAction, AlarmMember, type AlarmRequest, AlarmType, Member } from '
 import { type Caller, UserChange } from '../../../proto/gen/users.js';
 import { errors } from '../../errors.js';
 import { NO_CONF } from '../../raft/conf-change.js';
-import type { ConfState, NodeId } from '../../raft/types.js';
-import type { GroupState, StateBatch } from '../../storage/types.js';
+import type { ConfState, NodeId } from '../../raft/raft-types.js';
+import type { GroupState, StateBatch } from '../../storage/storage-types.js';
 import { callerIn, checkAdministrator } from '../apply/authorization.js';
 import { getConf, metaKey, pack, putConf, unpack } from '../format/state-records.js';
-import { type Command, CommandKind } from '../types.js';
+import { type Command, CommandKind } from '../state-machine-types.js';
 import { LimitTable } from './limit-table.js';
 import { MemberTable } from './member-table.js';
 import { type KeyOwnershipOf, RoutingRecord } from './routing-record.js';

@@ -3,7 +3,7 @@
 
 import type { Answer } from '../../../proto/gen/answers.js';
 import { DeleteRangeRequest, DeleteRangeResponse, TxnRequest, TxnResponse } from '../../../proto/gen/rpc.js';
-import { CommandKind } from '../types.js';
+import { CommandKind } from '../state-machine-types.js';
 
 interface OtherForm {
   readonly kind: CommandKind;

@@ -5,10 +5,10 @@ import { RoutingTable } from '../../../proto/gen/routing.js';
 import { DeleteRangeRequest, PutRequest, type RequestOpInit, TxnRequest } from '../../../proto/gen/rpc.js';
 import { MemoryState } from '../../../test/fakes/memory-state.js';
 import { errors } from '../../errors.js';
-import { EntryType } from '../../raft/types.js';
+import { EntryType } from '../../raft/raft-types.js';
 import { encodeCommand } from '../format/command.js';
 import { type MvccStore, openMvcc } from '../state-machine.js';
-import { CommandKind } from '../types.js';
+import { CommandKind } from '../state-machine-types.js';
 import type { KeyOwnership } from './routing-record.js';
 
 const SELF = 1n;

@@ -7,7 +7,7 @@ import type { DeleteRangeRequest, PutRequest, TxnRequest } from '../../../proto/
 import { FIRST_PARTITION } from '../../../proto/slots.js';
 import { EMPTY } from '../../../proto/wire.js';
 import { errors } from '../../errors.js';
-import type { GroupState, StateBatch } from '../../storage/types.js';
+import type { GroupState, StateBatch } from '../../storage/storage-types.js';
 import { spansOf } from '../eval/request-checks.js';
 import { metaKey } from '../format/state-records.js';
 import { Followed } from './observable-record.js';

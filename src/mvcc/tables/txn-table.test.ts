@@ -4,7 +4,7 @@ import { TxnChange, TxnDecision, TxnName, TxnOutcome, TxnState } from '../../../
 import { MemoryState } from '../../../test/fakes/memory-state.js';
 import { Replica } from '../../../test/fakes/replica.js';
 import { txnKey } from '../format/state-records.js';
-import { CommandKind } from '../types.js';
+import { CommandKind } from '../state-machine-types.js';
 import { TxnTable } from './txn-table.js';
 
 const KEY = Buffer.from('k');

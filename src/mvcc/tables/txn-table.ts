@@ -4,9 +4,9 @@
 
 import { TxnDecision, TxnName, TxnPrepared } from '../../../proto/gen/txn.js';
 import { invariant } from '../../errors.js';
-import type { StateBatch } from '../../storage/types.js';
+import type { StateBatch } from '../../storage/storage-types.js';
 import { txnKey } from '../format/state-records.js';
-import { type Command, CommandKind } from '../types.js';
+import { type Command, CommandKind } from '../state-machine-types.js';
 
 /** A transaction's name as a string, for map and record keys. */
 export const txnId = ({ term, number }: TxnName): string => `${term}.${number}`;

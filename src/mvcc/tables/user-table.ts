@@ -12,7 +12,7 @@ import {
 import { EMPTY } from '../../../proto/wire.js';
 import { errors, InvariantViolation } from '../../errors.js';
 import { limits } from '../../limits.js';
-import type { GroupState, StateBatch } from '../../storage/types.js';
+import type { GroupState, StateBatch } from '../../storage/storage-types.js';
 import { isEmptyRange } from '../format/key-range.js';
 import { metaKey } from '../format/state-records.js';
 import { Followed } from './observable-record.js';

@@ -15,10 +15,10 @@ import { createTlsAcceptor, type TlsAcceptor } from '../tls/tls-acceptor.js';
 import { listenOnUnixSocket } from '../unix-socket.js';
 import { createGrpcAcceptor } from './acceptor.js';
 import { connectionsOfProcess } from './connection-limit.js';
+import { Refusals, refuse } from './connection-refusals.js';
 import { HeldConnections } from './held-connections.js';
 import { createHttpAcceptor } from './http1.js';
 import type { Caller } from './protocol-acceptor.js';
-import { Refusals, refuse } from './refusals.js';
 
 /** The start of the HTTP/2 connection preface. No HTTP/1.1 method starts this way. */
 const HTTP2_HEAD = Buffer.from('PRI ', 'latin1');

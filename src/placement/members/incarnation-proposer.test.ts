@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { MemberChange } from '../../../proto/gen/placement.js';
 import { Member } from '../../../proto/gen/rpc.js';
+import type { GroupHandle } from '../../multiraft/group-handle.js';
 import { LogVersion } from '../../multiraft/log-version.js';
 import { findUnsupportingMember } from '../../multiraft/log-version-check.js';
-import type { GroupHandle } from '../../multiraft/types.js';
 import { MemberTable } from '../../mvcc/tables/member-table.js';
 import { NO_CONF } from '../../raft/conf-change.js';
 import { IncarnationProposer } from './incarnation-proposer.js';

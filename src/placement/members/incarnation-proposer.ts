@@ -1,14 +1,14 @@
 // Proposes the cluster's incarnation ID through the system group's log (docs/design/incarnations.md).
 
 import { limits } from '../../limits.js';
+import type { GroupHandle } from '../../multiraft/group-handle.js';
 import { LogVersion } from '../../multiraft/log-version.js';
 import type { Lineage } from '../../multiraft/transport/lineage.js';
 import type { Peer } from '../../multiraft/transport/peer.js';
-import type { GroupHandle } from '../../multiraft/types.js';
+import { CommandKind } from '../../mvcc/state-machine-types.js';
 import { encodeIncarnation } from '../../mvcc/tables/member-table.js';
-import { CommandKind } from '../../mvcc/types.js';
 import { membersOf } from '../../raft/conf-change.js';
-import { NO_NODE, type NodeId } from '../../raft/types.js';
+import { NO_NODE, type NodeId } from '../../raft/raft-types.js';
 import type { Runtime } from '../../runtime/ports.js';
 
 export interface IncarnationProposerOptions {

@@ -8,9 +8,9 @@ import { limits } from '../../limits.js';
 import type { Group } from '../../multiraft/replica/group.js';
 import { refuseRestartWithoutData } from '../../multiraft/transport/admission.js';
 import { queryMember, queryStanding } from '../../multiraft/transport/member-query.js';
+import { CommandKind } from '../../mvcc/state-machine-types.js';
 import { encodeMemberChange, MemberAction } from '../../mvcc/tables/member-table.js';
-import { CommandKind } from '../../mvcc/types.js';
-import type { NodeId } from '../../raft/types.js';
+import type { NodeId } from '../../raft/raft-types.js';
 import type { Runtime } from '../../runtime/ports.js';
 import { sleep } from '../../runtime/sleep.js';
 

@@ -2,11 +2,11 @@
 // it long before it has the keys. A member that reports ready should provide the same failure tolerance as in etcd.
 
 import { membersOf } from '../../raft/conf-change.js';
-import type { NodeId } from '../../raft/types.js';
+import type { NodeId } from '../../raft/raft-types.js';
 import { poll } from '../../runtime/poll.js';
 import type { Runtime } from '../../runtime/ports.js';
 import type { PlacementOperations } from '../operator-requests.js';
-import type { Router } from '../types.js';
+import type { Router } from '../routing/router-types.js';
 
 /** A learner may be promoted once it has this fraction of the leader's log (the same threshold as etcd). */
 const READY_SHARE = 0.9;

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { Member } from '../../../proto/gen/rpc.js';
 import { Scheduler } from '../../../test/fakes/scheduler.js';
+import type { GroupHandle } from '../../multiraft/group-handle.js';
 import type { PeerAddress, Transport } from '../../multiraft/transport/transport.js';
-import type { GroupHandle } from '../../multiraft/types.js';
 import { RoutingRecord } from '../../mvcc/tables/routing-record.js';
 import { NO_CONF } from '../../raft/conf-change.js';
 import type { Runtime } from '../../runtime/ports.js';

@@ -3,10 +3,10 @@
 import type { MemberAnswer, MemberAnswerInit, MemberQuery } from '../../../proto/gen/peer.js';
 import type { Member } from '../../../proto/gen/rpc.js';
 import { addressOf } from '../../config.js';
+import type { GroupHandle } from '../../multiraft/group-handle.js';
 import { type PeerAddress, queryMember, type Transport } from '../../multiraft/transport/transport.js';
-import type { GroupHandle } from '../../multiraft/types.js';
 import { membersOf } from '../../raft/conf-change.js';
-import type { NodeId } from '../../raft/types.js';
+import type { NodeId } from '../../raft/raft-types.js';
 import type { Runtime, Timer } from '../../runtime/ports.js';
 import { mismatch } from '../routing/routing-rules.js';
 

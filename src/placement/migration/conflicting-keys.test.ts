@@ -4,7 +4,7 @@ import { SlotMap } from '../../../proto/slots.js';
 import { Scheduler } from '../../../test/fakes/scheduler.js';
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
-import type { GroupHandle } from '../../multiraft/types.js';
+import type { GroupHandle } from '../../multiraft/group-handle.js';
 import { parseRule } from '../routing/routing-rules.js';
 import { countConflictingKeys, findConflictingKeys } from './conflicting-keys.js';
 

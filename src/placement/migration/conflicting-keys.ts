@@ -9,7 +9,7 @@ import {
 import { EMPTY } from '../../../proto/wire.js';
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
-import { type GroupHandle, PeerMethod } from '../../multiraft/types.js';
+import { type GroupHandle, PeerMethod } from '../../multiraft/group-handle.js';
 import type { Timers } from '../../runtime/ports.js';
 import { within } from '../../runtime/within.js';
 import { RoutingView } from '../routing/routing-view.js';

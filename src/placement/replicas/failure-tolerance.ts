@@ -1,7 +1,7 @@
 // How many more members may fail before some request fails for lack of a quorum.
 
-import type { NodeId } from '../../raft/types.js';
-import type { Router } from '../types.js';
+import type { NodeId } from '../../raft/raft-types.js';
+import type { Router } from '../routing/router-types.js';
 
 /** Failures that one set of voters still tolerates; 0 if the quorum is already lost. */
 export function failuresToleratedBy(voters: readonly NodeId[], isUp: (id: NodeId) => boolean): number {

@@ -3,10 +3,10 @@
 import { Placement } from '../../../proto/gen/placement.js';
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
+import type { GroupHandle } from '../../multiraft/group-handle.js';
 import type { LeaderTerm } from '../../multiraft/leadership/leader-term.js';
-import type { GroupHandle } from '../../multiraft/types.js';
-import { CommandKind } from '../../mvcc/types.js';
-import type { NodeId } from '../../raft/types.js';
+import { CommandKind } from '../../mvcc/state-machine-types.js';
+import type { NodeId } from '../../raft/raft-types.js';
 import type { Runtime } from '../../runtime/ports.js';
 import type { PartitionGroups } from './partition-groups.js';
 import type { PlacementDriver } from './placement-driver.js';

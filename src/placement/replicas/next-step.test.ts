@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { SimRandom } from '../../../jepsen-lite/runtime/random.js';
 import { changeConf, encodeConfChange, isJoint } from '../../raft/conf-change.js';
-import type { ConfState, NodeId } from '../../raft/types.js';
+import type { ConfState, NodeId } from '../../raft/raft-types.js';
 import { checkStep, nextStep, type Step } from './reconfigurer.js';
 
 /** Parses `1 2 3 | 4` as voters, then learners. */

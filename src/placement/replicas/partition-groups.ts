@@ -3,7 +3,7 @@
 
 import type { RoutingTable } from '../../../proto/gen/routing.js';
 import { FIRST_PARTITION } from '../../../proto/slots.js';
-import type { GroupHandle } from '../../multiraft/types.js';
+import type { GroupHandle } from '../../multiraft/group-handle.js';
 import { RoutingView } from '../routing/routing-view.js';
 
 /**

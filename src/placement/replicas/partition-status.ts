@@ -4,9 +4,9 @@
 import { Standing, StandingQuery, type StandingQueryInit } from '../../../proto/gen/remote.js';
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
-import { type GroupHandle, PeerMethod } from '../../multiraft/types.js';
+import { type GroupHandle, PeerMethod } from '../../multiraft/group-handle.js';
 import { NO_CONF } from '../../raft/conf-change.js';
-import type { ConfState, NodeId } from '../../raft/types.js';
+import type { ConfState, NodeId } from '../../raft/raft-types.js';
 import type { Clock, Workload } from '../../runtime/ports.js';
 
 /**

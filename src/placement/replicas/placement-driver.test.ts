@@ -2,10 +2,10 @@ import { expect, it } from 'vitest';
 import { FactorSource, Placement } from '../../../proto/gen/placement.js';
 import { Scheduler } from '../../../test/fakes/scheduler.js';
 import { limits } from '../../limits.js';
-import type { GroupHandle } from '../../multiraft/types.js';
-import type { CommandKind } from '../../mvcc/types.js';
+import type { GroupHandle } from '../../multiraft/group-handle.js';
+import type { CommandKind } from '../../mvcc/state-machine-types.js';
 import { NO_CONF } from '../../raft/conf-change.js';
-import type { NodeId } from '../../raft/types.js';
+import type { NodeId } from '../../raft/raft-types.js';
 import { PlacementDriver } from './placement-driver.js';
 
 const REPLACE_AFTER_MS = 300_000;

@@ -3,10 +3,10 @@
 
 import { Placement as PlacementChange, type PlacementInit } from '../../../proto/gen/placement.js';
 import { limits } from '../../limits.js';
-import type { GroupHandle } from '../../multiraft/types.js';
-import { CommandKind } from '../../mvcc/types.js';
+import type { GroupHandle } from '../../multiraft/group-handle.js';
+import { CommandKind } from '../../mvcc/state-machine-types.js';
 import { isJoint, NO_CONF } from '../../raft/conf-change.js';
-import type { ConfState, NodeId } from '../../raft/types.js';
+import type { ConfState, NodeId } from '../../raft/raft-types.js';
 import type { Runtime } from '../../runtime/ports.js';
 import type { PartitionGroups } from './partition-groups.js';
 import type { PartitionStatusCache } from './partition-status.js';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { limits } from '../../limits.js';
 import { NO_CONF } from '../../raft/conf-change.js';
-import type { ConfState, NodeId } from '../../raft/types.js';
+import type { ConfState, NodeId } from '../../raft/raft-types.js';
 import { nextPlacement, oneStep, type PlaceState, type PlannerView } from './planner.js';
 
 const voters = (...ids: number[]): NodeId[] => ids.map(BigInt);

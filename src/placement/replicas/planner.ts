@@ -7,7 +7,7 @@ import type { PartitionReplicasInit, PlacementInit } from '../../../proto/gen/pl
 import { limits } from '../../limits.js';
 import type { PlacementView } from '../../mvcc/tables/registry.js';
 import { isJoint } from '../../raft/conf-change.js';
-import type { ConfState, NodeId } from '../../raft/types.js';
+import type { ConfState, NodeId } from '../../raft/raft-types.js';
 
 /** A member that may hold replicas. */
 export interface PlaceState extends Place {

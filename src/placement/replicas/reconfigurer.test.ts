@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { NO_CONF } from '../../raft/conf-change.js';
-import type { ConfChange, ConfState } from '../../raft/types.js';
+import type { ConfChange, ConfState } from '../../raft/raft-types.js';
 import type { Logger } from '../../runtime/ports.js';
 import { type PlacedGroup, Reconfigurer } from './reconfigurer.js';
 

@@ -7,10 +7,10 @@
 // - No step produces a configuration without a reachable quorum.
 
 import { errors, invariant } from '../../errors.js';
-import type { GroupHandle } from '../../multiraft/types.js';
+import type { GroupHandle } from '../../multiraft/group-handle.js';
 import type { MemberTableView } from '../../mvcc/tables/member-table.js';
 import { changeConf, encodeConfChange, isJoint, membersOf } from '../../raft/conf-change.js';
-import type { ConfChange, ConfState, NodeId, ProposeResult, RaftStatus } from '../../raft/types.js';
+import type { ConfChange, ConfState, NodeId, ProposeResult, RaftStatus } from '../../raft/raft-types.js';
 import type { Logger } from '../../runtime/ports.js';
 
 /** A group whose configuration can be changed. */

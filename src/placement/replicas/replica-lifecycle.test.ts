@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { Scheduler } from '../../../test/fakes/scheduler.js';
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
-import type { NodeId } from '../../raft/types.js';
+import type { NodeId } from '../../raft/raft-types.js';
 import { type MovableGroup, ReplicaLifecycle, type ReplicaLifecycleOptions } from './replica-lifecycle.js';
 
 it('keeps a replica for the grace period each time it becomes unwanted', async () => {

@@ -4,12 +4,12 @@
 
 import type { RoutingTable } from '../../../proto/gen/routing.js';
 import { limits } from '../../limits.js';
-import type { GroupHandle } from '../../multiraft/types.js';
+import type { GroupHandle } from '../../multiraft/group-handle.js';
 import type { MemberTableView } from '../../mvcc/tables/member-table.js';
 import type { PlacementView } from '../../mvcc/tables/registry.js';
 import { firstTable } from '../../mvcc/tables/routing-record.js';
 import { membersOf } from '../../raft/conf-change.js';
-import { NO_NODE, type NodeId } from '../../raft/types.js';
+import { NO_NODE, type NodeId } from '../../raft/raft-types.js';
 import type { Runtime } from '../../runtime/ports.js';
 import { sleep } from '../../runtime/sleep.js';
 import { CREATION_TERM, type PartitionGroups } from './partition-groups.js';

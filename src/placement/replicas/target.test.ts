@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { NodeId } from '../../raft/types.js';
+import type { NodeId } from '../../raft/raft-types.js';
 import { type Place, type TargetOptions, targetOf } from './planner.js';
 
 type Assigned = Map<number, NodeId[]>;

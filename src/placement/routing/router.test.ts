@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest';
 import { RoutingTable, type RoutingTableInit } from '../../../proto/gen/routing.js';
 import { errors } from '../../errors.js';
+import type { GroupHandle } from '../../multiraft/group-handle.js';
 import { ClosedRevisionTracker } from '../../multiraft/replica/closed-revision.js';
 import { SeenRevision } from '../../multiraft/seen-revision.js';
-import type { GroupHandle } from '../../multiraft/types.js';
 import { Numbering } from '../../mvcc/tables/routing-record.js';
-import type { Routes } from '../types.js';
 import { areClosedRevisionsUsable, createRouter, withGroupsInUse } from './router.js';
+import type { Routes } from './router-types.js';
 import { RoutingView } from './routing-view.js';
 
 const P = 3;

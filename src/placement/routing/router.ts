@@ -6,12 +6,12 @@ import type { TxnRequest } from '../../../proto/gen/rpc.js';
 import { FIRST_PARTITION, homeOfLease } from '../../../proto/slots.js';
 import { errors, invariant } from '../../errors.js';
 import { limits } from '../../limits.js';
+import type { GroupHandle } from '../../multiraft/group-handle.js';
 import { SeenRevision } from '../../multiraft/seen-revision.js';
-import type { GroupHandle } from '../../multiraft/types.js';
 import { spansOf } from '../../mvcc/eval/request-checks.js';
 import { isLaterStepOf, Numbering, rankOf } from '../../mvcc/tables/routing-record.js';
 import type { Runtime } from '../../runtime/ports.js';
-import type { Router, Routes } from '../types.js';
+import type { Router, Routes } from './router-types.js';
 import { RoutingView } from './routing-view.js';
 
 type RulesKnown = Pick<SeenRevision, 'rulesRank' | 'learn'>;

@@ -5,7 +5,7 @@ import type { RoutingRule } from '../../../proto/gen/hexkeep.js';
 import { RoutingEdit, RoutingEdited, type RoutingTable } from '../../../proto/gen/routing.js';
 import { Code, ConfigError, errors, RpcError } from '../../errors.js';
 import { limits } from '../../limits.js';
-import { type GroupHandle, PeerMethod } from '../../multiraft/types.js';
+import { type GroupHandle, PeerMethod } from '../../multiraft/group-handle.js';
 import type { Runtime } from '../../runtime/ports.js';
 import { sleep } from '../../runtime/sleep.js';
 

@@ -5,7 +5,7 @@
 // split therefore helps only if some member outside the partition has at most half of the leader's load.
 
 import { limits } from '../../limits.js';
-import type { NodeId } from '../../raft/types.js';
+import type { NodeId } from '../../raft/raft-types.js';
 
 export interface PartitionLoad {
   readonly number: number;

@@ -4,7 +4,7 @@ import { RoutingEdit } from '../../../proto/gen/routing.js';
 import { SlotMap } from '../../../proto/slots.js';
 import { Scheduler } from '../../../test/fakes/scheduler.js';
 import { limits } from '../../limits.js';
-import type { Router } from '../types.js';
+import type { Router } from '../routing/router-types.js';
 import { Growth } from './growth.js';
 
 /** A busy partition on three of four members, and one partition in reserve. Requested splits never take effect. */

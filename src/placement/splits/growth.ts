@@ -4,12 +4,12 @@
 import { RoutingEdit } from '../../../proto/gen/routing.js';
 import { FIRST_PARTITION } from '../../../proto/slots.js';
 import { limits } from '../../limits.js';
-import { type GroupHandle, PeerMethod } from '../../multiraft/types.js';
-import type { NodeId } from '../../raft/types.js';
+import { type GroupHandle, PeerMethod } from '../../multiraft/group-handle.js';
+import type { NodeId } from '../../raft/raft-types.js';
 import type { Runtime } from '../../runtime/ports.js';
 import type { GroupCreator } from '../replicas/group-creator.js';
 import { queryStanding } from '../replicas/partition-status.js';
-import type { Router } from '../types.js';
+import type { Router } from '../routing/router-types.js';
 import { type ClusterLoad, type GrowthStep, nextGrowth, type PartitionLoad } from './growth-planner.js';
 import { isDivisible } from './key-spread.js';
 

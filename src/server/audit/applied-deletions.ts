@@ -9,8 +9,8 @@ import { LockService, type UnlockRequest } from '../../../proto/gen/v3lock.js';
 import { EMPTY } from '../../../proto/wire.js';
 import { toName } from '../../bytes.js';
 import { limits } from '../../limits.js';
-import { type RevisionEvents, SUB_BY_KEY } from '../../mvcc/types.js';
-import type { Router } from '../../placement/types.js';
+import { type RevisionEvents, SUB_BY_KEY } from '../../mvcc/state-machine-types.js';
+import type { Router } from '../../placement/routing/router-types.js';
 import { decoded } from './effects.js';
 import type { Deletion, Effects } from './record.js';
 

@@ -14,7 +14,7 @@ import { AppliedDeletions, type LeaseEnd } from './applied-deletions.js';
 import { effectsOf } from './effects.js';
 import { AuditFilter } from './filter.js';
 import { type Audited, type Effects, recordsOf } from './record.js';
-import { Refusals } from './refusals.js';
+import { Refusals } from './refusal-limiter.js';
 
 /** The `method` of a record that no request at this member caused. */
 const LEASE_END = 'LeaseEnd';

@@ -6,7 +6,7 @@ import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { ReplicaView } from '../../multiraft/remote/replica-view.js';
 import { changeBytes } from '../../mvcc/format/state-records.js';
-import type { RevisionEvents } from '../../mvcc/types.js';
+import type { RevisionEvents } from '../../mvcc/state-machine-types.js';
 
 /** A bucket is closed when it holds this fraction of the total, so the number of buckets grows with the logarithm of the total. */
 const BUCKET_FRACTION = 1 / 256;

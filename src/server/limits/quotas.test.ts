@@ -4,8 +4,8 @@ import { LeaseGrantRequest, type RequestOpInit } from '../../../proto/gen/rpc.js
 import { FakeCaller } from '../../../test/fakes/call.js';
 import { FakeNode } from '../../../test/fakes/node.js';
 import { limits } from '../../limits.js';
+import { CommandKind } from '../../mvcc/state-machine-types.js';
 import { encodeIncarnation } from '../../mvcc/tables/member-table.js';
-import { CommandKind } from '../../mvcc/types.js';
 import { createApi } from '../api.js';
 import { createMethods } from '../methods.js';
 

@@ -7,7 +7,7 @@ import { toName } from '../../bytes.js';
 import { errors } from '../../errors.js';
 import type { NodeServices } from '../../kv/node-services.js';
 import { limits } from '../../limits.js';
-import type { GroupHandle } from '../../multiraft/types.js';
+import type { GroupHandle } from '../../multiraft/group-handle.js';
 import { quotaBytesLeft } from '../../mvcc/eval/request-checks.js';
 import { within } from '../../runtime/within.js';
 import type { MethodInfo } from '../method-info.js';

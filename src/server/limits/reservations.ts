@@ -3,7 +3,7 @@
 
 import { toName } from '../../bytes.js';
 import { limits } from '../../limits.js';
-import type { RevisionEvents } from '../../mvcc/types.js';
+import type { RevisionEvents } from '../../mvcc/state-machine-types.js';
 import type { Timers } from '../../runtime/ports.js';
 import type { Additions } from './additions.js';
 

@@ -5,10 +5,10 @@ import type { KeyValue } from '../../../proto/gen/kv.js';
 import { prefixEnd } from '../../../proto/slots.js';
 import { fromName, toName } from '../../bytes.js';
 import type { NodeServices } from '../../kv/node-services.js';
+import { type GroupHandle, PeerMethod } from '../../multiraft/group-handle.js';
 import { ReplicaView } from '../../multiraft/remote/replica-view.js';
 import { packNumbers, unpackNumbers } from '../../multiraft/transport/wire.js';
-import { type GroupHandle, PeerMethod } from '../../multiraft/types.js';
-import type { RevisionEvents } from '../../mvcc/types.js';
+import type { RevisionEvents } from '../../mvcc/state-machine-types.js';
 import { HistoryUsage } from './history-usage.js';
 
 /** How long usage reported by another member is cached. */

@@ -4,7 +4,7 @@ import { FakeContext } from '../../../test/fakes/call.js';
 import { FakeNode } from '../../../test/fakes/node.js';
 import { fakeRouter } from '../../../test/fakes/router.js';
 import { limits } from '../../limits.js';
-import type { GroupHandle } from '../../multiraft/types.js';
+import type { GroupHandle } from '../../multiraft/group-handle.js';
 import type { RequestGate, ServerStream } from '../../rpc/handlers.js';
 import { MemoryBudget } from '../../rpc/memory-budget.js';
 import { realTimers } from '../../runtime/real.js';

@@ -6,7 +6,7 @@ import { KVService, type PutRequest, type TxnRequest } from '../../../proto/gen/
 import { groupsOfTxn } from '../../kv/request-helpers.js';
 import { lacksLeader, rangeBytesMax, UnsizedReadLimiter } from '../../kv/response-bounds.js';
 import { limits } from '../../limits.js';
-import { Turnstile } from '../../rpc/fair-queue.js';
+import { FairQueue } from '../../rpc/fair-queue.js';
 import { type CallContext, LongMessage, type RpcMethod, type ServerStream } from '../../rpc/handlers.js';
 import type { MemoryBudget } from '../../rpc/memory-budget.js';
 import type { Api } from '../api.js';
@@ -21,9 +21,9 @@ type Handler = (request: never, context: CallContext) => unknown;
 export class Metering {
   readonly #api: Api;
   readonly #budget: MemoryBudget;
-  readonly #largeWrites = new Turnstile(limits.largeWritesBytesMax);
+  readonly #largeWrites = new FairQueue(limits.largeWritesBytesMax);
   /** Limits concurrent logins, so that one caller cannot fill the password hashing queue. */
-  readonly #logins = new Turnstile(2 * limits.passwordHashesMax, limits.passwordHashesWaitingMax);
+  readonly #logins = new FairQueue(2 * limits.passwordHashesMax, limits.passwordHashesWaitingMax);
   readonly #readingWrites: UnsizedReadLimiter;
 
   constructor(api: Api, budget: MemoryBudget) {

@@ -2,7 +2,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { FakeCaller } from '../../../test/fakes/call.js';
 import { CLUSTER, FakeNode, MEMBER } from '../../../test/fakes/node.js';
 import { errors } from '../../errors.js';
-import { CommandKind } from '../../mvcc/types.js';
+import { CommandKind } from '../../mvcc/state-machine-types.js';
 import { createApi } from '../api.js';
 import { createMethods } from '../methods.js';
 

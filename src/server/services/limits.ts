@@ -6,7 +6,7 @@ import { plainAddress } from '../../config.js';
 import { errors } from '../../errors.js';
 import { requireSupportByAllMembers } from '../../multiraft/log-version-check.js';
 import { withCaller } from '../../mvcc/apply/authorization.js';
-import { CommandKind } from '../../mvcc/types.js';
+import { CommandKind } from '../../mvcc/state-machine-types.js';
 import type { CallContext, RpcMethod } from '../../rpc/handlers.js';
 import type { Api } from '../api.js';
 import { encodeLimit, hasQuota, LIMITED_VERBS } from '../limits/call-limits.js';

@@ -4,7 +4,7 @@ import { type PartitionInit, PartitionsService } from '../../../proto/gen/hexkee
 import type { SlotMoveInit } from '../../../proto/gen/routing.js';
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
-import type { GroupHandle } from '../../multiraft/types.js';
+import type { GroupHandle } from '../../multiraft/group-handle.js';
 import { currentKeyMove } from '../../placement/migration/key-move.js';
 import { confOf, queryStanding } from '../../placement/replicas/partition-status.js';
 import type { CallContext, RpcMethod } from '../../rpc/handlers.js';

@@ -8,8 +8,8 @@ import { track } from '../../../test/fakes/txn-cluster.js';
 import { errors } from '../../errors.js';
 import type { NodeServices } from '../../kv/node-services.js';
 import { limits } from '../../limits.js';
-import { PeerMethod } from '../../multiraft/types.js';
-import { CommandKind } from '../../mvcc/types.js';
+import { PeerMethod } from '../../multiraft/group-handle.js';
+import { CommandKind } from '../../mvcc/state-machine-types.js';
 import { parseRule } from '../../placement/routing/routing-rules.js';
 import { RoutingEdits } from './routing-edits.js';
 

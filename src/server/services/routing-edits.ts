@@ -5,7 +5,7 @@ import { RoutingEdit, RoutingEdited, type RoutingEditInit, RoutingTable } from '
 import { errors } from '../../errors.js';
 import type { NodeServices } from '../../kv/node-services.js';
 import { limits } from '../../limits.js';
-import { PeerMethod } from '../../multiraft/types.js';
+import { PeerMethod } from '../../multiraft/group-handle.js';
 import { withCaller } from '../../mvcc/apply/authorization.js';
 import { countConflictingKeys, type KeysCounted } from '../../placement/migration/conflicting-keys.js';
 import { sameRules } from '../../placement/routing/routing-rules.js';

@@ -2,9 +2,9 @@
 
 import { SessionsService } from '../../../proto/gen/hexkeep.js';
 import { LEASE_COST_BYTES } from '../../kv/writes.js';
+import type { Abandoned } from '../../lease/lease-messages.js';
 import type { Inspection } from '../../lease/lease-permissions.js';
 import type { Renewal } from '../../lease/lessor.js';
-import type { Abandoned } from '../../lease/wire.js';
 import type { CallContext, RpcMethod } from '../../rpc/handlers.js';
 import type { Api } from '../api.js';
 import { InterceptedStream } from '../interceptor.js';

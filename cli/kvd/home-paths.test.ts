@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { expect, it, vi } from 'vitest';
-import { expandPaths } from './paths.js';
+import { expandPaths } from './home-paths.js';
 
 vi.mock('node:fs', () => ({ existsSync: vi.fn() }));
 

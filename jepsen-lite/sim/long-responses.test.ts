@@ -7,7 +7,7 @@ import { ReadPart } from '../../proto/gen/snapshot.js';
 import { SnapshotReader } from '../../src/backup/snapshot-file.js';
 import { type Client, op } from '../../src/client/index.js';
 import { limits } from '../../src/limits.js';
-import { type GroupHandle, PeerMethod } from '../../src/multiraft/types.js';
+import { type GroupHandle, PeerMethod } from '../../src/multiraft/group-handle.js';
 import { SimCluster } from './cluster.js';
 
 const FOLDERS = ['a', 'b', 'c', 'd', 'e', 'f'];

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { memberRows, Prefixes } from './member-rates.js';
 import { picture } from './picture.js';
-import { memberRows, Prefixes } from './rows.js';
 import { parseMetrics } from './sample.js';
 
 const METRICS = `# HELP x y

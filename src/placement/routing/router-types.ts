@@ -1,5 +1,5 @@
-import type { GroupHandle } from '../multiraft/types.js';
-import type { RoutingView } from './routing/routing-view.js';
+import type { GroupHandle } from '../../multiraft/group-handle.js';
+import type { RoutingView } from './routing-view.js';
 
 /** Maps keys to groups according to one routing table. */
 export interface Routes {

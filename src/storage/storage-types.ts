@@ -1,7 +1,7 @@
 // The storage interfaces that other layers use. A data directory has two stores: `log` (Raft log and hard state;
 // synced) and `state` (applied state of all groups; not synced, and replayed from the log).
 
-import type { Entry, HardState, LogReader, SnapshotMeta } from '../raft/types.js';
+import type { Entry, HardState, LogReader, SnapshotMeta } from '../raft/raft-types.js';
 import type { KeyRange, StoreIterator } from '../runtime/ports.js';
 
 /** A snapshot point: the log starts after this entry, whose effect is in the applied state. */

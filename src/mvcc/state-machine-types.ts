@@ -4,7 +4,7 @@ import type { KeyValue } from '../../proto/gen/kv.js';
 import type { AlarmMember, DeleteRangeResponse, PutResponse, TxnResponse } from '../../proto/gen/rpc.js';
 import { EMPTY } from '../../proto/wire.js';
 import type { RpcError } from '../errors.js';
-import type { ConfState, NodeId } from '../raft/types.js';
+import type { ConfState, NodeId } from '../raft/raft-types.js';
 
 /**
  * The command in a log entry of type `normal`. The entry's data is [kind u8][origin member u64 LE][request number f64

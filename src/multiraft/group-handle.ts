@@ -1,8 +1,8 @@
 // The interface of a Raft group for the node's services: proposals, reads and requests to the leader.
 
 import type { MvccStore } from '../mvcc/state-machine.js';
-import type { ApplyResult, CommandKind } from '../mvcc/types.js';
-import type { NodeId, RaftStatus } from '../raft/types.js';
+import type { ApplyResult, CommandKind } from '../mvcc/state-machine-types.js';
+import type { NodeId, RaftStatus } from '../raft/raft-types.js';
 import type { GroupReader } from './remote/group-reader.js';
 import type { ClosedRevision } from './replica/closed-revision.js';
 

@@ -6,7 +6,7 @@ import { Code, RpcError } from '../../errors.js';
 import { op, when } from '../txn.js';
 import type { Endpoint } from './endpoints.js';
 import type { Channel, ClientEnvironment } from './environment.js';
-import { keyOf, Routes } from './routes.js';
+import { keyOf, Routes } from './leader-cache.js';
 
 const b = (text: string): Buffer => Buffer.from(text);
 const PARTITIONS = 2;

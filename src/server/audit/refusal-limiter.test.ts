@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { Scheduler } from '../../../test/fakes/scheduler.js';
 import { Code } from '../../errors.js';
 import { limits } from '../../limits.js';
-import { Refusals } from './refusals.js';
+import { Refusals } from './refusal-limiter.js';
 
 it('bounds a flood from many addresses, and reports every request by the time it is closed', async () => {
   const lines: string[] = [];

@@ -8,7 +8,7 @@ import { MovingCluster, PARTITIONS } from '../../test/fakes/moving-cluster.js';
 import { track } from '../../test/fakes/txn-cluster.js';
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
-import { CommandKind } from '../mvcc/types.js';
+import { CommandKind } from '../mvcc/state-machine-types.js';
 
 const bytes = (text: string): Buffer => Buffer.from(text);
 const even = new SlotMap(PARTITIONS);

@@ -4,7 +4,7 @@ import type { NodeConfig } from '../config.js';
 import { Code, errors, RpcError } from '../errors.js';
 import type { Lessor } from '../lease/lessor.js';
 import type { Rerouting } from '../placement/routing/router.js';
-import type { Router } from '../placement/types.js';
+import type { Router } from '../placement/routing/router-types.js';
 import type { Runtime } from '../runtime/ports.js';
 import type { CurrentRevision } from '../txn/read-snapshots.js';
 import type { WatchHub } from '../watch/hub.js';
