@@ -1,5 +1,5 @@
-// Every failure that the simulation found stays here as a plan, or as a seed of a part of the system, with a line
-// that says what it was.
+// Regression tests for failures that the simulator found. Each is stored as a fault plan, or as a seed of a
+// single-component simulation, with a description.
 
 import { basename } from 'node:path';
 import { describe, expect, it } from 'vitest';
@@ -12,8 +12,8 @@ import { type SeedSummary, summarize } from './sim/summary.js';
 
 const kept = keptSchedules();
 
-describe('schedules that failed once', () => {
-  it('are kept, with what they were and the planted bug that brings it back', () => {
+describe('saved schedules that once failed', () => {
+  it('each have a description and name the mutant that reintroduces the bug', () => {
     expect(kept.length).toBeGreaterThan(0);
     const mutants = MUTANTS.map((m) => m.name);
     for (const { path, was, mutant } of kept) {

@@ -146,10 +146,13 @@ class CycleSearch {
   readonly #graph: Graph;
   readonly #kind: Kind;
   readonly #inPart: Uint8Array;
-  /** The component's transactions, in invocation order. */
+  /** The graph nodes (transactions) of the strongly connected component being searched, in invocation order. */
   readonly #members: readonly number[];
   readonly #cores: Int32Array;
-  /** Per node, the number of the last search that visited it, on a path with and without `isFit`. */
+  /**
+   * Per node, the number of the last search that visited it: `#fit` on a path that may close the cycle, `#unfit` on a
+   * path that still needs a second `rw` edge.
+   */
   readonly #fit: Int32Array;
   readonly #unfit: Int32Array;
   #search = 0;
@@ -198,7 +201,8 @@ class CycleSearch {
     const queue: Visit[] = [];
     const later = this.#laterOf(target);
     for (const step of this.#steps(target, seed)) this.#arrive(queue, target, undefined, step);
-    // A search for a second `rw` edge may re-enter the seed's group through that edge.
+    // The first edge may lead to a group node, which stands for several transactions. Unmark it, so that the required
+    // second `rw` edge may enter it again.
     if (this.#kind.isAgain) this.#fit[seed.to] = 0;
     for (let head = 0; head < queue.length; head++) {
       const visit = queue[head] as Visit;
@@ -255,7 +259,10 @@ class CycleSearch {
     return undefined;
   }
 
-  /** Expands an edge to a group into edges to its members. A search enters each group once. */
+  /**
+   * Returns the steps for an edge: one if it leads to a transaction, or one per transaction if it leads to a group
+   * node, which stands for several. A search expands each group node once.
+   */
   #steps(from: number, edge: Edge): Step[] {
     if (edge.to < this.#graph.txns.length) return [{ ...edge, from }];
     if (this.#inPart[edge.to] !== 1 || this.#fit[edge.to] === this.#search) return [];
@@ -266,8 +273,9 @@ class CycleSearch {
   }
 
   /**
-   * Without `rw` edges, a transaction that began after the target ended can lead back to the target only within the
-   * same core: the target precedes it in real time, so the two paths form a cycle.
+   * Whether a path from `node` back to `target` is possible. Without `rw` edges, a transaction that began after the
+   * target ended can lead back only if both are in the same "core": a strongly connected component over `ww`, `wr` and
+   * real-time edges.
    */
   #mayLeadTo(node: number, target: number): boolean {
     if (this.#kind.over.includes('rw')) return true;
@@ -275,14 +283,17 @@ class CycleSearch {
     return this.#operation(node).index < this.#operation(target).endIndex || (core !== 0 && core === this.#cores[node]);
   }
 
-  /** Initial positions in `#members` from which on no member needs to be visited through a real-time edge. */
+  /**
+   * Returns where the search initially stops following real-time edges: transactions at or after this position in
+   * `#members` cannot lead back to `target`.
+   */
   #laterOf(target: number): Later {
     const all = this.#kind.over.includes('rw') || this.#cores[target] !== 0;
     const at = all ? this.#members.length : this.#firstAfter(this.#operation(target).endIndex);
     return { fit: at, unfit: at };
   }
 
-  /** Position of the first member that began after `index`. */
+  /** Position in `#members` of the first transaction that was invoked after history index `index`. */
   #firstAfter(index: number): number {
     let [low, high] = [0, this.#members.length];
     while (low < high) {
@@ -298,7 +309,11 @@ class CycleSearch {
   }
 }
 
-/** Positions in `#members`. They only decrease, so a search visits each member through a real-time edge once. */
+/**
+ * Positions in the invocation-ordered list of transactions from which on real-time edges need not be followed, for
+ * paths that may close the cycle (`fit`) and for others. They only decrease, so no transaction is reached twice that
+ * way.
+ */
 interface Later {
   fit: number;
   unfit: number;
@@ -310,7 +325,7 @@ function stepsTo(end: Visit): Step[] {
   return steps.reverse();
 }
 
-/** A path that visits a transaction twice (with and without `isFit`) is two cycles, not one. */
+/** Whether the path visits each transaction only once. Otherwise it is two cycles, not one. */
 function isSimple(end: Visit): boolean {
   const steps = stepsTo(end);
   return new Set(steps.map(({ to }) => to)).size === steps.length;

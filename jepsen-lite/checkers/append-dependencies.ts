@@ -11,9 +11,15 @@ export interface Edge {
   readonly kind: Dependency;
   readonly to: number;
   readonly key: string;
-  /** An element. `ww`: appended by `from`. `wr`: read by `to`. `rw`: the last that `from` read, if any. */
+  /**
+   * The list element behind the edge's source. `ww`: appended by the source transaction. `wr`: read by `to`. `rw`: the
+   * last element that the source read, if any.
+   */
   readonly left: number | undefined;
-  /** An element. `ww`: appended by `to`. `rw`: appended by `to` and not read by `from`. */
+  /**
+   * The list element behind the edge's destination. `ww`: appended by `to`. `rw`: appended by `to` and not read by the
+   * source transaction.
+   */
   readonly right: number | undefined;
 }
 
@@ -117,7 +123,10 @@ class Group {
   readonly #key: string;
   readonly #positions = new Map<number, number>();
   readonly #edges: Edge[][];
-  /** Per bit, the group nodes for members with the bit clear and with the bit set. */
+  /**
+   * For each bit of a transaction's position in this set, two graph nodes: one leads to the transactions with the bit
+   * clear, the other to those with it set.
+   */
   readonly #nodes: (readonly [number, number])[] = [];
 
   constructor(key: string, appends: readonly Committed[], edges: Edge[][]) {

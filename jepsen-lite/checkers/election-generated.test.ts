@@ -30,7 +30,7 @@ function termsOf(random: SimRandom): Term[] {
     const input = { election: ELECTION, candidate };
     const askedMs = Math.max(0, fromMs - random.float() * 90);
     const id = { election: ELECTION, token };
-    // The first and last terms are always known, so that there is something to plant anomalies with.
+    // The first and last campaigns always get a response, so that tests have known leaders to build anomalies from.
     const isKnown = i === 0 || i === TERMS - 1 || random.float() < 0.8;
     const steps: Step[] = isKnown
       ? [ok('campaign', askedMs, fromMs, input, { ...input, token }), endOf(random, id, untilMs)]

@@ -65,8 +65,8 @@ function findEarly(findings: Findings, life: LeaseLife, endings: readonly Ending
 }
 
 /**
- * The renewal whose guarantee extends furthest past the response to `ending`. Prefers renewals acknowledged before
- * `ending` began.
+ * The renewal whose TTL should still have kept the lease alive when `ending` showed it gone; undefined if there is
+ * none. Prefers renewals acknowledged before `ending` began, and then the one that lasts longest.
  */
 function brokenPromise(life: LeaseLife, ending: Operation, rateBound: number): Renewal | undefined {
   const broken = life.renewals.filter(
@@ -93,7 +93,10 @@ function findResurrected(findings: Findings, life: LeaseLife, endings: readonly 
   }
 }
 
-/** A missing key says nothing about keys that may be in another partition; an ended lease covers all its keys. */
+/**
+ * Whether `sign`, which shows the lease alive, contradicts evidence that it had ended. A missing key says nothing about
+ * keys that may be in another partition; an ended lease covers all its keys.
+ */
 function contradicts({ how, operation }: Ending, sign: Operation): boolean {
   if (how !== 'absent' || sign.f === 'keepalive' || sign.f === 'grant') return true;
   return placeOf(operation) === placeOf(sign);

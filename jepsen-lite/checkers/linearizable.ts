@@ -47,7 +47,7 @@ interface Point<State> {
   readonly open: bigint;
   /** The options left to try; undefined until computed. */
   options: Option<State>[] | undefined;
-  /** Whether open operations have been added to the options, or are not needed. */
+  /** True once the operations with an unknown outcome have been added to `options`, or need not be tried. */
   isWhole: boolean;
   /** The option that is being tried. */
   tried: Option<State> | undefined;
@@ -99,7 +99,9 @@ class DepthFirst<State> {
     return { state, last, open, options: undefined, isWhole: false, tried: undefined };
   }
 
-  /** Applies the option and returns the resulting point, or undefined if that point was already visited. */
+  /**
+   * Linearizes the option's operation and returns the resulting search state, or undefined if it was already visited.
+   */
   #after(point: Point<State>, option: Option<State>): Point<State> | undefined {
     const { call, isOpen, state } = option;
     const last = isOpen ? point.last : Math.max(point.last, call);
@@ -120,7 +122,7 @@ class DepthFirst<State> {
     point.tried = undefined;
   }
 
-  /** Open operations are tried last, because they are rarely needed. */
+  /** Returns the next operation to try. Those with an unknown outcome come last, because they are rarely needed. */
   #nextOption(point: Point<State>): Option<State> | undefined {
     point.options ??= this.#endedOptions(point);
     if (point.options.length === 0 && !point.isWhole) {
@@ -238,7 +240,7 @@ class Timeline {
   readonly #returnOf: Int32Array;
   readonly #index: Float64Array;
 
-  /** Operations without a known end have no return in the list. */
+  /** Each operation gets a list node for its invocation; only successful ones also get one for their response. */
   constructor(operations: readonly Operation[]) {
     const marks = operations.flatMap(({ type, index, endIndex }, at) => {
       const call = { index, at, isCall: true };
@@ -271,7 +273,7 @@ class Timeline {
     return this.#next[HEAD] === this.#next.length - 1;
   }
 
-  /** The call nodes before the first return. */
+  /** The invocations before the first remaining response in the list: the operations that may take effect next. */
   calls(): number[] {
     const found: number[] = [];
     let node = this.#next[HEAD] as number;
@@ -287,7 +289,7 @@ class Timeline {
     return found;
   }
 
-  /** The index in the history of the first return. */
+  /** The history index of the earliest response among the operations that are not linearized yet. */
   firstReturn(): number {
     let node = this.#next[HEAD] as number;
     while (this.#callOf[node] !== -1) node = this.#next[node] as number;
@@ -304,8 +306,8 @@ class Timeline {
   }
 
   /**
-   * A key for the set of unlinked operations, whose latest call is `last`. All remaining returns come after `last`, so
-   * the calls still linked before it (at most one per process) identify the set.
+   * A memoisation key for the set of linearized (unlinked) operations, whose latest invocation is `last`. All remaining
+   * responses come after `last`, so the invocations still linked before it identify the set.
    */
   nameUpTo(last: number): string {
     let name = `${last}`;
@@ -319,7 +321,9 @@ class Timeline {
     if (end !== -1) this.#unlink(end);
   }
 
-  /** Calls must be put back in the reverse of the order in which they were taken out. */
+  /**
+   * Relinks an operation when the search backtracks. Operations must be relinked in the reverse order of their removal.
+   */
   putBack(call: number): void {
     const end = this.#returnOf[call] as number;
     if (end !== -1) this.#link(end);
@@ -338,7 +342,8 @@ class Timeline {
   }
 }
 
-// Visited points: Lowe's memoisation, extended with a dominance rule for open operations.
+// Search states that were already visited: Lowe's memoisation, extended to skip states that differ only in having used
+// more operations with an unknown outcome.
 
 /**
  * A search point consists of the linearized completed operations, the linearized open operations and the state. An open
@@ -422,7 +427,7 @@ function shortestPrefix(operations: readonly Operation[], fails: Fails): readonl
   return high < ends.length - 1 ? prefix(operations, ends[high] as number) : operations;
 }
 
-/** The history's prefix up to an index. Operations that had not completed by then become open. */
+/** The history's prefix up to an index. Operations that had not completed by then get an unknown outcome. */
 function prefix(operations: readonly Operation[], upTo: number): Operation[] {
   const open = { type: 'info', endIndex: Number.POSITIVE_INFINITY } as const;
   return operations.filter((o) => o.index < upTo).map((o) => (o.endIndex <= upTo ? o : { ...o, ...open }));

@@ -165,11 +165,17 @@ export class Newest {
 interface Belief extends Acquisition {
   readonly startNs: number;
   readonly endNs: number;
-  /** The operation that ended the belief; undefined if it lasted to the end of the history. */
+  /**
+   * The release or loss notification after which the client no longer believed that it held the lock; undefined if
+   * there was none.
+   */
   readonly end: Operation | undefined;
 }
 
-/** Reports overlapping beliefs as `anomaly`. Returns the number of beliefs. */
+/**
+ * Reports `anomaly` wherever two clients believed at the same time that they held one lock or led one election. Returns
+ * the number of holding intervals checked.
+ */
 export function checkBeliefs(
   acquisitions: readonly Acquisition[],
   ends: readonly Operation[],

@@ -149,8 +149,8 @@ const isValue = (value: unknown): value is Value => value === null || typeof val
 // Which operations on a register may have written what others saw.
 
 /**
- * An open operation matters only if its value was seen, and only until the last operation that saw it ended. Gives such
- * operations that end index, and drops the other open operations, including reads without a result.
+ * A write with an unknown outcome matters only if its value was read, and only until the last such reader ended. Gives
+ * these writes that end index, and drops all other operations with an unknown outcome.
  */
 export function withoutIdle(operations: readonly Operation[]): Operation[] {
   const lastSeen = lastSights(operations);
@@ -162,8 +162,8 @@ export function withoutIdle(operations: readonly Operation[]): Operation[] {
 }
 
 /**
- * Per value, the end index of the last operation that saw it. An open compare-and-swap counts if its own write was
- * seen.
+ * Per value, the end index of the last operation that saw it. A compare-and-swap with an unknown outcome counts if the
+ * value that it wrote was seen.
  */
 function lastSights(operations: readonly Operation[]): Map<Value, number> {
   const last = new Map<Value, number>();

@@ -165,13 +165,16 @@ function tuple(value: Json, length: number, { f, index }: Operation): readonly J
   throw new Error(`${f} at ${index}: not a list of ${length}: ${JSON.stringify(value)}`);
 }
 
-/** The events of one segment by revision. Duplicates are dropped, and late events are filed under their revision. */
+/**
+ * The events that one watcher received between two (re)starts, by revision. Duplicates are dropped, and late events are
+ * filed under their revision.
+ */
 export interface Track {
   readonly segment: Segment;
   /** All revisions after the segment's start, up to this one, count as delivered. */
   readonly upTo: number;
   readonly revisions: ReadonlyMap<number, readonly WatchEvent[]>;
-  /** Whether this is its watcher's last segment. */
+  /** Whether the watcher was not restarted again after these events. */
   readonly isLast: boolean;
 }
 
@@ -181,7 +184,9 @@ export interface Report {
   readonly reportedRevisions: Set<number>;
 }
 
-/** The first batch with which the segment reached `revision`, or else its `begin`. */
+/**
+ * The first batch of events with which the watcher reached `revision`, or else the operation that started the watch.
+ */
 export function passedBy({ segment }: Track, revision: number): Operation {
   const batch = segment.batches.find((b) => reachOf(b) >= revision);
   return batch?.operation ?? segment.begin;
@@ -197,7 +202,9 @@ export function reachOf({ revision, events }: Batch): number {
 
 // Compares events with the writes: no event is lost or invented, and transactions are delivered whole.
 
-/** Per revision, the keys whose events are missing or wrong in a track. Follow-on errors for them are not reported. */
+/**
+ * Per revision, the keys whose events a watcher missed or received wrongly. Follow-on errors for them are not reported.
+ */
 export type Gaps = ReadonlyMap<number, ReadonlySet<string>>;
 
 export class Writes {
@@ -224,7 +231,10 @@ export class Writes {
     else this.#addAnomaly('revision-reused', revision, [other.operation, operation], 'was returned for two writes');
   }
 
-  /** Compares a track with the acknowledged writes. */
+  /**
+   * Compares one watcher's events with the acknowledged writes. Returns the keys with missing or wrong events, by
+   * revision.
+   */
   compare(track: Track): Gaps {
     const gaps = new Map<number, Set<string>>();
     for (const [revision, write] of this.#byRevision) {

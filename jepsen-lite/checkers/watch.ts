@@ -107,7 +107,7 @@ function statsOf({ writes, segments, finals }: WatchHistory): Record<string, num
   };
 }
 
-// Replays a track's events and checks the resulting state against the events' own fields and the final read.
+// Replays one watcher's events and checks the resulting state against the events' own fields and the final read.
 
 /**
  * Applies the events in order, checking each against the preceding state, and compares the state with each final read.

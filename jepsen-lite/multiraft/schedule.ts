@@ -103,7 +103,10 @@ export class QuietSchedule {
     if (a !== b) this.#nodes.lost.add(`${a.id}->${b.id}`);
   }
 
-  /** Checks that each term has at most one leader, and that a quiescent leader has no lagging follower (Q1). */
+  /**
+   * Checks that each term has at most one leader, and that a quiescent (idle, no heartbeats) leader has no lagging
+   * follower, which it would never catch up (rule Q1).
+   */
   #agree(): void {
     const leaders = new Map<number, TestNode>();
     for (const node of this.#all) {

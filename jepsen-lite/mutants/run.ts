@@ -28,7 +28,10 @@ export interface MutantResult {
 interface MutantsOptions {
   /** The mutants to run. Default: all. */
   readonly names?: readonly string[];
-  /** Maximum number of whole-cluster seeds per mutant. A mutant whose hint names a world gets twenty times as many. */
+  /**
+   * Maximum number of whole-cluster seeds per mutant. A mutant that is searched in a cheaper single-component
+   * simulation (`hint.world`) gets twenty times as many.
+   */
   readonly seedsMax: number;
   /** Number of mutants that run concurrently. */
   readonly parallel: number;
@@ -40,7 +43,8 @@ interface MutantsOptions {
 
 const TIMEOUT_MS = 15 * 60_000;
 /**
- * Multiplies `seedsMax` for small worlds. A seed of the Raft core alone takes a hundredth of the time of a cluster's.
+ * Multiplies `seedsMax` for simulations of a single component. A seed of the Raft core alone takes a hundredth of the
+ * time of a whole cluster's.
  */
 const CORE_SEEDS = 20;
 /** An unmodified copy. A seed that also fails there does not count as finding a planted bug. */
@@ -95,8 +99,8 @@ function runOne(mutant: Mutant, control: string, options: MutantsOptions): Promi
 type Outcome = Pick<MutantResult, 'found' | 'seed' | 'anomaly' | 'checker'>;
 
 /**
- * Searches for a seed that exposes the mutant. Skips seeds that also fail in the control, or whose check is
- * inconclusive.
+ * Searches for a seed that exposes the mutant. Skips seeds that also fail in the unmodified build (`control`), or whose
+ * check is inconclusive.
  */
 async function find(mutant: Mutant, main: string, control: string, options: MutantsOptions): Promise<Outcome> {
   const { timeoutMs = TIMEOUT_MS } = options;

@@ -24,7 +24,10 @@ class EmptiedMajority {
   readonly #cluster: SimCluster;
   readonly #emptied: readonly string[];
   readonly #survivors: readonly string[];
-  /** Emptied members that stop early and miss the last writes. With the survivors they make a quorum. */
+  /**
+   * The members to be wiped that are stopped early, so their original data lacks the last writes. Together with the
+   * members that keep their data they make a quorum.
+   */
   readonly #stale: readonly string[];
   readonly #mode: Survivors;
 
@@ -96,7 +99,10 @@ class EmptiedMajority {
     }
   }
 
-  /** With the original volumes of `restored`, the last writes can only come from a survivor. */
+  /**
+   * Restarts the members that kept their data, plus `restored` on their original volumes, and checks that all return
+   * the `expected` keys. If `restored` missed the last writes, those must come from the members that kept their data.
+   */
   async #recover(restored: readonly string[], expected: string): Promise<void> {
     const cluster = this.#cluster;
     for (const name of cluster.names) cluster.crash(name);
@@ -133,7 +139,7 @@ export async function emptyMajority(
   random: SimRandom,
   onBegin: (what: string) => void,
 ): Promise<void> {
-  // Smaller clusters have no majority that leaves a survivor.
+  // With fewer than three members, wiping a majority would leave no member with data.
   if (cluster.names.length < 3) return;
   const fault = new EmptiedMajority(cluster, random);
   onBegin(fault.what);

@@ -8,7 +8,7 @@ import type { SimRandom } from '../runtime/random.js';
 const PAUSE_MS = 200;
 const NODES_MIN = 3;
 const NODES_MAX = 6;
-/** A chain replaces each member up to this many times. */
+/** When members are replaced one after another, the whole membership turns over at most this many times. */
 const CHAIN_ROUNDS_MAX = 3;
 
 /** The operations that an operator can perform on a cluster. */
@@ -40,14 +40,14 @@ export class MemberChanges {
   readonly #cluster: Operated;
   readonly #founders: ReadonlySet<string>;
   readonly #leaving = new Set<string>();
-  /** Minimum number of founding members that must remain. */
+  /** Minimum number of the cluster's initial members that must remain. */
   readonly #foundersMin: number;
   #client: Client | undefined;
   #next: number;
   #tail: Promise<void> = Promise.resolve();
   #open = 0;
   #isClosed = false;
-  /** While a chain of replacements runs, no other change may pick a member to remove. */
+  /** True while members are being replaced one after another. No other change may then pick a member to remove. */
   #isChaining = false;
 
   constructor(cluster: Operated, foundersMin: number) {

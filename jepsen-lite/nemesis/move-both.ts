@@ -1,4 +1,5 @@
-// Moves replicas of the partitions that take part in a key move, and reports each time the two moves overlap.
+// Moves replicas of partitions while keys are migrating between them (a split or merge), and reports each time a
+// replica move overlaps such a migration.
 
 import type { RoutingTable } from '../../proto/gen/routing.js';
 import { sleep } from '../../src/runtime/sleep.js';
@@ -21,7 +22,8 @@ export function partitionsInMove({ pending, slots, nextSlots }: RoutingTable): n
   const changes = [...slots, ...nextSlots]
     .map(({ first }) => [ownerIn(slots, first), ownerIn(nextSlots, first)])
     .filter(([from, to]) => from !== to);
-  // An empty `slots` means the default, even assignment and lists no owners, so only those in `nextSlots` are returned.
+  // An empty `slots` stands for the default assignment of hash slots and names no partitions. Then only the partitions
+  // in `nextSlots` are returned.
   return [...new Set(changes.flat())].filter((partition) => partition !== undefined);
 }
 

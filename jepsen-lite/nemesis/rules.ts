@@ -90,7 +90,10 @@ const edit = (system: GroupHandle, request: RoutingEditInit): Promise<boolean> =
     () => false,
   );
 
-/** Hands revision numbering to the sequencer. Retries until it succeeds, because the node it uses may fail midway. */
+/**
+ * Switches the cluster from revisions assigned by its only partition to revisions assigned centrally by the system
+ * group's leader (the sequencer). Retries until it succeeds, because the node it uses may fail midway.
+ */
 export function settle(cluster: SimCluster, random: SimRandom): readonly [string, undefined] {
   const retry = async (): Promise<void> => {
     for (;;) {

@@ -7,9 +7,9 @@ import { isDispensable } from '../sim/outlive.js';
 import { MemberChanges, type Operated } from './members.js';
 import type { MemberFault } from './types.js';
 
-/** Founders that must remain. Unless clients follow replacements, they know only the founders' endpoints. */
+/** Number of initial members that must remain, unless clients follow replacements: they know only those endpoints. */
 const FOUNDERS_MIN = 2;
-/** How long to wait until no quorum needs the member that is to be lost. */
+/** How long to wait for every group to have a quorum without the member that is about to be crashed permanently. */
 const NEEDED_MS = 5_000;
 const POLL_EVERY_MS = 100;
 /**
@@ -91,10 +91,11 @@ export class SimMembers {
   /** Restarts `victim` on an empty disk. The process stays up, if it can, until its member has been removed. */
   async #empty(victim: string, random: SimRandom): Promise<(() => void) | undefined> {
     const cluster = this.#cluster;
-    // A sole founder's flags describe a complete one-member cluster, which it may bootstrap again without contacting a
-    // peer.
+    // The flags of a cluster's only initial member describe a complete one-member cluster, which it could bootstrap
+    // again on an empty disk. So crash it permanently instead.
     if (cluster.isSoleFounder(victim)) return this.#lose(victim);
-    // Only a member that has served is known to have started, and so is certain to be refused with an empty disk.
+    // Wipe only a member that has joined: only then do its peers know that it has run before, and refuse it with an
+    // empty disk.
     if (!(await this.#crashWhenDispensable(victim, () => cluster.isReady(victim)))) return undefined;
     cluster.detachVolume(victim);
     this.#onEmptied(victim);

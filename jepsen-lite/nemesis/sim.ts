@@ -20,7 +20,7 @@ const WILD_DRIFT = 0.6;
 /** Number of revisions that a compaction retains. */
 const KEPT_REVISIONS = 40;
 
-/** Maximum number of times that writes switch between stores before the member crashes. */
+/** Maximum number of times that a node's writes alternate between its on-disk stores before the node is crashed. */
 const BETWEEN_WRITES_MAX = 20;
 
 /** A description of a started fault, and the function that ends it. */
@@ -446,7 +446,9 @@ export class SimNemesis {
     return [what, end];
   }
 
-  /** Of the system group, or of any partition. */
+  /**
+   * Transfers the leadership of the system group or of a random partition. Returns undefined if that is not possible.
+   */
   #moveLeader(random: SimRandom): StartedFault | undefined {
     const running = this.#cluster.names.flatMap((name) => {
       const services = this.#cluster.node(name)?.services;

@@ -63,16 +63,25 @@ export interface Fault {
 /** Drawn from a separate random stream in some plans, so that existing seeds keep their schedules. */
 export const LATER_FAULTS: readonly FaultKind[] = ['crashLoop', 'lateOutcomes'];
 
-/** Drawn separately, in a larger share of plans: every multi-step operation must survive a crash after each step. */
+/**
+ * Crashes between two disk writes, which every multi-step operation must survive. Chosen with their own random stream,
+ * in more plans than other faults.
+ */
 export const WRITE_FAULTS: readonly FaultKind[] = ['crashBetweenWrites'];
 
-/** Drawn separately, for clusters with several partitions. */
+/**
+ * Faults for clusters with several partitions. Chosen with their own random stream, so other faults of a seed stay the
+ * same.
+ */
 export const ROUTING_FAULTS: readonly FaultKind[] = ['reroute', 'moveSlots'];
 
-/** Drawn separately, once per run, for clusters that start with one partition and grow. */
+/** Faults for clusters that start with one partition and grow. Chosen once per run, with their own random stream. */
 export const GROWTH_FAULTS: readonly FaultKind[] = ['settle'];
 
-/** Membership and placement changes. Drawn separately, and added to the other faults in some plans. */
+/**
+ * Membership and replica placement changes. Chosen with their own random stream, and added to the other faults in some
+ * plans.
+ */
 export const MEMBER_FAULTS: readonly FaultKind[] = [
   'replaceMember',
   'loseMember',
@@ -91,8 +100,11 @@ export const OPERATION_FAULTS: readonly FaultKind[] = [
   'moveBoth',
 ];
 
-/** Counted with the faults: the voters of a partition changed during one of its key moves. */
+/** An event listed in the fault statistics: a partition's voters changed while keys were migrating to or from it. */
 export const REPLICA_MOVED_WITH_KEYS = 'replicaMovedDuringKeyMove';
 
-/** Counted with the faults: a member did start on an empty disk. `emptyDisk` skips a member that some quorum needs. */
+/**
+ * An event listed in the fault statistics: a member really started on an empty disk. The `emptyDisk` fault skips a
+ * member that some quorum needs.
+ */
 export const STARTED_ON_EMPTY_DISK = 'startedOnEmptyDisk';

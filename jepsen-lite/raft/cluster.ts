@@ -54,7 +54,10 @@ export class TestCluster {
   readonly rng: Rng;
   readonly #faults: Faults;
   readonly #firstConf: ConfState;
-  /** In half of the clusters, leaders always pass `moreToCome` to `ready`. */
+  /**
+   * Passed to `ready`: tells a leader that more entries follow, so it may delay announcing its commit index. True for
+   * even seeds.
+   */
   readonly #moreToCome: boolean;
   /** True simulated time, one ms per step. The members' clocks drift from it. */
   #nowMs = 0;
@@ -272,7 +275,8 @@ export class TestCluster {
   }
 
   /**
-   * M10: discards a replica if an up-to-date leader's configuration excludes it. Its in-flight messages are dropped.
+   * Erases a member's log and state if an up-to-date leader's configuration excludes it. Its in-flight messages are
+   * dropped, so that no old acknowledgement counts for the empty replica (rule M10).
    */
   #forget(m: Member): void {
     const leader = this.members.get(this.#leaders.get(Math.max(0, ...this.#leaders.keys())) ?? 0n);
@@ -347,7 +351,7 @@ export class TestCluster {
     m.writes = [];
     m.toApply = [];
     m.log.crash();
-    // Restart immediately, while a lease that this member promised may still be valid.
+    // Usually restart at once, while the member's promise not to vote, on which a leader lease relies, may still apply.
     if (this.#faults.leases === true && this.rng.float() < 0.7) this.#restart(m);
   }
 

@@ -22,7 +22,7 @@ export function leasedCore(config: RaftConfig, nowMs: () => number): RaftCore {
   });
 }
 
-/** A3: only the newest leader may hold a lease. */
+/** Asserts that only the leader of the newest term holds a leader lease (rule A3). */
 export function checkLeases(members: Iterable<Member>, newestTerm: number): void {
   for (const { id, up, core } of members) {
     const isLeased = up && (core.leaseLeftMs ?? 0) > 0;

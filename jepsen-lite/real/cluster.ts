@@ -192,8 +192,8 @@ export class RealCluster {
   }
 
   /**
-   * Kills the node and moves its data directory away. The old files are kept so that the shim never sees their inodes
-   * reused.
+   * Kills the node and moves its data directory away. The old files are kept because the disk fault library tracks
+   * files by inode number, which must not be reused.
    */
   emptyDisk(name: string): Promise<void> {
     return this.#enqueue(name, async (node) => {

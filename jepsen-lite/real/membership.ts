@@ -47,7 +47,7 @@ export class Membership {
   readonly gone = new Set<string>();
   /** Nodes whose processes were killed permanently. */
   readonly lost = new Set<string>();
-  /** Emptied members that served a linearizable read. */
+  /** Members that served a linearizable read although they were restarted on an empty disk. */
   readonly servedEmpty = new Set<string>();
   readonly #target: Target;
   readonly #machines: Machines;
@@ -176,7 +176,10 @@ export class Membership {
     await this.#target.processes?.kill(victim);
   }
 
-  /** The emptied process stays up, if it can, until its member has been removed. */
+  /**
+   * Restarts `victim` on an empty disk once no quorum needs it. The process stays up, if it can, until its member has
+   * been removed.
+   */
   async #empty(victim: string, random: SimRandom): Promise<(() => Promise<void>) | undefined> {
     if (!(await this.#becomesDispensable(victim))) return undefined;
     this.gone.add(victim);
@@ -227,7 +230,7 @@ export class Membership {
         what: `partition ${partition} from ${name(fromMember)} to ${name(toMember)}${await refusal(request)}`,
       };
     }
-    // Every member already has a replica of every partition.
+    // No partition has both a replica to move and a member without one.
     return undefined;
   }
 

@@ -9,7 +9,9 @@ import type { Going } from './rules.js';
 import { sleep } from './wait.js';
 
 const POLL_EVERY_MS = 30;
-/** The workloads have so few keys that a key move would end before a replica has been copied. */
+/**
+ * Number of filler keys. The workloads have so few that a split or merge would end before a replica has been copied.
+ */
 const BALLAST_KEYS = 1_024;
 const BALLAST_KEYS_AT_ONCE = 64;
 const BALLAST_VALUE = 'x'.repeat(4_096);

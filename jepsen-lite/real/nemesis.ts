@@ -346,7 +346,10 @@ export class Nemesis {
     return { what: `${leader} to ${to}${done ? '' : ' (refused)'}` };
   }
 
-  /** Half of the members restart afterwards: some damage shows only when the stores are opened again. */
+  /**
+   * Runs overlapping maintenance operations on one member. In half of the cases it restarts afterwards: some damage
+   * shows only when the stores are reopened.
+   */
   async #maintain(random: SimRandom): Promise<Begun | undefined> {
     const [name] = this.#pick(random);
     if (name === undefined) return undefined;

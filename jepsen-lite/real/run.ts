@@ -269,7 +269,10 @@ class RealRun {
     );
   }
 
-  /** Includes this process, in which the clients run. */
+  /**
+   * IDs of the processes whose CPU starvation extends timeouts: the local nodes, and this process, which runs the
+   * clients.
+   */
   get #pids(): number[] {
     return [process.pid, ...(this.#target.pids ?? [])];
   }

@@ -83,7 +83,7 @@ function lengthOf({ runMs, workloads, faults, nodeChanges }: RunResult): number 
   return Math.max(1, last > 0 ? last : runMs);
 }
 
-/** An end time, or `otherwise` if there is none. A stored run has null in place of Infinity. */
+/** An end time, or `otherwise` if there is none. A run that was saved as JSON has null in place of Infinity. */
 const endOf = (ms: number | null, otherwise: number): number => (Number.isFinite(ms) ? Number(ms) : otherwise);
 
 const badge = (verdict: Overall): Markup => html`<b class="${verdict}">${verdict}</b>`;

@@ -183,7 +183,8 @@ export class SimDisk implements Disk, SimDiskBehaviour {
       if (error !== undefined) outcome = this.failure === undefined && this.#random.float() < 0.5 ? 'unknown' : 'lost';
       this.onWrite?.(store, records, bytes, sync, outcome);
       done(outcome, error);
-      // The crash comes before any code that awaits the write, because promise callbacks run later.
+      // Crash here if a crash point is set. Code that awaits the write has not run yet, because promise callbacks run
+      // later.
       stop?.end();
     });
   }

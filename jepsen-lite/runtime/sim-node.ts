@@ -21,7 +21,7 @@ const SILENT: Logger = {
 export const simScrypt: Scrypt = async (password, salt, _cost, bytes) =>
   createHash('sha512').update(salt).update(password).digest().subarray(0, bytes);
 
-/** A nanosecond. */
+/** The smallest timer delay, in ms (one nanosecond). */
 const STEP_MS_MIN = 1e-6;
 
 /** The link that a crashed process gets when it dials. It does nothing. */

@@ -11,7 +11,7 @@ const ENTRIES_AT_ONCE = 5;
 /** After a batch with more operations than this, the keys are sorted again instead of being inserted one by one. */
 const INSERTED_MAX = 64;
 
-/** Records that one slice of a compaction covers. */
+/** Number of records per step of a simulated LevelDB compaction. */
 const SLICE_RECORDS = 200;
 
 type Before = Map<string, Uint8Array | undefined>;

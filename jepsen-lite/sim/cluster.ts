@@ -59,7 +59,8 @@ export class SimCluster {
   /** Whether the endpoint of a removed member leads to a current one, so that every founder can be replaced. */
   followsReplacements = false;
   /**
-   * Whether the emptied nodes are a majority, and so may bootstrap their own cluster. Otherwise they must never serve.
+   * Whether the nodes restarted on empty disks are a majority, and so may bootstrap their own cluster. Otherwise they
+   * must never serve.
    */
   emptiedMayServe = false;
   readonly #events: ClusterEvents;
@@ -326,7 +327,7 @@ export class SimCluster {
    * none.
    */
   get emptyVoter(): string | undefined {
-    // Founders are voters from the start.
+    // No node has been added, and the initial members are voters from the start.
     if (this.nodes.size === this.#founders.length) return undefined;
     const absent = new Set(this.#joining.values());
     const routers = this.#routers();
@@ -338,7 +339,7 @@ export class SimCluster {
       for (const [name, { system, groups }] of routers) {
         const group = id === system.id ? system : (groups[id - 1] as GroupHandle);
         const memberId = this.#running.get(name)?.services.memberId ?? 0n;
-        // The founders of a group that was created later are also voters from its start.
+        // The initial members of a group that was created later are also voters before they have any of its state.
         if ([...routers.values()].some((r) => r.system.store.placement.founders.get(id)?.includes(memberId))) continue;
         if (conf?.voters.includes(memberId) && group.store.confState.voters.length === 0)
           return `${name} is a voter in group ${id} but has none of its state`;

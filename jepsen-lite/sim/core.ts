@@ -52,7 +52,9 @@ const SHAPES: readonly Faults[] = [
   { loss: 0.05, duplicate: 0.05, crash: 0.004, confChange: 0.5, compact: 0.5, lag: 0.9 },
 ];
 
-/** Shapes for leader leases: leaders are repeatedly cut off, and the others would elect a new one at once. */
+/**
+ * Fault mixes for testing leader leases: leaders are repeatedly cut off, and the others would elect a new one at once.
+ */
 const LEASED: readonly Faults[] = [
   { loss: 0.02, duplicate: 0.02, crash: 0.004, confChange: 0, compact: 0, leases: true },
   { loss: 0.05, duplicate: 0.05, crash: 0.004, confChange: 0.5, compact: 0.5, leases: true },

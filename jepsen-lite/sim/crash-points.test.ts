@@ -16,7 +16,9 @@ interface Step {
   readonly check?: () => Promise<void>;
 }
 
-/** Brings the cluster to the point just before an operation. Each `turn` writes different data. */
+/**
+ * Brings the cluster to the point just before an operation. `turn` labels the attempt, so each writes different data.
+ */
 type Prepare = (bench: CrashBench, turn: string, whose: 'leader' | 'follower') => Promise<Step>;
 
 /** Moves a replica of partition 1 from `from` to the member that has none. */
@@ -106,7 +108,7 @@ const OPERATIONS: Record<string, Prepare> = {
       const found = await bench.world.wait(Promise.all(keys.map((key) => kv.get(key))), WAIT_MS);
       expect(new Set(found.map((pair) => `${pair?.value}`)).size).toBe(1);
     };
-    // Crash the leader of the coordinator, which is the lowest partition, or that of another participant.
+    // Crash the leader of partition 1, which coordinates the transaction, or the leader of participant 2.
     return { victim: bench.holder(whose === 'leader' ? 1 : 2, 'leader'), work, check };
   },
 };

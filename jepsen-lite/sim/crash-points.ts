@@ -178,7 +178,8 @@ function leftOver(cluster: SimCluster, name: string): string | undefined {
   }
   const log = new StoredGroups();
   disk.readLog(`/${name}/member/log`, (data, batch) => log.replay(data, batch));
-  // If the log named an earlier state, recovery would mistake a lost log tail for an installed snapshot.
+  // Each log must refer to the generation of the group's state that is on disk. If it referred to an earlier one,
+  // recovery would mistake a lost log tail for an installed snapshot.
   for (const [group, generation] of generations) {
     const point = log.stored.get(group)?.point;
     const named = point === undefined ? generation : point.generation;

@@ -39,7 +39,10 @@ async function downgraded(names: readonly string[]) {
   return { before, after: [...new Set(incarnations())] };
 }
 
-it.each([[['n1']], [['n1', 'n2', 'n3']]])('members %s get their incarnation back after a downgrade', async (names) => {
-  const { before, after } = await downgraded(names);
-  expect(after).toEqual([before]);
-});
+it.each([[['n1']], [['n1', 'n2', 'n3']]])(
+  'members %s recover their bootstrap ID (incarnation) after a downgrade',
+  async (names) => {
+    const { before, after } = await downgraded(names);
+    expect(after).toEqual([before]);
+  },
+);

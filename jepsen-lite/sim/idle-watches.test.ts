@@ -6,7 +6,9 @@ import { PeerMethod } from '../../src/multiraft/group-handle.js';
 import { SimCluster } from './cluster.js';
 
 const WAIT_MS = 30_000;
-/** Much shorter than a leader holds the long poll of a member without a replica. */
+/**
+ * Much shorter than the time for which a leader keeps open the long poll for events from a member without a replica.
+ */
 const AFTER_COMPACTION_MS = 100;
 const IDLE = 2;
 

@@ -1,4 +1,5 @@
-// Two histories of a cluster never mix, whichever members lose their data (docs/design/incarnations.md).
+// Data from two separate bootstraps ("incarnations") of a cluster never mixes, whichever members lose their disks
+// (docs/design/incarnations.md).
 
 import { describe, expect, it } from 'vitest';
 import { restore } from '../../src/backup/restore.js';
@@ -88,7 +89,7 @@ describe('a new cluster', () => {
       const incarnation = scene.incarnation('n2');
       expect(incarnation).toBeGreaterThan(0n);
       await scene.put('n2', 'old');
-      // One late founder joins the running cluster; the other starts while the cluster is down.
+      // One initial member first starts while the cluster is running; another first starts while the cluster is down.
       await scene.serve(['n1']);
       scene.crash(names);
       await scene.start(['n5']);
@@ -201,7 +202,7 @@ describe.each(cases)('of $size members, $emptied lose their data', ({ size, empt
   }
 });
 
-describe('a member of another incarnation', () => {
+describe('a member from another bootstrap of the cluster', () => {
   it('is not notified of a removal when the new cluster removes its ID', async () => {
     const scene = new Scene(3);
     await scene.serve(scene.cluster.names);
@@ -257,7 +258,7 @@ describe('a member of another incarnation', () => {
 });
 
 describe('a snapshot that is restored twice', () => {
-  it('yields two incarnations', async () => {
+  it('yields two clusters with different bootstrap IDs (incarnations)', async () => {
     const scene = new Scene(3);
     const { cluster } = scene;
     await scene.serve(cluster.names);

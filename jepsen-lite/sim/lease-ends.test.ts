@@ -56,7 +56,8 @@ it.each([3_500, 9_000])(
       [0, 1, 2, 3, 4].every((id) => leaderOf(cluster, id) !== undefined),
     );
     const router = cluster.node('n1')?.services.router;
-    // Choose a partition led by another node: the coordinator notifies its own node without delay.
+    // Store the lease in a partition that the system group's leader does not lead: a transaction's coordinator notifies
+    // its own node directly, so that message could not be delayed.
     const home = [1, 2, 3, 4].find((id) => leaderOf(cluster, id) !== leaderOf(cluster, 0)) as number;
     const id = [1n, 2n, 3n, 4n, 5n, 6n, 7n, 8n, 9n].find((one) => homeOfLease(one, PARTITIONS) === home) as bigint;
     const keys = Array.from({ length: 30 }, (_, i) => `job${i}/x`);

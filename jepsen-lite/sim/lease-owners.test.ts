@@ -47,7 +47,10 @@ async function logIn(cluster: SimCluster, caller: FakeCaller, name: string) {
     revoke: () => call(LeaseService.leaseRevoke.path, { ID: LEASE }),
     list: async () => (await call(LeaseService.leaseLeases.path, {})).leases,
     attach: (key: string) => call('/etcdserverpb.KV/Put', { key: Buffer.from(key), lease: LEASE }),
-    /** Each call of the result renews the lease on the same stream, and resolves to the TTL or the error message. */
+    /**
+     * Opens a keep-alive stream. Returns a function that renews the lease on it and resolves to the TTL or the error
+     * message.
+     */
     openStream() {
       const stream = caller.stream(LeaseService.leaseKeepAlive.path, {}, metadata);
       return async (): Promise<unknown> => {
@@ -121,14 +124,15 @@ it('a lease keeps its owner across a restore', async () => {
     CALL_MS,
   );
   await cluster.startAll();
-  // The member serves users once it has its first permit.
+  // Wait until the leader has granted the member an authorization lease, without which it serves no users.
   await cluster.world.advance(5_000);
 
   const { anna, bob } = await usersOf(cluster);
   expect([await anna.list(), await bob.list()]).toEqual([[{ ID: LEASE }], []]);
   expect([await anna.openStream()(), await bob.openStream()()]).toEqual([TTL, DENIED]);
   await expect(anna.revoke()).rejects.toThrow(DENIED);
-  // Fences start again at zero, and the restored partitions follow the next one.
+  // Writes must work after a permission change. The revision of the last revocation, which partitions check writes
+  // against, restarts at zero after a restore.
   await cluster.world.wait(rootOf(cluster).users.changePassword('bob', 'new'), CALL_MS);
   await cluster.world.wait(rootOf(cluster).kv.put('after', 'restore'), CALL_MS);
 });

@@ -14,7 +14,10 @@ import { withLimits } from './tight-limits.js';
 
 const WAIT_MS = 20_000;
 const PARTITIONS = 2;
-/** A move then has two pages: the first makes it irreversible, and the second activates the change. */
+/**
+ * With these limits the keys migrate in two batches: the first makes the move irreversible, and the second activates
+ * the new routing.
+ */
 const LIMITS = { movePageKeys: 2, partitionsGrownMax: PARTITIONS };
 const SLOTS = new SlotMap(PARTITIONS, [], []);
 const keysOf = (partition: number, count: number): string[] =>
@@ -116,7 +119,8 @@ class Moves {
     const crashed = await bench.crash(victim, point, async () => {
       // Send the request to another member, because the victim would never respond.
       const through = cluster.names.find((name) => name !== victim) as string;
-      // In the first split, a second write coincides with the handover to the sequencer.
+      // The first split also switches to centrally assigned revisions. Make a second write, which coincides with that
+      // switch.
       const written = KEYS.slice(this.table.numbering === Numbering.first ? -2 : -1);
       [reported] = await Promise.all([this.#request(through, move), this.#put(written)]);
       while (!this.#isOver) await sleep(world, 5);
@@ -126,7 +130,8 @@ class Moves {
     const outcome = `${owners}` === `${before}` ? 'rolled back' : 'completed';
     expect(owners).toEqual(outcome === 'completed' ? after : before);
     if (reported !== undefined || !crashed) expect(reported, 'the outcome reported to the operator').toBe(outcome);
-    // I11: the handover to the sequencer is complete or has not started. Keys move only after it.
+    // The switch to centrally assigned revisions is complete or has not started, and keys move only after it (rule
+    // I11).
     expect(outcome === 'completed' ? [Numbering.settled] : [Numbering.first, Numbering.settled]).toContain(
       this.table.numbering,
     );
@@ -203,7 +208,7 @@ async function leaderApart(bench: CrashBench, id: number, other: number): Promis
 }
 
 const VICTIMS: Record<string, (bench: CrashBench, move: Move, point: CrashPoint) => string | Promise<string>> = {
-  // Both leaders crash at every write: before it in one test, and after it in the other.
+  // The two tests together crash both leaders at every write: before it in one test, and after it in the other.
   'the leader of the source or the target': (bench, { from, to }, { when, powerFails }) =>
     (when === 'before') === powerFails ? leaderApart(bench, from, to) : leaderApart(bench, to, from),
   'the leader of the system group': (bench) => bench.leaderOf(SYSTEM_GROUP),
@@ -226,9 +231,9 @@ describe.each(Object.entries(VICTIMS))('a merge with a crash of %s', (_, victimO
   );
 });
 
-// In the first split the sequencer takes over (I11), and a partition gets its group and its first keys. That happens
-// once per cluster, so each crash needs a new cluster. All three members vote in every group, so two victims cover all
-// roles.
+// The first split switches to centrally assigned revisions (rule I11), and creates the new partition's Raft group. That
+// happens once per cluster, so each crash needs a new cluster. All three members vote in every group, so two victims
+// cover all roles.
 describe.each([
   ['leads the source and the system group, and follows the target', [SYSTEM_GROUP, 1], ['rolled back', 'completed']],
   ['leads the target, and follows the source and the system group', [2], ['completed']],

@@ -8,11 +8,14 @@ import type { Plan, PlanOptions } from './plan-types.js';
 import { smallPages, tightParts } from './tight-limits.js';
 
 const OPERATIONS_SEED = 0x6f706572;
-/** Consecutive seeds cycle through these themes. */
+/** The main fault of a plan. Consecutive seeds cycle through this list. */
 const THEMES = ['emptyDisk', 'replaceChain', 'maintain', 'moveBoth', 'emptyMajority'] as const satisfies FaultKind[];
 type Theme = (typeof THEMES)[number];
 
-/** Chosen so that a seed costs about one CPU second. */
+/**
+ * Per main fault, the length of the fault phase and the clients' pause, chosen so that a seed costs about one CPU
+ * second.
+ */
 const PACES: Readonly<Record<Theme, { readonly safetyMs: number; readonly pauseMs: number }>> = {
   emptyDisk: { safetyMs: 6_000, pauseMs: 250 },
   replaceChain: { safetyMs: 12_000, pauseMs: 600 },
@@ -21,7 +24,7 @@ const PACES: Readonly<Record<Theme, { readonly safetyMs: number; readonly pauseM
   emptyMajority: { safetyMs: 1_500, pauseMs: 150 },
 };
 const WORKLOADS_AT_ONCE = 2;
-/** Share of the plans of other themes that also run maintenance. */
+/** Fraction of the plans with another main fault that also run maintenance operations. */
 const MAINTAINED_SHARE = 0.2;
 /** Share of the general faults that is kept: most operations need a quorum to make progress. */
 const GENERAL_SHARE = 0.5;
@@ -65,7 +68,8 @@ export function withOperations(seed: number, options: PlanOptions, general: Gene
   return {
     ...plan,
     workloads: options.workloads ?? shuffled(plan.workloads, random).slice(0, WORKLOADS_AT_ONCE),
-    // With default settings the sequencer relies on the clock drift bound, which `wildDrift` violates.
+    // With default settings, revisions are assigned under a leader lease that needs bounded clock drift, which
+    // `wildDrift` violates.
     faults: defaults ? faults.filter(({ kind }) => kind !== 'wildDrift') : faults,
     limits: defaults ? {} : { ...plan.limits, ...moveLimits },
     ...(defaults && { defaults }),

@@ -147,7 +147,8 @@ class PlacementWorld {
       store: {
         memberTable,
         placement,
-        // As in a cluster that starts with a fixed number of partitions.
+        // As in a cluster with a fixed number of partitions: no partition assigns its own revisions, and no routing
+        // change is pending.
         routing: { numbersItself: false, table: { pending: false } },
         appliedIndex: 1,
         get members() {

@@ -16,7 +16,7 @@ import { sleep } from '../../src/runtime/sleep.js';
 import type { StateStore } from '../../src/storage/shared-state.js';
 import type { SimRandom } from '../runtime/random.js';
 
-/** State shared by all groups of a small world. */
+/** State shared by all Raft-less groups of one simulation. */
 export interface PlainWorld {
   readonly random: SimRandom;
   /** The newest assigned revision. */
@@ -173,8 +173,8 @@ export class PlainReplica implements GroupHandle {
   }
 
   /**
-   * Also closes the current revision (B4). That is safe because revisions are assigned on append, so none is ever
-   * pending.
+   * Also records that the partition will apply no more writes at or below the current revision (rule B4). That is safe
+   * because revisions are assigned on append here, so none is ever pending.
    */
   async readIndex(): Promise<number> {
     const beganMs = this.#runtime.clock.monotonicMs();

@@ -33,7 +33,7 @@ export interface Plan {
   readonly pauseMs?: number;
 }
 
-/** `operations`: see operations-plan.ts. */
+/** Alternative fault mixes. `operations` centres each plan on one operator action or accident (operations-plan.ts). */
 export const PROFILES = ['operations'] as const;
 export type Profile = (typeof PROFILES)[number];
 

@@ -147,7 +147,8 @@ class RulesWorld implements PlainWorld {
       router,
       rerouting: new Rerouting(router, runtime),
       revisions,
-      // A request that spans partitions only because a routing change is pending waits until the change is decided.
+      // A request spans partitions here only while a routing change is pending. Reject it as misrouted, so that it
+      // waits until the change is activated or dropped.
       transactions: { execute: () => Promise.reject(errors.misrouted()) },
       lessor: lessor as NodeServices['lessor'],
       auth: { enabled: false, serve: () => {} } as Partial<NodeServices['auth']> as NodeServices['auth'],

@@ -69,7 +69,8 @@ function configOf(plan: Plan): Partial<NodeConfig> {
     // Members change faster than is advisable, because data safety must not depend on etcd's strict reconfiguration
     // check.
     strictReconfigCheck: false,
-    // The sequencer lease is on in half of the runs. It relies on the clock drift bound, which `wildDrift` violates.
+    // In half of the runs, the node that assigns revisions uses a leader lease. That needs bounded clock drift, which
+    // `wildDrift` violates.
     sequencerLease: plan.seed % 2 === 0 && !plan.faults.some(({ kind }) => kind === 'wildDrift'),
     gatherLeaders: plan.seed % 5 > 0,
     replaceAfterMs: REPLACE_AFTER_MS,

@@ -45,7 +45,7 @@ it('finishes during retryable writes of large values, without throttling', SLOW,
   expect(await splitWhile(2, 10, replace(LAST, 50_000))).toBe(false);
 });
 
-it('throttles writes whose idempotency records accumulate faster than pages copy them', SLOW, () =>
+it('throttles writes whose idempotency records accumulate faster than the split copies them', SLOW, () =>
   withLimits({ movePageIdempotencyBytes: 1_000 }, async () => {
     expect(await splitWhile(8, 0, replace(LAST, 2_000))).toBe(true);
   }),

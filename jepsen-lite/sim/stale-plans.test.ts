@@ -1,4 +1,5 @@
-// Routing steps and transactions that were planned before the routing table or the leader changed (rule H9).
+// Routing steps and transactions that were planned before the routing table or the leader changed must not be applied
+// as planned, or keys could end up in a partition that no read consults (rule H9).
 
 import { expect, it } from 'vitest';
 import { KVService } from '../../proto/gen/rpc.js';
@@ -20,8 +21,8 @@ it('a split loses no key when the member that began it aborts it in a later term
     await splitting.lead(1, 'n4');
     await splitting.lead(SYSTEM_GROUP, 'n1');
 
-    // The first page waits for partition 1 to elect a leader. Partition 3 is unreachable, so the next term aborts the
-    // split.
+    // The first batch of moving keys waits for partition 1 to elect a leader. Partition 3 is unreachable, so the system
+    // group's leader aborts the split in its next term.
     const isolate = (): void => {
       for (const a of ['n4', 'n5']) for (const b of ['n1', 'n2', 'n3']) cluster.network.cut(a, b);
     };

@@ -53,7 +53,7 @@ export function summarize(result: RunResult): SeedSummary {
 
 type Counts = Readonly<Record<'ok' | 'fail' | 'info', number>>;
 
-/** Builds the summary of a small world's run. `name` is the name given to its anomalies. */
+/** Builds the summary of a run that simulates a single component. `name` is the name given to its anomalies. */
 export function summaryOf(
   world: string,
   name: string,

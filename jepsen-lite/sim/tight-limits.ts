@@ -43,7 +43,10 @@ const PARTS_RANGES: typeof RANGES = {
 };
 /** Maximum number of partitions of a growing cluster. The plan sets it; it is not drawn. */
 const GROWTH_RANGES: typeof RANGES = { partitionsGrownMax: [1, 8] };
-/** Key move limits. The workloads have few keys, so pages must be tiny for a move to take several. */
+/**
+ * Batch limits for migrating keys between partitions. The workloads have few keys, so only tiny batches make a
+ * migration take several.
+ */
 const PAGE_RANGES: typeof RANGES = {
   movePageKeys: [1, 4],
   movePageBytes: [1, 500],

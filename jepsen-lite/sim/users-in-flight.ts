@@ -21,8 +21,8 @@ const succeeds = (request: Promise<unknown>): Promise<boolean> =>
   );
 
 /**
- * Each user may read and write the keys that start with the user's name. `admin` repeatedly gains and loses the root
- * role.
+ * Each user starts with read and write permission on the keys that begin with the user's name. `bob` repeatedly loses
+ * and regains that permission, and `admin` repeatedly loses and regains the root role.
  */
 export class InFlightWorld {
   readonly problems = new Set<string>();
@@ -89,7 +89,10 @@ export class InFlightWorld {
     return `${user}${this.#next++}/k`;
   }
 
-  /** Checks each command in the system group's log against the user table as of the moment at which it is applied. */
+  /**
+   * Checks, as the system group applies them, that bob's writes and admin's new roles are permitted by the user table
+   * at that moment.
+   */
   #followLog(store: MvccStore): void {
     const { users } = store;
     const has = (user: string, role: string): boolean => users.users.get(user)?.roles.includes(role) === true;

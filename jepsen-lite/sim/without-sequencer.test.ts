@@ -131,7 +131,8 @@ describe('a cluster whose system group has lost its quorum', () => {
     const [name = ''] = names;
     const { kv } = cluster.client('c', { endpoints: [`${name}:2379`] });
     for (const key of KEYS) await world.wait(kv.put(key, 'before'), 5_000);
-    // Wait for heartbeats to carry the applied indexes and closed revisions.
+    // Wait for heartbeats to tell the member each partition's applied index and the revision up to which its writes are
+    // complete.
     await world.wait(sleep(world, 500), 1_000);
     network.mangle = (from, to) => (names.includes(from) && names.includes(to) ? [] : undefined);
     const isAlone = (): boolean =>

@@ -6,11 +6,16 @@ import type { Workload } from './types.js';
 
 const WORKERS = 5;
 const CHAINS = 3;
-/** The chain whose writes update two keys, which usually lie in different partitions if there are several. */
+/**
+ * The sequence of writes in which each updates two keys, which usually lie in different partitions if there are
+ * several.
+ */
 const PAIRED_CHAIN = 0;
-/** Delay before the retry, because a process that retries another's write takes a while to learn of it. */
+/**
+ * Delay before a write is resent with the same idempotency key. It models another process that takes over the write.
+ */
 const REPEATED_AFTER_MS = 300;
-/** Every n-th write to the paired chain has a false condition and must not be applied. */
+/** Every n-th two-key write has a false condition and must not be applied. */
 const REFUSED_EVERY = 4;
 
 const keyOf = (chain: number): string => `repeat-${chain}/x`;

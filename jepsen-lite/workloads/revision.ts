@@ -4,8 +4,8 @@ import { operate, workload } from './operate.js';
 
 const KEYS = 12;
 /**
- * Faults under which every member can still reach the sequencer. Under other faults a partition may keep serving
- * without it, and then its read headers do not reflect other partitions (C1 in docs/design/rules.md).
+ * Faults under which every member can still reach the node that assigns revisions (the sequencer). Under other faults a
+ * partition may keep serving without it, and then its read headers do not reflect other partitions (rule C1).
  */
 const CALM: ReadonlySet<FaultKind> = new Set([
   'duplicate',

@@ -55,9 +55,9 @@ export class Place {
 }
 
 interface ReadLimitOptions<T extends Turn> {
-  /** The history's function names for acquiring and releasing. */
+  /** The operation names under which acquiring and releasing are recorded in the test history. */
   readonly functions: readonly [ask: string, giveUp: string];
-  /** `{lock: …}` or `{election: …}`. */
+  /** Identifies the lock or election in recorded operations: `{lock: name}` or `{election: name}`. */
   readonly of: { readonly [kind: string]: string };
   /** Extra fields recorded with the invocation (`asked`) and with its success (`had`). */
   readonly asked?: object;
