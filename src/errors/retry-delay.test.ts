@@ -38,11 +38,11 @@ const failureOn = (channel: Pick<Channel, 'unary'>): Promise<RpcError | undefine
   new Promise((resolve) => channel.unary(PATH, new Uint8Array(), grpcEnvironment.nowMs() + 20_000, resolve));
 
 describe('a retry delay', () => {
-  it('is set by the table entries, not by the message', () => {
+  it('is set by the table entries, and otherwise taken from the message', () => {
     const limited = errors.limited('a', '1 request a second', 250);
     const all = [limited, copyError(limited), errors.memoryExhausted(500), errors.overloaded(101)];
     expect(all.map((error) => error.retryAfterMs)).toEqual([250, 250, 500, 200]);
-    expect(new RpcError(limited.code, limited.message).retryAfterMs).toBeUndefined();
+    expect(new RpcError(limited.code, limited.message).retryAfterMs).toBe(250);
   });
 
   it('is parsed from the message of an older member', () => {

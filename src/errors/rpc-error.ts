@@ -46,7 +46,8 @@ export class RpcError extends Error {
 
   /** The milliseconds to wait before retrying a request that a limit rejected. Undefined for other errors. */
   get retryAfterMs(): number | undefined {
-    return retryDelays.get(this);
+    // An error that a program constructs itself, such as in a custom channel, has the delay only in its message.
+    return retryDelays.get(this) ?? retryAfterMs(this.message);
   }
 }
 
