@@ -54,7 +54,7 @@ async function all(source: CutSource): Promise<SnapshotBlock[]> {
 const keysOf = (blocks: readonly SnapshotBlock[]): string[] =>
   blocks.flatMap(({ events }) => events).map(({ kv }) => `${kv?.key}@${kv?.modRevision}`);
 
-describe('a cut', () => {
+describe('a snapshot of all partitions', () => {
   it('merges the parts by revision, and by partition within a revision', async () => {
     const parts = new Parts(3, (partition, revision) => [
       head(revision, partition, 10 - partition),

@@ -9,8 +9,8 @@ import type { ReadPart } from './partition-sources.js';
 export interface CutSource {
   readonly readPart: ReadPart;
   /**
-   * C3: returns the newest assigned revision, read after this call began, and the partitions that hold the data at that
-   * revision.
+   * Returns the newest assigned revision and the partitions that hold the data at that revision. The revision is read
+   * after this call began, so it covers every write that was acknowledged before the call (C3).
    */
   newest(): Promise<Moment>;
 }
@@ -22,14 +22,14 @@ export interface Moment {
 }
 
 /**
- * A compaction can pass the cut's revision before all parts are frozen. Each time, the cut is retried at a newer
- * revision.
+ * Maximum attempts to start a snapshot. If a compaction passes its revision before every partition has opened a
+ * point-in-time view, the snapshot is retried at a newer revision.
  */
 const ATTEMPTS_MAX = 10;
 
 /**
- * Yields the cluster's state at exactly one revision, which was the newest at some time after this call: a head, all
- * leases, then all changes. Only one block per partition is held in memory. Throws RpcError.
+ * Yields the cluster's state at exactly one revision, which was the newest at some time after this call: a header
+ * block, all leases, then all key changes. Only one block per partition is held in memory. Throws RpcError.
  */
 export async function* cut(source: CutSource): AsyncGenerator<SnapshotBlock, void, void> {
   const parts = await open(source);
@@ -66,8 +66,8 @@ async function open(source: CutSource): Promise<Part[]> {
 }
 
 /**
- * Merges the heads. A revision that is compacted in one partition counts as compacted in all, because the others will
- * follow.
+ * Merges the partitions' snapshot headers. A revision that is compacted in one partition counts as compacted in all,
+ * because the others will follow.
  */
 const headOf = (heads: readonly SnapshotHead[]): SnapshotHead => ({
   ...(heads[0] as SnapshotHead),
@@ -75,7 +75,7 @@ const headOf = (heads: readonly SnapshotHead[]): SnapshotHead => ({
   removedRevision: Math.min(...heads.map((head) => head.removedRevision)),
 });
 
-/** A partition's part, read record by record. */
+/** One partition's part of the snapshot, read record by record. */
 class Part {
   readonly head: SnapshotHead;
   readonly #blocks: AsyncGenerator<SnapshotBlock, void, void>;

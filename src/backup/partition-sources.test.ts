@@ -1,4 +1,5 @@
-// Parts of partitions without a local replica must be complete, whatever happens to their leaders during the transfer.
+// The snapshot data of a partition without a local replica must arrive complete, whatever happens to the partition's
+// leader during the transfer.
 
 import { afterAll, beforeEach, describe, expect, it } from 'vitest';
 import { SimNetwork } from '../../jepsen-lite/runtime/sim-network.js';
@@ -102,7 +103,7 @@ const keysOf = (blocks: readonly SnapshotBlock[]): string[] =>
   blocks.flatMap(({ events }) => events.map(({ kv }) => String(kv?.key)));
 const ALL = Array.from({ length: REVISION - 1 }, (_, i) => `k${i + 1}`);
 
-describe('a part from another node', () => {
+describe('a snapshot part from another node', () => {
   it('has the contents of the leader', async () => {
     const blocks = await wait(read());
     expect(blocks[0]?.head?.revision).toBe(REVISION);

@@ -1,4 +1,5 @@
-// Reads each partition's part of a snapshot. This is the only interface between a cut and the partitions.
+// Reads each partition's part of a cluster snapshot. The code that merges the parts reaches the partitions only through
+// this file.
 
 import { crc32 } from 'node:zlib';
 import { PartBlock, ReadPart as ReadPartRequest, SnapshotBlock } from '../../proto/gen/snapshot.js';
@@ -51,8 +52,8 @@ async function frozenAt(group: GroupHandle, revision: number): Promise<StateSnap
   const replica = ReplicaView.of(group);
   if (replica === undefined) return undefined;
   try {
-    // B4: once the revision is closed, every write at or below it is applied here or void, and prepared transactions
-    // are resolved.
+    // Wait until the partition can apply no more writes at or below `revision` (B4). Each such write, including
+    // cross-partition transactions, has then been applied here or will never be.
     if (group.closed.revision < revision) await group.readIndex();
     const { closed } = group;
     invariant(closed.revision >= revision, `partition ${group.id} has not closed snapshot revision ${revision}`);

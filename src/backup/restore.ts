@@ -60,7 +60,8 @@ export interface Restored {
 /** Every group's log starts after this entry, which represents the snapshot. */
 const BEGINNING = { index: 1, term: 1 };
 /**
- * The lease incarnation of every restored lease. It is unique because no grant can be at the first index of a log (F6).
+ * The incarnation of every restored lease. A lease's incarnation is the log index of its grant; this value is unique
+ * because no grant can be at the first index of a log (F6).
  */
 const INCARNATION = 1;
 /**
@@ -194,7 +195,7 @@ function originOf(file: SnapshotReader, head: SnapshotHead, options: RestoreOpti
     bumpRevision,
     markCompacted,
     ...(grows === true ? ['grows'] : []),
-    // Earlier releases restore users without the bump.
+    // Hash the bump of the user table's revision too, because earlier releases restore users without it.
     ...(head.users === undefined ? [] : [AUTH_REVISION_BUMP]),
   ]);
   return createHash('sha256').update(file.digest).update(how).digest('hex').slice(0, 32);
@@ -234,7 +235,7 @@ class SnapshotLoader {
   }
 
   async run(head: SnapshotHead, blocks: AsyncIterable<SnapshotBlock>): Promise<Omit<Restored, 'identity'>> {
-    // In a cluster that grows, the other groups are created when they get keys.
+    // With automatic partitioning only the first partition is written. The other groups are created when they get keys.
     const last = this.#options.grows === true ? FIRST_PARTITION : this.#options.partitions;
     for (let partition = FIRST_PARTITION; partition <= last; partition++) {
       this.#writers.push(new HistoryWriter(await this.#state.openGroup(partition)));
@@ -254,8 +255,8 @@ class SnapshotLoader {
   }
 
   /**
-   * F1: a lease's home partition lists every other partition that has keys attached to the lease, and each of those
-   * gets a lease stub.
+   * Writes each lease to its home partition (the one that tracks its deadline), with a list of the other partitions
+   * that have keys attached to it. Each of those gets a stub record of the lease (F1).
    */
   async #writeLeases(): Promise<void> {
     const holders = new Map<bigint, Set<number>>([...this.#leases.keys()].map((id) => [id, new Set()]));

@@ -89,8 +89,8 @@ export class SnapshotReader {
   }
 
   /**
-   * CRC of the blocks read so far, without the head. It is equal for files with the same leases and changes in the same
-   * order.
+   * CRC of the blocks read so far, without the header block. It is equal for files with the same leases and changes in
+   * the same order.
    */
   get contentCrc(): number {
     return this.#contentCrc;

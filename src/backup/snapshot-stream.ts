@@ -1,4 +1,4 @@
-// Maintenance.Snapshot: streams a consistent cut of the cluster.
+// Maintenance.Snapshot: streams the state of all partitions at a single revision.
 
 import type { ResponseHeader, SnapshotResponseInit } from '../../proto/gen/rpc.js';
 import type { SnapshotBlock, SnapshotHead } from '../../proto/gen/snapshot.js';
@@ -72,7 +72,7 @@ export class SnapshotService {
       routing.table.hasMoved ? SnapshotFormat.withMovedKeys : format,
     );
     try {
-      // Send the file header before making the cut, because clients time out on a silent server.
+      // Send the file header before waiting for the partitions' data, because clients time out on a silent server.
       const first = await file.next();
       if (first.done !== true) await send(message(first.value, false));
       for (let piece = await file.next(); piece.done !== true && !cancelled(); ) {
@@ -104,8 +104,9 @@ export class SnapshotService {
   }
 
   /**
-   * Starts the cut. As in etcd, a member without a quorum serves its local data, which may be all that is left of the
-   * cluster. That snapshot is also consistent: it is taken at the newest revision that the member has completely.
+   * Starts reading all partitions at one revision. As in etcd, a member without a quorum serves its local data, which
+   * may be all that is left of the cluster, provided that it has a replica of every partition in use. That snapshot is
+   * also consistent: it is taken at the newest revision that the member has completely.
    */
   async #begin(): Promise<{ blocks: Blocks; first: SnapshotBlock; unconfirmed: boolean }> {
     const { revisions, router } = this.#services;

@@ -70,7 +70,8 @@ export async function openDataDirectory(config: NodeConfig, given: Runtime): Pro
       usedBytes: () => usedBytes(directory, isEncrypted),
       async close(onError) {
         await closeStores(stores, onError);
-        // A failure here, such as a full disk, is harmless: the stamps are valid at every step of the renewal.
+        // A failure here, such as a full disk, is harmless: the stamp files, which detect stale copies of the log or
+        // the state, are valid at every step of their update.
         await stamps.renewAtStop().catch(() => {});
         await directory.release().catch(onError);
       },

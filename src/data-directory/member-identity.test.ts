@@ -189,7 +189,7 @@ describe('a founding member without data', () => {
 });
 
 describe('the format of a data directory', () => {
-  it('is 5 only while an incarnation is recorded', async () => {
+  it('is 5 only while the incarnation ID of the cluster is recorded', async () => {
     const runtime = machine();
     const format = async (): Promise<number> =>
       JSON.parse(Buffer.from((await runtime.disk.readFile('/a/member/identity.json')) ?? []).toString()).format;

@@ -39,7 +39,10 @@ export interface Identity {
   readonly foundsRules: boolean;
   /** Identifies the snapshot that the cluster was restored from. Empty if the cluster started without data. */
   readonly origin: string;
-  /** Which incarnation of the cluster the data belongs to. Undefined until this release has started the member. */
+  /**
+   * The cluster's incarnation ID (a random ID that tells apart two bootstraps with the same cluster ID) and related
+   * records. Undefined until this release has started the member.
+   */
   readonly lineage?: Lineage | undefined;
 }
 
@@ -52,8 +55,8 @@ export type Founding = Pick<
 /** Incremented when the layout of the data directory changes in a way that needs a migration. */
 const FORMAT = 5;
 /**
- * Format 5 without an incarnation. Until the member learns one, it can be downgraded to the previous release without
- * conversion.
+ * Format 5 without the cluster's random incarnation ID. Until the member learns that ID, it can be downgraded to the
+ * previous release without conversion.
  */
 export const FORMAT_WITHOUT_INCARNATION = 4;
 /** Format 4 without blocks of changes in the state store. */
@@ -79,8 +82,8 @@ export function clusterId(members: readonly InitialMember[], clusterToken: strin
 }
 
 /**
- * The token that IDs are derived from. It includes the origin, so clusters with different origins share no IDs even if
- * their flags are equal.
+ * The token that IDs are derived from. It includes `origin`, which identifies the restored snapshot, so clusters
+ * restored from different snapshots share no IDs even if their flags are equal.
  */
 const tokenOf = ({ clusterToken }: Founding, origin: string): string =>
   origin === '' ? clusterToken : `${clusterToken}\n${origin}`;
@@ -111,8 +114,8 @@ export function foundingIdentity(config: Founding, origin: string): Identity {
 }
 
 /**
- * Queries the other founding members first, because the cluster may already exist and this member may have lost its
- * data.
+ * Returns the identity of a founding member at its first start. Queries the other founding members first, because the
+ * cluster may already exist and this member may have lost its data.
  */
 async function newFounder(config: NodeConfig, runtime: Runtime): Promise<Identity> {
   const identity = foundingIdentity(config, '');

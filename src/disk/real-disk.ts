@@ -1,4 +1,4 @@
-// The Disk port on the real file system.
+// Implements the `Disk` interface on the real file system.
 
 import { randomInt } from 'node:crypto';
 import { open, readFile, realpath, rename, rm, stat, unlink } from 'node:fs/promises';
@@ -34,7 +34,10 @@ async function isLocked(file: string): Promise<boolean> {
   }
 }
 
-/** Truncates or removes files. If a crash interrupts this, the next start finds the remaining cuts again. */
+/**
+ * Truncates or removes the LevelDB files that a power failure left incomplete. If a crash interrupts this, the next
+ * start finds the remaining ones again.
+ */
 async function cutOff(cuts: readonly Cut[]): Promise<void> {
   for (const { file, length } of cuts) {
     if (length === undefined) {

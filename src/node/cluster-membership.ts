@@ -90,8 +90,8 @@ function replicasOf({ identity, host, system }: ClusterMembershipOptions): Repli
 }
 
 /**
- * Proposes an incarnation if the cluster has none. Once one is committed, records it and rejects peers that run earlier
- * releases.
+ * Proposes an incarnation ID (a random ID that tells apart two bootstraps with the same cluster ID) if the cluster has
+ * none. Once one is committed, records it and rejects peers that run earlier releases.
  */
 function followIncarnation({ identity, runtime, host, system }: ClusterMembershipOptions, admission: Admission): void {
   const proposer = new IncarnationProposer({

@@ -29,7 +29,9 @@ export interface ServicesOptions {
   /** The groups of all partitions. */
   readonly groups: readonly Group[];
   readonly system: Group;
-  /** The client of the sequencer. Undefined with a single partition. */
+  /**
+   * Requests revisions from the sequencer, which assigns them for all partitions. Undefined with a single partition.
+   */
   readonly revisions: Revisions | undefined;
   /** Called for each component that must be closed when the node stops, in order of creation. Returns its argument. */
   readonly register: <T extends { close(): void }>(component: T) => T;

@@ -75,7 +75,7 @@ export async function startNode(config: NodeConfig, runtime: Runtime, deps: Node
 const candidacyNumber = (group: number, grows: boolean, { gatherLeaders }: NodeConfig): number => {
   // The system group starts with the same leader as the first partition, so that requests involve only one node.
   if (grows) return Math.max(group, FIRST_PARTITION);
-  // S6: unless gathering is disabled, all groups start with the same leader.
+  // Unless `gatherLeaders` is false, all groups start with the same node as their leader (S6).
   return gatherLeaders === false ? group : FIRST_PARTITION;
 };
 

@@ -1,4 +1,4 @@
-// Assembles the real implementations of all ports.
+// Assembles a `Runtime` from the real clock, timers, random numbers, disk, network and logger.
 
 import type { NodeConfig } from '../config.js';
 import { RealDisk } from '../disk/real-disk.js';

@@ -47,9 +47,9 @@ export class VersionPolicy {
   }
 
   /**
-   * H8: whether the routing table may record which partitions hold keys. An incarnation proves that all members support
-   * this, even a newly added one whose version is still unknown. A table without holders would name groups that do not
-   * exist.
+   * Whether all members support a routing table that records which partitions hold keys (H8). A committed cluster
+   * incarnation ID proves that they do, even a newly added one whose version is still unknown. A table without that
+   * record would name groups that do not exist.
    */
   canRecordHolders(): boolean {
     return this.#system.store.memberTable.incarnation !== 0n || this.#allSupport(LogVersion.holders);

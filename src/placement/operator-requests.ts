@@ -222,7 +222,7 @@ export class PlacementOperations {
     if (id !== self && !isConnected(id)) reject('is down: start it, or choose another');
   }
 
-  /** Rejects a move that the driver would undo. */
+  /** Rejects a manual replica move that automatic placement would undo. */
   #checkStable(driver: PlacementDriver, partition: number, voters: readonly NodeId[]): void {
     const view = driver.view();
     const { replicationFactor } = view.table;
@@ -273,7 +273,8 @@ export class PlacementOperations {
       refuse(Code.invalidArgument, 'the replication factor is either a number or follows the member count, not both');
     }
     const { system, replicationFactor: configured } = this.#options;
-    // Members on older releases would not store the source of the factor.
+    // Members on older releases would not store whether the replication factor was set by an operator or follows the
+    // member count. A committed incarnation ID proves that all members are upgraded.
     const isUpgraded = system.store.memberTable.incarnation !== 0n;
     if (!followMembers) return isUpgraded ? setByOperator(replicationFactor) : { replicationFactor };
     if (!isUpgraded) throw errors.upgradeUnfinished();

@@ -33,7 +33,7 @@ interface Driven {
   readonly reconfigurer: Reconfigurer;
   /** The state in which reconciliation last found nothing to do. Undefined: reconcile again. */
   done: ReconciledState | undefined;
-  /** Whether this node's tables are at least as new as they were when the group's term began. */
+  /** Whether this node's member and placement tables are at least as new as they were when the group's term began. */
   tables: { readonly term: number; known: boolean } | undefined;
 }
 
@@ -137,8 +137,8 @@ export class Placement {
     const isSystem = group === this.#options.system;
     if (!isSystem && !this.#hasCurrentTables(driven)) return;
     const placed = isSystem ? undefined : placement.voters.get(group.id);
-    // A leaving member keeps its vote in a partition until a replacement is placed. It stays in the system group while
-    // it may still need the tables to hand over its partitions.
+    // A leaving member keeps its vote in a partition until the placement table names a replacement. It stays in the
+    // system group while it may still need the member and placement tables to hand over its partitions.
     const keep = (id: NodeId): boolean =>
       isSystem ? this.#isDraining(id) || !this.#departures.hasLeft(id) : placed?.includes(id) === true;
     let lingering = false;
@@ -148,7 +148,8 @@ export class Placement {
       return stays;
     };
     const { self, isConnected } = this.#options;
-    // For a partition, the planner takes absent members into account.
+    // Only the system group handles disconnected members here. For a partition, the placement planner takes them into
+    // account.
     const isAbsent = (id: NodeId): boolean => isSystem && id !== self && !isConnected(id);
     const wanted = desiredConfiguration({ conf, table: memberTable, placed, keep, lingers, isAbsent });
     driven.done = driven.reconfigurer.step(wanted) && !lingering ? now : undefined;
@@ -156,8 +157,8 @@ export class Placement {
   }
 
   /**
-   * M6: a leader with older tables than its predecessor might give a vote to a removed member. So in each term it first
-   * catches up with the system group through ReadIndex.
+   * A leader with older member and placement tables than its predecessor might give a vote to a removed member. So in
+   * each term it first catches up with the system group through ReadIndex (M6).
    */
   #hasCurrentTables(driven: Driven): boolean {
     const { term } = driven.group.leadership;

@@ -1,6 +1,6 @@
-// The ports: interfaces to the outside world. `real/` implements them on Node.js, `sim/` deterministically from a seed,
-// and `compliance/` holds the test suite that both pass. No other folder may read a clock, draw a random number, set a
-// timer, or open a socket or file.
+// The ports: interfaces to the clock, timers, randomness, disk and network. Each has a real implementation and a
+// deterministic one (jepsen-lite/runtime), and both pass the tests in test/support/compliance. The server's logic reads
+// the clock, draws random numbers, sets timers and opens sockets or files only through them.
 
 export interface Clock {
   /** Monotonic milliseconds, possibly fractional, unrelated to the time of day. */
@@ -101,8 +101,8 @@ export interface StoreOptions {
   /** Default true. Compression is not worth its cost for short-lived data. */
   readonly compression?: boolean;
   /**
-   * Marks writes as background work that no client waits for: they may queue behind those of other patient stores.
-   * Default false.
+   * Marks writes as background work that no client waits for: they may queue behind those of other stores with this
+   * option. Default false.
    */
   readonly patient?: boolean;
   /**
@@ -110,7 +110,7 @@ export interface StoreOptions {
    * Default false.
    */
   readonly staggered?: boolean;
-  /** Turns on the background scrub of the store's files, and is called when it finds damage. */
+  /** Turns on background checksum verification of the store's files, and is called when that finds damage. */
   readonly onDamage?: (error: Error) => void;
 }
 
@@ -188,8 +188,9 @@ export interface Disk {
   /** Whether this folder holds a log segment. A log creates its first segment when its first batch is appended. */
   hasLog(path: string): Promise<boolean>;
   /**
-   * Durably removes the store, the log and the stamp in this folder, none of which may be open. Other entries are kept.
-   * The folder is kept if it has other entries, or is a symbolic link or a mount point. Safe to repeat after a crash.
+   * Durably removes the store, the log and the ownership file (`STAMP_FILE`) in this folder, none of which may be open.
+   * Other entries are kept. The folder is kept if it has other entries, or is a symbolic link or a mount point. Safe to
+   * repeat after a crash.
    */
   clear(path: string): Promise<void>;
   exists(path: string): Promise<boolean>;

@@ -61,8 +61,8 @@ export class LockedDirectory {
   }
 
   /**
-   * Nests the encrypted form inside the plaintext folder if that is a volume, unless the usual `.encrypted` folder
-   * already exists.
+   * Puts a store's encrypted folder inside its plaintext folder if that is a symlink or a mount point, unless the usual
+   * `.encrypted` folder already exists.
    */
   async #placeEncryptedForms(): Promise<void> {
     const disk = this.#physical;
@@ -109,7 +109,10 @@ export class LockedDirectory {
     return this.#places.get(folder) ?? folder;
   }
 
-  /** Whether the folder holds a store or a log. Foreign entries and stamps do not count. */
+  /**
+   * Whether the folder holds a store or a log. Other programs' files and the ownership file (`stamp.json`) do not
+   * count.
+   */
   hasData(folder: string): Promise<boolean> {
     return hasData(this.disk, folder);
   }

@@ -56,7 +56,10 @@ export class LogCleaner {
     return this.#work.length > 0;
   }
 
-  /** Always returns true: the last step has nothing to rewrite, but its batch makes the last release durable. */
+  /**
+   * Plans the next step of a forced rewrite. Always returns true: the last step has nothing to rewrite, but its batch
+   * durably records that the old segments are no longer needed.
+   */
   #planForced(): boolean {
     this.#release();
     const [oldest, next] = this.#log.segments;

@@ -24,7 +24,7 @@ export const RecordKind = {
 } as const;
 export type RecordKind = (typeof RecordKind)[keyof typeof RecordKind];
 
-/** Says whether this log or an earlier release's LevelDB is authoritative; see earlier-log.ts. */
+/** Says whether this log or an earlier release's LevelDB is authoritative; see log-migration.ts. */
 export const Owner = { begins: 0, whole: 1, left: 2 } as const;
 export type Owner = (typeof Owner)[keyof typeof Owner];
 
@@ -118,7 +118,10 @@ export class RecordWriter {
     return HEAD_BYTES + HARD_STATE_BYTES;
   }
 
-  /** Writes an owner record, which applies to the whole log instead of one group. */
+  /**
+   * Writes a record that says whether this log or an earlier release's LevelDB is authoritative. It applies to the
+   * whole log instead of one group.
+   */
   owner(owner: Owner): void {
     this.copy(RecordKind.owner, 0, Buffer.from([owner]));
   }

@@ -20,7 +20,8 @@ export async function openStateStore(runtime: Pick<Runtime, 'disk'>, path: strin
     writeBufferBytes: STATE_WRITE_BUFFER_BYTES,
     patient: true,
     staggered: true,
-    // `state` is set by then: the scrub reports damage a minute after opening, or after a compaction, at the earliest.
+    // `state` is set before this runs: the background checksum verification reports damage a minute after opening, or
+    // after a compaction, at the earliest.
     onDamage: (error) => state?.fail(error),
   });
   state = new StateStore(store);
@@ -202,7 +203,7 @@ class StoredGroupState implements GroupState {
    * hit the records of the next replacement, which has the same generation number as an aborted one.
    */
   readonly #staging = new SerialQueue();
-  /** Identifies the only replacement that may still write. */
+  /** Identifies the only state replacement (snapshot installation) that may still write. Undefined if there is none. */
   #replacement: symbol | undefined;
 
   constructor(group: number, store: OrderedStore, writer: Owner) {
@@ -260,7 +261,7 @@ class StoredGroupState implements GroupState {
 
   #clear(from: number, to: number): void {
     if (from >= to) return;
-    // The writer reports a failure.
+    // The error is ignored here, because `StateStore` reports a failed write to the node.
     this.#queueClear(from, to).catch(() => {});
   }
 

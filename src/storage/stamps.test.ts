@@ -7,7 +7,7 @@ import { type DataDirectory, openDataDirectory } from '../data-directory/data-di
 import { STAMP_FILE } from '../runtime/ports.js';
 
 it.each(['log', 'state'])(
-  'a clean stop does not stamp an old copy that replaced the %s during the run',
+  'a clean stop does not mark as current an old copy that replaced the %s during the run',
   async (part) => {
     const world = new SimWorld(1);
     const runtime = new SimNode('a', world, new SimNetwork(world)).runtime();

@@ -45,7 +45,10 @@ const stampIn = (folder: string): string => `${folder}/${STAMP_FILE}`;
 export class Stamps {
   readonly #directory: LockedDirectory;
   readonly #recordFile: string;
-  /** The fields that the stamps share, with the sequence number of the state. Undefined if there are no stamps. */
+  /**
+   * The fields that the three stamp files share, with the sequence number in the state folder's file. Undefined if
+   * there are no stamp files.
+   */
   #current: Stamp | undefined;
 
   constructor(directory: LockedDirectory) {
@@ -53,7 +56,7 @@ export class Stamps {
     this.#recordFile = `${directory.dataDir}/member/stamps.json`;
   }
 
-  /** Removes leftover stamps from a directory that holds no data. */
+  /** Removes leftover stamp files, which record who owns the log and the state, from a directory that holds no data. */
   async remove(): Promise<void> {
     const { disk, log, state } = this.#directory;
     for (const folder of [...formsOf(log), ...formsOf(state)]) await disk.remove(stampIn(folder));
@@ -71,7 +74,8 @@ export class Stamps {
     const [logStamp, stateStamp] = [await this.#read(log), await this.#read(state)];
     const record = (await this.#parse(this.#recordFile, this.#recordFile)) ?? stateStamp;
     await this.#refuseForeign(record);
-    // An earlier release drops the stamps when it encrypts or decrypts.
+    // An earlier release drops the stamp files when it encrypts or decrypts the data. In that case a missing file
+    // counts as having the recorded sequence number.
     const unstamped = record === undefined || record.isEncrypted === isEncrypted ? 0 : record.sequence;
     const [logAt, stateAt] = [logStamp?.sequence ?? unstamped, stateStamp?.sequence ?? unstamped];
     const recordAt = record?.sequence ?? 0;
@@ -85,8 +89,8 @@ export class Stamps {
     if (logAt < Math.max(recordAt, stateAt)) throw this.#stale('log', log, logAt, Math.max(recordAt, stateAt));
     if (stateAt < Math.max(recordAt, logAt - 1)) throw this.#stale('state', state, stateAt, logAt);
     this.#current = record && { ...record, sequence: stateAt };
-    // Restore the dropped stamps now. After a conversion back to the recorded form, their absence would look like
-    // foreign data.
+    // Rewrite the stamp files that an earlier release dropped. If the data were converted back (encrypted or decrypted)
+    // without them, it would look like another member's.
     if (this.#current !== undefined && unstamped > 0) await this.#advance({ ...this.#current, isEncrypted });
   }
 
@@ -98,7 +102,10 @@ export class Stamps {
     throw new CorruptionError(identityFile, -1, what, `Put the right file back. If it is lost: ${DAMAGE_REMEDY}`);
   }
 
-  /** Makes every earlier copy of the log or the state stale. Both must hold data, and must have been checked or be new. */
+  /**
+   * Increments the sequence number in the stamp files, so that every earlier copy of the log or the state is detected
+   * as stale. Both must hold data, and must have been checked or be new.
+   */
   async renew(owner: StampOwner, isEncrypted: boolean, random: Random): Promise<void> {
     const fields = { owner: nameOf(owner), isEncrypted, walDir: this.#directory.walDir };
     if (this.#current === undefined) {

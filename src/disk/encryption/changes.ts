@@ -1,5 +1,5 @@
-// Encodes a list of key changes in one buffer. A recent-write record holds such a list. Each change is:
-//   [kind u8][key length u32][value length u32][key][value]
+// Encodes a list of key changes in one buffer. The encrypted store saves each write as such a list. Each change is:
+//    [kind u8][key length u32][value length u32][key][value]
 
 import type { Change } from './leaf.js';
 

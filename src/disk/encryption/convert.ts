@@ -1,7 +1,7 @@
 // Converts plaintext data to encrypted data, or the reverse, before a member starts to serve.
 //
-// The copy is written next to the original, which is only read, and is removed once the copy is complete. Every step is
-// idempotent, so the next start resumes after a crash at any point.
+// The copy is written next to the original. The original is only read, and is removed once the copy is complete. Every
+// step is idempotent, so the next start resumes after a crash at any point.
 
 import type { Clock, Disk, Logger, OrderedStore } from '../../runtime/ports.js';
 

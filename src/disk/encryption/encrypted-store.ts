@@ -32,7 +32,10 @@ export interface EncryptedStoreOptions {
 const TREE_KEY = Buffer.from('tree');
 const FORMAT = 1;
 const BATCH_RECORDS = 1_000;
-/** While the previous table is being merged, a table may grow to this multiple of its size. Then writes wait. */
+/**
+ * While the previous in-memory table is being merged, the new one may grow to this multiple of `tableBytes`. Then
+ * writes wait.
+ */
 const TABLE_FACTOR = 2;
 const EMPTY = new Ref(0, EMPTY_LEAF, 0);
 
@@ -360,7 +363,7 @@ export class EncryptedStore implements OrderedStore {
       // A compaction may have merged the table while this task was queued.
       if (this.#tableBytes > this.#options.tableBytes) await this.#merge();
     };
-    // The next write reports a failure.
+    // Ignore a failed merge here: the next write reports the error.
     await this.#exclusively(mergeIfFull).catch(() => {});
     this.#merging = undefined;
   }

@@ -80,7 +80,8 @@ export async function merge(tree: Ref, empty: Ref, changes: readonly Change[], m
   const gone = { pages: [] as number[], values: [] as number[] };
   let root: Ref | undefined = tree;
   for (let at = 0; at < changes.length && !merging.isOver(); at += STEP_CHANGES) {
-    // Plain objects: a table's entries would make a new buffer for each comparison.
+    // Copy the changes into plain objects, because the getters of memtable entries allocate a new buffer for each
+    // comparison.
     const some = changes.slice(at, at + STEP_CHANGES).map(({ key, value, isApart }) => ({ key, value, isApart }));
     const from: Ref = root ?? empty;
     const nodes = await loadFor(merging.pages, from, some);

@@ -101,8 +101,8 @@ class Converter {
       await this.#keys.enter('encrypting');
     }
     if (this.#keys.phase === 'encrypting') {
-      // Small files come first, to lock out releases without encryption. After an interruption some are already
-      // encrypted.
+      // Encrypt the small files first, because releases without encryption then refuse to start. After an interruption
+      // some are already encrypted.
       await this.#rewriteFiles(this.#encrypted, this.#encrypted);
       await this.#convert('encrypted');
     }
@@ -128,7 +128,7 @@ class Converter {
     for (const path of paths) await this.#runtime.disk.clear(path);
   }
 
-  /** Copies all data into the other form, and then makes that form authoritative. */
+  /** Copies all data from plaintext to encrypted or the reverse, and then makes the copy authoritative. */
   async #convert(phase: 'encrypted' | 'decrypted'): Promise<void> {
     const { disk, clock, logger } = this.#runtime;
     const isEncrypting = phase === 'encrypted';

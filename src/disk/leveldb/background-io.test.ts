@@ -91,7 +91,7 @@ describe('the newest log', () => {
     await expect(one.checkSyncs()).rejects.toThrow('EIO');
   });
 
-  it('does not deadlock writes that hold the lane slots that a background sync waits for', async () => {
+  it('does not deadlock writes that occupy all the background write slots while a background sync waits for one', async () => {
     const synced = await spyOnSyncs();
     grow('000003.log', 300);
     const one = written(true, MANY);
@@ -102,7 +102,7 @@ describe('the newest log', () => {
     });
     const write = async (): Promise<string> => {
       await isQueued;
-      // Time out, so that a test failure does not leave the lane blocked.
+      // Time out, so that a test failure does not leave the background write slots occupied.
       const stuck = new Promise<string>((resolve) => setImmediate(resolve, 'stuck'));
       return Promise.race([one.checkSyncs().then(() => 'done'), stuck]);
     };

@@ -15,7 +15,10 @@ import { backgroundWrites } from '../os/thread-pool.js';
 const POLL_MS = 1_000;
 /** After this many polls without a write, all files are closed and polling stops. */
 const IDLE_POLLS = 10;
-/** Number of tables kept open. The newest are chosen, because they are compacted first. */
+/**
+ * Number of table files kept open, so that LevelDB can delete them quickly. The newest are chosen, because they are
+ * compacted first.
+ */
 const TABLES_MAX = 128;
 /**
  * Below this open-file limit no tables are kept open: LevelDB, which opens up to 1,000, may need the whole fifth of the
@@ -116,8 +119,8 @@ export class LevelFiles {
     const piece = size - this.#log.synced;
     if (piece < PIECE_BYTES.min || piece > PIECE_BYTES.max) return;
     this.#log.synced = size;
-    // `#syncing` is extended only once the sync has a slot in the lane. A write that awaits `checkSyncs` holds a slot
-    // itself, and could deadlock if it waited for a sync that still needs one.
+    // `#syncing` is extended only once the sync has one of the limited `backgroundWrites` slots. A write that awaits
+    // `checkSyncs` holds a slot itself, and could deadlock if it waited for a sync that still needs one.
     await backgroundWrites.run(() => {
       this.#syncing = this.#syncing.then(() => file.datasync());
       return this.#syncing;

@@ -33,12 +33,18 @@ const DEFAULT_WRITE_BUFFER_BYTES = 16 * 1024 * 1024;
 /** Bytes of tables that one slice of a manual compaction covers. */
 const SLICE_BYTES = 32 * 1024 * 1024;
 
-/** A background merge can move a table out of a pass's reach. Then the slice is compacted again. */
+/**
+ * Maximum compactions of one slice of the key range. A background merge can move a table to where a pass misses it;
+ * then the slice is compacted again.
+ */
 const PASSES_MAX = 3;
-/** The part of the process's file descriptors that the scrub may hold. */
+/** The fraction of the process's open-file limit that the scrub (background checksum verification) may use. */
 const SCRUB_FILES_SHARE = 1 / 16;
 
-/** The largest fraction by which a staggered store's write buffer is reduced. */
+/**
+ * The largest fraction by which the `staggered` option randomly shrinks the write buffer, so that replicas do not all
+ * compact at once.
+ */
 const STAGGER = 1 / 4;
 
 /** The write buffer size in bytes. `chance` is a random number from 0 to 1. */
@@ -110,7 +116,7 @@ const NO_KEY = Buffer.alloc(0);
 /** Appending this byte to a key gives its immediate successor. */
 const ZERO = Buffer.alloc(1);
 
-/** Schedules a write on the thread pool, immediately or through a lane. */
+/** Schedules a write on the thread pool, either immediately or through a queue with limited concurrency. */
 type Pace = (write: () => Promise<void>) => Promise<void>;
 
 const IMMEDIATELY: Pace = (write) => write();
@@ -207,7 +213,7 @@ class LevelStore implements OrderedStore {
 
   /** Deletes `unusedKeys`, flushes the memtable and merges [from, to] into the last level. */
   async #compact(from: Buffer, to: Buffer, unusedKeys: readonly Buffer[]): Promise<void> {
-    // The compaction makes LevelDB start a new log. The previous one must not be empty: level-check.ts treats an empty
+    // The compaction makes LevelDB start a new log. The previous one must not be empty: start-check.ts treats an empty
     // log that is followed by another as one that has lost its records.
     await this.#delete(unusedKeys.length > 0 ? unusedKeys : [NO_KEY]);
     this.#refuseIfClosing();

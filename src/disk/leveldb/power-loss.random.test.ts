@@ -34,7 +34,7 @@ class Run {
   readonly #folder: string;
   /** Number of writes in each wave. A wave's writes are concurrent, and may be applied in any order. */
   readonly waves: number[] = [];
-  /** Number of waves that are completely durable. */
+  /** Number of waves (groups of concurrent writes) that are completely durable. */
   durable = 0;
   /** The synced length of each log. */
   #synced = new Map<string, number>();
@@ -81,7 +81,7 @@ class Run {
       );
       this.waves.push(writes);
       if (!sync) continue;
-      // Other writes of the same wave may be ordered after the synced one.
+      // Other writes of the same concurrent group (wave) may be ordered after the synced one.
       this.durable = alone ? wave + 1 : wave;
       this.#synced = alone ? this.#sizes() : before;
       if (this.#random.below(10) === 0) await store.compactRange(Buffer.from([0]), Buffer.from([255]));
@@ -164,7 +164,7 @@ async function keysOf(store: OrderedStore): Promise<Set<string>> {
   return found;
 }
 
-/** Simulates a start that crashes before it has applied all its cuts. */
+/** Simulates a start that crashes before it has truncated or removed all the incomplete files. */
 async function beginToStart(folder: string, random: SimRandom): Promise<void> {
   const cuts = await checkLevel(folder);
   for (const { file, length } of cuts.slice(0, random.below(cuts.length + 1))) {

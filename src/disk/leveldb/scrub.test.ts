@@ -64,7 +64,7 @@ async function scrubOf(db: ClassicLevel, openTablesMax = 100): Promise<{ scrub: 
   const liveTables = () => tablesIn(db.getProperty('leveldb.sstables'));
   const scrub = new LevelScrub({ folder, liveTables, openTablesMax, onDamage: (error) => reported.push(error) });
   cleanups.push(() => scrub.close());
-  // A table is tracked from its second round on.
+  // The scrub starts to track a table only in the second round that sees it.
   await rounds(scrub, 2);
   return { scrub, reported };
 }

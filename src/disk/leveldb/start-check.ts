@@ -135,7 +135,10 @@ async function checkTables(folder: string, names: readonly string[], live: Reado
   }
 }
 
-/** A marker whose table is still in use, and has just passed the check, is obsolete: the file was restored. */
+/**
+ * Checks the marker files that record damaged tables. If the table is still in use, it has just passed the check, so it
+ * was restored and the marker is removed. Otherwise the damage was merged into other tables, and this throws.
+ */
 function checkMarkers(folder: string, names: readonly string[], live: ReadonlyMap<number, number>): Cut[] {
   return names
     .filter((name) => DAMAGE_MARKER.test(name))

@@ -44,7 +44,7 @@ afterEach(async () => {
   await Promise.all(folders.splice(0).map(removeFolder));
 });
 
-it('a lane limits concurrency and runs tasks in order, even after a task fails', async () => {
+it('a Lane limits concurrency and runs tasks in order, even after a task fails', async () => {
   const lane = new Lane(2);
   const gate = new Gate();
   const begun: number[] = [];

@@ -35,13 +35,13 @@ export class Lane {
 }
 
 /**
- * The lane for compactions and range deletions of all stores. LevelDB's background thread runs them one at a time
+ * The queue for compactions and range deletions of all stores. LevelDB's background thread runs them one at a time
  * anyway.
  */
 export const longWork = new Lane(1);
 
 /**
- * The lane for writes that no response waits for, of all stores. Together with `longWork` it leaves one of four threads
- * free.
+ * The queue for writes that no response waits for, of all stores. Together with `longWork` it leaves one of four pool
+ * threads free.
  */
 export const backgroundWrites = new Lane(2);

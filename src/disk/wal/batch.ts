@@ -48,7 +48,10 @@ export const bytesOf = (dataBytes: number): number => Math.ceil(wordsOf(dataByte
 
 const stampOf = (number: number, life: number): number => (Math.imul(number, 0x9e3779b1) ^ life) >>> 0;
 
-/** Tolerates one flipped bit, so that a damaged stamp is not mistaken for a torn write. */
+/**
+ * Whether a sector ends with the expected stamp (the word that identifies its batch). Tolerates one flipped bit, so
+ * that a damaged stamp is not mistaken for a torn write.
+ */
 function isStamp(found: number, stamp: number): boolean {
   const other = found ^ stamp;
   return (other & (other - 1)) === 0;
@@ -77,7 +80,10 @@ export function encodeBatch(out: Buffer, head: BatchHeader, data: Uint8Array): n
   return checksum;
 }
 
-/** Writes a stamp at the end of each sector, and moves the displaced words to the end of the data. */
+/**
+ * Writes `value`, which identifies the batch, into the last word of each sector, and moves the displaced words to the
+ * end of the data.
+ */
 function stamp(words: Uint32Array, dataWords: number, value: number): void {
   let free = dataWords;
   for (let last = SECTOR_WORDS - 1; last < words.length; last += SECTOR_WORDS) {
@@ -116,7 +122,8 @@ export function headAt(segment: Buffer, at: number): BatchHeader | undefined {
     previous: segment.readUInt32LE(at + 32),
     life: segment.readUInt32LE(at + 36),
   };
-  // User data cannot imitate a header, because it never occupies the position of a stamp.
+  // User data cannot imitate a header, because the last word of a sector always holds the batch's stamp and never user
+  // data.
   const stamp = segment.readUInt32LE(at + SECTOR_BYTES - 4);
   return head.number > 0 && isStamp(stamp, stampOf(head.number, head.life)) ? head : undefined;
 }

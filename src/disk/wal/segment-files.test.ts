@@ -24,7 +24,7 @@ import type { Segment, SegmentFolder } from './segments.js';
 
 const SECTOR = 512;
 const BATCH = 300_000;
-/** Sectors that one batch occupies in a segment, including stamps. */
+/** Sectors that one batch occupies in a segment, including the last word of each sector, which identifies the batch. */
 const BATCH_SECTORS = Math.ceil((BATCH + 48) / 4 / 127);
 const MiB = 1024 * 1024;
 

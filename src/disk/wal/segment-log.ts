@@ -45,7 +45,7 @@ class SegmentLog implements DiskLog {
    * reused; it is undefined until the next batch.
    */
   #retiring: { readonly done: Done; files: Set<SegmentFile> | undefined } | undefined;
-  /** Retired segments that hold no needed batches and await removal. */
+  /** Segments that `retire` has excluded from reuse, which hold no needed batches and await removal. */
   readonly #toRemove: SegmentFile[] = [];
   /**
    * Released segments that cannot be reused yet, because the release is not durable and a power failure could undo it.
@@ -164,7 +164,10 @@ class SegmentLog implements DiskLog {
     return this.#retiring !== undefined && this.#retiring.files === undefined;
   }
 
-  /** Also retires the free segments and the spare, because they still hold batches from their previous use. */
+  /**
+   * Marks all segment files for removal instead of reuse. That includes the free ones and the spare, because they still
+   * hold batches from their previous use.
+   */
   async #retireAll(): Promise<void> {
     const spare = await this.#spare?.catch(() => undefined);
     this.#spare = undefined;

@@ -42,7 +42,7 @@ function scene({
   return { system, proposer, proposed };
 }
 
-describe('an incarnation', () => {
+describe('the random incarnation ID of a cluster', () => {
   it.each<[string, Parameters<typeof scene>[0], bigint[]]>([
     ['a new cluster lacks a founder', { legacy: false }, [RANDOM]],
     ['all members are upgraded', { third: UPGRADED }, [RANDOM]],

@@ -1,4 +1,5 @@
-// Proposes the cluster's incarnation ID through the system group's log (docs/design/incarnations.md).
+// Proposes the cluster's incarnation ID, a random ID that tells apart two bootstraps with the same cluster ID, through
+// the system group's log (docs/design/incarnations.md).
 
 import { limits } from '../../limits.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
@@ -53,7 +54,8 @@ export class IncarnationProposer {
 
   #proposeNew(): Promise<unknown> {
     const { system, runtime, lineage } = this.#options;
-    // Reuse the former incarnation after a downgrade: some member may not have applied its entry yet.
+    // After a downgrade and a new upgrade, propose the cluster's previous incarnation ID again: some member may not
+    // have applied that entry yet.
     const payload = encodeIncarnation(lineage().formerIncarnation || runtime.random.uint64() || 1n);
     return system.propose(CommandKind.changeMember, payload, limits.requestTimeoutMs, system.leadership.term);
   }

@@ -26,7 +26,10 @@ export async function hasCaughtUp(
   );
 }
 
-/** Whether a member votes in the system group and, if every member is to have all keys, in the only partition. */
+/**
+ * Whether a member votes in the system group and, if there is only one partition and every member should replicate it,
+ * in that partition too.
+ */
 export function votesWhereNeeded({ inUse, system }: Pick<Router, 'inUse' | 'system'>, id: NodeId): boolean {
   const { confState, memberTable, placement } = system.store;
   if (!confState.voters.includes(id)) return false;
@@ -37,8 +40,8 @@ export function votesWhereNeeded({ inUse, system }: Pick<Router, 'inUse' | 'syst
 }
 
 /**
- * Resolves when this member votes or, for a learner, has the keys. Resolves immediately if it is stopping or being
- * removed.
+ * Resolves when this member is a voter or, for a learner, is in the configuration of the only partition (with several
+ * partitions a learner does not wait). Resolves immediately if it is stopping or being removed.
  */
 export async function waitUntilVoting(
   router: Pick<Router, 'inUse' | 'system'>,

@@ -188,7 +188,8 @@ export class MembershipWatcher {
 
   #onQueryResponse(response: MemberAnswer | undefined): void {
     if (response === undefined || response.clusterId !== this.#options.clusterId) return;
-    // Ignore a different incarnation: it has other members, and may have removed one with this ID.
+    // Ignore a response from another bootstrap of the same cluster ID: that cluster has other members, and may have
+    // removed one with this member's ID.
     if (this.#options.transport.admission?.examine(response.lineage) !== undefined) return;
     if (response.removed) return this.wasRemoved();
     if (this.#options.system.leadership.leader !== 0n) return;

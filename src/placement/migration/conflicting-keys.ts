@@ -16,9 +16,9 @@ import { RoutingView } from '../routing/routing-view.js';
 import { rangesToMove } from './key-move.js';
 
 /**
- * Counts this partition's keys that the change would move. H2: once the pending change is applied, no more such keys
- * can be written, so a count taken then stays valid across leader changes. With `page`, scans only the next page of
- * keys.
+ * Counts this partition's keys that the routing change would move. Once the pending change is applied, no more such
+ * keys can be written, so a count taken then stays valid across leader changes (H2). With `page`, scans only a limited
+ * number of keys, and `moreFrom` says where to continue.
  */
 export async function findConflictingKeys(
   { id, store }: Pick<GroupHandle, 'id' | 'store'>,
@@ -27,7 +27,8 @@ export async function findConflictingKeys(
   page: boolean,
 ): Promise<Pick<RoutingFollowedInit, 'keys' | 'example' | 'moreFrom'>> {
   const { next } = new RoutingView(partitions, table);
-  // Skip the scan if this partition keeps all keys. Under I11, writes are blocked until this returns.
+  // Skip the scan if this partition keeps all keys. That matters during the switch to sequencer-assigned revisions,
+  // when writes are blocked until this returns (I11).
   if (next.owners.every((owner) => owner === id)) return { keys: 0 };
   let [keys, scanned, bytes] = [0, 0, 0];
   let example: Uint8Array | undefined;

@@ -16,15 +16,17 @@ export interface KeyRange {
 
 export interface PagePlan {
   /**
-   * Identifies the table that the page was planned on, and the term of the system group's leader that drives the move.
+   * Identifies the routing table that this page (batch of keys to move) was planned on, and the term of the system
+   * group's leader that drives the move.
    */
   readonly stamp: RoutingStamp;
-  /** Maximum keys per partition. 0: the page size limit. */
+  /** Maximum keys that one partition moves in this batch. 0: the default limit. */
   readonly keysMax: number;
 }
 
 /**
- * `behind`: the page was committed, but the move lags and the next page is due immediately. `stuck`: no key could move.
+ * The result of moving one page (batch) of keys. `behind`: the page was committed, but the move lags and the next page
+ * is due immediately. `stuck`: no key could move.
  */
 export type PageOutcome = 'moved' | 'behind' | 'stuck';
 
@@ -113,7 +115,10 @@ export function movedSlots(now: SlotMap, { from, to, all }: SlotMove): SlotRun[]
   return runs;
 }
 
-/** The pending table after another page: all keys before `moved` are in their new partitions. */
+/**
+ * The pending routing table after another page (batch) of keys has moved: all keys before `moved` are in their new
+ * partitions.
+ */
 export const tableAfterPage = (table: RoutingTable, moved: Uint8Array, keys: number): RoutingTable => ({
   ...table,
   step: table.step + 1,
@@ -121,7 +126,10 @@ export const tableAfterPage = (table: RoutingTable, moved: Uint8Array, keys: num
   keysMoved: table.keysMoved + keys,
 });
 
-/** The table after the pending change has taken effect. `past` records where older history is stored. */
+/**
+ * The routing table after the pending change has taken effect. `past` records which partitions store the older
+ * revisions of moved keys.
+ */
 export const tableAfterChange = (pending: RoutingTable, past: readonly RoutingPast[]): RoutingTable => ({
   ...pending,
   pending: false,
@@ -139,8 +147,8 @@ export const tableAfterChange = (pending: RoutingTable, past: readonly RoutingPa
 });
 
 /**
- * H6: the `past` records for a change that took effect at revision `until`. Older history stays in the keys' former
- * partitions.
+ * The `past` records for a routing change that took effect at revision `until`. They locate the older revisions of
+ * moved keys, which stay in the keys' former partitions (H6).
  */
 export function pastOf(pending: RoutingTable, now: SlotMap, then: SlotMap, until: number): readonly RoutingPast[] {
   const { past, rules, next } = pending;
@@ -149,11 +157,12 @@ export function pastOf(pending: RoutingTable, now: SlotMap, then: SlotMap, until
     const slots = runs.flatMap(({ first, last }) => [first, last]);
     return [...past, { prefix: EMPTY, until, slots, partitions: ownersOf(runs, now) }];
   }
-  // If one partition has always owned all keys, it also has all history.
+  // If one partition has always owned all keys, it also has all their old revisions, so there is nothing to record.
   if (now.owners.length === 1 && past.length === 0) return past;
   const prefixes = differing(rules, next).map(({ prefix }) => prefix);
   const others = past.filter((one) => one.slots.length > 0 || !prefixes.some((prefix) => isSame(prefix, one.prefix)));
-  // Under the old rules a key hashed to a different slot, so slots cannot locate its history: list all former owners.
+  // Under the old rules a key hashed to a different slot, so slots cannot locate its old revisions: list all former
+  // owners.
   const known = past.every((one) => one.partitions.length > 0);
   const partitions = known ? [...new Set([...now.owners, ...past.flatMap((one) => one.partitions)])] : [];
   return [...others, ...prefixes.map((prefix) => ({ prefix, until, slots: [], partitions }))];

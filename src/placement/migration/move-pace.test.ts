@@ -4,14 +4,14 @@ import { MovePace } from './move-pace.js';
 
 const { movePauseFactor, movePauseMsMax, movePauseStretchMax } = limits;
 
-/** A MovePace after `pages` pages that took `ms` each. */
+/** A MovePace after `pages` batches of keys that took `ms` each to move. */
 function used(pages: number, ms: number): MovePace {
   const pace = new MovePace();
   for (let i = 0; i < pages; i++) pace.pauseMs(ms);
   return pace;
 }
 
-describe('the pause between two pages', () => {
+describe('the pause between two pages (batches) of moved keys', () => {
   it('is proportional to the duration of a page', () => {
     expect(new MovePace().pauseMs(10)).toBe(10 * movePauseFactor);
     expect(used(100, 5).pauseMs(5)).toBe(5 * movePauseFactor);
@@ -41,7 +41,7 @@ describe('the pause between two pages', () => {
   });
 });
 
-describe('the page size', () => {
+describe('the number of keys moved per page', () => {
   it('is small at first, and when latency is low', () => {
     expect([new MovePace().keysMax, used(10, 3).keysMax]).toEqual([limits.movePageKeysMin, limits.movePageKeysMin]);
   });

@@ -203,7 +203,7 @@ describe('a change of the rules', () => {
     expect(world.tables).toEqual(everywhere('1'));
   });
 
-  it('is decided by the next leader when the first one fails', async () => {
+  it('is committed or dropped by the next leader when the first one fails', async () => {
     const { scheduler, system } = await start();
     world.partition(1).cutOff = true;
     const added = world.edit(ADD);
@@ -233,7 +233,7 @@ describe('a change of the rules', () => {
     expect(world.tables).toEqual(everywhere('1 cells/ +1'));
   });
 
-  it('H6: records no former history locations while the first partition owns all keys', async () => {
+  it('H6: records no former locations of keys while the first partition owns all keys', async () => {
     const { scheduler, system } = await start();
     const first = firstTable([], true) ?? RoutingTable.empty();
     await system.propose(CommandKind.route, RoutingTable.encode(first));
@@ -359,7 +359,7 @@ it('a cluster with a fixed single partition rejects a split', async () => {
   changes.close();
 });
 
-describe('H8: partitions in reserve', () => {
+describe('H8: unused partitions', () => {
   const begun = async (): Promise<MovingCluster> => {
     const cluster = await MovingCluster.start();
     const table = { version: 1, slots: [{ first: 0, partition: 1 }], holdersKnown: true };

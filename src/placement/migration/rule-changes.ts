@@ -64,8 +64,8 @@ export interface KeyMover {
   /** H8: whether all members support a table that records which partitions may hold keys. */
   supportsHolders(): boolean;
   /**
-   * Moves the next page of keys; the last page puts the change into effect. Rejects if the page has to be retried, and
-   * with stalePlan if the table or the term has changed since the plan.
+   * Moves the next page (batch) of keys; the last page puts the routing change into effect. Rejects if the page has to
+   * be retried, and with stalePlan if the routing table or the term has changed since the plan.
    */
   movePage(plan: PagePlan): Promise<PageOutcome>;
 }
@@ -92,7 +92,7 @@ const UNTIL_TERM_ENDS = Number.POSITIVE_INFINITY;
 export class RuleChanges {
   readonly #options: RuleChangesOptions;
   readonly #leading: WhileLeading<ChangeQueue>;
-  /** Partitions that were sent a pending change and may not know its outcome yet. */
+  /** Partitions that were sent a pending routing change and may not know yet whether it was committed or dropped. */
   readonly #involved = new Set<GroupHandle>();
 
   constructor(options: RuleChangesOptions) {
@@ -184,8 +184,8 @@ export class RuleChanges {
   }
 
   /**
-   * I5: every partition must log the pending change before the first key moves. If one does not respond, the change is
-   * dropped.
+   * Sends the pending change to the partitions, then starts moving keys. Every partition that owns or will own keys
+   * must log the change before the first key moves (I5). If one does not respond, the change is dropped.
    */
   async #follow(moving: RoutingTable, term: LeaderTerm): Promise<void> {
     if (moving.step === 0) {
@@ -220,8 +220,8 @@ export class RuleChanges {
       if (!table.moving) break;
       if (system.store.alarms.length > 0) {
         if (table.step === 0) return this.#drop(table, term);
-        // Pause the move: moved keys keep their history in the old partition until compaction, and there is no space
-        // for both.
+        // Pause the move during an alarm: moved keys keep their old revisions in the old partition until compaction,
+        // and there may be no space for both copies.
         await sleep(timers, limits.moveRetryMs);
         continue;
       }
@@ -241,7 +241,8 @@ export class RuleChanges {
   }
 
   /**
-   * Keys can move only once the sequencer assigns revisions. That switch is irreversible, so validate the move first.
+   * Switches to revisions that the sequencer (the system group's leader) assigns, which key moves require. That switch
+   * is irreversible, so the move is validated first.
    */
   async #settleFor(slots: SlotMove, term: LeaderTerm): Promise<RoutingTable> {
     const { groups, system } = this.#options;
@@ -329,7 +330,8 @@ export class RuleChanges {
       groups.map(async (group) => {
         const call = group.callLeader(PeerMethod.routingFollow, body, timeoutMs);
         const response = RoutingFollowed.decode(await within(call, timeoutMs, runtime.timers));
-        // H9: a replica that has not applied the table cannot report what the partition holds under it.
+        // Reject a response from a replica with an older routing table: it cannot report which keys the partition has
+        // under the new table (H9).
         const { stamp } = response;
         if (!request.countsOnly && stamp !== undefined && rankOf(stamp) < rankOf(request.table))
           throw errors.stalePlan();
@@ -353,7 +355,10 @@ export class RuleChanges {
     return groups.filter((_, i) => owners.includes(i + FIRST_PARTITION));
   }
 
-  /** H9: replaces `before` by `table`. Rejects with stalePlan if `before` is not the current table when the entry is applied. */
+  /**
+   * Logs `table` as the successor of the routing table `before`. Rejects with stalePlan if `before` is not the current
+   * table when the entry is applied (H9).
+   */
   #write(before: RoutingTable, table: RoutingTableInit, term: LeaderTerm, caller?: Caller): Promise<void> {
     const { routing, memberTable } = this.#options.system.store;
     const stamp = stampOf(before, term.number);
@@ -396,8 +401,8 @@ export class RuleChanges {
       }
     };
     const holders = new RoutingView(groups.length, table).holdersSince(0);
-    // H8: no request goes to a partition without keys or history. One that knows it is in reserve stays quiescent until
-    // it gets keys.
+    // Skip a partition that has no keys or old revisions and already knows that it is unused, so that its idle Raft
+    // group is not woken (H8).
     const staysQuiescent = (group: GroupHandle): boolean =>
       !holders.includes(group.id) && !this.#involved.has(group) && group.isHere && group.store.routing.isInReserve;
     for (const group of groups)
@@ -413,18 +418,23 @@ const dropped = (pending: RoutingTable): RoutingTable => ({
   moving: false,
 });
 
-/** H6: the table with the change in effect. It records where history from before the change is stored. */
+/**
+ * Returns the routing table with the pending change in effect. It records which partitions store revisions from before
+ * the change (H6).
+ */
 function changed(pending: RoutingTable, report: PartitionsReport, partitions: number): RoutingTable {
   const past = retainedPast(pending, report);
-  // H6: if one partition has always owned all keys, no history is stored elsewhere.
+  // Before the switch to the sequencer, the first partition has owned all keys, so no old revisions are stored
+  // elsewhere (H6).
   if (pending.numbering !== Numbering.settled) return tableAfterChange(pending, past);
   const { slots, next } = new RoutingView(partitions, pending);
   return tableAfterChange(pending, pastOf({ ...pending, past }, slots, next, report.revision));
 }
 
 /**
- * Collapses the `past` records whose history is compacted into one, which is kept because a lagging member may still
- * serve reads of it.
+ * Collapses the `past` records (former locations of moved keys) whose revisions are all compacted into one record,
+ * which is kept because a lagging member may still serve reads at those revisions. If the table does not list the
+ * former partitions, those records are dropped.
  */
 function retainedPast({ past, holdersKnown }: RoutingTable, { compactRevision }: PartitionsReport): RoutingPast[] {
   const isGone = ({ until }: RoutingPast): boolean => until < compactRevision;

@@ -55,7 +55,8 @@ export class GroupCreator {
 
   #checkedFounders(partition: number): readonly NodeId[] {
     const { system, self, isConnected } = this.#options;
-    // A member on an older release would keep using its own idle group for the partition.
+    // Refuse until all members are upgraded, which a committed incarnation ID proves. A member on an older release
+    // would keep using its own idle group for the partition.
     if (system.store.memberTable.incarnation === 0n) throw errors.upgradeUnfinished();
     const founders = this.foundersFor(partition);
     const running = founders.filter((id) => id === self || isConnected(id));

@@ -27,7 +27,8 @@ export class PartitionGroups {
 
   has(partition: number): boolean {
     if (!this.#grows || partition === FIRST_PARTITION) return true;
-    // Older releases did not record group creation, so a group also exists if it holds keys or history.
+    // Older releases did not record group creation, so a group also exists if its partition has keys or old revisions
+    // of moved keys.
     return this.#system.store.placement.founders.has(partition) || this.#holdersEver().includes(partition);
   }
 

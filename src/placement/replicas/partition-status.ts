@@ -10,8 +10,9 @@ import type { ConfState, NodeId } from '../../raft/raft-types.js';
 import type { Clock, Workload } from '../../runtime/ports.js';
 
 /**
- * Serves status requests on the partition's leader. The returned configuration is at least as new as the request. With
- * a `tablesIndex`, the response also guarantees that no configuration change based on older tables is in progress.
+ * Serves status requests on the partition's leader. Unless the request is `unconfirmed`, the returned configuration is
+ * at least as new as the request. With a `tablesIndex` (an index in the system group's log), the response also
+ * guarantees that no configuration change based on older member or placement tables is in progress.
  */
 export function servePartitionStatus(group: GroupHandle, self: NodeId, system: GroupHandle, workload: Workload): void {
   group.setLeaderHandler(PeerMethod.standing, async (body) => {
@@ -110,7 +111,7 @@ const sameConf = (a: ConfState, b: ConfState): boolean =>
 interface Departure {
   /** The system group's term in which the partitions were queried. */
   readonly term: number;
-  /** Index in the system group's log from which the tables give the member no vote. */
+  /** Index in the system group's log from which the placement table lists the member as a voter of no partition. */
   readonly index: number;
   /** Partitions that have not yet confirmed that the member is no longer a voter. */
   readonly open: Set<GroupHandle>;

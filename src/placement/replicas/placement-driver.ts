@@ -1,5 +1,5 @@
-// The placement driver runs on the system group's leader and records its decisions in the placement table. Each group's
-// own leader carries them out (reconfigurer.ts).
+// The placement driver runs on the system group's leader, chooses which members replicate each partition, and records
+// that in the placement table. Each group's own leader makes the configuration changes (reconfigurer.ts).
 
 import { Placement as PlacementChange, type PlacementInit } from '../../../proto/gen/placement.js';
 import { limits } from '../../limits.js';
@@ -48,7 +48,7 @@ export class PlacementDriver {
   readonly #options: DriverOptions;
   readonly #downSince = new Map<NodeId, number>();
   readonly #moves = new Map<number, Move>();
-  /** Time until which a failed placement is not retried, by `partition/member`. */
+  /** Time until which a replica move that timed out is not retried, by `partition/destination member`. */
   readonly #quarantine = new Map<string, number>();
   /** The planner's inputs when it last found nothing to do. */
   #idle: readonly unknown[] | undefined;
@@ -115,15 +115,16 @@ export class PlacementDriver {
   }
 
   /**
-   * Avoids quarantined placements and disconnected members. A disconnected member may return soon, so it keeps its
-   * replicas, but it gets no new ones and is the first to lose a surplus one.
+   * Returns whether to avoid a member for a partition: a move there recently failed, or it is disconnected. A
+   * disconnected member may return soon, so it keeps its replicas, but it gets no new ones and is the first to lose a
+   * surplus one.
    */
   #avoid(now: number): (partition: number, member: NodeId) => boolean {
     return (partition, member) =>
       this.#downSince.has(member) || (this.#quarantine.get(`${partition}/${member}`) ?? 0) > now;
   }
 
-  /** Clears the quarantine, so that failed placements may be retried. */
+  /** Forgets the replica moves that recently failed, so that they may be retried at once. */
   forgive(): void {
     this.#quarantine.clear();
     this.#idle = undefined;
@@ -175,7 +176,10 @@ export class PlacementDriver {
     return since !== undefined && now - since >= afterMs;
   }
 
-  /** Returns the change that rolls back a timed-out move, if any, and quarantines the move's destination. */
+  /**
+   * Returns the change that rolls back a timed-out replica move, if any, and blocks new moves of that partition to the
+   * same destination for a while.
+   */
   #rollbackOfStuckMove(): PlacementInit | undefined {
     const { system } = this.#options;
     const now = this.#now();

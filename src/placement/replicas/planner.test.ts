@@ -63,7 +63,7 @@ describe('the planner', () => {
       [1, 2, 3, 4, 5],
       [3, 3, 3, 3, 3],
     ],
-  ])('spreads the partitions that own keys, %j, and then the reserve', (owners, expected) => {
+  ])('spreads the partitions that own keys, %j, and then the empty ones', (owners, expected) => {
     const table = Object.fromEntries(Array.from({ length: 10 }, (_, i) => [i + 1, [1, 2, 3]]));
     for (let polls = 0; ; polls++) {
       const change = nextPlacement({ ...settled(table, places(5)), owners });

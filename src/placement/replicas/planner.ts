@@ -89,15 +89,16 @@ export function nextPlacement(view: PlannerView): PlacementInit | undefined {
 }
 
 /**
- * Revises a decision that can no longer be carried out. An incoming member that has since been removed is dropped. If
- * too few of the planned voters are present for a quorum, the current voters that are present stay. The next round
- * plans from there.
+ * Revises a partition's planned voters if the plan can no longer be carried out. An incoming member that has since been
+ * removed is dropped. If too few of the planned voters are up for a quorum, the current voters that are up stay. The
+ * next round plans from there.
  */
 function revised({ number, conf }: PartitionState, view: PlannerView): PartitionReplicasInit[] {
   const { table, places, present, avoid } = view;
   const voters = table.voters.get(number) ?? [];
   if (isJoint(conf) || isSettled(conf, voters)) return [];
-  // M2: the vote of a dead member protects nothing, so its removal does not wait for a replacement that is absent too.
+  // The vote of a dead member protects nothing, so its removal does not wait for a replacement that is unavailable too
+  // (M2).
   const remaining = conf.voters.filter((id) => present.has(id) || places.some((p) => p.id === id));
   const awaitsAbsent = voters.some((id) => !conf.voters.includes(id) && avoid?.(number, id) === true);
   if (awaitsAbsent && remaining.length < conf.voters.length && remaining.length > conf.voters.length / 2)
@@ -293,7 +294,7 @@ class Assignment {
     return false;
   }
 
-  /** How many partitions `id` shares with this partition's holders, not counting `except`. */
+  /** How many partitions member `id` shares with the members that replicate this partition, not counting `except`. */
   #affinity(partition: number, id: NodeId, except?: NodeId): number {
     return this.#shared.count(id, this.#holders(partition), except);
   }

@@ -124,7 +124,7 @@ export interface WantedOptions {
   readonly isAbsent?: (id: NodeId) => boolean;
 }
 
-/** Derives a group's desired configuration from the tables. */
+/** Derives a group's desired Raft configuration from the member and placement tables. */
 export function desiredConfiguration({
   conf,
   table,
@@ -136,7 +136,8 @@ export function desiredConfiguration({
   const voters = new Set<NodeId>();
   const learners = new Set<NodeId>();
   const present = membersOf(conf);
-  // M2: the removal of a dead voter does not wait for a new member that is absent too.
+  // While a disconnected voter is being removed, disconnected new members stay learners, so that the removal does not
+  // wait for their promotion (M2).
   const removesDead = conf.voters.some((id) => table.leaving.has(id) && isAbsent(id));
   for (const [id, member] of table.members) {
     const isLearner = member.isLearner || (removesDead && isAbsent(id) && !conf.voters.includes(id));
@@ -151,7 +152,7 @@ export function desiredConfiguration({
     if (table.members.has(id) || table.removed.has(id)) continue;
     (conf.voters.includes(id) ? voters : learners).add(id);
   }
-  // All placed voters are gone. Keep the current configuration rather than have no voters.
+  // No member that the tables assign as a voter is left. Keep the current configuration rather than have no voters.
   if (voters.size === 0) return { voters: new Set(conf.voters), learners: new Set(conf.learners) };
   return { voters, learners };
 }

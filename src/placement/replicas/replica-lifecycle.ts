@@ -40,7 +40,10 @@ export interface ReplicaLifecycleOptions {
 interface ReplicaState {
   /** The replica is being created, catching up or being discarded. */
   busy: boolean;
-  /** M15: the replica is dormant, since the partition has no group or the replica does not belong to it yet. */
+  /**
+   * The replica takes no part in Raft, because the partition has no group or the replica does not belong to it yet
+   * (M15).
+   */
   isAbsent: boolean;
   /** The replica holds no data from before the group was created. */
   isOfCreation: boolean;
@@ -69,7 +72,7 @@ export class ReplicaLifecycle {
     for (const group of options.groups) {
       const state = { busy: false, isAbsent: false, isOfCreation: false, unwantedMs: undefined };
       this.#states.set(group.id, state);
-      // This must happen before the group's first message or tick.
+      // Suspend or set up the replica now, before its Raft group handles its first message or tick.
       if (!options.existing.has(group.id)) void this.#withdraw(group, state);
       else this.#followCreation(group, state);
     }
@@ -109,7 +112,7 @@ export class ReplicaLifecycle {
     const founders = system.store.placement.founders.get(group.id);
     if (founders !== undefined && !state.isOfCreation) {
       state.isOfCreation = true;
-      // Founding the group persists this term, so a founder never founds it twice (M14).
+      // Bootstrapping the group persists CREATION_TERM, so a member never bootstraps the same group twice (M14).
       if (group.status().term < CREATION_TERM)
         return this.#runExclusive(state, () => this.#create(group, state, founders));
     }
@@ -170,15 +173,15 @@ export class ReplicaLifecycle {
   }
 
   /**
-   * M10: makes the replica dormant, confirms with the leader that the group excludes it, then discards it. The group
-   * can add the replica again only after that response. By then its old acknowledgements have arrived, so they cannot
-   * be mistaken for its new progress.
+   * Stops the replica's Raft traffic, confirms with the leader that the group excludes it, then discards it (M10). The
+   * group can add the replica again only after that response. By then its old acknowledgements have arrived, so they
+   * cannot be mistaken for its new progress.
    */
   async #discard(group: MovableGroup): Promise<void> {
     const { timers, logger } = this.#options.runtime;
     if (await this.#isInConfiguration(group)) return;
-    // Members with a stale configuration may have elected this replica meanwhile. A dormant leader could not transfer
-    // leadership.
+    // Members with a stale configuration may have elected this replica meanwhile. Do not suspend it then, because it
+    // could no longer transfer leadership.
     if (group.status().role === 'leader') return;
     await group.setDormant(true);
     await sleep(timers, limits.replicaDormantMs);

@@ -12,7 +12,7 @@ export interface FactorSettings {
   readonly configured: number | undefined;
   /** The cluster was started with `--partitions auto`. */
   readonly grows: boolean;
-  /** All members run a release that stores the source of the factor. */
+  /** All members run a release that stores whether the factor was set by an operator or follows the member count. */
   readonly isUpgraded: boolean;
 }
 
@@ -38,7 +38,10 @@ export function nextFactor(table: Table, { configured, grows, isUpgraded }: Fact
   return stored === 0 || wasDefault(stored, grows) ? followingMembers() : setByOperator(stored);
 }
 
-/** Older releases did not record the source of the factor. Their default was 3, or 3 to 5 with `--partitions auto`. */
+/**
+ * Whether the factor may have been an older release's default: 3, 5, or 4 with `--partitions auto`. Those releases did
+ * not record whether an operator had set it.
+ */
 const wasDefault = (factor: number, grows: boolean): boolean =>
   factor === 3 || factor === limits.replicationFactorDefault || (grows && factor === 4);
 

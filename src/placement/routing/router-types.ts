@@ -4,15 +4,16 @@ import type { RoutingView } from './routing-view.js';
 /** Maps keys to groups according to one routing table. */
 export interface Routes {
   /**
-   * H8, by partition: the highest local closed revision of the other owners when this node learned that the partition
-   * will own keys.
+   * By partition: the revision at which this node learned that the partition will own keys (H8). It is the highest
+   * revision up to which a local replica of another key-owning partition had applied all its writes.
    */
   readonly ownsSince: ReadonlyMap<number, number>;
   readonly view: Pick<RoutingView, 'rank' | 'slots' | 'next' | 'table' | 'pastUntil' | 'owners' | 'heldUntil'>;
   /** The group that owns `key`, as far as this node knows. During a key move, reads must query more than this group. */
   forKey(key: Uint8Array): GroupHandle;
   /**
-   * The group that accepts a put of `key`. Throws misrouted if the key has no owner until a pending change is decided.
+   * The group that accepts a put of `key`. Throws misrouted if the key has no owner until a pending routing change is
+   * committed or dropped.
    */
   forPut(key: Uint8Array): GroupHandle;
   /** Like `forRange`, but for a write. A group that does not hold the keys rejects the write. */
@@ -22,7 +23,7 @@ export interface Routes {
    * them since `revision` (0, the default: now). By ascending ID.
    */
   forRange(key: Uint8Array, rangeEnd: Uint8Array, revision?: number): readonly GroupHandle[];
-  /** H8: the groups that may hold any key, or held one since `revision`. */
+  /** The groups that may store any key now, or stored one at some time since `revision` (H8). */
   holdersSince(revision: number): readonly GroupHandle[];
 }
 
@@ -37,11 +38,14 @@ export interface Router extends Pick<Routes, 'forKey'> {
   isCurrent(routes: Routes): boolean;
   /** Calls `fn` whenever a local group applies a step of a routing change. */
   onChange(fn: () => void): void;
-  /** The home group of a lease. */
+  /** The group that stores the lease and tracks its deadline. */
   forLease(id: bigint): GroupHandle;
   /** The groups of the partitions, by number. */
   readonly groups: readonly GroupHandle[];
-  /** The groups that may hold keys, leases or history. With `--partitions auto`, the others are in reserve. */
+  /**
+   * The groups that may store keys, leases or old revisions. With `--partitions auto`, the others are unused until a
+   * split.
+   */
   readonly inUse: readonly GroupHandle[];
   /** The group that holds membership, alarms and the sequencer. With one partition, it is that partition's group. */
   readonly system: GroupHandle;

@@ -95,14 +95,14 @@ it('H6: later reads use a revision at or after all completed key moves', () => {
 
 const idsOf = (groups: readonly GroupHandle[]): number[] => groups.map(({ id }) => id);
 
-it('H8: the partitions in use are the key owners and the home partitions of leases', () => {
+it('H8: the partitions in use are those that own keys or store leases', () => {
   const { router, follow } = setup();
   expect(idsOf(router.inUse)).toEqual([1, 3]);
   follow(2, 2);
   expect(idsOf(router.inUse)).toEqual([1, 2]);
 });
 
-it('H8: a new owner is usable once it has closed what the others had closed when the node learned of it, even after further changes', () => {
+it('H8: a new key owner is usable once its closed revision reaches what the other owners had when the node learned of it, even after further changes', () => {
   const { router, follow } = setup();
   const [, heir, giver] = router.groups as [GroupHandle, GroupHandle, GroupHandle];
   const isUsableAt = (revision: number): boolean => {

@@ -99,13 +99,17 @@ class NodeRouter implements Router {
   #follow(table: RoutingTable): void {
     if (rankOf(table) > this.routes.view.rank) {
       this.routes = new ViewRoutes(this.groups, table, this.routes);
-      // H6: all later reads must use a revision at or after the change.
+      // Raise the newest revision that this node knows of, so that all later reads use a revision at or after the
+      // routing change (H6).
       this.#known.learn(this.routes.view.pastUntil);
     } else if (isLaterStepOf(table, this.routes.view.table)) this.routes.view.moveOn(table);
     for (const listener of this.#listeners) listener();
   }
 
-  /** I11: until the sequencer assigns revisions, all data is in the first partition. */
+  /**
+   * Whether all data is still in the first partition, which is the case until the sequencer starts to assign revisions
+   * (I11).
+   */
   get #isSinglePartition(): boolean {
     return this.routes.view.table.numbering !== Numbering.settled;
   }
@@ -116,7 +120,7 @@ class NodeRouter implements Router {
     return this.groups.filter((group) => holders.has(group));
   }
 
-  /** Number of partitions, counted from the first, that are home partitions of leases. */
+  /** Number of partitions, counted from the first, among which the lease records are distributed. */
   get #leaseHomes(): number {
     return this.routes.view.table.leaseHomes || this.groups.length;
   }
@@ -158,11 +162,12 @@ export function groupsOf(routes: Routes, request: TxnRequest, writes: boolean): 
 }
 
 /**
- * H8: whether the local closed revisions of `groups` show how fresh this node's state is. They do not for a partition
- * that is about to get its first keys, until its local replica has applied that change and closed a revision since.
+ * Whether the closed revisions (those up to which a partition will apply no more writes) of the local replicas of
+ * `groups` show how fresh this node's state is (H8). They do not for a partition that is about to get its first keys,
+ * until its local replica has applied that change and closed a revision since.
  *
  * A partition that has lost all its keys closes no more revisions. This function advances it to the lowest closed
- * revision of the owners, which is safe because no key can return to it before they know.
+ * revision of the partitions that own keys, which is safe because no key can return to it before they know.
  */
 export function areClosedRevisionsUsable({ view, ownsSince }: Routes, groups: readonly GroupHandle[]): boolean {
   const owners = groups.filter(({ id }) => view.heldUntil(id) === Number.POSITIVE_INFINITY);
@@ -191,7 +196,8 @@ export const withGroupsInUse = <T>(
     const { routes } = router;
     const done = await work(router.inUse);
     const [owner = FIRST_PARTITION] = routes.view.owners;
-    // Query a current owner: it learns of a change before another partition gets its first key (I5).
+    // Query a partition that owns keys now, to detect a routing change: it learns of one before another partition gets
+    // its first key (I5).
     if (router.groups.length > 1) await router.groups[owner - FIRST_PARTITION]?.reader.closedRevision();
     if (!router.isCurrent(routes)) throw errors.misrouted();
     return done;

@@ -58,7 +58,7 @@ describe('after a change', () => {
     ['cells/c1/', 'cells/c10', 51, false],
     ['other/x', '', 50, false],
     ['other/', 'other0', 50, false],
-  ])('H6: history of [%s, %s) since %i may be in any partition: %s', (from, to, revision, anywhere) => {
+  ])('H6: old revisions of [%s, %s) since %i may be in any partition: %s', (from, to, revision, anywhere) => {
     expect(decided.partitionsOf(bytes(from), bytes(to), revision).length === P).toBe(anywhere);
   });
 });
@@ -114,7 +114,7 @@ describe('H8: in a cluster that began with one partition', () => {
       while (slots.slotOf(bytes(`k${n}`)) !== slot) n++;
       expect(viewOf(two).partitionsOf(bytes(`k${n}`), NO_END, 5)).toEqual([1, 3]);
     }
-    // A table written by an older release does not record the holders.
+    // A table written by an older release does not record which partitions store keys.
     expect(partitionsAt({ ...two, holdersKnown: false })).toEqual(ALL);
   });
 

@@ -16,8 +16,8 @@ const union = (...lists: readonly (readonly number[])[]): readonly number[] =>
   lists.length === 1 ? (lists[0] as readonly number[]) : [...new Set(lists.flat())].sort((a, b) => a - b);
 
 /**
- * Locates keys and ranges under one routing table, including while a change is pending and undecided, and locates their
- * history (H4, H6 and H8 of docs/design/rules.md).
+ * Finds the partitions of keys and ranges under one routing table, also while a routing change is pending, and the
+ * partitions that store their old revisions (H4, H6 and H8 of docs/design/rules.md).
  */
 export class RoutingView {
   table: RoutingTable;
@@ -71,12 +71,12 @@ export class RoutingView {
   }
 
   #with(now: readonly number[], past: readonly RoutingPast[]): readonly number[] {
-    // Tables written by older releases do not record the holders, so assume all partitions.
+    // Tables written by older releases do not record which partitions store keys, so assume all partitions.
     if (!this.#holdersKnown || past.some(({ partitions }) => partitions.length === 0)) return this.#all;
     return past.length === 0 ? now : union(now, ...past.map(({ partitions }) => partitions));
   }
 
-  /** Advances the cursor of the key move. Reads go to the same partitions as before. */
+  /** Advances the cursor of the key move to that of `table`. Reads go to the same partitions as before. */
   moveOn(table: RoutingTable): void {
     this.table = table;
     this.#moved = table.moved;
@@ -88,8 +88,8 @@ export class RoutingView {
   }
 
   /**
-   * I2: the partition that has the key, if the key exists, and that accepts puts of it. Undefined if the key has no
-   * owner until a pending change is decided.
+   * The partition that has the key, if the key exists, and that accepts puts of it (I2). Undefined if the key has no
+   * owner until a pending routing change is committed or dropped.
    */
   ownerOf(key: Uint8Array): number | undefined {
     const now = this.slots.partitionOf(key);
@@ -110,7 +110,7 @@ export class RoutingView {
     return past.length === 0 ? both : this.#with(both, past);
   }
 
-  /** H6: the changes at or after `revision` that may have moved keys of [key, rangeEnd). */
+  /** The routing changes at or after `revision` that may have moved keys of [key, rangeEnd) (H6). */
   #pastOf(key: Uint8Array, rangeEnd: Uint8Array, revision: number): readonly RoutingPast[] {
     if (revision === 0 || revision > this.pastUntil) return NOTHING;
     const slot = this.slots.slotOfRange(key, rangeEnd);

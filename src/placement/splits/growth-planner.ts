@@ -9,7 +9,7 @@ import type { NodeId } from '../../raft/raft-types.js';
 
 export interface PartitionLoad {
   readonly number: number;
-  /** Number of slots. 0: the partition owns no keys and is idle. */
+  /** Number of hash slots that the partition owns. 0: it owns no keys and is idle. */
   readonly slots: number;
   readonly leader: NodeId;
   readonly voters: readonly NodeId[];

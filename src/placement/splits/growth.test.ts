@@ -7,7 +7,7 @@ import { limits } from '../../limits.js';
 import type { Router } from '../routing/router-types.js';
 import { Growth } from './growth.js';
 
-/** A busy partition on three of four members, and one partition in reserve. Requested splits never take effect. */
+/** A busy partition on three of four members, and one unused partition. Requested splits never take effect. */
 function start() {
   const scheduler = new Scheduler();
   const { runtime } = scheduler.host();

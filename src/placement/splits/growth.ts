@@ -34,7 +34,7 @@ export class Growth {
   readonly #indivisibleUntil = new Map<number, number>();
   readonly #timer: { cancel(): void };
   #wanted: GrowthStep | undefined;
-  /** Number of consecutive samples that called for the wanted step. */
+  /** Number of consecutive load samples that called for the same split or merge. */
   #samples = 0;
   #isBusy = false;
 

@@ -27,7 +27,8 @@ export async function isDivisible(reader: Pick<ReplicaReader, 'range'>, slots: S
     const prefix = Buffer.concat([extent, SLASH]);
     const isAlone = first.key.length === extent.length;
     const end = isAlone ? Buffer.concat([first.key, FIRST_KEY]) : (prefixEnd(prefix) ?? TO_LAST);
-    // A rule with a longer prefix spreads the keys of this extent over several slots.
+    // A routing rule with a longer prefix spreads the keys under this prefix over several slots, so they can be
+    // divided.
     if (!isAlone && slots.slotOfRange(prefix, end) === undefined) return true;
     const count = isAlone ? 1 : (await read(first.key, end, { countOnly: true })).count;
     keys.set(slot, (keys.get(slot) ?? 0) + count);
