@@ -7,12 +7,14 @@ import { rows, rowsNamed } from './rows/all-rows.js';
 import type { Row } from './rows/row.js';
 
 export interface BenchOptions {
-  /** The rows to measure; all by default. */
+  /** The workloads to measure, each a row of the results table; all by default. */
   readonly rows: readonly Row[];
   readonly seconds: number;
-  /** Measurements per row; the median is reported. */
+  /** Measurements per workload; the median is reported. */
   readonly repeat: number;
-  /** If above 1, a row's clusters run at the same time and are measured alternately, this many times each. */
+  /**
+   * If above 1, the clusters being compared run at the same time and are measured alternately, this many times each.
+   */
   readonly turns: number;
   readonly peer: 'etcd' | 'none';
   /** Measure only etcd. */

@@ -35,7 +35,7 @@ export const note = (text: string): void => void process.stderr.write(`${text}\n
 export interface Setup {
   readonly name: string;
   readonly members: number;
-  /** Number of partitions; 0 selects etcd. */
+  /** Number of Hexkeep partitions; 0 runs etcd instead of Hexkeep. */
   readonly partitions: number;
   readonly kvd?: string;
 }
@@ -105,7 +105,7 @@ class Callers {
   }
 }
 
-/** Waits until every partition has a leader and its replicas are on their target members. */
+/** Waits until every partition has a leader and its replicas are on their target members. Returns at once for etcd. */
 async function placed(cluster: Cluster): Promise<void> {
   const [first] = cluster.members;
   if (first === undefined || cluster.kind === PEER) return;

@@ -34,10 +34,13 @@ function servers({ peer, peerOnly, partitions, against, encrypted }: BenchOption
   return peer === 'etcd' ? [...ours, theirs] : ours;
 }
 
-/** Whether the row's load generator supports TLS. */
+/** Whether the load generator of this workload (a row of the results table) supports TLS. */
 const canEncrypt = ({ name }: Row): boolean => /^s?(put|get)\d/.test(name);
 
-/** The configurations to measure for a row. With `--tls`, each is followed by its TLS variants. */
+/**
+ * The server configurations to measure for a workload. With `--tls`, each is followed by its TLS variants, if the
+ * workload supports TLS.
+ */
 export const serversFor = (row: Row, options: BenchOptions): Server[] =>
   servers(options).flatMap((server) => {
     if (!options.tls || !canEncrypt(row)) return [server];

@@ -1,4 +1,4 @@
-// Starts a cluster for one server configuration and warms it up for a row.
+// Starts a cluster for one server configuration and warms it up for a workload (a row of the results table).
 
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -31,14 +31,14 @@ export function removeCertificates(): void {
   authority?.remove();
 }
 
-/** A cluster that is warmed up for a row. */
+/** A running cluster that is warmed up for one workload and ready to be measured. */
 export interface Subject {
   readonly server: Server;
   measure(): Promise<Measurement>;
   close(): Promise<void>;
 }
 
-/** Starts a fresh cluster for each row, so that one row's history does not slow down the next. */
+/** Starts a fresh cluster for each workload, so that the revisions written by one do not slow down the next. */
 export async function start(row: Row, server: Server, seconds: number, profiles: string | undefined): Promise<Subject> {
   const { name, kind, flags, kvd, isEncrypted = false, isGuarded = false } = server;
   const into = kind === 'hexkeep' && profiles !== undefined ? join(profiles, row.name) : undefined;

@@ -1,4 +1,5 @@
-// Measures one row on one cluster, and retries if other processes disturb the measurement.
+// Measures one workload (a row of the results table) on one cluster, and retries if other processes disturb the
+// measurement.
 
 import { mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';

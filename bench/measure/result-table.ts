@@ -16,7 +16,7 @@ export const OTHER_BUILD = 'the other build';
 
 export interface RowResult {
   readonly title: string;
-  /** Measurements by server name, Hexkeep first. The peer's name is `etcd`. */
+  /** Measurements by server name, Hexkeep first. The reference server's name is `etcd`. */
   readonly results: ReadonlyMap<string, readonly Measurement[]>;
 }
 
@@ -57,7 +57,10 @@ function ratio(ours: Measurement | undefined, theirs: Measurement | undefined): 
   return `${speed}, ${(ours.cpuUs / theirs.cpuUs).toFixed(2)}× CPU`;
 }
 
-/** Each row is compared with etcd, or, where that was not measured, with the other build. */
+/**
+ * The last column compares each server with etcd. If no row has etcd results, it compares with the build from
+ * `--against`.
+ */
 export function formatTable(rows: readonly RowResult[]): string {
   const isPeerThere = rows.some(({ results }) => results.has(PEER));
   const base = isPeerThere || !rows.some(({ results }) => results.has(OTHER_BUILD)) ? PEER : OTHER_BUILD;

@@ -1,4 +1,4 @@
-// All rows, in the table's order.
+// All benchmark workloads, in the order of their rows in the results table.
 
 import { InvalidArgumentError } from 'commander';
 import { clientRows } from './client-library.js';

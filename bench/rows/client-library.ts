@@ -1,4 +1,5 @@
-// Rows that use the client library. It batches requests to Hexkeep in a pipeline, and sends etcd one RPC per request.
+// Workloads that use the client library. It batches requests to Hexkeep on one stream, and sends etcd one RPC per
+// request.
 
 import { Client, type Session } from '../../src/client/index.js';
 import { runLoops } from '../load/loops.js';

@@ -1,4 +1,4 @@
-// Rows in which a request depends on an earlier response: compare-and-set, locks and keep-alives.
+// Workloads in which a request depends on an earlier response: compare-and-set, locks and keep-alives.
 
 import { CompareResult, CompareTarget, KVService, LeaseService } from '../../proto/gen/rpc.js';
 import { LockService } from '../../proto/gen/v3lock.js';
@@ -51,8 +51,8 @@ const cas =
   };
 
 /**
- * A transaction of two puts, whose keys share a slot or, with `apart`, hash separately. With one partition this makes
- * no difference.
+ * A transaction of two puts. Their keys hash to the same partition or, with `apart`, are hashed separately, so that
+ * they may be in different partitions.
  */
 const pair =
   (run: number, apart: boolean) =>

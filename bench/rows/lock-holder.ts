@@ -1,5 +1,5 @@
-// A child process for row-takeover.ts. It acquires a lock, notifies its parent, and holds the lock until it is killed
-// or stopped.
+// A child process for takeover.ts. It acquires a lock, notifies its parent, and holds the lock until it is killed or
+// stopped.
 
 import { Client } from '../../src/client/index.js';
 import { briefSession } from './short-session.js';

@@ -25,7 +25,10 @@ export interface Sample {
 export interface Row {
   readonly name: string;
   readonly title: string;
-  /** The row kills or pauses processes. It runs once, without warm-up or noise detection. */
+  /**
+   * The workload kills or pauses processes. It runs once, without warm-up and without checking for CPU use by other
+   * processes.
+   */
   readonly disruptive?: boolean;
   /** The load comes from this process, which therefore needs a warm-up too. */
   readonly hasInProcessLoad?: boolean;

@@ -6,7 +6,7 @@ export interface Costs {
   readonly serving: number;
   readonly leader: number;
   readonly follower: number;
-  /** The system group's leader, which assigns revisions. */
+  /** The node that assigns revisions for all partitions (the leader of the cluster-wide system Raft group). */
   readonly sequencer: number;
 }
 

@@ -30,7 +30,10 @@ interface RoleAssignment {
   readonly members: { readonly [Role in keyof Costs]: Member };
 }
 
-/** Finds a partition whose leader, follower, sequencer and serving node all differ; undefined if there is none yet. */
+/**
+ * Finds a partition whose leader and follower are distinct from the node that assigns revisions (the sequencer) and
+ * from the node that receives the requests. Undefined if there is none yet.
+ */
 async function assignRoles(cluster: Cluster): Promise<RoleAssignment | undefined> {
   const sequencer = await cluster.leader();
   const caller = cluster.caller(sequencer);

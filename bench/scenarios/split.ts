@@ -229,7 +229,7 @@ async function main(): Promise<void> {
       await sleep(200);
     }
     const seconds = (performance.now() - beganMs) / 1_000;
-    // Wait for in-flight puts, so that puts blocked by the last page are counted.
+    // Wait for in-flight puts, so that puts blocked while the last batch of keys was moving are counted.
     await Promise.all(writers.map((one) => one.stop()));
     process.stdout.write(`${tableOf({ before: baseline, 'during the split': take() })}\n\n`);
     process.stdout.write(

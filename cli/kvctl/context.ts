@@ -129,7 +129,7 @@ export class Context {
       endpoints,
       environment: withChannelFlags(grpcEnvironment, this.global, (error) => this.#fatal.abort(error)),
       callTimeoutMs,
-      // Most commands send a single request, so a pipeline would not help.
+      // Most commands send a single request, so batching requests on a shared stream would not help.
       pipelining: false,
       connectTimeoutMs: Math.max(callTimeoutMs, dialTimeout),
       keepaliveTimeMs: Math.max(KEEPALIVE_MS_MIN, keepaliveTime),

@@ -89,7 +89,7 @@ const ESCAPES: Readonly<Record<string, string>> = {
 const PRINTABLE = /^[\p{L}\p{M}\p{N}\p{P}\p{S}]$/u;
 const UTF8_LENGTHS = [1, 2, 3, 4] as const;
 
-/** The valid UTF-8 character at `at`, or undefined. */
+/** The valid UTF-8 character at byte offset `at`, with its length in bytes, or undefined if there is none. */
 function characterAt(bytes: Buffer, at: number): { readonly text: string; readonly length: number } | undefined {
   for (const length of UTF8_LENGTHS) {
     if (at + length > bytes.length) return undefined;

@@ -17,7 +17,7 @@ const LEAVES = '−';
 const NO_REPLICA = '·';
 
 export function ringPicture(ring: PartitionRingResponse): string {
-  // Hide the spare partitions of a growing cluster, which own no slots.
+  // Hide the empty partitions (those without hash slots) that a cluster reserves for future splits.
   const filled = ring.partitions.filter(({ slots }) => slots > 0);
   const partitions = filled.length === 0 ? ring.partitions : filled;
   const empty = ring.partitions.length - partitions.length;

@@ -8,7 +8,7 @@ import { Exit, ExitError } from './exit.js';
 import { anyAbort, untilInterrupted } from './signals.js';
 import { fromUtf8, writeError } from './text.js';
 
-/** Warns that a key which is not a candidate blocks the lock or election. */
+/** Warns that an unrelated key, stored under the name of a lock or election, blocks its queue. */
 export const onBlocked = (_kv: unknown, explanation: string): void =>
   writeError(fromUtf8(`Warning: ${escapeControlCharacters(explanation)}\n`));
 
@@ -49,8 +49,8 @@ export const underSession = (
   });
 
 /**
- * Prints the held key and waits for an interrupt. Throws ExitError with the message `lost` if the lock or leadership is
- * lost, and with `gone` if the key is already missing.
+ * Prints the key of the acquired lock or leadership and waits for an interrupt. Throws ExitError with the message
+ * `lost` if the lock or leadership is lost, and with `gone` if the key is already missing.
  */
 export async function showHeld(
   context: Context,

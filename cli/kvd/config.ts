@@ -196,7 +196,10 @@ function replicationFactor(read: Reader, members: number): Pick<NodeConfig, 'rep
 /** Reads a non-negative integer flag; 0 selects the default, as in etcd. */
 const positive = (read: Reader, name: string): number => read.atLeast(name, 0) || Number(read.textOrDefault(name));
 
-/** Reads a comma-separated allow list, in lower case. Undefined allows everything. */
+/**
+ * Reads a comma-separated allow list, in lower case. Returns undefined, which allows everything, if it is empty or
+ * contains `*`.
+ */
 function allowList(read: Reader, name: string, normalize: (item: string) => string): string[] | undefined {
   const items = read
     .text(name)

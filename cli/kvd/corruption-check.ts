@@ -33,7 +33,7 @@ export function corruptionCheckOf(settings: Settings): CheckConfig {
     const text = settings.get(flag);
     return text === undefined ? undefined : durationFlagMs(flag, text);
   };
-  // As in etcd, an interval of 0 selects the default; only the switch disables this check.
+  // As in etcd, an interval of 0 selects the default; only the boolean flag or its feature gate disables this check.
   const compactMs = duration('compact-hash-check-time') || undefined;
   const checksCompactions = flagOrGate(settings, 'experimental-compact-hash-check-enabled', 'CompactHashCheck');
   return {

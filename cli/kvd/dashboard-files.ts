@@ -25,7 +25,8 @@ const headersOf = (file: string): Record<string, string> => ({
   'content-security-policy': POLICY,
   'x-content-type-options': 'nosniff',
   'referrer-policy': 'no-referrer',
-  // The files are small and must match the server's version, so browsers do not cache them.
+  // The files are small and must match the server's version, so browsers must not reuse a cached copy without asking
+  // the server.
   'cache-control': 'no-cache',
 });
 

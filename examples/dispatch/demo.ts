@@ -66,7 +66,10 @@ export class Demo {
   readonly #stored = new Set<string>();
   /** The nodes that the demo has started and that have become ready. */
   readonly #nodes = new Set<string>();
-  /** The placement of the cells when the rides started. Undefined if the server does not report partitions. */
+  /**
+   * Which partitions and nodes stored the city's cells when the rides started. Undefined if the server does not report
+   * partitions.
+   */
   #before: readonly Holding[] | undefined;
   #ringPoll: NodeJS.Timeout | undefined;
   #folder: string | undefined;
@@ -86,7 +89,7 @@ export class Demo {
     this.#map = new CityMap(this.#cells, this.#dispatchers, (cell) => this.#observer.leaderOf(cell));
   }
 
-  /** Resolves to true if the history passes verification. */
+  /** Runs the demo. Resolves to true if the cluster's event history passes verification. */
   async run(): Promise<boolean> {
     const map = await this.#map.listen(this.#options.mapPort);
     const endpoints = await this.#endpoints();
@@ -156,7 +159,7 @@ export class Demo {
     return cluster.endpoints;
   }
 
-  /** Reads the current placement of the cells and sends it to the map. */
+  /** Reads which partitions and nodes currently store the city's cells, and sends that to the map page. */
   async #ring(client: Client): Promise<readonly Holding[] | undefined> {
     const now = await ringOf(client, this.#cells).then(
       ({ holdings }) => holdings,

@@ -83,7 +83,8 @@ class Dispatcher {
   #session(): Promise<Session> {
     const { lease } = this.#client;
     const { ttlSeconds, graceMs } = this.#times;
-    // Every write is guarded, so the session does not need to expire by the local clock.
+    // Every write checks the fencing token in its transaction, so the session does not need to expire by the local
+    // clock.
     return lease.session(ttlSeconds, { graceMs, guarded: true }).catch((error: RpcError) => {
       // etcd does not support `graceMs`.
       if (error.code === Code.unimplemented) return lease.session(ttlSeconds, { guarded: true });
@@ -146,8 +147,9 @@ class Dispatcher {
   }
 
   /**
-   * Leads until a dispatcher from `before` is a candidate and no assignment is in progress. It then resigns, and the
-   * caller rejoins at the end of the queue. This restores the intended distribution of cells after a fault.
+   * Leads the cell until a dispatcher that takes precedence (`before`) is a candidate and no assignment is in progress.
+   * It then resigns, and the caller rejoins at the end of the queue. This restores the intended distribution of cells
+   * after a fault.
    */
   async #handBack(cell: string, before: readonly string[], leadership: Leadership): Promise<void> {
     while (leadership.held) {
@@ -206,7 +208,8 @@ class Dispatcher {
     const assignment: Assignment = { ...this.#signature(leadership), driver };
     const key = assignedKey(cell, id);
     try {
-      // This deliberately does not check `leadership.held`, to show that the guard alone is sufficient.
+      // This deliberately does not check `leadership.held`, to show that the transaction's leadership comparison
+      // (`guard()`) is sufficient.
       const { succeeded, responses } = await this.#client.kv
         .txn()
         .if(leadership.guard(), when.missing(key), when.missing(driverKey(driver)))

@@ -62,7 +62,10 @@ export class Growth {
     say(`${node.name} joined the cluster`);
   }
 
-  /** Moves half of the largest partition to an empty one. Resolves to false if there are enough, or none is empty. */
+  /**
+   * Moves half of the largest partition to an empty one. Resolves to false without splitting if there is already one
+   * non-empty partition per node, or if no partition is empty.
+   */
   async #split({ holdings, spare, nodes }: Ring): Promise<boolean> {
     const { client, say } = this.#options;
     const [fullest] = [...holdings].sort((a, b) => b.cells - a.cells);
@@ -71,8 +74,8 @@ export class Growth {
     const from = fullest.partition;
     const beganMs = performance.now();
     const after = await this.#retry(`splitting partition ${from}`, async () => {
-      // A split is refused while a node is down, and may have started despite an error, so the ring decides the
-      // outcome.
+      // A split is refused while a node is down, and may have started despite an error, so success is determined by
+      // reading the partition layout again.
       const refusal = await client.call(PartitionsService.split, { from, to, noWait: true }, 'write').then(
         () => undefined,
         (error: Error) => error,
@@ -88,7 +91,7 @@ export class Growth {
     return true;
   }
 
-  /** Waits until no keys are migrating, and returns the ring. */
+  /** Waits until no keys are migrating, and returns the current partition layout. */
   #ring(): Promise<Ring> {
     const { client, cells } = this.#options;
     return this.#retry('waiting for key migration', async () => {

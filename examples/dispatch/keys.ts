@@ -6,7 +6,7 @@
 //   drivers/DRIVER             the current ride of a busy driver
 // An assignment writes the cell's key and the driver's key atomically, although they may be in different partitions.
 
-/** Routes each cell and each driver separately, so that a partition can be split between any two of them. */
+/** Hashes each cell's and each driver's keys separately, so that a partition split can separate any two of them. */
 export const ROUTING_RULES = ['cells/ +1', 'rides/ +1', 'drivers/ +1'];
 
 export const electionName = (cell: string): string => `cells/${cell}/leader`;

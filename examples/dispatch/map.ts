@@ -65,7 +65,7 @@ export class CityMap {
     for (const viewer of this.#viewers) viewer.write(eventOf('takeover', takeover));
   }
 
-  /** Notifies viewers of the placement of the cells, if it has changed. */
+  /** Tells the connected browsers which partitions and nodes store the cells, if that has changed. */
   stores(store: Store): void {
     const event = eventOf('store', store);
     if (this.#store !== undefined && event === eventOf('store', this.#store)) return;

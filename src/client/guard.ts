@@ -11,7 +11,9 @@ const ABSOLUTE = Symbol.for('hexkeep.absoluteKey');
 
 type Anchored = Uint8Array & { readonly [ABSOLUTE]?: Uint8Array };
 
-/** Records that `key` belongs to the namespace `prefix` (undefined: no namespace). Returns `key`. */
+/**
+ * Attaches to `key` its absolute form, which includes the namespace `prefix` (undefined: no namespace). Returns `key`.
+ */
 export function anchorKey(key: Uint8Array, prefix: Uint8Array | undefined): Uint8Array {
   const absolute = Buffer.concat(prefix === undefined ? [key] : [prefix, key]);
   Object.defineProperty(absolute, ABSOLUTE, { value: absolute });
@@ -24,7 +26,10 @@ export const absoluteKeyOf = (key: Anchored): Uint8Array => key[ABSOLUTE] ?? key
 /** Whether `key` is an absolute key from `absoluteKeyOf`, which a namespace must not prefix. */
 export const isAbsoluteKey = (key: Anchored): boolean => key[ABSOLUTE] === key;
 
-/** Gives a guard its absolute key. A comparison of a range is not a guard: its end is relative to the transaction's namespace. */
+/**
+ * If the comparison is a guard (it checks that a lock is held), replaces its key with the absolute key. A comparison of
+ * a range is left unchanged, because its end is relative to the transaction's namespace.
+ */
 export function resolveGuard(compare: CompareInit): CompareInit {
   const absolute = (compare.key as Anchored | undefined)?.[ABSOLUTE];
   return absolute === undefined || (compare.rangeEnd?.length ?? 0) > 0 ? compare : { ...compare, key: absolute };
@@ -33,7 +38,7 @@ export function resolveGuard(compare: CompareInit): CompareInit {
 const resolveNested = (op: RequestOpInit): RequestOpInit =>
   op.requestTxn === undefined ? op : { ...op, requestTxn: resolveGuards(op.requestTxn) };
 
-/** Resolves the guards of a transaction and of the transactions nested in it. */
+/** Replaces the keys of lock guards with their absolute keys, in a transaction and in the transactions nested in it. */
 export const resolveGuards = ({ compare = [], success = [], failure = [] }: TxnRequestInit): TxnRequestInit => ({
   compare: compare.map(resolveGuard),
   success: success.map(resolveNested),

@@ -129,8 +129,9 @@ export class StmAttempt {
   }
 
   /**
-   * A put can only keep the lease of a key that exists, and the attempt knows nothing about keys that it has not read. The commit
-   * assumes that those have no lease and verifies that, so the usual case needs no additional request.
+   * Commits the buffered writes. A put can only keep the lease of a key that exists, and the attempt knows nothing
+   * about keys that it has not read. The commit assumes that those have no lease and verifies that, so the usual case
+   * needs no additional request.
    */
   async #commitWrites(): Promise<boolean> {
     const unread = [...this.#writes].flatMap(([name, write]) =>

@@ -3,7 +3,7 @@
 import type { Sources } from './sources.js';
 
 export interface GroupCounters {
-  /** This node's proposals: how many are pending, and how many have failed. */
+  /** This node's Raft proposals: `size` is the number pending, and `failures` the number that have failed. */
   readonly proposals: { readonly size: number; readonly failures: number };
   readonly reads: { readonly size: number };
   readonly isQuiet: boolean;

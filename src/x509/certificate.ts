@@ -261,7 +261,8 @@ export class Certificate {
         return true;
       }
       case Extension.subjectAltName:
-        // The names are kept even if one is malformed: a certificate without hosts may connect from anywhere.
+        // The names are stored before they are validated. Otherwise a malformed name would leave the certificate
+        // without hosts, and such a certificate may connect from any address.
         this.names = namesOf(members());
         checked(this.names, [4, 16]);
         return members().some(isKnownName);

@@ -7,11 +7,17 @@ import type { TrustStore } from './trust-store.js';
 import { type Rejection, type VerifyOptions, verifyChain } from './verify.js';
 
 const INTERMEDIATES_MAX = 32;
-/** How much memory the process may leak by reading full certificate lists; see `FullLists`. */
+/**
+ * How much memory the process may leak through Node's `getPeerX509Certificate`, which never frees intermediates; see
+ * `FullLists`.
+ */
 const LEAKED_BYTES_MAX = 32 << 20;
 /** An estimate of what OpenSSL allocates for a certificate, with our copy. */
 const leakedBytesOf = (der: Buffer): number => 4_096 + 4 * der.length;
-/** A client that retries with a rejected chain has its full list read at most this often. */
+/**
+ * If a client keeps retrying with a rejected chain, its full certificate list, which leaks memory when read, is read at
+ * most this often.
+ */
 const REREAD_MS = 60_000;
 
 export interface Peer {
@@ -26,7 +32,10 @@ export interface Peer {
 const parseAll = (ders: readonly Buffer[]): Certificate[] =>
   ders.slice(0, INTERMEDIATES_MAX).flatMap((der) => Certificate.parse(der) ?? []);
 
-/** The leaf and the one path that Node links above it. It omits duplicates of a CA, and some that were sent out of order. */
+/**
+ * The leaf certificate and the single issuer path that Node builds from it. That path omits duplicates of a CA, and
+ * some certificates that were sent out of order.
+ */
 function linkedPath(socket: TLSSocket): Buffer[] {
   const seen = new Set<Partial<DetailedPeerCertificate>>();
   let at: Partial<DetailedPeerCertificate> | null | undefined = socket.getPeerCertificate(true);
@@ -41,14 +50,17 @@ function linkedPath(socket: TLSSocket): Buffer[] {
  */
 export class FullLists {
   readonly #byLeaf = new Map<string, { readonly ders: readonly Buffer[]; readonly readMs: number }>();
-  /** Also bounds `#byLeaf`, whose entries are all counted here. */
+  /** The remaining allowance for leaked memory. It also bounds `#byLeaf`, whose entries are all charged to it. */
   #bytesLeft: number;
 
   constructor(bytesMax = LEAKED_BYTES_MAX) {
     this.#bytesLeft = bytesMax;
   }
 
-  /** Yields the intermediates that came with this leaf before, then those of this connection. */
+  /**
+   * Yields the cached intermediates of this leaf, if any. Then yields those of this connection, unless the leak
+   * allowance is used up or the cached ones were read recently.
+   */
   *candidates(socket: TLSSocket, leaf: Certificate, nowMs: number): Generator<readonly Buffer[]> {
     const key = createHash('sha256').update(leaf.der).digest('base64');
     const known = this.#byLeaf.get(key);
@@ -105,7 +117,7 @@ export function verifyPeer(
   for (const ders of fullLists.candidates(socket, leaf, options.nowMs)) {
     const next = attempt(ders);
     if (next.rejection === undefined) return next;
-    // Revocation needs every CA that OpenSSL may have used.
+    // Keep the intermediates of all attempts: the revocation check needs every CA that OpenSSL may have used.
     peer = { ...next, intermediates: [...peer.intermediates, ...next.intermediates] };
   }
   return explained(peer, socket);

@@ -49,7 +49,7 @@ function platformCertificates(): readonly string[] {
   return ['darwin', 'win32'].includes(process.platform) ? (getCACertificates?.('system') ?? []) : [];
 }
 
-/** `client` means kvctl or the client library. */
+/** Who verifies certificates: a cluster member, or a client (kvctl or the client library). */
 type Role = 'member' | 'client';
 type Environment = Readonly<Record<string, string | undefined>>;
 

@@ -69,7 +69,7 @@ const LAYER_MODULES: Readonly<Record<string, ReadonlySet<string>>> = {
 /** src/timer.ts creates the timers of the layers in WITH_EFFECTS. No other layer may import it. */
 const TIMER = 'timer';
 
-/** The layers that implement the ports. They may import any module. */
+/** The layers that implement the interfaces to the clock, disk and network. They may import any module. */
 const PLATFORM = ['runtime', 'disk', 'net'];
 
 /** Layers that may read clocks, set timers, draw random numbers, open sockets and files. */

@@ -8,7 +8,7 @@ import type { Member } from '../harness/member.js';
 import type { Caller } from '../harness/rpc.js';
 import { until } from '../harness/wait.js';
 
-/** Enough keys for dozens of pages, with pauses between them. */
+/** Enough keys that moving them to another partition takes dozens of batches, with pauses between them. */
 const KEYS = 2_000;
 const PUTS_PER_TXN = 100;
 const WAIT_MS = 30_000;

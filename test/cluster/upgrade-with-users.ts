@@ -6,10 +6,10 @@ import { Cluster } from '../harness/cluster.js';
 import { KVD } from '../harness/paths.js';
 import { sleep, until } from '../harness/wait.js';
 
-/** Completed rounds of the load in each mixture of releases. */
+/** Number of rounds of the write load to wait for with each mix of old and new members. */
 const PROGRESS = 5;
 const PAUSE_MS = 25;
-/** Their first segments differ, so they spread over the partitions. */
+/** The keys differ before the first slash, which is the part that is hashed, so they spread over the partitions. */
 const KEYS = ['team-a/k', 'team-b/k', 'team-c/k', 'team-d/k'];
 
 async function addUsers(endpoints: readonly string[]): Promise<void> {
@@ -88,7 +88,8 @@ export async function upgradeWithUsers(previous: string): Promise<void> {
       const { id } = await bob.lease.grant(60);
       return (await bob.lease.list()).includes(id);
     });
-    // This change raises the first fence.
+    // This is the first revocation of a permission, after which every partition rejects writes that were authorized
+    // before it.
     await root.users.revokeRole('bob', 'team');
     await progress('behind a fence');
   } catch (error) {
@@ -98,7 +99,7 @@ export async function upgradeWithUsers(previous: string): Promise<void> {
     await running;
   }
 
-  // A revocation that is retried after a restart finds its lease gone.
+  // A lease revocation that is retried after a restart may find the lease already gone, so that error is allowed.
   expect(load.failures.filter((message) => !/lease not found|timed out|connection/i.test(message))).toEqual([]);
   for (const key of KEYS) {
     const { version = 0 } = (await anna.kv.get(key)) ?? {};

@@ -68,7 +68,8 @@ describe.skipIf(!hasRelease(OLDEST))(`a cluster of release ${OLDEST}`, () => {
       await restart([first], KVD);
       await restart([first], oldest);
       for (const member of cluster.members) await restart([member], KVD);
-      // The cluster now has an incarnation and rejects earlier releases, so all members are downgraded together.
+      // The upgraded cluster now has an incarnation ID (a random ID of this cluster instance) and rejects members of
+      // earlier releases, so all members are downgraded together.
       await restart(cluster.members, oldest);
       await load.stop();
 

@@ -319,7 +319,8 @@ const coordination: readonly Step[] = [
     await campaign.proclaim('changed');
     const second = await election.leader();
     const next = client(s, 2).election('e', 10).campaign('next');
-    // Call `wait` now: it misses anything that happens earlier, and the key may be deleted before `resign` resolves.
+    // Call `wait` before the leader resigns: it misses an election win that happens earlier, and the old leader's key
+    // may be deleted before `resign` resolves.
     const won = next.wait();
     await pause(300);
     const still = await election.leader();

@@ -14,7 +14,7 @@ const revision = async (session: Session): Promise<number> => {
   return (JSON.parse(out) as { header: { revision: number } }).header.revision;
 };
 
-/** Performs the writes, then watches from the revision before them until `last` appears in the output. */
+/** Performs the writes, then watches from the first write's revision until `last` appears in the output. */
 const watchBack = (name: string, args: readonly string[], writes: readonly string[], last: string | RegExp): Step => ({
   name: `watch: ${name}`,
   run: async (session) => {

@@ -180,7 +180,7 @@ function casesOf(): Case[] {
       const before = ofType.get(field.type) ?? 0;
       ofType.set(field.type, before + 1);
       for (const value of valuesFor(field, before)) {
-        // An accepted name could already be held, and the call would block.
+        // Skip valid lock and election names: an earlier case may already hold that name, and the call would block.
         if (call.waits === true && field.name === 'name' && !BYTES_REFUSED.includes(value)) continue;
         if (CRASHES_ETCD.some((name) => name === `${call.path}: ${field.name} = ${value}`)) continue;
         add(call, `${where}${field.name} = ${value}`, (key) => {

@@ -27,7 +27,7 @@ it.each(['etcd', 'hexkeep'] as const)('%s: has one quota for all keys', { timeou
       () => 'ok',
       (error) => (error instanceof CallError ? `${error.code} ${error.details}` : String(error)),
     );
-  // Each key is in its own extent.
+  // Each key is hashed separately, so the keys spread over the partitions.
   const put = (i: number, value = VALUE): Promise<string> =>
     outcome(caller.unary(KVService.put, { key: b(`k${i}`), value }));
 

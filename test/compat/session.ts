@@ -14,7 +14,7 @@ export interface Step {
   readonly run: (session: Session) => Promise<unknown>;
 }
 
-/** One server's side of a session. */
+/** The state of a scripted comparison run on one of the two clusters, etcd or Hexkeep. */
 export class Session {
   readonly cluster: Cluster;
   readonly aliases: Aliases;
@@ -48,7 +48,7 @@ export class Session {
 
 /**
  * Starts a cluster, retrying until its revisions begin without a gap. Scripts hard-code the revisions of the first
- * writes, which would differ if the sequencer had changed before them.
+ * writes, which would differ if the leader that assigns revisions had changed before them.
  */
 async function startAtFirstRevision(kind: Kind, flags: readonly string[]): Promise<Cluster> {
   for (;;) {
@@ -103,7 +103,9 @@ function withinTime<T>(work: Promise<T>): Promise<T> {
 
 type Outcome = { readonly answer: string } | { readonly failure: Error };
 
-/** Replaces revisions with ranks, which needs all responses of the session. */
+/**
+ * Replaces each revision with its position in the sorted order of all revisions, which needs all responses of the run.
+ */
 function withRanks(outcomes: readonly Outcome[]): Outcome[] {
   const answers = ranked(outcomes.map((outcome) => ('answer' in outcome ? outcome.answer : '')));
   return outcomes.map((outcome, i) => ('answer' in outcome ? { answer: answers[i] as string } : outcome));

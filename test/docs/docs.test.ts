@@ -87,7 +87,9 @@ describe('rules', () => {
   /** Some names look like rule numbers but are not: H3 map cells, and transaction anomalies such as G2. */
   const isOther = (path: string): boolean => path.startsWith('jepsen-lite/checkers/append');
   const OTHERS = /\bH3(?= cells|\]\()/g;
-  /** Matches a rule citation; B4.2c cites B4. It does not match 0xA1, 'B2', A1-B2 or hex dumps. */
+  /**
+   * Matches a reference to a numbered design rule; B4.2c cites B4. It does not match 0xA1, 'B2', A1-B2 or hex dumps.
+   */
   const CITED = /(?<![\w%#&.-]|\b[\dA-F]{2} )([A-IMQSU][1-9]\d?)(?:\.\d[a-c]?)?(?![\w'"`-]| [\dA-F]{2}\b)/g;
   const RANGE = /\b([A-IMQSU])(\d+) to[\s/*]+\1(\d+)\b/g;
 

@@ -27,7 +27,10 @@ export interface TestGroup {
   readonly probed: Set<NodeId>;
 }
 
-/** Nodes whose heartbeats only report what they lead, and groups whose leadership transfers complete at once. */
+/**
+ * Simulated nodes whose heartbeats only report which groups they lead. Leadership transfers between them complete at
+ * once.
+ */
 export class Nodes {
   readonly ids: readonly NodeId[];
   readonly groups: TestGroup[] = [];

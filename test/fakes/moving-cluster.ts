@@ -76,7 +76,7 @@ export class MovingCluster {
     return this.revision - count + 1;
   }
 
-  /** The plan for the next page, as the system group's leader would make it now. */
+  /** The plan for moving the next batch of keys between partitions, as the system group's leader would make it now. */
   get plan(): PagePlan {
     return { stamp: stampOf(this.system.store.routing.table, this.system.leadership.term), keysMax: 0 };
   }
@@ -95,7 +95,7 @@ export class MovingCluster {
     return this.groups[number - 1] as FakeTxnGroup;
   }
 
-  /** Puts `count` keys into partition 1, each its own extent, and returns them in order. */
+  /** Puts `count` separately hashed keys into partition 1, and returns them in key order. */
   async fill(count: number): Promise<string[]> {
     const even = new SlotMap(PARTITIONS);
     const keys: string[] = [];

@@ -1,5 +1,6 @@
 // Several partitions of one node that share a revision counter. A write gets its revision at once, but is applied only
-// when the test says so; until then its partition closes no revision at or above it.
+// when the test says so. Until then, its partition does not report that revision or any later one as closed (complete,
+// with no more writes to come).
 
 import { errors } from '../../src/errors.js';
 import type { GroupHandle, LeaderHandler, PeerMethod } from '../../src/multiraft/group-handle.js';
@@ -32,7 +33,7 @@ export class FakePartition {
   #isHere = true;
   readonly #movedListeners: (() => void)[] = [];
   readonly #handlers = new Map<PeerMethod, LeaderHandler>();
-  /** While set, claims and requests to remote replicas fail with this error. */
+  /** While set, ReadIndex requests and requests to remote replicas fail with this error. */
   failure: Error | undefined;
   claims = 0;
 
@@ -104,7 +105,10 @@ export class FakePartition {
     this.store.appliedIndex++;
   }
 
-  /** Simulates the leader's broadcast that all revisions assigned so far are closed. */
+  /**
+   * Simulates the leader's announcement that this partition will get no further writes at the revisions assigned so
+   * far.
+   */
   tell(): void {
     this.closed.told(this.store.appliedIndex + this.#pending.length, this.#cluster.known);
   }

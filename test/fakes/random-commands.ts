@@ -27,14 +27,14 @@ import { CommandKind, type LeaseLife } from '../../src/mvcc/state-machine-types.
 export interface RandomCommand {
   readonly kind: CommandKind;
   readonly payload: Uint8Array;
-  /** Number of revisions that the command needs from the sequencer. */
+  /** Number of revisions that must be assigned to the command before it is proposed. */
   readonly revisions?: number;
 }
 
 const latin1 = (text: string): Buffer => Buffer.from(text, 'latin1');
 export const KEYS = ['a', 'a/', 'a/1', 'a/1/x', 'b', '\0', '\xff', '\xff\xff', 'a\0'].map(latin1);
 const NO_KEY = Buffer.alloc(0);
-/** Leases whose home partition is this group, and leases of other partitions. */
+/** IDs of leases that this group stores (`HOME_LEASES`), and of leases that other partitions store (`FAR_LEASES`). */
 export const [HOME_LEASES, FAR_LEASES] = [
   [5n, 6n],
   [7n, 8n],
@@ -182,7 +182,10 @@ export class RandomCommands {
       : { kind: CommandKind.leaseRevoke, payload: LeaseRevokeRequest.encode({ ID }) };
   }
 
-  /** Usually an existing lease incarnation; otherwise one that has ended or never existed. */
+  /**
+   * Picks one grant of a lease ID, identified by its log index: usually the current grant, otherwise one that has ended
+   * or never existed.
+   */
   #life(ids: readonly bigint[]): LeaseLife {
     const id = this.#pick(ids);
     const known = this.#store.lease(id)?.incarnation ?? this.#store.leaseStub(id);

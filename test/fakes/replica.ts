@@ -25,7 +25,10 @@ export class Replica {
     return new Replica(state, await Replica.store(state, sequenced));
   }
 
-  /** If `sequenced` is true, commands carry their revisions. */
+  /**
+   * If `sequenced` is true, each command arrives with its revision already assigned; otherwise the store assigns
+   * revisions itself.
+   */
   protected static store(state: MemoryState, sequenced: boolean): Promise<MvccStore> {
     return openMvcc({ self: SELF, state, quotaBytes: 1e9, sequenced });
   }

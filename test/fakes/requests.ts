@@ -109,6 +109,6 @@ export const REQUESTS: Readonly<Record<string, Sample>> = {
   '/grpc.health.v1.Health/Watch': ['everybody', {}, 'reads'],
   '/grpc.reflection.v1.ServerReflection/ServerReflectionInfo': ['everybody', {}, 'reads'],
   '/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo': ['everybody', {}, 'reads'],
-  // The requests inside a pipeline are reported individually.
+  // The requests that are batched on this stream are reported individually.
   '/hexkeep.v1.Pipeline/Run': ['everybody', {}, 'reads'],
 };

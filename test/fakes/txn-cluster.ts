@@ -18,7 +18,7 @@ export class TxnCluster {
   readonly groups: FakeTxnGroup[] = [];
   readonly transactions: Transactions;
   revision = 10;
-  /** While true, the sequencer does not respond. */
+  /** While true, requests for new revisions get no response. */
   silent = false;
   takes = 0;
   #unanswered: (() => void)[] = [];

@@ -3,7 +3,8 @@
 //   state, and their LevelDB files have no sync marks.
 // - `log-in-files`: has the log in segment files. `encrypted` is the same with encryption at rest.
 // - `changes-in-blocks`: has two keys that were overwritten many times between two flushes of the state.
-// - `created-group`: format 5, with an incarnation, stamps, and a partition whose group was created by a split.
+// - `created-group`: format 5, with a random cluster instance ID (incarnation), the files that tie log and state to
+//   their directory (stamps), and a partition whose group was created by a split.
 // Each comes from a single-member cluster that was killed, except `given-a-snapshot`, which comes from one of three
 // members after it received a snapshot from the leader.
 

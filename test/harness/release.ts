@@ -6,12 +6,15 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { ROOT } from './paths.js';
 
-/** The last release that has Raft groups for spare partitions and no incarnation ID. */
+/**
+ * The last release that runs Raft groups for empty, reserved partitions and has no random cluster instance ID
+ * (incarnation).
+ */
 export const PREVIOUS_RELEASE = '36151dd';
 
 const run = promisify(execFile);
 
-/** False in a shallow clone. */
+/** Whether the repository contains `commit`. False in a shallow clone. */
 export const hasRelease = (commit: string): boolean =>
   spawnSync('git', ['-C', ROOT, 'cat-file', '-e', `${commit}^{commit}`]).status === 0;
 

@@ -81,7 +81,8 @@ function awaitVoters(procedure: Procedure): Promise<void> {
 }
 
 /**
- * In the previous release the first member is the only voter of the spare partitions, so its removal never completes.
+ * In the previous release the first member is the only voter of the empty partitions reserved for splits, so once it is
+ * dead its removal never completes.
  */
 const stuckUpgrade: Scenario = {
   name: 'upgrade a grown cluster that is stuck removing its dead first member',

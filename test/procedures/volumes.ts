@@ -32,7 +32,10 @@ async function launch(members: readonly Member[]): Promise<void> {
   while (members.some(({ pid, log }, i) => pid !== undefined && log === before[i])) await sleep(POLL_MS);
 }
 
-/** Writes to every running member for `OBSERVE_MS`, then returns a view from each member that serves a read. */
+/**
+ * Writes to every running member for `OBSERVE_MS`, then returns the keys and revision read from each member that serves
+ * a read.
+ */
 async function observe({ cluster, workload }: Procedure): Promise<View[]> {
   for (const end = performance.now() + OBSERVE_MS; performance.now() < end; await sleep(POLL_MS)) {
     await Promise.allSettled(cluster.running.map((member) => workload.putUnrecorded(member)));

@@ -54,7 +54,7 @@ export class Workload {
 
   /** Like `put`, for a member that may belong to another cluster: the key is not expected to survive. */
   async putUnrecorded(member: Member): Promise<[key: string, revision: number]> {
-    // Keys without a slash are spread over all slots.
+    // A key without a slash is hashed as a whole, so these keys spread over all partitions.
     const key = `key-${this.#keys++}`;
     const request = { key: Buffer.from(key), value: Buffer.from(key) };
     const { header } = await this.#deployment.caller(member).unary(KVService.put, request, REQUEST_MS);

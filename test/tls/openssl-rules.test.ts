@@ -81,7 +81,8 @@ it('revocation and allowed names apply to a chain that only OpenSSL accepts', as
   });
   expect(await refusalOfClient(revoking('3000'), leaf, middle)).toBeUndefined();
   expect(await refusalOfClient(revoking('2000'), leaf, middle)).toMatch(/"middle" is revoked/);
-  // The first attempt makes the server remember a list without the revoked CA, and not read the next one.
+  // The first attempt makes the server cache a certificate list without the revoked CA, so it does not read the second
+  // attempt's list.
   const hiding = make({ name: 'hiding', by: middle, extensions: [] });
   expect(await refusalOfClient(revoking('2000'), hiding, decoy)).toMatch(/expired/);
   expect(await refusalOfClient(revoking('2000'), hiding, decoy, middle)).toMatch(/cannot be checked for revocation/);

@@ -24,7 +24,7 @@ interface CheckOptions {
   readonly prefix: string;
 }
 
-/** The sizes of etcdctl's loads, so that results can be compared. */
+/** The load sizes of `etcdctl check`, so that results can be compared. */
 const LOADS = [
   { names: ['s', 'small'], clients: 50, writesPerSecond: 150, keys: 10_000 },
   { names: ['m', 'medium'], clients: 200, writesPerSecond: 1_000, keys: 100_000 },

@@ -121,7 +121,7 @@ export const set: Run = async (context, args) => {
   if (limit.keys > 0) await warnIfQuotaReached(context, limit);
 };
 
-/** Fails if the server is of an earlier release, which silently drops the `history` term. */
+/** Fails if the server is of an earlier release, which silently ignores the `history=` argument of `limit set`. */
 async function checkHistoryKept(context: Context, { name }: Limit): Promise<void> {
   const { usage } = await context.ask(LimitsService.get, { name }, 'read');
   if (usage === undefined) refuse('limit set: this server does not support history=, and has set the limit without it');

@@ -87,7 +87,10 @@ class Mirror {
     return revision;
   }
 
-  /** Returns only if the source ends the watch. */
+  /**
+   * Applies every change of the source from `startRevision` on to the destination. Returns only if the source ends the
+   * watch.
+   */
   async follow(startRevision: number): Promise<void> {
     const client = await this.#source.client();
     for await (const { events } of client.watch.prefix(toBytes(this.#options.prefix), { startRevision })) {

@@ -3,7 +3,7 @@
 export interface AfterAddition {
   /** Voting members, the new one included. */
   readonly voters: number;
-  /** 0 means that every member votes. */
+  /** Number of voters per partition; 0 means that every member votes. */
   readonly replicationFactor: number;
   readonly isLearner: boolean;
 }

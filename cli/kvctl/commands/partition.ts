@@ -8,7 +8,10 @@ import { ringPicture } from '../ring-picture.js';
 import { toBytes, write } from '../text.js';
 import { reportKeyMove, untilMoved } from './moving-keys.js';
 
-/** Whether a partition holds data. The target of a key move has keys before it owns slots. */
+/**
+ * Whether a partition is the system group or holds data. The target of a split receives keys before it owns any hash
+ * slots.
+ */
 export const isInUse = ({ number, slots, keys }: Pick<Partition, 'number' | 'slots' | 'keys'>): boolean =>
   number === SYSTEM_GROUP || slots > 0 || keys > 0;
 

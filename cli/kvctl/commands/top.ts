@@ -120,7 +120,7 @@ class View {
   readonly #context: Context;
   readonly #client: Client;
   readonly #prefixes: Prefixes | undefined;
-  /** Why the watch for --prefixes ended; the next `look` reports it. */
+  /** The error that ended the watch for --prefixes. The next call of `look` (a screen refresh) reports it. */
   #watchFailure: unknown;
   #before: Sample = { atMs: 0, members: [] };
   #partitionsBefore: readonly Partition[] = [];
@@ -131,7 +131,9 @@ class View {
     this.#prefixes = wantsPrefixes ? new Prefixes(performance.now()) : undefined;
   }
 
-  /** Takes the baseline sample for the first `look`. Throws ExitError if no member responds. */
+  /**
+   * Takes the baseline sample from which the first refresh computes its rates. Throws ExitError if no member responds.
+   */
   async begin(): Promise<void> {
     this.#before = await this.#sample(await this.#members());
     this.#partitionsBefore = await this.#partitions();

@@ -19,7 +19,10 @@ interface AddOptions extends PasswordOptions {
 const argumentOf = (args: readonly string[], command: string): string =>
   onlyArgument(args, `user ${command} command requires user name as its argument`);
 
-/** From a terminal, typed twice; or the first word of the standard input. `name`: a byte string. */
+/**
+ * Reads a new password: prompts twice if `interactive`, otherwise takes the first word of standard input. `name` is the
+ * user's name as a byte string.
+ */
 const passwordOf = async (name: string, { interactive }: PasswordOptions): Promise<string> =>
   interactive ? askNewPassword(name) : parsePassword(readStdin(), warn);
 

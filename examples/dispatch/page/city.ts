@@ -32,9 +32,9 @@ export interface Holding {
   readonly copies: readonly string[];
 }
 
-/** The placement of the cells. It is sent once it is known, and after each change. */
+/** Which partitions and nodes store the cells. It is sent once it is known, and after each change. */
 export interface Store {
-  /** The placement when the rides started. */
+  /** The distribution of cells over partitions when the rides started. */
   readonly before: readonly Holding[];
   readonly now: readonly Holding[];
 }

@@ -33,7 +33,7 @@ interface EncodedRequest {
 
 /** With less time left than this, an attempt may use all of it instead of half. */
 const HALVED_MS_MIN = 200;
-/** Servers keep an idempotency record for a minute. A later retry would be applied a second time. */
+/** Servers remember a write's idempotency key for a minute. A later retry would be applied a second time. */
 const WRITE_RETRY_WINDOW_MS = 50_000;
 /**
  * The timeout of the request for the server's capabilities, which doubles after each timeout. Pipelining is off until
@@ -298,8 +298,9 @@ export class EndpointsConnection implements Connection {
   }
 
   /**
-   * Gives an attempt half of the remaining time, which leaves the rest for a retry on another endpoint. An endpoint
-   * that hangs, because its process is paused or partitioned, stays connected for seconds.
+   * Gives an attempt half of the remaining time, which leaves the rest for a retry on another endpoint, because a
+   * paused or partitioned endpoint stays connected for seconds. With a single endpoint or little time left, the attempt
+   * gets the full deadline.
    */
   #earlierDeadline(deadlineMs: number, kind: CallKind): number {
     const nowMs = this.environment.nowMs();

@@ -93,7 +93,10 @@ export class Endpoints {
     return this.all.some((e) => !e.isResting && !e.isUnreachable);
   }
 
-  /** Returns the next connected endpoint in round-robin order that is not resting, and starts connecting the others. */
+  /**
+   * Returns the next connected endpoint in round-robin order that is not backing off after a failure, and starts
+   * connecting the others.
+   */
   usable(): Endpoint | undefined {
     if (this.#closed) throw clientErrors.closed();
     const { length } = this.all;

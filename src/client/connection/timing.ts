@@ -42,8 +42,8 @@ export function pause(environment: ClientEnvironment, ms: number, signal?: Abort
 const RETRY_DELAY_MS = 100;
 
 /**
- * Resolves to the result of `send`. With `retries`, it retries timeouts and UNAVAILABLE until `signal` aborts, so that a
- * candidate does not lose its place in a queue to a temporary overload.
+ * Resolves to the result of `send`. With `retries`, it retries timeouts and UNAVAILABLE until `signal` aborts, so that
+ * a temporary overload does not cost a waiter its place in the queue of a lock or election.
  */
 export async function answerOf<T>(
   environment: ClientEnvironment,

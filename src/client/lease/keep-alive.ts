@@ -25,7 +25,10 @@ export interface KeptLease {
   renewed(sentAtMs: number, ttlSeconds: number): void;
   /** Called when the server reports that the lease does not exist. */
   gone(): void;
-  /** Called when the stream is lost. The server may have noticed that already. */
+  /**
+   * Called when the keep-alive stream is lost. The server may have noticed earlier, and already be counting down the
+   * grace period.
+   */
   disconnected(): void;
 }
 

@@ -33,9 +33,9 @@ export interface SessionOptions extends CallOptions {
   /** How long the server keeps the lease after the connection is lost. Requires Hexkeep. */
   readonly graceMs?: number;
   /**
-   * Declares that all writes that depend on the session use a guard (`HeldLock.guard`). The session then ends only when
-   * the server reports that the lease is gone, not when the local clock says that it may have expired. It therefore
-   * survives leader elections and CPU starvation.
+   * Declares that all writes that depend on the session are transactions that check the lock is still held
+   * (`HeldLock.guard`). The session then ends only when the server reports that the lease is gone, not when the local
+   * clock says that it may have expired. It therefore survives leader elections and CPU starvation.
    */
   readonly guarded?: boolean;
 }

@@ -136,7 +136,7 @@ export class Session {
 
   /**
    * Ends the session by the local clock. The server may keep the lease much longer, so it is revoked to unblock
-   * waiters.
+   * waiters, unless it was adopted and other clients may still use it.
    */
   #expire(): void {
     this.#end(clientErrors.sessionTimedOut());
@@ -151,7 +151,10 @@ export class Session {
     this.#abort.abort(reason);
   }
 
-  /** Revokes the lease, which releases its keys and locks. Rejects with RpcError if the revocation is not confirmed. */
+  /**
+   * Revokes the lease, which releases its keys and locks. Does nothing if the session has already ended. Rejects with
+   * RpcError if the revocation is not confirmed.
+   */
   async close(options?: CallOptions): Promise<void> {
     if (this.#abort.signal.aborted) return;
     this.#end(clientErrors.sessionClosed());

@@ -16,12 +16,18 @@ const warn: OnBlocked = (_kv, explanation) => {
   process.emitWarning(explanation, { code: 'HEXKEEP_FOREIGN_KEY' });
 };
 
-/** Looks for foreign keys on behalf of one call, and reports each to its `onBlocked`, or else as a process warning. */
+/**
+ * Detects foreign keys (unrelated keys stored under a lock's or election's name, which block its queue) for one call.
+ * Reports each to the call's `onBlocked`, or else as a process warning.
+ */
 export class BlockingKeys {
   readonly #prefix: Uint8Array;
   readonly #onBlocked: OnBlocked;
   #reported: string | undefined;
-  /** Describes the foreign key that was seen last, unless it is known to be gone. */
+  /**
+   * Describes the unrelated key that was last seen blocking the queue. Undefined if there was none or it is known to be
+   * gone.
+   */
   explanation: string | undefined;
 
   constructor(prefix: Uint8Array, onBlocked: OnBlocked = warn) {
@@ -29,7 +35,10 @@ export class BlockingKeys {
     this.#onBlocked = onBlocked;
   }
 
-  /** `isComplete`: `kvs` are all the keys ahead of the caller, so a foreign key that is not among them is gone. */
+  /**
+   * Reports the first key in `kvs` that is not a waiter's key. `isComplete` means that `kvs` are all the keys ahead of
+   * the caller, so a blocking key that is not among them is gone.
+   */
   inspect(kvs: readonly KeyValue[], isComplete: boolean): void {
     const foreign = kvs.find((kv) => isForeignKey(this.#prefix, kv));
     if (foreign === undefined) {

@@ -34,14 +34,14 @@ export interface Wish {
   readonly admission: Admission;
 }
 
-/** A candidate that has been admitted. */
+/** A queue entry that has acquired its lock, permit or leadership. */
 export interface Entry extends Candidate {
   /** The key already existed, so it may still have the value of an earlier request. */
   readonly isOld: boolean;
   readonly place: Place;
 }
 
-/** The state of a session's place in one queue. */
+/** The state of one session's entry in the queue of one lock or election. */
 interface Place extends Wish {
   readonly prefix: Uint8Array;
   readonly key: Uint8Array;
@@ -74,7 +74,10 @@ interface Ahead extends View {
 const WITHDRAW_MS = 2_000;
 const WITHDRAW_RETRY_MS = 500;
 
-/** Reads the newest candidates: enough to see whether the caller must wait, plus one to choose which key to watch. */
+/**
+ * Reads the newest keys in a lock's queue: enough to see whether the caller must wait, plus one to choose which key to
+ * watch.
+ */
 const aheadRequest = (admission: Admission, prefix: Uint8Array): RangeRequestInit => ({
   ...admission.counts(prefix),
   sortTarget: SortTarget.CREATE,
@@ -92,8 +95,8 @@ export class Candidates {
   readonly #watches: Watches;
   readonly #lateWrites: LateWrites;
   /**
-   * The places of each session, by absolute name. A session has only one key per name. Two holders in one session would
-   * share it, and either could delete it under the other, so a second request is refused.
+   * The queue entries of each session, by the lock's absolute name. A session has only one key per name. Two holders in
+   * one session would share it, and either could delete it under the other, so a second request is refused.
    */
   readonly #places: PlacesBySession;
 
@@ -121,7 +124,7 @@ export class Candidates {
     return this.#connection.environment;
   }
 
-  /** A key or name with the prefix of the namespace, as a key of maps. */
+  /** Prepends the namespace prefix to a key or lock name, and returns it as a string for use as a Map key. */
   #absoluteName(relative: Uint8Array): string {
     return nameOf(this.#connection.namespace?.prefix ?? Buffer.of()) + nameOf(relative);
   }
@@ -164,7 +167,10 @@ export class Candidates {
     return undefined;
   }
 
-  /** The head of the queue, where a foreign key ends up. It only serves an explanation, so a failed read returns nothing. */
+  /**
+   * Reads the oldest keys in the queue, where an unrelated key that blocks it would be. The result is only used to
+   * explain a wait, so a failed read returns an empty list.
+   */
   async #oldest(admission: Admission, prefix: Uint8Array, signal: AbortSignal): Promise<readonly KeyValue[]> {
     const request = { ...aheadRequest(admission, prefix), sortOrder: SortOrder.ASCEND };
     return this.#connection.unary(KVService.range, request, 'read', { signal }).then(
@@ -238,7 +244,10 @@ export class Candidates {
     }
   }
 
-  /** With `mayWait`, the store's requests are retried for as long as the cluster is unavailable. */
+  /**
+   * Returns the reads and watches with which one waiter follows the queue. With `mayWait`, its requests are retried for
+   * as long as the cluster is unavailable.
+   */
   #storeFor(
     place: Place,
     token: number,
@@ -279,8 +288,8 @@ export class Candidates {
   }
 
   /**
-   * Deletes the candidate's key if it still has this token, so a delayed attempt cannot delete a successor. Returns the
-   * revision, and the key if it exists with a different token.
+   * Deletes the waiter's key if its create revision is still `token`, so a delayed attempt cannot delete a newer key of
+   * that name. Returns the revision, and the key if it exists with a different create revision.
    */
   async #remove({ key, token }: Candidate, options: CallOptions): Promise<Omit<Found, 'header'>> {
     const response = await this.#commit(leave(key, createdAt(token)), options);
@@ -316,8 +325,8 @@ export class Candidates {
   }
 
   /**
-   * Makes one attempt while the caller waits. If that fails, it retries in the background while the session lives. The
-   * name stays claimed until the deletion is confirmed.
+   * Tries once to delete the session's key while the caller waits. If that fails, it retries in the background while
+   * the session lives. The session cannot rejoin this queue until the deletion is confirmed.
    */
   async #withdraw(place: Place, token: number, options: CallOptions): Promise<void> {
     if (place.left) return;
@@ -333,8 +342,9 @@ export class Candidates {
   }
 
   /**
-   * Deletes the key whatever its token is. The key belongs to this session, so a different token comes from its own
-   * request to join: either the response was lost (`token` is 0), or the request was applied just after the deletion.
+   * Deletes the key whatever its create revision (`token`) is. The key belongs to this session, so a different revision
+   * comes from its own request to join: either the response was lost (`token` is 0), or the request was applied just
+   * after the deletion.
    */
   async #vacate(place: Place, token: number, options: CallOptions): Promise<void> {
     let next = token;
@@ -345,7 +355,10 @@ export class Candidates {
     }
   }
 
-  /** Records that the key is confirmed to be absent at `revision`, and frees the name. */
+  /**
+   * Records that the session's key is confirmed to be absent at `revision`, which allows the session to join this queue
+   * again.
+   */
   #leave(place: Place, revision: number): void {
     if (place.left) return;
     place.left = true;

@@ -142,7 +142,7 @@ export class Leadership extends Held {
   async proclaim(value: Bytes, options: CallOptions = {}): Promise<void> {
     checkOptions(options, callOptions);
     const request = write(this.key, this.token, toBytes(value, 'value'), this.lease);
-    // The write is guarded and idempotent, so it is retried like a read.
+    // The write is conditional on the leadership and idempotent, so it is retried like a read.
     const { succeeded } = await this.#connection.unary(KVService.txn, request, 'read', options);
     if (!succeeded) throw errors.electionNotLeader();
   }

@@ -43,7 +43,10 @@ export abstract class Held {
     else session.signal.addEventListener('abort', this.#onSessionEnd, { once: true });
   }
 
-  /** Aborts on release, or when the session ends. By the local clock, that is before another holder can be admitted. */
+  /**
+   * Aborts on release, or when the session ends. If the session expires by the local clock (it is not `guarded`), that
+   * is before another holder can be admitted.
+   */
   get signal(): AbortSignal {
     return this.#abort.signal;
   }

@@ -22,7 +22,7 @@ interface LateWriteOwner {
   isClaimed(session: Session, key: Uint8Array): boolean;
   /** Reads the key, retrying while the session lives. */
   read(key: Uint8Array, session: Session): Promise<{ readonly kv: KeyValue | undefined; readonly revision: number }>;
-  /** Deletes exactly this candidate, retrying while the session lives. */
+  /** Deletes the key only if it still has this create revision, retrying while the session lives. */
   remove(late: Candidate, session: Session): Promise<void>;
 }
 
@@ -30,8 +30,8 @@ export class LateWrites {
   readonly #watches: Watches;
   readonly #owner: LateWriteOwner;
   /**
-   * For each watched key, the create revisions that appeared while its name was claimed. They are either the session's
-   * own candidates, or late writes that were applied between a deletion and its response.
+   * For each watched key, the create revisions that appeared while the session was in that queue. They come either from
+   * the session's current request, or from a delayed one that was applied between a deletion and its response.
    */
   readonly #watched = new Map<string, Set<number>>();
   /**
@@ -49,7 +49,10 @@ export class LateWrites {
     return this.#doomed.get(nameOf(key))?.has(createRevision) === true;
   }
 
-  /** Deletes every orphan that appears at `key` from `fromRevision` on, until the session ends. */
+  /**
+   * Watches `key` from `fromRevision` until the session ends, and deletes it whenever a delayed request to join the
+   * queue recreates it.
+   */
   expect(session: Session, key: Uint8Array, fromRevision: number): void {
     const id = nameOf(key);
     if (this.#watched.has(id) || !session.alive) return;
@@ -63,7 +66,10 @@ export class LateWrites {
       });
   }
 
-  /** Called when the session has left and `key` was absent at `revision`. Anything created there later is an orphan. */
+  /**
+   * Called when the session has left the queue and `key` was absent at `revision`. Deletes the key if a delayed request
+   * has recreated it since.
+   */
   left(session: Session, key: Uint8Array, revision: number): void {
     const seen = this.#watched.get(nameOf(key));
     if (seen === undefined) return;
@@ -82,7 +88,7 @@ export class LateWrites {
       } catch (error) {
         if (!(error instanceof WatchCompactedError)) throw error;
       }
-      // The late write may be in the compacted history, or may still be in flight.
+      // The delayed write of the key may have been compacted already, or may still be in flight.
       const { kv, revision } = await this.#owner.read(key, session);
       await this.#appeared(session, key, kv);
       startRevision = revision + 1;
@@ -96,7 +102,10 @@ export class LateWrites {
     else await this.#remove({ key, token }, session);
   }
 
-  /** Marks the candidate as doomed before the first await, so that the session cannot reuse it. */
+  /**
+   * Deletes an orphaned key. The pending deletion is recorded before the first await, so that the session cannot reuse
+   * the key.
+   */
   async #remove(late: Candidate, session: Session): Promise<void> {
     const id = nameOf(late.key);
     const doomed = this.#doomed.get(id) ?? new Set();

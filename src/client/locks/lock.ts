@@ -93,7 +93,7 @@ export class HeldLock extends Held {
   }
 }
 
-/** Resolves to undefined if `mayWait` is false and the lock is not free. */
+/** Acquires a lock or a semaphore permit. Resolves to undefined if `mayWait` is false and none is free. */
 function hold(
   candidates: Candidates,
   admission: Admission,

@@ -15,7 +15,10 @@ export interface WatchBatch {
   readonly header: ResponseHeader | undefined;
 }
 
-/** The history that the watch needs has been compacted. Read the keys again, and watch from that revision. */
+/**
+ * The revisions that the watch needs have been compacted. Read the keys again, and watch from the revision after that
+ * read.
+ */
 export class WatchCompactedError extends RpcError {
   /** The compaction revision. A new watch can start at the revision after it. */
   readonly compactRevision: number;

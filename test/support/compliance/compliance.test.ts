@@ -52,7 +52,7 @@ function simWorld(): TestWorld {
 const key = { id: 1, secret: Buffer.alloc(32, 1) };
 const keys = { current: key, find: () => key };
 
-/** Wraps a test world so that its machines have encrypted disks. */
+/** Wraps a test environment so that its machines have encrypted disks. */
 function encrypted(world: TestWorld): TestWorld {
   const machine = () => {
     const runtime = world.machine();

@@ -33,7 +33,8 @@ export const logCases: readonly Case[] = [
       const path = world.path();
       const { log, found } = await open(world, machine, path);
       same([log.next, found.size], [1, 0], 'new');
-      // Sizes around one sector, and around a sector's payload after the stamp and the header are subtracted.
+      // Sizes around one sector, and around a sector's payload, which excludes the per-sector batch marker and the
+      // batch header.
       const sizes = [0, 1, 3, 4, 459, 460, 461, 464, 512, 967, 968, 969, 972, 5_000, 70_000, 1_500_000, 10];
       const data = sizes.map((bytes, i) => text(i + 1, bytes));
       for (const [i, batch] of data.entries()) {
